@@ -1,5 +1,5 @@
 import { isOnActiveInterface, nicAddresses } from '../lib/host/network/addresses';
-import { interfaceProblem, kernelNic, linkState, splitAlias } from '../lib/host/network/interfaces';
+import { interfaceProblem, kernelNicName, linkState, splitAlias } from '../lib/host/network/interfaces';
 import { canonicalIp, ipProblem, sameNetwork } from '../lib/host/network/ip-address';
 import { startInBackground } from '../lib/host/programs/self';
 import { Deadline, waitUntil } from '../lib/ocf/deadline';
@@ -188,7 +188,7 @@ async function viewOf(target: string, values: Values, deadline: Deadline): Promi
  */
 async function interfaceFor(ip: string, asked: string | undefined, deadline: Deadline): Promise<string> {
   if (asked === undefined) return nicOf(ip, deadline);
-  const { nic } = splitAlias(await kernelNic(asked, deadline));
+  const { nic } = splitAlias(await kernelNicName(asked, deadline));
   return linkState(nic) === 'absent' ? nicOf(ip, deadline).catch(() => nic) : nic;
 }
 

@@ -8,7 +8,7 @@ import type { ParameterTable, ParameterValues, StopParameters } from '../lib/ocf
 import { ReturnCode } from '../lib/ocf/return-codes';
 import { pacemakerRuns } from '../lib/pacemaker/installation';
 import {
-  attachOutcome,
+  checkPathsAttached,
   enospcOutcome,
   probeWrite,
   refillReserve,
@@ -24,7 +24,7 @@ import {
   hasPendingStorageRequest,
   isStorageResponsive,
 } from '../lib/xcat/attached-data';
-import { configuredAttachments, databaseEngines, standardPaths } from '../lib/xcat/layout';
+import { configuredSharedPaths, databaseEngines, standardPaths } from '../lib/xcat/layout';
 
 const parameters = {
   directory: {
@@ -136,7 +136,7 @@ async function start(values: Values, context: ActionContext): Promise<void> {
     );
   }
   const directory = trimSlash(values.directory);
-  const configured = configuredAttachments(directory, values.links ?? standardPaths(database), values.shares);
+  const configured = configuredSharedPaths(directory, values.links ?? standardPaths(database), values.shares);
   logAssumedPlatform(log);
   const manifest = await steps.requireDataSet(directory, database, context);
   const selection = await steps.selectPaths(directory, manifest, configured, deadline);
@@ -172,13 +172,13 @@ async function stop(values: StopParameters<typeof parameters>, context: ActionCo
   const attachments = [...(known?.attachments ?? []), ...(known?.adding ? [known.adding] : [])];
   const others = attachedDataSets(context.instance);
   const taken = [...attachments, ...others.flatMap((set) => set.attachments)];
-  const configured = configuredAttachments(directory, values.links ?? standardPaths(values.database), values.shares);
+  const configured = configuredSharedPaths(directory, values.links ?? standardPaths(values.database), values.shares);
   const all = [...attachments, ...configured.filter((own) => !taken.some((other) => other.path === own.path))];
   await steps.detachPaths(all, deadline.reserving(7000), log);
   steps.requireDetached(all);
   if (!others.some((set) => set.directory === directory)) {
     await releaseDisk(directory, all, context);
-    await steps.release(directory, values.database, known, context);
+    await steps.releaseStorage(directory, values.database, known, context);
   }
   clearAttachedDataSet(context.instance);
 }
@@ -214,7 +214,7 @@ async function examine(set: AttachedData, values: Values, action: ActionContext)
   // A child process renews the owner record while this one checks the paths. Problems with the paths are reported first.
   const renewal = renewOwnership(set.directory, me, context.deadline);
   const began = performance.now();
-  const [paths, renewed] = await Promise.allSettled([attachOutcome(set, context.depth), renewal]);
+  const [paths, renewed] = await Promise.allSettled([checkPathsAttached(set, context.depth), renewal]);
   if (paths.status === 'rejected') throw paths.reason;
   // On a copy-on-write file system, such as that of a filer with snapshots, even renewing the record needs free space.
   if (renewed.status === 'rejected') return enospcOutcome(renewed.reason);

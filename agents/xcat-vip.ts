@@ -147,7 +147,7 @@ function validate({ ip, cidr_netmask: netmask }: Values): string | undefined {
 }
 
 async function start(values: Values, context: ActionContext): Promise<void> {
-  const { planAddress, bringUpAddress, applyNames } = await import('../lib/vip/start.js');
+  const { planAddress, bringUpAddress, applyVipNames } = await import('../lib/vip/start.js');
   const { dropPortRefusals, correctUdpReplies } = await import('../lib/vip/packet-rules.js');
   const { blockUntilExported } = await import('../lib/services/nfs/block-clients.js');
   const { stopStrayXcatd } = await import('../lib/services/actions/stop-service.js');
@@ -162,7 +162,7 @@ async function start(values: Values, context: ActionContext): Promise<void> {
     correctUdpReplies(ip, context),
   ]);
   await bringUpAddress(plan, values, context);
-  await applyNames(plan.state, context);
+  await applyVipNames(plan.state, context);
 }
 
 /**
@@ -170,7 +170,7 @@ async function start(values: Values, context: ActionContext): Promise<void> {
  * have it.
  */
 async function stop(values: StopParameters<typeof parameters>, context: ActionContext): Promise<void> {
-  const { restoreNames, resetConnections, takeDownAddress } = await import('../lib/vip/stop.js');
+  const { restoreOwnNames, resetConnections, takeDownAddress } = await import('../lib/vip/stop.js');
   const { removeRules } = await import('../lib/vip/packet-rules.js');
   const { releaseNfsClients } = await import('../lib/services/nfs/block-clients.js');
   const state = vipState.recall(context.instance);
@@ -185,7 +185,7 @@ async function stop(values: StopParameters<typeof parameters>, context: ActionCo
   // The last seconds are reserved for the address.
   const early = { ...context, deadline: context.deadline.reserving(5000) };
   vipState.leave(context.instance);
-  await restoreNames(ip, hostname, early);
+  await restoreOwnNames(ip, hostname, early);
   if (values.cut_connections) await resetConnections(ip, early);
   await takeDownAddress(ip, context);
   await releaseNfsClients([ip], context);

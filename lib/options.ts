@@ -250,7 +250,7 @@ export const optionTable = {
     flags: '--nodes <names>',
     setup: 'the cluster nodes that may run the management node; it is banned from all others (default: all)',
     problem: nodesProblem,
-    read: listOf,
+    read: uniqueWords,
     remembered: true,
     recorded: true,
   },
@@ -258,7 +258,7 @@ export const optionTable = {
     flags: '--not-on <names>',
     generate: 'the cluster nodes that are not set up, where the group must never run',
     problem: nodesProblem,
-    read: listOf,
+    read: uniqueWords,
   },
   prefer: {
     flags: '--prefer <node>',
@@ -273,7 +273,7 @@ export const optionTable = {
       'addresses to ping, such as the gateway: the node that reaches more of them is preferred, and a node that reaches none does not fence',
     generate: 'addresses to ping: the node that reaches more of them is preferred',
     problem: pingProblem,
-    read: listOf,
+    read: uniqueWords,
     recorded: true,
   },
   // Not parsed here, so that secrets stay in their files.
@@ -501,12 +501,12 @@ function nodeProblem(text: string): string | undefined {
 }
 
 function pingProblem(text: string): string | undefined {
-  const addresses = listOf(text);
+  const addresses = uniqueWords(text);
   const bad = addresses.length === 0 || addresses.some((address) => ipProblem(address) !== undefined);
   return bad ? 'must be IP addresses to ping, such as the gateway, separated by commas' : undefined;
 }
 
 /** Splits a list and removes duplicates. */
-export function listOf(text: string): readonly string[] {
+export function uniqueWords(text: string): readonly string[] {
   return [...new Set(wordsOf(text))];
 }

@@ -22,13 +22,13 @@ import type { StepIo } from '../runner/step';
 import { optionTextsOf } from '../setup/read-options';
 import { recordedOptions } from '../setup/resolve-options';
 import { readOwner } from '../shared-data/owner';
-import { usedDataSet } from '../xcat/attached-data';
+import { dataSetInUse } from '../xcat/attached-data';
 import { standardPaths } from '../xcat/layout';
 import { lastBackupFile } from '../xcat/records/last-backup';
 import { isSetUp } from '../xcat/records/local-data-set';
 import type { NodeRecord } from '../xcat/records/node-record';
 import { saveContents } from './contents';
-import { beginBackup, deleteOldBackups, discardPartial, examineDestination, finishBackup } from './destination';
+import { beginBackup, deleteOldBackups, discardPartialBackup, examineDestination, finishBackup } from './destination';
 import { type BackupIndex, backupName, type ExcludedPath, writeIndexAndChecksums } from './format';
 import type { BackupJob } from './site-files';
 
@@ -59,7 +59,7 @@ type Site = ReturnType<typeof factQueries>;
 export async function backUp(request: BackupRequest, running: BackupIo): Promise<Written | { activeOn: string }> {
   if (!isSetUp()) throw new Refusal(['this node is not set up, so there is no management node to back up']);
   const site = factQueries(Deadline.in(lookMs));
-  const directory = usedDataSet()?.directory;
+  const directory = dataSetInUse()?.directory;
   if (directory === undefined) return { activeOn: otherActiveNode(await site.cluster()) };
   examineDestination(request.destination, directory, running.warn);
   // The tools that write the files inherit the umask.
@@ -95,11 +95,11 @@ async function backUpHere(request: BackupRequest, directory: string, site: Site,
     await writeIndexAndChecksums(target, { created, ...about, ...contents }, running.stop);
     await finishBackup(target, path);
   } catch (error) {
-    discardPartial(target);
+    discardPartialBackup(target);
     throw new Error(`no backup was made: ${running.stop.aborted ? 'interrupted' : messageOf(error)}`);
   }
   try {
-    if (usedDataSet()) await lastBackupFile(directory).write({ created, node: about.node, path }, Deadline.in(lookMs));
+    if (dataSetInUse()) await lastBackupFile(directory).write({ created, node: about.node, path }, Deadline.in(lookMs));
     if (keep !== undefined) deleteOldBackups(path, keep);
   } catch (error) {
     running.warn(`the backup is complete, but: ${messageOf(error)}`);
@@ -135,12 +135,12 @@ async function describe(directory: string, site: Site) {
 async function saveWhileActive(saving: BackupJob) {
   const heldClaim = async () => {
     const owner = await readOwner(saving.directory, Deadline.in(lookMs));
-    return owner?.state === 'held' && usedDataSet() ? owner.claim : undefined;
+    return owner?.state === 'held' && dataSetInUse() ? owner.claim : undefined;
   };
   const moved = new Error('the management node was stopped or moved meanwhile');
   const claim = await heldClaim();
   const detached = new AbortController();
-  const timer = setInterval(() => usedDataSet() ?? detached.abort(), watchMs);
+  const timer = setInterval(() => dataSetInUse() ?? detached.abort(), watchMs);
   try {
     const result = await saveContents({ ...saving, stop: AbortSignal.any([saving.stop, detached.signal]) });
     if (claim === undefined || claim !== (await heldClaim())) throw moved;

@@ -21,7 +21,7 @@ function fileSystemLocation(
 }
 
 /** Returns how a destination overlaps with the shared directory. Both paths must be free of symbolic links. */
-export function overlapOf(
+export function sharedDirOverlap(
   destination: string,
   directory: string,
   mounts: readonly Mount[],
@@ -38,7 +38,7 @@ function realPath(path: string): string {
 
 /** Warns if the destination is on the shared file system. @throws Refusal if it is inside the shared directory. */
 export function examineDestination(destination: string, directory: string, warn: (text: string) => void): void {
-  const overlap = overlapOf(realPath(destination), realPath(directory), readMounts());
+  const overlap = sharedDirOverlap(realPath(destination), realPath(directory), readMounts());
   const advice = 'give a directory on other storage';
   if (overlap === 'inside')
     throw new Refusal([`${destination} is in the shared directory ${directory}, and would be lost with it: ${advice}`]);
@@ -56,18 +56,18 @@ export function beginBackup(destination: string, set: string): string {
   try {
     ensureDirSync(destination, 0o700);
     for (const name of readdirSync(destination).filter((one) => one.startsWith(partialPrefix(set))))
-      discardPartial(join(destination, name));
+      discardPartialBackup(join(destination, name));
     mkdirSync(partial, { mode: 0o700 });
   } catch (error) {
     throw new Refusal([`cannot write to ${destination}: ${messageOf(error)}`]);
   }
   if ((statSync(partial).mode & 0o077) === 0) return partial;
-  discardPartial(partial);
+  discardPartialBackup(partial);
   throw new Refusal([`${destination} ignores file modes, so other users could read the keys: give another directory`]);
 }
 
 /** Deletes an incomplete backup. Errors are ignored, since the next backup tries again. */
-export function discardPartial(partial: string): void {
+export function discardPartialBackup(partial: string): void {
   attempt(() => removeSync(partial));
 }
 

@@ -2,9 +2,9 @@ import { realpathSync } from 'node:fs';
 import { findPaths } from '../host/files/find';
 import { leadsIntoAny, realPath } from '../host/files/path-lookup';
 import { entryExists, isBelow, linkTarget, outermostPaths } from '../host/files/paths';
-import { hostPaths } from '../inspection/rules/shareable-paths';
+import { unshareablePaths } from '../inspection/rules/shareable-paths';
 import { attempt } from '../ocf/failure';
-import { reproducibleFiles } from '../xcat/files/images';
+import { rebuildablePaths } from '../xcat/files/images';
 import { referencedFiles } from '../xcat/files/includes';
 import type { TableRows } from '../xcat/references/rows';
 import type { ExcludedPath } from './format';
@@ -28,7 +28,7 @@ export interface DataLayout {
 export type FileSelection = Awaited<ReturnType<typeof selectFiles>>;
 
 /** The operating system's files. A backup has those that xCAT needs, but a restore replaces none. */
-export const systemPaths = hostPaths.filter((path) => !path.endsWith('/tmp'));
+export const systemPaths = unshareablePaths.filter((path) => !path.endsWith('/tmp'));
 const elsewhere = 'on network storage, mounted media or a pseudo file system';
 const generalDirectories = ['/', '/home', '/media', '/mnt', '/tmp', '/var/tmp'];
 
@@ -54,7 +54,7 @@ export async function selectFiles(tables: TableRows, others: readonly string[], 
   };
 
   const made = new Map<string, string>();
-  for (const { path, reason } of reproducibleFiles(tables)) {
+  for (const { path, reason } of rebuildablePaths(tables)) {
     const real = resolved(path);
     if (real !== undefined && !shared.some((top) => isBelow(top, [real]))) made.set(real, reason);
   }

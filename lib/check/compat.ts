@@ -7,7 +7,7 @@ import { NotApplicable, valueOrSkip } from '../inspection/fact';
 import {
   type Check,
   clusterOrSkip,
-  isActive,
+  isNodeActive,
   registeredCluster,
   settingsOrSkip,
   storageOrSkip,
@@ -25,12 +25,12 @@ import type { CheckFacts } from './inspect';
 export type LegacyCheck = (facts: CheckFacts, successor: Check<CheckFacts>['judge']) => Finding;
 
 /** The half of a check that applies to the passive node. */
-export const onPassiveNode: LegacyCheck = (facts, successor) => {
-  if (isActive(facts)) throw new NotApplicable('this node is the management node');
+export const passiveNodeCheck: LegacyCheck = (facts, successor) => {
+  if (isNodeActive(facts)) throw new NotApplicable('this node is the management node');
   return successor(facts);
 };
 
-export const quorum: LegacyCheck = (facts) => {
+export const quorumCheck: LegacyCheck = (facts) => {
   const cluster = clusterOrSkip(facts);
   const obstacle = groupObstacles(cluster).find(({ id }) => id === 'no-quorum');
   if (obstacle) return obstacle;
@@ -38,9 +38,10 @@ export const quorum: LegacyCheck = (facts) => {
   return problem('no quorum, which no-quorum-policy ignores', 'bring the other nodes back: corosync-quorumtool');
 };
 
-export const standby: LegacyCheck = (facts) => mergeFindings(ok('no node is in standby'), ...nodesIn('standby', facts));
+export const standbyCheck: LegacyCheck = (facts) =>
+  mergeFindings(ok('no node is in standby'), ...nodesIn('standby', facts));
 
-export const maintenance: LegacyCheck = (facts) => {
+export const maintenanceCheck: LegacyCheck = (facts) => {
   const cluster = clusterOrSkip(facts);
   const mode = cluster.situation.maintenanceMode && groupObstacles(cluster).find(({ id }) => id === 'group-unmanaged');
   return mergeFindings(ok('neither the cluster nor a node is in maintenance'), mode, ...nodesIn('maintenance', facts));
@@ -52,7 +53,7 @@ function nodesIn(mode: 'standby' | 'maintenance', facts: CheckFacts): Finding[] 
   return nodes.flatMap((node) => nodeFinding(node.name, { ...node, ...inModeOnly }) ?? []);
 }
 
-export const groupManaged: LegacyCheck = (facts) => {
+export const groupManagedCheck: LegacyCheck = (facts) => {
   const { cib, situation } = registeredCluster(facts);
   const isSetUnmanaged = (id: string) => {
     const meta = metaOf(findResource(cib, id));
@@ -69,33 +70,33 @@ export const groupManaged: LegacyCheck = (facts) => {
   return mergeFindings(ok('nothing is stopped or unmanaged'), ...findings);
 };
 
-export const fencingDevices: LegacyCheck = (facts, successor) => {
+export const fencingDevicesCheck: LegacyCheck = (facts, successor) => {
   const { cib } = clusterOrSkip(facts);
   const hasDevice = readFencing(cib).devices.some(({ kind }) => kind !== 'arbiter');
   if (!fencingState(cib).enabled || !hasDevice) throw new NotApplicable('there is no fencing device');
   return successor(withSituation(facts, { fencing: [] }));
 };
 
-export const fencingHistory: LegacyCheck = (facts, successor) => successor(withSituation(facts, { failures: [] }));
+export const fencingHistoryCheck: LegacyCheck = (facts, successor) => successor(withSituation(facts, { failures: [] }));
 
 function withSituation(facts: CheckFacts, changes: Partial<ClusterStatus>): CheckFacts {
   const cluster = clusterOrSkip(facts);
   return { ...facts, cluster: { known: { ...cluster, situation: { ...cluster.situation, ...changes } } } };
 }
 
-export const storageWritable: LegacyCheck = (facts, successor) => {
+export const storageWritableCheck: LegacyCheck = (facts, successor) => {
   const storage = storageOrSkip(facts);
   const finding = successor({ ...facts, storage: { known: { ...storage, mode: 0o755 } } });
   return storage.writable ? ok('writable for root') : finding;
 };
 
-export const dataPaths: LegacyCheck = (facts, successor) => {
+export const dataPathsCheck: LegacyCheck = (facts, successor) => {
   const { manifest } = storageOrSkip(facts);
   if (!manifest) throw new NotApplicable('there is no data set');
   return successor({ ...facts, localSet: manifest.set });
 };
 
-export const hostsEntry: LegacyCheck = (facts, successor) => {
+export const hostsEntryCheck: LegacyCheck = (facts, successor) => {
   const { ip, hostname } = settingsOrSkip(facts);
   const names = valueOrSkip(facts.names);
   const finding = successor({ ...facts, names: { known: { ...names, lost: [] } } });
@@ -104,12 +105,12 @@ export const hostsEntry: LegacyCheck = (facts, successor) => {
   return finding;
 };
 
-export const cfglocEngine: LegacyCheck = (facts, successor) => {
+export const cfglocEngineCheck: LegacyCheck = (facts, successor) => {
   settingsOrSkip(facts);
   return successor({ ...facts, cfgloc: { known: { ...valueOrSkip(facts.cfgloc), host: undefined } } });
 };
 
-export const cfglocHost: LegacyCheck = (facts, successor) => {
+export const cfglocHostCheck: LegacyCheck = (facts, successor) => {
   const { database } = settingsOrSkip(facts);
   const { host } = valueOrSkip(facts.cfgloc);
   if (host === undefined) throw new NotApplicable('cfgloc names no server');

@@ -28,7 +28,7 @@ import { comparisonFactQueries } from '../readiness/comparison/facts';
 import type { DetailedFinding } from '../readiness/comparison/file-findings';
 import { firewallCheck, firewallFactQueries } from '../readiness/firewall';
 import { stuckBootFactQueries, stuckBootsCheck } from './stuck-boots';
-import { withWholeReasons } from './whole-reasons';
+import { withFullExitReasons } from './whole-reasons';
 
 /** The questions behind all checks: the site's, and those that the higher layers bring. */
 export function allFactQueries(deadline: Deadline) {
@@ -80,13 +80,13 @@ export async function gatherSiteFacts(): Promise<CheckFacts> {
   const deadline = Deadline.in(gatherTimeoutMs);
   const facts = await runQueries(allFactQueries(deadline));
   // Gathering can take a minute, and a report may be written meanwhile.
-  return withWholeReasons({ ...facts, now: new Date() }, deadline);
+  return withFullExitReasons({ ...facts, now: new Date() }, deadline);
 }
 
 /** Runs every check on the gathered facts, in the order of `checkGroups`. Never throws. */
-export function inspect(facts: CheckFacts): CheckResult[] {
+export function runChecks(facts: CheckFacts): CheckResult[] {
   return Object.entries(checkGroups).flatMap(([group, [, checks]]) =>
-    checks.map(({ id, title, judge }) => ({ ...findingOf(judge, facts), id, group, title })),
+    checks.map(({ id, title, judge }) => ({ ...runCheck(judge, facts), id, group, title })),
   );
 }
 
@@ -99,7 +99,7 @@ export function checkById(id: string): Check<CheckFacts> {
 }
 
 /** Runs one check. An exception becomes a `skipped` or `unknown` finding. */
-export function findingOf(judge: Check<CheckFacts>['judge'], facts: CheckFacts): Finding {
+export function runCheck(judge: Check<CheckFacts>['judge'], facts: CheckFacts): Finding {
   try {
     return judge(facts);
   } catch (error) {

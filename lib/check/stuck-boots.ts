@@ -1,5 +1,5 @@
 import { resourceDefinitions, vip } from '../cluster/configuration/resources';
-import { latestOperation, type OperationRecord, operations } from '../cluster/state/history';
+import { endedOperations, latestOperation, type OperationRecord } from '../cluster/state/history';
 import { type ClusterLog, clusterLog, mergeHistory } from '../cluster/state/log';
 import { type Finding, mergeFindings, ok, warning } from '../findings/finding';
 import { type Command, onlyIf, type Remedy, remedy } from '../findings/remedy';
@@ -58,7 +58,7 @@ export async function findStuckBoots(cluster: Cluster | undefined, sources: Boot
   const log = await sources.log(cluster);
   const move = recordedMove(cluster, log, cluster.node);
   if (!move) throw new NotApplicable('the cluster has no takeover on record');
-  const outages = outagesSince(move, mergeHistory(operations(cluster.cib), log));
+  const outages = outagesSince(move, mergeHistory(endedOperations(cluster.cib), log));
   const backAt = Math.max(...outages.map(({ ended }) => ended));
   const age = sources.now() - backAt;
   if ((await sources.site()).recordsNoStatus) throw new NotApplicable(unrecorded);

@@ -9,7 +9,7 @@ interface Facts {
 }
 
 /** Completes the shortened exit reasons in the facts of `status` or `check`, with one search of this node's log. Never throws. */
-export async function withWholeReasons<T extends Facts>(facts: T, deadline: Deadline): Promise<T> {
+export async function withFullExitReasons<T extends Facts>(facts: T, deadline: Deadline): Promise<T> {
   const cluster = valueIfKnown(facts.cluster);
   if (!cluster) return facts;
   const { log } = facts;

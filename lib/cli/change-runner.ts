@@ -1,4 +1,4 @@
-import { findingText, type Message, observed, summaryOf } from '../findings/finding';
+import { findingText, type Message, summaryOf, toObservation } from '../findings/finding';
 import { staticHostname } from '../host/names/static-hostname';
 import { maskKeys } from '../ocf/secrets';
 import type { Options } from '../options';
@@ -102,7 +102,7 @@ export class ChangeRunner {
     const { nothingToDo, result, switches = [] } = change;
     const warnings = [...(change.warnings ?? []), ...(nothingToDo === undefined ? callerWarnings(switches) : [])];
     const deferred = (!flags.dryRun && !flags.json && change.afterwards) || [];
-    for (const one of warnings) session.say(observed(deferred.includes(one) ? summaryOf(one) : one), 'warning: ');
+    for (const one of warnings) session.say(toObservation(deferred.includes(one) ? summaryOf(one) : one), 'warning: ');
     if (flags.dryRun) {
       this.printLast((flags.json && change.planAsJson?.(warnings)) || change.plan);
     } else if (flags.json && result) {

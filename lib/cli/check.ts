@@ -1,5 +1,12 @@
 import type { Command } from 'commander';
-import { type CheckFacts, type CheckResult, checkGroups, exitCodeOf, gatherSiteFacts, inspect } from '../check/inspect';
+import {
+  type CheckFacts,
+  type CheckResult,
+  checkGroups,
+  exitCodeOf,
+  gatherSiteFacts,
+  runChecks,
+} from '../check/inspect';
 import { awaitJoin } from '../cluster/state/joining';
 import { adviceText, distinct, type Finding, findingText, partsOf, severities } from '../findings/finding';
 import { localClusterShell } from '../findings/remedy';
@@ -20,7 +27,7 @@ export function addCheckCommand(program: Command): void {
   addReadOnlyCommand(program, 'check', description, exitCodes, async ({ json, all, verbose }) => {
     await awaitJoin(printToStderr);
     const facts = await gatherSiteFacts();
-    const results = inspect(facts);
+    const results = runChecks(facts);
     const terminal = standardTerminal(process.stdout);
     const shown = verbose ? 'evidence' : all ? 'all' : 'found';
     const text = json ? resultsAsJson(results, facts) : describeResults(withAdvice(results, facts), terminal, shown);
@@ -73,12 +80,12 @@ function withoutRepeats(result: Row, all: readonly Row[]): Row {
     return first === result ? part : { severity: part.severity, evidence: `see ${first.id}` };
   });
   if (parts[0] === result) return result;
-  const once = reasonsOnce([]);
+  const once = reasonDeduplicator([]);
   return { ...result, parts: distinct(parts).map((part) => ({ ...part, evidence: once(part.evidence) })) };
 }
 
 /** Returns a function that leaves only the id of an exit reason that it has seen before, or that is in one of the `notes`. */
-export function reasonsOnce(notes: readonly Finding[]): (text: string) => string {
+export function reasonDeduplicator(notes: readonly Finding[]): (text: string) => string {
   const said = notes.map(({ evidence }) => evidence);
   return (text) => {
     const [reason, id] = /(\[[a-z-]+\]) .*/.exec(text) ?? [];

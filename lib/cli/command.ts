@@ -6,7 +6,7 @@ import { checkOptionValues, moveSubcommandFirst } from './arguments';
 import { printToStderr, standardTerminal, waitingLine } from './terminal';
 
 /** Exit codes of both programs. */
-export const exit = { done: 0, failed: 1, refused: 2 } as const;
+export const ExitCode = { done: 0, failed: 1, refused: 2 } as const;
 
 /** The exit code of a read-only command that could not check anything. */
 const exitNotChecked = 3;
@@ -39,12 +39,12 @@ export async function runProgram(program: Command, args: readonly string[]): Pro
   waitingLine.showOn(standardTerminal(process.stderr));
   try {
     await program.parseAsync(moveSubcommandFirst(program, args), { from: 'user' });
-    return Number(process.exitCode ?? exit.done);
+    return Number(process.exitCode ?? ExitCode.done);
   } catch (error) {
     // commander's errors carry an exit code, which is 0 for --help and --version.
     const code = (error as { exitCode?: unknown }).exitCode;
     if (typeof code !== 'number') throw error;
-    return code === 0 ? exit.done : exit.refused;
+    return code === 0 ? ExitCode.done : ExitCode.refused;
   } finally {
     waitingLine.showOn(undefined);
   }

@@ -1,11 +1,11 @@
 import * as former from '../check/compat';
-import { type CheckFacts, checkById, findingOf } from '../check/inspect';
+import { type CheckFacts, checkById, runCheck } from '../check/inspect';
 import { valueOrSkip } from '../inspection/fact';
 import { optionalTools, requiredTools } from '../inspection/facts/tools';
 import { caSignatureFinding } from '../inspection/rules/certificates';
 import { bannedNodesFinding } from '../inspection/rules/group';
 import { databaseToolFinding, toolFinding } from '../inspection/rules/host';
-import { sameDataSetFinding, twoNodesFinding, versionFinding } from '../inspection/rules/nodes';
+import { nodeCountFinding, sameDataSetFinding, versionFinding } from '../inspection/rules/nodes';
 import { attributesFinding, siteFinding } from '../inspection/rules/xcat';
 import type { StepId } from '../journal/journal';
 
@@ -19,32 +19,32 @@ const formerChecks: Record<string, CheckAlias> = {
   'tools-required': ['host', ['tools-installed'], ({ tools }) => toolFinding(valueOrSkip(tools), requiredTools, true)],
   'tools-useful': ['host', ['tools-installed'], ({ tools }) => toolFinding(valueOrSkip(tools), optionalTools, false)],
   'tools-database': ['host', ['tools-installed'], databaseToolFinding],
-  'cluster-quorum': ['cluster', ['cluster-in-charge'], former.quorum],
-  'cluster-standby': ['cluster', ['cluster-nodes'], former.standby],
-  'cluster-maintenance': ['cluster', ['cluster-in-charge', 'cluster-nodes'], former.maintenance],
-  'fencing-running': ['fencing', ['fencing-failures'], former.fencingDevices],
-  'fencing-history': ['fencing', ['fencing-failures'], former.fencingHistory],
+  'cluster-quorum': ['cluster', ['cluster-in-charge'], former.quorumCheck],
+  'cluster-standby': ['cluster', ['cluster-nodes'], former.standbyCheck],
+  'cluster-maintenance': ['cluster', ['cluster-in-charge', 'cluster-nodes'], former.maintenanceCheck],
+  'fencing-running': ['fencing', ['fencing-failures'], former.fencingDevicesCheck],
+  'fencing-history': ['fencing', ['fencing-failures'], former.fencingHistoryCheck],
   'group-kept-off': ['group', ['group-nodes'], bannedNodesFinding],
-  'group-managed': ['group', ['cluster-in-charge'], former.groupManaged],
-  'storage-writable': ['storage', ['storage-access'], former.storageWritable],
-  'data-paths': ['data', ['data-set'], former.dataPaths],
-  'data-detached': ['data', ['data-attached'], former.onPassiveNode],
-  'nodes-joined': ['nodes', ['group-nodes'], twoNodesFinding],
+  'group-managed': ['group', ['cluster-in-charge'], former.groupManagedCheck],
+  'storage-writable': ['storage', ['storage-access'], former.storageWritableCheck],
+  'data-paths': ['data', ['data-set'], former.dataPathsCheck],
+  'data-detached': ['data', ['data-attached'], former.passiveNodeCheck],
+  'nodes-joined': ['nodes', ['group-nodes'], nodeCountFinding],
   'nodes-set': ['nodes', ['nodes-agree'], sameDataSetFinding],
   'nodes-xcat-version': ['nodes', ['nodes-versions'], (facts) => versionFinding(facts, 'xcatVersion')],
   'nodes-distribution': ['nodes', ['nodes-versions'], (facts) => versionFinding(facts, 'distribution')],
   'nodes-database-version': ['nodes', ['nodes-versions'], (facts) => versionFinding(facts, 'databaseVersion')],
-  'vip-absent': ['network', ['vip-held'], former.onPassiveNode],
-  'hosts-vip': ['names', ['names-resolution'], former.hostsEntry],
-  'cfgloc-engine': ['database', ['database-cfgloc'], former.cfglocEngine],
-  'cfgloc-host': ['database', ['database-cfgloc'], former.cfglocHost],
+  'vip-absent': ['network', ['vip-held'], former.passiveNodeCheck],
+  'hosts-vip': ['names', ['names-resolution'], former.hostsEntryCheck],
+  'cfgloc-engine': ['database', ['database-cfgloc'], former.cfglocEngineCheck],
+  'cfgloc-host': ['database', ['database-cfgloc'], former.cfglocHostCheck],
   'site-master': ['xcat', ['tables-address'], (facts) => siteFinding(facts, 'master')],
   'site-nameservers': ['xcat', ['tables-address'], (facts) => siteFinding(facts, 'nameservers')],
   'site-dhcpinterfaces': ['xcat', ['tables-address'], (facts) => siteFinding(facts, 'dhcpinterfaces')],
   'networks-tftpserver': ['xcat', ['tables-address'], columns('networks', 'tftpserver')],
   'networks-servers': ['xcat', ['tables-address'], columns('networks', 'dhcpserver', 'nameservers')],
   'noderes-servers': ['xcat', ['tables-address'], columns('noderes', 'xcatmaster', 'tftpserver', 'nfsserver')],
-  'services-stopped': ['services', ['services-running'], former.onPassiveNode],
+  'services-stopped': ['services', ['services-running'], former.passiveNodeCheck],
   'certificates-pair': ['certificates', ['certificates-there'], caSignatureFinding],
 };
 
@@ -62,7 +62,7 @@ function columns(table: string, ...names: string[]): former.LegacyCheck {
 export function checkAliases(facts: CheckFacts) {
   return Object.entries(formerChecks).map(([id, [group, replacedBy, judge]]) => {
     const successor = checkById(replacedBy[0]);
-    return { ...findingOf(() => judge(facts, successor.judge), facts), id, group, replacedBy };
+    return { ...runCheck(() => judge(facts, successor.judge), facts), id, group, replacedBy };
   });
 }
 

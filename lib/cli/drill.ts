@@ -1,11 +1,11 @@
 import { Drill, type DrillReport, stepTitles } from '../failover/drill/drill';
 import type { DrillPlan } from '../failover/drill/plan';
-import { findingText, type Message, observed } from '../findings/finding';
+import { findingText, type Message, toObservation } from '../findings/finding';
 import { remedyLines } from '../findings/render';
 import type { Options } from '../options';
 import { pathsDetachedBy } from './caller-directories';
 import type { ChangeRunner } from './change-runner';
-import { exit } from './command';
+import { ExitCode } from './command';
 import { jsonText } from './json';
 
 /** Runs the planned `xcatha-failover --drill`, and sets the exit code. @throws Failure as Drill.run. */
@@ -25,7 +25,7 @@ export function performDrill(
       driver.conclude(`\n${describeDrill(report)}`);
       const steps = report.steps.map((step) => ({ ...step, detail: findingText(step.detail) }));
       if (json) driver.printLast(jsonText({ ...report, steps }));
-      if (report.result !== 'passed') process.exitCode = exit.failed;
+      if (report.result !== 'passed') process.exitCode = ExitCode.failed;
     },
     planAsJson: () => jsonText(planAsJson(plan)),
   });
@@ -48,8 +48,8 @@ export function describeDrill({ result, from, to, activeNode, steps, services, u
   const mark = (outcome: string): string => (outcome === 'failed' ? 'FAILED' : outcome).padEnd(8);
   const asked: Readonly<Record<string, string>> = { prove: to, 'prove-back': from };
   const lines = steps.flatMap((step) => [
-    `${mark(step.result)}${step.title} (${step.seconds.toFixed(1)} s)${step.detail && `: ${observed(step.detail).evidence}`}`,
-    ...remedyLines(observed(step.detail).remedy ?? '', { label: '        to do: ' }),
+    `${mark(step.result)}${step.title} (${step.seconds.toFixed(1)} s)${step.detail && `: ${toObservation(step.detail).evidence}`}`,
+    ...remedyLines(toObservation(step.detail).remedy ?? '', { label: '        to do: ' }),
     ...proofs
       .filter(({ node }) => node === asked[step.id])
       .map((proof) => `        ${mark(proof.result)}${proof.service.padEnd(12)} ${proof.detail}`),

@@ -9,7 +9,7 @@ import {
   withFailoverLock,
 } from '../failover/failover';
 import type { FailoverPlan } from '../failover/plan';
-import { killedProcessesWarning, requestsWarning, waitForRequests } from '../failover/requests';
+import { abortedRequestsWarning, killedProcessesWarning, waitForRequests } from '../failover/requests';
 import { type Message, messageFor } from '../findings/finding';
 import { reasonsPage } from '../findings/remedy';
 import { Failure } from '../ocf/failure';
@@ -18,7 +18,7 @@ import { pacemakerRuns } from '../pacemaker/installation';
 import { flagsOf, optionValues } from '../setup/read-options';
 import { pathsDetachedBy } from './caller-directories';
 import { ChangeRunner } from './change-runner';
-import { addOptions, exit, newProgram, runProgram } from './command';
+import { addOptions, ExitCode, newProgram, runProgram } from './command';
 import { performDrill } from './drill';
 import type { ErrorReport } from './errors';
 import type { Session } from './session';
@@ -77,7 +77,7 @@ async function failOver(driver: ChangeRunner, texts: OptionTexts): Promise<void>
 
 function describeFailure(error: unknown, hasBegun: boolean): ErrorReport {
   const id = error instanceof Failure ? error.id : '';
-  const exitCode = hasBegun && !noChangeFailureIds.includes(id) ? exit.failed : exit.refused;
+  const exitCode = hasBegun && !noChangeFailureIds.includes(id) ? ExitCode.failed : ExitCode.refused;
   const message = messageFor(error);
   if (typeof message === 'string' || !id) return { exitCode, messages: [id ? `${message} [${id}]` : message] };
   return { exitCode, messages: [message, `${reasonsPage} explains [${id}]`] };
@@ -114,7 +114,7 @@ async function preparePlan<Plan extends Pick<FailoverPlan, 'parameters' | 'stops
     // The cluster may have changed meanwhile.
     plan = await makePlan(true);
   }
-  const cutOff = [await requestsWarning(plan), await killedProcessesWarning(plan)].flatMap((text) => text ?? []);
+  const cutOff = [await abortedRequestsWarning(plan), await killedProcessesWarning(plan)].flatMap((text) => text ?? []);
   return { ...plan, warnings: [...cutOff, ...(plan.warnings ?? [])] };
 }
 

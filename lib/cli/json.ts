@@ -1,6 +1,6 @@
 import { findingText, type Message } from '../findings/finding';
 import { messageOf } from '../ocf/failure';
-import { outdatedNodes, pendingNodes } from '../runner/membership';
+import { nodesNotSetUp, outdatedNodes } from '../runner/membership';
 import { SetupFailure } from '../runner/refusal';
 import type { Reporter, StepResult } from '../runner/reporter';
 import { hasWork } from '../runner/runner';
@@ -98,7 +98,7 @@ export function firstStepAsJson(line: PlanLine, rest: string, node: string | nul
 
 /** Formats the result of a set-up. `error` is the error that ended it early, if any. */
 export function runAsJson({ context, warnings }: PreparedSetup, reporter: JsonReporter, error?: unknown): string {
-  const waitingFor = error === undefined ? [...pendingNodes(context), ...outdatedNodes(context)] : [];
+  const waitingFor = error === undefined ? [...nodesNotSetUp(context), ...outdatedNodes(context)] : [];
   return outcomeAsJson({ ...context, warnings, waitingFor }, reporter, error);
 }
 

@@ -1,6 +1,6 @@
-import { findingText, type Message, observed, summaryOf } from '../findings/finding';
+import { findingText, type Message, summaryOf, toObservation } from '../findings/finding';
 import type { Reporter, StepResult } from '../runner/reporter';
-import { clockSince, coloured, printed, type Terminal, waitingLine } from './terminal';
+import { coloured, elapsedText, formatMessage, type Terminal, waitingLine } from './terminal';
 
 /** The interval between progress lines when the output is not a terminal. */
 const plainEveryMs = 10_000;
@@ -80,12 +80,12 @@ export class ProgressReporter implements Reporter {
 
   /** Writes a permanent line. */
   line(text: string): void {
-    this.terminal.write(`${clockSince(this.started)} ${text}\n`);
+    this.terminal.write(`${elapsedText(this.started)} ${text}\n`);
     this.log(text.replace(/\x1b\[\d+m/g, ''));
   }
 
   private showWarning(message: Message): void {
-    const text = printed(observed(message), `${clockSince(this.started)} warning: `, this.terminal);
+    const text = formatMessage(toObservation(message), `${elapsedText(this.started)} warning: `, this.terminal);
     this.terminal.write(text.replace('warning:', coloured(this.terminal, 'yellow', '$&')));
   }
 }

@@ -2,19 +2,19 @@ import { resolve } from 'node:path';
 import type { Command } from 'commander';
 import { setupOrRestorePlan } from '../backup/restore/plan';
 import { type RetiredItems, retireCommand } from '../cluster/state/retired';
-import type { Retirement } from '../features/feature';
+import type { RetireFacts } from '../features/feature';
 import { retirableOptions } from '../features/features';
 import { Journal } from '../journal/journal';
 import type { Options } from '../options';
 import { checkPlan, hasWork, performRemoval, plannedWarnings } from '../runner/runner';
 import type { RemovalContext } from '../runner/step';
-import { leftToAdministrator } from '../setup/after-removal';
+import { manualCleanupWarnings } from '../setup/after-removal';
 import { removalPlan } from '../setup/plan';
 import { optionKey } from '../setup/read-options';
 import { dataLossLines, prepareRemoval } from '../setup/removal';
 import { performRetirement, prepareRetirement } from '../setup/retire/plan';
 import { closeFinishedRun, requireUndoable, rollBack, unfinishedSteps } from '../setup/setup';
-import { usedDataSet } from '../xcat/attached-data';
+import { dataSetInUse } from '../xcat/attached-data';
 import { type AffectedDir, affectedDirs, pathsDetachedBy } from './caller-directories';
 import { ChangeRunner, type PlannedChange } from './change-runner';
 import { addSubcommand } from './command';
@@ -91,7 +91,7 @@ async function removal(context: RemovalContext): Promise<PlannedChange> {
   const { node, withoutStorage, takesData, attachments, isElsewhere, others } = context;
   const checked = await checkPlan(removalPlan, context);
   const lines = planLines(checked, context);
-  const left = await leftToAdministrator(context);
+  const left = await manualCleanupWarnings(context);
   const replaced = takesData ? attachments.map(({ path }) => path) : [];
   const isLast = isElsewhere && others.length <= 1;
   const command = `xcatha-setup remove${withoutStorage ? ' --without-storage' : ''}`;
@@ -100,7 +100,7 @@ async function removal(context: RemovalContext): Promise<PlannedChange> {
     plan: describePlan(lines),
     warnings: [...(withoutStorage ? dataLossLines(context) : []), ...plannedWarnings(checked), ...left],
     afterwards: left,
-    switches: usedDataSet() ? pathsDetachedBy('pacemaker') : affectedDirs('left-behind', replaced),
+    switches: dataSetInUse() ? pathsDetachedBy('pacemaker') : affectedDirs('left-behind', replaced),
     question: confirmationPrompt,
     opening: `removing the set-up from ${node}`,
     run: (reporter, stop) => performRemoval(checked, context, reporter, stop),
@@ -166,7 +166,7 @@ function configWarnings(request: RetiredItems, file: string | undefined): string
     );
 }
 
-function closingText({ request, isActive, others }: Retirement): string {
+function closingText({ request, isActive, others }: RetireFacts): string {
   if (!isActive || others.length === 0) return 'done';
   return `done; unless you already have, run this on ${others.join(', ')} too:\n  ${retireCommand(request)}`;
 }

@@ -3,7 +3,7 @@ import type { Command } from 'commander';
 import { restoreOptions } from '../backup/restore/request';
 import { openSource } from '../backup/restore/source';
 import { awaitJoin } from '../cluster/state/joining';
-import { observed } from '../findings/finding';
+import { toObservation } from '../findings/finding';
 import { waitingFor } from '../host/waiting';
 import type { OptionTexts, SetupOptions } from '../options';
 import { inheritedOptionsText } from '../setup/known-options';
@@ -51,6 +51,6 @@ async function optionsFor(
   if (backup) say(`the backup ${path} is intact; it was made on ${backup.node} at ${backup.created}`);
   await awaitJoin(say);
   return restoreOptions(source, given, ({ taken }) => {
-    for (const one of taken) say(observed(inheritedOptionsText(one)));
+    for (const one of taken) say(toObservation(inheritedOptionsText(one)));
   });
 }

@@ -8,7 +8,7 @@ import { openSyslog } from '../host/syslog';
 import { errnoOf } from '../ocf/failure';
 import { type Log, noLog } from '../ocf/log';
 import { maskKeys } from '../ocf/secrets';
-import { printed, standardTerminal, type Terminal, waitingLine } from './terminal';
+import { formatMessage, standardTerminal, type Terminal, waitingLine } from './terminal';
 
 const interruptions = ['SIGINT', 'SIGTERM'] as const;
 /** The delay before retrying a write to a full pipe. */
@@ -50,7 +50,7 @@ export class Session {
 
   /** Writes a message to standard error. */
   readonly say = (message: Message, kind = ''): void => {
-    this.stderr.write(printed(message, `${this.program}: ${kind}`, this.stderr));
+    this.stderr.write(formatMessage(message, `${this.program}: ${kind}`, this.stderr));
   };
 
   /** Shows only warnings and errors, such as the rare but important ones about the owner record. */

@@ -1,29 +1,29 @@
 import { setupOrRestorePlan } from '../backup/restore/plan';
 import { groupId } from '../cluster/configuration/model';
-import { observed } from '../findings/finding';
+import { toObservation } from '../findings/finding';
 import { type Remedy, remedy } from '../findings/remedy';
 import { remedyLines } from '../findings/render';
 import { remountAdvice } from '../inspection/rules/mounts';
 import type { SetupOptions } from '../options';
-import { outdatedNodesText, pendingNodes, waitsForOtherNodes } from '../runner/membership';
+import { nodesNotSetUp, outdatedNodesText, waitsForOtherNodes } from '../runner/membership';
 import { Refusal, XcatMissing } from '../runner/refusal';
 import { hasWork, performPlan } from '../runner/runner';
 import { type PreparationStep, StepPlan } from '../runner/step';
-import { hasNoComputeNodes, installMissingXcat, installTitle, type PreparedSetup, prepare } from '../setup/setup';
-import { usedDataSet } from '../xcat/attached-data';
+import { hasNoComputeNodes, installMissingXcat, installTitle, type PreparedSetup, prepareSetup } from '../setup/setup';
+import { dataSetInUse } from '../xcat/attached-data';
 import { installCommand } from '../xcat/installation';
 import { type AffectedDir, affectedDirs, pathsDetachedBy } from './caller-directories';
 import type { ChangeRunner, PlannedChange } from './change-runner';
 import { firstStepAsJson, outcomeAsJson, planAsJson, runAsJson } from './json';
 import { confirmationPrompt, describePlan, planLines } from './plan';
-import { printed, proseWidth } from './terminal';
+import { formatMessage, proseWidth } from './terminal';
 
 /**
  * Plans and runs a set-up or a restore. Its steps can only be planned once xCAT is installed and the shared directory is mounted, so each
  * of those may come first as a change of its own. A dry run then shows only that.
  */
 export async function performSetup(driver: ChangeRunner, options: SetupOptions): Promise<void> {
-  const makePlan = () => prepare(options, setupOrRestorePlan, driver.session.log);
+  const makePlan = () => prepareSetup(options, setupOrRestorePlan, driver.session.log);
   const first = await makePlan().catch(async (error: unknown) => {
     if (!(error instanceof XcatMissing) || options.xcatInstall === undefined) throw error;
     await driver.carryOut(installation(installCommand(options.xcatInstall)));
@@ -82,7 +82,7 @@ async function runSteps(driver: ChangeRunner, prepared: PreparedSetup): Promise<
     name: context.options.restore ? 'the restore' : 'the set-up',
     plan:
       describePlan(planLines(checked, context)) +
-      prepared.notes.map((note) => printed(observed(note), '   note: ', stdout)).join(''),
+      prepared.notes.map((note) => formatMessage(toObservation(note), '   note: ', stdout)).join(''),
     warnings: prepared.warnings,
     switches: switchedPaths(prepared),
     question: questionOf(prepared),
@@ -103,7 +103,7 @@ function switchedPaths({ context: { options, mode, attachments, newShares } }: P
   if (options.former) return pathsDetachedBy('pacemaker');
   if (mode !== 'create') return affectedDirs('left-behind', newShares);
   // An interrupted run may have left the data attached.
-  if (usedDataSet()) return pathsDetachedBy('command');
+  if (dataSetInUse()) return pathsDetachedBy('command');
   return affectedDirs(
     'left-behind',
     attachments.map(({ path }) => path),
@@ -124,7 +124,7 @@ function nodeRoleText({ node, mode, records, options, isNew }: PreparedSetup['co
 
 /** What the administrator does next. */
 function nextSteps({ context }: PreparedSetup): Remedy {
-  const names = pendingNodes(context).join(', ');
+  const names = nodesNotSetUp(context).join(', ');
   if (context.options.restore && context.registered) {
     const watch = remedy`the cluster starts the management node; watch it with ${{ command: 'xcatha-setup status' }}`;
     return [watch, names && `then run xcatha-setup on ${names}`];

@@ -1,10 +1,10 @@
 import type { Command } from 'commander';
 import { awaitJoin } from '../cluster/state/joining';
-import { type Message, observed, reworded } from '../findings/finding';
+import { type Message, reworded, toObservation } from '../findings/finding';
 import type { OptionTexts, SetupOptions } from '../options';
 import { Refusal } from '../runner/refusal';
 import { completeOptions, inheritedOptionsText } from '../setup/known-options';
-import { lacksRequired, readOptions } from '../setup/read-options';
+import { lacksRequiredOption, readOptions } from '../setup/read-options';
 import { withFormerAddress } from '../setup/resolve-options';
 import { addBackupCommand } from './backup';
 import { ChangeRunner } from './change-runner';
@@ -93,8 +93,8 @@ export function setupCommand(): Command {
 async function allOptions(given: OptionTexts, say: (message: Message) => void): Promise<SetupOptions> {
   await awaitJoin(say);
   const { texts, taken } = await completeOptions(given);
-  for (const one of taken) say(observed(inheritedOptionsText(one)));
-  if (lacksRequired(texts))
+  for (const one of taken) say(toObservation(inheritedOptionsText(one)));
+  if (lacksRequiredOption(texts))
     say('found no earlier set-up; to take its options, run this as root on a node that has joined the cluster');
   return readOptions(texts);
 }

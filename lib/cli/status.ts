@@ -4,15 +4,15 @@ import { buildStatusReport, type GroupState, type StatusReport, statusCode, stat
 import { isInTransition } from '../cluster/state/status';
 import { adviceText, ageText, type Finding, findingText, listText, partsOf, severities } from '../findings/finding';
 import { render } from '../findings/render';
-import { reasonFinding } from '../inspection/rules/group-state';
+import { exitReasonFinding } from '../inspection/rules/group-state';
 import { replicationText } from '../inspection/rules/replication';
 import { shortened } from '../ocf/failure';
 import { maskKeys } from '../ocf/secrets';
-import { eventTimeText, isConfirmation } from '../pacemaker/fencing/history';
+import { eventTimeText, isManualFence } from '../pacemaker/fencing/history';
 import { localTime } from '../pacemaker/time';
 import { type Readiness, readinessText, stateTexts } from '../readiness/verdict';
 import { groupedBy } from '../xcat/references/change';
-import { colours, reasonsOnce } from './check';
+import { colours, reasonDeduplicator } from './check';
 import { addReadOnlyCommand } from './command';
 import { publishFile, statusAsMetrics } from './metrics';
 import { coloured, print, proseWidth, standardTerminal, type Terminal } from './terminal';
@@ -63,10 +63,10 @@ const finding = (severity: Finding['severity'], evidence: string): Finding => ({
 export function describeStatus(report: StatusReport, terminal: Terminal, now: Date): string {
   const { state, nodes, thisNode, lastMove } = report;
   const notes = report.notes.map((note): Finding => ({ ...finding('warning', ''), ...note }));
-  const once = reasonsOnce(notes);
+  const once = reasonDeduplicator(notes);
   const rows: Readonly<Record<string, readonly Line[]>> = {
     'management node': [headline(report, now)],
-    degraded: report.degraded.map((text) => reasonFinding(once(text), / on (\S+): /.exec(text)?.[1])),
+    degraded: report.degraded.map((text) => exitReasonFinding(once(text), / on (\S+): /.exec(text)?.[1])),
     // In an outage, a note has the next step.
     failed: report.failures
       .map(once)
@@ -186,7 +186,7 @@ function placeText({ role, node, managed }: { role: string; node: string | undef
 
 function fencingLine(event: StatusReport['fencing'][number]): string {
   const { target, action, status } = event;
-  return `${eventTimeText(event)}: ${action} of ${target}: ${isConfirmation(event) ? 'confirmed by an administrator' : status}`;
+  return `${eventTimeText(event)}: ${action} of ${target}: ${isManualFence(event) ? 'confirmed by an administrator' : status}`;
 }
 
 /** What no monitor has reported yet, then all services by state. */
@@ -198,7 +198,7 @@ function serviceMessages({ state, services, members, degraded, activeNode, thisN
   const unreported = texts.filter((text) => !degraded.some((line) => line.includes(text)));
   const settled = services.filter(({ problem }) => !(isChanging && problem));
   const listing = byState(settled.map(({ name, problem }) => [problem ? 'faulty' : 'running', name]));
-  return [...unreported.map((text) => reasonFinding(text, thisNode)), listing];
+  return [...unreported.map((text) => exitReasonFinding(text, thisNode)), listing];
 }
 
 function dataMessage({ directory, owner, storageProblem, activeNode, mountedElsewhere }: StatusReport): Line {

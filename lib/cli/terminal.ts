@@ -1,5 +1,5 @@
 import type { Message } from '../findings/finding';
-import { plainWidth, render } from '../findings/render';
+import { nonTerminalWidth, render } from '../findings/render';
 import { writeFully } from '../host/files/output';
 import { waitingText } from '../host/waiting';
 import { errnoOf, messageOf } from '../ocf/failure';
@@ -24,17 +24,17 @@ export function standardTerminal(stream: NodeJS.WriteStream): Terminal {
     interactive,
     colour: interactive && !process.env.NO_COLOR,
     // A terminal that does not know its size reports 0.
-    columns: stream.columns || plainWidth,
+    columns: stream.columns || nonTerminalWidth,
   };
 }
 
 /** The column at which prose is wrapped. */
 export function proseWidth({ interactive, columns }: Terminal): number {
-  return interactive ? columns : plainWidth;
+  return interactive ? columns : nonTerminalWidth;
 }
 
 /** A message as text for a terminal or file. A plain string, such as an error in an option, stays one line. */
-export function printed(message: Message, label: string, terminal: Terminal): string {
+export function formatMessage(message: Message, label: string, terminal: Terminal): string {
   if (typeof message === 'string') return `${label}${message}\n`;
   return `${render(message, { label, width: proseWidth(terminal) }).join('\n')}\n`;
 }
@@ -49,7 +49,7 @@ export function coloured(terminal: Terminal, colour: keyof typeof codes, text: s
 /** Writes a message of xcatha-setup to standard error, in a command that has no Session. */
 export function printToStderr(message: Message, label = 'xcatha-setup: '): void {
   waitingLine.beforeOutput('\n');
-  process.stderr.write(maskKeys(printed(message, label, standardTerminal(process.stderr))));
+  process.stderr.write(maskKeys(formatMessage(message, label, standardTerminal(process.stderr))));
 }
 
 /**
@@ -104,7 +104,7 @@ class WaitingLine {
     // A line that wraps could not be erased. The title is cut first, but keeps its beginning.
     const width = this.terminal.columns - 1;
     const detail = `${maskKeys((performance.now() - at < freshMs && text) || redact(waitingText()) || text || 'working')} ...`;
-    const head = `${clockSince(since)} ${title}`.slice(0, Math.max(30, width - detail.length - 2));
+    const head = `${elapsedText(since)} ${title}`.slice(0, Math.max(30, width - detail.length - 2));
     this.terminal.write(erase + `${head}${title && ': '}${detail}`.replace(/[^ -~]/g, ' ').slice(0, width));
     this.isShown = true;
   }
@@ -113,6 +113,6 @@ class WaitingLine {
 /** The line on standard error. Whatever writes to either standard stream tells it first. */
 export const waitingLine = new WaitingLine();
 
-export function clockSince(started: number): string {
+export function elapsedText(started: number): string {
   return `${((performance.now() - started) / 1000).toFixed(1).padStart(6)} s`;
 }

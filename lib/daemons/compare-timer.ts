@@ -7,14 +7,14 @@ import type { AnsweredRequests } from '../readiness/answer';
 import { loadCached, stateDirectory } from '../readiness/cache';
 import { refreshReport } from '../readiness/comparison/refresh';
 import {
-  isIncomplete,
+  needsRetest,
   readRequests,
-  readTestRequests,
+  readTestDemands,
   readVerdicts,
   staleSeconds,
   type Verdict,
 } from '../readiness/messages';
-import { usedDataSet } from '../xcat/attached-data';
+import { dataSetInUse } from '../xcat/attached-data';
 import { pathsWithListing, unmergedFilesText } from '../xcat/records/listings';
 import { isSetUp } from '../xcat/records/local-data-set';
 
@@ -37,7 +37,7 @@ export async function runCompareTimer(say: (line: string) => void): Promise<void
 
 /** A passive node keeps its exports withdrawn. The active one does what the set-up of another node asks for. */
 async function doDutyOfRole(say: (line: string) => void): Promise<void> {
-  if (usedDataSet() === undefined) return (await import('./passive-exports.js')).withdrawStaleExports(say);
+  if (dataSetInUse() === undefined) return (await import('./passive-exports.js')).withdrawStaleExports(say);
   const { serveRequests: serve } = await import('../runner/relay/channel.js');
   await serve(async (node, request) => (await import('../setup/relay/requests.js')).handleRequest(node, request));
 }
@@ -47,7 +47,7 @@ async function compareAndTest(say: (line: string) => void): Promise<void> {
   attempt(() => mkdirSync(stateDirectory, { recursive: true, mode: 0o700 }));
   const deadline = Deadline.in(limitMs);
   const forTest = deadline.reserving(comparisonMs);
-  const attached = usedDataSet();
+  const attached = dataSetInUse();
   try {
     if (attached) await answerPassiveNodes(attached.since ?? 0, forTest);
     else await testIfDue(say, forTest);
@@ -58,7 +58,7 @@ async function compareAndTest(say: (line: string) => void): Promise<void> {
 
 async function testIfDue(say: (line: string) => void, deadline: Deadline): Promise<void> {
   const last = [...(await readVerdicts(deadline)).values()].find(({ boot }) => boot === bootId());
-  const demands = await readTestRequests(deadline);
+  const demands = await readTestDemands(deadline);
   if (!isReadinessTestDue(last, demands, uptimeSeconds())) return;
   // The test waits for the active node, and a check that has asked for a new listing must not wait for both.
   await succeeds(refreshReport(undefined, deadline));
@@ -67,14 +67,14 @@ async function testIfDue(say: (line: string) => void, deadline: Deadline): Promi
 }
 
 export function isReadinessTestDue(last: Verdict | undefined, demands: readonly string[], uptime: number): boolean {
-  if (!last || isIncomplete(last) || demands.some((demand) => !last.demands.includes(demand))) return true;
+  if (!last || needsRetest(last) || demands.some((demand) => !last.demands.includes(demand))) return true;
   const isSettled = last.reasons.length === 0 && last.activeAt !== undefined;
   return uptime - last.uptime >= periodSeconds[isSettled ? 'ready' : 'notReady'];
 }
 
 async function answerPassiveNodes(activeSince: number, deadline: Deadline): Promise<void> {
   const isDone = async () => {
-    if (!usedDataSet()) return true;
+    if (!dataSetInUse()) return true;
     await answerIfAsked(activeSince, deadline);
     return Object.keys(answeredSince(activeSince)?.nodes ?? {}).length > 0;
   };

@@ -56,7 +56,7 @@ const roles: Readonly<Record<string, Role>> = {
   },
   /** With `--once COMMAND`, an xCAT command saves its result before it returns. */
   async flush({ args, say }) {
-    if (args[0] === '--once') return (await import('../services/data/save-state.js')).saveCommandResult(say, args[1]);
+    if (args[0] === '--once') return (await import('../services/data/save-state.js')).flushAfterCommand(say, args[1]);
     await (await import('../shared-data/flush.js')).keepFlushing(say);
     return 0;
   },
@@ -64,7 +64,7 @@ const roles: Readonly<Record<string, Role>> = {
     await (await import('./retry.js')).retryFailedResources(say);
   },
   async ssh() {
-    await (await import('../services/ssh.js')).loadSshRules();
+    await (await import('../services/ssh.js')).loadSshNftRules();
   },
   async tidy({ say }) {
     return (await import('./boot-cleanup.js')).runBootCleanup(say);

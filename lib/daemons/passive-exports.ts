@@ -9,8 +9,8 @@ import { clusterProperty, isTrue } from '../pacemaker/cib';
 import { enabledExports, withdrawExports } from '../services/nfs/exports';
 import { withNfsSaveLock } from '../services/nfs/saved-clients';
 import { stopServer } from '../services/nfs/server';
-import { editedExports, exportsOnlyShared, nfs, reexport } from '../services/nfs/service';
-import { usedDataSet } from '../xcat/attached-data';
+import { exportsOnlyShared, hasEditedExports, nfs, reexport } from '../services/nfs/service';
+import { dataSetInUse } from '../xcat/attached-data';
 import { activeOnlyServices } from './passive-node';
 
 const limitMs = 60_000;
@@ -25,18 +25,18 @@ export async function withdrawStaleExports(say: (line: string) => void): Promise
   const units = nfs.units();
   const [server] = units;
   if (server === undefined) return;
-  const isEnabledInVain = async () => editedExports() && exportsOnlyShared() && isEnabledAtBoot(server, deadline);
+  const isEnabledInVain = async () => hasEditedExports() && exportsOnlyShared() && isEnabledAtBoot(server, deadline);
   if (configuredExports().length + currentExports().length === 0 && !(await isEnabledInVain())) return;
   const places = await placesOfActiveNode();
   const isStale = ({ path }: NfsExport) => isBelow(path, places);
   // A start of the management node takes the lock before it installs its exports.
   await withNfsSaveLock(deadline, async () => {
-    if (places.length === 0 || usedDataSet()) return;
+    if (places.length === 0 || dataSetInUse()) return;
     const lines = enabledExports(places);
     if (lines.length > 0) await withdrawExports(places);
     for (const line of lines) say(`nfs: export withdrawn, because this node is passive: ${line}`);
     if (currentExports().some(isStale)) await reexport(deadline);
-    if (!(await isEnabledInVain()) || usedDataSet()) return;
+    if (!(await isEnabledInVain()) || dataSetInUse()) return;
     await stopServer(units, deadline);
     await disableAtBoot(units, deadline);
     say(`${server}: stopped, and disabled at boot; the cluster manages it`);

@@ -1,7 +1,7 @@
 import { registeredParameters } from '../cluster/state/group';
 import { lockHolder } from '../host/lock';
 import { isEnabledAtBoot } from '../host/programs/units';
-import { attachmentState } from '../host/storage/shared-path';
+import { sharedPathState } from '../host/storage/shared-path';
 import { configuredSettings } from '../inspection/facts/settings';
 import { lockFile } from '../journal/journal';
 import { Deadline } from '../ocf/deadline';
@@ -9,18 +9,18 @@ import { savedCib } from '../pacemaker/access';
 import { pacemakerRuns } from '../pacemaker/installation';
 import type { ServiceName } from '../services/catalogue';
 import { requestedByParameters, serviceResources } from '../services/required/managed-services';
-import { usedDataSet } from '../xcat/attached-data';
+import { dataSetInUse } from '../xcat/attached-data';
 import { isSetUp } from '../xcat/records/local-data-set';
 
 /** The services that the cluster runs elsewhere, if this is a passive node. Works before Pacemaker has started. Throws system errors. */
 export async function activeOnlyServices(): Promise<ServiceName[]> {
-  if (usedDataSet() !== undefined || !isSetUp()) return [];
+  if (dataSetInUse() !== undefined || !isSetUp()) return [];
   // A rollback or removal restarts the node's own services.
   if (lockHolder(lockFile) !== undefined) return [];
   if (!pacemakerRuns() && !(await isEnabledAtBoot('pacemaker', Deadline.in(10_000)))) return [];
   const cib = await savedCib();
   // Check the mounts and links too, because the agents' run state is in another directory if Pacemaker sets HA_RSCTMP.
-  if (configuredSettings(cib)?.attachments.some((one) => attachmentState(one) === 'attached')) return [];
+  if (configuredSettings(cib)?.attachments.some((one) => sharedPathState(one) === 'attached')) return [];
   const parameters = (cib && registeredParameters(cib)) ?? {};
   return serviceResources.flatMap((id) => (id in parameters ? requestedByParameters(parameters[id]) : []));
 }

@@ -70,7 +70,7 @@ export function dueRetry(
   const dataNode = resources.find(({ id }) => id === shareddata.name)?.nodes[0];
   const stopped = stoppedResources(resources, dataNode !== undefined);
   if (!all.some(({ resource }) => stopped.includes(resource))) return nothing;
-  const transient = all.filter(({ exitReason }) => isTransient(exitReason));
+  const transient = all.filter(({ exitReason }) => isTransientFailure(exitReason));
   // A failure in the future comes from a wrong clock, and must not delay anything.
   const isOlder = (at: number, pause: number): boolean => now - at >= pause || at > now;
   // Nothing is being served, so a retry disturbs nothing: each node clears its own bans.
@@ -109,7 +109,7 @@ function stoppedResources(resources: readonly ResourceStatus[], hasData: boolean
 }
 
 /** Whether a retry might succeed, by the exit reason. An action that was killed has none, and counts as transient. */
-export function isTransient(reason: string): boolean {
+export function isTransientFailure(reason: string): boolean {
   const id = idOfReason(reason);
   return id === undefined || exitReasons[id].isRetried;
 }

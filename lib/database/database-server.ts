@@ -23,7 +23,7 @@ import { type DatabaseConnection, parseConnection, readCfgloc } from '../xcat/cf
 import { serverPathsOf } from '../xcat/database-servers';
 import { isSetUp } from '../xcat/records/local-data-set';
 import type { Database, DatabaseContext } from './database';
-import { diagnoseDatabase, isStillUndecided } from './diagnosis';
+import { diagnoseDatabase, isDiagnosisPending } from './diagnosis';
 import {
   gatherServerFacts,
   pendingConfigError,
@@ -233,7 +233,7 @@ async function monitor(
   }
   if (facts.mistake !== server.mistake) attempt(() => memory.remember(resource, { ...server, mistake: facts.mistake }));
   if (connection && !facts.problem) facts = { ...facts, mistake: await pendingConfigError(connection, context) };
-  const isTimed = isStillUndecided(facts) && !facts.lock;
+  const isTimed = isDiagnosisPending(facts) && !facts.lock;
   if (connection && !isTimed) clearStall('database');
   const standstill = isTimed ? recordStall('database', progressMarker(context)) : undefined;
   const diagnosis = diagnoseDatabase({ ...facts, standstill, load: facts.problem && measuredLoad() });

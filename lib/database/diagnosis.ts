@@ -32,7 +32,7 @@ interface DatabaseRow extends Row<DatabaseFacts> {
 const is = (problem: Problem | undefined, ...ids: ReasonId[]) => problem && ids.includes(problem.id) && problem;
 
 /** Whether the server has given neither an answer nor evidence of a failure. */
-export function isStillUndecided({ problem, isRestarting }: DatabaseFacts): boolean {
+export function isDiagnosisPending({ problem, isRestarting }: DatabaseFacts): boolean {
   return problem !== undefined && Boolean(isRestarting || is(problem, 'db-waits', 'db-starting'));
 }
 
@@ -50,7 +50,7 @@ export const diagnosisTable: readonly DatabaseRow[] = [
     monitor: 1,
     start: 'fails',
     ids: ['db-silent'],
-    reason: (facts) => isStillUndecided(facts) && facts.standstill?.isTooLong && waitText(facts),
+    reason: (facts) => isDiagnosisPending(facts) && facts.standstill?.isTooLong && waitText(facts),
   },
   {
     when: 'It is recovering, or systemd is starting or stopping it',

@@ -1,4 +1,4 @@
-import { addressesOf } from '../host/names/resolver';
+import { resolveHosts } from '../host/names/resolver';
 import { familyOf, sameIp, sameNetwork } from '../host/network/ip-address';
 import type { Deadline } from '../ocf/deadline';
 
@@ -24,7 +24,7 @@ export async function virtualListenAddresses(
   const wanted: string[] = [];
   for (const listener of listeners) {
     const isName = familyOf(listener) === undefined && !['*', 'localhost'].includes(listener);
-    const addresses = isName ? await addressesOf([listener], deadline) : [listener];
+    const addresses = isName ? await resolveHosts([listener], deadline) : [listener];
     const beside = virtual.filter(({ ip, prefix }) => addresses.some((address) => sameNetwork(ip, address, prefix)));
     wanted.push(...(beside.length > 0 ? beside.map(({ ip }) => ip) : [listener]));
   }

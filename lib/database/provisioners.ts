@@ -1,12 +1,12 @@
 import type { ServerEngine } from '../xcat/database-servers';
 import type { DatabaseEngine } from '../xcat/layout';
-import { mariadbProvision } from './mariadb/provision';
-import { postgresqlProvision } from './postgresql/provision';
+import { mariadbProvisioner } from './mariadb/provision';
+import { postgresqlProvisioner } from './postgresql/provision';
 import type { ServerProvisioner } from './provision';
 
 const provisions: Readonly<Record<ServerEngine, ServerProvisioner>> = {
-  postgresql: postgresqlProvision,
-  mariadb: mariadbProvision,
+  postgresql: postgresqlProvisioner,
+  mariadb: mariadbProvisioner,
 };
 
 /** Returns an engine's provisioning, or undefined for SQLite, which has no server. */

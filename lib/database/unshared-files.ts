@@ -1,5 +1,5 @@
 import { basename, dirname, resolve } from 'node:path';
-import { sampleText } from '../findings/finding';
+import { shortListText } from '../findings/finding';
 import { isBelow } from '../host/files/paths';
 import { errorLine } from '../host/programs/error-line';
 import { sharedStorage } from '../host/storage/storage';
@@ -49,7 +49,7 @@ export async function unsharedFiles(layout: DatabaseLayout, deadline: Deadline):
 /** For messages: `/srv/wal (symbolic link /var/lib/pgsql/data/pg_wal), ...`. */
 export function locationsText(locations: readonly FileLocation[]): string {
   const texts = locations.map(({ what, path }) => `${path} (${what})`);
-  return sampleText(texts, 5);
+  return shortListText(texts, 5);
 }
 
 /** Follows `links` from `locations`, and returns the places that are reached outside the shared paths and the shared directory. */

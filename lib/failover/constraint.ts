@@ -2,7 +2,7 @@ import { cleanupRemedy, groupId } from '../cluster/configuration/model';
 import { isSameMove, type MoveConstraint, moveConstraints, otherMoveFinding } from '../cluster/state/group';
 import { isStarted, type ResourceStatus } from '../cluster/state/status';
 import { failureOf, problem } from '../findings/finding';
-import { remedy, showFailures } from '../findings/remedy';
+import { crmMonCommand, remedy } from '../findings/remedy';
 import { dropState, loadState, storeState } from '../host/run-state';
 import { Deadline } from '../ocf/deadline';
 import { type Failure, messageOf } from '../ocf/failure';
@@ -55,7 +55,7 @@ function isLeftHere(constraint: MoveConstraint): boolean {
 }
 
 /** The move constraints in the CIB. */
-export interface Moves {
+export interface ClassifiedMoves {
   /** Expired, or left by a killed run on this node. */
   readonly leftovers: readonly MoveConstraint[];
   /** Set by somebody else for a move in progress. These must not be cleared. */
@@ -63,7 +63,7 @@ export interface Moves {
 }
 
 /** Separates what earlier moves have left from moves that are under way. */
-export function classifyMoves(cib: Cib, now = Date.now() / 1000): Moves {
+export function classifyMoves(cib: Cib, now = Date.now() / 1000): ClassifiedMoves {
   const isOver = (constraint: MoveConstraint) =>
     isLeftHere(constraint) || (constraint.ends !== undefined && constraint.ends < now);
   const all = moveConstraints(cib);
@@ -106,7 +106,7 @@ export function alreadyOnNodeFailure(node: string, resources: readonly ResourceS
   const how = missing.map(({ id, role, failed }) => (failed ? `${id} has failed` : `${id} is ${role}`));
   const what = how.length > 0 ? `${how.join(', ')} there` : 'a resource is not started there yet';
   const ids = missing.map(({ id }) => id);
-  const advice = remedy`wait until the cluster is done: ${{ command: 'crm_resource --wait' }}; or see why: ${showFailures}; and then ${cleanupRemedy(ids)}`;
+  const advice = remedy`wait until the cluster is done: ${{ command: 'crm_resource --wait' }}; or see why: ${crmMonCommand}; and then ${cleanupRemedy(ids)}`;
   return failureOf('already-there', problem(`${node} already has ${groupId}, but ${what}`, advice));
 }
 

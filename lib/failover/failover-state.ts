@@ -1,6 +1,6 @@
 import { groupId } from '../cluster/configuration/model';
 import { disabledResourceIds, type MoveConstraint, registeredParameters } from '../cluster/state/group';
-import { failureOf, headed, mergeFindings } from '../findings/finding';
+import { failureOf, mergeFindings, withHeading } from '../findings/finding';
 import { runQueries, valueIfKnown } from '../inspection/fact';
 import { type Cluster, requiredCluster } from '../inspection/facts/cluster';
 import type { Simulation } from '../inspection/facts/simulation';
@@ -12,18 +12,18 @@ import {
   startObstacle,
   takeoverObstacles,
 } from '../inspection/rules/takeover-obstacles';
-import { type DataFacts, startObstacles } from '../inspection/rules/unfinished-setup';
+import { type SetupStateFacts, startObstacles } from '../inspection/rules/unfinished-setup';
 import type { Deadline } from '../ocf/deadline';
 import { Failure } from '../ocf/failure';
 import { queryCib } from '../pacemaker/access';
-import { alreadyOnNodeFailure, classifyMoves, type Moves, requireNoOtherMove } from './constraint';
+import { alreadyOnNodeFailure, type ClassifiedMoves, classifyMoves, requireNoOtherMove } from './constraint';
 import type { FailoverAction } from './plan';
 
 /** The cluster's state, move constraints and resource parameters before a failover. */
-export interface FailoverState extends Cluster, Moves {
+export interface FailoverState extends Cluster, ClassifiedMoves {
   readonly parameters: Record<string, Record<string, string>>;
   /** The state of the data set. Looked at only if the group is down or was stopped. */
-  readonly data?: DataFacts | undefined;
+  readonly data?: SetupStateFacts | undefined;
   /** What a query of the database server has just shown. Its monitor may take another minute to report it. */
   readonly database?: Obstacle | undefined;
 }
@@ -65,7 +65,7 @@ export function isAlreadyDone({ node, situation }: FailoverState, direction: Fai
  * Checks that the cluster can move the group, and returns the possible target nodes. `forecast` is that of this move.
  * @throws Failure `move-under-way`, `already-there`, `no-quorum`, `group-unmanaged`, `group-stopped`, `node-unfit`, `no-other-node`.
  */
-export function destinations(
+export function requireTargetNodes(
   found: FailoverState,
   direction: FailoverAction,
   forecast: Simulation,
@@ -85,11 +85,11 @@ export function destinations(
   if (direction === 'deactivate') {
     const { fit, why } = failoverTargets(found, node, obstaclesOf);
     if (fit.length > 0) return fit;
-    throw failureOf('no-other-node', headed('no other node can become the management node', why));
+    throw failureOf('no-other-node', withHeading('no other node can become the management node', why));
   }
   const why = obstaclesOf(node);
   if (why.length > 0)
-    throw failureOf('node-unfit', headed(`${node} cannot become the management node`, mergeFindings(...why)));
+    throw failureOf('node-unfit', withHeading(`${node} cannot become the management node`, mergeFindings(...why)));
   // crm_resource refuses to move a group to its current node, even if the group is only partly started.
   const places = new Set(situation.resources.flatMap(({ nodes }) => nodes));
   if (places.size === 1 && places.has(node)) throw alreadyOnNodeFailure(node, situation.resources);

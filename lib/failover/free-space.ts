@@ -2,7 +2,7 @@ import { groupFailures } from '../cluster/state/failures';
 import { failureOf, problem } from '../findings/finding';
 import { remedy } from '../findings/remedy';
 import type { Deadline } from '../ocf/deadline';
-import { isExhausted, measureSpace } from '../shared-data/reserve';
+import { isTooFullToStart, measureSpace } from '../shared-data/reserve';
 import { engineOf } from '../xcat/layout';
 import type { FailoverState } from './failover-state';
 
@@ -15,7 +15,7 @@ export async function requireFreeSpace(cluster: FailoverState, deadline: Deadlin
   const database = engineOf(name);
   // Hung storage must not block the move: it is a good reason for one.
   const room = await measureSpace(directory, deadline).catch(() => undefined);
-  if (!(room ? isExhausted(room, database) : isReportedExhausted(cluster))) return;
+  if (!(room ? isTooFullToStart(room, database) : isReportedExhausted(cluster))) return;
   const advice = remedy`free some space there first; this shows what is used: ${{ command: `df -h ${directory}` }} ${{ command: `df -i ${directory}` }}`;
   throw failureOf(
     'no-room',

@@ -1,5 +1,5 @@
 import { detachedPaths } from '../host/storage/shared-path';
-import { usedDataSet } from '../xcat/attached-data';
+import { dataSetInUse } from '../xcat/attached-data';
 import { configurationDirectory } from '../xcat/layout';
 import { isSetUp } from '../xcat/records/local-data-set';
 
@@ -13,7 +13,7 @@ export function activeExitCode(uid: number | undefined, complain: (line: string)
     return 2 as const;
   };
   if (uid !== 0) return refuse('--is-active needs root');
-  const set = usedDataSet();
+  const set = dataSetInUse();
   if (set) return detachedPaths(set.attachments).some(({ path }) => path === configurationDirectory) ? 1 : 0;
   return isSetUp() ? 1 : refuse('this node is not set up, so it is neither active nor passive');
 }

@@ -1,4 +1,4 @@
-import { failCounts, isProbe, operations } from '../cluster/state/history';
+import { endedOperations, failCounts, isProbe } from '../cluster/state/history';
 import { type Deadline, waitUntil } from '../ocf/deadline';
 import { Failure } from '../ocf/failure';
 import { queryCib, runToolOk } from '../pacemaker/access';
@@ -31,7 +31,7 @@ export async function requireServicesOn(
   for (const target of targets) {
     if (target !== node && !isDryRun) await probe(target, found, deadline);
     const installed = target === node ? installedServices() : await servicesInstalledOn(target, deadline);
-    if (installed) requireNoneMissing(target, missingServices(services.running, services.asked, installed));
+    if (installed) requireNoMissingService(target, missingServices(services.running, services.asked, installed));
     else unknown.push(target);
   }
   return unknown;
@@ -47,7 +47,7 @@ export async function locallyMissingServices(
 }
 
 /** @throws Failure `target-incomplete` unless `missing` is empty. */
-export function requireNoneMissing(node: string, missing: readonly RequiredService[]): void {
+export function requireNoMissingService(node: string, missing: readonly RequiredService[]): void {
   if (missing.length === 0) return;
   const advice = 'install the missing packages there, or add --force to move anyway';
   throw new Failure('target-incomplete', `${node} lacks ${packagesText(missing)}: ${advice}`);
@@ -66,7 +66,7 @@ async function probe(node: string, { cib, parameters }: FailoverState, deadline:
   const resource = serviceResources.find((id) => id in parameters && !failed.some((one) => one.resource === id));
   if (resource === undefined) return;
   const probeTimes = (state: Cib) =>
-    operations(state)
+    endedOperations(state)
       .filter((one) => one.resource === resource && one.node === node && isProbe(one))
       .map(({ since }) => since);
   const before = probeTimes(cib);

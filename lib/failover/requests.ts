@@ -1,6 +1,6 @@
 import { failureOf, problem } from '../findings/finding';
 import { remedy } from '../findings/remedy';
-import { line, listOf } from '../host/files/validator';
+import { listOf, textLine } from '../host/files/validator';
 import { processesToBeKilled } from '../host/storage/disk-holders';
 import { killedProcessesText } from '../inspection/rules/data';
 import { Deadline, pollUntil } from '../ocf/deadline';
@@ -8,7 +8,7 @@ import { Failure } from '../ocf/failure';
 import { readRecords } from '../pacemaker/attribute-records';
 import { nodeAttributes } from '../pacemaker/node-attributes';
 import { publishedRequests, requestsText, runningRequests, type XcatdRequests } from '../services/xcatd/requests';
-import { usedDataSet } from '../xcat/attached-data';
+import { dataSetInUse } from '../xcat/attached-data';
 import type { FailoverPlan } from './plan';
 
 /** The active node publishes its requests every second. */
@@ -22,7 +22,7 @@ async function requestsOn({ node, isHere }: Stopping): Promise<XcatdRequests | u
 }
 
 /** The warning for a move that would cut off requests, if it would. */
-export async function requestsWarning({ stops }: Pick<FailoverPlan, 'stops'>): Promise<string | undefined> {
+export async function abortedRequestsWarning({ stops }: Pick<FailoverPlan, 'stops'>): Promise<string | undefined> {
   const requests = stops && (await requestsOn(stops));
   if (!stops || !requests?.count) return undefined;
   const effect =
@@ -33,10 +33,10 @@ export async function requestsWarning({ stops }: Pick<FailoverPlan, 'stops'>): P
 /** The warning for a move that may end processes to free the shared disk, if it may. */
 export async function killedProcessesWarning({ stops }: Pick<FailoverPlan, 'stops'>): Promise<string | undefined> {
   if (!stops) return undefined;
-  const directory = stops.isHere ? usedDataSet()?.directory : undefined;
+  const directory = stops.isHere ? dataSetInUse()?.directory : undefined;
   const processes = directory
     ? await processesToBeKilled(directory)
-    : (await readRecords(nodeAttributes.diskHolders, listOf(line), Deadline.in(5000))).get(stops.node);
+    : (await readRecords(nodeAttributes.diskHolders, listOf(textLine), Deadline.in(5000))).get(stops.node);
   return processes?.length ? `on ${stops.node}, ${killedProcessesText(processes)}` : undefined;
 }
 

@@ -4,7 +4,7 @@ import { isSameMove, moveConstraints } from '../cluster/state/group';
 import { type ClusterStatus, failedActionText, isInTransition, readClusterStatus } from '../cluster/state/status';
 import { unitFindings } from '../features/units/checks';
 import { unitStates, unitTimeouts } from '../features/units/resources';
-import { findingText, headed } from '../findings/finding';
+import { findingText, withHeading } from '../findings/finding';
 import { simulateMove } from '../inspection/facts/simulation';
 import { nodeFinding } from '../inspection/rules/takeover-obstacles';
 import { Deadline } from '../ocf/deadline';
@@ -23,7 +23,13 @@ import {
   requireNoConcurrentMove,
   requireNoOtherMove,
 } from './constraint';
-import { conflictingMoves, destinations, type FailoverState, isAlreadyDone, readFailoverState } from './failover-state';
+import {
+  conflictingMoves,
+  type FailoverState,
+  isAlreadyDone,
+  readFailoverState,
+  requireTargetNodes,
+} from './failover-state';
 import { requireFreeSpace } from './free-space';
 import { failedStopsAndFencing, newFailures, requireNoFailedStop } from './incidents';
 import { requireServicesOn } from './missing-services';
@@ -63,7 +69,7 @@ export async function planWithPacemaker(
     return { parameters, plan: cleared, currentState: standing, execute: clearLeftovers };
   }
   const forecast = await simulateMove(found, direction === 'activate' ? { to: [node] } : { from: node }, deadline);
-  const targets = destinations(found, direction, forecast, force);
+  const targets = requireTargetNodes(found, direction, forecast, force);
   if (!force) await requireFreeSpace(found, deadline);
   const unchecked = force ? [] : await requireServicesOn(targets, found, dryRun, deadline);
   const own: OwnConstraint = { resource: groupId, way: direction === 'activate' ? 'to' : 'from', node };
@@ -83,7 +89,7 @@ export async function planWithPacemaker(
   // A failed readiness test only causes a warning: the result may be minutes old, and the fault already repaired.
   const warnings = (await readReadiness(found, deadline))
     .filter((one) => targets.includes(one.node))
-    .flatMap((one) => one.reasons.map((reason) => headed(readinessText(one), reason)));
+    .flatMap((one) => one.reasons.map((reason) => withHeading(readinessText(one), reason)));
   return { parameters, plan, currentState: standing, stops, warnings, execute: go };
 }
 

@@ -18,7 +18,7 @@ import { actionOwnerId, readOwner } from '../shared-data/owner';
 import { standardPaths } from '../xcat/layout';
 import { readManifest } from '../xcat/records/manifest';
 import { type NodeRecord, nodeRecordFile } from '../xcat/records/node-record';
-import { locallyMissingServices, requireNoneMissing } from './missing-services';
+import { locallyMissingServices, requireNoMissingService } from './missing-services';
 import type { FailoverAction, FailoverIo, FailoverOptions, FailoverPlan } from './plan';
 
 /**
@@ -42,7 +42,7 @@ export async function planWithoutPacemaker(
   if (activates && !isThere) await requireNoOwner(record, ownerOff, deadline);
   const lacking = activates && !isThere ? await locallyMissingServices(parameters, deadline) : [];
   // Missing packages block a planned move, but not a takeover from a node that is powered off.
-  if (!force && ownerOff === undefined) requireNoneMissing(record.node ?? 'this node', lacking);
+  if (!force && ownerOff === undefined) requireNoMissingService(record.node ?? 'this node', lacking);
   const missing = isThere ? [] : resources;
   // Stop all resources even if none is active: that removes what a crash has left, and each agent verifies that nothing remains.
   const order = activates ? missing : [...resources].reverse();

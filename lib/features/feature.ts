@@ -44,12 +44,12 @@ export interface StorageFeature {
   /** A resource like the one that it registers, for checking the templates. */
   sampleResource(): UngroupedResource;
   /** Examines the fence-peer handlers that a takeover would call, also those of the site's own storage. */
-  examineHandlers(options: SetupOptions, cluster: Cluster, deadline: Deadline): Promise<HandlerReview>;
+  examineHandlers(options: SetupOptions, cluster: Cluster, deadline: Deadline): Promise<FenceHandlerReview>;
   /** Returns undefined unless the feature is requested. @throws Refusal, also if it is not requested but must be. */
-  examine(survey: StorageSurvey): Promise<ProvidedStorage | undefined>;
+  examine(survey: StorageInputs): Promise<ProvidedStorage | undefined>;
 }
 
-export interface StorageSurvey {
+export interface StorageInputs {
   readonly options: SetupOptions;
   readonly cluster: Cluster;
   /** This node's journal, if it has one. */
@@ -59,7 +59,7 @@ export interface StorageSurvey {
   readonly deadline: Deadline;
 }
 
-export interface HandlerReview {
+export interface FenceHandlerReview {
   readonly handlers: readonly CrmHandler[];
   readonly findings: readonly (Finding | undefined)[];
 }
@@ -100,11 +100,11 @@ export interface RetirableOption {
   /** The names that the cluster has. */
   registered(cib: Cib): string[];
   /** Names that can be retired even if the cluster no longer has them. */
-  leftOver?(context: Retirement): string[];
+  leftOver?(context: RetireFacts): string[];
 }
 
 /** The context of the steps of `xcatha-setup retire`: the facts gathered before this attempt has changed anything. */
-export interface Retirement extends Pick<SetupContext, 'options' | 'node' | 'directory' | 'journal' | 'hold'> {
+export interface RetireFacts extends Pick<SetupContext, 'options' | 'node' | 'directory' | 'journal' | 'hold'> {
   readonly request: RetiredItems;
   readonly cluster: Cluster;
   readonly settings: Settings;

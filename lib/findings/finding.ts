@@ -39,33 +39,33 @@ export type Message = (Observation & Partial<Finding>) | string;
 
 /** `remedy` is a recommendation. */
 export function ok(seen: Observation | string, remedy?: Remedy): Finding {
-  return { severity: 'ok', ...observed(seen), ...(remedy && { remedy }) };
+  return { severity: 'ok', ...toObservation(seen), ...(remedy && { remedy }) };
 }
 
 export function warning(seen: Observation | string, remedy: Remedy): Finding {
-  return { severity: 'warning', ...observed(seen), remedy };
+  return { severity: 'warning', ...toObservation(seen), remedy };
 }
 
 export function problem(seen: Observation | string, remedy: Remedy): Finding {
-  return { severity: 'problem', ...observed(seen), remedy };
+  return { severity: 'problem', ...toObservation(seen), remedy };
 }
 
 export function unknown(evidence: string, remedy?: Remedy): Finding {
   return { severity: 'unknown', evidence, ...(remedy && { remedy }) };
 }
 
-export function observed(seen: Message): Exclude<Message, string> {
+export function toObservation(seen: Message): Exclude<Message, string> {
   return typeof seen === 'string' ? { evidence: seen } : seen;
 }
 
 /** A list that may be long. It is printed with a line for each item, unless there is only one. */
-export function listed(summary: string, items: readonly string[], joint = ': '): Observation {
-  return { evidence: `${summary}${joint}${sampleText(items)}`, ...(items.length > 1 && { summary, items }) };
+export function itemList(summary: string, items: readonly string[], joint = ': '): Observation {
+  return { evidence: `${summary}${joint}${shortListText(items)}`, ...(items.length > 1 && { summary, items }) };
 }
 
 /** A list of statements. Their number and `what`, such as "files differ", are printed above them. */
-export function counted(what: string, items: readonly string[]): Observation {
-  return { ...listed(`${items.length} ${what}`, items), evidence: sampleText(items), count: items.length };
+export function countedList(what: string, items: readonly string[]): Observation {
+  return { ...itemList(`${items.length} ${what}`, items), evidence: shortListText(items), count: items.length };
 }
 
 export function isProblem(finding: Finding | undefined): finding is Finding {
@@ -81,7 +81,7 @@ export function mergeFindings(...findings: readonly (Finding | undefined | false
   const wrong = all.filter(({ severity }) => severity !== 'ok');
   const shown = wrong.length > 0 ? wrong : all;
   // Parts that leave their heading behind each begin with it.
-  const own = (one: Finding) => one.parts?.map((part) => (one.summary ? headed(one.summary, part) : part)) ?? one;
+  const own = (one: Finding) => one.parts?.map((part) => (one.summary ? withHeading(one.summary, part) : part)) ?? one;
   const parts = distinct(shown.flatMap(own), findingText);
   return {
     severity: severities.findLast((severity) => shown.some((one) => one.severity === severity)) ?? 'ok',
@@ -101,7 +101,7 @@ export function partsOf<T extends Partial<Finding>>(finding: T): readonly (T | F
 }
 
 /** Puts a finding under a heading, such as its consequence. */
-export function headed(heading: string, finding: Finding): Finding {
+export function withHeading(heading: string, finding: Finding): Finding {
   const whole = reworded(finding, (text) => `${heading}: ${text}`);
   if (finding.summary || !finding.parts || finding.parts.length < 2) return whole;
   return { ...finding, evidence: whole.evidence, summary: heading };
@@ -110,7 +110,7 @@ export function headed(heading: string, finding: Finding): Finding {
 /** Changes the evidence, and what is printed first in its place. */
 export function reworded<T extends Message>(message: T, change: (text: string) => string): T {
   if (typeof message === 'string') return change(message) as T;
-  const finding = observed(message);
+  const finding = toObservation(message);
   const { evidence, summary, parts: [first, ...rest] = [] } = finding;
   const printed = summary ? { summary: change(summary) } : first && { parts: [reworded(first, change), ...rest] };
   return { ...finding, evidence: change(evidence), ...printed } as T;
@@ -120,7 +120,7 @@ export function reworded<T extends Message>(message: T, change: (text: string) =
 export function followedBy(message: Message, next: Remedy): Message {
   if (typeof message === 'string' && typeof next === 'string') return [message, next].filter(Boolean).join('; ');
   const extended = <One extends Partial<Finding>>(one: One) => ({ ...one, remedy: [one.remedy ?? '', next] });
-  const finding = observed(message);
+  const finding = toObservation(message);
   return { ...extended(finding), ...(finding.parts && { parts: finding.parts.map(extended) }) };
 }
 
@@ -139,13 +139,13 @@ export function messageFor(error: unknown): Message {
 
 /** What a message is about, without its items and its remedy. */
 export function summaryOf(message: Message): string {
-  const { summary, parts, evidence } = observed(message);
+  const { summary, parts, evidence } = toObservation(message);
   return summary ?? parts?.map(summaryOf).join('; ') ?? evidence;
 }
 
 /** A message in one line, for JSON and logs: what was seen, then what to do. */
 export function findingText(message: Message): string {
-  return [observed(message).evidence, adviceText(observed(message))].filter(Boolean).join(': ');
+  return [toObservation(message).evidence, adviceText(toObservation(message))].filter(Boolean).join(': ');
 }
 
 /** The effects and the remedy in one line. */
@@ -158,15 +158,15 @@ export function listText(words: readonly string[]): string {
   return words.length < 2 ? (words[0] ?? 'none') : `${words.slice(0, -1).join(', ')} and ${words.at(-1)}`;
 }
 
-export const shownItems = 10;
+export const maxShownItems = 10;
 
 /** The first few of a list that may be long, and the number of the others. */
-export function sampleOf(words: readonly string[], most = shownItems): readonly string[] {
+export function shortList(words: readonly string[], most = maxShownItems): readonly string[] {
   return words.length > most ? [...words.slice(0, most), `${words.length - most} more`] : words;
 }
 
-export function sampleText(words: readonly string[], most?: number): string {
-  return listText(sampleOf(words, most));
+export function shortListText(words: readonly string[], most?: number): string {
+  return listText(shortList(words, most));
 }
 
 export function ageText(seconds: number): string {

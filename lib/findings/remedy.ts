@@ -8,13 +8,13 @@ export type ClusterShell = 'crm' | 'pcs';
 type Arguments = { [Name in keyof typeof commands]: Parameters<(typeof commands)[Name]>[0] };
 
 /** Something that an administrator tells the cluster to do, such as `{ cleanup: 'g-xcat' }`. */
-export type Action = { [Name in keyof Arguments]: Pick<Arguments, Name> }[keyof Arguments];
+export type RemedyAction = { [Name in keyof Arguments]: Pick<Arguments, Name> }[keyof Arguments];
 
 /** What to do about a finding: a step, or a sequence of steps. */
-export type Remedy = Step | readonly Remedy[];
+export type Remedy = RemedyStep | readonly Remedy[];
 
 /** A sentence contains no command. It may introduce the next step. */
-export type Step = Action | Command | string;
+export type RemedyStep = RemedyAction | Command | string;
 
 /** A command line that is the same with either shell. */
 export interface Command {
@@ -80,7 +80,7 @@ const commands = {
  * semicolon that follows a command is dropped.
  */
 export function remedy(texts: TemplateStringsArray, ...parts: readonly Remedy[]): Remedy {
-  const steps: Step[] = [];
+  const steps: RemedyStep[] = [];
   for (const [first = '', ...rest] of texts.flatMap((text, at) => [text, parts[at] ?? '']).map(flatSteps)) {
     const goesOn = typeof first === 'string' && typeof steps.at(-1) === 'string';
     steps.push(goesOn ? `${steps.pop()}${first}` : first, ...rest);
@@ -88,20 +88,20 @@ export function remedy(texts: TemplateStringsArray, ...parts: readonly Remedy[])
   return steps.map((step) => (typeof step === 'string' ? step.replace(/^[,;]/, '').trim() : step)).filter(Boolean);
 }
 
-function flatSteps(given: Remedy): Step[] {
-  return Array.isArray(given) ? given.flatMap(flatSteps) : [given as Step].filter(Boolean);
+function flatSteps(given: Remedy): RemedyStep[] {
+  return Array.isArray(given) ? given.flatMap(flatSteps) : [given as RemedyStep].filter(Boolean);
 }
 
 /** The steps in order. The sentence before a command names its host. */
-export function stepsOf(given: Remedy): Step[] {
-  return flatSteps(given).flatMap((step, at, all): Step[] => {
+export function stepsOf(given: Remedy): RemedyStep[] {
+  return flatSteps(given).flatMap((step, at, all): RemedyStep[] => {
     const [previous, host, nextHost] = [all[at - 1], hostOf(step), hostOf(all[at + 1])];
     if (typeof step === 'string') return [nextHost ? `${step.replace(/[,:]$/, '')}, on ${nextHost}:` : step];
     return host && typeof previous !== 'string' && hostOf(previous) !== host ? [`on ${host}:`, step] : [step];
   });
 }
 
-function hostOf(step: Step | undefined): string | undefined {
+function hostOf(step: RemedyStep | undefined): string | undefined {
   return typeof step === 'object' && 'command' in step ? step.host : undefined;
 }
 
@@ -120,19 +120,19 @@ export function onlyOnNode(node: string, command: string): Command {
 }
 
 export const reasonsPage = '/usr/share/doc/xcatha/docs/exit-reasons.md';
-export const undoRun: Command = { command: 'xcatha-setup rollback' };
-export const showFailures: Command = { command: 'crm_mon -1rf' };
+export const rollbackCmd: Command = { command: 'xcatha-setup rollback' };
+export const crmMonCommand: Command = { command: 'crm_mon -1rf' };
 
 export const isActiveCondition = 'xcatha-failover --is-active';
 
 /** For a command that overwrites `paths`, which are shell words. It first copies them to a new directory in /root. */
-export function savingFirst(paths: string, command: string, test = isActiveCondition): Command {
+export function withBackupFirst(paths: string, command: string, test = isActiveCondition): Command {
   const save = `cp -aH ${paths} "$(mktemp -d /root/xcat-before.XXXXXX)"`;
   return onlyIf(test, `${save} && ${command}`, 'this is for the active node');
 }
 
 /** For a command that treats `node` as gone. It also refuses if the cluster does not answer. */
-export function onlyIfGone(node: string, command: string): Command {
+export function onlyIfNodeGone(node: string, command: string): Command {
   return onlyIf(`crm_node --partition | grep -qvE ${shellWord(`(^| )${node}( |$)`)}`, command, `${node} may be back`);
 }
 
@@ -147,7 +147,7 @@ export function remedyText(given: Remedy, shell?: ClusterShell): string {
   return texts.join('');
 }
 
-export function commandsOf(step: Action | Command, given?: ClusterShell): string[] {
+export function commandsOf(step: RemedyAction | Command, given?: ClusterShell): string[] {
   if ('command' in step) return [step.command];
   const shell = given ?? localClusterShell();
   const [[name, argument]] = Object.entries(step) as [[keyof Arguments, never]];

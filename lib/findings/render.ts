@@ -1,11 +1,11 @@
 import { maskKeys } from '../ocf/secrets';
-import { type Message, partsOf, sampleOf } from './finding';
+import { type Message, partsOf, shortList } from './finding';
 import { type ClusterShell, commandsOf, type Remedy, stepsOf } from './remedy';
 
 /** The width of prose where the output is no terminal. */
-export const plainWidth = 100;
+export const nonTerminalWidth = 100;
 /** What is left of it below the title of a step. */
-export const stepTextWidth = plainWidth - 15;
+export const stepTextWidth = nonTerminalWidth - 15;
 
 export interface Layout {
   readonly width?: number;
@@ -31,7 +31,7 @@ export function render(message: Message, layout: Layout = {}): string[] {
     const alike = parts.filter((_, at) => remedies[at] === key);
     const seen = alike.flatMap(({ evidence, summary, items = [], effect = '' }) => [
       ...wrap(summary ? `${summary}:` : evidence, heading ? margin : label, width),
-      ...(layout.allItems ? items : sampleOf(items)).flatMap((item) => wrap(item, `${margin}- `, width)),
+      ...(layout.allItems ? items : shortList(items)).flatMap((item) => wrap(item, `${margin}- `, width)),
       ...wrap(effect, margin, width),
     ]);
     const lead = (message.severity === 'ok' ? 'note:  ' : '  to do: ').padStart(label.length);
@@ -56,7 +56,7 @@ export function remedyLines(remedy: Remedy, { label = '', width, shell }: Layout
  * Prose after a label. A long path stays whole, an option or our subcommand stays with the word before it, and an indented line stays as
  * it is. Keys are masked first, because some are recognised by what precedes them in their line.
  */
-export function wrap(text: string, label = '', width = plainWidth): string[] {
+export function wrap(text: string, label = '', width = nonTerminalWidth): string[] {
   const room = Math.max(width - label.length, 20);
   const longest = new RegExp(`\\S.{0,${room - 1}}(?:(?<!xcatha-setup)(?= [^-])|$)|\\S+(?: -\\S*)*`, 'gs');
   return maskKeys(text)

@@ -8,7 +8,7 @@ export function daemonTimeZone(): string | undefined {
 }
 
 /** Returns a function that gives how many seconds the clock in `timeZone` is ahead of UTC at a Unix time. */
-export function offsetReader(timeZone: string | undefined): (time: number) => number {
+export function utcOffsetReader(timeZone: string | undefined): (time: number) => number {
   const digits = { year: 'numeric', month: 'numeric', day: 'numeric', hour: 'numeric', minute: 'numeric' } as const;
   const format = new Intl.DateTimeFormat('en-US', { ...digits, second: 'numeric', hourCycle: 'h23', timeZone });
   return (time) => {

@@ -2,7 +2,7 @@ import { groupId, locationPrefix } from '../cluster/configuration/model';
 import { inspectDevices } from '../cluster/fencing/traits';
 import { registeredUnits } from '../cluster/state/colocated';
 import { disabledResourceIds } from '../cluster/state/group';
-import { isProbe, operations } from '../cluster/state/history';
+import { endedOperations, isProbe } from '../cluster/state/history';
 import { isInTransition } from '../cluster/state/status';
 import { pendingUpgrade } from '../database/mariadb/server';
 import type { Finding } from '../findings/finding';
@@ -10,7 +10,7 @@ import { localAccounts } from '../host/accounts';
 import { readLocalFile } from '../host/files/local-file';
 import { lockHolder } from '../host/lock';
 import { nicAddresses } from '../host/network/addresses';
-import { kernelNic, linkState, splitAlias } from '../host/network/interfaces';
+import { kernelNicName, linkState, splitAlias } from '../host/network/interfaces';
 import { autoUpgradedPackages } from '../host/packages';
 import { isInstalled } from '../host/programs/run';
 import { selinuxState } from '../host/selinux';
@@ -28,7 +28,7 @@ import { assumedPlatformText } from '../services/assumed-platform';
 import { runningDhcp } from '../services/dhcp/configuration';
 import { activeNodeNics } from '../services/dhcp/node-interfaces';
 import { sshState } from '../services/ssh';
-import { usedDataSet } from '../xcat/attached-data';
+import { dataSetInUse } from '../xcat/attached-data';
 import { certificateFacts } from '../xcat/certificates';
 import { cfglocFile, parseCfgloc, readCfgloc } from '../xcat/cfgloc';
 import { databaseInUse, type Row, readTable, siteOf } from '../xcat/client';
@@ -43,7 +43,7 @@ import { localSetId as readLocalSet } from '../xcat/records/local-data-set';
 import { removedManifestFile } from '../xcat/records/manifest';
 import { bootFilePaths, findBootFiles } from '../xcat/references/boot-files';
 import { type Fact, fact, NotApplicable, once, type Results, requiredValue, valueIfKnown, valueOrSkip } from './fact';
-import { type Cluster, installedRelease, passiveNodes, queryCluster } from './facts/cluster';
+import { type Cluster, localPacemakerRelease, passiveNodes, queryCluster } from './facts/cluster';
 import { clientsWithoutAccess, findUnsharedFiles, queryDatabase, serverIncompatibility } from './facts/database';
 import * as host from './facts/host';
 import { clusterAddresses, readAddressing } from './facts/host-addresses';
@@ -51,9 +51,9 @@ import { localDatabaseEngine, localInventory, readLocalTable, siteSettings } fro
 import { networkdLinks, resolvConfConflict } from './facts/network-managers';
 import { obsoleteAddresses } from './facts/obsolete-addresses';
 import { packagedFileFacts } from './facts/packaged-files';
-import { resolvingFacts } from './facts/resolving';
+import { dnsQueryFacts } from './facts/resolving';
 import { askServiceNode, locateServiceNodes } from './facts/service-nodes';
-import { conflictingDnsUnits, flushFacts, missingKeaDdns, nfsFacts, serviceListFacts } from './facts/services';
+import { conflictingDnsUnits, missingKeaDdns, nfsFacts, serviceListFacts, writeFlushFacts } from './facts/services';
 import { configuredSettings, requestedSettings, type Settings, virtualAddressesOf } from './facts/settings';
 import { delegationFacts, fileOwners, type StorageFacts, storageFacts } from './facts/shared-directory';
 import { simulateNodeLoss } from './facts/simulation';
@@ -70,7 +70,7 @@ import {
 } from './facts/unshared-paths';
 import { localVersions } from './facts/versions';
 import { badFlowControlAddresses, requireXcatd, tableFacts } from './facts/xcat';
-import { orderOf } from './rules/registration';
+import { findMandatoryOrder } from './rules/registration';
 import { type Obstacle, takeoverObstacles } from './rules/takeover-obstacles';
 
 /**
@@ -97,7 +97,7 @@ export function factQueries(deadline: Deadline, request?: SetupOptions) {
     const here = await knownCluster();
     const resources = here?.situation.resources ?? [];
     const isHere = resources.some(({ nodes }) => nodes.includes(here?.node ?? ''));
-    if (resources.length > 0 ? isHere : usedDataSet() !== undefined) return 'active';
+    if (resources.length > 0 ? isHere : dataSetInUse() !== undefined) return 'active';
     return (await localSet()) === undefined ? 'plain' : 'passive';
   });
   const isActiveHere = async () => (await role()) === 'active';
@@ -202,7 +202,7 @@ export function factQueries(deadline: Deadline, request?: SetupOptions) {
     names: fact(async () => host.nameFacts((await isActiveHere()) ? await settings() : undefined)),
     resolving: ofSetup(async ({ ip }) =>
       (await isActiveHere())
-        ? resolvingFacts(ip, valueOrSkip(await siteTable()), valueOrSkip(await addresses()), deadline)
+        ? dnsQueryFacts(ip, valueOrSkip(await siteTable()), valueOrSkip(await addresses()), deadline)
         : undefined,
     ),
     units: fact(async () => host.unitFacts(await engine(), deadline)),
@@ -215,7 +215,7 @@ export function factQueries(deadline: Deadline, request?: SetupOptions) {
     }),
     services: fact(host.serviceFacts),
     roleServices: ofXcat(async (_, directory) => serviceListFacts(await knownCluster(), directory, deadline)),
-    flushing: fact(flushFacts),
+    flushing: fact(writeFlushFacts),
     namedVariants: fact(async () => conflictingDnsUnits(await knownCib(), hasExternalDns, deadline)),
     time: fact(() => host.timeFacts(deadline)),
     room: fact(() => host.localFreeSpace(deadline)),
@@ -322,8 +322,8 @@ export function factQueries(deadline: Deadline, request?: SetupOptions) {
     ),
     nfs: fact(async () => nfsFacts((await settings())?.attachments ?? [])),
     exportsWithoutFsid: fact(async () => host.exportsWithoutFsid((await settings())?.attachments ?? [])),
-    pacemakerRelease: fact(() => installedRelease(deadline)),
-    clusterUnits: fact(() => host.clusterUnits(deadline)),
+    pacemakerRelease: fact(() => localPacemakerRelease(deadline)),
+    clusterUnits: fact(() => host.clusterUnitStates(deadline)),
   };
 }
 
@@ -393,7 +393,7 @@ export function setupFactQueries(deadline: Deadline, request: SetupOptions) {
   const standardData = once(async () => ({
     directory: request.directory,
     paths: standardPaths(request.database),
-    isAttached: usedDataSet() !== undefined,
+    isAttached: dataSetInUse() !== undefined,
     cib: valueIfKnown(await site.cluster())?.cib,
   }));
   return {
@@ -416,7 +416,7 @@ export function setupFactQueries(deadline: Deadline, request: SetupOptions) {
     mounts: once(readMounts),
     /** The kernel's name for an interface, with and without its alias, and its link state. */
     link: async (name: string) => {
-      const text = await kernelNic(name, deadline);
+      const text = await kernelNicName(name, deadline);
       return { text, nic: splitAlias(text).nic, state: linkState(splitAlias(text).nic) };
     },
   };
@@ -451,7 +451,7 @@ export function storageOrSkip(facts: StorageView): StorageFacts {
 export function isMountedElsewhere({ settings, storage, cluster, role }: StorageView): boolean {
   const cib = valueIfKnown(cluster)?.cib;
   if (!cib || !settings || role === 'active' || valueIfKnown(storage)?.manifest) return false;
-  return orderOf(cib, groupId) !== undefined || filesystemResources(cib, settings.directory).length > 0;
+  return findMandatoryOrder(cib, groupId) !== undefined || filesystemResources(cib, settings.directory).length > 0;
 }
 
 /** Returns the cluster. Skips the check if there is no cluster software, or the cluster does not answer. */
@@ -477,30 +477,30 @@ export function obstaclesOfCheck(id: string, facts: Facts): Obstacle[] {
 }
 
 /** Whether this node is active rather than passive. Skips the check if it is neither, or the group is starting or stopping here. */
-export function isActive(facts: Facts): boolean {
+export function isNodeActive(facts: Facts): boolean {
   if (facts.role === 'active') {
     const cluster = valueIfKnown(facts.cluster);
     if (cluster && isGroupInTransition(cluster)) throw new NotApplicable('the group is starting or stopping');
   } else if (facts.role === 'plain') {
     settingsOrSkip(facts);
-    skipIfUnfinished(facts);
+    skipIfSetupUnfinished(facts);
     registeredCluster(facts);
   }
   return facts.role === 'active';
 }
 
-export function requireActive(facts: Facts): void {
-  if (!isActive(facts)) throw new NotApplicable(notActive);
+export function skipIfPassive(facts: Facts): void {
+  if (!isNodeActive(facts)) throw new NotApplicable(notActive);
 }
 
 /** Skips the check unless this node is active, and xcatd has returned the tables. */
-export function requireTables(facts: Facts): void {
-  requireActive(facts);
+export function skipWithoutTables(facts: Facts): void {
+  skipIfPassive(facts);
   if (!valueIfKnown(facts.tables)) throw new NotApplicable('the tables cannot be read, see xcatd-answers');
 }
 
 /** Skips the check during an unfinished set-up, which setup-finished reports. */
-export function skipIfUnfinished({ unfinished }: Facts): void {
+export function skipIfSetupUnfinished({ unfinished }: Facts): void {
   if (valueIfKnown(unfinished)) throw new NotApplicable('a run of xcatha-setup was interrupted, see setup-finished');
 }
 
@@ -514,7 +514,7 @@ export function isGroupInTransition({ cib, situation }: Cluster): boolean {
   const isComplete = resources.every(({ role }) => role !== 'Stopped');
   if (isComplete || failures.some(({ code }) => code !== ReturnCode.degraded) || disabledResourceIds(cib).length > 0)
     return false;
-  const begun = operations(cib).filter((one) => one.task === 'start' || isProbe(one));
+  const begun = endedOperations(cib).filter((one) => one.task === 'start' || isProbe(one));
   return begun.some(({ ended }) => Date.now() / 1000 - ended < pauseSeconds);
 }
 

@@ -8,7 +8,7 @@ import type { SetupOptions } from '../options';
 export const journalFile = '/var/lib/xcatha/journal.json';
 
 /** The first node puts its data on the shared directory (`create`), every later one joins. */
-export type Mode = 'create' | 'join';
+export type SetupMode = 'create' | 'join';
 
 export type StepId =
   | 'drbd'
@@ -60,7 +60,7 @@ interface JournalEntry {
 interface JournalData {
   readonly layout: 1;
   readonly options: SetupOptions;
-  readonly mode: Mode;
+  readonly mode: SetupMode;
   readonly node: string;
   /** The id of the data set that this run makes or joins. */
   readonly set: string;
@@ -106,7 +106,7 @@ export class Journal {
     return this.text.options;
   }
 
-  get mode(): Mode {
+  get mode(): SetupMode {
     return this.text.mode;
   }
 

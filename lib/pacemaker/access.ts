@@ -37,7 +37,7 @@ export function toolFailure(program: string, result: CommandResult): Failure {
 }
 
 /** The advice has a caveat because a single node has no quorum, so Pacemaker would stop the running resources. */
-export const startAdvice = [
+export const startClusterAdvice = [
   { command: 'systemctl start corosync pacemaker' },
   'if the management node still runs here, wait until another node is back',
 ];
@@ -49,7 +49,7 @@ export async function queryCib(access: ClusterAccess = {}): Promise<Cib> {
   if (result.code !== 0) {
     const { failureOf } = await import('../findings/finding.js');
     const evidence = `the cluster does not answer on this node (${failureText(result)})`;
-    throw failureOf('cluster-down', { evidence, remedy: startAdvice });
+    throw failureOf('cluster-down', { evidence, remedy: startClusterAdvice });
   }
   return parseCib(result.stdout);
 }

@@ -87,14 +87,14 @@ export function constraints(cib: Cib): readonly XmlElement[] {
 }
 
 /** The nodes that have an entry of their own: cluster nodes, and others that have been given attributes. */
-export function listedNodes(cib: Cib): XmlElement[] {
+export function nodeElements(cib: Cib): XmlElement[] {
   return childrenOf(childOf(cib.configuration, 'nodes'), 'node');
 }
 
 /** A node's permanent attributes, by name. */
 export function permanentAttributes(cib: Cib, node: string): Record<string, string> {
-  const entry = listedNodes(cib).find(({ attributes }) => attributes.uname === node);
-  return entry ? valuesOf(entry, 'instance_attributes') : {};
+  const entry = nodeElements(cib).find(({ attributes }) => attributes.uname === node);
+  return entry ? nvpairValues(entry, 'instance_attributes') : {};
 }
 
 /** The node_state elements of one node, or of all. They are in the status section, which is a sibling of the configuration. */
@@ -105,7 +105,7 @@ export function nodeStates({ configuration }: Cib, node?: string): XmlElement[] 
 
 /** The nvpairs of a node's transient and permanent attributes. */
 export function attributesOfNode(cib: Cib, node: string): XmlElement[] {
-  return [...nodeStates(cib), ...listedNodes(cib)]
+  return [...nodeStates(cib), ...nodeElements(cib)]
     .filter(({ attributes }) => attributes.uname === node)
     .flatMap((entry) => descendants(entry, 'instance_attributes'))
     .flatMap((set) => childrenOf(set, 'nvpair'));
@@ -113,7 +113,7 @@ export function attributesOfNode(cib: Cib, node: string): XmlElement[] {
 
 /** The names of all nodes that resources could run on. Remote and guest nodes are resources, and seldom listed as nodes. */
 export function allNodes(cib: Cib): string[] {
-  const listed = listedNodes(cib).map(({ attributes: { uname = '' } }) => uname);
+  const listed = nodeElements(cib).map(({ attributes: { uname = '' } }) => uname);
   const remote = primitives(cib).flatMap((primitive) => {
     const { id = '', provider, type } = primitive.attributes;
     const guest = metaOf(primitive)['remote-node'];
@@ -124,7 +124,7 @@ export function allNodes(cib: Cib): string[] {
 
 /** The names of the cluster nodes, also of those that are down; without remote and guest nodes. */
 export function clusterNodes(cib: Cib): string[] {
-  return listedNodes(cib).flatMap(({ attributes: { type = 'member', uname = '' } }) =>
+  return nodeElements(cib).flatMap(({ attributes: { type = 'member', uname = '' } }) =>
     type === 'member' ? [exemptFromMasking(uname)] : [],
   );
 }
@@ -180,7 +180,7 @@ export function isStoppedByRole(resource: XmlElement | undefined): boolean {
   return /^stopped$/i.test(metaOf(resource)['target-role'] ?? '');
 }
 
-export const metaOf = (resource: XmlElement | undefined) => (resource ? valuesOf(resource, 'meta_attributes') : {});
+export const metaOf = (resource: XmlElement | undefined) => (resource ? nvpairValues(resource, 'meta_attributes') : {});
 
 /** The nvpairs in an element's own sets of one kind (`instance_attributes`, `meta_attributes`, ...), those under a rule left out. */
 export function nvpairsOf(element: XmlElement, setName: string): XmlElement[] {
@@ -188,7 +188,7 @@ export function nvpairsOf(element: XmlElement, setName: string): XmlElement[] {
 }
 
 /** Like nvpairsOf, but returns names and values. If a name is repeated, the first value wins, as in Pacemaker. */
-export function valuesOf(element: XmlElement, setName: string): Record<string, string> {
+export function nvpairValues(element: XmlElement, setName: string): Record<string, string> {
   const pairs = nvpairsOf(element, setName).map(({ attributes: { name = '', value = '' } }) => [name, value]);
   return Object.fromEntries(pairs.reverse());
 }

@@ -113,7 +113,7 @@ function nodeStatus({ attributes }: XmlElement): NodeStatus {
 export function resourceStatus(resource: XmlElement) {
   const { attributes, parent } = resource;
   return {
-    id: withoutInstance(attributes.id ?? ''),
+    id: withoutCloneSuffix(attributes.id ?? ''),
     group: parent?.name === 'group' ? parent.attributes.id : undefined,
     /** Stopped by its target-role. */
     disabled: attributes.target_role?.toLowerCase() === 'stopped',
@@ -132,7 +132,7 @@ export function resourceStatus(resource: XmlElement) {
 }
 
 /** The id of a primitive, without the number that an instance of a clone may have. */
-export function withoutInstance(id: string): string {
+export function withoutCloneSuffix(id: string): string {
   return id.replace(/:\d+$/, '');
 }
 

@@ -17,7 +17,7 @@ import { degradedPrefix, deleteAttribute, nodeAttributes, setAttribute } from '.
  */
 
 /** An operation of a resource on a node. `interval` is in ms, and 0 for one that does not recur. */
-export interface ClusterAction {
+export interface ResourceAction {
   readonly resource: string;
   readonly node: string;
   readonly interval: number;
@@ -38,7 +38,7 @@ const measurements = [
 ];
 
 /** The monitor that a node attribute reports as degraded; undefined for any other attribute. */
-export function parseDegradedAttribute(name: string): Omit<ClusterAction, 'node'> | undefined {
+export function parseDegradedAttribute(name: string): Omit<ResourceAction, 'node'> | undefined {
   const [, resource, interval] = new RegExp(`^${degradedPrefix}(.+)-(\\d+)$`).exec(name) ?? [];
   return resource === undefined ? undefined : { resource, interval: Number(interval) };
 }
@@ -48,7 +48,7 @@ export function parseDegradedAttribute(name: string): Omit<ClusterAction, 'node'
  * its entry is still pending. After any failure it returns false, and the monitor must exit with 190. So it does after the deadline: on a
  * starved host, even starting a program can take the rest of Pacemaker's timeout. Never throws.
  */
-export async function publishDegraded(monitor: ClusterAction, reason: string, deadline: Deadline): Promise<boolean> {
+export async function publishDegraded(monitor: ResourceAction, reason: string, deadline: Deadline): Promise<boolean> {
   if (deadline.passed()) return false;
   const { resource, node, interval } = monitor;
   // The CIB is asked because a monitor is also scheduled anew without a start: after a cleanup, a reload or maintenance mode.
@@ -75,7 +75,7 @@ export async function publishDegraded(monitor: ClusterAction, reason: string, de
  * Deletes the attribute of a monitor that is no longer degraded; after a stop (interval 0), those of all monitors of the resource. Runs no
  * program if there is no attribute. The next call retries a deletion that failed or had no time. Never throws.
  */
-export async function unpublishDegraded(action: ClusterAction, deadline: Deadline): Promise<void> {
+export async function unpublishDegraded(action: ResourceAction, deadline: Deadline): Promise<void> {
   const { resource, node } = action;
   const over = publishedIntervals(resource).filter((one) => action.interval === 0 || one === action.interval);
   for (const interval of over) {

@@ -10,12 +10,12 @@ import { type ResourceStatus, resourceStatus } from './crm-mon';
 // Asks Pacemaker's scheduler what it would do, with crm_simulate on a copy of the CIB. The cluster is not touched.
 
 /** A location constraint for a single node. */
-export type Location = Readonly<Record<'rsc' | 'node' | 'score', string>>;
+export type LocationConstraint = Readonly<Record<'rsc' | 'node' | 'score', string>>;
 
 /** How the simulated cluster differs from the real one. */
 export interface Scenario {
   readonly failedNode?: string | undefined;
-  readonly added?: readonly Location[];
+  readonly added?: readonly LocationConstraint[];
   readonly removed?: readonly XmlElement[];
 }
 

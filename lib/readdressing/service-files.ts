@@ -1,4 +1,4 @@
-import { sampleText } from '../findings/finding';
+import { shortListText } from '../findings/finding';
 import { run } from '../host/programs/run';
 import { unitProcesses } from '../host/programs/unit-processes';
 import { restartUnit } from '../host/programs/units';
@@ -32,7 +32,7 @@ export function readdressPlan({ files, settings }: SiteConfiguration, exchange: 
 /** The lines of a plan for the settings that keep naming one of the hosts. */
 export function hostMentionLines({ files, settings }: SiteConfiguration, exchange: ServerReplacements): string[] {
   return [...remainingHostMentions(files, exchange, settings)].map(
-    ([path, mentions]) => `leave unchanged in ${path}, for you to review: ${sampleText(mentions)}`,
+    ([path, mentions]) => `leave unchanged in ${path}, for you to review: ${shortListText(mentions)}`,
   );
 }
 

@@ -11,7 +11,7 @@ import {
   collectUndoData,
   type ReplacementUndoData,
   replaceServersInFiles,
-  restoreInFiles,
+  restoreBootFiles,
 } from '../xcat/references/boot-files';
 import { applyChanges, changeLines, undoChanges } from '../xcat/references/change';
 import type { TableRows } from '../xcat/references/rows';
@@ -29,7 +29,7 @@ const cacheMs = 6000;
 const maxRounds = 5;
 
 /** The table attributes and boot files that name an address that compute nodes must not use. */
-export interface References {
+export interface StaleReferences {
   readonly addressing: Addressing;
   readonly tables: TableRows;
   readonly changes: readonly AttributeChange[];
@@ -45,7 +45,7 @@ export interface CorrectionsUndo {
   readonly attempts: readonly { readonly changes: readonly AttributeChange[]; readonly words: ReplacementUndoData }[];
 }
 
-export function correctionPlan(found: References): string[] {
+export function correctionPlan(found: StaleReferences): string[] {
   const { changes, files, tables } = found;
   return [
     ...changeLines(changes),
@@ -60,7 +60,7 @@ export function correctionPlan(found: References): string[] {
  * Corrects the references that `find` returns, and repeats if one of those attributes was edited meanwhile. Returns the first result. The
  * site table changes last, so that a resumed run prints the commands for running nodes again.
  */
-export async function correctAll(find: () => Promise<References>, work: StepIo): Promise<References> {
+export async function correctReferences(find: () => Promise<StaleReferences>, work: StepIo): Promise<StaleReferences> {
   const first = await find();
   for (const line of updateNodesAdvice(first)) work.say(line);
   for (let round = 1, found = first; ; round++, found = await find()) {
@@ -78,11 +78,11 @@ export async function correctAll(find: () => Promise<References>, work: StepIo):
 
 /** Like `correct`, for a running pair: notes each attempt for `undoCorrections`, and updates the consoles. */
 export async function correctLivePair(
-  find: () => Promise<References>,
+  find: () => Promise<StaleReferences>,
   work: StepRun<CorrectionsUndo, unknown>,
-): Promise<References> {
+): Promise<StaleReferences> {
   const attempts = [...(work.memo?.attempts ?? [])];
-  const first = await correctAll(async () => {
+  const first = await correctReferences(async () => {
     const found = await find();
     attempts.push({ changes: found.changes, words: collectUndoData(found.files, found.addressing.exchange) });
     await work.note({ attempts });
@@ -97,13 +97,13 @@ export async function undoCorrections(work: StepUndo<CorrectionsUndo>): Promise<
   const { memo, progress } = work;
   for (const { changes, words } of memo.attempts.toReversed()) {
     await undoChanges(changes, { progress });
-    await restoreInFiles(words, { progress });
+    await restoreBootFiles(words, { progress });
   }
   await updateConsoles(memo, work);
 }
 
-export function updateNodesAdvice(found: References): string[] {
-  const commands = nodeCommands(found);
+export function updateNodesAdvice(found: StaleReferences): string[] {
+  const commands = nodeUpdateCommands(found);
   if (commands.length === 0) return [];
   return [
     'when xCAT is up, update the running nodes yourself with:',
@@ -113,7 +113,7 @@ export function updateNodesAdvice(found: References): string[] {
 }
 
 /** Returns the commands that update running nodes, or none if no node can have received a replaced address. */
-export function nodeCommands({ addressing, tables, changes, files, shared }: References): string[] {
+export function nodeUpdateCommands({ addressing, tables, changes, files, shared }: StaleReferences): string[] {
   const { exchange } = addressing;
   const nodes = tables.nodelist?.flatMap(({ node }) => node ?? []) ?? [];
   const wasGiven = ({ attribute, found }: AttributeChange) => attribute !== 'conserver' && found.split(',').some(isOld);

@@ -5,7 +5,7 @@ import { factQueries } from '../inspection/queries';
 import type { Deadline } from '../ocf/deadline';
 import { succeeds } from '../ocf/failure';
 import { nodeAttributes, setAttribute } from '../pacemaker/node-attributes';
-import { saveState } from './cache';
+import { saveCached } from './cache';
 import { readReadiness } from './exchange';
 import { publishAnswer, type TestRequest, withdrawReadiness } from './messages';
 import { probedPorts, publishRequirements } from './requirements';
@@ -44,7 +44,7 @@ export async function answerRequests({ activeSince, last, fresh, silent }: Work,
   const requests = [...fresh].filter(([node]) => node !== cluster.node);
   for (const [node, { id }] of requests) nodes[node] = { id, uptime: uptimeSeconds() };
   // Save first, so that a failed answer is retried at the next request rather than on every run.
-  await saveState('answered', { activeSince, nodes } satisfies AnsweredRequests);
+  await saveCached('answered', { activeSince, nodes } satisfies AnsweredRequests);
   if (requests.length === 0) return;
   const needs = await publishRequirements(settings, cluster.cib, deadline);
   for (const [, { address }] of requests) {

@@ -16,7 +16,7 @@ export function loadCached<T>(name: string): T | undefined {
 }
 
 /** Never throws: the test must also work, and report it, when /run is full. */
-export function saveState(name: string, value: unknown): Promise<void> {
+export function saveCached(name: string, value: unknown): Promise<void> {
   return replaceFile(join(stateDirectory, `${name}.json`), JSON.stringify(value), 0o600).catch(() => undefined);
 }
 
@@ -40,6 +40,6 @@ export async function cached<T>(
   const began = uptimeSeconds();
   if (saved?.key === key && began < saved.due && isCurrent(saved.value)) return saved.value;
   const value = await work(saved?.value);
-  await saveState(name, { key, value, due: began + Math.min((uptimeSeconds() - began) * pauseFactor, maxSeconds) });
+  await saveCached(name, { key, value, due: began + Math.min((uptimeSeconds() - began) * pauseFactor, maxSeconds) });
   return value;
 }

@@ -5,7 +5,7 @@ import { simulateNodeLoss } from '../inspection/facts/simulation';
 import { type Deadline, waitUntil } from '../ocf/deadline';
 import { nodeAttributes, readAttribute, setAttribute } from '../pacemaker/node-attributes';
 import { compareTimer } from './comparison/refresh';
-import { isIncomplete, readVerdicts } from './messages';
+import { needsRetest, readVerdicts } from './messages';
 import { notReportingFinding, type Readiness, readinessOf, type Verdicts } from './verdict';
 
 /** Enough for a test that is under way to end, and for the timers of both nodes to run once more. */
@@ -34,7 +34,7 @@ export async function freshReadiness(cluster: Cluster, deadline: Deadline): Prom
     const verdicts = await readVerdicts(deadline);
     awaited = awaited.filter((node) => !verdicts.get(node)?.demands.includes(demand));
     // A node repeats an incomplete test at once, unless it runs an earlier release.
-    const isRepeated = [...verdicts.values()].some((one) => one.isCompared === false && isIncomplete(one));
+    const isRepeated = [...verdicts.values()].some((one) => one.isCompared === false && needsRetest(one));
     return awaited.length === 0 && !isRepeated;
   };
   await waitUntil(haveAllAnswered, deadline.reserving(5000).within(freshMs), 2000);

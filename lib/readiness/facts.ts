@@ -3,7 +3,7 @@ import { dirname } from 'node:path';
 import { neededPrimitives } from '../cluster/state/dependencies';
 import { readLocalFile } from '../host/files/local-file';
 import { nicAddresses } from '../host/network/addresses';
-import { interfaceNames, kernelNic, linkState } from '../host/network/interfaces';
+import { interfaceNames, kernelNicName, linkState } from '../host/network/interfaces';
 import { isSamePort, listeningSockets } from '../host/network/sockets';
 import { apacheConfiguration } from '../host/programs/apache';
 import { type LocalUnit, localUnits } from '../host/programs/local-units';
@@ -17,10 +17,10 @@ import type { Settings } from '../inspection/facts/settings';
 import type { Facts } from '../inspection/queries';
 import type { Deadline } from '../ocf/deadline';
 import { attempt } from '../ocf/failure';
-import { filesystemResources, valuesOf } from '../pacemaker/cib';
+import { filesystemResources, nvpairValues } from '../pacemaker/cib';
 import { isConsoleServer } from '../services/consoles';
 import { installedServices } from '../services/required/required-services';
-import { loadForXcatd } from '../xcat/perl-modules';
+import { loadXcatdModules } from '../xcat/perl-modules';
 import { cached } from './cache';
 import type { FirewallFacts } from './firewall';
 import { gatewayFindings } from './gateway';
@@ -83,7 +83,7 @@ export function readinessFactQueries(
     portHolders: ofNeeds((all) => portHolders(all, deadline)),
     /** The interface of the virtual address. */
     link: fact(async () =>
-      settings.nic === undefined ? undefined : linkState(await kernelNic(settings.nic, deadline)),
+      settings.nic === undefined ? undefined : linkState(await kernelNicName(settings.nic, deadline)),
     ),
     linksDown: once(() => interfaceNames().filter((nic) => linkState(nic) !== 'up')),
     mountNeeds: fact(() => mountNeeds(cluster, settings, deadline)),
@@ -151,7 +151,7 @@ async function webFaults({ services, web }: Requirements, settings: Settings, ac
 async function moduleFailure(names: readonly string[], deadline: Deadline) {
   const load = async (former?: ModuleLoadResult): Promise<ModuleLoadResult> => {
     const first = names.filter((name) => name === former?.failure?.name);
-    const { failure, files } = await loadForXcatd([...first, ...names], deadline);
+    const { failure, files } = await loadXcatdModules([...first, ...names], deadline);
     return { failure, files, stamps: stampsOf(files) };
   };
   const isCurrent = (last: ModuleLoadResult) => !last.failure && last.stamps === stampsOf(last.files);
@@ -192,7 +192,7 @@ async function mountNeeds({ cib, replications }: Cluster, { directory }: Setting
   const agents = below.flatMap(({ attributes: { provider, type } }) =>
     provider ? [`/usr/lib/ocf/resource.d/${provider}/${type}`] : [],
   );
-  const mounts = filesystemResources(cib, directory).map((one) => valuesOf(one, 'instance_attributes'));
+  const mounts = filesystemResources(cib, directory).map((one) => nvpairValues(one, 'instance_attributes'));
   // DRBD, LVM or iSCSI may create the device only at the takeover.
   const hasFixedDevice = replications.length === 0 && below.every(({ attributes }) => attributes.type === 'Filesystem');
   const types: string[] = [];

@@ -5,7 +5,7 @@ import { portText } from '../host/network/sockets';
 import { hostIpInSubnet } from '../host/network/virtual-address';
 import { unitProcesses } from '../host/programs/unit-processes';
 import { fact, NotApplicable, type Results, valueIfKnown, valueOrSkip } from '../inspection/fact';
-import { localSite } from '../inspection/facts/local-xcat';
+import { localSiteTable } from '../inspection/facts/local-xcat';
 import { type Check, check, type FactQueries, settingsOrSkip } from '../inspection/queries';
 import type { Deadline } from '../ocf/deadline';
 import { catalogue } from '../services/catalogue';
@@ -40,7 +40,7 @@ async function portsInUse(site: Site, deadline: Deadline): Promise<ServicePort[]
   const activeNode = valueIfKnown(await site.cluster())?.situation.activeNode;
   const needs = activeNode === undefined ? undefined : await readRequirements(activeNode, deadline);
   if (needs) return publicPorts(needs);
-  const table = startedState.all()[0]?.site ?? ((await site.role()) === 'plain' ? await localSite() : unknownSite);
+  const table = startedState.all()[0]?.site ?? ((await site.role()) === 'plain' ? await localSiteTable() : unknownSite);
   const services =
     valueIfKnown(await site.roleServices())?.running ??
     (await chooseServices(requestedServices({}), undefined, deadline));

@@ -1,12 +1,12 @@
 import { type Finding, problem, unknown } from '../findings/finding';
 import { remedy } from '../findings/remedy';
 import { readLocalFile } from '../host/files/local-file';
-import { address, fields, flag, listOf, number } from '../host/files/validator';
+import { fields, flag, ipAddress, listOf, number } from '../host/files/validator';
 import type { NicAddress } from '../host/network/addresses';
 import { isIPv4, type Network, networkAddress, sameNetwork } from '../host/network/ip-address';
 import { masquerades, sourceNatRules } from '../host/network/source-nat';
 import type { Deadline } from '../ocf/deadline';
-import { isEnabled, readTable } from '../xcat/client';
+import { isRowEnabled, readTable } from '../xcat/client';
 import { xcatmasterKeyword } from '../xcat/tables';
 
 /** A virtual address that compute nodes have as their gateway, and whose network the active node forwards for. */
@@ -14,11 +14,11 @@ export interface Gateway extends Network {
   readonly masquerades: boolean;
 }
 
-export const validGateways = listOf(fields<Gateway>({ ip: address, prefix: number, masquerades: flag }));
+export const validGateways = listOf(fields<Gateway>({ ip: ipAddress, prefix: number, masquerades: flag }));
 
 /** Those of the virtual addresses that are a gateway in xCAT's networks table. @throws Failure as readTable. */
 export async function gatewayAddresses(virtual: readonly NicAddress[], deadline: Deadline): Promise<Network[]> {
-  const rows = (await readTable('networks', deadline)).filter(isEnabled);
+  const rows = (await readTable('networks', deadline)).filter(isRowEnabled);
   return virtual
     .filter(({ ip, prefix }) =>
       rows.some(

@@ -31,7 +31,7 @@ const checksForProblems = ['tools-installed', 'selinux', 'names-resolution'];
 
 /** Finds a check of `xcatha-setup check`. `Known` is the type of its facts, some of which come from the layers above this one. */
 export type CheckFinder<Known> = (id: string) => Check<Known>;
-export type Questions<Known> = { readonly [Name in keyof Known]: () => Promise<Known[Name]> };
+export type QueriesFor<Known> = { readonly [Name in keyof Known]: () => Promise<Known[Name]> };
 
 export type TestFacts = ComparisonFacts & ReadinessFacts;
 type Rule<Known> = readonly [id: string, evaluate: (facts: Known) => Finding[]];
@@ -59,13 +59,13 @@ function ofCheck<Known>({ id, judge }: Check<Known>, counted: readonly Finding['
 
 /** Returns the reasons why this node is not ready. A rule that cannot be evaluated also counts as a reason. */
 export async function reasonsNotReady<Known>(
-  questions: Questions<Known> & Questions<TestFacts>,
+  questions: QueriesFor<Known> & QueriesFor<TestFacts>,
   checkById: CheckFinder<Known>,
 ): Promise<Finding[]> {
   const answers = new Map<PropertyKey, unknown>();
   const reasons = new Map<string, Finding>();
   for (const [id, rule] of rulesWith(checkById)) {
-    for (const finding of await evaluateRule(rule, questions as Questions<Known & TestFacts>, answers))
+    for (const finding of await evaluateRule(rule, questions as QueriesFor<Known & TestFacts>, answers))
       reasons.set(finding.evidence, reasons.get(finding.evidence) ?? { ...finding, id });
   }
   return [...reasons.values()];
@@ -100,7 +100,7 @@ class Unanswered extends Error {
  */
 async function evaluateRule<Known extends object>(
   rule: (facts: Known) => Finding[],
-  questions: Questions<Known>,
+  questions: QueriesFor<Known>,
   answers: Map<PropertyKey, unknown>,
 ): Promise<Finding[]> {
   const facts = new Proxy({} as Known, {

@@ -1,12 +1,12 @@
 import { sortedUnique } from '../host/lists';
 import { entriesOf, readHosts, shortName } from '../host/names/hosts-file';
-import { addressesOf } from '../host/names/resolver';
-import { bitsOf, familyOf, ipProblem, sameNetwork } from '../host/network/ip-address';
+import { resolveHosts } from '../host/names/resolver';
+import { familyOf, ipAsBits, ipProblem, sameNetwork } from '../host/network/ip-address';
 import { failureText } from '../host/programs/run';
 import type { Deadline } from '../ocf/deadline';
 import { corosyncNodes } from '../pacemaker/corosync';
 import { virtualAddressesHere } from '../vip/state';
-import { type Row, readTable, xcat } from '../xcat/client';
+import { type Row, readTable, runXcat } from '../xcat/client';
 import { groupedBy } from '../xcat/references/change';
 import { enabledRows, isExpression, readSeveralTables, type TableRows } from '../xcat/references/rows';
 import { cached } from './cache';
@@ -53,7 +53,7 @@ async function find(known: TableRows, deadline: Deadline): Promise<ManagedAddres
     const found = words.filter(isOther).map((word) => hosts.get(word) ?? word);
     // Many nodes have no address yet, and DNS may be slow to say so.
     const unknown = column === 'nodelist.node' ? [] : found.filter((word) => !familyOf(word));
-    const resolved = await addressesOf(sample(unknown), deadline.within(resolvingMs));
+    const resolved = await resolveHosts(sample(unknown), deadline.within(resolvingMs));
     return [column, outermost([...found, ...resolved].filter(isNeeded))];
   };
   return Object.fromEntries((await Promise.all(columns.map(addressesIn))).filter(([, found]) => found.length > 0));
@@ -72,7 +72,7 @@ async function valuesIn(column: string, rowsOf: (table: string) => Row[], deadli
   const computed = cells.filter(({ value }) => isExpression(value)).map(({ owner }) => members.get(owner) ?? []);
   const nodes = sample(computed.flatMap((all) => sample(all, sampleSize / 2))).map(({ node }) => node);
   if (nodes.length === 0) return plain;
-  const answer = await xcat('nodels', [nodes.join(','), column], { deadline });
+  const answer = await runXcat('nodels', [nodes.join(','), column], { deadline });
   if (answer.code !== 0) throw new Error(failureText(answer));
   return [...plain, ...(answer.stdout.match(/(?<=^\S+: ).*/gm) ?? [])];
 }
@@ -84,7 +84,7 @@ function sample<T>(items: readonly T[], size = sampleSize): T[] {
 }
 
 function outermost(addresses: readonly string[]): string[] {
-  const byBits = new Map(addresses.map((ip) => [bitsOf(ip), ip]));
+  const byBits = new Map(addresses.map((ip) => [ipAsBits(ip), ip]));
   const blocks = groupedBy([...byBits.keys()].sort(), (bits) => bits.slice(0, bits.length === 32 ? 24 : 64));
   return [...blocks.values()].flatMap((all) =>
     [...new Set([all[0], all.at(-1)])].flatMap((bits = '') => byBits.get(bits) ?? []),

@@ -1,18 +1,18 @@
 import { createHmac } from 'node:crypto';
-import { adviceText, type Finding, mergeFindings, sampleOf, severities, shownItems } from '../findings/finding';
+import { adviceText, type Finding, maxShownItems, mergeFindings, severities, shortList } from '../findings/finding';
 import { remedyText } from '../findings/remedy';
 import {
   anyText,
   fields,
   flag,
-  line,
   listOf,
   number,
   oneOf,
   optional,
+  safeName,
   type TypeOf,
+  textLine,
   type Validator,
-  word,
 } from '../host/files/validator';
 import { stopRecordingProbes } from '../host/network/firewall-probe';
 import { isIPv4 } from '../host/network/ip-address';
@@ -38,14 +38,14 @@ export const portFields = { protocol: oneOf(['tcp', 'udp']), port: number };
 
 /** What is read of a reason whose author is unknown. */
 const reasonShape: Validator<Finding> = fields<Pick<Finding, 'id' | 'severity' | 'evidence'>>({
-  id: optional(word),
+  id: optional(safeName),
   severity: oneOf(severities),
   evidence: anyText,
 });
 
 const verdictShape = fields({
   /** The node's boot id and its uptime in seconds, by which it recognises its own verdict and knows when the next is due. */
-  boot: line,
+  boot: textLine,
   uptime: number,
   /** When it was made, in seconds since 1970: by the node's own clock, and by the active node's if that has answered. */
   at: number,
@@ -57,13 +57,13 @@ const verdictShape = fields({
   /** The uptime at the first of the consecutive tests in which it was false. */
   uncomparedSince: optional(number),
   /** The ids of the test demands that this verdict answers. */
-  demands: listOf(line),
+  demands: listOf(textLine),
   reasons: listOf(reasonShape),
   /** Of the reasons. Releases up to 0.5.0 leave it out, and so does a cluster without a key. */
-  signature: optional(word),
+  signature: optional(safeName),
   remarks: listOf(anyText),
   /** The ports that the firewall blocked when it could last be tested. */
-  blocked: listOf(fields({ ...portFields, service: word })),
+  blocked: listOf(fields({ ...portFields, service: safeName })),
   /** The web server's ports that the firewalls of both nodes block, which is no fault. */
   closedPorts: optional(listOf(number)),
 });
@@ -72,7 +72,7 @@ const verdictShape = fields({
 export interface Verdict extends TypeOf<typeof verdictShape> {}
 
 /** Whether a test has found no fault, but has to be repeated before the node counts as ready. */
-export function isIncomplete({ reasons, isCompared }: Pick<Verdict, 'reasons' | 'isCompared'>): boolean {
+export function needsRetest({ reasons, isCompared }: Pick<Verdict, 'reasons' | 'isCompared'>): boolean {
   return reasons.length === 0 && !isCompared;
 }
 
@@ -95,7 +95,7 @@ function signatureOf(reasons: readonly Finding[]): string | undefined {
 
 /** Every release can read a remedy that is one line; the steps travel in the parts. Long lists are cut, to fit into a node attribute. */
 function toSend(reason: Finding): Finding {
-  const short = (one: Finding) => ({ ...one, ...(one.items && { items: sampleOf(one.items, shownItems - 1) }) });
+  const short = (one: Finding) => ({ ...one, ...(one.items && { items: shortList(one.items, maxShownItems - 1) }) });
   const { items, summary, count, ...rest } = reason;
   return { ...rest, remedy: adviceText(reason), parts: mergeFindings(reason).parts?.map(short) ?? [] };
 }
@@ -122,7 +122,7 @@ function oneLine(text: string): string {
 }
 
 /** The last demand for a test from each node. */
-export async function readTestRequests(deadline: Deadline): Promise<string[]> {
+export async function readTestDemands(deadline: Deadline): Promise<string[]> {
   return [...(await readAttribute(nodeAttributes.testDemand, deadline)).values()].sort();
 }
 

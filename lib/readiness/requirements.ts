@@ -1,13 +1,13 @@
 import { databaseFor, serverKinds } from '../database/engines';
-import { hasClusters } from '../database/postgresql/server';
+import { usesDebianClusters } from '../database/postgresql/server';
 import { type Accounts, localAccounts } from '../host/accounts';
-import { fields, line, listOf, matching, number, optional, type TypeOf, word } from '../host/files/validator';
+import { fields, listOf, matching, number, optional, safeName, type TypeOf, textLine } from '../host/files/validator';
 import { sortedUnique } from '../host/lists';
 import { nicAddresses } from '../host/network/addresses';
 import { isSamePort, type ListeningSocket, listeningSockets, type Port } from '../host/network/sockets';
 import { procLink, procText } from '../host/programs/processes';
 import { unitProcesses } from '../host/programs/unit-processes';
-import { daemonTimeZone, offsetReader } from '../host/time-zone';
+import { daemonTimeZone, utcOffsetReader } from '../host/time-zone';
 import { tableInterfaces } from '../inspection/facts/node-differences';
 import { locateServiceNodes, type ServiceNode } from '../inspection/facts/service-nodes';
 import { type Settings, virtualAddressesOf } from '../inspection/facts/settings';
@@ -29,19 +29,19 @@ import type { DatabaseEngine } from '../xcat/layout';
 import { modulesInUse } from '../xcat/perl-modules';
 import type { TableInterfaces } from '../xcat/records/data-set-origin';
 import { ownersFields, validAccounts, validAddress, validInterfaces, versionsFields } from '../xcat/records/validators';
-import { cached, loadCached, saveState } from './cache';
+import { cached, loadCached, saveCached } from './cache';
 import { activeGateways, gatewayAddresses, validGateways } from './gateway';
-import { portFields, readTestRequests, type ServicePort } from './messages';
+import { portFields, readTestDemands, type ServicePort } from './messages';
 import { validWebRequirements, type WebRequirements, webRequirements } from './web-server';
 
 const serviceShape = fields({
-  name: word,
-  units: listOf(word),
-  sockets: listOf(fields({ ...portFields, address: line })),
+  name: safeName,
+  units: listOf(safeName),
+  sockets: listOf(fields({ ...portFields, address: textLine })),
   /** The executables of the processes that hold these sockets, and the local accounts that they run as. */
   programs: listOf(matching(/^\/[^\p{Cc}]+$/u)),
-  users: listOf(line),
-  groups: listOf(line),
+  users: listOf(textLine),
+  groups: listOf(textLine),
 });
 
 /** A service or database server, as it runs on the active node. */
@@ -51,12 +51,12 @@ export interface NeededService extends TypeOf<typeof serviceShape> {}
 const needsShape = fields({
   services: listOf(serviceShape),
   /** The database server, if no service node needs to reach it. */
-  localService: optional(word),
+  localService: optional(safeName),
   versions: fields<Versions>(versionsFields),
   /** The active node's own addresses. */
   addresses: listOf(validAddress),
   modules: optional(listOf(matching(/^\w+(::\w+)*$/))),
-  locales: optional(listOf(word)),
+  locales: optional(listOf(safeName)),
   interfaces: optional(validInterfaces),
   /** The owners of shared files, and the active node's names for them. */
   owners: optional(fields({ ...ownersFields, accounts: validAccounts })),
@@ -64,9 +64,9 @@ const needsShape = fields({
   web: optional(validWebRequirements),
   gateways: optional(validGateways),
   /** What the configurations of services name outside the shared data. */
-  paths: optional(listOf(fields({ unit: word, path: line }))),
+  paths: optional(listOf(fields({ unit: safeName, path: textLine }))),
   /** For a drill, which may run on a passive node. */
-  serviceNodes: optional(listOf(fields({ name: line, ip: optional(matching(/^[\d.]+$/)) }))),
+  serviceNodes: optional(listOf(fields({ name: textLine, ip: optional(matching(/^[\d.]+$/)) }))),
   /** The seconds by which the times that xCAT records are ahead of UTC. */
   utcOffset: optional(number),
 });
@@ -79,7 +79,7 @@ export interface Requirements extends TypeOf<typeof needsShape> {}
 
 export async function readRequirements(node: string, deadline: Deadline): Promise<Requirements | undefined> {
   const needs = (await readRecords(nodeAttributes.testNeeds, needsShape, deadline)).get(node);
-  if (needs?.utcOffset !== undefined) await saveState(`utc-offset-${node}`, needs.utcOffset);
+  if (needs?.utcOffset !== undefined) await saveCached(`utc-offset-${node}`, needs.utcOffset);
   return needs;
 }
 
@@ -98,7 +98,7 @@ export async function publishRequirements(settings: Settings, cib: Cib, deadline
   const virtual = virtualAddressesOf(settings).map(({ ip }) => ip);
   const ifKnown = <T>(part: Promise<T>) => part.catch(() => undefined);
   // A new demand for a test invalidates the cache.
-  const key = (await readTestRequests(deadline)).join();
+  const key = (await readTestDemands(deadline)).join();
   const limit = () => deadline.within(20_000);
   const owners = await ifKnown(
     cached('owners', async () => fileOwners(directory, await storageFacts(directory, limit()), limit()), { key }),
@@ -114,7 +114,7 @@ export async function publishRequirements(settings: Settings, cib: Cib, deadline
     services,
     localService: serviceNodes?.length === 0 ? database : undefined,
     serviceNodes,
-    utcOffset: offsetReader(daemonTimeZone())(Date.now() / 1000),
+    utcOffset: utcOffsetReader(daemonTimeZone())(Date.now() / 1000),
     versions: await comparedVersions(database, undefined, deadline),
     addresses: held.flatMap(({ nic, ip, prefix }) => (virtual.includes(ip) ? [] : [{ nic, ip, prefix }])),
     modules: await ifKnown(cached('modules-in-use', () => modulesInUse(database, deadline), { key })),
@@ -204,7 +204,7 @@ export async function comparedVersions(
   deadline: Deadline,
 ): Promise<Versions> {
   const versions = await localVersions('sqlite', deadline, undefined);
-  if (database === 'postgresql' && hasClusters()) return versions;
+  if (database === 'postgresql' && usesDebianClusters()) return versions;
   const databaseVersion = await databaseFor(database).version(databaseContext(deadline), expected);
   return { ...versions, ...(databaseVersion && { databaseVersion }) };
 }

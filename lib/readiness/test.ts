@@ -11,12 +11,12 @@ import { fact, valueIfKnown } from '../inspection/fact';
 import { type Deadline, pollUntil, waitUntil } from '../ocf/deadline';
 import { messageOf, succeeds } from '../ocf/failure';
 import { attributeOf, deleteAttribute, nodeAttributes, setAttribute } from '../pacemaker/node-attributes';
-import { usedDataSet } from '../xcat/attached-data';
-import { pendingComparison } from './comparison/checks';
+import { dataSetInUse } from '../xcat/attached-data';
+import { whyComparisonPending } from './comparison/checks';
 import { publishedComparison } from './comparison/facts';
 import { type ExchangeResult, readinessFactQueries } from './facts';
-import { type CheckFinder, pendingComparisonResult, type Questions, reasonsNotReady, type TestFacts } from './judge';
-import { isIncomplete, publishRequest, publishVerdict, readAnswer, type Verdict } from './messages';
+import { type CheckFinder, pendingComparisonResult, type QueriesFor, reasonsNotReady, type TestFacts } from './judge';
+import { needsRetest, publishRequest, publishVerdict, readAnswer, type Verdict } from './messages';
 import { probedPorts, readRequirements, unknownRequirements } from './requirements';
 import { portsClosedOnBoth } from './web-server';
 
@@ -28,7 +28,7 @@ const moveMs = 15_000;
 interface Checks<Known> {
   allFactQueries(
     deadline: Deadline,
-  ): Questions<Known> & Questions<Omit<TestFacts, keyof ReturnType<typeof readinessFactQueries>>>;
+  ): QueriesFor<Known> & QueriesFor<Omit<TestFacts, keyof ReturnType<typeof readinessFactQueries>>>;
   readonly checkById: CheckFinder<Known>;
 }
 
@@ -55,7 +55,7 @@ export async function testReadiness<Known>(
   const { remarks, activeAt, closedPorts, ...found } = await exchange(parties, last, deadline);
   const unansweredSince = parties.canAnswer && activeAt === undefined ? (last?.unansweredSince ?? uptime) : undefined;
   const exchanged = { ...found, unansweredSeconds: uptime - (unansweredSince ?? uptime) };
-  if (usedDataSet() || (await site.atWork()) !== undefined) return;
+  if (dataSetInUse() || (await site.atWork()) !== undefined) return;
   const at = Math.round(Date.now() / 1000);
   const comparison = fact(() => publishedComparison(cluster, deadline));
   const questions = { ...site, ...readinessFactQueries(exchanged, cluster, settings, deadline), comparison };
@@ -63,7 +63,7 @@ export async function testReadiness<Known>(
   const compared = valueIfKnown(await comparison());
   if ((await readClusterStatus({ deadline })).activeNode !== activeNode) return;
   const { blocked } = exchanged;
-  const pending = compared ? pendingComparison(compared, cluster.node, activeNode) : [];
+  const pending = compared ? whyComparisonPending(compared, cluster.node, activeNode) : [];
   const progress = pendingComparisonResult(pending, uptime, last?.uncomparedSince);
   const reasons = [...faults, ...progress.reasons];
   const verdict = {
@@ -81,7 +81,7 @@ export async function testReadiness<Known>(
     closedPorts,
   };
   await publishVerdict(verdict, deadline);
-  if (isIncomplete(verdict)) {
+  if (needsRetest(verdict)) {
     await succeeds(deleteAttribute(nodeAttributes.ready));
     return;
   }
@@ -186,6 +186,6 @@ export function minimumClockOffset(from: number, to: number, other: number): num
 
 /** Waits for the active node's answer, and returns the time on its clock. Returns undefined if it does not answer. */
 async function awaitAnswer(activeNode: string, id: string, deadline: Deadline): Promise<number | undefined> {
-  const isOver = (activeAt: number | undefined) => activeAt !== undefined || usedDataSet() !== undefined;
+  const isOver = (activeAt: number | undefined) => activeAt !== undefined || dataSetInUse() !== undefined;
   return pollUntil(() => readAnswer(activeNode, id, deadline), isOver, deadline.within(answerMs), 3000);
 }

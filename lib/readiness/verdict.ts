@@ -1,4 +1,4 @@
-import { operations } from '../cluster/state/history';
+import { endedOperations } from '../cluster/state/history';
 import { ageText, type Finding, warning } from '../findings/finding';
 import { type Remedy, remedy } from '../findings/remedy';
 import { type Cluster, passiveNodes } from '../inspection/facts/cluster';
@@ -7,7 +7,7 @@ import { clockToleranceSeconds } from '../inspection/rules/node-mismatches';
 import { nodeFinding, takeoverObstacles } from '../inspection/rules/takeover-obstacles';
 import { compareTimer } from './comparison/refresh';
 import { failedDrillFinding, failedDrillId } from './failed-drill';
-import { isIncomplete, staleSeconds, type Verdict } from './messages';
+import { needsRetest, staleSeconds, type Verdict } from './messages';
 
 /** A node's first verdict is due this long after it has joined the cluster or the group has started, in seconds. */
 const firstVerdictSeconds = 300;
@@ -77,7 +77,7 @@ function readinessByVerdict(cluster: Cluster, node: string, published: Verdicts,
     const { reasons, remarks, isCompared } = verdict;
     const earlier =
       isCompared === undefined ? ['the hosts are not compared: it runs an earlier release of xcatha'] : [];
-    if (isIncomplete(verdict)) return { ...untested, remarks: [...earlier, ...remarks] };
+    if (needsRetest(verdict)) return { ...untested, remarks: [...earlier, ...remarks] };
     return { node, state: reasons.length > 0 ? 'not-ready' : 'ready', ageSeconds, reasons, remarks };
   }
   const since = passiveSince(cluster, node);
@@ -93,7 +93,7 @@ function readinessByVerdict(cluster: Cluster, node: string, published: Verdicts,
 
 /** The later of the group's last start and the node's first probe; undefined if it is yet to be probed. */
 function passiveSince({ cib, situation }: Cluster, node: string): number | undefined {
-  const history = operations(cib).filter(({ resource }) => situation.resources.some(({ id }) => id === resource));
+  const history = endedOperations(cib).filter(({ resource }) => situation.resources.some(({ id }) => id === resource));
   // A cleanup replaces the record of a start with that of a probe.
   const starts = history.filter((one) => one.node === situation.activeNode && !one.interval).map(({ ended }) => ended);
   const own = history.filter((one) => one.node === node).map(({ ended }) => ended);

@@ -1,9 +1,9 @@
 import { existsSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
-import { type Finding, listText, problem, sampleText } from '../findings/finding';
+import { type Finding, listText, problem, shortListText } from '../findings/finding';
 import { listDir } from '../host/files/local-file';
 import { isBelow, linkTarget } from '../host/files/paths';
-import { anyText, fields, line, listOf, matching, number, optional, type TypeOf } from '../host/files/validator';
+import { anyText, fields, listOf, matching, number, optional, type TypeOf, textLine } from '../host/files/validator';
 import { readHosts } from '../host/names/hosts-file';
 import { addressesOfName } from '../host/names/name-service';
 import { familyOf, sameIp } from '../host/network/ip-address';
@@ -23,7 +23,7 @@ import { enabledRows, readSeveralTables } from '../xcat/references/rows';
 const webPortFields = {
   port: number,
   /** The virtual addresses at which a passive node must be configured to listen. */
-  addresses: listOf(line),
+  addresses: listOf(textLine),
 };
 
 export const validWebRequirements = fields({
@@ -107,7 +107,7 @@ export function webFindings(
   }
   if (lacking.length > 0) {
     const advice = `add the Alias, link or directory that ${activeNode} has for it`;
-    findings.push(problem(`the web server would not serve ${sampleText(lacking, 5)}`, advice));
+    findings.push(problem(`the web server would not serve ${shortListText(lacking, 5)}`, advice));
   }
   return findings;
 }

@@ -8,7 +8,7 @@ export function isActiveHere({ activeOn, node }: SetupContext): boolean {
 }
 
 /** Whether this host was the site's management node before the set-up, and another one keeps xCAT now. */
-export function isSuperseded({ journal, takesData }: RemovalContext): boolean {
+export function isFormerXcatHost({ journal, takesData }: RemovalContext): boolean {
   return !takesData && journal.pastMemo('data') !== undefined;
 }
 
@@ -27,7 +27,7 @@ export function needsActivation({ mode, journal }: SetupContext): boolean {
 }
 
 /** The nodes that are to be set up, and have not been; this node counts as joined. */
-export function pendingNodes({ nodes, clusterNodes, records, node }: SetupContext): string[] {
+export function nodesNotSetUp({ nodes, clusterNodes, records, node }: SetupContext): string[] {
   const joined = [node, ...records.map((record) => record.node)];
   return (nodes ?? clusterNodes).filter((name) => !joined.includes(name));
 }
@@ -35,12 +35,12 @@ export function pendingNodes({ nodes, clusterNodes, records, node }: SetupContex
 /** The nodes that the group may run on after this run. The active node is one of them even if its record is lost. */
 export function allowedNodes(context: SetupContext): string[] {
   if (waitsForOtherNodes(context)) return [];
-  const missing = pendingNodes(context).filter((name) => name !== context.activeOn);
+  const missing = nodesNotSetUp(context).filter((name) => name !== context.activeOn);
   return (context.nodes ?? context.clusterNodes).filter((name) => !missing.includes(name));
 }
 
 /** Whether the group may run on no node yet. */
-export function mayRunNowhere({ registered, banned, clusterNodes }: SetupContext): boolean {
+export function noNodeAllowed({ registered, banned, clusterNodes }: SetupContext): boolean {
   return !registered || clusterNodes.every((name) => banned.includes(name));
 }
 
@@ -51,7 +51,7 @@ export function mayRunNowhere({ registered, banned, clusterNodes }: SetupContext
 export function waitsForOtherNodes(context: SetupContext): boolean {
   const { options, after, filesystem } = context;
   const mayBeMoved = options.drbd === undefined && (after ?? filesystem) !== undefined;
-  return mayBeMoved && !options.serveAtOnce && mayRunNowhere(context) && pendingNodes(context).length > 0;
+  return mayBeMoved && !options.serveAtOnce && noNodeAllowed(context) && nodesNotSetUp(context).length > 0;
 }
 
 /**

@@ -1,8 +1,8 @@
 import { groupId } from '../cluster/configuration/model';
 import { bannedNodes, registeredParameters } from '../cluster/state/group';
-import { isAnyRegistered, type RetiredItems } from '../cluster/state/retired';
+import { isAnyItemRegistered, type RetiredItems } from '../cluster/state/retired';
 import { type Finding, type Message, problem } from '../findings/finding';
-import { type Remedy, remedy, undoRun } from '../findings/remedy';
+import { type Remedy, remedy, rollbackCmd } from '../findings/remedy';
 import { shellWord } from '../host/programs/shell-word';
 import { bootId } from '../host/run-state';
 import type { Journal } from '../journal/journal';
@@ -19,7 +19,7 @@ import { type Manifest, manifestFile } from '../xcat/records/manifest';
 const limitMs = 30_000;
 
 /** Whether anyone but the set-up may have written to the data set of this unfinished run. @throws Failure `storage-*`, `bad-manifest`. */
-export async function mayHaveBeenWritten(journal: Journal): Promise<boolean> {
+export async function mayDataHaveChanged(journal: Journal): Promise<boolean> {
   if (!journal.entry('data')) return false;
   const { directory } = journal.options;
   const deadline = Deadline.in(limitMs);
@@ -62,7 +62,7 @@ export async function rollbackProblem(journal: Journal): Promise<Message | undef
   if (journal.entry('register')?.memo && (await isManagedByCluster(journal)))
     return `the cluster may already run the management node on ${journal.node}: run xcatha-setup to finish`;
   try {
-    if (!(await mayHaveBeenWritten(journal))) return undefined;
+    if (!(await mayDataHaveChanged(journal))) return undefined;
   } catch (error) {
     // The rollback has to start this node's own xCAT again even if the storage has failed.
     if (!journal.isDataUsed && !(await isRegistered())) return undefined;
@@ -79,7 +79,7 @@ async function retirementProblem(journal: Journal, retired: RetiredItems): Promi
   const begun = ['retire-cluster', 'retire-paths', 'retire-units', 'retire-records'] as const;
   // After a removal on the other host there is nothing left to finish.
   if (cib && !registeredParameters(cib)) return undefined;
-  if (cib ? isAnyRegistered(retired, cib) : !begun.some((step) => journal.entry(step))) return undefined;
+  if (cib ? isAnyItemRegistered(retired, cib) : !begun.some((step) => journal.entry(step))) return undefined;
   return 'the retirement can no longer be rolled back: run xcatha-setup retire to finish it, then add again what you need';
 }
 
@@ -94,5 +94,5 @@ function usedText(directory: string): string {
 }
 
 function setAside(directory: string): Remedy {
-  return remedy`stop the management node: ${{ stop: groupId }}; move everything out of ${directory}, .xcatha too, then run ${undoRun}`;
+  return remedy`stop the management node: ${{ stop: groupId }}; move everything out of ${directory}, .xcatha too, then run ${rollbackCmd}`;
 }

@@ -1,10 +1,10 @@
-import { errorOf, followedBy, type Message, messageFor, observed, reworded } from '../findings/finding';
+import { errorOf, followedBy, type Message, messageFor, reworded, toObservation } from '../findings/finding';
 import { waitingFor } from '../host/waiting';
 import type { Journal } from '../journal/journal';
 import { messageOf } from '../ocf/failure';
 import { Interrupted, Refusal, refusalFor, SetupFailure } from './refusal';
 import type { Reporter } from './reporter';
-import { mayHaveBeenWritten, rollbackProblem } from './rollback-safety';
+import { mayDataHaveChanged, rollbackProblem } from './rollback-safety';
 import {
   detailOf,
   type RemovalContext,
@@ -41,7 +41,7 @@ export async function runStage<T>(reporter: Reporter, stage: Stage, work: () => 
     return result;
   } catch (error) {
     if (stage.stop?.aborted) reporter.end('stopped', '');
-    else reporter.end('failed', stage.showsError ? observed(messageFor(error)).evidence : '');
+    else reporter.end('failed', stage.showsError ? toObservation(messageFor(error)).evidence : '');
     throw error;
   }
 }
@@ -117,7 +117,7 @@ export async function performSteps<
     await journal.finish(step.id);
   };
   // Record this now: the steps claim the data again, and the owner record then no longer shows who used it.
-  if (await mayHaveBeenWritten(journal)) await journal.noteDataUsed();
+  if (await mayDataHaveChanged(journal)) await journal.noteDataUsed();
   await runInOrder(checked, context, reporter, stop, perform, async (step, error) => {
     if (!step) return interrupted();
     const failure = reworded(messageFor(error), (text) => `failed at ${step.title(context)}: ${text}`);
@@ -125,7 +125,7 @@ export async function performSteps<
     await hold.pause();
     const obstacle = await rollbackProblem(journal);
     if (obstacle !== undefined) {
-      const { evidence, remedy = '' } = observed(obstacle);
+      const { evidence, remedy = '' } = toObservation(obstacle);
       const both = reworded(failure, (text) => `${text}; not rolled back: ${evidence}`);
       return errorOf(followedBy(both, remedy));
     }

@@ -8,7 +8,7 @@ import type { FreeSpace } from '../host/storage/directory';
 import type { AttachMode, SharedPath } from '../host/storage/shared-path';
 import type { Inventory } from '../inspection/facts/local-xcat';
 import type { Versions } from '../inspection/facts/versions';
-import type { Journal, Mode, StepId } from '../journal/journal';
+import type { Journal, SetupMode, StepId } from '../journal/journal';
 import type { ResolvedOptions, SetupOptions } from '../options';
 import type { OwnerRecord } from '../shared-data/owner';
 import type { DatabaseEngine } from '../xcat/layout';
@@ -132,7 +132,7 @@ export interface SetupContext extends NodeContext, ResolvedOptions, SiteAddition
   readonly fileSystem: string;
   /** A description of that file system if it is local to this node, which suggests that the shared storage is not mounted. */
   readonly ownFileSystem: string | undefined;
-  readonly mode: Mode;
+  readonly mode: SetupMode;
   /** The database engine that this node's xCAT uses before the set-up. */
   readonly engine: DatabaseEngine;
   /** The password for xCAT's database account; set only if the tables are migrated to a server. */

@@ -111,13 +111,13 @@ function afterMakehosts({ making, ...record }: HostsRecord): HostsRecord {
 }
 
 /** Records the nodes that xCAT knows now. Their lines belong to the management node, whoever wrote them. */
-export async function recordNodes(nodes: readonly string[]): Promise<void> {
+export async function saveNodeNames(nodes: readonly string[]): Promise<void> {
   const record = recordedHosts();
   const all = union(record?.nodes ?? [], nodes);
   if (record && all.length > record.nodes.length) await writeRecord(hostsRecord, { ...record, nodes: all });
 }
 
-export function recordedNodes(): readonly string[] {
+export function savedNodeNames(): readonly string[] {
   return recordedHosts()?.nodes ?? [];
 }
 

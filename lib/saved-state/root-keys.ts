@@ -10,7 +10,7 @@ import {
 import { readLocalFile } from '../host/files/local-file';
 import { sharedStorage } from '../host/storage/storage';
 import type { Log } from '../ocf/log';
-import { currentAttachments, usedDataSet } from '../xcat/attached-data';
+import { attachedPaths, dataSetInUse } from '../xcat/attached-data';
 import { readSavedSite } from './saved-site';
 import type { SavedState } from './saved-state';
 
@@ -115,7 +115,7 @@ async function authorizedKeyMatcher(savedState: SavedState): Promise<(pair: KeyP
   const words = new Set<string>();
   // xcatconfig writes below /install unless told otherwise, whatever the site table says.
   for (const top of new Set(['/install', installDirectory])) {
-    const text = await sharedStorage(usedDataSet()?.directory ?? top, savedState.deadline).read(
+    const text = await sharedStorage(dataSetInUse()?.directory ?? top, savedState.deadline).read(
       join(top, authorizedKeys),
     );
     for (const word of text?.split(/\s+/) ?? []) words.add(word);
@@ -127,7 +127,7 @@ async function authorizedKeyMatcher(savedState: SavedState): Promise<(pair: KeyP
 
 /** A site may have put /root/.ssh itself on the shared data. */
 function keysAreShared(): boolean {
-  return currentAttachments().some(({ path }) => `${directory}/`.startsWith(`${path}/`));
+  return attachedPaths().some(({ path }) => `${directory}/`.startsWith(`${path}/`));
 }
 
 async function readSaved(savedState: SavedState, name: string): Promise<KeyPairs> {

@@ -10,9 +10,9 @@ import {
   hostsText,
   installSavedLines,
   readHostsFile,
-  recordedNodes,
-  recordNodes,
   runMakehostsRecorded,
+  savedNodeNames,
+  saveNodeNames,
 } from './hosts-entries';
 import { extendHistory, historyFileName, isHostOnly, type OwnNames, outdatedLines, ownNames } from './hosts-history';
 import { nodeLineMatcher } from './makehosts-lines';
@@ -54,7 +54,7 @@ export async function restoreHostsEntries(
     await installSavedLines({ restored: linesToAdd(hostsText(), saved, own) });
   } else {
     await installSavedLines({ hidden: outdated, restored: linesToAdd(withoutLines(text, outdated), saved, own) });
-    if (nodes) await recordNodes(nodes);
+    if (nodes) await saveNodeNames(nodes);
   }
   if (savedState) await saveHostsEntries(site, savedState, readHostsFile(), isRestored ? undefined : outdated);
 }
@@ -89,7 +89,7 @@ export async function saveHostsEntries(
   // Restored lines come first in the file, so sort to get the same list on each node.
   const after = linesToSave(text, own).sort();
   // Write the history first: it must contain a line before the list loses it.
-  await extendHistory({ before: before ?? [], after, outdated }, recordedNodes(), own, savedState);
+  await extendHistory({ before: before ?? [], after, outdated }, savedNodeNames(), own, savedState);
   if (before?.length !== after.length || after.some((line, at) => line !== before[at]))
     await savedState.write(savedName, after);
   return after;

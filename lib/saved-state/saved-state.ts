@@ -4,8 +4,8 @@ import { checkSizeLimit } from '../host/files/local-file';
 import { type SharedStorage, sharedStorage, storageTimeoutMs } from '../host/storage/storage';
 import type { Deadline } from '../ocf/deadline';
 import { Failure, messageOf } from '../ocf/failure';
-import { actionOwnerId, owns } from '../shared-data/owner';
-import { usedDataSet } from '../xcat/attached-data';
+import { actionOwnerId, ownsData } from '../shared-data/owner';
+import { dataSetInUse } from '../xcat/attached-data';
 import { recordsDirectory } from '../xcat/layout';
 
 /**
@@ -33,8 +33,8 @@ export interface SavedState {
  * @throws Failure `storage-*`.
  */
 export async function openSavedState(node: string | undefined, deadline: Deadline): Promise<SavedState | undefined> {
-  const directory = usedDataSet()?.directory;
-  if (directory === undefined || !(await owns(directory, actionOwnerId(node), deadline))) return undefined;
+  const directory = dataSetInUse()?.directory;
+  if (directory === undefined || !(await ownsData(directory, actionOwnerId(node), deadline))) return undefined;
   return savedStateIn(directory, deadline);
 }
 

@@ -17,7 +17,7 @@ export const conserverFile = '/etc/conserver.cf';
 /** Written by makegocons, which marks it in the first line. */
 const goconserverFile = '/etc/goconserver/server.conf';
 /** makegocons installs it only once, on the host where it first runs. */
-export const rotationFile = '/etc/logrotate.d/goconserver';
+export const logrotateFile = '/etc/logrotate.d/goconserver';
 
 /** The stop timeout is short: console servers have only connections to close, and would wait seconds for unresponsive BMCs. */
 const common = { family: 'consoles', supervisor: 'systemd', politeMs: 200 } as const;
@@ -81,7 +81,7 @@ export const goconserver: Service = {
   tcp: [12429, 12430],
   // Its exit code on SIGTERM. The journal would report every stop as a failure.
   hooks: () => ['SuccessExitStatus=1'],
-  data: { directories: ['/etc/goconserver', '/var/lib/goconserver'], files: [rotationFile], accounts: [] },
+  data: { directories: ['/etc/goconserver', '/var/lib/goconserver'], files: [logrotateFile], accounts: [] },
   rivals: conserver.units,
   generator: {
     writes: [goconserverFile],

@@ -9,7 +9,7 @@ import type { ReasonId } from '../ocf/exit-reasons';
 import type { Failure } from '../ocf/failure';
 import type { SiteTable } from '../xcat/client';
 import { type Distribution, type UnitNames, unitNames } from '../xcat/distribution';
-import type { ServerFile } from './data/checkers';
+import type { MainConfig } from './data/checkers';
 import { programOf } from './packages';
 
 /**
@@ -109,7 +109,7 @@ export interface ConfigGenerator {
   /** The files that they write, wherever a distribution has them (docs/xcat.md, section 5). */
   readonly writes: readonly string[];
   /** Returns the main file of each daemon of these units that has a checker. Its includes are followed. */
-  readonly mainFiles?: (units: readonly string[], site: SiteTable) => ServerFile[];
+  readonly mainFiles?: (units: readonly string[], site: SiteTable) => MainConfig[];
   /** Returns the other files that configure these units. */
   readonly otherFiles?: (units: readonly string[]) => readonly string[];
   /** A file on the shared directory that exists from the start of the commands until they have finished. Empty until a start has repeated them. */
@@ -151,7 +151,7 @@ export function hookCommand(...args: readonly string[]): string {
 }
 
 /** For `mainFiles`: a server that reads the first of `paths` that exists. */
-export function firstExistingConfig(server: ServerFile['server'], paths: readonly string[]): ServerFile[] {
+export function firstExistingConfig(server: MainConfig['server'], paths: readonly string[]): MainConfig[] {
   return [{ server, path: paths.find((path) => existsSync(path)) ?? paths[0] ?? '' }];
 }
 

@@ -98,13 +98,13 @@ export async function uninstallSsh(deadline: Deadline): Promise<void> {
 }
 
 /** Run by the socket once it listens. Where this fails, the socket is closed again. @throws Failure as runOk. */
-export async function loadSshRules(): Promise<void> {
+export async function loadSshNftRules(): Promise<void> {
   const deadline = Deadline.in(limitMs);
   const sshd = await sshdSettings(setting('HOST_KEYS'), deadline);
   rmSync(keyOptionsFile, { force: true });
   // Without the file, as when /run is full, clients only get a message.
   await replaceFile(keyOptionsFile, `HOST_KEYS="${keyOptions(sshd).join(' ')}"\n`).catch(() => undefined);
-  await runOk('nft', ['--file', '-'], { input: sshRules(setting('ADDRESSES'), sshd), deadline });
+  await runOk('nft', ['--file', '-'], { input: sshNftRules(setting('ADDRESSES'), sshd), deadline });
 }
 
 /**
@@ -125,7 +125,7 @@ function keyOptions({ hostKeys, certificates }: SshdSettings): string[] {
 }
 
 /** The table for nftables, which replaces an earlier one. It opens no address or port that the host's sshd does not listen on. */
-export function sshRules(addresses: readonly string[], sshd: SshdSettings): string {
+export function sshNftRules(addresses: readonly string[], sshd: SshdSettings): string {
   const rules = addresses.flatMap((address) => {
     const [family, loopback] = familyOf(address) === 6 ? ['ip6', '[::1]'] : ['ip', '127.0.0.1'];
     // A passive node may be routing the packet to the active one.

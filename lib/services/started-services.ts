@@ -7,7 +7,7 @@ import { dropState, loadState, PerResourceState, storeState } from '../host/run-
 import type { SharedPath } from '../host/storage/shared-path';
 import type { ActionContext } from '../ocf/agent';
 import { forgetSavedSite, lastSavedSite } from '../saved-state/saved-site';
-import { usedDataSet } from '../xcat/attached-data';
+import { dataSetInUse } from '../xcat/attached-data';
 import type { SiteTable } from '../xcat/client';
 import type { ServiceName } from './catalogue';
 import type { RequestedServices, RequiredService, ServiceInstance } from './selection';
@@ -129,7 +129,7 @@ async function correctedMaster(
   { node, deadline }: Pick<ActionContext, 'node' | 'deadline'>,
 ): Promise<string | undefined> {
   const own = Object.values(networkInterfaces()).flatMap((nic) => nic?.map(({ address }) => address) ?? []);
-  const directory = usedDataSet()?.directory;
+  const directory = dataSetInUse()?.directory;
   if (master === '' || own.includes(master) || !node || !directory) return undefined;
   const { nodeRecordFile } = await import('../xcat/records/node-record.js');
   const ip = (await nodeRecordFile(directory, node).read(deadline))?.ip;
@@ -158,7 +158,7 @@ export function latestSite({ site }: StartedState): SiteTable {
 }
 
 /** Whether a start of any resource of the agent is under way on this node. */
-export function isStarting(): boolean {
+export function isAnyStartRunning(): boolean {
   return startedState.all().some(({ starter }) => starter !== undefined && isAlive(starter));
 }
 
@@ -166,7 +166,7 @@ export function isStarting(): boolean {
  * Merges `change` into the stored state of a resource, if it has one, and returns the result. A start never stores a copy of its own,
  * because another resource's start may have generated its configurations meanwhile (actions/pending-config.ts). Throws system errors.
  */
-export function updateState(
+export function updateStarted(
   resource: string,
   change: (known: StartedState) => Partial<StartedState>,
 ): StartedState | undefined {
@@ -182,7 +182,7 @@ export function updateState(
 /** Records directories that are about to be attached. Throws system errors. */
 export function recordServicePaths(resource: string, places: readonly SharedPath[]): void {
   const isOther = ({ path }: SharedPath) => !places.some((place) => place.path === path);
-  updateState(resource, ({ attachedDirectories = [] }) => ({
+  updateStarted(resource, ({ attachedDirectories = [] }) => ({
     attachedDirectories: [...attachedDirectories.filter(isOther), ...places],
   }));
 }
@@ -192,7 +192,7 @@ export function recordServicePaths(resource: string, places: readonly SharedPath
  * errors.
  */
 export function recordStarted(resource: string, name: ServiceName, started: ServiceInstance | undefined): void {
-  updateState(resource, ({ services, pendingConfig = [], idle = [] }) => {
+  updateStarted(resource, ({ services, pendingConfig = [], idle = [] }) => {
     const listed = services.flatMap((one) => (one.name === name ? (started ?? []) : one));
     const now = started && !listed.includes(started) ? [...listed, started] : listed;
     const pids = now.flatMap(({ units }) => units.flatMap(unitProcesses));

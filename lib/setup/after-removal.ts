@@ -1,4 +1,4 @@
-import { type Finding, listed, warning } from '../findings/finding';
+import { type Finding, itemList, warning } from '../findings/finding';
 import { shellWord } from '../host/programs/shell-word';
 import { jobFilesWith } from '../inspection/facts/host';
 import { Deadline } from '../ocf/deadline';
@@ -8,11 +8,11 @@ import { certificateFacts } from '../xcat/certificates';
 const dumpJob = `echo '0 3 * * * root umask 077 && . /etc/profile.d/xcat.sh && dumpxCATdb -p /var/backups/xcat-tables' >/etc/cron.d/xcat-single-host`;
 
 /** Warns of what was made for the pair, and that only the administrator can change for a single host. */
-export async function leftToAdministrator(context: RemovalContext): Promise<Finding[]> {
+export async function manualCleanupWarnings(context: RemovalContext): Promise<Finding[]> {
   const { takesData, others, manifest, directory } = context;
   const jobs = jobFilesWith((text) => /^[^#\n]*(\bxcatha-setup\b.*\s(backup|check|status)\b|--is-active)/m.test(text));
   const advice = `delete them${takesData ? ', or take xcatha-failover --is-active out of those that you still need' : ''}`;
-  const ofJobs = jobs.length > 0 ? [warning(listed('jobs that work only on a pair', jobs), advice)] : [];
+  const ofJobs = jobs.length > 0 ? [warning(itemList('jobs that work only on a pair', jobs), advice)] : [];
   if (!takesData) return ofJobs;
   const certificates = await certificateFacts(manifest && directory, Deadline.in(30_000)).catch(() => []);
   const server = certificates.find(({ file }) => file.endsWith('/server-cert.pem'));

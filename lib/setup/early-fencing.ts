@@ -46,7 +46,7 @@ export async function preliminaryFencingStep(options: SetupOptions, { cib, node 
 }
 
 /** Whether the resource of --after cannot mount the directory, because the cluster has no fencing yet. */
-export async function isStorageHeldBack(
+export async function storageAwaitsFencing(
   site: Pick<FactQueries, 'storage'>,
   { after }: SetupOptions,
   { cib }: Cluster,

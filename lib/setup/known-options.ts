@@ -16,13 +16,13 @@ import { Deadline } from '../ocf/deadline';
 import { attempt } from '../ocf/failure';
 import type { OptionName, Options, OptionTexts } from '../options';
 import { queryCib } from '../pacemaker/access';
-import { type Cib, clusterNodes, fencingState, findResource, valuesOf } from '../pacemaker/cib';
+import { type Cib, clusterNodes, fencingState, findResource, nvpairValues } from '../pacemaker/cib';
 import { anyTarget, arbiterId, fenceId } from '../pacemaker/fencing/devices';
 import { cfglocFile, type DatabaseLocation, parseCfgloc, readCfgloc } from '../xcat/cfgloc';
 import { isSetUp } from '../xcat/records/local-data-set';
 import type { NodeRecord } from '../xcat/records/node-record';
 import { readPendingOptions } from './compat/pending-options';
-import { defaults, optionKey, optionRowsWith, optionTextsOf } from './read-options';
+import { optionDefaults, optionKey, optionRowsWith, optionTextsOf } from './read-options';
 
 // Fills in the options that the set-up needs before it can read the shared directory. The others are inherited by resolveOptions.
 
@@ -159,7 +159,7 @@ function stillNeeded({ nic, templates, fences = [], sbd }: Options, cib: Cib): O
   const named = fences.map(deviceName).filter((text) => hasDevice(text.split('=')[0]));
   const fencing = { ...(named.length > 0 && { fences: named }), ...(sbd && hasDevice(anyTarget) && { sbd }) };
   const pinging = Object.keys(fencing).length > 0 ? findResource(cib, pingId) : undefined;
-  const ping = pinging && valuesOf(pinging, 'instance_attributes').host_list;
+  const ping = pinging && nvpairValues(pinging, 'instance_attributes').host_list;
   const kept = templates !== undefined && existsSync(templates) ? templates : undefined;
   return only({ nic, templates: kept, ping, ...fencing }, 'ping', ...remembered);
 }
@@ -184,7 +184,7 @@ function fillIn(given: OptionTexts, sources: readonly KnownOptions[]): Completed
     exclusiveOptions.some(([one, other]) => (one.includes(name) && has(other)) || (other.includes(name) && has(one)));
   for (const { source, texts: known } of sources) {
     const names = (Object.keys(known) as OptionName[]).filter(
-      (name) => known[name] !== undefined && known[name] !== defaults[name] && !has([name]) && !hasRival(name),
+      (name) => known[name] !== undefined && known[name] !== optionDefaults[name] && !has([name]) && !hasRival(name),
     );
     if (names.length > 0) taken.push({ source, texts: only(known, ...names) });
     texts = { ...texts, ...only(known, ...names) };

@@ -1,57 +1,57 @@
-import { drbd, releaseDrbd, removeDrbd } from '../features/drbd/steps';
-import { extraVips } from '../features/extra-vips/steps';
-import { shares } from '../features/shares/steps';
-import { restoreUnitLinks, units } from '../features/units/steps';
+import { drbdStep, handOverDrbdStep, removeDrbdStep } from '../features/drbd/steps';
+import { extraVipsStep } from '../features/extra-vips/steps';
+import { sharesStep } from '../features/shares/steps';
+import { restoreUnitLinksStep, unitsStep } from '../features/units/steps';
 import type { RemovalStep, Step } from '../runner/step';
-import { pendingOptions } from './compat/pending-options';
-import { attachStep, deactivate, duplicateAddressStep, removeLeftovers, vip } from './steps/activation';
-import { hostsEntry } from './steps/address-change';
-import { attributes, readdressXcat } from './steps/attributes';
-import { copyBack, preCopyBack } from './steps/copy-back';
-import { data, preCopyData } from './steps/data';
-import { database } from './steps/database';
-import { interfaces } from './steps/interfaces';
-import { join, leave } from './steps/join';
+import { deleteOldOptionsStep } from './compat/pending-options';
+import { attachStep, deactivateStep, duplicateAddressStep, removeLeftoversStep, vipStep } from './steps/activation';
+import { hostsEntryStep } from './steps/address-change';
+import { attributesStep, readdressXcatStep } from './steps/attributes';
+import { copyBackStep, preCopyBackStep } from './steps/copy-back';
+import { copyDataStep, preCopyDataStep } from './steps/data';
+import { databaseStep } from './steps/database';
+import { interfaceNamesStep } from './steps/interfaces';
+import { joinDataSetStep, leaveDataSetStep } from './steps/join';
 import { mergeLocalWritesStep } from './steps/merge-writes';
-import { policy } from './steps/policy';
-import { firstStart, probes, register, removeGroup } from './steps/register';
+import { policyStep } from './steps/policy';
+import { firstStartStep, refreshProbesStep, registerStep, removeGroupStep } from './steps/register';
 import { admitHostStep, removeFormerNodesStep } from './steps/replacement';
-import { serviceData } from './steps/service-data';
-import { keepServicesRunning, restoreLocalConfig, restoreUnits, services } from './steps/services';
-import { removeSsh, ssh } from './steps/ssh';
+import { serviceDataStep } from './steps/service-data';
+import { keepServicesRunningStep, restoreLocalConfigStep, restoreUnitsStep, servicesStep } from './steps/services';
+import { removeSshKeysStep, sshKeysStep } from './steps/ssh';
 
 /**
  * The steps that set up a node. The first node copies its data and changes only the copy. Its local xCAT is thus untouched until the step
  * "services", and a rollback only has to move the copy aside. DNS and DHCP are away from "service-data" until the group starts, so
  * whatever can be done earlier comes before that.
  */
-export const plan: readonly Step[] = [
-  drbd,
-  hostsEntry,
+export const setupPlan: readonly Step[] = [
+  drbdStep,
+  hostsEntryStep,
   duplicateAddressStep,
-  preCopyData,
-  vip,
-  data,
-  units,
-  shares,
+  preCopyDataStep,
+  vipStep,
+  copyDataStep,
+  unitsStep,
+  sharesStep,
   attachStep,
-  extraVips,
-  attributes,
-  database,
-  policy,
-  services,
-  ssh,
-  serviceData,
-  deactivate,
+  extraVipsStep,
+  attributesStep,
+  databaseStep,
+  policyStep,
+  servicesStep,
+  sshKeysStep,
+  serviceDataStep,
+  deactivateStep,
   admitHostStep,
-  join,
-  interfaces,
-  releaseDrbd,
-  register,
-  pendingOptions,
+  joinDataSetStep,
+  interfaceNamesStep,
+  handOverDrbdStep,
+  registerStep,
+  deleteOldOptionsStep,
   removeFormerNodesStep,
-  probes,
-  firstStart,
+  refreshProbesStep,
+  firstStartStep,
   mergeLocalWritesStep,
 ];
 
@@ -60,16 +60,16 @@ export const plan: readonly Step[] = [
  * leaves the data set last.
  */
 export const removalPlan: readonly RemovalStep[] = [
-  preCopyBack,
-  removeGroup,
-  removeLeftovers,
-  copyBack,
-  readdressXcat,
-  restoreLocalConfig,
-  keepServicesRunning,
-  restoreUnitLinks,
-  restoreUnits,
-  removeSsh,
-  removeDrbd,
-  leave,
+  preCopyBackStep,
+  removeGroupStep,
+  removeLeftoversStep,
+  copyBackStep,
+  readdressXcatStep,
+  restoreLocalConfigStep,
+  keepServicesRunningStep,
+  restoreUnitLinksStep,
+  restoreUnitsStep,
+  removeSshKeysStep,
+  removeDrbdStep,
+  leaveDataSetStep,
 ];

@@ -8,7 +8,7 @@ import { mountedElsewhere, resolveStorage } from '../cluster/state/storage';
 import { examineExtraVips } from '../features/extra-vips/preflight';
 import type { ProvidedStorage } from '../features/feature';
 import { storageFeature } from '../features/features';
-import { resolveExtras } from '../features/shares/preflight';
+import { resolveSharesAndUnits } from '../features/shares/preflight';
 import { type Finding, isProblem, type Message } from '../findings/finding';
 import { withHostRenamed } from '../host/names/hosts-file';
 import { resolveInterface } from '../host/network/add-address';
@@ -26,8 +26,8 @@ import { setupFactQueries } from '../inspection/queries';
 import {
   cibConflicts,
   nodeNamesFinding,
+  pacemakerReleaseFinding,
   quorumDeviceFinding,
-  releaseFinding,
   unlistedNodes,
 } from '../inspection/rules/cluster';
 import { unsharedFindings } from '../inspection/rules/data';
@@ -43,7 +43,7 @@ import {
   databaseProblem,
   hostnameProblem,
   joinProblems,
-  nodesProblem,
+  nodeListProblem,
   withoutRemovedNodes,
 } from '../inspection/rules/node-mismatches';
 import {
@@ -56,9 +56,9 @@ import {
   notSetUpProblem,
   vipPlacementProblem,
 } from '../inspection/rules/prerequisites';
-import { exportsFinding, namedVariantFinding } from '../inspection/rules/services';
+import { exportsFinding, otherBindUnitFinding } from '../inspection/rules/services';
 import { accessFindings, directoryFinding, symlinkFinding } from '../inspection/rules/storage';
-import { startupFinding } from '../inspection/rules/takeover-obstacles';
+import { startupFencingFinding } from '../inspection/rules/takeover-obstacles';
 import { bootAddressFinding } from '../inspection/rules/vip';
 import { Journal } from '../journal/journal';
 import { Deadline } from '../ocf/deadline';
@@ -74,10 +74,10 @@ import { askForSharedDirectory } from '../runner/relay/active-node';
 import type { SharedDirectoryInfo } from '../runner/relay/protocol';
 import type { PreparationStep, SetupContext } from '../runner/step';
 import { notInstalledReason } from '../xcat/installation';
-import { configuredAttachments, standardPaths } from '../xcat/layout';
+import { configuredSharedPaths, standardPaths } from '../xcat/layout';
 import type { OwnAddress } from '../xcat/records/node-record';
 import { databasePassword } from './database-preflight';
-import { isStorageHeldBack, preliminaryFencingStep } from './early-fencing';
+import { preliminaryFencingStep, storageAwaitsFencing } from './early-fencing';
 import { optionMismatches, resolveOptions } from './resolve-options';
 import { softwareProblems } from './software-preflight';
 
@@ -156,7 +156,7 @@ async function examineHost(survey: Survey) {
   const isProvided = storageFeature.isRequested(options);
   await problems.attempt(() => checkTemplates(options.templates, isProvided ? [storageFeature.sampleResource()] : []));
   const provided = examined && (await problems.attempt(() => storageFeature.examine({ ...survey, ...examined })));
-  const needsFencing = examined !== undefined && (await isStorageHeldBack(site, options, examined.cluster));
+  const needsFencing = examined !== undefined && (await storageAwaitsFencing(site, options, examined.cluster));
   const isUnmounted = needsFencing || (isProvided && !provided?.canBeExamined);
   const storage =
     relayed?.storage ??
@@ -196,7 +196,7 @@ async function admit(host: Host, log: Log): Promise<SetupContext> {
 
   const outside = member.takesData ? await site.outside() : { known: [] };
   const needed = (valueIfKnown(outside) ?? []).flatMap(({ path, found }) => (found === 'data' ? [path] : []));
-  const extras = await resolveExtras(
+  const extras = await resolveSharesAndUnits(
     { options, cluster, manifest, realDirectory: storage.real, records, interrupted, needed },
     deadline,
   );
@@ -251,7 +251,7 @@ async function admit(host: Host, log: Log): Promise<SetupContext> {
     extraVips,
     ownAddresses: ownAddressesOf(host.held, [address, ...extraVips]),
     // Once a data set exists, the step "shares" handles the site's own paths.
-    attachments: configuredAttachments(directory, standardPaths(database), manifest ? [] : extras.shares),
+    attachments: configuredSharedPaths(directory, standardPaths(database), manifest ? [] : extras.shares),
     node,
     clusterNodes,
     clusterAddresses: clusterAddresses(cib),
@@ -354,7 +354,7 @@ async function checkAgreement(member: Member, resolved: ResolvedOptions, hosts: 
   problems.add(
     hostnameProblem(resolved.hostname, ip, cluster.clusterNodes, hosts),
     ...optionMismatches(resolved, address.prefix, compared),
-    nodesProblem(cluster.node, resolved.nodes, living),
+    nodeListProblem(cluster.node, resolved.nodes, living),
   );
 }
 
@@ -365,7 +365,7 @@ async function checkStorage(member: Member, { after, attach, filesystem }: Resol
   const { manifest } = storage;
   if (after && !manifest && storage.ownFileSystem && !activeOn) problems.add(notMountedProblem(directory, after));
   problems.add(
-    namedVariantFinding(valueIfKnown(await site.namedVariants()) ?? []),
+    otherBindUnitFinding(valueIfKnown(await site.namedVariants()) ?? []),
     symlinkFinding(directory, storage, member.registeredAttach ?? attach),
   );
   if (provided) problems.add(manifest ? undefined : provided.emptyProblem);
@@ -425,7 +425,10 @@ async function hostWarnings(
 async function examineCluster({ site, options, deadline }: Survey) {
   const answer = await site.cluster();
   // Check the release first, since the output of an old crm_mon cannot be parsed.
-  const release = releaseFinding(valueIfKnown(await site.pacemakerRelease()), valueIfKnown(answer)?.situation.release);
+  const release = pacemakerReleaseFinding(
+    valueIfKnown(await site.pacemakerRelease()),
+    valueIfKnown(answer)?.situation.release,
+  );
   refuseProblems(release);
   const found = requiredCluster(answer);
   const corosync = (await site.corosync()) ?? '';
@@ -440,7 +443,7 @@ async function examineCluster({ site, options, deadline }: Survey) {
   const safety = [
     quorumFinding(cib, corosync, handlers),
     ...ofHandlers,
-    options.fencing ? startupFinding(cib) : undefined,
+    options.fencing ? startupFencingFinding(cib) : undefined,
   ];
   if (!parameters)
     refuseProblems(...safety, ...cibConflicts(cib, options.database, options.nodes ?? cluster.clusterNodes));

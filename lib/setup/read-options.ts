@@ -54,12 +54,12 @@ export function optionTextsOf(values: { readonly [Name in OptionName]?: unknown 
 }
 
 /** Whether an option that the set-up requires is missing. */
-export function lacksRequired(texts: OptionTexts): boolean {
+export function lacksRequiredOption(texts: OptionTexts): boolean {
   return rows.some(([name, { required }]) => required !== undefined && texts[name] === undefined);
 }
 
 /** The defaults, except those that apply only once the records in the shared directory have been read. */
-export const defaults: OptionTexts = Object.fromEntries(
+export const optionDefaults: OptionTexts = Object.fromEntries(
   optionRowsWith('default').flatMap(([name, row]) => (row.recorded && !row.remembered ? [] : [[name, row.default]])),
 );
 
@@ -73,7 +73,7 @@ export function readOptions(texts: OptionTexts): SetupOptions {
     const found = text === '' ? 'must not be empty' : problem(text);
     return found ? [`${flag} "${printable(text)}" ${found}`] : [];
   });
-  const values = optionValues({ ...defaults, ...texts });
+  const values = optionValues({ ...optionDefaults, ...texts });
   problems.push(
     ...features.flatMap((feature) => feature.optionProblems(values)),
     ...fileSystemProblems(values),

@@ -5,7 +5,7 @@ import { retireCommand, staleSharesByNode } from '../cluster/state/retired';
 import { mountedElsewhere } from '../cluster/state/storage';
 import { recordedExtraVips } from '../features/extra-vips/preflight';
 import { problem } from '../findings/finding';
-import { remedy, undoRun } from '../findings/remedy';
+import { remedy, rollbackCmd } from '../findings/remedy';
 import { isBelow, outermostPaths, trimSlash } from '../host/files/paths';
 import { requiredValue } from '../inspection/fact';
 import { requiredCluster } from '../inspection/facts/cluster';
@@ -23,14 +23,14 @@ import { Deadline } from '../ocf/deadline';
 import { Failure } from '../ocf/failure';
 import type { Log } from '../ocf/log';
 import { wordsOf } from '../ocf/parameters';
-import { type Cib, primitives, valuesOf } from '../pacemaker/cib';
+import { type Cib, nvpairValues, primitives } from '../pacemaker/cib';
 import { OwnerLease } from '../runner/owner-lease';
 import { Refusal, refusalFor } from '../runner/refusal';
 import type { RemovalContext } from '../runner/step';
 import { sharedServiceDirectories } from '../services/data/directories';
 import { existsOnStorage } from '../transfer/copy';
-import { currentAttachments } from '../xcat/attached-data';
-import { attachmentsOf, standardPaths } from '../xcat/layout';
+import { attachedPaths } from '../xcat/attached-data';
+import { sharedPathsOf, standardPaths } from '../xcat/layout';
 import type { Manifest } from '../xcat/records/manifest';
 
 const lookMs = 60_000;
@@ -72,7 +72,7 @@ async function contextOf(log: Log, withoutStorage: boolean): Promise<RemovalCont
   const set = requiredValue(await site.ownSet());
   // This applies even if the node has not joined yet: the run has already changed its names, links and services.
   if (journal?.unfinished) {
-    throw new Refusal([problem('a run of the set-up was interrupted', remedy`roll it back first with ${undoRun}`)]);
+    throw new Refusal([problem('a run of the set-up was interrupted', remedy`roll it back first with ${rollbackCmd}`)]);
   }
   if (set === undefined) return undefined;
   if (!journal)
@@ -87,12 +87,12 @@ async function contextOf(log: Log, withoutStorage: boolean): Promise<RemovalCont
     const obstacle = discardDataProblem(situation.activeNode);
     if (obstacle) throw new Refusal([obstacle]);
     const configured = (await site.settings())?.attachments ?? [];
-    const attachments = [...configured, ...currentAttachments()].map(({ path }) => path);
+    const attachments = [...configured, ...attachedPaths()].map(({ path }) => path);
     return {
       ...common,
       ...{ manifest: undefined, isElsewhere: false, replacedBy: undefined, claim: undefined, linked: [] },
       virtual: [main, ...registeredExtraVips(cib)],
-      attachments: attachmentsOf(directory, outermostPaths(attachments)),
+      attachments: sharedPathsOf(directory, outermostPaths(attachments)),
       takesData: false,
       withoutStorage,
     };
@@ -145,7 +145,7 @@ async function contextOf(log: Log, withoutStorage: boolean): Promise<RemovalCont
     isUnused: owner?.bySetup,
     // Once everything has been copied, the shared directory is no longer needed.
     takesData: own === undefined ? manifest === undefined && progress?.claim !== undefined : holder === node,
-    attachments: attachmentsOf(directory, outermostPaths([...(own ? paths : standardPaths(database)), ...services])),
+    attachments: sharedPathsOf(directory, outermostPaths([...(own ? paths : standardPaths(database)), ...services])),
     linked: own ? paths.filter((path) => !own.paths.includes(path)) : [],
   };
 }
@@ -154,7 +154,7 @@ async function contextOf(log: Log, withoutStorage: boolean): Promise<RemovalCont
 async function pathsOf(manifest: Manifest, directory: string, cib: Cib): Promise<string[]> {
   const links = primitives(cib)
     .filter(({ attributes }) => attributes.type === shareddata.type)
-    .map((resource) => valuesOf(resource, 'instance_attributes'))
+    .map((resource) => nvpairValues(resource, 'instance_attributes'))
     .filter((parameters) => trimSlash(parameters.directory ?? '') === directory)
     .flatMap((parameters) => wordsOf(parameters.links).map(trimSlash));
   const standard = standardPaths(manifest.database);

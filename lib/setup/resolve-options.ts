@@ -2,7 +2,7 @@ import { fileSystemOf, withDevicePath } from '../cluster/configuration/storage';
 import { registeredParameters } from '../cluster/state/group';
 import { type Finding, problem } from '../findings/finding';
 import { shortNameOfAddress } from '../host/names/name-service';
-import { changeAddressAdvice, redoAdvice } from '../inspection/rules/node-mismatches';
+import { changeAddressAdvice, removeFirstAdvice } from '../inspection/rules/node-mismatches';
 import { Journal } from '../journal/journal';
 import type { OptionName, Options, ResolvedOptions, SetupOptions } from '../options';
 import { queryCib } from '../pacemaker/access';
@@ -51,7 +51,8 @@ export async function withFormerAddress(options: SetupOptions): Promise<SetupOpt
   const journal = Journal.read();
   if (journal?.unfinished) return { ...options, former: journal.options.former };
   const { ip, hostname = ip && shortNameOfAddress(ip) } = registeredParameters(await queryCib())?.['xcat-vip'] ?? {};
-  if (!ip || !hostname) throw new Refusal([`--change-address needs a registered management node: ${redoAdvice}`]);
+  if (!ip || !hostname)
+    throw new Refusal([`--change-address needs a registered management node: ${removeFirstAdvice}`]);
   const isSame = options.ip === ip && (options.hostname ?? hostname) === hostname;
   return isSame ? options : { ...options, hostname: options.hostname ?? hostname, former: { ip, hostname } };
 }
@@ -75,7 +76,7 @@ export function optionMismatches(resolved: ResolvedOptions, prefix: number, reco
     const other = records.find((record) => textIn(record) !== here);
     if (!other) return [];
     const both = `${here} here and was ${textIn(other)} on ${other.node}`;
-    const advice = name === 'ip' || name === 'hostname' ? changeAddressAdvice : redoAdvice;
+    const advice = name === 'ip' || name === 'hostname' ? changeAddressAdvice : removeFirstAdvice;
     return [problem(`--${optionKey(name)} is ${both}`, `give the same on all nodes; ${advice}`)];
   });
 }

@@ -1,6 +1,6 @@
 import { tablesNotUpdatedWarning } from '../features/extra-vips/steps';
 import { type Message, warning } from '../findings/finding';
-import { remedy, undoRun } from '../findings/remedy';
+import { remedy, rollbackCmd } from '../findings/remedy';
 import { withLock } from '../host/lock';
 import { readHosts } from '../host/names/hosts-file';
 import { addressesOfName, namesOfAddress } from '../host/names/name-service';
@@ -80,20 +80,20 @@ export async function installMissingXcat(
  * Checks everything and returns the plan, without changing anything. Returns a preliminary step instead if one must first make the shared
  * directory available. @throws Refusal with all problems.
  */
-export async function prepare(
+export async function prepareSetup(
   options: SetupOptions,
   planOf: PlanBuilder,
   log: Log,
 ): Promise<PreparedSetup | PreparationStep> {
   const earlier = journalHere(planOf);
   if (earlier?.unfinished && earlier.options.retire) {
-    const advice = remedy`continue it: ${{ command: 'xcatha-setup retire' }}; or undo it first: ${undoRun}`;
+    const advice = remedy`continue it: ${{ command: 'xcatha-setup retire' }}; or undo it first: ${rollbackCmd}`;
     throw new Refusal([warning('a retirement was interrupted', advice)]);
   }
   if (earlier?.unfinished && canonicalCommandLine(earlier.options) !== canonicalCommandLine(options)) {
     const { restore } = earlier.options;
     const again = restore ? ` restore ${shellWord(restore.path)}` : '';
-    const advice = remedy`continue it: ${{ command: `xcatha-setup${again}` }}; or undo it first: ${undoRun}`;
+    const advice = remedy`continue it: ${{ command: `xcatha-setup${again}` }}; or undo it first: ${rollbackCmd}`;
     throw new Refusal([
       warning(`an earlier run with other options (${canonicalCommandLine(earlier.options)}) was interrupted`, advice),
     ]);

@@ -6,7 +6,7 @@ import { hasStorageStalled } from '../host/storage/stuck-child';
 import { Deadline } from '../ocf/deadline';
 import { Failure } from '../ocf/failure';
 import type { Log } from '../ocf/log';
-import { clusterConfirms } from '../pacemaker/fencing/node-state';
+import { confirmNodeCondition } from '../pacemaker/fencing/node-state';
 import { type DatabaseEngine, recordsDirectory } from '../xcat/layout';
 import { type Claimant, heartbeatPath, nextHeartbeat, type OwnerRecord, ownerRecordPath, readOwner } from './owner';
 import { type DiskSpace, measureSpace, releaseReserve } from './reserve';
@@ -100,7 +100,7 @@ async function awaitFormerOwner(
   log: Log,
 ): Promise<OwnerRecord | undefined> {
   const areBothResources = (other: OwnerRecord) => other.byCluster === true && me.byCluster === true;
-  if (await clusterConfirms(owner.node, areBothResources(owner) ? 'clear' : 'dead', deadline)) {
+  if (await confirmNodeCondition(owner.node, areBothResources(owner) ? 'clear' : 'dead', deadline)) {
     // A set-up never requests fencing.
     const proof = await (me.byCluster
       ? awaitOwnerStopped(directory, owner, deadline, log)

@@ -7,7 +7,7 @@ import { removeDiskHolders } from '../host/storage/unmounting';
 import type { ActionContext } from '../ocf/agent';
 import { messageOf } from '../ocf/failure';
 import { queryCib } from '../pacemaker/access';
-import { type Cib, descendants, valuesOf } from '../pacemaker/cib';
+import { type Cib, descendants, nvpairValues } from '../pacemaker/cib';
 import { simulate } from '../pacemaker/scheduler';
 import { dataSetOfResource } from '../xcat/attached-data';
 
@@ -31,7 +31,7 @@ export async function releaseDisk(directory: string, detached: SharedPath[], con
 /** The ids of the Filesystem resources whose stop unmounts the disk. */
 function mountersOf({ mountPoint }: Mount, { configuration }: Cib): string[] {
   return descendants(configuration, 'primitive').flatMap((one) => {
-    const { directory } = valuesOf(one, 'instance_attributes');
+    const { directory } = nvpairValues(one, 'instance_attributes');
     if (one.attributes.type !== 'Filesystem' || !directory) return [];
     return isBelow(mountPoint, [resolve(resolveSymlinks(readMounts(), directory))]) ? (one.attributes.id ?? []) : [];
   });

@@ -184,6 +184,6 @@ function parseReport(text: string): FlushReport | undefined {
 }
 
 /** Whether another node says that its storage hangs. False proves nothing. */
-export async function reportsStall(node: string, deadline: Deadline): Promise<boolean> {
+export async function reportsIoHang(node: string, deadline: Deadline): Promise<boolean> {
   return (await attributeOf(node, nodeAttributes.pendingWrites, deadline)) === '1';
 }

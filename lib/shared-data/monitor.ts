@@ -9,7 +9,7 @@ import type { Outcome } from '../ocf/agent';
 import type { Deadline } from '../ocf/deadline';
 import { Failure } from '../ocf/failure';
 import { ReturnCode } from '../ocf/return-codes';
-import { type AttachedData, currentAttachments } from '../xcat/attached-data';
+import { type AttachedData, attachedPaths } from '../xcat/attached-data';
 import { type DatabaseEngine, recordsDirectory } from '../xcat/layout';
 
 // What xcat-shareddata's monitor examines.
@@ -23,11 +23,11 @@ export async function refillReserve(
   database: DatabaseEngine,
   deadline: Deadline,
 ): Promise<Outcome | undefined> {
-  const { isExhausted, maintainReserve, measureSpace } = await import('./reserve.js');
+  const { isTooFullToStart, maintainReserve, measureSpace } = await import('./reserve.js');
   const room = await measureSpace(directory, deadline);
   if (!room) return undefined;
   if (uptimeSeconds() - since > startingSeconds) await maintainReserve(directory, room, database, deadline);
-  if (!isExhausted(room, database)) return undefined;
+  if (!isTooFullToStart(room, database)) return undefined;
   const reason = `${directory} has no room for a takeover: ${database} would not start; free some space there`;
   return { code: ReturnCode.degraded, id: 'storage-exhausted', reason };
 }
@@ -67,11 +67,9 @@ export function enospcOutcome(error: unknown): Outcome {
  * changes; where there is too much of it, by an administrator.
  * @throws Failure `path-detached`, `path-replaced`.
  */
-export async function attachOutcome({ directory, attachments }: AttachedData, depth: number): Promise<Outcome> {
+export async function checkPathsAttached({ directory, attachments }: AttachedData, depth: number): Promise<Outcome> {
   // A path may have been retired since this monitor began.
-  const detached = detachedPaths(attachments).filter(({ path }) =>
-    currentAttachments().some((one) => one.path === path),
-  );
+  const detached = detachedPaths(attachments).filter(({ path }) => attachedPaths().some((one) => one.path === path));
   if (detached.length === 0) return { code: ReturnCode.success };
   const paths = detached.map((attachment) => attachment.path).join(', ');
   const replacements = detached.flatMap((attachment) => linkReplacementAt(attachment) ?? []);

@@ -7,7 +7,7 @@ import { isNetworkMount, mountOf, readMounts } from '../host/storage/mounts';
 import { sharedStorage, storageTimeoutMs } from '../host/storage/storage';
 import type { Deadline } from '../ocf/deadline';
 import { Failure } from '../ocf/failure';
-import { usedDataSet } from '../xcat/attached-data';
+import { dataSetInUse } from '../xcat/attached-data';
 import { recordsDirectory } from '../xcat/layout';
 
 /**
@@ -50,11 +50,11 @@ export function ownerIdOf(node: string): Claimant {
  */
 export function actionOwnerId(node: string | undefined): Claimant {
   if (node !== undefined) return { ...ownerIdOf(node), byCluster: true };
-  return ownerIdOf(usedDataSet()?.node ?? staticHostname() ?? 'localhost');
+  return ownerIdOf(dataSetInUse()?.node ?? staticHostname() ?? 'localhost');
 }
 
 /** Whether this node owns the data now. @throws Failure `storage-*`. */
-export async function owns(directory: string, me: Claimant, deadline: Deadline): Promise<boolean> {
+export async function ownsData(directory: string, me: Claimant, deadline: Deadline): Promise<boolean> {
   return isHeldBy(await readOwner(directory, deadline), me);
 }
 

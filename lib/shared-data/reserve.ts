@@ -94,7 +94,7 @@ export function wantedReserve(room: DiskSpace, database: DatabaseEngine): BytesA
 }
 
 /** Whether the database would not start, even with all of the reserve. With SQLite a takeover needs no room. */
-export function isExhausted({ free, reserveBytes, reserveFiles }: DiskSpace, database: DatabaseEngine): boolean {
+export function isTooFullToStart({ free, reserveBytes, reserveFiles }: DiskSpace, database: DatabaseEngine): boolean {
   if (database === 'sqlite') return false;
   return free.bytes + reserveBytes < serverMinimum.bytes || free.inodes + reserveFiles.length < serverMinimum.inodes;
 }

@@ -2,7 +2,7 @@ import { pauseLoggers, resumeLoggers } from '../host/programs/loggers';
 import { detachPath } from '../host/storage/attach-detach';
 import { copyReplacedLink } from '../host/storage/copy-to-shared';
 import { linkReplacementAt } from '../host/storage/replaced-link';
-import { attachmentState, type SharedPath } from '../host/storage/shared-path';
+import { type SharedPath, sharedPathState } from '../host/storage/shared-path';
 import type { ActionContext } from '../ocf/agent';
 import type { Deadline } from '../ocf/deadline';
 import { Failure, messageOf } from '../ocf/failure';
@@ -38,7 +38,7 @@ export async function importNewerContent(
 /** Detaches all paths, also when one of them fails. @throws the first failure. */
 export async function detachPaths(attachments: readonly SharedPath[], deadline: Deadline, log: Log): Promise<void> {
   const failures: unknown[] = [];
-  const attached = attachments.filter((attachment) => attachmentState(attachment) === 'attached');
+  const attached = attachments.filter((attachment) => sharedPathState(attachment) === 'attached');
   const places = attached.flatMap(({ path, source }) => [path, source]);
   const warn = (error: unknown) => log.warning(`system logger: ${messageOf(error)}`);
   await pauseLoggers(places, deadline).catch(warn);
@@ -71,7 +71,7 @@ export async function detachCustomPath(
 
 /** @throws Failure `path-busy`. */
 export function requireDetached(attachments: readonly SharedPath[]): void {
-  const left = attachments.filter((attachment) => attachmentState(attachment) === 'attached').map(({ path }) => path);
+  const left = attachments.filter((attachment) => sharedPathState(attachment) === 'attached').map(({ path }) => path);
   if (left.length > 0) throw new Failure('path-busy', `still attached to the shared directory: ${left.join(', ')}`);
 }
 
@@ -79,7 +79,7 @@ export function requireDetached(attachments: readonly SharedPath[]): void {
  * Leaves the storage to the next owner. A released record tells it that all is written. Where the record cannot be released, this node
  * reports that later.
  */
-export async function release(
+export async function releaseStorage(
   directory: string,
   database: DatabaseEngine,
   known: AttachedData | undefined,

@@ -5,11 +5,11 @@ import { attempt, Failure } from '../ocf/failure';
 import type { Log } from '../ocf/log';
 import { lastFenced } from '../pacemaker/fencing/history';
 import { fenceIfStateIsLost } from '../pacemaker/fencing/lost-node-state';
-import { isFencingAllowed, stateIfKnown } from '../pacemaker/fencing/node-state';
+import { isFencingAllowed, tryClusterState } from '../pacemaker/fencing/node-state';
 import { requestFencing, withdrawFencingRequest } from '../pacemaker/fencing/terminate';
 import { pacemakerRuns } from '../pacemaker/installation';
 import { recordsDirectory } from '../xcat/layout';
-import { flushReportsOf, reportsStall } from './flush-report';
+import { flushReportsOf, reportsIoHang } from './flush-report';
 import { heartbeatPath, type OwnerRecord, ownerRecordPath } from './owner';
 
 // Taking the data over from an owner that has not released it, and may still have writes in its kernel (flush-report.ts). This needs proof
@@ -36,7 +36,7 @@ export async function evidenceOwnerStopped(
     lastFenced(owner.node, deadline),
   ]);
   // The record may be a stale copy, which does not show a claim since the reboot.
-  if (current && current.boot !== owner.boot && !(await reportsStall(owner.node, deadline))) return 'it has rebooted';
+  if (current && current.boot !== owner.boot && !(await reportsIoHang(owner.node, deadline))) return 'it has rebooted';
   const hasFlushed = [current, stored].some((one) => one?.boot === owner.boot && one.upTo > (owner.since ?? 0));
   if (hasFlushed) return 'it has flushed its writes';
   if (await wasFencedByStart(directory, owner, deadline)) return 'this node has fenced it';
@@ -69,7 +69,7 @@ async function rememberFencing(directory: string, owner: OwnerRecord, deadline: 
 async function wasFencedByStart(directory: string, owner: OwnerRecord, deadline: Deadline): Promise<boolean> {
   const fenced = loadState(fencedName(directory));
   if (fenced === undefined || fenced !== (await tracesOf(directory, owner, deadline))) return false;
-  return !(await reportsStall(owner.node, deadline));
+  return !(await reportsIoHang(owner.node, deadline));
 }
 
 /**
@@ -114,7 +114,7 @@ export async function awaitOwnerStopped(
       await withdrawFencingRequest();
       return proof;
     }
-    const state = await stateIfKnown(deadline);
+    const state = await tryClusterState(deadline);
     const peer = state?.nodes.find(({ name }) => name === node);
     // Pacemaker will fence it, or run the probe that reports its reboot.
     if (peer?.unclean || (wasAway && peer?.isMember)) throw refusal('; it has just joined or left the cluster');
@@ -126,7 +126,7 @@ export async function awaitOwnerStopped(
         // This start may still fail, as on read-only storage. The next one must not reboot a node that is booting.
         if (answer === 'fenced') await rememberFencing(directory, owner, deadline);
       }
-    } else if (whileSilent.passed() || (whileHanging.passed() && (await reportsStall(node, deadline)))) {
+    } else if (whileSilent.passed() || (whileHanging.passed() && (await reportsIoHang(node, deadline)))) {
       if (state?.maintenanceMode || !(await requestFencing(peer.id, deadline))) break;
       log.warning(`requested fencing of ${node}: it has neither released ${directory} nor flushed its writes`);
       throw refusal('; Pacemaker has been asked to fence it before the next start');
@@ -152,10 +152,10 @@ export async function requireOwnerStopped(
 ): Promise<void> {
   if (!pacemakerRuns()) return;
   const { node } = owner;
-  const state = await stateIfKnown(deadline);
+  const state = await tryClusterState(deadline);
   if (mayFence && (!state || (state.fencingEnabled && state.nodes.some(({ name }) => name === node)))) {
     await awaitOwnerStopped(directory, owner, deadline, log);
-  } else if (await reportsStall(node, deadline)) {
+  } else if (await reportsIoHang(node, deadline)) {
     throw new Failure('owned', `${node} may still write to the shared data: repair its storage, or reboot it`);
   }
 }

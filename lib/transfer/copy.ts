@@ -13,7 +13,7 @@ import {
   literalPattern,
   mountsBelow,
   mountText,
-  outermost,
+  outermostMounts,
   pseudoMountsBelow,
   pseudoPathsIn,
 } from '../host/storage/submounts';
@@ -73,10 +73,10 @@ function untouchedRules(path: string): string[] {
 }
 
 /** Returns the lines of a plan that say what a copy does with the mounts inside `tree`. */
-export function mountsPlan(tree: string, mounts: readonly Mount[] = readMounts()): string[] {
+export function mountPlanLines(tree: string, mounts: readonly Mount[] = readMounts()): string[] {
   const top = resolveSymlinks(mounts, tree);
   const pseudo = pseudoMountsBelow(top, mounts);
-  const copied = outermost(mountsBelow(mounts, top)).filter((mount) => !pseudo.includes(mount));
+  const copied = outermostMounts(mountsBelow(mounts, top)).filter((mount) => !pseudo.includes(mount));
   return [
     ...pseudo.map(skippedMountText),
     ...copied.map((mount) => `copy the content of ${mountText(mount)} too: unmount it first if that is not wanted`),
@@ -343,6 +343,6 @@ export async function flushStorage(directory: string): Promise<void> {
 }
 
 /** Removes one of xcatha's own files or directories from the shared directory, if it exists. @throws Failure as runOk. */
-export async function removeRecord(path: string): Promise<void> {
+export async function removeInternalPath(path: string): Promise<void> {
   await runOk('rm', ['-rf', path], { timeoutMs: smallMs });
 }

@@ -11,7 +11,7 @@ import { incomingDirectory, mirrorSize } from './copy';
 import { inPlaceCopies, isUpdatedInPlace, stagingPath } from './local-copy';
 
 /** Space that must remain free after the copy, since the data starts growing at once. */
-export const reserveBytes = 64 * 1024 * 1024;
+export const minFreeBytes = 64 * 1024 * 1024;
 
 const zeroSize: TreeSize = { bytes: 0, inodes: 0 };
 
@@ -52,7 +52,7 @@ export async function spaceProblem(
 ): Promise<string | undefined> {
   const free = expectedSpace ?? (await freeSpace(directory, Deadline.in(walkTimeoutMs)));
   const there = await totalSize([incomingDirectory(directory, node)]);
-  const needed = size.bytes + Math.ceil(size.bytes / 20) + reserveBytes - there.bytes;
+  const needed = size.bytes + Math.ceil(size.bytes / 20) + minFreeBytes - there.bytes;
   if (free.bytes < needed) {
     return `${directory} has ${bytesText(free.bytes)} free, xCAT's data needs ${bytesText(needed)}: free some space or use a larger file system`;
   }
@@ -79,7 +79,7 @@ export async function localSpaceProblem(toCopy: readonly SharedPath[]): Promise<
       const before = needed.get(device) ?? zeroSize;
       const [bytes, inodes] = [before.bytes + more.bytes, before.inodes + more.inodes];
       needed.set(device, { bytes, inodes });
-      const withReserve = bytes + (isUpdatedInPlace(attachment) ? Math.min(bytes / 20, reserveBytes) : reserveBytes);
+      const withReserve = bytes + (isUpdatedInPlace(attachment) ? Math.min(bytes / 20, minFreeBytes) : minFreeBytes);
       if (free.bytes < withReserve)
         return `${place} has ${bytesText(free.bytes)} free, xCAT's data needs ${bytesText(withReserve)}${advice}`;
       if (free.inodes < inodes)

@@ -2,7 +2,7 @@ import { uptimeSeconds } from '../host/clock';
 import { currentHostname, isHostnamePinned } from '../host/names/hostname';
 import { isApplied, missingSettingText } from '../host/names/name-service';
 import { ipListText, isOnActiveInterface, nicAddresses } from '../host/network/addresses';
-import { kernelNic, linkState, splitAlias } from '../host/network/interfaces';
+import { kernelNicName, linkState, splitAlias } from '../host/network/interfaces';
 import type { ActionContext, Outcome } from '../ocf/agent';
 import type { ReasonId } from '../ocf/exit-reasons';
 import { Failure } from '../ocf/failure';
@@ -23,7 +23,7 @@ export async function expectedNic(
   { deadline }: ActionContext,
 ): Promise<string | undefined> {
   if (parameter === undefined || parameter === state?.asked) return state?.address.nic;
-  return splitAlias(await kernelNic(parameter, deadline)).nic;
+  return splitAlias(await kernelNicName(parameter, deadline)).nic;
 }
 
 /**

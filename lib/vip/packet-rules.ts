@@ -1,4 +1,4 @@
-import { familyOf, hexDigits } from '../host/network/ip-address';
+import { familyOf, ipAsHex } from '../host/network/ip-address';
 import { removeTable, replaceTable } from '../host/network/nftables';
 import type { ActionContext } from '../ocf/agent';
 import { messageOf } from '../ocf/failure';
@@ -90,5 +90,5 @@ export async function removeRules(ip: string, { deadline, log }: ActionContext):
 
 function tablesOf(ip: string): Record<'refusals' | 'replies', string> {
   const prefix = `${familyOf(ip) === 6 ? 'ip6' : 'ip'} xcatha`;
-  return { refusals: `${prefix}_${hexDigits(ip)}`, replies: `${prefix}_udp_${hexDigits(ip)}` };
+  return { refusals: `${prefix}_${ipAsHex(ip)}`, replies: `${prefix}_udp_${ipAsHex(ip)}` };
 }

@@ -4,7 +4,7 @@ import { applyNameSettings, hostnameOf } from '../host/names/name-service';
 import { addResolvedDropIn } from '../host/names/resolved';
 import { claimAddress, resolveInterface } from '../host/network/add-address';
 import { type NicAddress, nicAddresses } from '../host/network/addresses';
-import { kernelNic, linkState } from '../host/network/interfaces';
+import { kernelNicName, linkState } from '../host/network/interfaces';
 import { startAddressAnnouncer } from '../host/network/neighbours';
 import type { ActionContext } from '../ocf/agent';
 import { waitUntil } from '../ocf/deadline';
@@ -35,7 +35,7 @@ interface AddressPlan {
 
 /** Chooses the interface, prefix and host name, and records them. @throws Failure `link-down`, or as resolveInterface and hostnameOf. */
 export async function planAddress(ip: string, options: Options, context: ActionContext): Promise<AddressPlan> {
-  const nic = options.nic === undefined ? undefined : await kernelNic(options.nic, context.deadline);
+  const nic = options.nic === undefined ? undefined : await kernelNicName(options.nic, context.deadline);
   let held = await nicAddresses(context.deadline);
   const address = resolveInterface(ip, nic, options.cidr_netmask, held);
   const hostname = options.set_hostname ? hostnameOf(ip, options.hostname) : undefined;
@@ -79,7 +79,7 @@ export async function bringUpAddress(
 }
 
 /** Sets name resolution and the host name. A setting that fails is logged, and monitor reports it for as long as it is missing. */
-export function applyNames(state: VipState, context: ActionContext): Promise<void> {
+export function applyVipNames(state: VipState, context: ActionContext): Promise<void> {
   const { instance, deadline, log } = context;
   return withNamesLock(deadline, async () => {
     const others = vipState.all(instance);

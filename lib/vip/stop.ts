@@ -9,7 +9,7 @@ import { protectFromNetworkManagers } from './network-managers';
 import { hostnamesOf, isNameserver, nameSettingsOf, vipState } from './state';
 
 /** Restores the node's own names, except for the entries of its other virtual addresses. A failure is only logged. */
-export function restoreNames(ip: string, hostname: string | undefined, context: ActionContext): Promise<void> {
+export function restoreOwnNames(ip: string, hostname: string | undefined, context: ActionContext): Promise<void> {
   const { instance, deadline, log } = context;
   const warn = (error: unknown) => log.warning(`this node's name settings were not restored: ${messageOf(error)}`);
   return withNamesLock(deadline, async () => {

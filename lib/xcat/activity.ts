@@ -8,7 +8,7 @@ import {
   topLevelPids,
   voluntarySwitches,
 } from '../host/programs/processes';
-import { type Activity, busyProcessDetector } from './await-answer';
+import { busyProcessDetector, type DaemonActivity } from './await-answer';
 import { engineOf } from './cfgloc';
 import { databaseServers, serverEngines } from './database-servers';
 
@@ -23,7 +23,7 @@ export function mainProcesses(): number[] {
 }
 
 /** Returns a function that samples xcatd while our client `command` waits. */
-export function xcatdActivity(command: string): () => Activity {
+export function xcatdActivity(command: string): () => DaemonActivity {
   // While all slots are taken, the main process looks for a free one ten times a second. Otherwise it sleeps until a client connects.
   const [isComputing, isPolling, isStarved] = [
     busyProcessDetector(cpuAndIo),

@@ -43,7 +43,7 @@ export function recordAttachedDataSet(resource: string, set: Omit<AttachedData, 
  * paths lead now (docs/xcat.md, section 4). False if the time of attaching is not known.
  */
 export function startedBeforeAttach(pid: number): boolean {
-  const since = usedDataSet()?.since;
+  const since = dataSetInUse()?.since;
   return since !== undefined && (processStartTime(pid) ?? Number.POSITIVE_INFINITY) <= since;
 }
 
@@ -63,13 +63,13 @@ export function attachedDataSets(exceptFor?: string): AttachedData[] {
 }
 
 /** The set that xCAT uses: if several are attached, the one with its configuration directory. */
-export function usedDataSet(): AttachedData | undefined {
+export function dataSetInUse(): AttachedData | undefined {
   const sets = attachedDataSets();
   const holds = ({ attachments }: AttachedData) => attachments.some(({ path }) => path === configurationDirectory);
   return sets.find(holds) ?? sets[0];
 }
 
-export function currentAttachments(): SharedPath[] {
+export function attachedPaths(): SharedPath[] {
   return attachedDataSets().flatMap(({ attachments }) => attachments);
 }
 
@@ -79,7 +79,7 @@ export function currentAttachments(): SharedPath[] {
  * @throws Failure `data-not-attached`.
  */
 export function requireSharedData(log: Log): void {
-  const set = usedDataSet();
+  const set = dataSetInUse();
   if (!set && localSetId() === undefined) {
     log.warning(`this node was not set up by xcatha-setup: using ${configurationDirectory} as it is`);
     return;
@@ -94,7 +94,7 @@ export function requireSharedData(log: Log): void {
 
 /** Keeps a database server from using data that would not move with the management node. @throws Failure `data-not-shared`. */
 export function requireOnSharedData(path: string): void {
-  const shared = currentAttachments().map((attachment) => attachment.path);
+  const shared = attachedPaths().map((attachment) => attachment.path);
   if (shared.length === 0 || isBelow(path, shared)) return;
   const text = `${path} is not on the shared directory, only ${shared.join(', ')}; check the parameter links`;
   throw new Failure('data-not-shared', text);
@@ -102,13 +102,13 @@ export function requireOnSharedData(path: string): void {
 
 /** The names under which programs may know a path: its own, and its location on the shared directory. */
 export function pathAliases(path: string): string[] {
-  const attachment = currentAttachments().find((candidate) => isBelow(path, [candidate.path]));
+  const attachment = attachedPaths().find((candidate) => isBelow(path, [candidate.path]));
   return attachment ? [path, `${attachment.source}${path.slice(attachment.path.length)}`] : [path];
 }
 
 /** All attached paths and their places on the shared directory. */
 export function attachedPathsAndSources(): string[] {
-  return currentAttachments().flatMap(({ path, source }) => [path, source]);
+  return attachedPaths().flatMap(({ path, source }) => [path, source]);
 }
 
 /** Whether a request of any action still waits for the shared storage. That explains a daemon's standstill, and xcat-shareddata times it. */

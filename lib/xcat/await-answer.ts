@@ -8,7 +8,7 @@ import { hasPendingStorageRequest } from './attached-data';
 // How xcatd and every other service is waited for (docs/design.md, rule 28).
 
 /** What /proc shows of a daemon while a request waits for it. */
-export interface Activity {
+export interface DaemonActivity {
   /** Changes with a restart, and with progress that can also be seen between two monitors. */
   readonly progress: string;
   readonly isWorking: boolean;
@@ -20,7 +20,7 @@ interface Daemon {
   /** Also the subject of its standstill. */
   readonly name: string;
   readonly reasons: { readonly waits: ReasonId; readonly hung: ReasonId };
-  readonly sample: () => Activity;
+  readonly sample: () => DaemonActivity;
 }
 
 const sampleMs = 1000;

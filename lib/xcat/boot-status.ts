@@ -1,5 +1,5 @@
-import { offsetReader } from '../host/time-zone';
-import { isEnabled, type Row } from './client';
+import { utcOffsetReader } from '../host/time-zone';
+import { isRowEnabled, type Row } from './client';
 
 // What nodelist.status and nodelist.statustime say of a boot (docs/xcat.md, section 12).
 
@@ -38,8 +38,8 @@ export function stuckNodes(
   timeZone: string | undefined,
   otherOffsets: readonly number[] = [],
 ): StuckNode[] {
-  const offsetAt = offsetReader(timeZone);
-  return nodelist.filter(isEnabled).flatMap(({ node: name = '', status = '', statustime = '' }) => {
+  const offsetAt = utcOffsetReader(timeZone);
+  return nodelist.filter(isRowEnabled).flatMap(({ node: name = '', status = '', statustime = '' }) => {
     const isLong = longStatuses.includes(status);
     // A status without a time was set by hand, and says nothing of a boot.
     if (statustime === '' || !(isLong || earlyBootStatuses.includes(status))) return [];

@@ -41,7 +41,7 @@ export async function certificateFacts(
   return found.map(({ file, certificate }) => ({
     file,
     names: namesIn(certificate),
-    ...periodOf(certificate),
+    ...validityOf(certificate),
     trusted: signer && certificate.verify(signer.publicKey),
   }));
 }
@@ -51,17 +51,17 @@ export function certificateIn(file: string, text: string | null): X509Certificat
   const pems = text?.match(/-----BEGIN CERTIFICATE-----[^-]*-----END CERTIFICATE-----/g) ?? [];
   const all = pems.map((pem) => new X509Certificate(pem));
   // A renewed CA certificate may have been appended to the old one.
-  const current = file.endsWith('/ca.pem') ? all.find((one) => isValidAt(periodOf(one), new Date())) : undefined;
+  const current = file.endsWith('/ca.pem') ? all.find((one) => isValidAt(validityOf(one), new Date())) : undefined;
   return current ?? all[0];
 }
 
-export type Period = Pick<CertificateFacts, 'begins' | 'expires'>;
+export type ValidityPeriod = Pick<CertificateFacts, 'begins' | 'expires'>;
 
-export function isValidAt({ begins, expires }: Period, time: Date): boolean {
+export function isValidAt({ begins, expires }: ValidityPeriod, time: Date): boolean {
   return begins <= time && time <= expires;
 }
 
-export function periodOf({ validFrom, validTo }: X509Certificate): Period {
+export function validityOf({ validFrom, validTo }: X509Certificate): ValidityPeriod {
   return { begins: new Date(validFrom), expires: new Date(validTo) };
 }
 

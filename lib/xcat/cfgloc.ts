@@ -39,7 +39,7 @@ export function parseCfgloc(text: string | null): DatabaseLocation {
 }
 
 /** @throws Failure `bad-cfgloc` when xCAT cannot use the file. */
-export function requireUsable({ flaw }: DatabaseLocation): void {
+export function requireValidCfgloc({ flaw }: DatabaseLocation): void {
   if (flaw !== undefined) throw new Failure('bad-cfgloc', flaw);
 }
 

@@ -7,7 +7,7 @@ import { Deadline } from '../ocf/deadline';
 import { Failure } from '../ocf/failure';
 import { exemptFromMasking } from '../ocf/secrets';
 import { mainProcesses, xcatdActivity } from './activity';
-import { usedDataSet } from './attached-data';
+import { dataSetInUse } from './attached-data';
 import { awaitAnswer } from './await-answer';
 
 const commandLimitMs = 15_000;
@@ -17,8 +17,8 @@ const commandLimitMs = 15_000;
  * command reads root's certificate from the shared directory, and would block forever on hung storage. So the storage is tested first, and
  * a command that gets stuck later is recorded as the child that waits for it. @throws Failure `storage-*`.
  */
-export async function xcat(command: string, args: readonly string[], options: RunOptions): Promise<CommandResult> {
-  const directory = usedDataSet()?.directory;
+export async function runXcat(command: string, args: readonly string[], options: RunOptions): Promise<CommandResult> {
+  const directory = dataSetInUse()?.directory;
   if (directory !== undefined) {
     await sharedStorage(directory, options.deadline ?? Deadline.in(storageTimeoutMs)).kinds([directory]);
   }
@@ -33,7 +33,7 @@ export async function xcat(command: string, args: readonly string[], options: Ru
  * section 7), and xcatd continues it even if the client is killed. @throws Failure `make-failed`.
  */
 export async function runMakeCommand([command = '', ...args]: readonly string[], deadline: Deadline): Promise<void> {
-  const result = await xcat(command, args, { deadline, timeoutMs: deadline.remaining() });
+  const result = await runXcat(command, args, { deadline, timeoutMs: deadline.remaining() });
   if (result.code !== 0) throw new Failure('make-failed', failureText(result));
 }
 
@@ -47,7 +47,7 @@ const handshakeMs = 10_000;
 function ask(command: string, args: readonly string[], until: Deadline): Promise<CommandResult> {
   const request = async (deadline: Deadline, stop: AbortSignal): Promise<CommandResult> => {
     const handshake = Deadline.in(handshakeMs);
-    const answer = await xcat(command, args, { deadline, timeoutMs: deadline.remaining(), stop });
+    const answer = await runXcat(command, args, { deadline, timeoutMs: deadline.remaining(), stop });
     const mayBeSlowness = answer.code !== 0 && handshake.passed() && requestFailure(answer).id !== 'xcatd-denies';
     return mayBeSlowness && !stop.aborted ? request(deadline, stop) : answer;
   };
@@ -120,7 +120,7 @@ const bypassMs = 30_000;
 /** The rows of a table, read without xcatd. There are none if a database server is down. @throws Failure `xcat-table`. */
 export async function readTableFile(table: string, deadline: Deadline): Promise<Row[]> {
   const options = { deadline, timeoutMs: bypassMs, env: { XCATBYPASS: '1' } };
-  return rowsIn(await xcat('tabdump', [table], options), table);
+  return rowsIn(await runXcat('tabdump', [table], options), table);
 }
 
 function rowsIn(answer: CommandResult, table: string): Row[] {
@@ -190,14 +190,14 @@ export async function readSite(deadline: Deadline): Promise<SiteTable> {
 
 /** The settings in the rows of the site table. */
 export function siteOf(rows: readonly Row[]): SiteTable {
-  const values = new Map(rows.filter(isEnabled).map((row) => [row.key ?? '', row.value ?? '']));
+  const values = new Map(rows.filter(isRowEnabled).map((row) => [row.key ?? '', row.value ?? '']));
   const path = (key: string) => (values.get(key)?.startsWith('/') ? trimSlash(values.get(key) ?? '') : undefined);
   return {
     master: values.get('master') ?? '',
     domain: values.get('domain') || undefined,
     dhcpBackend: values.get('dhcpbackend') || undefined,
-    externalDns: isSet(values.get('externaldns')),
-    externalDhcp: isSet(values.get('externaldhcpservers')),
+    externalDns: isPerlTrue(values.get('externaldns')),
+    externalDhcp: isPerlTrue(values.get('externaldhcpservers')),
     xcatdPort: Number(values.get('xcatdport') || unknownSite.xcatdPort),
     installPort: Number(values.get('xcatiport') || unknownSite.installPort),
     httpPort: Number(values.get('httpport') || 0) || undefined,
@@ -213,12 +213,12 @@ export function siteOf(rows: readonly Row[]): SiteTable {
 }
 
 /** xCAT ignores a row whose column `disable` is set. */
-export function isEnabled({ disable = '' }: Row): boolean {
+export function isRowEnabled({ disable = '' }: Row): boolean {
   return /^(0|no)?$/i.test(disable);
 }
 
 /** Whether a site attribute is true in Perl's sense. */
-export function isSet(value = ''): boolean {
+export function isPerlTrue(value = ''): boolean {
   return !['', '0'].includes(value);
 }
 
@@ -227,13 +227,13 @@ export function isSet(value = ''): boolean {
  * and still exit 0 (seen with 200 nodes on a busy xCAT 2.19). @throws Failure `storage-*`.
  */
 export async function definedNodes(deadline: Deadline): Promise<string[]> {
-  const answer = await xcat('tabdump', ['nodelist'], { deadline });
+  const answer = await runXcat('tabdump', ['nodelist'], { deadline });
   return answer.code !== 0 ? [] : parseTable(answer.stdout).flatMap(({ node }) => node || []);
 }
 
 /** The rows of nodelist whose status is not `booted`, which are few even on a large site. @throws Failure `xcat-table`, `storage-*`. */
 export async function unbootedNodes(deadline: Deadline): Promise<Row[]> {
-  const answer = await xcat('tabdump', ['-w', 'status!=booted', 'nodelist'], { deadline });
+  const answer = await runXcat('tabdump', ['-w', 'status!=booted', 'nodelist'], { deadline });
   // Even an empty result has its header.
   if (answer.code === 0 && !/^#node,/m.test(answer.stdout)) throw new Failure('xcat-table', 'tabdump printed no table');
   return rowsIn(answer, 'nodelist');
@@ -242,7 +242,7 @@ export async function unbootedNodes(deadline: Deadline): Promise<Row[]> {
 /** The names of xCAT's service nodes, whose own xcatd works on the management node's database. @throws as readTable. */
 export async function serviceNodes(deadline: Deadline): Promise<string[]> {
   const rows = await readTable('servicenode', deadline);
-  const named = rows.filter(isEnabled).flatMap(({ node }) => node || []);
+  const named = rows.filter(isRowEnabled).flatMap(({ node }) => node || []);
   if (named.length === 0) return [];
   // The table may name groups, which nodels expands.
   const answer = await ask('nodels', [named.join(',')], deadline);

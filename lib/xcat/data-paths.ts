@@ -1,5 +1,5 @@
 import { resolve } from 'node:path';
-import { isEnabled, type Row } from './client';
+import { isRowEnabled, type Row } from './client';
 
 // The settings that make xCAT keep data outside its standard directories (docs/xcat.md, section 6).
 
@@ -48,12 +48,12 @@ export async function configuredPaths(
 }
 
 function placesIn(table: TableWithPaths, rows: readonly Row[]): ConfiguredPath[] {
-  return rows.filter(isEnabled).flatMap((row) => {
+  return rows.filter(isRowEnabled).flatMap((row) => {
     const values: Row = table === 'site' ? { [row.key ?? '']: row.value ?? '' } : row;
     const owner = row.imagename ?? row.node;
     return (['data', 'input'] as const).flatMap((kind) =>
       settings[table][kind].flatMap((name) =>
-        pathsIn(name, values[name] ?? '').map((path) => ({
+        pathsInValue(name, values[name] ?? '').map((path) => ({
           namedBy: `${table}.${name}${owner ? ` of ${owner}` : ''}`,
           path: resolve(path),
           kind,
@@ -65,7 +65,7 @@ function placesIn(table: TableWithPaths, rows: readonly Row[]): ConfiguredPath[]
 }
 
 /** A value is a list of paths and URLs. A path may have a prefix, as in `s:/root/partitions.sh` and `rpm:/root/driver.rpm`. */
-export function pathsIn(name: string, value: string): string[] {
+export function pathsInValue(name: string, value: string): string[] {
   // The operands of in.tftpd are its directories; the options here take a file.
   if (name === 'tftpflags')
     return value.replace(/(^|\s)(-m|--map-?file|-P|--pidfile)\s+\S+/g, ' ').match(/(?<!\S)\/\S+/g) ?? [];

@@ -7,8 +7,8 @@ import { installedUnit } from '../host/programs/unit-files';
 import { unitProcesses } from '../host/programs/unit-processes';
 import { detachedPaths, originalPath } from '../host/storage/shared-path';
 import type { Deadline } from '../ocf/deadline';
-import { xcat } from './client';
-import { attachmentsOf, configurationDirectory, installedVersion, xcatdUnit } from './layout';
+import { runXcat } from './client';
+import { configurationDirectory, installedVersion, sharedPathsOf, xcatdUnit } from './layout';
 
 /** Returns why xCAT counts as not installed on this node, or undefined if it is installed. */
 export function notInstalledReason(): string | undefined {
@@ -25,7 +25,7 @@ export function xcatInstallationProblems(sharedDirectory: string): Finding[] {
     const advice = remedy`install it first: ${{ command: installCommand().join(' ') }}; or let the set-up do it, with --xcat-install auto`;
     return [problem(missing, advice)];
   }
-  const isAttached = detachedPaths(attachmentsOf(sharedDirectory, [configurationDirectory])).length === 0;
+  const isAttached = detachedPaths(sharedPathsOf(sharedDirectory, [configurationDirectory])).length === 0;
   // Do not look into an attached directory: the manifest lists its contents, and the storage may be dead.
   if (isAttached || hasTables(configurationDirectory)) return [];
   // An attach was killed after it had moved the directory aside and before it created the link.
@@ -53,7 +53,7 @@ export async function xcatVersion(deadline: Deadline): Promise<string | undefine
 }
 
 async function versionFrom(env: Readonly<Record<string, string>>, deadline: Deadline): Promise<string | undefined> {
-  const answer = await xcat('lsxcatd', ['-v'], { deadline, env });
+  const answer = await runXcat('lsxcatd', ['-v'], { deadline, env });
   return /^Version\s+(\S+)/m.exec(answer.stdout)?.[1];
 }
 

@@ -53,23 +53,23 @@ export function isDatabaseServerPath(path: string, engine: DatabaseEngine): bool
 export const listingsDirectory = '/var/lib/xcatha/listings';
 
 /** Where each path's data is on the shared directory: below it, under the same name, such as /etc/xcat -> /shared/etc/xcat. */
-export function attachmentsOf(directory: string, paths: readonly string[]): SharedPath[] {
+export function sharedPathsOf(directory: string, paths: readonly string[]): SharedPath[] {
   return paths.map(trimSlash).map((path) => ({ path, source: join(directory, path) }));
 }
 
-/** Like attachmentsOf, for a site's own paths. They are always bind mounts: programs that replace a file would silently replace a link. */
-export function shareAttachments(directory: string, paths: readonly string[]): SharedPath[] {
-  return attachmentsOf(directory, paths).map((attachment) => ({ ...attachment, by: 'bind' }));
+/** Like sharedPathsOf, for a site's own paths. They are always bind mounts: programs that replace a file would silently replace a link. */
+export function customSharedPaths(directory: string, paths: readonly string[]): SharedPath[] {
+  return sharedPathsOf(directory, paths).map((attachment) => ({ ...attachment, by: 'bind' }));
 }
 
 /** All that xcat-shareddata attaches by its parameters `links` and `shares`. */
-export function configuredAttachments(
+export function configuredSharedPaths(
   directory: string,
   links: readonly string[],
   shares: readonly string[] = [],
 ): SharedPath[] {
-  const own = shareAttachments(directory, shares);
-  return [...attachmentsOf(directory, links).filter(({ path }) => !own.some((one) => one.path === path)), ...own];
+  const own = customSharedPaths(directory, shares);
+  return [...sharedPathsOf(directory, links).filter(({ path }) => !own.some((one) => one.path === path)), ...own];
 }
 
 /** Where xcatha keeps its own records on the shared directory. */

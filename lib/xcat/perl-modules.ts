@@ -34,7 +34,7 @@ export async function modulesInUse(database: DatabaseEngine, deadline: Deadline)
 }
 
 /** Loads modules as xcatd would, up to the first failure. @throws Error if Perl does not run. */
-export function loadForXcatd(names: readonly string[], deadline: Deadline): Promise<LoadedModules> {
+export function loadXcatdModules(names: readonly string[], deadline: Deadline): Promise<LoadedModules> {
   return loadModules(names, { directory, all: false }, deadline);
 }
 

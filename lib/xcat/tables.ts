@@ -2,7 +2,7 @@ import { isIPv4, prefixLength, sameNetwork } from '../host/network/ip-address';
 import { failureText } from '../host/programs/run';
 import type { Deadline } from '../ocf/deadline';
 import { Failure } from '../ocf/failure';
-import { isSet, type Row, xcat } from './client';
+import { isPerlTrue, type Row, runXcat } from './client';
 import { keyColumnOf } from './references/schema';
 
 // The values that xCAT's tables need for a management node that fails over, and the commands that change and create tables.
@@ -47,7 +47,8 @@ export function wrongSiteAttributes(
   const { nameservers = '', ntpservers = '', logservers = '', dhcpinterfaces = '', externaldns } = present;
   const hasServiceNodes = noderes.some(({ servicenode }) => servicenode);
   const namesMn = nameservers.split(',').some((each) => [vip, ...ownAddresses].includes(each.trim()));
-  const isOwnChoice = namesMn || isSet(externaldns) || (hasServiceNodes && nameservers.includes(xcatmasterKeyword));
+  const isOwnChoice =
+    namesMn || isPerlTrue(externaldns) || (hasServiceNodes && nameservers.includes(xcatmasterKeyword));
   return differences('site', '', present, {
     master: vip,
     nameservers: isOwnChoice ? exchanged(nameservers, ownAddresses, vip) : vip,
@@ -194,7 +195,7 @@ export function addTrustRule({ priority, name }: TrustRule, deadline: Deadline):
 
 /** Runs a command that changes a table. @throws Failure `xcat-change`. */
 async function runChange([command = '', ...args]: readonly string[], deadline: Deadline): Promise<void> {
-  const answer = await xcat(command, args, { deadline, timeoutMs: deadline.remaining() });
+  const answer = await runXcat(command, args, { deadline, timeoutMs: deadline.remaining() });
   if (answer.code !== 0) throw new Failure('xcat-change', `xCAT refused a change: ${failureText(answer)}`);
 }
 
@@ -205,7 +206,7 @@ export const logTables = ['auditlog', 'eventlog'];
 
 /** Returns the names of xCAT's tables, except the logs. @throws Failure `xcat-dump`. */
 export async function tableNames(deadline: Deadline, withoutXcatd = false): Promise<string[]> {
-  const answer = await xcat('tabdump', [], { deadline, ...(withoutXcatd && { env: { XCATBYPASS: '1' } }) });
+  const answer = await runXcat('tabdump', [], { deadline, ...(withoutXcatd && { env: { XCATBYPASS: '1' } }) });
   const names = answer.stdout.split('\n').filter((name) => /^\w+$/.test(name) && !logTables.includes(name));
   if (answer.code === 0 && names.length > 0) return names;
   throw new Failure('xcat-dump', failureText(answer));
@@ -224,6 +225,6 @@ export async function createTables(
 ): Promise<void> {
   // The location contains the password, so pass it in the environment, which only root can read.
   const options = { deadline, timeoutMs: limitMs, env: { XCATCFG: location }, stop };
-  const result = await xcat('chtab', ['-d', 'disable=nothing-is-so', ...names], options);
+  const result = await runXcat('chtab', ['-d', 'disable=nothing-is-so', ...names], options);
   if (result.code !== 0) throw new Failure('xcat-dump', failureText(result));
 }

@@ -1,5 +1,5 @@
 import { resolve } from 'node:path';
-import { exit, newProgram, runProgram } from '../../lib/cli/command';
+import { ExitCode, newProgram, runProgram } from '../../lib/cli/command';
 import { messageOf } from '../../lib/ocf/failure';
 import { release } from '../../lib/release';
 import { Installation, Refusal } from './installation';
@@ -28,7 +28,7 @@ export function runInstall(source: string, args: readonly string[]): Promise<num
         process.stdout.write(`${await apply(source, flags)}\n`);
       } catch (error) {
         process.stderr.write(`xcatha-install: ${messageOf(error)}\n`);
-        process.exitCode = error instanceof Refusal ? exit.refused : exit.failed;
+        process.exitCode = error instanceof Refusal ? ExitCode.refused : ExitCode.failed;
       }
     });
   return runProgram(program, args);

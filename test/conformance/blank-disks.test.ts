@@ -4,7 +4,7 @@ import { closeSync, constants, openSync, symlinkSync, truncateSync, writeFileSyn
 import { join } from 'node:path';
 import { type Test, test } from 'tap';
 import { examineDisk } from '../../lib/features/drbd/preflight';
-import { conflictProblem } from '../../lib/features/drbd/prerequisites';
+import { resourceConflictProblem } from '../../lib/features/drbd/prerequisites';
 import { findingText } from '../../lib/findings/finding';
 import { blockDevice } from '../../lib/host/storage/block-device';
 import { run } from '../lab/host';
@@ -109,7 +109,7 @@ test('the disk, minor or port of another DRBD resource is refused', async (t) =>
   symlinkSync(device, link);
   const conflict = (other: object) =>
     disk &&
-    conflictProblem(device, disk, { hosts: [], minor: 0, port: 7788 }, [
+    resourceConflictProblem(device, disk, { hosts: [], minor: 0, port: 7788 }, [
       { name: 'home', disks: ['/dev/none'], minors: [1], ports: [7789], ...other },
     ])?.evidence;
   t.equal(conflict({}), undefined);

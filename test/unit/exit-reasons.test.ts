@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'tap';
-import { isTransient } from '../../lib/daemons/retry';
+import { isTransientFailure } from '../../lib/daemons/retry';
 import { exitReasons } from '../../lib/ocf/exit-reasons';
 import { sourceTree } from './support';
 
@@ -36,7 +36,7 @@ test('docs/exit-reasons.md and the table agree on return codes, and on which fai
     const { code, onlyDegrades } = exitReasons[id];
     t.match(codes, /^\d+(, \d+)*$/, `${id}: return codes`);
     t.ok(codes.split(', ').includes(String(onlyDegrades ? 190 : code)), `${id}: its code`);
-    if (again) t.equal(again, codes === '190' ? '–' : isTransient(`[${id}] and more`) ? 'yes' : 'no', id);
+    if (again) t.equal(again, codes === '190' ? '–' : isTransientFailure(`[${id}] and more`) ? 'yes' : 'no', id);
   }
 });
 

@@ -70,7 +70,7 @@ test("the example plan has the set-up's steps, in their order and format", async
     }),
   );
   t.equal(example, describePlan(steps));
-  const { plan } = t.mockRequire('../../lib/setup/plan', {
+  const { setupPlan } = t.mockRequire('../../lib/setup/plan', {
     '../../lib/host/names/static-hostname': { staticHostname: () => 'mn1' },
   });
   const context = sampleContext(join(t.testdir(), 'journal'), {
@@ -80,7 +80,7 @@ test("the example plan has the set-up's steps, in their order and format", async
   const shown = steps.map(({ title }) => title);
   t.same(
     shown,
-    plan.map((step) => step.title(context)).filter((title) => shown.includes(title)),
+    setupPlan.map((step) => step.title(context)).filter((title) => shown.includes(title)),
   );
 });
 

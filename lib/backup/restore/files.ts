@@ -7,7 +7,7 @@ import { Deadline } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';
 import { type SetupContext, type Step, StepPlan, type StepRun } from '../../runner/step';
 import { savedStateDirectory } from '../../saved-state/saved-state';
-import { type DataUndo, data, isCreatedHere, manifestOf } from '../../setup/steps/data';
+import { copyDataStep, type DataUndo, isDataCreatedHere, manifestOf } from '../../setup/steps/data';
 import { readOwner } from '../../shared-data/owner';
 import {
   existsOnStorage,
@@ -16,11 +16,11 @@ import {
   makeParents,
   moveTree,
   removeEmptyParents,
-  removeRecord,
+  removeInternalPath,
   removeStagingDirectory,
 } from '../../transfer/copy';
 import { localSize, spaceProblem } from '../../transfer/space';
-import { usedDataSet } from '../../xcat/attached-data';
+import { dataSetInUse } from '../../xcat/attached-data';
 import { recordsDirectory } from '../../xcat/layout';
 import { manifestFile } from '../../xcat/records/manifest';
 import { nodeRecordFile } from '../../xcat/records/node-record';
@@ -47,13 +47,13 @@ export function withOnlyLocalPaths(context: SetupContext): SetupContext {
 /**
  * The step "data" for the paths copied from this node. They include a database server's data directory, into whose copy the dump is loaded.
  */
-export const copyLocalData: Step<DataUndo> = {
-  ...data,
+export const copyLocalDataStep: Step<DataUndo> = {
+  ...copyDataStep,
   title: ({ node, directory }) => `paths not in the backup are copied from ${node} to ${directory}`,
 
   async check(context) {
     const own = withOnlyLocalPaths(context);
-    const found = await data.check(own);
+    const found = await copyDataStep.check(own);
     if (found.state !== 'todo') return found;
     const { directory } = context;
     const hasRecords = await existsOnStorage(directory, savedStateDirectory(directory));
@@ -74,7 +74,7 @@ export const copyLocalData: Step<DataUndo> = {
       await moveTree(savedStateDirectory(directory), kept);
       say(`the remaining old records are kept in ${kept}`);
     }
-    await data.run?.({ ...work, context: withOnlyLocalPaths(context) });
+    await copyDataStep.run?.({ ...work, context: withOnlyLocalPaths(context) });
   },
 };
 
@@ -86,7 +86,7 @@ interface FilesMemo {
 }
 
 /** Extracts the archives into a staging directory, and then renames each path into place. */
-export const restoreFiles: Step<FilesMemo> = {
+export const restoreFilesStep: Step<FilesMemo> = {
   id: 'restore-files',
   name: 'the files of the backup',
   title: ({ directory }) => `the data set on ${directory} is complete`,
@@ -145,11 +145,11 @@ export const restoreFiles: Step<FilesMemo> = {
 
   /** Keeps the files if xCAT may have used them. Otherwise deleting is safe: the backup still has them. */
   async undo({ memo: { directory, node, placed }, warn }) {
-    if (!(await isCreatedHere({ directory, node, moved: placed }))) return;
+    if (!(await isDataCreatedHere({ directory, node, moved: placed }))) return;
     // Remove the manifest first, so that nothing starts on the partial data that a killed rollback leaves.
-    await removeRecord(manifestFile(directory).path);
+    await removeInternalPath(manifestFile(directory).path);
     const wasAttached = (await readOwner(directory, Deadline.in(smallMs)))?.byCluster;
-    if (usedDataSet()) throw new Error(`${directory} is still attached`);
+    if (dataSetInUse()) throw new Error(`${directory} is still attached`);
     if (wasAttached) await setAside(directory, placed, warn);
     await removeStaging(stagingPlace(directory, node));
     for (const path of placed) {

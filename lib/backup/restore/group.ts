@@ -5,7 +5,7 @@ import { network } from '../../cluster/configuration/resources';
 import { disabledResourceIds } from '../../cluster/state/group';
 import { readClusterStatus } from '../../cluster/state/status';
 import { errorOf, problem, warning } from '../../findings/finding';
-import { remedy, showFailures } from '../../findings/remedy';
+import { crmMonCommand, remedy } from '../../findings/remedy';
 import { readLocalFile } from '../../host/files/local-file';
 import { localOnlyFs, readMounts } from '../../host/storage/mounts';
 import { Deadline, waitUntil } from '../../ocf/deadline';
@@ -14,7 +14,7 @@ import { queryCib, runToolOk, waitForIdleCluster } from '../../pacemaker/access'
 import { findResource, parseCib, primitives } from '../../pacemaker/cib';
 import { needsActivation } from '../../runner/membership';
 import { type SetupContext, type Step, StepPlan } from '../../runner/step';
-import { usedDataSet } from '../../xcat/attached-data';
+import { dataSetInUse } from '../../xcat/attached-data';
 
 // If the hosts are still set up, the cluster configuration is kept, and the group is only stopped during the restore.
 
@@ -24,7 +24,7 @@ const stopMs = 900_000;
 const ownIds = /^xcat-(vip|shareddata|db|services|network|ping|unit)\b|^(fs|drbd)-xcat$/;
 
 /** Stops the group. Otherwise Pacemaker would keep trying to start it, on partly restored data. */
-export const stopGroup: Step<{ readonly wasStopped: boolean }> = {
+export const stopGroupStep: Step<{ readonly wasStopped: boolean }> = {
   id: 'stop-group',
   name: `the stop of ${groupId}`,
   title: () => `the group ${groupId} is stopped`,
@@ -41,20 +41,20 @@ export const stopGroup: Step<{ readonly wasStopped: boolean }> = {
     const isStopped = async () => (await readClusterStatus()).resources.every(({ nodes }) => nodes.length === 0);
     await waitUntil(async () => stop.aborted || (await isStopped()), deadline, 1000);
     await waitForIdleCluster(deadline.remaining(), stop);
-    if (!(await isStopped())) throw errorOf(problem(`${groupId} has not stopped`, showFailures));
+    if (!(await isStopped())) throw errorOf(problem(`${groupId} has not stopped`, crmMonCommand));
     if (localOnlyFs(readMounts(), directory) === undefined) return;
     const advice = remedy`run ${{ stop: groupId }}, and restore on the node that has it mounted then`;
     throw errorOf(problem(`the cluster has unmounted ${directory} here meanwhile`, advice));
   },
 
   async undo({ memo: { wasStopped } }) {
-    if (usedDataSet()) throw new Error('it stays stopped while incomplete data is attached on this node');
+    if (dataSetInUse()) throw new Error('it stays stopped while incomplete data is attached on this node');
     if (!wasStopped) await writeTargetRole(groupId, false);
   },
 };
 
 /** The last step. It only warns, since a failure would roll back data that is complete. */
-export const startGroup: Step = {
+export const startGroupStep: Step = {
   id: 'start-group',
   name: `the start of ${groupId}`,
   title: () => `the cluster may start ${groupId}`,

@@ -1,7 +1,7 @@
 import { rmSync, statSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { ensureDirSync, removeSync } from 'fs-extra';
-import { type Message, sampleText, warning } from '../../findings/finding';
+import { type Message, shortListText, warning } from '../../findings/finding';
 import { remedy } from '../../findings/remedy';
 import { killExtraction, unpack, withScratchDirectory } from '../../host/files/archive';
 import { listDir } from '../../host/files/local-file';
@@ -23,7 +23,7 @@ const stateDirectory = '/var/lib/xcatha';
 const staging = join(stateDirectory, 'restoring');
 const lookMs = 60_000;
 
-const shortList = (paths: readonly string[]) => sampleText(paths, 50);
+const shortList = (paths: readonly string[]) => shortListText(paths, 50);
 
 interface LocalMemo {
   /** Where the files that were replaced are kept. */
@@ -34,7 +34,7 @@ interface LocalMemo {
 }
 
 /** The files that xCAT uses outside the shared data. They go onto this node's own disk. */
-export const localFiles: Step<LocalMemo> = {
+export const restoreLocalFilesStep: Step<LocalMemo> = {
   id: 'restore-local',
   name: 'the files outside the shared directory',
   title: ({ node }) => `${node} has the files that xCAT uses outside the shared directory`,
@@ -63,7 +63,7 @@ export const localFiles: Step<LocalMemo> = {
 
   async run(work) {
     const { context, memo, note, progress, warn, stop } = work;
-    if (memo) await localFiles.undo?.({ memo, progress, warn });
+    if (memo) await restoreLocalFilesStep.undo?.({ memo, progress, warn });
     const begun = { copies: copiesPlace(context), since: new Date().toISOString() };
     await note({ ...begun, changes: { created: [], replaced: [], refused: [] } });
     ensureDirSync(staging, 0o700);

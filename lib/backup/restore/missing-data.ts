@@ -6,7 +6,7 @@ import { messageOf } from '../../ocf/failure';
 import { needsActivation } from '../../runner/membership';
 import { type SetupContext, type Step, StepPlan } from '../../runner/step';
 import { readTable } from '../../xcat/client';
-import { type MissingFile, missingAdvice, missingFiles, missingLines, neededFiles } from '../../xcat/files/missing';
+import { type MissingFile, missingAdvice, missingFileLines, missingFiles, neededFiles } from '../../xcat/files/missing';
 import { readFileTables } from '../../xcat/files/table-files';
 import { excludedPathTexts } from '../format';
 import { restoreDetails } from './files';
@@ -96,5 +96,5 @@ function remakeWarnings(context: SetupContext, exists: (path: string) => boolean
 }
 
 function missingWarnings(files: readonly MissingFile[]): string[] {
-  return files.length === 0 ? [] : [...missingLines(files), missingAdvice];
+  return files.length === 0 ? [] : [...missingFileLines(files), missingAdvice];
 }

@@ -3,18 +3,18 @@ import { type Message, warning } from '../../findings/finding';
 import { remedy } from '../../findings/remedy';
 import type { StepId } from '../../journal/journal';
 import { needsActivation } from '../../runner/membership';
-import { mayHaveBeenWritten, overwriteProblem } from '../../runner/rollback-safety';
+import { mayDataHaveChanged, overwriteProblem } from '../../runner/rollback-safety';
 import { type SetupContext, type Step, StepPlan } from '../../runner/step';
-import { plan } from '../../setup/plan';
+import { setupPlan } from '../../setup/plan';
 import type { PlanBuilder } from '../../setup/setup';
-import { addressPlan } from '../../setup/steps/address-change';
+import { addressChangePlan } from '../../setup/steps/address-change';
 import { planAttributes } from '../../setup/steps/attributes';
 import { isDatabaseServerPath } from '../../xcat/layout';
-import { copyLocalData, restoreDetails, restoreFiles, withOnlyLocalPaths } from './files';
-import { startGroup, stopGroup, unrestoredResources } from './group';
-import { localFiles } from './local-files';
+import { copyLocalDataStep, restoreDetails, restoreFilesStep, withOnlyLocalPaths } from './files';
+import { startGroupStep, stopGroupStep, unrestoredResources } from './group';
+import { restoreLocalFilesStep } from './local-files';
 import { listMissingFilesStep, missingDataWarnings } from './missing-data';
-import { csvDump, dumpReader, isSameServer, serverDump } from './tables';
+import { dumpReader, loadCsvStep, loadDumpStep, matchesBackupVersions } from './tables';
 
 // A server's dump is loaded into a copy of the node's own data directory, which fits the installed version. A registered pair keeps its
 // data set id and its cluster configuration.
@@ -33,21 +33,21 @@ function amended(step: Step, amend: (found: StepPlan, context: SetupContext) => 
 
 /** Refuses a step that replaces the tables, once a management node has used them. */
 async function unlessUsed(found: StepPlan, { journal, directory }: SetupContext): Promise<StepPlan> {
-  const overwrites = found.state === 'todo' && (await mayHaveBeenWritten(journal));
+  const overwrites = found.state === 'todo' && (await mayDataHaveChanged(journal));
   return overwrites ? StepPlan.impossible(overwriteProblem(directory)) : found;
 }
 
 /** The steps that replace set-up steps in a restore. */
 const variants: Partial<Record<StepId, (step: Step) => readonly Step[]>> = {
   // Until it is stopped, the group itself may hold the address.
-  'vip-free': (step) => [onlyIf(isNewPair, step), stopGroup],
+  'vip-free': (step) => [onlyIf(isNewPair, step), stopGroupStep],
   // Little is copied, and "data" does that.
   'pre-copy': () => [],
-  data: () => [copyLocalData, restoreFiles, localFiles],
+  data: () => [copyLocalDataStep, restoreFilesStep, restoreLocalFilesStep],
   shares: () => [],
   // No other node is active.
   admission: () => [],
-  links: (step) => [amended(serverDump, unlessUsed), step, amended(csvDump, unlessUsed), listMissingFilesStep],
+  links: (step) => [amended(loadDumpStep, unlessUsed), step, amended(loadCsvStep, unlessUsed), listMissingFilesStep],
   // A backup's tables name the virtual addresses already, and come back unchanged.
   attributes: (step) => [
     { ...onlyIf(isFromDump, step), check: (context) => planAttributes(context, dumpReader(context)) },
@@ -59,13 +59,13 @@ const variants: Partial<Record<StepId, (step: Step) => readonly Step[]>> = {
 
 /** The set-up of a first node, with the data of a backup. Where the group is registered, it is stopped first and started last. */
 export const restorePlan: readonly Step[] = [
-  ...plan.flatMap((step) => variants[step.id]?.(step) ?? [step]),
-  startGroup,
+  ...setupPlan.flatMap((step) => variants[step.id]?.(step) ?? [step]),
+  startGroupStep,
 ];
 
 /** Chooses between a set-up and a restore. Every command that may meet an interrupted run has to know both. */
 export const setupOrRestorePlan: PlanBuilder = ({ restore, former }) =>
-  restore ? { steps: restorePlan, warnings: restoreWarnings } : { steps: former ? addressPlan : plan };
+  restore ? { steps: restorePlan, warnings: restoreWarnings } : { steps: former ? addressChangePlan : setupPlan };
 
 /**
  * Corrects the result of the step "database", which checked this node's own server. The restored server has yet to admit the service nodes,
@@ -110,7 +110,7 @@ export function restoreWarnings(context: SetupContext): Message[] {
         remedy`afterwards, run ${{ command: 'xcatconfig -u' }}`,
       ),
     );
-  if (database !== 'sqlite' && !isSameServer(context))
+  if (database !== 'sqlite' && !matchesBackupVersions(context))
     warnings.push(
       `not restored: the configuration of ${database} ${databaseVersion} on ${distribution}; it is in server.tar`,
     );

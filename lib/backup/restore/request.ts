@@ -20,7 +20,7 @@ import { type CompletedOptions, completeOptions, type KnownOptions } from '../..
 import { optionKey, optionRowsWith, readOptions } from '../../setup/read-options';
 import { closeFinishedRun } from '../../setup/setup';
 import { existsOnStorage } from '../../transfer/copy';
-import { usedDataSet } from '../../xcat/attached-data';
+import { dataSetInUse } from '../../xcat/attached-data';
 import { standardPaths } from '../../xcat/layout';
 import type { BackupIndex } from '../format';
 import { setupOrRestorePlan } from './plan';
@@ -61,8 +61,8 @@ async function clusterNow(): Promise<Cluster> {
 async function awaitFailure(options: SetupOptions): Promise<void> {
   const { manifest, ownFileSystem } = requiredValue(await factQueries(Deadline.in(lookMs), options).storage());
   if (manifest || ownFileSystem !== undefined) return;
-  const isDown = async () => !usedDataSet() && !groupRunningProblem(await clusterNow());
-  if ((await waitUntil(isDown, Deadline.in(failureMs), 2000)) || !usedDataSet()) return;
+  const isDown = async () => !dataSetInUse() && !groupRunningProblem(await clusterNow());
+  if ((await waitUntil(isDown, Deadline.in(failureMs), 2000)) || !dataSetInUse()) return;
   throw new Refusal([
     warning('the lost data is still attached on this node', remedy`stop it first: ${{ stop: groupId }}`),
   ]);

@@ -13,8 +13,8 @@ import { Deadline } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';
 import { type SetupContext, type Step, StepPlan } from '../../runner/step';
 import { attachStep, trialAgentEnvironment } from '../../setup/steps/activation';
-import { accountAccess, clientAddresses } from '../../setup/steps/database';
-import { parseTable, xcat } from '../../xcat/client';
+import { clientAddresses, xcatAccountAccess } from '../../setup/steps/database';
+import { parseTable, runXcat } from '../../xcat/client';
 import { type DatabaseEngine, xcatdUnit } from '../../xcat/layout';
 import type { TableReader } from '../../xcat/references/corrections';
 import { logTables, tableNames } from '../../xcat/tables';
@@ -26,7 +26,7 @@ const serverMs = 1_800_000;
 const tableMs = 3600_000;
 
 /** Whether this node has the same distribution and database version as the backup, so that the saved server configuration applies. */
-export function isSameServer(context: SetupContext): boolean {
+export function matchesBackupVersions(context: SetupContext): boolean {
   const here = context.versions;
   // Earlier releases recorded no version of MariaDB on Enterprise Linux 8.
   const { distribution, databaseVersion = here.databaseVersion } = restoreDetails(context).backup?.versions ?? {};
@@ -34,7 +34,7 @@ export function isSameServer(context: SetupContext): boolean {
 }
 
 /** Loads a backup's dump into a server that runs on the copy of this node's data directory. xcatd does not start without it. */
-export const serverDump: Step<{ readonly database: DatabaseEngine; readonly setting: AgentEnvironment }> = {
+export const loadDumpStep: Step<{ readonly database: DatabaseEngine; readonly setting: AgentEnvironment }> = {
   ...attachStep,
   id: 'restore-database',
   name: 'the database of the backup',
@@ -44,7 +44,7 @@ export const serverDump: Step<{ readonly database: DatabaseEngine; readonly sett
   async check(context) {
     if (context.journal.isDone('restore-database')) return StepPlan.done('loaded by an earlier run');
     const load = `start ${context.database} on ${context.directory}, and load database.sql`;
-    if (!isSameServer(context)) return StepPlan.todo(load);
+    if (!matchesBackupVersions(context)) return StepPlan.todo(load);
     const { serverUnit, files } = restoreDetails(context).backup ?? {};
     const here = await provisionerFor(context.database)
       ?.before(Deadline.in(lookMs))
@@ -68,7 +68,7 @@ export const serverDump: Step<{ readonly database: DatabaseEngine; readonly sett
     for (const omission of await serverDumps[database].load(path, stop)) warn(omission);
 
     const deadline = Deadline.in(serverMs);
-    if (backup?.files.includes('server.tar') && isSameServer(context)) {
+    if (backup?.files.includes('server.tar') && matchesBackupVersions(context)) {
       if (backup.serverUnit !== server.unit) warn(otherUnitWarning(backup.serverUnit));
       else {
         await stopServices(database);
@@ -76,7 +76,7 @@ export const serverDump: Step<{ readonly database: DatabaseEngine; readonly sett
         await provision.start(server, deadline);
       }
     }
-    const wanted = accountAccess(address.ip, await clientAddresses(deadline));
+    const wanted = xcatAccountAccess(address.ip, await clientAddresses(deadline));
     await provision.open(wanted, server, deadline);
     await provision.admit(wanted, deadline);
   },
@@ -87,7 +87,7 @@ function otherUnitWarning(saved: string | undefined): string {
 }
 
 /** Loads the files of dumpxCATdb into the xCAT that runs on the copy. restorexCATdb would exit with 0 however many of them fail. */
-export const csvDump: Step = {
+export const loadCsvStep: Step = {
   id: 'restore-tables',
   name: 'the tables of the dump',
   title: (context) => `xCAT has the tables of ${restoreDetails(context).path}`,
@@ -140,12 +140,12 @@ export function dumpReader(context: SetupContext): TableReader {
 /** Restores a table and verifies its row count, because tabrestore does not check its COMMIT (docs/xcat.md, section 2). */
 async function restoreTable(table: string, file: string, stop: AbortSignal): Promise<void> {
   const limits = { deadline: Deadline.in(tableMs), timeoutMs: tableMs, stop };
-  const result = await xcat('tabrestore', [file], limits);
+  const result = await runXcat('tabrestore', [file], limits);
   if (result.code !== 0) throw new Error(failureCause(result));
   const { rows } = await CsvScan.ofFile(file);
   if (rows === 0) return;
   const arrived = new CsvScan();
-  const dump = await xcat('tabdump', [table], { ...limits, onOutput: (piece) => arrived.add(piece) });
+  const dump = await runXcat('tabdump', [table], { ...limits, onOutput: (piece) => arrived.add(piece) });
   if (dump.code !== 0) throw new Error(`its rows cannot be counted: ${failureCause(dump)}`);
   if (arrived.rows < rows) throw new Error(`it has ${arrived.rows} of ${rows} rows`);
 }

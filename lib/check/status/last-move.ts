@@ -1,4 +1,4 @@
-import { groupStarts, latestOperation, type OperationRecord, operations } from '../../cluster/state/history';
+import { endedOperations, groupStarts, latestOperation, type OperationRecord } from '../../cluster/state/history';
 import {
   type ClusterLog,
   clusterLog,
@@ -8,11 +8,11 @@ import {
   reasonCompleter,
 } from '../../cluster/state/log';
 import type { FencingEvent } from '../../cluster/state/status';
-import { fields, flag, line, listOf, number, optional, word } from '../../host/files/validator';
+import { fields, flag, listOf, number, optional, safeName, textLine } from '../../host/files/validator';
 import { type Cluster, queryCluster } from '../../inspection/facts/cluster';
 import type { Deadline } from '../../ocf/deadline';
 import { publishRecord, readRecords } from '../../pacemaker/attribute-records';
-import { distinctEvents, isConfirmation } from '../../pacemaker/fencing/history';
+import { distinctEvents, isManualFence } from '../../pacemaker/fencing/history';
 import { nodeAttributes } from '../../pacemaker/node-attributes';
 import { epochSecondsOf, localTime, localTimeOf } from '../../pacemaker/time';
 
@@ -69,8 +69,8 @@ export async function publishMove(deadline: Deadline): Promise<void> {
 }
 
 export function publishedMoves(deadline: Deadline): Promise<Map<string, LastMove>> {
-  const course = listOf(fields<MoveEvent>({ event: word, at: optional(number), exact: flag }));
-  const shape = fields<LastMove>({ at: number, from: optional(word), to: word, why: line, course });
+  const course = listOf(fields<MoveEvent>({ event: safeName, at: optional(number), exact: flag }));
+  const shape = fields<LastMove>({ at: number, from: optional(safeName), to: safeName, why: textLine, course });
   return readRecords(nodeAttributes.lastMove, shape, deadline);
 }
 
@@ -79,7 +79,7 @@ export function recordedMove(cluster: Cluster, log: ClusterLog, node: string, mo
   const { cib, situation } = cluster;
   const isNode = (target: string) => situation.nodes.some(({ name }) => name === target);
   const move = lastMove(
-    mergeHistory(operations(cib), log),
+    mergeHistory(endedOperations(cib), log),
     distinctEvents(situation.fencing).filter(({ target }) => isNode(target)),
     node,
     log.notices.filter(({ what, subject }) => what !== 'fenced' || isNode(subject)),
@@ -258,7 +258,7 @@ function explainFencing(
   const ofTarget = notices.filter((one) => one.subject === target && one.at <= at);
   // A confirmation may come hours after the loss.
   const joined = ofTarget.findLast(({ what }) => what === 'joined')?.at ?? 0;
-  const isRelated = (time: number) => (isConfirmation(event) ? time > joined : isShortlyBefore(time, at));
+  const isRelated = (time: number) => (isManualFence(event) ? time > joined : isShortlyBefore(time, at));
   const noticeOf = (what: LogEvent['what']) => ofTarget.findLast((one) => one.what === what && isRelated(one.at));
   const failure = failureBehind(target, at, history);
   const reason = wasUnseen(target, at, notices) ? unseenReason : noticeOf('unclean')?.details?.[0];
@@ -267,9 +267,9 @@ function explainFencing(
   const lost = hasLeft ? noticeOf('lost') : undefined;
   const stated = reason?.replace(activeReason, 'it had left the cluster while resources ran on it') ?? 'cause unknown';
   const ownReason = failure ? failureText(failure) : lost ? 'contact with it was lost' : stated;
-  const isRequested = !(controller.test(client) || relay.test(client) || isConfirmation(event));
+  const isRequested = !(controller.test(client) || relay.test(client) || isManualFence(event));
   const why = isRequested ? `${client} asked for it` : ownReason;
-  const what = isConfirmation(event)
+  const what = isManualFence(event)
     ? `was confirmed to be off by an administrator (${localTimeOf(event.at)})`
     : `was fenced (${action}${by === '' ? '' : ` by ${by}`}, ${localTimeOf(event.at)})`;
   const beginning = failure ? [failed(failure)] : lost ? [{ event: 'lost', at: lost.at, exact: lost.exact }] : [];

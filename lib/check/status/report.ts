@@ -3,12 +3,12 @@ import { type FencingGap, fencingGap } from '../../cluster/fencing/gaps';
 import { storageIds } from '../../cluster/state/dependencies';
 import { groupFailures } from '../../cluster/state/failures';
 import { type MoveConstraint, movesInEffect, retriedResources } from '../../cluster/state/group';
-import { groupStarts, latestOperation, type OperationRecord, operations } from '../../cluster/state/history';
+import { endedOperations, groupStarts, latestOperation, type OperationRecord } from '../../cluster/state/history';
 import { clusterLog, emptyLog, mergeHistory } from '../../cluster/state/log';
-import { failedActionText, isInTransition, type NodeStatus, whyUnknown } from '../../cluster/state/status';
+import { failedActionText, isInTransition, type NodeStatus, whyStateUnknown } from '../../cluster/state/status';
 import { unitFindings } from '../../features/units/checks';
 import { unitStates } from '../../features/units/resources';
-import { type Finding, headed, mergeFindings } from '../../findings/finding';
+import { type Finding, mergeFindings, withHeading } from '../../findings/finding';
 import { remedy } from '../../findings/remedy';
 import { isActive } from '../../host/programs/units';
 import { nfsLeaseWaitTexts } from '../../host/storage/delays';
@@ -20,10 +20,10 @@ import { factQueries, isGroupInTransition, isMountedElsewhere, settingsOrSkip } 
 import { notInCorosyncFinding, unlistedNodes } from '../../inspection/rules/cluster';
 import { failedDeviceFindings } from '../../inspection/rules/failed-devices';
 import { groupCleanup } from '../../inspection/rules/group-state';
-import { type SetupRunFacts, unfinishedRun } from '../../inspection/rules/host';
+import { type SetupRunFacts, setupRunFinding } from '../../inspection/rules/host';
 import { probeFinding } from '../../inspection/rules/placement-causes';
 import {
-  isAvailable,
+  canRunResources,
   outdatedReplicaFinding,
   replicaFinding,
   replicaNodes,
@@ -39,7 +39,7 @@ import { startObstacles, unfinishedSetupFinding } from '../../inspection/rules/u
 import { Deadline } from '../../ocf/deadline';
 import { ReturnCode } from '../../ocf/return-codes';
 import { fencingState } from '../../pacemaker/cib';
-import { distinctEvents, isConfirmation } from '../../pacemaker/fencing/history';
+import { distinctEvents, isManualFence } from '../../pacemaker/fencing/history';
 import { readFencing } from '../../pacemaker/fencing/topology';
 import { localTime, localTimeOf } from '../../pacemaker/time';
 import { verdictFactQueries } from '../../readiness/check';
@@ -48,7 +48,7 @@ import { packagesText } from '../../services/required/required-services';
 import { unbootedNodes } from '../../xcat/client';
 import { lastBackupFile } from '../../xcat/records/last-backup';
 import { findStuckBoots, stuckBootReport, timeAndTimeZone } from '../stuck-boots';
-import { withWholeReasons } from '../whole-reasons';
+import { withFullExitReasons } from '../whole-reasons';
 import { publishedMoves, recordedMove, withoutDnsEvent } from './last-move';
 
 /** The overall timeout for gathering the status. */
@@ -123,7 +123,7 @@ export async function statusFacts({ withBoots = false } = {}) {
       });
     }),
   });
-  return withWholeReasons(facts, deadline);
+  return withFullExitReasons(facts, deadline);
 }
 
 /** Builds the report from the facts. Never throws. */
@@ -132,7 +132,7 @@ export function buildStatusReport(found: StatusFacts) {
   const facts = valueIfKnown(cluster);
   const retrying = valueIfKnown(found.retrying);
   const owner = valueIfKnown(storage)?.owner;
-  const history = mergeHistory(facts ? operations(facts.cib) : [], log);
+  const history = mergeHistory(facts ? endedOperations(facts.cib) : [], log);
   const situation = facts?.situation;
   // `since` is the Unix time at which the resource finished starting on its current node. It is undefined if a reload hides the start.
   const members = (situation?.resources ?? []).map(({ id, role, nodes: [node], managed }) => {
@@ -142,7 +142,7 @@ export function buildStatusReport(found: StatusFacts) {
   const activeNode = situation?.activeNode;
   // The group's node, even if not all resources are started.
   const place = activeNode ?? members[0]?.node;
-  const doubt = situation && whyUnknown(situation);
+  const doubt = situation && whyStateUnknown(situation);
   const isLeaving = doubt || situation?.absentNode || members.some((member) => isStopped(member, place, history));
   const fencing = distinctEvents(situation?.fencing ?? []);
   const starts = members.flatMap(({ since }) => since ?? []);
@@ -243,7 +243,7 @@ function overwrittenFailures(cluster: Cluster, history: readonly OperationRecord
 /** An interrupted run of xcatha-setup, which continues only when it is started again. */
 function interruptedRun(runs: SetupRunFacts): Note[] {
   if (runs.atWork !== undefined || !('known' in runs.removing && 'known' in runs.unfinished)) return [];
-  const run = unfinishedRun(runs);
+  const run = setupRunFinding(runs);
   return run ? [run] : [];
 }
 
@@ -312,7 +312,7 @@ function whyNoSuccessor(cluster: Cluster, { forecast }: StatusFacts, said: reado
   );
   if (fit.length > 0) return undefined;
   const verdict = why.severity === 'unknown' ? 'may be unable to fail over' : 'cannot fail over';
-  return headed(`the management node ${verdict}`, why);
+  return withHeading(`the management node ${verdict}`, why);
 }
 
 /**
@@ -329,7 +329,7 @@ function storageNotes(cluster: Cluster, said: Finding | undefined): Note[] {
     return [{ evidence: `it starts when its storage is up: ${texts.join(', ')}` }];
   }
   const findings = replicaNodes(cluster)
-    .flatMap((node) => (isAvailable(cluster, node) && replicaFinding(cluster, node)) || [])
+    .flatMap((node) => (canRunResources(cluster, node) && replicaFinding(cluster, node)) || [])
     .filter(({ evidence }) => !said?.evidence.includes(evidence));
   return findings.length > 0 ? [mergeFindings(...findings)] : [];
 }
@@ -337,7 +337,7 @@ function storageNotes(cluster: Cluster, said: Finding | undefined): Note[] {
 /** `stonith_admin --confirm` does not end the attempt that is under way, and Pacemaker starts nothing until that has ended. */
 function confirmationNotes({ situation: { resources, fencing } }: Cluster): Note[] {
   if (resources.some(({ nodes }) => nodes.length > 0)) return [];
-  const confirmed = new Set(fencing.filter(isConfirmation).map(({ target }) => target));
+  const confirmed = new Set(fencing.filter(isManualFence).map(({ target }) => target));
   return [...confirmed]
     .filter((node) => fencing.some(({ target, status }) => target === node && status === 'pending'))
     .map((node) => ({

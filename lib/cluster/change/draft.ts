@@ -67,7 +67,7 @@ export async function changeCib(
 }
 
 /** Merges XML into the element of the draft that has its id. @throws Failure `cluster-refused`. */
-export async function merge(draft: Draft, xml: string): Promise<void> {
+export async function mergeXml(draft: Draft, xml: string): Promise<void> {
   await runToolOk('cibadmin', ['--modify', '--xml-pipe'], draft.access, { input: xml });
 }
 

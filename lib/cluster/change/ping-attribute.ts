@@ -1,11 +1,11 @@
-import { type Cib, descendants, findResource, primitives, valuesOf, type XmlElement } from '../../pacemaker/cib';
-import { type Connectivity, pingId } from '../configuration/model';
+import { type Cib, descendants, findResource, nvpairValues, primitives, type XmlElement } from '../../pacemaker/cib';
+import { type PingClone, pingId } from '../configuration/model';
 
 /** The ping agent's default, which release 3e3a6b7 used. */
 const formerName = 'pingd';
 
 /** Adapts the ping resource to this cluster, in which an administrator may have renamed its clone. */
-export function withPingCloneId(wanted: Connectivity, cib: Cib): Connectivity {
+export function withPingCloneId(wanted: PingClone, cib: Cib): PingClone {
   const around = findResource(cib, pingId)?.parent;
   return {
     ...withSiteAttribute(wanted, cib),
@@ -14,7 +14,7 @@ export function withPingCloneId(wanted: Connectivity, cib: Cib): Connectivity {
 }
 
 /** If the site's own rules read the resource's former attribute, that attribute and its multiplier are kept. */
-function withSiteAttribute(wanted: Connectivity, cib: Cib): Connectivity {
+function withSiteAttribute(wanted: PingClone, cib: Cib): PingClone {
   const {
     resource: ping,
     constraints: [ownRule],
@@ -22,7 +22,7 @@ function withSiteAttribute(wanted: Connectivity, cib: Cib): Connectivity {
   const writers = primitives(cib).filter(
     (resource) =>
       /^pingd?$/.test(resource.attributes.type ?? '') &&
-      (valuesOf(resource, 'instance_attributes').name ?? formerName) === formerName,
+      (nvpairValues(resource, 'instance_attributes').name ?? formerName) === formerName,
   );
   const isOthers = writers.length > 0 && writers.every(({ attributes }) => attributes.id !== pingId);
   const hasRules = descendants(cib.configuration, 'rule').some(

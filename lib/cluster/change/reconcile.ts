@@ -9,9 +9,9 @@ import {
   findResource,
   isFalse,
   nvpairsOf,
+  nvpairValues,
   nvsetsWithoutRules,
   propertyEntry,
-  valuesOf,
   type XmlElement,
 } from '../../pacemaker/cib';
 import { anyTarget, arbiterId } from '../../pacemaker/fencing/devices';
@@ -28,7 +28,7 @@ import {
   type NvpairSet,
   nvpairSet,
   type Operation,
-  provider,
+  ocfProvider,
   type Registration,
   type Resource,
   sortedByName,
@@ -118,7 +118,7 @@ function ownResource({ id, type: wanted }: Resource, cib: Cib): XmlElement | und
   if (!found) return undefined;
   const { class: kind, provider: from, type } = found.attributes;
   if (found.name !== 'primitive') throw idTaken(id, `a ${found.name}`);
-  if (from !== provider || type !== wanted) throw idTaken(id, `a resource ${kind}:${from ?? ''}:${type}`);
+  if (from !== ocfProvider || type !== wanted) throw idTaken(id, `a resource ${kind}:${from ?? ''}:${type}`);
   return found;
 }
 
@@ -156,7 +156,7 @@ function mergeRegistration<Wanted extends Registration>(wanted: Wanted, cib: Cib
   for (const constraint of wanted.constraints) mergeConstraint(constraint, cib, ofConstraints);
   if (!live || !outer) return wanted;
   const id = promotable ?? resource.id;
-  const isRaised = turnsOn !== undefined && isFalse(valuesOf(outer, 'meta_attributes')[turnsOn]);
+  const isRaised = turnsOn !== undefined && isFalse(nvpairValues(outer, 'meta_attributes')[turnsOn]);
   if (isRaised) notes.changes.push(`set ${id} ${turnsOn}=true`);
   const meta = mergeSettings(wanted.meta, outer, 'meta_attributes', id, isRaised ? { ...notes, kept: [] } : notes);
   const settings = meta.settings.map((one) => (isRaised && one.name === turnsOn ? { ...one, value: 'true' } : one));
@@ -188,7 +188,7 @@ function withInheritedSettings(network: UngroupedResource, groupMeta: NvpairSet,
 
 /** Parameters that an administrator has set on the former resource, such as a list of services, apply to this one too. */
 function withParametersOf(resource: Resource, former: XmlElement): Resource {
-  const { database: _, ...given } = valuesOf(former, 'instance_attributes');
+  const { database: _, ...given } = nvpairValues(former, 'instance_attributes');
   const own = Object.fromEntries(resource.params.settings.map(({ name, value }) => [name, value]));
   return { ...resource, params: nvpairSet(resource.params.id, sortedByName({ ...given, ...own })) };
 }
@@ -217,7 +217,7 @@ function mergeOperation(resource: string, wanted: Operation, live: readonly XmlE
   const depth = wanted.attributes.settings.find(({ name }) => name === 'OCF_CHECK_LEVEL')?.value ?? '0';
   const isAlike = (op: XmlElement): boolean =>
     op.attributes.name === wanted.name &&
-    (valuesOf(op, 'instance_attributes').OCF_CHECK_LEVEL ?? '0') === depth &&
+    (nvpairValues(op, 'instance_attributes').OCF_CHECK_LEVEL ?? '0') === depth &&
     isPromoted(op.attributes.role) === isPromoted(wanted.role);
   const same = live.find((op) => op.attributes.id === wanted.id) ?? live.find(isAlike);
   const title = `${resource} ${wanted.name}${wanted.name === 'monitor' ? ` (depth ${depth})` : ''}`;
@@ -245,7 +245,7 @@ function isFormerInterval(id: string, interval: string): boolean {
 /** Only a cluster without stall_timeout still has the timeouts of releases up to 0.5.0. Later, the same value is the site's choice. */
 function formerTimeouts(cib: Cib): Notes['formerTimeouts'] {
   const data = findResource(cib, shareddata.name);
-  if (!data || 'stall_timeout' in valuesOf(data, 'instance_attributes')) return {};
+  if (!data || 'stall_timeout' in nvpairValues(data, 'instance_attributes')) return {};
   return {
     'xcat-shareddata-start-0s': '90s',
     'xcat-shareddata-stop-0s': '60s',
@@ -292,7 +292,7 @@ function isNewFence({ device, node }: FenceDevice, cib: Cib, notes: Notes): bool
 function formerDelay(cib: Cib): XmlElement | undefined {
   const group = findResource(cib, groupId);
   const delay = propertyEntry(cib, 'priority-fencing-delay');
-  const isOurs = group !== undefined && valuesOf(group, 'meta_attributes').priority === '10';
+  const isOurs = group !== undefined && nvpairValues(group, 'meta_attributes').priority === '10';
   return isOurs && delay?.attributes.value === '15s' ? delay : undefined;
 }
 

@@ -10,9 +10,9 @@ import { render, valueProblem } from '../configuration/render';
 import { type GroupOptions, optionProblems } from '../configuration/resources';
 import { type CibEdits, editFailureTimeouts } from '../fencing/edits';
 import { examineFencing, type FencingRequest, verifyStoredDevices } from '../fencing/review';
-import { optInCluster, registeredParameters } from '../state/group';
+import { optInProblem, registeredParameters } from '../state/group';
 import { resolveStorage, usesMasterRole } from '../state/storage';
-import { applyPatch, backUpCib, type Draft, deleteElements, draftPatch, merge, verifyDraft } from './draft';
+import { applyPatch, backUpCib, type Draft, deleteElements, draftPatch, mergeXml, verifyDraft } from './draft';
 import { type MergedModel, reconcile } from './reconcile';
 
 /** What is to be registered. */
@@ -136,7 +136,7 @@ function configurationIn(cib: string): string {
 
 /** Refuses an opt-in cluster, in which new resources, including fencing devices, would start nowhere. @throws Failure `opt-in`. */
 export function requireSymmetricCluster(cib: Cib): void {
-  const found = optInCluster(cib);
+  const found = optInProblem(cib);
   if (found) throw failureOf('opt-in', found);
 }
 
@@ -147,7 +147,7 @@ export function requireSymmetricCluster(cib: Cib): void {
 async function load(carried: MergedModel, shell: CibTool, draft: Draft, templates: string | undefined): Promise<void> {
   // A merge would leave attributes of the old constraint on the new one, such as its role.
   await deleteElements(carried.outdated, draft.access);
-  for (const xml of carried.merges) await merge(draft, xml);
+  for (const xml of carried.merges) await mergeXml(draft, xml);
   const format = shell === 'cibadmin' ? 'cib' : shell;
   const file = draft.writeFile(`group.${format}`, render(carried.model, format, templates));
   const [program, ...args] = {
@@ -161,7 +161,7 @@ async function load(carried: MergedModel, shell: CibTool, draft: Draft, template
   // A site's template may write its own meta attributes for fencing devices, or none.
   const missing: CibEdits = { changes: [], outdated: [], merges: [] };
   editFailureTimeouts(await queryCib(draft.access), missing);
-  for (const xml of missing.merges) await merge(draft, xml);
+  for (const xml of missing.merges) await mergeXml(draft, xml);
 }
 
 async function installedShell(access: ClusterAccess): Promise<CibTool> {

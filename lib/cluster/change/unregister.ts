@@ -17,11 +17,11 @@ import { type Level, levelElements, readFencing } from '../../pacemaker/fencing/
 import { colocationId, groupId, locationPrefix, orderId, pingId, tuningProperties } from '../configuration/model';
 import { groupResources, network, resourceDefinitions } from '../configuration/resources';
 import { addedParameters, arbiterResources, levelXml } from '../fencing/edits';
-import { isArbitrated, isGenerated } from '../fencing/plan';
+import { isArbitrated, isGeneratedLevel } from '../fencing/plan';
 import { addressResourceIds, colocatedIds } from '../state/colocated';
 import { retiredSharesId } from '../state/retired';
 import { readClusterStatus } from '../state/status';
-import { changeCib, type Draft, deleteElements, merge } from './draft';
+import { changeCib, type Draft, deleteElements, mergeXml } from './draft';
 import { writeTargetRole } from './resource-settings';
 
 export interface UnregistrationRequest {
@@ -45,7 +45,7 @@ export async function unregister(request: UnregistrationRequest = {}, access: Cl
   const objects = ownedObjects(cib);
   if (objects.length === 0) return { removed: [] };
   const remove = async (draft: Draft): Promise<void> => {
-    for (const level of levelsWithoutArbiter(cib)) await merge(draft, levelXml(level));
+    for (const level of levelsWithoutArbiter(cib)) await mergeXml(draft, levelXml(level));
     await deleteElements(objects, draft.access);
   };
   const backup = await changeCib(cib, access, remove, request.backups);
@@ -106,7 +106,7 @@ function requireNoForeignResources(cib: Cib): void {
 function remainingLevels(cib: Cib): Level[] {
   const { levels } = readFencing(cib);
   const isPlain = (level: Level): boolean =>
-    isGenerated(level) && isArbitrated(level) && level.index === 1 && level.devices.length <= 2;
+    isGeneratedLevel(level) && isArbitrated(level) && level.index === 1 && level.devices.length <= 2;
   if (levels.every(isPlain)) return [];
   return levels
     .map((level) => ({ ...level, devices: level.devices.filter((id) => !isArbiterId(id)) }))

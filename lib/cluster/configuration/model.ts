@@ -1,4 +1,4 @@
-import type { Action, Remedy } from '../../findings/remedy';
+import type { Remedy, RemedyAction } from '../../findings/remedy';
 import {
   anyTarget,
   arbiterId,
@@ -129,13 +129,13 @@ export const locationPrefix = `${groupId}${banInfix}`;
 export const pingId = 'xcat-ping';
 /** The resource that mounts the shared directory, where xcatha-setup registers that too. */
 export const filesystemId = 'fs-xcat';
-export const provider = 'xcat';
+export const ocfProvider = 'xcat';
 
 /**
  * Returns a remedy that applies an action to each of these resources, using the group's id for its members. With no resources, it applies
  * to the group.
  */
-export function remedyForResources(action: (id: string) => Action, resources: readonly string[]): Remedy {
+export function remedyForResources(action: (id: string) => RemedyAction, resources: readonly string[]): Remedy {
   const named = new Set(resources.map((id) => (isUngroupedCoreId(id) ? id : groupId)));
   return [...(named.size > 0 ? named : [groupId])].map(action);
 }
@@ -361,13 +361,13 @@ function buildArbiter(
   };
 }
 
-export interface Connectivity extends Registration {
+export interface PingClone extends Registration {
   readonly clone: string;
   readonly constraints: readonly [rule: Constraint];
 }
 
 /** Builds a ping clone that counts how many of these addresses each node reaches, and the rule that prefers the node with the most. */
-function buildConnectivity(addresses: readonly string[]): Connectivity {
+function buildConnectivity(addresses: readonly string[]): PingClone {
   // name: a site's own ping resource would use the default, pingd.
   // multiplier: exceeds any preference and default stickiness, so that reaching one more address decides the placement.
   // dampen: exceeds the monitor's interval plus one run, so that nothing moves when all nodes lose or regain an address.

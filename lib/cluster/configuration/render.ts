@@ -11,7 +11,7 @@ import {
   type ClusterModel,
   type Constraint,
   type FenceDevice,
-  provider,
+  ocfProvider,
   type Resource,
   type UngroupedResource,
   ungroupedResources,
@@ -236,7 +236,7 @@ function resourceScope({ id, type, params, operations }: Resource, format?: Form
   return {
     id,
     class: 'ocf',
-    provider,
+    provider: ocfProvider,
     type,
     paramSet: params.id,
     params: params.settings,

@@ -1,7 +1,7 @@
 import { type Remedy, remedy } from '../../findings/remedy';
 import { hasQuorumDevice } from '../../pacemaker/corosync';
 import { type Device, type DeviceKind, isArbiterId, lacksUnfencing, mayFence } from '../../pacemaker/fencing/devices';
-import { secondsText, timeoutMs } from '../../pacemaker/fencing/timing';
+import { deviceTimeoutMs, secondsText } from '../../pacemaker/fencing/timing';
 import {
   deviceOf,
   type Fencing,
@@ -106,7 +106,7 @@ function whyUnusable({ nodes }: Fencing, device: Device, node: string): string |
 }
 
 function whyTooSlow(fencing: Fencing, device: Device, action: 'off' | 'reboot'): string | undefined {
-  const [limit, msgwait = 0] = [timeoutMs(fencing, device, action), device.traits.msgwaitMs];
+  const [limit, msgwait = 0] = [deviceTimeoutMs(fencing, device, action), device.traits.msgwaitMs];
   if (limit > msgwait) return undefined;
   return `times out after ${secondsText(limit)} (pcmk_${action}_timeout), within the disk's msgwait of ${secondsText(msgwait)}`;
 }

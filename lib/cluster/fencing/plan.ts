@@ -17,11 +17,11 @@ import {
   watchdogId,
 } from '../../pacemaker/fencing/devices';
 import {
+  deviceTimeoutMs,
   longestDelayMs,
   missingParameters,
   sbdTimeoutMs,
   secondsText,
-  timeoutMs,
 } from '../../pacemaker/fencing/timing';
 import {
   deviceOf,
@@ -46,7 +46,7 @@ export function plannedFencing(existing: Fencing, fences: readonly FenceDeviceSp
   const fencing = { ...existing, devices: [...existing.devices, ...added] };
   const requested = fences.map(({ node }) => node);
   const hasArbiter = deviceOf(existing, arbiterId) !== undefined;
-  if (!hasArbiter && (fences.length === 0 || !existing.levels.every(isGenerated))) return fencing;
+  if (!hasArbiter && (fences.length === 0 || !existing.levels.every(isGeneratedLevel))) return fencing;
   const planned = hasArbiter ? arbitrated(fencing, requested) : withNewArbiter(fencing, requested);
   const fresh = arbitratedDevices(planned).filter(({ id }) => !deviceOf(existing, id));
   return { ...planned, devices: planned.devices.map((one) => (fresh.includes(one) ? deferPowerOn(one) : one)) };
@@ -123,7 +123,7 @@ export function arbiterTimingCorrections(fencing: Fencing, arbiter: Device): Rec
   const isShort = delayMs > 0 && presentMs < delayMs + leastMarginMs;
   const tieMs = isShort ? delayMs + usualMs : presentMs;
   // A node that is to be fenced itself waits twice as long. The agent allows 30 s more for the network to come back.
-  const isCutOff = timeoutMs(fencing, arbiter, 'off') < 2 * tieMs + leastMarginMs;
+  const isCutOff = deviceTimeoutMs(fencing, arbiter, 'off') < 2 * tieMs + leastMarginMs;
   return {
     ...(isShort && { tie_delay: secondsText(tieMs) }),
     ...(isCutOff && { pcmk_off_timeout: secondsText(2 * tieMs + 40_000) }),
@@ -277,7 +277,7 @@ function place(node: string, order: Order, present: readonly Level[], { levels }
 }
 
 /** Whether the set-up created a level, judging by its id. */
-export function isGenerated({ id }: Level): boolean {
+export function isGeneratedLevel({ id }: Level): boolean {
   return /^fence-.+-level-\d(-1)*$/.test(id);
 }
 

@@ -1,9 +1,9 @@
 import { splitAlias } from '../../host/network/interfaces';
 import { canonicalIp, prefixLength } from '../../host/network/ip-address';
 import type { VirtualAddress } from '../../host/network/virtual-address';
-import { type Cib, isFalse, metaOf, primitives, valuesOf, type XmlElement } from '../../pacemaker/cib';
+import { type Cib, isFalse, metaOf, nvpairValues, primitives, type XmlElement } from '../../pacemaker/cib';
 import { type CustomUnit, isAddressId, unitPrefix } from '../configuration/colocated';
-import { groupId, provider } from '../configuration/model';
+import { groupId, ocfProvider } from '../configuration/model';
 import { vip } from '../configuration/resources';
 
 /** The registered resources that follow the management node, other than those that every pair has, in start order. */
@@ -20,14 +20,14 @@ export function addressResourceIds(cib: Cib): string[] {
 export function addressResources(cib: Cib): XmlElement[] {
   return primitives(cib).filter(({ attributes: { id = '', provider: from, type }, parent }) => {
     const follows = isAddressId(id) || parent?.attributes.id === groupId;
-    return from === provider && type === vip.type && id !== vip.name && follows;
+    return from === ocfProvider && type === vip.type && id !== vip.name && follows;
   });
 }
 
 /** The further virtual addresses, each with the id of its resource. */
 export function registeredExtraVips(cib: Cib): (VirtualAddress & { readonly id: string })[] {
   return addressResources(cib).flatMap((resource) => {
-    const { ip, cidr_netmask: netmask, nic, hosts_entry: hostname } = valuesOf(resource, 'instance_attributes');
+    const { ip, cidr_netmask: netmask, nic, hosts_entry: hostname } = nvpairValues(resource, 'instance_attributes');
     if (ip === undefined) return [];
     const prefix = netmask === undefined ? undefined : prefixLength(netmask);
     const id = resource.attributes.id ?? '';

@@ -26,11 +26,11 @@ function edgesOf(constraint: XmlElement): (string | undefined)[][] {
 }
 
 /** The groups and clones around a resource, from the inside out. */
-export function enclosing({ parent }: XmlElement): XmlElement[] {
-  return parent && parent.name !== 'resources' ? [parent, ...enclosing(parent)] : [];
+export function parentResources({ parent }: XmlElement): XmlElement[] {
+  return parent && parent.name !== 'resources' ? [parent, ...parentResources(parent)] : [];
 }
 
-const topLevel = (resource: XmlElement | undefined) => resource && (enclosing(resource).at(-1) ?? resource);
+const topLevel = (resource: XmlElement | undefined) => resource && (parentResources(resource).at(-1) ?? resource);
 
 export const primitivesOf = (resource: XmlElement) =>
   resource.name === 'primitive' ? [resource] : descendants(resource, 'primitive');

@@ -4,9 +4,9 @@ import {
   constraints,
   descendants,
   findConstraint,
+  nvpairValues,
   permanentAttributes,
   primitives,
-  valuesOf,
   type XmlElement,
 } from '../../pacemaker/cib';
 
@@ -24,7 +24,7 @@ export interface DrbdClone {
 
 export function drbdClones(cib: Cib): DrbdClone[] {
   return primitives(cib).flatMap((primitive) => {
-    const { drbd_resource: resource, drbdconf: configFile } = valuesOf(primitive, 'instance_attributes');
+    const { drbd_resource: resource, drbdconf: configFile } = nvpairValues(primitive, 'instance_attributes');
     const clone = primitive.parent?.name === 'group' ? primitive.parent.parent : primitive.parent;
     const id = clone?.attributes.id;
     return primitive.attributes.type === 'drbd' && resource && id ? [{ id, primitive, resource, configFile }] : [];

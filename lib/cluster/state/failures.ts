@@ -2,9 +2,9 @@ import { durationMs } from '../../ocf/duration';
 import { idOfReason } from '../../ocf/exit-reasons';
 import { ReturnCode } from '../../ocf/return-codes';
 import { type Cib, descendants, findResource, nodeStates } from '../../pacemaker/cib';
-import { type ClusterAction, parseDegradedAttribute } from '../../pacemaker/degraded-attribute';
+import { parseDegradedAttribute, type ResourceAction } from '../../pacemaker/degraded-attribute';
 import { storageIds } from './dependencies';
-import { failCounts, isFailureOutdated, operations } from './history';
+import { endedOperations, failCounts, isFailureOutdated } from './history';
 import type { ClusterStatus, FailedAction } from './status';
 
 /** A monitor that reports a resource as degraded on a node. */
@@ -15,8 +15,8 @@ type DegradedResult = Pick<FailedAction, 'resource' | 'node' | 'interval' | 'rea
  * failed result per resource and node, and "degraded" overwrites it: `counts` are the fail counts that are left without their action.
  */
 export function groupFailures({ cib, situation }: { readonly cib: Cib; readonly situation: ClusterStatus }) {
-  const history = operations(cib);
-  const published = degradedFromAttributes(cib);
+  const history = endedOperations(cib);
+  const published = publishedDegradedResults(cib);
   const ids = [...situation.resources.map(({ id }) => id), ...storageIds(cib)];
   const own = situation.failures.filter(({ resource }) => ids.includes(resource));
   const recorded = own.filter(({ code }) => code === ReturnCode.degraded);
@@ -40,7 +40,7 @@ export function groupFailures({ cib, situation }: { readonly cib: Cib; readonly 
 }
 
 /** Returns the degraded results that monitors have published in node attributes. */
-export function degradedFromAttributes(cib: Cib): DegradedResult[] {
+export function publishedDegradedResults(cib: Cib): DegradedResult[] {
   return nodeStates(cib).flatMap((state) =>
     descendants(state, 'nvpair').flatMap(({ attributes: { name = '', value: reason } }) => {
       const monitor = parseDegradedAttribute(name);
@@ -51,7 +51,7 @@ export function degradedFromAttributes(cib: Cib): DegradedResult[] {
 }
 
 /** A monitor whose interval has changed never runs again, so its last result stays until the resource stops. */
-function isReplaced({ resource, interval }: Omit<ClusterAction, 'node'>, cib: Cib): boolean {
+function isReplaced({ resource, interval }: Omit<ResourceAction, 'node'>, cib: Cib): boolean {
   const primitive = findResource(cib, resource);
   const monitors = (primitive ? descendants(primitive, 'op') : []).filter((op) => op.attributes.name === 'monitor');
   const intervals = monitors.map(({ attributes }) => durationMs(attributes.interval ?? ''));

@@ -12,7 +12,7 @@ import {
   isStoppedByRole,
   isTrue,
   metaOf,
-  valuesOf,
+  nvpairValues,
   type XmlElement,
 } from '../../pacemaker/cib';
 import { epochSecondsOf, localTime } from '../../pacemaker/time';
@@ -27,7 +27,7 @@ export function registeredParameters(cib: Cib): Record<string, Record<string, st
   return Object.fromEntries(
     resourceDefinitions.flatMap(({ name }) => {
       const resource = findResource(cib, name);
-      return resource ? [[name, valuesOf(resource, 'instance_attributes')]] : [];
+      return resource ? [[name, nvpairValues(resource, 'instance_attributes')]] : [];
     }),
   );
 }
@@ -103,7 +103,7 @@ function readConstraint(constraint: XmlElement): MoveConstraint {
 }
 
 /** Returns all constraints that permanently ban the group from a node. Move constraints do not count. */
-export function bans(cib: Cib): { readonly id: string; readonly node: string }[] {
+export function groupBans(cib: Cib): { readonly id: string; readonly node: string }[] {
   return constraints(cib)
     .filter((constraint) => !isMove(constraint))
     .filter(({ attributes: { rsc, score = '' } }) => rsc === groupId && /^-inf(inity)?$/i.test(score))
@@ -125,7 +125,7 @@ export function otherMoveFinding({ id, resource, way, node, ends }: MoveConstrai
 }
 
 /** In an opt-in cluster a newly registered resource would start nowhere. */
-export function optInCluster(cib: Cib): { readonly evidence: string; readonly remedy: Remedy } | undefined {
+export function optInProblem(cib: Cib): { readonly evidence: string; readonly remedy: Remedy } | undefined {
   if (!isFalse(clusterProperty(cib, 'symmetric-cluster')) || registeredParameters(cib)) return undefined;
   return {
     evidence: 'xcatha does not support an opt-in cluster (symmetric-cluster=false)',

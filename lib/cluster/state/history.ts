@@ -28,7 +28,7 @@ const lifecycleTasks = ['start', 'stop', 'monitor', 'promote', 'demote', 'reload
  * Returns the completed operations of each resource on each node, from the CIB's status section. A node that was fenced or has left has no
  * history.
  */
-export function operations(cib: Cib): OperationRecord[] {
+export function endedOperations(cib: Cib): OperationRecord[] {
   return allOperations(cib).filter(({ task, code }) => lifecycleTasks.includes(task) && code !== pendingCode);
 }
 

@@ -3,7 +3,7 @@ import { filesIn } from '../../host/files/local-file';
 import { run } from '../../host/programs/run';
 import type { Deadline } from '../../ocf/deadline';
 import { attempt, ellipsis } from '../../ocf/failure';
-import { type Cib, listedNodes } from '../../pacemaker/cib';
+import { type Cib, nodeElements } from '../../pacemaker/cib';
 import { type OperationRecord, parseOperation, pendingCode } from './history';
 
 /** A logged event that caused a move, or is part of one. */
@@ -66,7 +66,7 @@ const relevantLines = [
 
 /** Reads this node's log. Never throws. */
 export async function clusterLog(cib: Cib, now: Date): Promise<ClusterLog> {
-  const namesById = new Map(listedNodes(cib).map(({ attributes: { id = '', uname = '' } }) => [id, uname]));
+  const namesById = new Map(nodeElements(cib).map(({ attributes: { id = '', uname = '' } }) => [id, uname]));
   return parseLog(await searchLog(relevantLines), namesById, now);
 }
 

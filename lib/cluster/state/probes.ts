@@ -1,11 +1,11 @@
 import { ReturnCode } from '../../ocf/return-codes';
 import { type Cib, findResource, primitives } from '../../pacemaker/cib';
-import { withoutInstance } from '../../pacemaker/crm-mon';
+import { withoutCloneSuffix } from '../../pacemaker/crm-mon';
 import { pingId } from '../configuration/model';
 import { resourceDefinitions } from '../configuration/resources';
 import { addressResourceIds, colocatedIds, registeredUnits } from './colocated';
 import { storageIds } from './dependencies';
-import { isProbe, operations } from './history';
+import { endedOperations, isProbe } from './history';
 
 // Pacemaker probes each resource once when a node joins. "Not installed" then bans the resource from that node until it is probed again.
 // It is no failure: crm_mon shows it only once the resource can run nowhere, and neither a cleanup nor failure-timeout clears it.
@@ -31,6 +31,6 @@ export function allOwnPrimitiveIds(cib: Cib): string[] {
 /** Those of `ids` that their last probe has banned from a node. An invalid parameter has the same effect. */
 export function bannedByProbe(cib: Cib, node: string, ids: readonly string[]): string[] {
   const bans: readonly number[] = [ReturnCode.installed, ReturnCode.arguments];
-  const probes = operations(cib).filter((one) => one.node === node && isProbe(one) && bans.includes(one.code));
-  return ids.filter((id) => probes.some(({ resource }) => withoutInstance(resource) === id));
+  const probes = endedOperations(cib).filter((one) => one.node === node && isProbe(one) && bans.includes(one.code));
+  return ids.filter((id) => probes.some(({ resource }) => withoutCloneSuffix(resource) === id));
 }

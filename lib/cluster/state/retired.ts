@@ -30,7 +30,7 @@ export function retiredButRegistered({ shares, units, extraVips }: RetiredItems,
   };
 }
 
-export function isAnyRegistered(retired: RetiredItems, cib: Cib): boolean {
+export function isAnyItemRegistered(retired: RetiredItems, cib: Cib): boolean {
   return Object.values(retiredButRegistered(retired, cib)).flat().length > 0;
 }
 

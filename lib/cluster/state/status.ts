@@ -82,7 +82,7 @@ export function toClusterStatus(state: ClusterState): ClusterStatus {
 }
 
 /** Why the cluster cannot tell whether the management node runs. Undefined if it can. */
-export function whyUnknown({ nodes, resources, absentNode, isAddressUp }: ClusterStatus): string | undefined {
+export function whyStateUnknown({ nodes, resources, absentNode, isAddressUp }: ClusterStatus): string | undefined {
   const lost = nodes.find(({ name, unclean }) => unclean && name === resources[0]?.nodes[0]);
   if (lost) return `it ran on ${lost.name}, which has failed and is not yet fenced`;
   if (absentNode === undefined || isAddressUp === false) return undefined;

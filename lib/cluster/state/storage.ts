@@ -1,7 +1,7 @@
 import { Failure } from '../../ocf/failure';
 import { type Cib, filesystemResources, findResource, isTrue, metaOf, type XmlElement } from '../../pacemaker/cib';
 import { readStorage, type Storage } from '../configuration/storage';
-import { enclosing, primitivesOf } from './dependencies';
+import { parentResources, primitivesOf } from './dependencies';
 import type { ClusterStatus } from './status';
 
 /**
@@ -47,7 +47,7 @@ function isFencing(element: XmlElement): boolean {
 }
 
 function cloneAround(element: XmlElement): XmlElement | undefined {
-  return enclosing(element).find(({ name }) => name === 'clone' || name === 'master');
+  return parentResources(element).find(({ name }) => name === 'clone' || name === 'master');
 }
 
 /** `master` is how Pacemaker 1.1 wrote a promotable clone; 2.x still reads it. */
@@ -66,7 +66,7 @@ export function usesMasterRole({ schema }: Cib): boolean {
  */
 export function filesystemsOf(cib: Cib, directory: string): string[][] {
   return filesystemResources(cib, directory).map((primitive) =>
-    [primitive, ...enclosing(primitive)].map(({ attributes: { id = '' } }) => id),
+    [primitive, ...parentResources(primitive)].map(({ attributes: { id = '' } }) => id),
   );
 }
 

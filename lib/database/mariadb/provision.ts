@@ -31,7 +31,7 @@ const listenEverywhere = 'write [mysqld] and bind-address=0.0.0.0 into /etc/my.c
 const newDefaultData = '/var/lib/mariadb';
 
 /** Provisions MariaDB for xCAT. mysqlsetup is not used, because it puts passwords in arguments and grants access only to its own node. */
-export const mariadbProvision: ServerProvisioner = {
+export const mariadbProvisioner: ServerProvisioner = {
   account,
   passwordVariable: 'XCATMYSQLADMIN_PW',
   missing(virtualIp) {
@@ -193,7 +193,7 @@ async function nextListeners(deadline: Deadline): Promise<string[]> {
 async function driverCharacterSet(wanted: WantedDatabase, deadline: Deadline): Promise<string> {
   const script =
     'use DBI; chomp(my @login = <STDIN>); print DBI->connect(@login, {RaiseError => 1})->selectrow_array(q(SELECT @@character_set_client))';
-  const login = `dbi:${mariadbProvision.location(wanted).replaceAll('|', '\n')}\n`;
+  const login = `dbi:${mariadbProvisioner.location(wanted).replaceAll('|', '\n')}\n`;
   const result = await run('perl', ['-e', script], { deadline, timeoutMs: 60_000, input: login });
   if (result.code === 0 && /^\w+$/.test(result.stdout)) return result.stdout;
   throw new Failure(

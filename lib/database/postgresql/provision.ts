@@ -19,7 +19,7 @@ import {
 import type { Server } from '../server-kind';
 import { fillTables } from '../sqlite-migration';
 import { pgdgProgram, pgdgVersionOf, pgdgVersions, psqlProgram } from './installed-servers';
-import { hasClusters, postgresql, sqlString } from './server';
+import { postgresql, sqlString, usesDebianClusters } from './server';
 
 const account = 'xcatadm';
 /** Marks our lines in pg_hba.conf: those of the set-up, and those that stay after its removal. */
@@ -30,7 +30,7 @@ const localMark = ' # made by xcatha-setup remove';
  * Provisions PostgreSQL for xCAT. pgsqlsetup is not used: on Debian it supports no release after 9, and from 15 on it creates a database
  * that xCAT cannot use.
  */
-export const postgresqlProvision: ServerProvisioner = {
+export const postgresqlProvisioner: ServerProvisioner = {
   account,
   passwordVariable: 'XCATPGPW',
   plan: ({ address, clients }) => [
@@ -59,9 +59,9 @@ export const postgresqlProvision: ServerProvisioner = {
   drop,
 
   missing() {
-    const program = hasClusters() ? '/usr/bin/pg_lsclusters' : '/usr/bin/postgres';
-    const packages = hasClusters() ? 'postgresql' : 'postgresql-server';
-    if (existsSync(program) || (!hasClusters() && pgdgVersions().length > 0)) return [];
+    const program = usesDebianClusters() ? '/usr/bin/pg_lsclusters' : '/usr/bin/postgres';
+    const packages = usesDebianClusters() ? 'postgresql' : 'postgresql-server';
+    if (existsSync(program) || (!usesDebianClusters() && pgdgVersions().length > 0)) return [];
     return [`PostgreSQL is not installed (no ${program}): install the package ${packages}`];
   },
 
@@ -284,7 +284,7 @@ export function withHbaRules(text: string, dropped: readonly string[], added: re
 
 /** Creates the data directory if it is missing. Red Hat's packages leave that to the administrator. */
 async function initialize(deadline: Deadline): Promise<void> {
-  if (hasClusters()) return;
+  if (usesDebianClusters()) return;
   const server = await localServer(deadline);
   if (existsSync(join(server.data, 'PG_VERSION'))) return;
   const result = await initdb(server, { deadline, timeoutMs: 120_000 });

@@ -70,13 +70,13 @@ export const postgresql: ServerKind = {
   bootUnits(unit) {
     // Debian's postgresql unit starts all clusters at boot, and an administrator may also have enabled this cluster's own unit. Other
     // clusters' units are not ours.
-    if (hasClusters()) return unit === undefined ? [template] : [template, unit];
+    if (usesDebianClusters()) return unit === undefined ? [template] : [template, unit];
     // The data of all PGDG versions is in the one directory that is shared.
     return unit === undefined ? serverUnits() : [unit];
   },
 
   async dataBelow(directory, deadline) {
-    if (!hasClusters()) {
+    if (!usesDebianClusters()) {
       const cfgloc = await sharedStorage(directory, deadline).read(`${directory}${cfglocFile}`);
       const { unit, data } = await chooseServer(parseConnection(cfgloc ?? '').port, deadline, directory);
       return [{ unit, data: `${directory}${data}` }];
@@ -91,7 +91,7 @@ export const postgresql: ServerKind = {
   },
 
   async version(context, expected) {
-    const units = hasClusters() ? [] : serverUnits();
+    const units = usesDebianClusters() ? [] : serverUnits();
     // With several installed, this node's own data does not say which one the shared data needs.
     for (const unit of expected !== undefined && units.length > 1 ? units : []) {
       if ((await installedVersion(unit, context)) === expected) return expected;
@@ -171,12 +171,12 @@ export const postgresql: ServerKind = {
 };
 
 /** Whether the distribution manages PostgreSQL as several "clusters", as Debian does. */
-export function hasClusters(): boolean {
+export function usesDebianClusters(): boolean {
   return serverPathsOf('postgresql').data === '';
 }
 
 function find(port: number, deadline: Deadline, unit?: string): Promise<Server> {
-  if (hasClusters()) return findCluster(port, deadline, unit);
+  if (usesDebianClusters()) return findCluster(port, deadline, unit);
   return unit === undefined ? chooseServer(port, deadline) : serverOfUnit(unit, deadline);
 }
 

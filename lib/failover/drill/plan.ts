@@ -1,6 +1,6 @@
 import { groupId } from '../../cluster/configuration/model';
 import { isStarted } from '../../cluster/state/status';
-import { failureOf, headed, listText, mergeFindings } from '../../findings/finding';
+import { failureOf, listText, mergeFindings, withHeading } from '../../findings/finding';
 import { isIPv4 } from '../../host/network/ip-address';
 import { isInstalled } from '../../host/programs/run';
 import { waitingFor } from '../../host/waiting';
@@ -15,7 +15,7 @@ import { readRequirements } from '../../readiness/requirements';
 import { readinessText, withoutFailedDrill } from '../../readiness/verdict';
 import { type ServiceName, serviceNames } from '../../services/catalogue';
 import { managedServices } from '../../services/required/managed-services';
-import { destinations, type FailoverState, readFailoverState } from '../failover-state';
+import { type FailoverState, readFailoverState, requireTargetNodes } from '../failover-state';
 import { requireFreeSpace } from '../free-space';
 import type { FailoverOptions } from '../plan';
 import { answersNtp, servedPorts } from './service-tests';
@@ -47,7 +47,7 @@ export async function planDrill({ force, dryRun }: FailoverOptions, isTested: bo
   if (!isReady && !force) {
     const refusal = `nothing was moved: ${readiness}`;
     if (verdict?.reasons.length)
-      throw failureOf('standby-not-ready', headed(refusal, mergeFindings(...verdict.reasons)));
+      throw failureOf('standby-not-ready', withHeading(refusal, mergeFindings(...verdict.reasons)));
     throw new Failure('standby-not-ready', [refusal, ...(verdict?.remarks ?? [])].join('; '));
   }
   const { node, cib, parameters, situation } = found;
@@ -85,7 +85,7 @@ async function nodesOf(found: FailoverState, force: boolean | undefined, deadlin
   const isHome = home === found.node;
   const to = isHome ? found.clusterNodes.filter((node) => node !== home) : [found.node];
   const forecast = await simulateMove(found, { to, isHeld: true }, deadline);
-  return { home, candidates: destinations(found, isHome ? 'deactivate' : 'activate', forecast, force) };
+  return { home, candidates: requireTargetNodes(found, isHome ? 'deactivate' : 'activate', forecast, force) };
 }
 
 /** @throws Failure `services-unknown`. */

@@ -1,6 +1,6 @@
 import { storagePrimitives } from '../../cluster/state/dependencies';
 import { type DrbdClone, isPromoted } from '../../cluster/state/drbd';
-import { type Finding, headed, listText, mergeFindings, ok, problem, warning } from '../../findings/finding';
+import { type Finding, listText, mergeFindings, ok, problem, warning, withHeading } from '../../findings/finding';
 import { type Remedy, remedy } from '../../findings/remedy';
 import { isEnabledAtBoot } from '../../host/programs/units';
 import {
@@ -19,7 +19,7 @@ import { enabledOperations } from '../../inspection/rules/registration';
 import { replicaFinding, replicaNodes, replicationReport, replicationText } from '../../inspection/rules/replication';
 import type { Deadline } from '../../ocf/deadline';
 import { durationMs } from '../../ocf/duration';
-import { type Cib, constraints, descendants, valuesOf, type XmlElement } from '../../pacemaker/cib';
+import { type Cib, constraints, descendants, nvpairValues, type XmlElement } from '../../pacemaker/cib';
 
 /** The facts that these checks need beyond the site's. */
 export function drbdFactQueries(site: FactQueries, deadline: Deadline) {
@@ -42,7 +42,7 @@ export const drbdChecks: readonly Check<Known>[] = [
     const finding = mergeFindings(...states, ...replicaNodes(cluster).map((node) => replicaFinding(cluster, node)));
     const isStuck = replicaNodes(cluster).every((node) => node === activeNode || replicaFinding(cluster, node));
     if (finding.severity !== 'problem' || activeNode === undefined || !isStuck) return finding;
-    return headed('the management node cannot fail over', finding);
+    return withHeading('the management node cannot fail over', finding);
   }),
   check('drbd-settings', 'DRBD is configured so that a failover loses no write', (facts) => {
     const cluster = replicatedCluster(facts);
@@ -79,7 +79,7 @@ function dataFindings(resource: string, options: DrbdOptions, cib: Cib): (Findin
     (options[name] ?? []).filter((policy) => !safePolicies.includes(policy)).map((policy) => ({ name, policy })),
   );
   const hasClusterFileSystem = storagePrimitives(cib).some((primitive) =>
-    isClusterFileSystem(valuesOf(primitive, 'instance_attributes').fstype ?? ''),
+    isClusterFileSystem(nvpairValues(primitive, 'instance_attributes').fstype ?? ''),
   );
   const isDualPrimary = (options['allow-two-primaries'] ?? []).includes('yes') && !hasClusterFileSystem;
   return [
@@ -141,7 +141,7 @@ function stallFindings(resource: string, options: DrbdOptions, cib: Cib): Findin
   // The unit of timeout is a tenth of a second.
   const seconds = (Math.max(...counts) * Math.max(...(options.timeout ?? ['60']).map(Number))) / 10;
   const needsDisk = (operation: XmlElement) =>
-    operation.attributes.name === 'stop' || Number(valuesOf(operation, 'instance_attributes').OCF_CHECK_LEVEL) > 0;
+    operation.attributes.name === 'stop' || Number(nvpairValues(operation, 'instance_attributes').OCF_CHECK_LEVEL) > 0;
   const filesystems = storagePrimitives(cib).filter(({ attributes }) => attributes.type === 'Filesystem');
   return filesystems.flatMap((filesystem) =>
     enabledOperations(filesystem)

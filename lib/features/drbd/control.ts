@@ -28,7 +28,7 @@ export async function forcePrimary(major: number, isNew: boolean): Promise<void>
 
 /** Brings the resource up without a connection, so that nothing written to it can reach another disk. */
 async function attachDisconnected(major: number): Promise<void> {
-  await takeDown();
+  await takeDrbdDown();
   if (major >= 9) return drbdadm('adjust', '--skip-net');
   for (const command of ['new-resource', 'new-minor', 'attach']) await drbdadm(command);
 }
@@ -40,7 +40,7 @@ export async function demote(): Promise<void> {
   if (!(await waitUntil(isDemoted, Deadline.in(20_000), 1000))) await drbdadm('secondary');
 }
 
-export async function takeDown(): Promise<void> {
+export async function takeDrbdDown(): Promise<void> {
   await demote();
   if (await localDrbdState()) await runOk('drbdsetup', ['down', drbdResource], { timeoutMs: limitMs });
 }

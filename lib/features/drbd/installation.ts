@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { failureText, isInstalled, run } from '../../host/programs/run';
-import { fenceHandlers, withoutUsageCount } from '../../host/storage/drbd-configuration';
+import { fenceHandlers, noUsageCountEnv } from '../../host/storage/drbd-configuration';
 import { drbdPackages } from '../../inspection/rules/drbd-packages';
 import { filesystemAgentPackage } from '../../inspection/rules/mounts';
 import { packageName } from '../../xcat/distribution';
@@ -31,7 +31,7 @@ export async function configuredResources() {
   if (!existsSync('/etc/drbd.conf'))
     throw new Error(`there is no /etc/drbd.conf: reinstall ${drbdPackages().utilities}`);
   // Without --dry-run, drbdadm prints nothing if any resource has an address that is not up at the moment.
-  const dump = await run('drbdadm', ['--dry-run', 'dump'], { env: withoutUsageCount });
+  const dump = await run('drbdadm', ['--dry-run', 'dump'], { env: noUsageCountEnv });
   if (dump.code !== 0 && !/no resources defined/.test(dump.stderr))
     throw new Error(`DRBD's configuration has an error: ${failureText(dump)}`);
   const resources = [];

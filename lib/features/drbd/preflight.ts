@@ -7,7 +7,7 @@ import { filesystemId } from '../../cluster/configuration/model';
 import { type FileSystemRequest, readStorage } from '../../cluster/configuration/storage';
 import { registeredParameters } from '../../cluster/state/group';
 import { type Finding, problem } from '../../findings/finding';
-import { remedy, undoRun } from '../../findings/remedy';
+import { remedy, rollbackCmd } from '../../findings/remedy';
 import { listDir, readLocalFile } from '../../host/files/local-file';
 import { currentHostname } from '../../host/names/hostname';
 import { nicAddresses } from '../../host/network/addresses';
@@ -23,25 +23,25 @@ import { drbdPackages } from '../../inspection/rules/drbd-packages';
 import { peerTimeoutFinding, promotionObstacles } from '../../inspection/rules/fence-peer';
 import type { Deadline } from '../../ocf/deadline';
 import type { SetupOptions } from '../../options';
-import { findResource, valuesOf } from '../../pacemaker/cib';
+import { findResource, nvpairValues } from '../../pacemaker/cib';
 import { corosyncNodes } from '../../pacemaker/corosync';
 import { Refusal, refuseProblems } from '../../runner/refusal';
 import type { SetupContext } from '../../runner/step';
 import { localSetId } from '../../xcat/records/local-data-set';
-import type { HandlerReview, StorageSurvey } from '../feature';
+import type { FenceHandlerReview, StorageInputs } from '../feature';
 import { type ConfiguredResource, configuredResources, missingPrograms } from './installation';
 import { deviceUuidOf, readDeviceUuid } from './metadata';
 import { drbdFileSystem } from './options';
 import {
-  conflictProblem,
   type DrbdSetupMode,
+  diskSizeProblem,
   drbdSetupMode,
-  hostsProblem,
-  kernelNameProblem,
+  kernelHostnameProblem,
   type NewHost,
+  replicationAddressProblem,
+  resourceConflictProblem,
   setupModeProblem,
   signatureProblem,
-  sizeProblem,
   thirdNodeProblem,
   withReplacementHost,
 } from './prerequisites';
@@ -73,7 +73,7 @@ export interface DrbdUndo {
 const firstPort = 7788;
 
 /** Checks --drbd and returns what has to be set up, or undefined without that option. @throws Refusal; Error. */
-export async function resolveDrbd({ options, cluster, earlier, relayed, deadline }: StorageSurvey) {
+export async function resolveDrbd({ options, cluster, earlier, relayed, deadline }: StorageInputs) {
   const interrupted = earlier?.unfinished ? earlier : undefined;
   const { cib, node } = cluster;
   const stored = readDrbdRecord(cib);
@@ -122,19 +122,19 @@ export async function resolveDrbd({ options, cluster, earlier, relayed, deadline
   const isAttached = state !== undefined && state.disk !== 'Diskless';
   const content = isAttached ? undefined : await examineDisk(given, disk, record.set, memo?.blankDisk);
   const isBlank = content?.isBlank ?? false;
-  const nodes = options.nodes ?? (stored ? nodesOf(record) : cluster.clusterNodes);
+  const nodes = options.nodes ?? (stored ? drbdNodes(record) : cluster.clusterNodes);
   const ownAddresses = held.map(({ ip }) => ip);
   refuseProblems(
     isAttached && !isConfigured ? otherDiskProblem(given, own) : content?.problem,
-    isBlank && sizeProblem(given, disk, stored),
+    isBlank && diskSizeProblem(given, disk, stored),
     isBlank &&
       part === 'first' &&
       hasFormatted &&
-      problem(`--drbd ${given} has lost what the interrupted run wrote`, undoRun),
-    conflictProblem(given, disk, record, others),
+      problem(`--drbd ${given} has lost what the interrupted run wrote`, rollbackCmd),
+    resourceConflictProblem(given, disk, record, others),
     !state && inUseProblem(record),
-    kernelNameProblem(currentHostname(), node),
-    hostsProblem(record.hosts, nodes, node, ownAddresses),
+    kernelHostnameProblem(currentHostname(), node),
+    replicationAddressProblem(record.hosts, nodes, node, ownAddresses),
     ...(stored ? disagreements(options, record) : [offlineProblem(record, cluster)]),
     isRegistered
       ? directoryProblem(options.directory, cluster)
@@ -171,11 +171,11 @@ export async function resolveDrbd({ options, cluster, earlier, relayed, deadline
  * Examines the fence-peer handlers that a takeover would call after this set-up: those of the site's own DRBD, or the one that --drbd is
  * about to configure.
  */
-export async function examineHandlers(
+export async function examineFenceHandlers(
   { drbd, after, device }: SetupOptions,
   cluster: Cluster,
   deadline: Deadline,
-): Promise<HandlerReview> {
+): Promise<FenceHandlerReview> {
   const { cib, node } = cluster;
   const isRegistered = registeredParameters(cib) !== undefined;
   const isConfigured = isRegistered && existsSync(resourceFile);
@@ -191,7 +191,7 @@ export async function examineHandlers(
   return { handlers, findings: obstacles.length > 0 ? obstacles : handlers.map((one) => peerTimeoutFinding(cib, one)) };
 }
 
-export function nodesOf({ hosts }: DrbdLayout): string[] {
+export function drbdNodes({ hosts }: DrbdLayout): string[] {
   return hosts.map(({ node }) => node);
 }
 
@@ -292,7 +292,7 @@ function otherDiskProblem(given: string, own: ConfiguredResource | undefined): F
 
 /** Requires both nodes to be online. Otherwise each could store a record of its own. */
 function offlineProblem(record: DrbdRecord, { situation }: Cluster): Finding | undefined {
-  const offline = situation.nodes.find(({ name, online }) => !online && nodesOf(record).includes(name));
+  const offline = situation.nodes.find(({ name, online }) => !online && drbdNodes(record).includes(name));
   if (!offline) return undefined;
   return problem(
     `${offline.name} is offline, so it is not certain that this node is the first`,
@@ -317,7 +317,7 @@ function disagreements({ fstype, mountOptions, drbdAddresses }: SetupOptions, re
 
 function directoryProblem(directory: string, { cib }: Cluster): Finding | undefined {
   const resource = findResource(cib, filesystemId);
-  const registered = resource && valuesOf(resource, 'instance_attributes').directory;
+  const registered = resource && nvpairValues(resource, 'instance_attributes').directory;
   if (registered === undefined || registered === directory) return undefined;
   return problem(`${filesystemId} mounts ${registered}, not ${directory}`, `give -p ${registered}`);
 }

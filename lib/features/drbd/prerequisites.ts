@@ -1,5 +1,5 @@
 import { type Finding, problem } from '../../findings/finding';
-import { onlyIf, remedy, undoRun } from '../../findings/remedy';
+import { onlyIf, remedy, rollbackCmd } from '../../findings/remedy';
 import { type Network, sameIp, sameNetwork } from '../../host/network/ip-address';
 import { shellWord } from '../../host/programs/shell-word';
 import { bootId } from '../../host/run-state';
@@ -53,7 +53,7 @@ export function setupModeProblem(record: DrbdRecord | undefined, candidate: Node
       remedy`first run here: ${{ command: 'xcatha-setup remove' }}`,
     );
   if (begunSet !== undefined && begunSet !== set)
-    return problem(`${first} began its set-up before this node did`, remedy`first run here: ${undoRun}`);
+    return problem(`${first} began its set-up before this node did`, remedy`first run here: ${rollbackCmd}`);
   if (isRegistered || (first === node ? (ownSet ?? begunSet) === set : isReady)) return undefined;
   const stillHas = (name: string, value: string) =>
     `[ "$(crm_attribute --query --quiet --name ${drbdRecordId}-${name})" = ${shellWord(value)} ]`;
@@ -71,7 +71,7 @@ export function setupModeProblem(record: DrbdRecord | undefined, candidate: Node
 }
 
 /** DRBD finds its section by the kernel's host name, and its fence handler bans every cluster node that has another name. */
-export function kernelNameProblem(hostname: string, node: string): Finding | undefined {
+export function kernelHostnameProblem(hostname: string, node: string): Finding | undefined {
   if (hostname === node) return undefined;
   return problem(
     `DRBD needs the host name to be the node's name in the cluster, but they are ${hostname} and ${node}`,
@@ -80,7 +80,7 @@ export function kernelNameProblem(hostname: string, node: string): Finding | und
 }
 
 /** What is wrong with the two nodes' replication addresses. `held`: the addresses that stay on this node. */
-export function hostsProblem(
+export function replicationAddressProblem(
   hosts: DrbdLayout['hosts'],
   nodes: readonly string[],
   node: string,
@@ -163,7 +163,7 @@ export function signatureProblem(
 /** A smaller disk cannot hold any xCAT installation. */
 const minimumBytes = 128 * 1024 * 1024;
 
-export function sizeProblem(given: string, { bytes }: BlockDevice, record?: DrbdRecord): Finding | undefined {
+export function diskSizeProblem(given: string, { bytes }: BlockDevice, record?: DrbdRecord): Finding | undefined {
   if (bytes >= (record?.bytes ?? minimumBytes)) return undefined;
   if (!record) return problem(`--drbd ${given} has only ${bytesText(bytes)}`, 'give a larger device');
   return problem(
@@ -173,7 +173,7 @@ export function sizeProblem(given: string, { bytes }: BlockDevice, record?: Drbd
 }
 
 /** Another DRBD resource of this node that has the disk, the minor or the port. */
-export function conflictProblem(
+export function resourceConflictProblem(
   given: string,
   disk: BlockDevice,
   { minor, port }: DrbdLayout,

@@ -25,10 +25,10 @@ import { checkPlan, performSteps, undoSteps } from '../../runner/runner';
 import { type PreparationStep, type RemovalStep, type Step, StepPlan, type StepRun } from '../../runner/step';
 import { leaveSharedDirectory } from '../../transfer/leaving';
 import { localSetId } from '../../xcat/records/local-data-set';
-import type { StorageSurvey } from '../feature';
-import { demote, drbdadm, forcePrimary, localDrbdState, takeDown } from './control';
+import type { StorageInputs } from '../feature';
+import { demote, drbdadm, forcePrimary, localDrbdState, takeDrbdDown } from './control';
 import { createMetadata, deviceUuidOf, eraseMetadata, readDeviceUuid } from './metadata';
-import { type DrbdContext, type DrbdSetup, type DrbdUndo, examineDisk, isMounted, nodesOf } from './preflight';
+import { type DrbdContext, type DrbdSetup, type DrbdUndo, drbdNodes, examineDisk, isMounted } from './preflight';
 import { createDrbdRecord, drbdRecordId, readDrbdRecord, updateDrbdRecord } from './record';
 import {
   type DrbdHost,
@@ -61,7 +61,7 @@ function setupOf({ drbd: setup }: DiskContext): DrbdSetup {
 }
 
 /** Adds this node's disk to the DRBD resource, and mounts it if the set-up needs to work on it. */
-export const drbd: Step<DrbdUndo, DiskContext> = {
+export const drbdStep: Step<DrbdUndo, DiskContext> = {
   id: 'drbd',
   name: 'the DRBD disk',
   title: (context) => `DRBD replicates ${context.options.drbd} for ${context.directory}`,
@@ -124,7 +124,7 @@ export const drbd: Step<DrbdUndo, DiskContext> = {
       return warn('the disk stays in the DRBD resource: it may hold the current data by now');
     await unmount(minor, directory);
     const isOurs = isWrittenForDataSet(readLocalFile(resourceFile), set);
-    if (isOurs) await takeDown();
+    if (isOurs) await takeDrbdDown();
     if (blankDisk !== undefined && (await hasOwnMetadata(blankDisk, set))) await eraseMetadata(blankDisk, minor, major);
     if (isOurs && (blankDisk !== undefined || part === 'first')) removeFile(resourceFile);
     if (part === 'first') await deleteSetOfDataSet(drbdRecordId, set);
@@ -248,7 +248,7 @@ async function hasOwnMetadata(path: string, set: string): Promise<boolean> {
 }
 
 /** Hands the disk over to Pacemaker. */
-export const releaseDrbd: Step<
+export const handOverDrbdStep: Step<
   {
     readonly set: string;
     readonly filesystem: FileSystemRequest;
@@ -292,7 +292,7 @@ export const releaseDrbd: Step<
 };
 
 /** Takes DRBD out of the cluster and off this node. The disk keeps its data and its meta-data. */
-export const removeDrbd: RemovalStep = {
+export const removeDrbdStep: RemovalStep = {
   id: 'remove-drbd',
   title: ({ node }) => `DRBD is stopped and unconfigured on ${node}; its disk keeps the data`,
   applies() {
@@ -325,7 +325,7 @@ export const removeDrbd: RemovalStep = {
     if (await isManagedByCluster(set)) await unregisterDrbd(Deadline.in(stopMs));
     await deleteSetOfDataSet(drbdRecordId, set);
     await unmount(journal.pastMemo<DrbdUndo>('drbd')?.minor ?? 0, directory);
-    await takeDown();
+    await takeDrbdDown();
     removeFile(resourceFile);
     say(diskNotice);
   },
@@ -334,7 +334,7 @@ export const removeDrbd: RemovalStep = {
 const diskNotice = 'the DRBD disk keeps its copy of the data: erase it once you no longer need that';
 
 /** Returns the step "drbd" as a preliminary step. @throws Refusal. */
-export async function preliminaryDrbdStep(setup: DrbdSetup, survey: StorageSurvey, log: Log): Promise<PreparationStep> {
+export async function preliminaryDrbdStep(setup: DrbdSetup, survey: StorageInputs, log: Log): Promise<PreparationStep> {
   const { options, earlier } = survey;
   const { node } = survey.cluster;
   const { directory } = options;
@@ -352,11 +352,11 @@ export async function preliminaryDrbdStep(setup: DrbdSetup, survey: StorageSurve
     drbd: setup,
     hold: new OwnerLease(directory, node, log),
   };
-  const checked = await checkPlan([drbd], context);
-  const isAlone = (): boolean => journal.entries.every(({ step }) => step === drbd.id);
+  const checked = await checkPlan([drbdStep], context);
+  const isAlone = (): boolean => journal.entries.every(({ step }) => step === drbdStep.id);
   return {
-    id: drbd.id,
-    title: drbd.title(context),
+    id: drbdStep.id,
+    title: drbdStep.title(context),
     finding: checked[0]?.finding ?? StepPlan.done(''),
     node,
     conclusion: setup.part === 'member' ? conclusionOf(context, setup) : undefined,
@@ -365,7 +365,7 @@ export async function preliminaryDrbdStep(setup: DrbdSetup, survey: StorageSurve
       if (setup.part === 'member' && (isAlone() || journal.isDone('join'))) await journal.complete();
     },
     async abandon(refusal, reporter) {
-      const leftovers = isAlone() ? await undoSteps([drbd], journal, reporter) : [];
+      const leftovers = isAlone() ? await undoSteps([drbdStep], journal, reporter) : [];
       return new Refusal([...refusal.problems, ...leftovers]);
     },
   };
@@ -373,7 +373,7 @@ export async function preliminaryDrbdStep(setup: DrbdSetup, survey: StorageSurve
 
 function conclusionOf({ node, directory }: DiskContext, { record, isRegistered }: DrbdSetup): string {
   if (!isRegistered) {
-    const other = nodesOf(record).filter((name) => name !== node);
+    const other = drbdNodes(record).filter((name) => name !== node);
     return `xCAT, DNS and DHCP are off until ${other} has been set up too: run xcatha-setup there`;
   }
   if (localSetId() !== undefined)

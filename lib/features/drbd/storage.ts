@@ -1,26 +1,26 @@
 import { problem } from '../../findings/finding';
-import type { ProvidedStorage, StorageFeature, StorageSurvey } from '../feature';
-import { type DrbdContext, type DrbdSetup, examineHandlers, isMounted, nodesOf, resolveDrbd } from './preflight';
+import type { ProvidedStorage, StorageFeature, StorageInputs } from '../feature';
+import { type DrbdContext, type DrbdSetup, drbdNodes, examineFenceHandlers, isMounted, resolveDrbd } from './preflight';
 import { drbdClone } from './resources';
-import { drbd, preliminaryDrbdStep } from './steps';
+import { drbdStep, preliminaryDrbdStep } from './steps';
 
 /** DRBD as the provider of the shared directory. */
 export const drbdStorage: StorageFeature = {
-  stepId: drbd.id,
+  stepId: drbdStep.id,
   isRequested: (options) => options.drbd !== undefined,
   sampleResource: () => drbdClone(false),
-  examineHandlers,
+  examineHandlers: examineFenceHandlers,
   async examine(survey) {
     const setup = await resolveDrbd(survey);
     return setup && providedStorage(setup, survey);
   },
 };
 
-export function providedStorage(setup: DrbdSetup, survey: StorageSurvey): ProvidedStorage {
+export function providedStorage(setup: DrbdSetup, survey: StorageInputs): ProvidedStorage {
   const { options, cluster } = survey;
   const { part, record, disk, filesystem, needsFormat } = setup;
   const { device, type: fstype, options: mountOptions } = filesystem;
-  const nodes = cluster.clusterNodes.length > 2 && { nodes: nodesOf(record) };
+  const nodes = cluster.clusterNodes.length > 2 && { nodes: drbdNodes(record) };
   // A new file system's meta-data and root's reserve take up to an eighth of the disk.
   const expectedSpace = needsFormat ? { bytes: Math.floor(disk.bytes * 0.875), inodes: undefined } : undefined;
   const context: Pick<DrbdContext, 'drbd' | 'expectedSpace'> = { drbd: setup, expectedSpace };

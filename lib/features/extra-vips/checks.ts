@@ -2,9 +2,9 @@ import { isAddressId } from '../../cluster/configuration/colocated';
 import { vip } from '../../cluster/configuration/resources';
 import { registeredExtraVips } from '../../cluster/state/colocated';
 import { type Finding, mergeFindings, ok, problem } from '../../findings/finding';
-import { remedy, showFailures } from '../../findings/remedy';
+import { crmMonCommand, remedy } from '../../findings/remedy';
 import { ipListText } from '../../host/network/addresses';
-import { kernelNic, linkState, splitAlias } from '../../host/network/interfaces';
+import { kernelNicName, linkState, splitAlias } from '../../host/network/interfaces';
 import { hostIpInSubnet, type VirtualAddress } from '../../host/network/virtual-address';
 import { type Results, valueIfKnown, valueOrSkip } from '../../inspection/fact';
 import { filesWithAddress } from '../../inspection/facts/host';
@@ -13,7 +13,7 @@ import {
   check,
   type FactQueries,
   type Facts,
-  isActive,
+  isNodeActive,
   queryBuilders,
   settingsOrSkip,
 } from '../../inspection/queries';
@@ -47,9 +47,9 @@ function addressFinding(address: VirtualAddress, facts: Known): Finding {
   if (obstacle) return obstacle;
   if ((nic === undefined || prefix === undefined) && !hostIpInSubnet(address, held))
     return problem(`this node has no address in the network of ${ip}`, 'add one, or the address cannot start here');
-  if (isActive(facts)) {
+  if (isNodeActive(facts)) {
     if (places.length > 0) return ok(ipListText(places));
-    return problem(`${ip} is on no interface of this node`, remedy`see why its resource is stopped: ${showFailures}`);
+    return problem(`${ip} is on no interface of this node`, remedy`see why its resource is stopped: ${crmMonCommand}`);
   }
   if (places.length === 0) return ok(`${ip} is on no interface`);
   return problem(ipListText(places), 'only the active node may have it: remove it here with ip address delete');
@@ -68,7 +68,7 @@ function extraVipFacts(addresses: readonly VirtualAddress[], deadline: Deadline)
   return Promise.all(
     addresses.map(async ({ ip, nic }) => ({
       ip,
-      link: nic === undefined ? undefined : linkState(splitAlias(await kernelNic(nic, deadline)).nic),
+      link: nic === undefined ? undefined : linkState(splitAlias(await kernelNicName(nic, deadline)).nic),
       bootFiles: filesWithAddress(ip),
     })),
   );

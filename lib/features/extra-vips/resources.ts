@@ -8,14 +8,14 @@ import {
 import { db, network, type ResourceDefinition, vip } from '../../cluster/configuration/resources';
 import { addressResources } from '../../cluster/state/colocated';
 import { readVirtualAddress, type VirtualAddress, virtualAddressIn } from '../../host/network/virtual-address';
-import { type Cib, valuesOf } from '../../pacemaker/cib';
+import { type Cib, nvpairValues } from '../../pacemaker/cib';
 import type { ExtraVip, SetupContext } from '../../runner/step';
 import type { NodeRecord } from '../../xcat/records/node-record';
 
 /** The parameters of the further addresses' resources, by resource and name. */
 export function registeredExtraVipParameters(cib: Cib): Record<string, Record<string, string>> {
   return Object.fromEntries(
-    addressResources(cib).map((one) => [one.attributes.id, valuesOf(one, 'instance_attributes')]),
+    addressResources(cib).map((one) => [one.attributes.id, nvpairValues(one, 'instance_attributes')]),
   );
 }
 

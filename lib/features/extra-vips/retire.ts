@@ -3,8 +3,8 @@ import { isAddressId } from '../../cluster/configuration/colocated';
 import { groupId } from '../../cluster/configuration/model';
 import { registeredExtraVips } from '../../cluster/state/colocated';
 import { provisionerFor } from '../../database/provisioners';
-import { errorOf, listed, type Message, problem } from '../../findings/finding';
-import { showFailures } from '../../findings/remedy';
+import { errorOf, itemList, type Message, problem } from '../../findings/finding';
+import { crmMonCommand } from '../../findings/remedy';
 import { nicAddresses } from '../../host/network/addresses';
 import { isIPv4 } from '../../host/network/ip-address';
 import { readVirtualAddress } from '../../host/network/virtual-address';
@@ -22,22 +22,22 @@ import {
   type CorrectionsUndo,
   correctionPlan,
   correctLivePair,
-  type References,
+  type StaleReferences,
   undoCorrections,
 } from '../../readdressing/tables';
 import { type Step, StepPlan } from '../../runner/step';
 import { changedSettings } from '../../services/data/settings';
 import { correctDnsConfiguration } from '../../services/dns/addresses';
 import { recordsNamingHosts } from '../../services/dns/host-records';
-import { labelOf, removeOwnRecords } from '../../services/dns/own-records';
+import { firstLabel, removeOwnRecords } from '../../services/dns/own-records';
 import { setSshAddresses, sshAddresses, sshDirectory, sshSocket } from '../../services/ssh';
-import { usedDataSet } from '../../xcat/attached-data';
+import { dataSetInUse } from '../../xcat/attached-data';
 import { readSite, readTable, type SiteTable, siteOf } from '../../xcat/client';
 import { bootFilePaths, findBootFiles } from '../../xcat/references/boot-files';
 import { manualFixLines, readServerTables } from '../../xcat/references/corrections';
 import { replacementsForRetired, retirementChanges } from '../../xcat/references/retired-addresses';
 import { type TableRows, withChanges } from '../../xcat/references/rows';
-import type { RetirableOption, Retirement } from '../feature';
+import type { RetirableOption, RetireFacts } from '../feature';
 
 /** Sized for 10,000 nodes. */
 const lookMs = 600_000;
@@ -51,7 +51,7 @@ export const retirableAddresses: RetirableOption = {
 };
 
 /** Comes first, so that nodes are sent elsewhere while the address still answers. */
-export const retireReferencesStep: Step<CorrectionsUndo, Retirement> = {
+export const retireReferencesStep: Step<CorrectionsUndo, RetireFacts> = {
   id: 'retire-references',
   name: "xCAT's tables and boot files",
   title: (context) => `xCAT's tables and boot files do not name ${addressList(context)}`,
@@ -70,14 +70,14 @@ export const retireReferencesStep: Step<CorrectionsUndo, Retirement> = {
   },
 
   async undo(work) {
-    if (usedDataSet()) await undoCorrections(work);
+    if (dataSetInUse()) await undoCorrections(work);
     else work.warn(notActive);
   },
 };
 
 const notActive = 'this node is not active any more: to enter the address again, run xcatha-setup on the active node';
 
-async function referencesTo(context: Retirement): Promise<{ references: References; warnings: string[] }> {
+async function referencesTo(context: RetireFacts): Promise<{ references: StaleReferences; warnings: string[] }> {
   const { cluster, storage, settings } = context;
   const deadline = Deadline.in(lookMs);
   const tables = await readServerTables(deadline);
@@ -105,19 +105,19 @@ async function referencesTo(context: Retirement): Promise<{ references: Referenc
   };
 }
 
-function remainingAddresses({ settings, request }: Retirement) {
+function remainingAddresses({ settings, request }: RetireFacts) {
   const [main, ...further] = virtualAddressesOf(settings);
   return [main, ...further.filter(({ ip }) => !request.extraVips.includes(ip))] as const;
 }
 
-async function successionIn(context: Retirement, tables: TableRows) {
+async function successionIn(context: RetireFacts, tables: TableRows) {
   const pair = await readPairNetwork(remainingAddresses(context), tables, Deadline.in(limitMs));
   const floating = clusterAddresses(context.cluster.cib).filter((ip) => !pair.virtual.some((one) => one.ip === ip));
   const held = pair.held.filter(({ ip }) => ![...floating, ...context.request.extraVips].includes(ip));
   return replacementsForRetired(context.addresses, { ...pair, held });
 }
 
-function addressList({ addresses }: Retirement): string {
+function addressList({ addresses }: RetireFacts): string {
   return addresses.map(({ ip }) => ip).join(', ');
 }
 
@@ -129,7 +129,7 @@ interface ServicesMemo {
 }
 
 /** The address is stopped first: while it is here, the units of DNS and DHCP enter it again whenever they start. */
-export const retireServicesStep: Step<ServicesMemo, Retirement> = {
+export const retireServicesStep: Step<ServicesMemo, RetireFacts> = {
   id: 'retire-services',
   name: 'the address in DNS and DHCP',
   title: (context) => `${addressList(context)} is stopped, and DNS and DHCP do not name it`,
@@ -178,7 +178,7 @@ export const retireServicesStep: Step<ServicesMemo, Retirement> = {
     await setTargetRoleAndWait(ids, true);
     const deadline = Deadline.in(limitMs);
     const left = (await nicAddresses(deadline)).find(({ ip }) => addresses.some((one) => one.ip === ip));
-    if (left) throw errorOf(problem(`${left.ip} is still on ${left.nic}`, showFailures));
+    if (left) throw errorOf(problem(`${left.ip} is still on ${left.nic}`, crmMonCommand));
     // What only xcatha's own lines name needs no restart of named.
     if (namedConfiguration(site)) await correctDnsConfiguration(site, deadline);
     await readdressDnsAndDhcp(site, exchange, warn);
@@ -188,12 +188,12 @@ export const retireServicesStep: Step<ServicesMemo, Retirement> = {
 
   async undo({ memo: { stopped, reverse }, warn }) {
     await enableResources(stopped);
-    if (!usedDataSet()) return warn(notActive);
+    if (!dataSetInUse()) return warn(notActive);
     if (stopped.length > 0) await readdressDnsAndDhcp(await readSite(Deadline.in(limitMs)), new Map(reverse), warn);
   },
 };
 
-async function siteAndSuccession(context: Retirement) {
+async function siteAndSuccession(context: RetireFacts) {
   const site = await readTable('site', Deadline.in(limitMs));
   return { site: siteOf(site), ...(await successionIn(context, { site })) };
 }
@@ -203,17 +203,17 @@ function namedConfiguration(site: SiteTable) {
 }
 
 /** Only the site knows what its own records stand for. */
-async function recordWarnings({ addresses }: Retirement, site: SiteTable): Promise<Message[]> {
+async function recordWarnings({ addresses }: RetireFacts, site: SiteTable): Promise<Message[]> {
   const configuration = namedConfiguration(site);
   if (!configuration) return [];
-  const own = addresses.flatMap(({ ip, hostname }) => [ip, ...(hostname ? [labelOf(hostname)] : [])]);
+  const own = addresses.flatMap(({ ip, hostname }) => [ip, ...(hostname ? [firstLabel(hostname)] : [])]);
   const hosts = new Map(own.map((word) => [word, '']));
   const { records } = await recordsNamingHosts(configuration, hosts, Deadline.in(limitMs));
-  return records.length > 0 ? [listed('change or delete these DNS records of your own', records)] : [];
+  return records.length > 0 ? [itemList('change or delete these DNS records of your own', records)] : [];
 }
 
 /** PostgreSQL would log a warning about the missing address at each start. MariaDB listens on all addresses. */
-export const retireListenersStep: Step<never, Retirement> = {
+export const retireListenersStep: Step<never, RetireFacts> = {
   id: 'retire-listeners',
   name: "PostgreSQL's addresses",
   title: (context) => `PostgreSQL is not configured for ${addressList(context)}`,
@@ -229,7 +229,7 @@ export const retireListenersStep: Step<never, Retirement> = {
   },
 };
 
-export const retireSshStep: Step<never, Retirement> = {
+export const retireSshStep: Step<never, RetireFacts> = {
   id: 'retire-ssh',
   name: 'the ssh host keys',
   title: ({ request }) => `${sshSocket} does not answer for ${request.extraVips.join(', ')}`,

@@ -12,7 +12,7 @@ import { isActiveHere, needsActivation, outdatedNodesText } from '../../runner/m
 import { type ExtraVip, type SetupContext, type Step, StepPlan } from '../../runner/step';
 import { replacementsBySubnet } from '../../services/data/peer-addresses';
 import { vipState } from '../../vip/state';
-import { usedDataSet } from '../../xcat/attached-data';
+import { dataSetInUse } from '../../xcat/attached-data';
 import { type Row, readSite, readTable, runMakeCommand } from '../../xcat/client';
 import type { NodeRecord } from '../../xcat/records/node-record';
 import { missingNetworks } from '../../xcat/references/extra-networks';
@@ -38,7 +38,7 @@ interface Memo {
  * Starts new addresses where xCAT runs, before its tables name them. On a running pair Pacemaker finds them active once they are registered,
  * so an address that cannot start fails the set-up and not the cluster, which would move the management node.
  */
-export const extraVips: Step<Memo> = {
+export const extraVipsStep: Step<Memo> = {
   id: 'extra-vips',
   name: 'the further virtual addresses',
   title: () => 'further virtual addresses are added',
@@ -87,7 +87,7 @@ export const extraVips: Step<Memo> = {
     const held = await nicAddresses(Deadline.in(lookMs));
     for (const address of before.filter(({ ip }) => !held.some((other) => other.ip === ip)))
       await addAddress(address, Deadline.in(lookMs));
-    if (networks === undefined || usedDataSet() === undefined) return;
+    if (networks === undefined || dataSetInUse() === undefined) return;
     const rows = await readTable('networks', Deadline.in(limitMs));
     for (const name of networks.filter((one) => rows.some(({ netname }) => netname === one)))
       await runMakeCommand(['rmdef', '-t', 'network', '-o', name], Deadline.in(limitMs));

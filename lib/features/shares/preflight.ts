@@ -3,7 +3,7 @@ import { registeredParameters } from '../../cluster/state/group';
 import { registeredShares, retireCommand, staleSharesByNode } from '../../cluster/state/retired';
 import { listText, type Message, problem } from '../../findings/finding';
 import { isBelow, outermostPaths, trimSlash } from '../../host/files/paths';
-import { attachmentState } from '../../host/storage/shared-path';
+import { sharedPathState } from '../../host/storage/shared-path';
 import type { Cluster } from '../../inspection/facts/cluster';
 import { localPath } from '../../inspection/facts/local-path';
 import { nodeRunningGroup } from '../../inspection/rules/prerequisites';
@@ -14,7 +14,7 @@ import { wordsOf } from '../../ocf/parameters';
 import type { SetupOptions } from '../../options';
 import { Refusal } from '../../runner/refusal';
 import type { SiteAdditions } from '../../runner/step';
-import { shareAttachments, standardPaths } from '../../xcat/layout';
+import { customSharedPaths, standardPaths } from '../../xcat/layout';
 import type { Manifest } from '../../xcat/records/manifest';
 import type { NodeRecord } from '../../xcat/records/node-record';
 import { valueProblems } from '../feature';
@@ -35,7 +35,7 @@ interface ShareFacts {
 }
 
 /** Merges --share and --unit with the pair's existing paths and units. @throws Refusal. */
-export async function resolveExtras(
+export async function resolveSharesAndUnits(
   found: ShareFacts,
   deadline: Deadline,
 ): Promise<SiteAdditions & { warnings: string[] }> {
@@ -66,7 +66,7 @@ export async function resolveExtras(
 }
 
 function isAttached(directory: string, path: string): boolean {
-  return shareAttachments(directory, [path]).every((attachment) => attachmentState(attachment) === 'attached');
+  return customSharedPaths(directory, [path]).every((attachment) => sharedPathState(attachment) === 'attached');
 }
 
 /**

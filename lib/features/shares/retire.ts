@@ -13,8 +13,8 @@ import { processesUsing } from '../../host/programs/processes';
 import { runOk } from '../../host/programs/run';
 import { fileTreeAt } from '../../host/storage/local-tree';
 import { readMounts } from '../../host/storage/mounts';
-import { attachmentState, type SharedPath } from '../../host/storage/shared-path';
-import { mountsBelow, mountText, outermost } from '../../host/storage/submounts';
+import { type SharedPath, sharedPathState } from '../../host/storage/shared-path';
+import { mountsBelow, mountText, outermostMounts } from '../../host/storage/submounts';
 import { processNamesText } from '../../host/storage/unmounting';
 import { pathsInUse } from '../../inspection/facts/unshared-paths';
 import { Deadline, waitUntil } from '../../ocf/deadline';
@@ -50,7 +50,7 @@ import { readTable } from '../../xcat/client';
 import { recordsDirectory } from '../../xcat/layout';
 import { forgetListings } from '../../xcat/records/listings';
 import { manifestFile } from '../../xcat/records/manifest';
-import type { RetirableOption, Retirement } from '../feature';
+import type { RetirableOption, RetireFacts } from '../feature';
 import { unpausedWriters } from './writers';
 
 // Each host copies a retired share to its own disk: the active one from the shared directory, the other from the copy that is kept there.
@@ -67,7 +67,7 @@ function retiredCopy(directory: string, path: string): string {
 }
 
 /** Each path with the place of its current data. A path whose data cannot be reached from this node is left out. */
-async function sourcesOf({ directory, paths, storage }: Retirement): Promise<SharedPath[]> {
+async function sourcesOf({ directory, paths, storage }: RetireFacts): Promise<SharedPath[]> {
   const found: SharedPath[] = [];
   for (const path of storage ? paths : []) {
     const isListed = storage?.manifest?.paths.includes(path) && (await existsOnStorage(directory, directory + path));
@@ -77,9 +77,9 @@ async function sourcesOf({ directory, paths, storage }: Retirement): Promise<Sha
   return found;
 }
 
-const hasPaths = (context: Retirement) => context.paths.length > 0;
+const hasPaths = (context: RetireFacts) => context.paths.length > 0;
 
-export const preCopyStep: Step<{ readonly staged: readonly string[] }, Retirement> = {
+export const preCopyStep: Step<{ readonly staged: readonly string[] }, RetireFacts> = {
   id: 'retire-copy',
   name: 'the copy on the local disk',
   title: ({ paths, node }) => `the data of ${paths.join(', ')} is copied to the disk of ${node}`,
@@ -118,7 +118,7 @@ export const preCopyStep: Step<{ readonly staged: readonly string[] }, Retiremen
   },
 };
 
-function missingProblems({ paths, directory, storage, node }: Retirement, sources: readonly SharedPath[]): Finding[] {
+function missingProblems({ paths, directory, storage, node }: RetireFacts, sources: readonly SharedPath[]): Finding[] {
   const missing = paths.filter((path) => !sources.some((one) => one.path === path));
   if (missing.length === 0) return [];
   const byHand = remedy`copy it from the other host yourself, then run ${{ command: `crm_attribute --delete --name ${retiredSharesId}-${node}` }}`;
@@ -131,13 +131,13 @@ function missingProblems({ paths, directory, storage, node }: Retirement, source
 }
 
 /** What depends on the paths as they are. */
-async function useProblems(context: Retirement): Promise<string[]> {
+async function useProblems(context: RetireFacts): Promise<string[]> {
   const { paths, registered } = context;
   const read = (table: string) => readTable(table, Deadline.in(limitMs));
   const places = registered.shares.length > 0 ? await pathsInUse(read) : [];
   const needed = places.filter(({ path, kind }) => kind !== 'input' && isBelow(path, registered.shares));
   const exported = new Set(currentExports().flatMap(({ path }) => (isBelow(path, paths) ? path : [])));
-  const mounts = outermost(paths.flatMap((path) => mountsBelow(readMounts(), path)));
+  const mounts = outermostMounts(paths.flatMap((path) => mountsBelow(readMounts(), path)));
   return [
     ...needed.map(
       ({ path, namedBy }) => `${namedBy} names ${path}, so xCAT needs it on either host: change that first`,
@@ -148,7 +148,7 @@ async function useProblems(context: Retirement): Promise<string[]> {
   ];
 }
 
-function servicesOf({ cluster, settings }: Retirement) {
+function servicesOf({ cluster, settings }: RetireFacts) {
   return { units: registeredUnits(cluster.cib), database: settings.database };
 }
 
@@ -157,7 +157,7 @@ interface LastCopyMemo {
   readonly listed?: readonly string[];
 }
 
-export const finalCopyStep: Step<LastCopyMemo, Retirement> = {
+export const finalCopyStep: Step<LastCopyMemo, RetireFacts> = {
   id: 'retire-last-copy',
   name: 'the last copy',
   title: () => 'the copy is complete',
@@ -175,7 +175,7 @@ export const finalCopyStep: Step<LastCopyMemo, Retirement> = {
     const [missing] = missingProblems(context, sources);
     if (missing) throw errorOf(missing);
     // Detaching a path would end the processes that still read there.
-    const attached = sources.filter((one) => attachmentState(one) === 'attached').map(({ path }) => path);
+    const attached = sources.filter((one) => sharedPathState(one) === 'attached').map(({ path }) => path);
     if (!(await waitUntil(() => processesUsing(attached).length === 0, Deadline.in(10_000))))
       throw new Error(`${listText(attached)} is still in use by ${processNamesText(processesUsing(attached))}`);
     await note({ listed: sources.flatMap(({ path, source }) => [path, source]) });
@@ -190,7 +190,7 @@ export const finalCopyStep: Step<LastCopyMemo, Retirement> = {
   undo: async ({ memo }) => forgetListings(memo.listed ?? []),
 };
 
-export const localPathsStep: Step<never, Retirement> = {
+export const localPathsStep: Step<never, RetireFacts> = {
   id: 'retire-paths',
   name: 'the local paths',
   title: ({ paths: all, node }) => `${node} has the current data in its own ${all.join(', ')}`,
@@ -221,7 +221,7 @@ export const localPathsStep: Step<never, Retirement> = {
 };
 
 /** `source` is undefined if the storage has left this node since the last copy. */
-async function putInPlace(path: string, source: string | undefined, work: StepRun<never, Retirement>): Promise<void> {
+async function putInPlace(path: string, source: string | undefined, work: StepRun<never, RetireFacts>): Promise<void> {
   const { directory, journal } = work.context;
   const isInPlace = isUpdatedInPlace({ path, source: directory + path });
   await requireNoWriters(() => listWriters([path]), waitLimitMs.outage, work);
@@ -231,12 +231,12 @@ async function putInPlace(path: string, source: string | undefined, work: StepRu
   await updateInPlace({ path, source }, journal.set, work);
 }
 
-export function remainingShares({ request }: Retirement, cib: Cib): string[] {
+export function remainingShares({ request }: RetireFacts, cib: Cib): string[] {
   return registeredShares(cib).filter((path) => !request.shares.includes(path));
 }
 
 /** Changes the parameter, which is reloadable, and records that no host has the current data yet. */
-export async function deleteShares(context: Retirement, cib: Cib, draft: Draft): Promise<void> {
+export async function deleteShares(context: RetireFacts, cib: Cib, draft: Draft): Promise<void> {
   const { registered, others } = context;
   await writeParameter(shareddata.name, 'shares', remainingShares(context, cib).join(','), draft.access);
   const outdated = staleSharesByNode(cib);
@@ -262,7 +262,7 @@ async function writeOutdated(outdated: Readonly<Record<string, readonly string[]
 }
 
 /** The plan of `archiveSharedCopies`. */
-export function archiveCopiesPlan(context: Retirement): string[] {
+export function archiveCopiesPlan(context: RetireFacts): string[] {
   const { directory } = context;
   const paths = listedPaths(context);
   return [
@@ -272,7 +272,7 @@ export function archiveCopiesPlan(context: Retirement): string[] {
 }
 
 /** Moves the shared copies of the retired paths out of the data set, and takes the paths out of its manifest. */
-export async function archiveSharedCopies(context: Retirement, say: (text: string) => void): Promise<void> {
+export async function archiveSharedCopies(context: RetireFacts, say: (text: string) => void): Promise<void> {
   const { directory, storage } = context;
   const paths = listedPaths(context);
   for (const path of paths) {
@@ -292,7 +292,7 @@ export async function archiveSharedCopies(context: Retirement, say: (text: strin
 }
 
 /** The paths in the manifest that this run retires, or has retired before it was interrupted. */
-function listedPaths({ request, storage, paths, journal }: Retirement): string[] {
+function listedPaths({ request, storage, paths, journal }: RetireFacts): string[] {
   const isRetired = (path: string) =>
     paths.includes(path) || (request.shares.includes(path) && journal.entry('retire-paths') !== undefined);
   return storage?.manifest?.paths.filter(isRetired) ?? [];

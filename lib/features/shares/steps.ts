@@ -6,7 +6,7 @@ import { registeredParameters } from '../../cluster/state/group';
 import { listText, type Message, problem } from '../../findings/finding';
 import { pauseLoggers, resumeLoggers } from '../../host/programs/loggers';
 import { run } from '../../host/programs/run';
-import { attachmentState, detachedPaths, type SharedPath } from '../../host/storage/shared-path';
+import { detachedPaths, type SharedPath, sharedPathState } from '../../host/storage/shared-path';
 import { sharedStorage } from '../../host/storage/storage';
 import { localPath, whyPathCannotBeShared } from '../../inspection/facts/local-path';
 import { accountDifferences, findOwnersCommand, parseOwners } from '../../inspection/facts/node-differences';
@@ -39,7 +39,7 @@ import {
   waitLimitMs,
 } from '../../transfer/switch/writers';
 import { dataSetOfResource } from '../../xcat/attached-data';
-import { shareAttachments } from '../../xcat/layout';
+import { customSharedPaths } from '../../xcat/layout';
 import { forgetListings } from '../../xcat/records/listings';
 import { addToManifest, readManifest } from '../../xcat/records/manifest';
 import { runningSiteUnits, startUnits, stopUnits } from '../units/steps';
@@ -68,7 +68,7 @@ interface SharesMemo extends Paused {
  * Adds paths of the site to a management node that runs here, without restarting it: only what writes to them is stopped for the last
  * copy. On the first node the step "data" has copied them with xCAT's own.
  */
-export const shares: Step<SharesMemo> = {
+export const sharesStep: Step<SharesMemo> = {
   id: 'shares',
   name: "the site's paths",
   title: ({ shares: all, directory }) => `${directory} holds ${all.join(', ')}`,
@@ -95,7 +95,7 @@ export const shares: Step<SharesMemo> = {
       );
     }
     // An interrupted run may have attached some.
-    const local = detachedPaths(shareAttachments(directory, newShares));
+    const local = detachedPaths(customSharedPaths(directory, newShares));
     for (const { path, source } of local) {
       if (memo?.moved.includes(path) || !(await existsOnStorage(directory, source))) continue;
       return StepPlan.impossible(`${source} already exists, and may differ from ${path}: move it away`);
@@ -122,7 +122,7 @@ export const shares: Step<SharesMemo> = {
     const { directory, node, manifest } = context;
     if (!manifest) return;
     if (work.memo) await finish(work.memo, work);
-    const local = detachedPaths(shareAttachments(directory, context.newShares));
+    const local = detachedPaths(customSharedPaths(directory, context.newShares));
     await preCopyToStaging(local, work);
     const paths = local.map(({ path }) => path);
     await requireNoWriters(() => unpausedWriters(paths, context), waitLimitMs.afterCopy, work);
@@ -201,9 +201,9 @@ async function finish(
     await killOrphanCopies(incomingDirectory(directory, node));
     const registered = wordsOf(registeredParameters(await queryCib())?.[shareddata.name]?.shares);
     const attached: string[] = [];
-    for (const attachment of shareAttachments(directory, moved)) {
+    for (const attachment of customSharedPaths(directory, moved)) {
       const { path, source } = attachment;
-      if (attachmentState(attachment) === 'attached') {
+      if (sharedPathState(attachment) === 'attached') {
         await attachCustomPath(shareddata.name, attachment, Deadline.in(limitMs));
         attached.push(path);
       } else if (!(await isInUse(directory, path, registered)) && (await existsOnStorage(directory, source))) {
@@ -214,7 +214,7 @@ async function finish(
     const added = attached.filter((path) => !registered.includes(path));
     if (added.length > 0) await setParameter(shareddata.name, 'shares', [...registered, ...added].join(','));
     forgetListings(moved.filter((path) => ![...attached, ...registered].includes(path)));
-    await mergeHiddenWrites(shareAttachments(directory, attached), directory, io);
+    await mergeHiddenWrites(customSharedPaths(directory, attached), directory, io);
     return attached;
   } finally {
     await resumeLoggers(Deadline.in(limitMs));
@@ -238,7 +238,7 @@ export async function shareProblems(context: SetupContext): Promise<Message[]> {
 
 /** Returns why already shared paths cannot be attached on this node. */
 async function obstacles({ directory, shares, newShares, manifest, relayed }: SetupContext): Promise<Message[]> {
-  const shared = shareAttachments(directory, manifest ? shares.filter((path) => !newShares.includes(path)) : []);
+  const shared = customSharedPaths(directory, manifest ? shares.filter((path) => !newShares.includes(path)) : []);
   const detached = detachedPaths(shared);
   if (detached.length === 0) return [];
   const sources = detached.map(({ source }) => source);
@@ -272,7 +272,7 @@ async function ownerProblems(context: SetupContext): Promise<Message[]> {
   const isGiven = (path: string) => options.shares?.some((text) => [path, `${path}/`].includes(text)) ?? false;
   const isOfUnit = (path: string) => isGiven(path) || context.units.length > 0;
   const problems: Message[] = [];
-  for (const { path, source } of shareAttachments(directory, shares)) {
+  for (const { path, source } of customSharedPaths(directory, shares)) {
     const isAdded = newShares.includes(path);
     if (!(isAdded ? isGiven(path) : isNew && isOfUnit(path))) continue;
     const [program = '', ...words] = findOwnersCommand([isAdded ? path : source]);
@@ -291,7 +291,7 @@ async function ownerProblems(context: SetupContext): Promise<Message[]> {
 
 async function writerProblems(context: SetupContext): Promise<Message[]> {
   const { directory, newShares } = context;
-  const local = detachedPaths(shareAttachments(directory, newShares));
+  const local = detachedPaths(customSharedPaths(directory, newShares));
   const paths = local.map(({ path }) => path);
   // The first set-up stops all of xCAT.
   const find = dataSetOfResource(shareddata.name) ? unpausedWriters : unmanagedWriters;

@@ -3,7 +3,7 @@ import { vip } from '../../cluster/configuration/resources';
 import { registeredUnits } from '../../cluster/state/colocated';
 import { failedActionText, isInTransition } from '../../cluster/state/status';
 import { type Finding, listText, mergeFindings, ok, problem, warning } from '../../findings/finding';
-import { remedy, showFailures } from '../../findings/remedy';
+import { crmMonCommand, remedy } from '../../findings/remedy';
 import type { LocalUnit } from '../../host/programs/local-units';
 import type { UnitActivators } from '../../host/programs/unit-activators';
 import { fact, NotApplicable, type Results, valueIfKnown, valueOrSkip } from '../../inspection/fact';
@@ -13,7 +13,7 @@ import {
   check,
   type FactQueries,
   type Facts,
-  isActive,
+  isNodeActive,
   registeredCluster,
   settingsOrSkip,
 } from '../../inspection/queries';
@@ -41,7 +41,7 @@ export const unitChecks: readonly Check<Known>[] = [
     const cluster = registeredCluster(facts);
     const states = unitStates(cluster.cib, cluster.situation);
     if (states.length === 0) throw new NotApplicable('none was given with --unit');
-    const isActiveNode = isActive(facts);
+    const isActiveNode = isNodeActive(facts);
     return mergeFindings(
       ...valueOrSkip(facts.siteUnits).map((unit) => localFinding(unit, isActiveNode)),
       ...valueOrSkip(facts.starters).site.flatMap((starters) => starterFindings(starters, isActiveNode)),
@@ -61,7 +61,10 @@ export function unitFindings({ cib, situation }: Pick<Cluster, 'cib' | 'situatio
     if (isDown && failed) return [problem(`${name} does not run on ${activeNode}: ${failed}`, advice)];
     if (isDown)
       return [
-        warning(`${name} does not run on ${activeNode}`, remedy`unless it is about to start, see why: ${showFailures}`),
+        warning(
+          `${name} does not run on ${activeNode}`,
+          remedy`unless it is about to start, see why: ${crmMonCommand}`,
+        ),
       ];
     return failed ? [warning(failed, advice)] : [];
   };

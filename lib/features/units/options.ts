@@ -11,27 +11,27 @@ import { unitResources } from './resources';
 export const unitsFeature: Feature = {
   optionProblems: ({ units = [], database }) =>
     units.flatMap((text) =>
-      valueProblems('unit', text, unitTextProblem(text) ?? whyUnitIsRefused(readUnit(text).name, engineOf(database))),
+      valueProblems('unit', text, unitTextProblem(text) ?? whyUnitIsRefused(parseUnit(text).name, engineOf(database))),
     ),
-  generated: async ({ units = [] }) => ({ further: unitResources(mergeUnits(units.map(readUnit))) }),
+  generated: async ({ units = [] }) => ({ further: unitResources(mergeUnits(units.map(parseUnit))) }),
   resources: ({ units }) => unitResources(units),
   optionsOfPair: (_settings, { units = [] }, cib) => ({
     units: (cib ? registeredUnits(cib) : units).map(({ name, critical }) => (critical ? `${name}:critical` : name)),
   }),
   notRestored: ({ options }, { units }) =>
     (options.units ?? [])
-      .filter((text) => !units.some(({ name }) => name === readUnit(text).name))
+      .filter((text) => !units.some(({ name }) => name === parseUnit(text).name))
       .map((text) => `not restored: --unit ${text}; install it on both nodes, then add it with xcatha-setup`),
 };
 
 /** Reads NAME[.service][:critical]. */
-export function readUnit(text: string): CustomUnit {
+export function parseUnit(text: string): CustomUnit {
   return { name: text.replace(/(\.service)?(:critical)?$/, ''), critical: text.endsWith(':critical') };
 }
 
 /** Returns the syntax error in a --unit value, if any. */
 function unitTextProblem(text: string): string | undefined {
-  const { name } = readUnit(text);
+  const { name } = parseUnit(text);
   const type = /\.(socket|target|timer|path|mount|automount|swap|slice|scope|device)$/.exec(name)?.[1];
   if (type !== undefined) return `is a ${type} unit: give a service`;
   if (/^\w[\w.-]{0,99}(@[\w.-]{1,99})?$/.test(name)) return undefined;

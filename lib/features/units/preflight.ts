@@ -5,7 +5,7 @@ import type { Deadline } from '../../ocf/deadline';
 import type { SetupOptions } from '../../options';
 import type { NodeRecord } from '../../xcat/records/node-record';
 import { valueProblems } from '../feature';
-import { mergeUnits, readUnit, whyUnitIsRefused } from './options';
+import { mergeUnits, parseUnit, whyUnitIsRefused } from './options';
 import { withLocalState } from './resources';
 
 /**
@@ -20,7 +20,7 @@ export async function resolveUnits(
   const { options, cluster, records } = found;
   const { cib } = cluster;
   const known = registeredParameters(cib) ? registeredUnits(cib) : records.flatMap(({ units = [] }) => units);
-  const given = await withLocalState((options.units ?? []).map(readUnit), deadline);
+  const given = await withLocalState((options.units ?? []).map(parseUnit), deadline);
   const problems = given.flatMap(({ name, realName, installed }) => {
     if (known.some((unit) => unit.name === realName)) return [];
     const absent = installed ? undefined : 'is not installed on this node, or is masked';
@@ -41,6 +41,6 @@ export async function resolveUnits(
 
 /** Those values of --unit whose service is installed on this node. */
 export async function filterInstalledUnits(texts: readonly string[], deadline: Deadline): Promise<string[]> {
-  const local = await withLocalState(texts.map(readUnit), deadline);
+  const local = await withLocalState(texts.map(parseUnit), deadline);
   return texts.filter((_text, at) => local[at]?.installed);
 }

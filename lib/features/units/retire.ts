@@ -13,9 +13,9 @@ import type { Journal } from '../../journal/journal';
 import { Deadline } from '../../ocf/deadline';
 import type { Cib } from '../../pacemaker/cib';
 import { type Step, StepPlan } from '../../runner/step';
-import { currentAttachments } from '../../xcat/attached-data';
-import type { RetirableOption, Retirement } from '../feature';
-import { readUnit } from './options';
+import { attachedPaths } from '../../xcat/attached-data';
+import type { RetirableOption, RetireFacts } from '../feature';
+import { parseUnit } from './options';
 import { unitResources } from './resources';
 import { journaledUnitChanges, restoreActivators, startUnits, type UnitsUndo, wasSocketActivated } from './steps';
 
@@ -23,7 +23,7 @@ const limitMs = 60_000;
 
 export const retirableUnits: RetirableOption = {
   option: 'units',
-  nameOf: (text) => readUnit(text).name,
+  nameOf: (text) => parseUnit(text).name,
   resolve: async (names, deadline) => (await localUnits(names, deadline)).map(({ realName }) => realName),
   registered: (cib) => registeredUnits(cib).map(({ name }) => name),
   leftOver({ journal }) {
@@ -33,7 +33,7 @@ export const retirableUnits: RetirableOption = {
 };
 
 /** A unit goes on running, under systemd, on the host where it ran. On any other host it stays off, so that it never runs twice. */
-export const retireUnitsStep: Step<never, Retirement> = {
+export const retireUnitsStep: Step<never, RetireFacts> = {
   id: 'retire-units',
   name: "the site's units",
   title: ({ request }) => `systemd alone controls ${request.units.join(', ')}`,
@@ -79,21 +79,21 @@ export const retireUnitsStep: Step<never, Retirement> = {
 };
 
 /** The retired units that ran on this node when the run began, in start order. */
-export function runningUnits({ registered, cluster, node, journal }: Retirement): readonly string[] {
+export function runningUnits({ registered, cluster, node, journal }: RetireFacts): readonly string[] {
   const noted = journal.memo<Pick<UnitsUndo, 'running'>>('retire-stop');
   const runs = (id: string) => cluster.situation.units.some((one) => one.id === id && one.nodes.includes(node));
   return noted?.running ?? registered.units.filter(({ id }) => runs(id)).map(({ name }) => name);
 }
 
 /** The orders of the units that stay. One that started after a retired unit now starts after the unit before that. */
-export function remainingOrderConstraints({ request }: Retirement, cib: Cib) {
+export function remainingOrderConstraints({ request }: RetireFacts, cib: Cib) {
   const staying = unitResources(registeredUnits(cib).filter(({ name }) => !request.units.includes(name)));
   return staying.flatMap((one) => one.constraints).flatMap((one) => ('first' in one ? [one] : []));
 }
 
 /** Nothing would stop such a unit before a failover takes its files away. */
-function writerProblems({ request }: Retirement, kept: readonly string[]): Finding[] {
-  const staying = currentAttachments().filter(({ path }) => !request.shares.includes(path));
+function writerProblems({ request }: RetireFacts, kept: readonly string[]): Finding[] {
+  const staying = attachedPaths().filter(({ path }) => !request.shares.includes(path));
   const writers = writersOf(staying.map(({ path }) => path));
   return kept.flatMap((name) => {
     const place = writers.find(({ unit }) => unit === name)?.place;
@@ -112,7 +112,7 @@ function changesOf(names: readonly string[], journal: Journal) {
 }
 
 /** The history in this node's journal without the retired units, which a removal must leave alone. */
-export function historyWithoutUnits({ request, journal }: Retirement): Journal['past'] {
+export function historyWithoutUnits({ request, journal }: RetireFacts): Journal['past'] {
   return journal.past.map((entry) =>
     entry.memo && ['units', 'data'].includes(entry.step)
       ? { ...entry, memo: withoutUnits(entry.memo as Partial<UnitsUndo>, request.units, journal) }

@@ -16,7 +16,7 @@ import { Journal } from '../../journal/journal';
 import { savedProgress } from '../../journal/removal-progress';
 import { Deadline } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';
-import { isActiveHere, isSuperseded } from '../../runner/membership';
+import { isActiveHere, isFormerXcatHost } from '../../runner/membership';
 import { type RemovalContext, type RemovalStep, type SetupContext, type Step, StepPlan } from '../../runner/step';
 
 const lookMs = 60_000;
@@ -43,7 +43,7 @@ export interface UnitsUndo {
  * From now on the cluster alone starts the site's units, and their sockets start and stop with them. On the active node they keep running,
  * and the cluster adopts them.
  */
-export const units: Step<UnitsUndo> = {
+export const unitsStep: Step<UnitsUndo> = {
   id: 'units',
   name: "the site's units",
   title: ({ units: all }) => `only the cluster starts ${all.map(({ name }) => name).join(', ')}`,
@@ -169,7 +169,7 @@ export async function startUnits(names: readonly string[], warn: (text: string) 
 }
 
 /** Restores the links and sockets of the site's units. The step "own-units" then starts the services. */
-export const restoreUnitLinks: RemovalStep = {
+export const restoreUnitLinksStep: RemovalStep = {
   id: 'unit-links',
   title: () => "the links and sockets of the site's units are as before the set-up",
   applies: () => {
@@ -181,15 +181,15 @@ export const restoreUnitLinks: RemovalStep = {
     const { links, ties } = journaledUnitChanges(context.journal);
     const plan = [
       ...ties.map(({ socket, service }) => `remove the drop-ins that tie ${socket} to ${service}`),
-      ...(isSuperseded(context) ? [] : links.map(({ path }) => `restore ${path}`)),
+      ...(isFormerXcatHost(context) ? [] : links.map(({ path }) => `restore ${path}`)),
     ];
     return plan.length > 0 ? StepPlan.todo(...plan) : StepPlan.unneeded('xCAT stays on another host');
   },
 
   async run({ context, warn }) {
     const { links, ties, running } = journaledUnitChanges(context.journal);
-    await restoreActivators(ties, isSuperseded(context) ? [] : links);
-    if (isSuperseded(context)) return;
+    await restoreActivators(ties, isFormerXcatHost(context) ? [] : links);
+    if (isFormerXcatHost(context)) return;
     // A socket cannot start after its service.
     const sockets = ties.map(({ socket }) => socket).filter((one) => context.takesData || running.includes(one));
     await startUnits(sockets, warn);

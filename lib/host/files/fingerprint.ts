@@ -35,7 +35,7 @@ export interface FileSelection {
   readonly essence?: (text: string, name: string) => string;
 }
 
-export interface Limits {
+export interface FingerprintLimits {
   readonly files: number;
   /** No content is read after it. The next run continues with the files that are not known yet. */
   readonly reading: Deadline;
@@ -73,7 +73,7 @@ export class Fingerprinter {
   constructor(
     private readonly key: Buffer,
     private readonly known: KnownDigests,
-    private readonly limits: Limits,
+    private readonly limits: FingerprintLimits,
   ) {}
 
   digestOf(name: string, content: string | Buffer): string {

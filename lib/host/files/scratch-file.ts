@@ -44,7 +44,7 @@ function openNew(path: string): number {
 }
 
 /** Reads an open file from its beginning, whatever its position. Throws system errors, and as checkSizeLimit. */
-export function contentOf(file: number): string {
+export function readOpenFile(file: number): string {
   const { size } = fstatSync(file);
   if (size === 0) return '';
   checkSizeLimit('the answer from the storage', size);

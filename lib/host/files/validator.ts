@@ -41,11 +41,11 @@ export const flag = oneOf([true, false]);
 export const number = satisfying<number>(Number.isFinite);
 export const anyText = textThat(() => true);
 /** Text without control characters other than tabs. */
-export const line = matching(/^[\t\P{Cc}]*$/u);
+export const textLine = matching(/^[\t\P{Cc}]*$/u);
 /** A name that no program takes for an option or a path. */
-export const word = matching(/^\w[\w.@:+-]*$/);
+export const safeName = matching(/^\w[\w.@:+-]*$/);
 export const hostName = matching(/^\w[\w.-]{0,252}$/);
-export const address = textThat((text) => familyOf(text) !== undefined);
+export const ipAddress = textThat((text) => familyOf(text) !== undefined);
 export const absolutePath = textThat((text) => absolutePathProblem(text) === undefined);
 
 export function optional<T>(shape: Validator<T>): Validator<T | undefined> {

@@ -7,7 +7,7 @@ import {
   nameserversOf,
   replaceResolvedLink,
   resolvConfManager,
-  resolved,
+  resolvedUnit,
   resolvFile,
   restoreResolvedLink,
 } from './resolver';
@@ -37,7 +37,7 @@ export function nameSettings(ip: string, hostname: string | undefined, setNamese
   const keeper = resolvConfManager();
   const first = firstNameserver(ip);
   const server =
-    keeper === resolved
+    keeper === resolvedUnit
       ? { ...first, present: (text: string) => first.present(text) || isResolvedUpstream(ip) }
       : { ...first, keeper };
   return [...hosts, server, filesBeforeDns()];

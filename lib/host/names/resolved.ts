@@ -5,7 +5,7 @@ import { dropInFiles, iniSetting } from '../files/ini-file';
 import { sameIp } from '../network/ip-address';
 import { runOk } from '../programs/run';
 import { unitProcesses } from '../programs/unit-processes';
-import { isManagedByResolved, isResolvedUpstream, nameserversOf, resolved, resolvFile } from './resolver';
+import { isManagedByResolved, isResolvedUpstream, nameserversOf, resolvedUnit, resolvFile } from './resolver';
 import { readLatin1 } from './text-block';
 
 // systemd-resolved must not learn the virtual address. xcatconfig makes its stub the forwarder of named, so every query would circle between
@@ -17,7 +17,7 @@ const directories = ['/etc/systemd', '/run/systemd', '/usr/local/lib/systemd', '
 
 /** Call it before these addresses are added to /etc/resolv.conf. @throws Failure as runOk; system errors. */
 export async function addResolvedDropIn(virtual: readonly string[], deadline: Deadline): Promise<void> {
-  const isRunning = unitProcesses(resolved).length > 0;
+  const isRunning = unitProcesses(resolvedUnit).length > 0;
   if (!(isRunning || isManagedByResolved()) || hasOwnServers()) return;
   const listed = isManagedByResolved() ? [] : nameserversOf(readLatin1(resolvFile) ?? '');
   const servers = listed.filter((server) => !virtual.some((ip) => sameIp(ip, server)));
@@ -44,8 +44,8 @@ function hasOwnServers(): boolean {
 async function restartResolved(options: readonly string[], deadline: Deadline): Promise<void> {
   const limit = { deadline, timeoutMs: 5000 };
   // Resets the count of starts. After five in quick succession, systemd would leave the unit stopped.
-  await runOk('systemctl', ['reset-failed', resolved], limit);
-  await runOk('systemctl', ['try-restart', ...options, resolved], limit);
+  await runOk('systemctl', ['reset-failed', resolvedUnit], limit);
+  await runOk('systemctl', ['try-restart', ...options, resolvedUnit], limit);
 }
 
 /** Removes an address that the start of an earlier release gave to resolved, and keeps the other servers. @throws Failure as runOk. */

@@ -15,11 +15,11 @@ interface Writer {
 }
 
 export const resolvFile = '/etc/resolv.conf';
-export const resolved = 'systemd-resolved';
+export const resolvedUnit = 'systemd-resolved';
 
 const writers: readonly Writer[] = [
   // It writes only its own files. A copy of one belongs to the administrator.
-  { program: resolved, target: /^\/run\/systemd\/resolve\/|^(\/usr)?\/lib\/systemd\/resolv\.conf$/ },
+  { program: resolvedUnit, target: /^\/run\/systemd\/resolve\/|^(\/usr)?\/lib\/systemd\/resolv\.conf$/ },
   // It can be told to leave a regular file alone (network-manager.ts), but always writes its own copy.
   { program: 'NetworkManager', target: /^(\/var)?\/run\/NetworkManager\// },
   {
@@ -57,7 +57,7 @@ const linkNote = '# this file is a copy, and will again be a link to ';
 
 /** Does nothing unless /etc/resolv.conf is a link to systemd-resolved's file. Throws system errors. */
 export function replaceResolvedLink(): void {
-  if (resolvConfManager() !== resolved) return;
+  if (resolvConfManager() !== resolvedUnit) return;
   // The file is missing until resolved has started. Its comments would be wrong in the copy.
   const settings = (readLatin1(resolvFile) ?? 'nameserver 127.0.0.53\n').replace(/^(#.*)?\n/gm, '');
   const text = withBlockFirst(settings, linkOwner, [linkNote + readlinkSync(resolvFile)]);
@@ -77,17 +77,17 @@ function replacedLink(): string | undefined {
 
 /** Whether /etc/resolv.conf is a link to systemd-resolved's file, or the copy that stands in for it. */
 export function isManagedByResolved(): boolean {
-  return resolvConfManager() === resolved || replacedLink() !== undefined;
+  return resolvConfManager() === resolvedUnit || replacedLink() !== undefined;
 }
 
 /** Whether an earlier release has left the link in place, and made the address a server of systemd-resolved. Throws system errors. */
 export function isResolvedUpstream(ip: string): boolean {
-  if (resolvConfManager() !== resolved) return false;
+  if (resolvConfManager() !== resolvedUnit) return false;
   return nameserversOf(readTextFile('/run/systemd/resolve/resolv.conf') ?? '').includes(ip);
 }
 
 /** Resolves host names to IPv4 addresses with this node's resolver. Unknown names are skipped. */
-export async function addressesOf(hosts: readonly string[], deadline: Deadline): Promise<string[]> {
+export async function resolveHosts(hosts: readonly string[], deadline: Deadline): Promise<string[]> {
   if (hosts.length === 0) return [];
   // The lookup runs into this timeout if the name servers do not answer.
   const answer = await run('getent', ['ahostsv4', ...hosts], { deadline, timeoutMs: 10_000 });

@@ -1,7 +1,7 @@
 import { type Deadline, waitUntil } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
 import { addAddress, findLocalIpv6, ipListText, type NicAddress, removeAddress } from './addresses';
-import { interfaceSetting, linkState, splitAlias, withSysctlEnabled } from './interfaces';
+import { interfaceSysctl, linkState, splitAlias, withSysctlEnabled } from './interfaces';
 import { familyOf, hostPartProblem, prefixLength } from './ip-address';
 import { otherHostAnswering } from './neighbours';
 import { hostIpInSubnet } from './virtual-address';
@@ -82,7 +82,7 @@ async function claimIpv6(address: NicAddress, conflictCheck: boolean, deadline: 
 
 /** Whether duplicate address detection is enabled on an interface. Throws system errors. */
 function detectsDuplicates(nic: string): boolean {
-  const setting = (name: string, where = nic) => Number(interfaceSetting(6, where, name) ?? 0);
+  const setting = (name: string, where = nic) => Number(interfaceSysctl(6, where, name) ?? 0);
   return Math.max(setting('accept_dad', 'all'), setting('accept_dad')) > 0 && setting('dad_transmits') > 0;
 }
 

@@ -3,8 +3,8 @@ import type { Deadline } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
 import { readLocalFile } from '../files/local-file';
 import { failureCause, failureText, run, runOk } from '../programs/run';
-import { interfaceSetting, linkState, splitAlias, withSysctlEnabled } from './interfaces';
-import { familyOf, hexDigits } from './ip-address';
+import { interfaceSysctl, linkState, splitAlias, withSysctlEnabled } from './interfaces';
+import { familyOf, ipAsHex } from './ip-address';
 
 /** An address that an interface of this node holds. */
 export interface NicAddress {
@@ -57,7 +57,7 @@ const flagTentative = 0x40;
 
 /** Returns the interfaces that hold an IPv6 address, from /proc and without running a program. Throws system errors. */
 export function findLocalIpv6(ip: string): NicAddress[] {
-  const digits = hexDigits(ip);
+  const digits = ipAsHex(ip);
   const lines = (readLocalFile('/proc/net/if_inet6') ?? '').split('\n').map((line) => line.trim().split(/\s+/));
   return lines.flatMap(([address, , prefix = '', , flagDigits = '', nic = '']) => {
     if (address !== digits) return [];
@@ -109,7 +109,7 @@ export async function addAddress(address: NicAddress, deadline: Deadline, detect
   const command = ['address', 'add', `${ip}/${prefix}`, ...words];
   const result = await run('ip', command, { deadline, timeoutMs: 5000 });
   if (result.code === 0) return;
-  const off = isIpv6 && interfaceSetting(6, nic, 'disable_ipv6') !== '0';
+  const off = isIpv6 && interfaceSysctl(6, nic, 'disable_ipv6') !== '0';
   const why = off ? `IPv6 is turned off there (net.ipv6.conf.${nic}.disable_ipv6)` : failureText(result);
   throw new Failure('vip-add', `cannot add ${ip}/${prefix} to ${nic}: ${why}`);
 }

@@ -40,7 +40,7 @@ function endpoint(address: string, port: string): string {
 }
 
 /** How many connections the kernel has accepted since boot. Far cheaper to read than the list. */
-export function acceptedCount(): number {
+export function acceptedConnectionCount(): number {
   const [names = [], values = []] = (readFileSync('/proc/net/snmp', 'utf8').match(/^Tcp: .*/gm) ?? []).map((line) =>
     line.split(' '),
   );
@@ -63,7 +63,7 @@ const ticklers = ['/usr/libexec', '/usr/lib', '/usr/lib64'].map((directory) => `
  * Sends each peer an out-of-window ACK. The peer answers it, and where this node does not have the connection, its kernel replies with a
  * reset. A connection that this node does have is unaffected. @throws Error if tickle_tcp is missing or fails.
  */
-export async function tickle(connections: readonly TcpConnection[]): Promise<void> {
+export async function sendTickleAcks(connections: readonly TcpConnection[]): Promise<void> {
   const program = ticklers.find((path) => existsSync(path));
   if (program === undefined) throw new Error('tickle_tcp of the package resource-agents is not installed');
   for (let rest = connections; rest.length > 0; ) {

@@ -26,7 +26,7 @@ export function splitAlias(text: string): { nic: string; label: string | undefin
  * Resolves an alternative name (`ip link property add ... altname`) to the kernel name, which /sys and address lists use. An unknown name
  * is returned unchanged, and an alias keeps its label. Runs a program only if the name is not in /sys.
  */
-export async function kernelNic(text: string, deadline: Deadline): Promise<string> {
+export async function kernelNicName(text: string, deadline: Deadline): Promise<string> {
   const { nic, label } = splitAlias(text);
   if (existsSync(directoryOf(nic))) return text;
   const { code, stdout } = await run('ip', ['-j', 'link', 'show', 'dev', nic], { deadline, timeoutMs: 5000 });
@@ -64,7 +64,7 @@ function directoryOf(nic: string): string {
 }
 
 /** Reads a sysctl of an interface. Returns undefined if it does not exist. Throws other system errors. */
-export function interfaceSetting(family: IpFamily, nic: string, name: string): string | undefined {
+export function interfaceSysctl(family: IpFamily, nic: string, name: string): string | undefined {
   return readLocalFile(settingFile(family, nic, name))?.trim();
 }
 
@@ -75,7 +75,7 @@ export async function withSysctlEnabled<T>(
   name: string,
   work: () => Promise<T>,
 ): Promise<T> {
-  const before = interfaceSetting(family, nic, name);
+  const before = interfaceSysctl(family, nic, name);
   const change = (value: string) => attempt(() => writeFileSync(settingFile(family, nic, name), value));
   if (before === undefined || before === '1') return work();
   change('1');

@@ -75,19 +75,19 @@ export function netmaskProblem(text: string, family?: IpFamily): string | undefi
 /** The prefix length (1 to 128) that a text such as `24` or `255.255.255.0` means, or undefined. */
 export function prefixLength(text: string): number | undefined {
   if (/^\d{1,3}$/.test(text)) return Number(text) >= 1 && Number(text) <= 128 ? Number(text) : undefined;
-  const bits = bytesOf4(text) && bitsOf(text);
+  const bits = bytesOf4(text) && ipAsBits(text);
   return bits && /^1+0*$/.test(bits) ? bits.replace(/0/g, '').length : undefined;
 }
 
 /** Whether two addresses are of one family and lie in one network of the given prefix length. */
 export function sameNetwork(one: string, other: string, prefix: number): boolean {
-  const bits = bitsOf(one);
-  return familyOf(one) === familyOf(other) && bits !== '' && bits.slice(0, prefix) === bitsOf(other).slice(0, prefix);
+  const bits = ipAsBits(one);
+  return familyOf(one) === familyOf(other) && bits !== '' && bits.slice(0, prefix) === ipAsBits(other).slice(0, prefix);
 }
 
 /** Returns why an address cannot be a host's in a network of this prefix length, such as being the broadcast address. */
 export function hostPartProblem(ip: string, prefix: number): string | undefined {
-  const host = bitsOf(ip).slice(prefix);
+  const host = ipAsBits(ip).slice(prefix);
   if (host.length < 2) return undefined;
   if (familyOf(ip) === 6) {
     return host.includes('1') ? undefined : `${ip} is the address of all routers of its network (/${prefix})`;
@@ -98,7 +98,7 @@ export function hostPartProblem(ip: string, prefix: number): string | undefined 
 
 /** The address of the IPv4 network of this prefix length that holds `ip`. */
 export function networkAddress(ip: string, prefix: number): string {
-  const bytes = bitsOf(ip).slice(0, prefix).padEnd(32, '0').match(/.{8}/g) ?? [];
+  const bytes = ipAsBits(ip).slice(0, prefix).padEnd(32, '0').match(/.{8}/g) ?? [];
   return bytes.map((byte) => Number.parseInt(byte, 2)).join('.');
 }
 
@@ -108,12 +108,12 @@ export function dottedMask(prefix: number): string {
 }
 
 /** The address as the 32 hexadecimal digits that /proc/net/if_inet6 uses (8 for IPv4). */
-export function hexDigits(ip: string): string {
+export function ipAsHex(ip: string): string {
   return (bytesOf(ip) ?? []).map((byte) => byte.toString(16).padStart(2, '0')).join('');
 }
 
 /** The address as binary digits; empty for a text that is none. */
-export function bitsOf(ip: string): string {
+export function ipAsBits(ip: string): string {
   return (bytesOf(ip) ?? []).map((byte) => byte.toString(2).padStart(8, '0')).join('');
 }
 

@@ -1,6 +1,6 @@
 import type { Deadline } from '../../ocf/deadline';
 import { runOk } from '../programs/run';
-import { bitsOf, sameNetwork } from './ip-address';
+import { ipAsBits, sameNetwork } from './ip-address';
 
 /** A route of the main table. It leaves out the interface, whose name may differ between hosts. */
 export interface Route {
@@ -48,7 +48,7 @@ export function routeFinder<T extends Pick<Route, 'to'>>(routes: readonly T[]): 
 
 /** The key of a network begins with the keys of all networks that contain it. */
 function keyOf(network: string): string {
-  const bits = bitsOf(withoutPrefix(network));
+  const bits = ipAsBits(withoutPrefix(network));
   return `${bits.length}:${bits.slice(0, prefixOf(network))}`;
 }
 

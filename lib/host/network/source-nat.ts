@@ -2,7 +2,7 @@ import type { Deadline } from '../../ocf/deadline';
 import { attempt } from '../../ocf/failure';
 import { readLocalFile } from '../files/local-file';
 import { isInstalled, run, runOk } from '../programs/run';
-import { hexDigits, isIPv4, type Network, prefixLength } from './ip-address';
+import { ipAsHex, isIPv4, type Network, prefixLength } from './ip-address';
 
 // Whether this host masquerades for an IPv4 network. Container engines and libvirt have such rules too, but only for their own networks, or
 // for packets with a mark.
@@ -170,5 +170,5 @@ function rangeOf(ip: string, prefix: number): Range {
 }
 
 function numberOf(ip: string): number {
-  return Number.parseInt(hexDigits(ip), 16);
+  return Number.parseInt(ipAsHex(ip), 16);
 }

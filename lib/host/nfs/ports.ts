@@ -1,5 +1,5 @@
 import type { Deadline } from '../../ocf/deadline';
-import { familyOf, hexDigits } from '../network/ip-address';
+import { familyOf, ipAsHex } from '../network/ip-address';
 import { removeTable, replaceTable } from '../network/nftables';
 import { run } from '../programs/run';
 import { mountedServers } from './lock-holders';
@@ -50,7 +50,7 @@ export function resumeNfs(deadline: Deadline): Promise<void> {
 }
 
 function tableOf(ip: string): string {
-  return `${pauseTable}_${hexDigits(ip)}`;
+  return `${pauseTable}_${ipAsHex(ip)}`;
 }
 
 /**

@@ -1,7 +1,7 @@
 import { closeSync, openSync, rmSync } from 'node:fs';
 import { raceTimeout } from '../../ocf/deadline';
 import { attempt } from '../../ocf/failure';
-import { contentOf, scratchFile } from '../files/scratch-file';
+import { readOpenFile, scratchFile } from '../files/scratch-file';
 import { usesSeparateProcessGroups } from './run';
 
 /** The exit code and output of a child that ended in time. */
@@ -72,7 +72,7 @@ export async function runChild(
       code = await overtime(pid, exited).then(() => raceTimeout(exited, 0, 'late'));
     if (code === 'late') return { late: pid };
     if (errorFile) rmSync(errorFile, { force: true });
-    return { code, stdout: contentOf(stdout), stderr: code === 0 ? '' : contentOf(stderr) };
+    return { code, stdout: readOpenFile(stdout), stderr: code === 0 ? '' : readOpenFile(stderr) };
   } finally {
     for (const file of [stdin, stdout, stderr]) if (typeof file === 'number') closeSync(file);
   }

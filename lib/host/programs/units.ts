@@ -78,7 +78,7 @@ async function unitStates(units: readonly string[], deadline: Deadline): Promise
 const crashed = /^SubState=(auto-restart|failed)/m;
 
 /** What holds for at least one unit of a service. */
-export async function unitActivity(units: readonly string[], since: number, deadline: Deadline) {
+export async function unitStateSummary(units: readonly string[], since: number, deadline: Deadline) {
   const states = await unitStates(units, deadline);
   if (!states) return { isChanging: !deadline.passed(), isStopped: false, hasCrashed: false, restarts: 0 };
   const isRetry = (state: string) => /^ActiveState=activating$/m.test(state) && /^NRestarts=[1-9]/m.test(state);
@@ -99,14 +99,14 @@ export async function endRestartLoop(units: readonly string[], deadline: Deadlin
   const look = async () => (await unitStates(units, deadline)) ?? [];
   const isBetweenAttempts = (state: string) => crashed.test(state) || !/^ActiveState=(de)?activating$/m.test(state);
   const states = await pollUntil(look, (all) => all.every(isBetweenAttempts), deadline.within(5000), 200);
-  await resetUnits(
+  await stopAndResetUnits(
     units.filter((_unit, index) => crashed.test(states[index] ?? '')),
     deadline,
   );
 }
 
 /** Stops units and resets their start rate limit, which would refuse the next start. */
-export async function resetUnits(units: readonly string[], deadline: Deadline): Promise<void> {
+export async function stopAndResetUnits(units: readonly string[], deadline: Deadline): Promise<void> {
   if (units.length === 0) return;
   for (const verb of ['stop', 'reset-failed']) await systemctl([verb, ...units.map(unitName)], deadline);
 }

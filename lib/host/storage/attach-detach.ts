@@ -15,9 +15,16 @@ import { entryExists, isBelow, linkTarget, unusedPath } from '../files/paths';
 import { processesUsing } from '../programs/processes';
 import { failureText } from '../programs/run';
 import { isBindOf, isSingleNodeFileSystem, type Mount, mountAt, mountOf, readMounts, resolveSymlinks } from './mounts';
-import { type AttachMode, attachmentState, isBound, newerCopyPath, originalPath, type SharedPath } from './shared-path';
+import {
+  type AttachMode,
+  isBindMounted,
+  newerCopyPath,
+  originalPath,
+  type SharedPath,
+  sharedPathState,
+} from './shared-path';
 import { recordChildStall, rememberStuckChild, stuckChild } from './stuck-child';
-import { isPseudo, mountsBelow, mountText, outermost, pseudoMountsBelow } from './submounts';
+import { isPseudo, mountsBelow, mountText, outermostMounts, pseudoMountsBelow } from './submounts';
 import {
   endProcessesUsing,
   type Logger,
@@ -27,7 +34,7 @@ import {
   runMountCommand,
   unmountAll,
   unmountInNamespaces,
-  waitThroughPause,
+  waitOnStorage,
 } from './unmounting';
 
 // Attaching and detaching paths. What a monitor needs, their state, is in shared-path.ts.
@@ -69,8 +76,8 @@ function storageMountedBelow(mounts: readonly Mount[], source: string): string[]
  */
 export function strayMounts(attachment: SharedPath, mounts = readMounts()): Mount[] {
   const { path, source, siteMounts = [] } = attachment;
-  if (attachmentState(attachment, mounts) !== 'attached') return pseudoMountsBelow(path, mounts);
-  const places = [...(isBound(mounts, attachment) ? [path] : []), resolveSymlinks(mounts, source)];
+  if (sharedPathState(attachment, mounts) !== 'attached') return pseudoMountsBelow(path, mounts);
+  const places = [...(isBindMounted(mounts, attachment) ? [path] : []), resolveSymlinks(mounts, source)];
   const below = places.flatMap((place) => mountsBelow(mounts, place));
   return below.filter(({ mountPoint }) => !siteMounts.includes(mountPoint));
 }
@@ -79,7 +86,7 @@ export function strayMounts(attachment: SharedPath, mounts = readMounts()): Moun
 export function strayMountTexts(attachment: SharedPath, mounts = readMounts()): string[] {
   const source = resolveSymlinks(mounts, attachment.source);
   const local = (text: string) => (text.startsWith(`${source}/`) ? attachment.path + text.slice(source.length) : text);
-  return [...new Set(outermost(strayMounts(attachment, mounts)).map(mountText).map(local))];
+  return [...new Set(outermostMounts(strayMounts(attachment, mounts)).map(mountText).map(local))];
 }
 
 /**
@@ -88,7 +95,7 @@ export function strayMountTexts(attachment: SharedPath, mounts = readMounts()): 
  */
 export function checkPathCanBeShared(attachment: SharedPath, mode: AttachMode): void {
   const { path, by = mode } = attachment;
-  const state = attachmentState(attachment);
+  const state = sharedPathState(attachment);
   if (state === 'attached') return;
   if (mountAt(readMounts(), path)) {
     if (by === 'bind') return;
@@ -108,7 +115,7 @@ export async function attachPath(
   deadline: Deadline,
   say: Logger = () => undefined,
 ): Promise<void> {
-  if (attachmentState(attachment) === 'attached') return;
+  if (sharedPathState(attachment) === 'attached') return;
   const { path, source, isFile, by = mode } = attachment;
   if (by === 'bind') {
     makeDirectory(isFile ? dirname(path) : path);
@@ -174,10 +181,10 @@ export async function detachPath(
     const child = stuckChild(path);
     return !child || recordChildStall(path, child.pid).isTooLong;
   };
-  await waitThroughPause(hasAnsweredOrStalled, deadline);
+  await waitOnStorage(hasAnsweredOrStalled, deadline);
   await unmountStrays(attachment, deadline, say);
   await unmountImages(attachment, deadline, say);
-  if (isBound(readMounts(), attachment)) await unmount(attachment, deadline, say);
+  if (isBindMounted(readMounts(), attachment)) await unmount(attachment, deadline, say);
   if (linkTarget(path) === source) unlinkSync(path);
   else if (by === 'symlink') clearPath(path, say);
   if (!entryExists(path) && entryExists(originalPath(path))) renameSync(originalPath(path), path);
@@ -187,7 +194,7 @@ export async function detachPath(
 async function unmountStrays(attachment: SharedPath, deadline: Deadline, say: Logger): Promise<void> {
   const { path, source } = attachment;
   const mounts = readMounts();
-  if (attachmentState(attachment, mounts) !== 'attached' || stuckChild(path)) return;
+  if (sharedPathState(attachment, mounts) !== 'attached' || stuckChild(path)) return;
   const home = mountAt(mounts, path) ?? mountOf(mounts, resolveSymlinks(mounts, source));
   if (home === undefined || strayMounts(attachment, mounts).length === 0) return;
   // Half of the time is left for the path itself.
@@ -215,7 +222,7 @@ async function unmountImages({ path, source }: SharedPath, deadline: Deadline, s
 
 async function unmount(attachment: SharedPath, deadline: Deadline, say: Logger): Promise<void> {
   const { path } = attachment;
-  const stillThere = () => isBound(readMounts(), attachment);
+  const stillThere = () => isBindMounted(readMounts(), attachment);
   const tried = async (flag: '--recursive' | '--lazy'): Promise<string> => {
     const result = await runMountCommand(['umount', flag, path], deadline);
     if (result.survivor !== undefined) rememberStuckChild(path, result.survivor);

@@ -11,7 +11,7 @@ import { clearChildStall, recordChildStall } from './stuck-child';
 // Why a request to the storage is late, and how a start or a stop waits for it. Nothing loads this while the storage answers.
 
 /** What holds a child up. `host`: it lacks a processor, or was stalled together with this process. */
-export type Delay = 'lease' | 'storage' | 'host';
+export type DelayCause = 'lease' | 'storage' | 'host';
 
 export interface SlowRequest {
   readonly directory: string;
@@ -27,7 +27,7 @@ export interface SlowRequest {
 }
 
 /** Waits for a late child as long as the running action should. Returns what holds it up, which means nothing if it has ended. */
-export async function awaitSlowChild(request: SlowRequest, pid: number, exited: Promise<unknown>): Promise<Delay> {
+export async function awaitSlowChild(request: SlowRequest, pid: number, exited: Promise<unknown>): Promise<DelayCause> {
   const { directory, mount, ms, deadline } = request;
   if (mount && (await awaitLease(request, mount, exited))) return 'lease';
   const child = identityOf(pid);

@@ -42,7 +42,7 @@ export function fenceHandlers(major: number): readonly [fence: string, unfence: 
 }
 
 /** With `usage-count yes`, even `drbdadm dump` reports a new host to LINBIT, unless this variable says that init has started it. */
-export const withoutUsageCount = { INIT_VERSION: 'xcatha' };
+export const noUsageCountEnv = { INIT_VERSION: 'xcatha' };
 
 /** @throws Failure as runOk. */
 export async function drbdConfiguration(
@@ -52,7 +52,7 @@ export async function drbdConfiguration(
 ): Promise<DrbdConfiguration> {
   // Only with --dry-run does the dump include what the resource inherits from the common section.
   const args = ['--dry-run', ...(configFile === undefined ? [] : ['--config-file', configFile]), 'dump', resource];
-  const { stdout } = await runOk('drbdadm', args, { deadline, timeoutMs: 15_000, env: withoutUsageCount });
+  const { stdout } = await runOk('drbdadm', args, { deadline, timeoutMs: 15_000, env: noUsageCountEnv });
   const options = parseDrbdOptions(stdout);
   const programs = ['fence-peer', 'unfence-peer', 'after-resync-target']
     .flatMap((handler) => options[handler] ?? [])

@@ -2,7 +2,7 @@ import { PassThrough } from 'node:stream';
 import { type CommandResult, type RunOptions, run, runOk } from '../programs/run';
 import { isSingleNodeFileSystem, type Mount, mountAt, readMounts, resolveSymlinks } from './mounts';
 import { inNamespace } from './namespaces';
-import { attachmentState, isBound, originalPath, type SharedPath } from './shared-path';
+import { isBindMounted, originalPath, type SharedPath, sharedPathState } from './shared-path';
 import { mountsBelow } from './submounts';
 
 // Access to this node's own content of a path, also while the shared data covers it.
@@ -42,7 +42,7 @@ function isOwnDisk(mount: Mount, mounts: readonly Mount[]): boolean {
 /** The local content as it would be without a bind mount over it. */
 function localTree(attachment: SharedPath, mounts: readonly Mount[]): FileTree {
   const { path } = attachment;
-  if (attachmentState(attachment, mounts) !== 'attached') return fileTreeAt(path, mounts);
+  if (sharedPathState(attachment, mounts) !== 'attached') return fileTreeAt(path, mounts);
   const cover = mountAt(mounts, path);
   if (!cover) return fileTreeAt(originalPath(path), mounts);
   const ofSharedData = [cover, ...mountsBelow(mounts, path)];
@@ -62,7 +62,7 @@ const holdMs = 24 * 3600_000;
 /** Runs `work` with the local content of a path. No other process sees a change. @throws Failure as runOk; what `work` throws. */
 export async function withLocalTree<T>(attachment: SharedPath, work: (tree: FileTree) => Promise<T>): Promise<T> {
   const tree = localTree(attachment, readMounts());
-  if (!isBound(readMounts(), attachment)) return work(tree);
+  if (!isBindMounted(readMounts(), attachment)) return work(tree);
   // cat prints its process id, and keeps the namespace until its input ends, as it does when we are killed. A slave namespace follows the
   // host's unmounts, so it does not keep the shared disk mounted in a failover.
   const words = ['--mount', '--propagation=slave', 'cat', '/proc/self/stat', '-'];

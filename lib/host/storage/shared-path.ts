@@ -22,7 +22,7 @@ export interface SharedPath {
 export type AttachMode = 'symlink' | 'bind';
 
 /** `detached`: the path is this node's own, or not there. `foreign`: a link or mount that we did not place, and leave alone. */
-export type AttachmentState = 'attached' | 'detached' | 'foreign';
+export type SharedPathState = 'attached' | 'detached' | 'foreign';
 
 /** Where the local original of a path is kept while a link replaces it. */
 export function originalPath(path: string): string {
@@ -42,16 +42,16 @@ export function unsharedContentDirs(path: string): string[] {
 }
 
 /** Whether our bind mount of the shared directory is at the path. */
-export function isBound(mounts: readonly Mount[], { path, source, device, over }: SharedPath): boolean {
+export function isBindMounted(mounts: readonly Mount[], { path, source, device, over }: SharedPath): boolean {
   if (isBindOf(mounts, path, source)) return true;
   const there = mountAt(mounts, path);
   return device !== undefined && there?.device === device && there.id !== over;
 }
 
 /** Looks at the local disk and the kernel's mount table only: shared storage that hangs cannot block it. */
-export function attachmentState(attachment: SharedPath, mounts = readMounts()): AttachmentState {
+export function sharedPathState(attachment: SharedPath, mounts = readMounts()): SharedPathState {
   const { path, source } = attachment;
-  if (isBound(mounts, attachment)) return 'attached';
+  if (isBindMounted(mounts, attachment)) return 'attached';
   if (mountAt(mounts, path)) return 'foreign';
   const link = linkTarget(path);
   if (link === undefined) return 'detached';
@@ -67,5 +67,5 @@ export function hasOwnFileSystem({ path, source }: SharedPath, mounts = readMoun
 /** Returns the attachments that are not attached, reading the mount table once. */
 export function detachedPaths(attachments: readonly SharedPath[]): SharedPath[] {
   const mounts = readMounts();
-  return attachments.filter((attachment) => attachmentState(attachment, mounts) !== 'attached');
+  return attachments.filter((attachment) => sharedPathState(attachment, mounts) !== 'attached');
 }

@@ -7,7 +7,7 @@ import { killProcess } from '../programs/processes';
 import { selfCommand } from '../programs/self';
 import { measuredLoad, runningAction, runningStartOrStop } from '../stall';
 import { waitingFor } from '../waiting';
-import type { Delay } from './delays';
+import type { DelayCause } from './delays';
 import { type Mount, readMounts, resolveMount } from './mounts';
 import type { ChildRequest } from './storage-child';
 import {
@@ -163,7 +163,7 @@ async function boundedChild(directory: string, job: Job, deadline: Deadline, lim
   if (isHeartbeat && lateError) return { code: 1, stdout: '', stderr: lateError };
   const ms = deadline.limit(limitMs);
   const request = { directory, subject, mount: nfs4MountOf(directory), limit: deadline.within(ms), ms, deadline };
-  let delay = 'host' as Delay;
+  let delay = 'host' as DelayCause;
   const overtime = async (pid: number, exited: Promise<unknown>) => {
     delay = await (await import('./delays.js')).awaitSlowChild(request, pid, exited);
   };
@@ -183,7 +183,7 @@ async function boundedChild(directory: string, job: Job, deadline: Deadline, lim
 }
 
 /** In a monitor these only degrade the resource. xcat-shareddata decides when the storage has been silent for too long. */
-function lateFailure(delay: Delay, directory: string, subject: string, pid: number): Failure {
+function lateFailure(delay: DelayCause, directory: string, subject: string, pid: number): Failure {
   if (delay === 'lease') {
     const text = `the NFS server delays access to ${subject}; a failed client may hold a delegation until its lease expires`;
     return new Failure('storage-delayed', text);

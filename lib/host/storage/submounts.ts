@@ -28,8 +28,8 @@ export function childrenOf(mounts: readonly Mount[], mount: Mount): Mount[] {
 }
 
 /** A mount, and all that is mounted in it. */
-export function treeOf(mounts: readonly Mount[], mount: Mount): Mount[] {
-  return [mount, ...childrenOf(mounts, mount).flatMap((child) => treeOf(mounts, child))];
+export function mountTree(mounts: readonly Mount[], mount: Mount): Mount[] {
+  return [mount, ...childrenOf(mounts, mount).flatMap((child) => mountTree(mounts, child))];
 }
 
 /** Whether its mount point leads to it, and not to a mount on top of it. */
@@ -45,7 +45,7 @@ export function isCovered(mounts: readonly Mount[], mount: Mount): boolean {
 }
 
 /** The tops of the trees that these mounts form; of several at one mount point, the visible one. */
-export function outermost(mounts: readonly Mount[]): Mount[] {
+export function outermostMounts(mounts: readonly Mount[]): Mount[] {
   return mounts.filter(
     (mount) =>
       mountAt(mounts, mount.mountPoint) === mount &&
@@ -55,7 +55,7 @@ export function outermost(mounts: readonly Mount[]): Mount[] {
 
 /** The pseudo file systems that a walk through a directory would enter, such as the /proc of an image build. */
 export function pseudoMountsBelow(directory: string, mounts: readonly Mount[] = readMounts()): Mount[] {
-  return outermost(mountsBelow(mounts, resolveSymlinks(mounts, directory)).filter(isPseudo));
+  return outermostMounts(mountsBelow(mounts, resolveSymlinks(mounts, directory)).filter(isPseudo));
 }
 
 /** Returns the mount points of those pseudo file systems relative to the directory, each with a leading slash. */

@@ -8,7 +8,7 @@ import { diskHolders, type Holder, sharesNamespace } from './disk-holders';
 import { isSingleNodeFileSystem, type Mount, mountAt, readMounts } from './mounts';
 import { mountsIn, type NsPath, nsenterCommand, otherNamespaces } from './namespaces';
 import { hasStorageStalled, rememberStuckChild } from './stuck-child';
-import { childrenOf, isReachable, mountText, outermost, treeOf } from './submounts';
+import { childrenOf, isReachable, mountText, mountTree, outermostMounts } from './submounts';
 
 // Unmounting what others have mounted in the shared data, and what other mount namespaces have of it.
 //
@@ -44,7 +44,7 @@ function patience(deadline: Deadline): Deadline {
 }
 
 /** Waits for something that the storage may hold up. */
-export async function waitThroughPause(isOver: () => boolean, deadline: Deadline): Promise<void> {
+export async function waitOnStorage(isOver: () => boolean, deadline: Deadline): Promise<void> {
   if (!(await waitUntil(isOver, patience(deadline)))) hasWaitedInVain = true;
 }
 
@@ -65,7 +65,7 @@ export async function runMountCommand(
 /** Unmounts these mounts, and their copies. Failures are only logged: the caller looks at what is left. */
 export async function unmountAll(mounts: readonly Mount[], job: Job): Promise<void> {
   const { home, deadline, say } = job;
-  for (const top of outermost(mounts)) {
+  for (const top of outermostMounts(mounts)) {
     say(`unmounting ${mountText(top)}: it is mounted in the shared data`);
     if (isSingleNodeFileSystem(home)) await endProcessesUsing(top.mountPoint, deadline, say);
   }
@@ -75,12 +75,12 @@ export async function unmountAll(mounts: readonly Mount[], job: Job): Promise<vo
 /** Unmounts these mounts of a namespace with all that is mounted in them. Returns false if an unmount hangs. */
 async function unmountIn(route: NsPath, before: readonly Mount[], tops: readonly Mount[], job: Job): Promise<boolean> {
   const { home, deadline, say } = job;
-  const left = new Set(tops.flatMap((top) => treeOf(before, top)).map(({ id }) => id));
+  const left = new Set(tops.flatMap((top) => mountTree(before, top)).map(({ id }) => id));
   while (left.size > 0 && !deadline.passed()) {
     const mounts = await mountsIn(route);
-    const [top] = outermost(mounts.filter((mount) => left.has(mount.id) && isReachable(mounts, mount)));
+    const [top] = outermostMounts(mounts.filter((mount) => left.has(mount.id) && isReachable(mounts, mount)));
     if (!top) break;
-    const [path, tree] = [`.${top.mountPoint}`, treeOf(mounts, top)];
+    const [path, tree] = [`.${top.mountPoint}`, mountTree(mounts, top)];
     for (const { id } of tree) left.delete(id);
     const usesDisk = mayUseDisk(tree, home);
     let result = tree.length > 1 ? await makePrivate(path, deadline, route) : undefined;
@@ -160,7 +160,7 @@ export async function removeDiskHolders(paths: string[], stays: () => Promise<bo
 
 function holderText({ kept, pids, pins: [pin] }: Holder): string {
   const owner = processNamesText(pids.slice(0, 1)) || (pin ? `the namespace at ${pin.mountPoint}` : 'the host');
-  return `${outermost(kept).map(({ mountPoint }) => mountPoint)} for ${owner}`;
+  return `${outermostMounts(kept).map(({ mountPoint }) => mountPoint)} for ${owner}`;
 }
 
 /** Keeps an unmount of anything in this tree from spreading to the mounts that it was bound from. */
@@ -193,8 +193,8 @@ async function endProcesses(find: () => number[], used: string, deadline: Deadli
     if (pids.some((pid) => anyThreadIs(pid, 'D'))) grace = deadline.within(endingMs);
     return pids.length === 0 || grace.passed();
   };
-  await waitThroughPause(isGraceOver, deadline);
-  await waitThroughPause(() => left().map((pid) => killProcess(pid)).length === 0, deadline);
+  await waitOnStorage(isGraceOver, deadline);
+  await waitOnStorage(() => left().map((pid) => killProcess(pid)).length === 0, deadline);
   restarts = Deadline.in(respawnWaitMs);
 }
 

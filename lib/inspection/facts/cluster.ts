@@ -37,7 +37,7 @@ export function passiveNodes({ cib, clusterNodes, situation: { activeNode } }: C
 }
 
 /** The release of Pacemaker on this node, such as 2.1.5; undefined where none is installed. Needs no running cluster. */
-export async function installedRelease(deadline: Deadline): Promise<string | undefined> {
+export async function localPacemakerRelease(deadline: Deadline): Promise<string | undefined> {
   const { stdout } = await run('pacemakerd', ['--version'], { timeoutMs: 15_000, deadline });
   return /^Pacemaker (\d\S*)/m.exec(stdout)?.[1];
 }

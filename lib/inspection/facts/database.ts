@@ -4,7 +4,7 @@ import type { FileLocation } from '../../database/provision';
 import { provisionerFor } from '../../database/provisioners';
 import { querySiteTable, riskySettings } from '../../database/server-kind';
 import { unsharedFiles } from '../../database/unshared-files';
-import { addressesOf } from '../../host/names/resolver';
+import { resolveHosts } from '../../host/names/resolver';
 import { databaseContext } from '../../local-services';
 import type { Deadline } from '../../ocf/deadline';
 import type { ReasonId } from '../../ocf/exit-reasons';
@@ -107,6 +107,6 @@ export async function databaseClients(deadline: Deadline) {
   const services = await serviceNodes(deadline).catch(() => []);
   const clients = [...nodes, ...services.map((name) => ({ name, kind: 'service' as const, hosts: [name] }))];
   return Promise.all(
-    clients.map(async ({ name, kind, hosts }) => ({ name, kind, addresses: await addressesOf(hosts, deadline) })),
+    clients.map(async ({ name, kind, hosts }) => ({ name, kind, addresses: await resolveHosts(hosts, deadline) })),
   );
 }

@@ -3,15 +3,15 @@ import { readHosts } from '../../host/names/hosts-file';
 import { staticHostname } from '../../host/names/static-hostname';
 import { nicAddresses } from '../../host/network/addresses';
 import type { Deadline } from '../../ocf/deadline';
-import { type Cib, primitives, valuesOf } from '../../pacemaker/cib';
+import { type Cib, nvpairValues, primitives } from '../../pacemaker/cib';
 import { corosyncNodes } from '../../pacemaker/corosync';
-import { usedDataSet } from '../../xcat/attached-data';
+import { dataSetInUse } from '../../xcat/attached-data';
 import type { NodeRecord } from '../../xcat/records/node-record';
 import { type Addressing, type PairNetwork, pairAddressing } from '../../xcat/references/addressing';
 import { siteValue, type TableRows } from '../../xcat/references/rows';
 
 /** The hosts of the management node, as the cluster and the shared directory know them. */
-export interface Hosts {
+export interface PairHosts {
   readonly virtual: PairNetwork['virtual'];
   /** The cluster nodes that may run it. */
   readonly nodes: readonly string[];
@@ -23,7 +23,7 @@ export interface Hosts {
 /** The addresses of the cluster's address resources. This host may hold one now, but it is not its own. */
 export function clusterAddresses(cib: Cib): string[] {
   const resources = primitives(cib).filter(({ attributes: { type = '' } }) => /^(IPaddr2?|xcat-vip)$/.test(type));
-  return resources.flatMap((resource) => valuesOf(resource, 'instance_attributes').ip ?? []);
+  return resources.flatMap((resource) => nvpairValues(resource, 'instance_attributes').ip ?? []);
 }
 
 /** This host's addresses and /etc/hosts, as they are now. Throws system errors. */
@@ -33,12 +33,12 @@ export async function readPairNetwork(
   deadline: Deadline,
 ): Promise<PairNetwork> {
   const domain = siteValue(tables, 'domain');
-  const hostName = usedDataSet() || isHostnamePinned() ? currentHostname() : undefined;
+  const hostName = dataSetInUse() || isHostnamePinned() ? currentHostname() : undefined;
   return { virtual, held: await nicAddresses(deadline), hosts: readHosts(), domain, hostName };
 }
 
 /** Which addresses and names belong to a single host, and the virtual ones that replace them. Throws system errors. */
-export async function readAddressing(hosts: Hosts, tables: TableRows, deadline: Deadline): Promise<Addressing> {
+export async function readAddressing(hosts: PairHosts, tables: TableRows, deadline: Deadline): Promise<Addressing> {
   const { virtual, nodes, records } = hosts;
   const pair = await readPairNetwork(virtual, tables, deadline);
   const isFixed = (ip: string) => !hosts.clusterAddresses.includes(ip);

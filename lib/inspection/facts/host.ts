@@ -17,7 +17,7 @@ import { isEnabledAtBoot } from '../../host/programs/units';
 import { strayMountTexts } from '../../host/storage/attach-detach';
 import { freeSpace } from '../../host/storage/directory';
 import { localSubmounts } from '../../host/storage/local-tree';
-import { attachmentState, type SharedPath, unsharedContentDirs } from '../../host/storage/shared-path';
+import { type SharedPath, sharedPathState, unsharedContentDirs } from '../../host/storage/shared-path';
 import { sharedStorage } from '../../host/storage/storage';
 import { isPseudo } from '../../host/storage/submounts';
 import { bootUnits } from '../../local-services';
@@ -32,7 +32,7 @@ import { currentServices, serviceProblem } from '../../services/monitor/processe
 import { exportsSharedPaths } from '../../services/nfs/service';
 import { ownedUnitNames } from '../../services/selection';
 import { latestSite, type StartedState, startedState } from '../../services/started-services';
-import { currentAttachments } from '../../xcat/attached-data';
+import { attachedPaths } from '../../xcat/attached-data';
 import type { DatabaseEngine } from '../../xcat/layout';
 import { unmergedFilesText } from '../../xcat/records/listings';
 import { whyPathCannotBeShared } from './local-path';
@@ -63,7 +63,7 @@ export async function unitFacts(database: DatabaseEngine, deadline: Deadline) {
 }
 
 /** Whether Pacemaker and the quorum device daemon are enabled and running. Corosync is left out, because Pacemaker starts it. */
-export async function clusterUnits(deadline: Deadline) {
+export async function clusterUnitStates(deadline: Deadline) {
   const units = ['pacemaker', ...(hasQuorumDevice(readLocalFile(corosyncConf) ?? '') ? ['corosync-qdevice'] : [])];
   return Promise.all(
     units.map(async (unit) => ({
@@ -168,12 +168,12 @@ export function pathFacts({ attachments, attach }: Settings) {
   return attachments.map((attachment) => {
     const obstacle = whyPathCannotBeShared(attachment, attach);
     const { path } = attachment;
-    const mounts = strayMountTexts(currentAttachments().find((one) => one.path === path) ?? attachment);
+    const mounts = strayMountTexts(attachedPaths().find((one) => one.path === path) ?? attachment);
     const uncollected = unmergedFilesText(path);
     return {
       ...attachment,
       ...(uncollected !== undefined && { uncollected }),
-      state: attachmentState(attachment),
+      state: sharedPathState(attachment),
       newer: unsharedContentDirs(path),
       obstacle,
       mounts,

@@ -77,7 +77,7 @@ export async function readLocalTable(table: string, deadline: Deadline): Promise
 }
 
 /** The settings of this node's xCAT, or its defaults if it does not answer. */
-export function localSite(): Promise<SiteTable> {
+export function localSiteTable(): Promise<SiteTable> {
   return readLocalTable('site', Deadline.in(queryLimitMs)).then(siteOf, () => unknownSite);
 }
 

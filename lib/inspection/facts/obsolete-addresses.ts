@@ -11,7 +11,7 @@ import type { NodeRecord } from '../../xcat/records/node-record';
 import type { Addressing } from '../../xcat/references/addressing';
 import { bootFilePaths, bootFilesText, findBootFiles } from '../../xcat/references/boot-files';
 import { cellTexts } from '../../xcat/references/change';
-import { nodesOf } from '../../xcat/references/defaults';
+import { xcatNodesOf } from '../../xcat/references/defaults';
 import { attributesToReplace, enabledRows, type TableRows } from '../../xcat/references/rows';
 
 interface ActiveSite {
@@ -107,7 +107,7 @@ async function addressesIn(places: readonly string[], deadline: Deadline): Promi
 
 /** The addresses of all interfaces of the defined nodes, and those by which nodes reach their service nodes. */
 function addressesOfNodes(tables: TableRows, addressing: Addressing): Set<string> {
-  const nodes = nodesOf(tables, addressing);
+  const nodes = xcatNodesOf(tables, addressing);
   const names = new Set(nodes.map(({ name }) => shortName(name)));
   const lists = [
     ...enabledRows(tables, 'hosts').map(({ otherinterfaces }) => otherinterfaces),

@@ -8,7 +8,7 @@ import {
   drbdConfiguration,
 } from '../../host/storage/drbd-configuration';
 import type { Deadline } from '../../ocf/deadline';
-import { type Cib, valuesOf } from '../../pacemaker/cib';
+import { type Cib, nvpairValues } from '../../pacemaker/cib';
 import { type Fact, fact, valueIfKnown } from '../fact';
 
 /** A DRBD resource that the group depends on. */
@@ -67,7 +67,7 @@ export function replicationsOf(
 }
 
 function drbdDevices(cib: Cib, { after, device = '' }: PlannedStorage): string[] {
-  const mounted = storagePrimitives(cib, after).map((one) => valuesOf(one, 'instance_attributes').device ?? '');
+  const mounted = storagePrimitives(cib, after).map((one) => nvpairValues(one, 'instance_attributes').device ?? '');
   return [...mounted, device].filter((path) => /^\/dev\/drbd(\d+$|\/by-res\/)/.test(path));
 }
 

@@ -12,11 +12,11 @@ import { attempt, Failure } from '../../ocf/failure';
 import { wordsOf } from '../../ocf/parameters';
 import { forwardersIn, readNamedConf } from '../../services/dns/named-conf';
 import { startedState } from '../../services/started-services';
-import { isEnabled, type SiteTable } from '../../xcat/client';
+import { isRowEnabled, type SiteTable } from '../../xcat/client';
 import { readLocalTable } from './local-xcat';
 
 /** What queries on the active node show. */
-export interface ResolvingFacts {
+export interface DnsQueryFacts {
   readonly domain: string;
   /** The host's resolver gets named's answer for the domain. */
   readonly reachesNamed: boolean;
@@ -30,12 +30,12 @@ export const dnsLoopRemedy =
   "put your site's name servers in its place, in site.forwarders and in named.conf, and run rndc reconfig; or for a dnsmasq, put no-resolv and server= lines into /etc/dnsmasq.conf on both hosts, and restart it";
 
 /** Undefined if no name server at `ip` serves xCAT's domain. @throws Failure `timeout`; Error if the cluster's named fails. */
-export async function resolvingFacts(
+export async function dnsQueryFacts(
   ip: string,
   site: SiteTable,
   held: readonly NicAddress[],
   deadline: Deadline,
-): Promise<ResolvingFacts | undefined> {
+): Promise<DnsQueryFacts | undefined> {
   const { domain } = site;
   const primary = domain && (await primaryServerOf(domain, ip, deadline));
   const unfinished = new Failure('timeout', `the queries for ${domain} did not finish in time`);
@@ -68,7 +68,7 @@ export async function resolvingFacts(
 export async function dnsLoopWarnings(site: SiteTable, keepsNamedConf: boolean, deadline: Deadline): Promise<string[]> {
   if (site.externalDns) return [];
   const rows = keepsNamedConf ? [] : await readLocalTable('site', deadline).catch(() => []);
-  const ofTable = wordsOf(rows.filter(isEnabled).find(({ key }) => key === 'forwarders')?.value);
+  const ofTable = wordsOf(rows.filter(isRowEnabled).find(({ key }) => key === 'forwarders')?.value);
   return (await resolvConfReaders(keepsNamedConf ? forwardersIn(readNamedConf(site)) : ofTable, deadline)).map(
     (forwarder) =>
       `named forwards to the dnsmasq at ${forwarder}, which will find the virtual address in ${resolvFile} and forward back, so queries for outside names can time out; ${dnsLoopRemedy}`,

@@ -1,5 +1,5 @@
 import { shortName } from '../../host/names/hosts-file';
-import { addressesOf } from '../../host/names/resolver';
+import { resolveHosts } from '../../host/names/resolver';
 import { familyOf, sameIp } from '../../host/network/ip-address';
 import { Deadline } from '../../ocf/deadline';
 import { corosyncNodes } from '../../pacemaker/corosync';
@@ -19,7 +19,7 @@ const answerMs = 20_000;
 export async function locateServiceNodes(virtual: readonly string[], deadline: Deadline): Promise<ServiceNode[]> {
   const hosts = corosyncNodes().map(({ name = '' }) => shortName(name));
   const names = (await serviceNodes(deadline)).filter((name) => !hosts.includes(shortName(name)));
-  const nodes = await Promise.all(names.map(async (name) => ({ name, ip: (await addressesOf([name], deadline))[0] })));
+  const nodes = await Promise.all(names.map(async (name) => ({ name, ip: (await resolveHosts([name], deadline))[0] })));
   return nodes.filter(({ ip = '' }) => !virtual.includes(ip));
 }
 
@@ -38,7 +38,7 @@ async function faultAt(ip: string, port: number, virtual: readonly string[]): Pr
       : answer.error;
   const { engine, host = '' } = answer;
   if (engineOf(engine) === 'sqlite') return 'xcatd uses a local SQLite database';
-  const addresses = familyOf(host) ? [host] : await addressesOf([host], deadline);
+  const addresses = familyOf(host) ? [host] : await resolveHosts([host], deadline);
   // A name may be known on the service node only.
   const follows = addresses.length === 0 || addresses.some((one) => virtual.some((other) => sameIp(one, other)));
   return follows ? undefined : `xcatd uses the database at ${host}, which is not a virtual address`;

@@ -12,15 +12,15 @@ import type { Deadline } from '../../ocf/deadline';
 import type { Cib } from '../../pacemaker/cib';
 import { dhcpUnits, wantedDhcp } from '../../services/dhcp/dhcpd';
 import { kea } from '../../services/dhcp/kea';
-import { allSharedPaths, editedExports, nfs } from '../../services/nfs/service';
+import { allSharedPaths, hasEditedExports, nfs } from '../../services/nfs/service';
 import { packageOf } from '../../services/packages';
 import { configuredServices, managedServices } from '../../services/required/managed-services';
 import { installedServices, missingServices } from '../../services/required/required-services';
-import { isStarting, startedState } from '../../services/started-services';
+import { isAnyStartRunning, startedState } from '../../services/started-services';
 import { hasFlushHook } from '../../services/xcatd/flush-hook';
 import { xcatdPsTitles } from '../../services/xcatd/service';
 import { cachingFileSystems, flushUnit } from '../../shared-data/flush';
-import { isEnabled, siteOf } from '../../xcat/client';
+import { isRowEnabled, siteOf } from '../../xcat/client';
 import { unitNames } from '../../xcat/distribution';
 import { NotApplicable } from '../fact';
 import type { Cluster } from './cluster';
@@ -45,9 +45,9 @@ export async function serviceListFacts(
 }
 
 /** What protects recent writes from a power cut. Undefined unless the cluster runs xcatd on this node. */
-export function flushFacts() {
+export function writeFlushFacts() {
   const listeners = findProcesses((title) => title.startsWith(xcatdPsTitles[0]));
-  if (listeners.length === 0 || isStarting() || !startedState.all().some(({ hostsRestored }) => hostsRestored))
+  if (listeners.length === 0 || isAnyStartRunning() || !startedState.all().some(({ hostsRestored }) => hostsRestored))
     return undefined;
   return {
     /** xcatd flushes before it reports a command as done. */
@@ -65,7 +65,7 @@ export async function missingKeaDdns(deadline: Deadline): Promise<string | undef
   if (others.some((unit) => candidates.includes(unit))) return undefined;
   const rows = await readLocalTable('site', deadline);
   const { dhcpBackend, externalDhcp } = siteOf(rows);
-  const usesDdns = rows.filter(isEnabled).some(({ key, value }) => key === 'dnshandler' && value?.includes('ddns'));
+  const usesDdns = rows.filter(isRowEnabled).some(({ key, value }) => key === 'dnshandler' && value?.includes('ddns'));
   if (wantedDhcp(dhcpBackend) !== 'kea' || externalDhcp || !usesDdns)
     throw new NotApplicable('xCAT does not use Kea with DDNS');
   // From the same source as the server: the distribution's packages, or ISC's.
@@ -98,7 +98,7 @@ export function nfsFacts(attachments: readonly SharedPath[]) {
   const places = [...allSharedPaths(), ...attachments.flatMap(({ path, source }) => [path, source])];
   const paths = [...new Set(configuredExports().map(({ path }) => path))];
   const shared = paths.filter((path) => isBelow(path, places));
-  if (nfs.units().length === 0 || (shared.length === 0 && !editedExports())) return undefined;
+  if (nfs.units().length === 0 || (shared.length === 0 && !hasEditedExports())) return undefined;
   return {
     /** The paths in the exports files: those of the shared data, and the host's own. */
     shared,

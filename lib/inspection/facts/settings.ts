@@ -12,8 +12,8 @@ import { parseBoolean, wordsOf } from '../../ocf/parameters';
 import { exemptFromMasking } from '../../ocf/secrets';
 import type { SetupOptions } from '../../options';
 import type { Cib } from '../../pacemaker/cib';
-import { currentAttachments } from '../../xcat/attached-data';
-import { configuredAttachments, type DatabaseEngine, standardPaths } from '../../xcat/layout';
+import { attachedPaths } from '../../xcat/attached-data';
+import { configuredSharedPaths, type DatabaseEngine, standardPaths } from '../../xcat/layout';
 
 /** What the management node is set up with, defaults filled in. */
 export interface Settings {
@@ -63,7 +63,7 @@ function settingsOf(parameters: ReturnType<typeof parametersFor>): Omit<Settings
   const links = valueAt(shareddata, 'links');
   const nic = valueAt(vip, 'nic');
   const netmask = valueAt(vip, 'cidr_netmask');
-  const standing = currentAttachments();
+  const standing = attachedPaths();
   return {
     directory,
     ip: valueAt(vip, 'ip') ?? '',
@@ -73,7 +73,7 @@ function settingsOf(parameters: ReturnType<typeof parametersFor>): Omit<Settings
     database,
     attach: valueAt(shareddata, 'attach') === 'bind' ? 'bind' : 'symlink',
     // Prefer current attachments, which record the file system that they were made from.
-    attachments: configuredAttachments(
+    attachments: configuredSharedPaths(
       directory,
       links === undefined ? standardPaths(database) : [...new Set(wordsOf(links))],
       wordsOf(valueAt(shareddata, 'shares')),

@@ -15,7 +15,7 @@ import { type Scenario, simulate } from '../../pacemaker/scheduler';
 import { queryVotes, type Votes } from '../../pacemaker/votequorum';
 import { type Fact, fact, valueIfKnown } from '../fact';
 import { notSetUpFinding, type PossibleCause, possibleCauses } from '../rules/placement-causes';
-import { isAvailable } from '../rules/replication';
+import { canRunResources } from '../rules/replication';
 import type { Cluster } from './cluster';
 
 /** What the scheduler would do with the management node, as far as it concerns one node. */
@@ -91,7 +91,7 @@ async function outcomesOn(
   ask: (node: string) => Promise<SimulationResult>,
 ) {
   const answers = new Map<string, Fact<SimulationResult>>();
-  for (const node of nodes.filter((name) => isAvailable(cluster, name) && !notSetUpFinding(cluster.cib, name)))
+  for (const node of nodes.filter((name) => canRunResources(cluster, name) && !notSetUpFinding(cluster.cib, name)))
     answers.set(node, await fact(() => ask(node))());
   return (node: string): Fact<SimulationResult> =>
     answers.get(node) ?? { why: `a takeover by ${node} was not simulated` };

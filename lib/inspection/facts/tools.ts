@@ -4,7 +4,7 @@ import type { Deadline } from '../../ocf/deadline';
 import { databaseServers, type ServerEngine } from '../../xcat/database-servers';
 import type { PackageNames } from '../../xcat/distribution';
 import { type DatabaseEngine, databaseEngines } from '../../xcat/layout';
-import { loadForXcatd } from '../../xcat/perl-modules';
+import { loadXcatdModules } from '../../xcat/perl-modules';
 
 /** A program or Perl module of the system that xcatha uses. Of several names one is enough. */
 export interface Tool {
@@ -79,6 +79,6 @@ export function dbiDriver(engine: ServerEngine, word: string | undefined): Tool 
 
 /** Like toolFacts, for a Perl module. @throws Error if Perl does not run. */
 export async function moduleFacts({ names }: Tool, deadline: Deadline): Promise<Record<string, boolean>> {
-  const { loaded } = await loadForXcatd(names, deadline);
+  const { loaded } = await loadXcatdModules(names, deadline);
   return Object.fromEntries(names.map((name) => [name, loaded.includes(name)]));
 }

@@ -2,7 +2,7 @@ import { flowControlReplyIp } from '../../host/network/datagrams';
 import { isIPv4 } from '../../host/network/ip-address';
 import { unitProcesses } from '../../host/programs/unit-processes';
 import type { Deadline } from '../../ocf/deadline';
-import { isEnabled, type Row, siteOf } from '../../xcat/client';
+import { isRowEnabled, type Row, siteOf } from '../../xcat/client';
 import { xcatdUnit } from '../../xcat/layout';
 import { readServerTables } from '../../xcat/references/corrections';
 
@@ -13,7 +13,7 @@ export async function tableFacts(deadline: Deadline) {
   return { ...tables, site: tables.site ?? [], networks: tables.networks ?? [], policy: tables.policy ?? [] };
 }
 
-export type Tables = Awaited<ReturnType<typeof tableFacts>>;
+export type TableFacts = Awaited<ReturnType<typeof tableFacts>>;
 
 /** @throws Error unless xcatd runs on this node, since xCAT's commands would only wait for it. */
 export function requireXcatd(): void {
@@ -24,7 +24,7 @@ const flowControlMs = 3000;
 
 /** The virtual IPv4 addresses at which xcatd answers flow control requests from another address. None unless site.useflowcontrol is on. */
 export async function badFlowControlAddresses(site: readonly Row[], virtual: readonly string[]): Promise<string[]> {
-  if (!site.some((row) => row.key === 'useflowcontrol' && isEnabled(row) && /^(1|yes)$/i.test(row.value ?? '')))
+  if (!site.some((row) => row.key === 'useflowcontrol' && isRowEnabled(row) && /^(1|yes)$/i.test(row.value ?? '')))
     return [];
   const port = siteOf(site).xcatdPort;
   const addresses = virtual.filter(isIPv4);

@@ -1,5 +1,5 @@
 import { tuningProperties } from '../../cluster/configuration/model';
-import { optInCluster, registeredParameters } from '../../cluster/state/group';
+import { optInProblem, registeredParameters } from '../../cluster/state/group';
 import {
   type Finding,
   listText,
@@ -10,8 +10,8 @@ import {
   summaryOf,
   warning,
 } from '../../findings/finding';
-import { onlyIfGone, remedy } from '../../findings/remedy';
-import { startAdvice } from '../../pacemaker/access';
+import { onlyIfNodeGone, remedy } from '../../findings/remedy';
+import { startClusterAdvice } from '../../pacemaker/access';
 import { type Cib, clusterProperty, isBannedFrom, primitives } from '../../pacemaker/cib';
 import { corosyncNodes, missingNodeNames } from '../../pacemaker/corosync';
 import { isSameNode } from '../../pacemaker/fencing/devices';
@@ -28,7 +28,7 @@ import { startObstacles } from './unfinished-setup';
 export const clusterChecks: readonly Check[] = [
   check('cluster-running', 'the cluster answers on this node', ({ cluster, localSet }) => {
     const judged = localSet === undefined ? warning : problem;
-    if (!('known' in cluster)) return judged(summaryOf(messageFor(cluster.failure ?? cluster.why)), startAdvice);
+    if (!('known' in cluster)) return judged(summaryOf(messageFor(cluster.failure ?? cluster.why)), startClusterAdvice);
     if (!cluster.known) return judged('no cluster software here', 'install corosync, pacemaker and crmsh or pcs');
     const { node, situation } = cluster.known;
     return ok(`Pacemaker ${situation.release ?? ''}, this node is ${node}`);
@@ -37,7 +37,7 @@ export const clusterChecks: readonly Check[] = [
   check('cluster-release', 'Pacemaker is 2.1.0 or later', (facts) => {
     const here = valueOrSkip(facts.pacemakerRelease);
     const ofDc = valueIfKnown(facts.cluster)?.situation.release;
-    const found = releaseFinding(here, ofDc);
+    const found = pacemakerReleaseFinding(here, ofDc);
     if (found) return found;
     if (here === undefined && ofDc === undefined) throw new NotApplicable('this node has no Pacemaker');
     return ok(`Pacemaker ${here ?? ofDc}`);
@@ -133,7 +133,7 @@ const databaseTypes = {
  * for Pacemaker. The cluster would restart that service while its data is copied, and later beside the management node.
  */
 export function cibConflicts(cib: Cib, database: keyof typeof databaseTypes, nodes: readonly string[]): Finding[] {
-  const optIn = optInCluster(cib);
+  const optIn = optInProblem(cib);
   if (optIn) return [{ severity: 'problem', ...optIn }];
   const types: readonly string[] = ['xcatd', ...databaseTypes[database]];
   return primitives(cib)
@@ -166,7 +166,7 @@ const features = [
  * Judges the release on this node and that of the Designated Controller, which differ while a cluster is upgraded: the oldest node is
  * elected DC. Either may be unknown, and may have a build suffix, as in 2.0.4-6.el8. Undefined where both are recent enough.
  */
-export function releaseFinding(here: string | undefined, ofDc: string | undefined): Finding | undefined {
+export function pacemakerReleaseFinding(here: string | undefined, ofDc: string | undefined): Finding | undefined {
   const places = [
     ['this node', here],
     ["the cluster's DC", ofDc],
@@ -198,6 +198,6 @@ export function unlistedNodes({ situation }: Pick<Cluster, 'situation'>, corosyn
 export function notInCorosyncFinding(node: string): Finding {
   return problem(
     `${node} is no longer in corosync.conf, but Pacemaker would wait to fence it after a restart of the cluster`,
-    remedy`run ${onlyIfGone(node, `crm_node --force --remove ${node}`)}; if it comes back, restart Pacemaker on each node while that is passive, and repeat it`,
+    remedy`run ${onlyIfNodeGone(node, `crm_node --force --remove ${node}`)}; if it comes back, restart Pacemaker on each node while that is passive, and repeat it`,
   );
 }

@@ -2,19 +2,19 @@ import { dirname } from 'node:path';
 import { retireCommand, staleSharesByNode } from '../../cluster/state/retired';
 import {
   type Finding,
-  listed,
+  itemList,
   listText,
   mergeFindings,
   ok,
   problem,
-  sampleText,
+  shortListText,
   warning,
 } from '../../findings/finding';
 import { remedy } from '../../findings/remedy';
 import { isBelow } from '../../host/files/paths';
 import { shellWord } from '../../host/programs/shell-word';
 import type { HostMentions } from '../../xcat/files/host-mentions';
-import { missingAdvice, missingLines } from '../../xcat/files/missing';
+import { missingAdvice, missingFileLines } from '../../xcat/files/missing';
 import { listingsDirectory } from '../../xcat/layout';
 import type { Manifest } from '../../xcat/records/manifest';
 import { groupedBy } from '../../xcat/references/change';
@@ -24,11 +24,11 @@ import {
   type Check,
   check,
   type Facts,
-  isActive,
   isMountedElsewhere,
-  requireTables,
+  isNodeActive,
   settingsOrSkip,
-  skipIfUnfinished,
+  skipIfSetupUnfinished,
+  skipWithoutTables,
   storageOrSkip,
   wasRemovedElsewhere,
 } from '../queries';
@@ -36,7 +36,7 @@ import { lostStorageAdvice } from './removal';
 import { type SharedLayout, sharePathProblem } from './shareable-paths';
 
 export function killedProcessesText(processes: readonly string[]): string {
-  return `a move may end ${sampleText(processes)}, whose mount namespace keeps the shared disk mounted`;
+  return `a move may end ${shortListText(processes)}, whose mount namespace keeps the shared disk mounted`;
 }
 
 /** Checks that the shared directory holds the right data set, and that it is attached on the active node only. */
@@ -44,7 +44,7 @@ export const dataChecks: readonly Check[] = [
   check('data-set', 'the shared directory holds the data set of this node, with all paths', (facts) => {
     const isRegistered = valueIfKnown(facts.cluster)?.situation.resources.length;
     if (facts.localSet === undefined && isMountedElsewhere(facts) && isRegistered) {
-      skipIfUnfinished(facts);
+      skipIfSetupUnfinished(facts);
       return problem('this node belongs to no data set, and the group may run on it', 'run xcatha-setup here');
     }
     const { manifest } = storageOrSkip(facts);
@@ -56,7 +56,7 @@ export const dataChecks: readonly Check[] = [
       );
     }
     if (manifest) return mergeFindings(setFinding(facts, manifest), contentFinding(facts, manifest));
-    skipIfUnfinished(facts);
+    skipIfSetupUnfinished(facts);
     return problem(`${directory} holds no data set (.xcatha/manifest.json)`, [
       'mount the shared storage there',
       lostStorageAdvice,
@@ -66,7 +66,7 @@ export const dataChecks: readonly Check[] = [
     'data-attached',
     'the paths are attached to the shared directory on the management node, and are local on the passive node',
     (facts) => {
-      const active = isActive(facts);
+      const active = isNodeActive(facts);
       // A path that was never copied is reported by data-set.
       const copied = valueIfKnown(facts.storage)?.manifest?.paths;
       const paths = valueOrSkip(facts.paths).filter(
@@ -150,12 +150,12 @@ export const dataChecks: readonly Check[] = [
     return problem(obstacles.join('; '), 'the management node cannot start on this node until that is fixed');
   }),
   check('data-outside', "the paths in xCAT's tables and links in /install stay within the shared data", (facts) => {
-    requireTables(facts);
+    skipWithoutTables(facts);
     return unsharedPathsFinding(valueOrSkip(facts.outside), settingsOrSkip(facts)) ?? ok('nothing leads elsewhere');
   }),
   check('data-missing', 'the files that images, tables and boot files name exist', (facts) => {
-    requireTables(facts);
-    const lines = missingLines(valueOrSkip(facts.missingFiles));
+    skipWithoutTables(facts);
+    const lines = missingFileLines(valueOrSkip(facts.missingFiles));
     return mergeFindings(
       lines.length === 0 ? ok('none is missing') : warning(lines.join('; '), missingAdvice),
       ...valueOrSkip(facts.unfinishedImages).map(({ name, path }) =>
@@ -204,10 +204,10 @@ function mentionFindings(mentions: UnsharedFacts['mentions']): Finding[] {
   return [
     files.length > 0 &&
       warning(
-        listed('these files name a single host, and are not corrected', files),
+        itemList('these files name a single host, and are not corrected', files),
         'where they mean the management node, enter the virtual address, on the active node after the set-up',
       ),
-    unsearched.length > 0 && warning(`there was no time to search all of ${sampleText(unsearched)}`, byHand),
+    unsearched.length > 0 && warning(`there was no time to search all of ${shortListText(unsearched)}`, byHand),
   ].flatMap((finding) => finding || []);
 }
 

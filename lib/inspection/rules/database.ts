@@ -3,7 +3,7 @@ import { mergeFindings, ok, problem, warning } from '../../findings/finding';
 import { reasonsPage, remedy } from '../../findings/remedy';
 import { sameIp } from '../../host/network/ip-address';
 import { NotApplicable, valueIfKnown, valueOrSkip } from '../fact';
-import { type Check, check, registeredCluster, requireActive, settingsOrSkip, skipIfUnfinished } from '../queries';
+import { type Check, check, registeredCluster, settingsOrSkip, skipIfPassive, skipIfSetupUnfinished } from '../queries';
 import { startObstacle } from './takeover-obstacles';
 
 const dayMs = 24 * 3600_000;
@@ -16,7 +16,7 @@ export const databaseChecks: readonly Check[] = [
     const { database, ip } = settingsOrSkip(facts);
     const { engine, word, host, flaw } = valueOrSkip(facts.cfgloc);
     if (flaw !== undefined) return problem(flaw, 'xcat-db refuses to start until that is corrected');
-    if (engine !== database) skipIfUnfinished(facts);
+    if (engine !== database) skipIfSetupUnfinished(facts);
     const wrongEngine = problem(
       `/etc/xcat/cfgloc says ${word}, the group ${database}`,
       'xcat-db refuses to start: correct the one that is wrong',
@@ -47,7 +47,7 @@ export const databaseChecks: readonly Check[] = [
   }),
   check('database-clients', 'all nodes and service nodes have access to the database', (facts) => {
     if (settingsOrSkip(facts).database === 'sqlite') throw new NotApplicable('SQLite has no server');
-    requireActive(facts);
+    skipIfPassive(facts);
     const out = valueOrSkip(facts.withoutAccess);
     if (out.length === 0) return ok('all have access');
     const advice = 'run xcatha-setup here again: it gives them access';

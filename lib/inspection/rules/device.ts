@@ -3,7 +3,7 @@ import { filesystemId } from '../../cluster/configuration/model';
 import { type Finding, mergeFindings, ok, problem } from '../../findings/finding';
 import { remedy } from '../../findings/remedy';
 import { shellWord } from '../../host/programs/shell-word';
-import { type Cib, filesystemResources, findResource, valuesOf, type XmlElement } from '../../pacemaker/cib';
+import { type Cib, filesystemResources, findResource, nvpairValues, type XmlElement } from '../../pacemaker/cib';
 import { NotApplicable } from '../fact';
 import { check, registeredCluster, settingsOrSkip } from '../queries';
 
@@ -16,7 +16,7 @@ export const deviceCheck = check('group-device', 'the Filesystem resource names 
 
 function deviceFinding(resource: XmlElement): Finding {
   const tagged = taggedDevice(resource);
-  if (!tagged) return ok(`${resource.attributes.id} mounts ${valuesOf(resource, 'instance_attributes').device}`);
+  if (!tagged) return ok(`${resource.attributes.id} mounts ${nvpairValues(resource, 'instance_attributes').device}`);
   return problem(
     `${tagged.text}, so its next start fails`,
     remedy`this restarts the management node: ${{ command: tagged.command }}; where that runs and was set up with --device, running xcatha-setup again does the same`,
@@ -26,7 +26,7 @@ function deviceFinding(resource: XmlElement): Finding {
 /** What is wrong with a Filesystem resource whose device is a tag, and the command that repairs it. Undefined for any other. */
 function taggedDevice(resource: XmlElement): { readonly text: string; readonly command: string } | undefined {
   const { id } = resource.attributes;
-  const { device = '' } = valuesOf(resource, 'instance_attributes');
+  const { device = '' } = nvpairValues(resource, 'instance_attributes');
   if (!isDeviceTag(device)) return undefined;
   const link = devicePathOfTag(device) ?? '/dev/disk/by-uuid/UUID';
   // crm resource param would drop backslashes. crm_resource takes only ASCII, in any locale, unless CHARSET is set.

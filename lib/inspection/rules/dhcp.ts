@@ -5,13 +5,13 @@ import { commandText } from '../../xcat/references/change';
 import { enabledRows } from '../../xcat/references/rows';
 import { type AttributeChange, networkContains } from '../../xcat/tables';
 import { NotApplicable, valueIfKnown, valueOrSkip } from '../fact';
-import { type Facts, requireActive } from '../queries';
+import { type Facts, skipIfPassive } from '../queries';
 
 const setUpAgain = 'run xcatha-setup on this node again';
 
 /** What DHCP tells its clients about the management node. */
 export function dhcpFinding(facts: Facts): Finding {
-  requireActive(facts);
+  skipIfPassive(facts);
   const dhcp = valueOrSkip(facts.dhcp);
   if (!dhcp) throw new NotApplicable('no DHCP server runs on this node');
   const effect = 'after a failover, clients would depend on this host until their leases end';

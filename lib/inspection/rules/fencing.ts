@@ -11,7 +11,7 @@ import {
 import { type Finding, listText, mergeFindings, ok, problem, warning } from '../../findings/finding';
 import { type Remedy, remedy } from '../../findings/remedy';
 import { canonicalIp } from '../../host/network/ip-address';
-import { type Cib, fencingState, findResource, valuesOf } from '../../pacemaker/cib';
+import { type Cib, fencingState, findResource, nvpairValues } from '../../pacemaker/cib';
 import { hasQuorumDevice } from '../../pacemaker/corosync';
 import {
   arbiterId,
@@ -31,7 +31,7 @@ import { NotApplicable, valueIfKnown } from '../fact';
 import { virtualAddressesOf } from '../facts/settings';
 import { type Check, check, clusterOrSkip, type Facts, obstaclesOfCheck, settingsOrSkip } from '../queries';
 import { failedDeviceFinding, powerOnFailureFindings } from './failed-devices';
-import { startupFinding } from './takeover-obstacles';
+import { startupFencingFinding } from './takeover-obstacles';
 
 const risk = 'a node that is cut off may still write to the shared data';
 
@@ -41,7 +41,7 @@ export const fencingChecks: readonly Check[] = [
     const { cib } = clusterOrSkip(facts);
     const { enabled, offBy } = fencingState(cib);
     if (!enabled) return problem(`${offBy}=false`, remedy`${risk}: ${{ setProperty: { name: offBy, value: 'true' } }}`);
-    return startupFinding(cib) ?? ok(`${offBy} is not false`);
+    return startupFencingFinding(cib) ?? ok(`${offBy} is not false`);
   }),
   check('fencing-devices', 'each node has a fencing device', (facts) => {
     const { clusterNodes } = clusterOrSkip(facts);
@@ -276,7 +276,7 @@ function levelAdvice(fencing: Fencing, node: string, device: Device): Remedy {
 /** The addresses of --ping, as the arbiter takes them. */
 function pingParameter(cib: Cib): Device['params'] {
   const resource = findResource(cib, pingId);
-  const addresses = resource && valuesOf(resource, 'instance_attributes').host_list;
+  const addresses = resource && nvpairValues(resource, 'instance_attributes').host_list;
   return addresses ? { ping: addresses.trim().split(/\s+/).join(',') } : {};
 }
 

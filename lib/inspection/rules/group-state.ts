@@ -1,7 +1,7 @@
 import { groupFailures } from '../../cluster/state/failures';
-import { failedActionText, isStarted, whyUnknown } from '../../cluster/state/status';
+import { failedActionText, isStarted, whyStateUnknown } from '../../cluster/state/status';
 import { distinct, type Finding, mergeFindings, ok, problem, warning } from '../../findings/finding';
-import { type Remedy, reasonsPage, remedy, showFailures } from '../../findings/remedy';
+import { crmMonCommand, type Remedy, reasonsPage, remedy } from '../../findings/remedy';
 import { shellWord } from '../../host/programs/shell-word';
 import { commandMark, ellipsis } from '../../ocf/failure';
 import { NotApplicable } from '../fact';
@@ -22,7 +22,7 @@ import { outdatedReplicaFinding } from './replication';
 const commandInReason = new RegExp(`${commandMark}(.*?)(?=; |$)`, 'g');
 
 /** Gives an agent's reason the next step, if it has one. Only the node that wrote the reason has the rest of a command that was cut. */
-export function reasonFinding(reason: string, host = 'the active node'): Finding {
+export function exitReasonFinding(reason: string, host = 'the active node'): Finding {
   const evidence = reason.replace(commandInReason, '');
   const given = Array.from(reason.matchAll(commandInReason), ([, command = '']) => command);
   const commands = distinct(given).map((one) => ({
@@ -47,7 +47,7 @@ export function degradedFindings(facts: Facts): Finding[] {
   if (obstacles.length > 0) return obstacles;
   return groupFailures(clusterOrSkip(facts)).degraded.map(({ resource, node, reason }) => ({
     remedy: `${reasonsPage} explains the id in brackets`,
-    ...reasonFinding(`${resource} on ${node}: ${reason}`, node),
+    ...exitReasonFinding(`${resource} on ${node}: ${reason}`, node),
   }));
 }
 
@@ -65,7 +65,7 @@ export const groupStateChecks: readonly Check[] = [
     const { situation } = cluster;
     if (situation.activeNode !== undefined) return ok(`on ${situation.activeNode}`);
     if (situation.absentNode)
-      return problem(whyUnknown(situation) ?? 'the management node does not run', 'see cluster-in-charge');
+      return problem(whyStateUnknown(situation) ?? 'the management node does not run', 'see cluster-in-charge');
     const places = situation.resources.map(
       ({ id, role, nodes }) => `${id} ${role}${nodes.length > 0 ? ` on ${nodes.join(' and ')}` : ''}`,
     );
@@ -76,7 +76,7 @@ export const groupStateChecks: readonly Check[] = [
         places.join(', '),
         'it is starting or stopping: check again in a minute; xcatha-setup status on that node shows what is being retried',
       );
-    const retry = remedy`see why: ${showFailures}; to try again: ${groupCleanup(cluster)}`;
+    const retry = remedy`see why: ${crmMonCommand}; to try again: ${groupCleanup(cluster)}`;
     const advice = groupFailures(cluster).failed.length > 0 ? 'see group-failures' : retry;
     return problem({ evidence: places.join(', '), effect: 'the management node is incomplete' }, advice);
   }),

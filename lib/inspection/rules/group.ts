@@ -6,7 +6,7 @@ import {
   services,
   shareddata,
 } from '../../cluster/configuration/resources';
-import { bans, movesInEffect, registeredParameters } from '../../cluster/state/group';
+import { groupBans, movesInEffect, registeredParameters } from '../../cluster/state/group';
 import { filesystemsOf } from '../../cluster/state/storage';
 import { type Finding, listText, mergeFindings, ok, problem, warning } from '../../findings/finding';
 import { remedy } from '../../findings/remedy';
@@ -28,7 +28,7 @@ import {
 } from '../queries';
 import { deviceCheck } from './device';
 import { singleNodeWarning } from './nodes';
-import { missingConstraints, operationProblems, orderOf } from './registration';
+import { findMandatoryOrder, missingConstraints, operationProblems } from './registration';
 import { awaitedNodesFinding } from './unfinished-setup';
 
 const resourceNames = resourceDefinitions.map(({ name }) => name);
@@ -102,7 +102,7 @@ export const groupChecks: readonly Check[] = [
     if (told === undefined && mounted.length === 0) throw new NotApplicable('the cluster does not mount the directory');
     if (mounted.some((ids) => ids.includes(groupId))) return ok('the resource is in the group');
     const missing = missingConstraints(cib, groupId);
-    if (missing.length === 0) return ok(`after and with ${orderOf(cib, groupId)?.attributes.first}`);
+    if (missing.length === 0) return ok(`after and with ${findMandatoryOrder(cib, groupId)?.attributes.first}`);
     return problem(
       `${missing.join(' and ')} of ${groupId} and ${told ?? mounted[0]?.[0]}`,
       `the group may start on a node without the data: run xcatha-setup again with --after ${told ?? mounted[0]?.[0]}`,
@@ -143,7 +143,7 @@ export const groupChecks: readonly Check[] = [
 function bansOf(facts: Facts) {
   const { cib, clusterNodes } = registeredCluster(facts);
   const joined = storageOrSkip(facts).records.map(({ node }) => node);
-  const banned = bans(cib).filter(({ node }) => joined.includes(node));
+  const banned = groupBans(cib).filter(({ node }) => joined.includes(node));
   const left = clusterNodes.filter((node) => joined.includes(node) && !banned.some((ban) => ban.node === node));
   return { joined, banned, left };
 }

@@ -1,5 +1,5 @@
 import { type Finding, listText, mergeFindings, ok, problem, warning } from '../../findings/finding';
-import { remedy, undoRun } from '../../findings/remedy';
+import { remedy, rollbackCmd } from '../../findings/remedy';
 import { type SelinuxState, selinuxConfig } from '../../host/selinux';
 import { bytesText } from '../../host/storage/directory';
 import { packageName } from '../../xcat/distribution';
@@ -16,7 +16,7 @@ const lowInodes = 500;
 export type SetupRunFacts = Pick<Facts, 'atWork' | 'unfinished' | 'removing'>;
 
 /** Reports a run of xcatha-setup that is in progress on this node, or was interrupted. Throws if that cannot be determined. */
-export function unfinishedRun({ atWork, unfinished, removing }: SetupRunFacts): Finding | undefined {
+export function setupRunFinding({ atWork, unfinished, removing }: SetupRunFacts): Finding | undefined {
   if (atWork !== undefined) {
     return warning(`xcatha-setup is running on this node (process ${atWork})`, 'wait for it, then check again');
   }
@@ -24,7 +24,7 @@ export function unfinishedRun({ atWork, unfinished, removing }: SetupRunFacts): 
     return problem('a removal on this node was interrupted', remedy`finish it: ${{ command: 'xcatha-setup remove' }}`);
   }
   if (!valueOrSkip(unfinished)) return undefined;
-  const advice = remedy`run it again to continue, or undo it: ${undoRun}`;
+  const advice = remedy`run it again to continue, or undo it: ${rollbackCmd}`;
   return problem('a run of xcatha-setup on this node was interrupted', advice);
 }
 
@@ -34,7 +34,7 @@ export const hostChecks: readonly Check[] = [
     'setup-finished',
     'the last run of xcatha-setup has finished',
     (facts) =>
-      unfinishedRun(facts) ??
+      setupRunFinding(facts) ??
       ok(facts.localSet === undefined ? 'xcatha-setup has not run here' : `set up for data set ${facts.localSet}`),
   ),
   check('agents-installed', 'the four agents are installed', ({ missingAgents }) =>

@@ -4,8 +4,8 @@ import { addressesOfName, namesOfAddress } from '../../host/names/name-service';
 import { sameIp } from '../../host/network/ip-address';
 import { NotApplicable, valueIfKnown, valueOrSkip } from '../fact';
 import type { ResolvConfConflict } from '../facts/network-managers';
-import { dnsLoopRemedy, type ResolvingFacts } from '../facts/resolving';
-import { type Check, check, requireActive, settingsOrSkip } from '../queries';
+import { type DnsQueryFacts, dnsLoopRemedy } from '../facts/resolving';
+import { type Check, check, settingsOrSkip, skipIfPassive } from '../queries';
 import { hostnameProblem } from './node-mismatches';
 
 const restart = remedy`when the whole group may restart, ${{ restart: 'xcat-vip' }}`;
@@ -29,7 +29,7 @@ export const nameChecks: readonly Check[] = [
         return warning(`/etc/hosts ${misread}, so the resolver misses entries`, 'save it as plain text with LF');
       }
       if (lost.length > 0) {
-        requireActive(facts);
+        skipIfPassive(facts);
         const advice = valueIfKnown(facts.resolverObstacle) ? 'see names-resolver' : restart;
         return warning(lost.join('; '), advice);
       }
@@ -61,7 +61,7 @@ export const nameChecks: readonly Check[] = [
   }),
 ];
 
-function resolvingFinding(ip: string, setNameserver: boolean, facts: ResolvingFacts): Finding | undefined {
+function resolvingFinding(ip: string, setNameserver: boolean, facts: DnsQueryFacts): Finding | undefined {
   const { domain, loops, reachesNamed, isGivenToResolved } = facts;
   if (loops.length > 0) {
     return warning(

@@ -2,7 +2,7 @@ import { pingId } from '../../cluster/configuration/model';
 import { fencingGap } from '../../cluster/fencing/gaps';
 import { isStarted, type ResourceStatus } from '../../cluster/state/status';
 import { type Finding, listText, problem, unknown } from '../../findings/finding';
-import { remedy, showFailures } from '../../findings/remedy';
+import { crmMonCommand, remedy } from '../../findings/remedy';
 import type { CrmHandler } from '../../host/storage/drbd-configuration';
 import {
   attributesOfNode,
@@ -128,7 +128,7 @@ function deviceFault(
     return problem(evidence, { deleteConstraint: ids.join(' ') });
   }
   if (after && !after.some((one) => isInstance(one) && isStarted(one))) {
-    const advice = remedy`see why: ${showFailures} ${{ command: 'crm_simulate --live-check --show-scores' }}; after a failure, ${{ cleanup: id }}`;
+    const advice = remedy`see why: ${crmMonCommand} ${{ command: 'crm_simulate --live-check --show-scores' }}; after a failure, ${{ cleanup: id }}`;
     return problem(`fencing of ${lost} may fail: ${id} would be stopped on ${listText(survivors)}`, advice);
   }
   const reachesNothing = (node: string) =>

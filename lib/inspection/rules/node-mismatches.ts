@@ -22,7 +22,7 @@ export function withoutRemovedNodes(
 }
 
 /** Why this node is not in the list of nodes, or why that list cannot be changed to this one: it can only grow. */
-export function nodesProblem(
+export function nodeListProblem(
   node: string,
   nodes: readonly string[] | undefined,
   records: readonly NodeRecord[],
@@ -75,7 +75,7 @@ export function hostnameProblem(
 }
 
 /** These options cannot be changed in place: they are stored in xCAT's tables, in links and in the cluster configuration. */
-export const redoAdvice = 'to change it, first run xcatha-setup remove on each node that is set up';
+export const removeFirstAdvice = 'to change it, first run xcatha-setup remove on each node that is set up';
 
 export const changeAddressAdvice = 'to change it, run xcatha-setup on the active node with --change-address';
 
@@ -84,7 +84,7 @@ export function databaseProblem({ directory, database }: SetupOptions, manifest:
   if (manifest.database === database) return undefined;
   return problem(
     `${directory} holds a ${manifest.database} data set, not ${database}`,
-    `give --database ${manifest.database}; ${redoAdvice}`,
+    `give --database ${manifest.database}; ${removeFirstAdvice}`,
   );
 }
 

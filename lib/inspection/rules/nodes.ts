@@ -7,9 +7,9 @@ import type { NodeRecord } from '../../xcat/records/node-record';
 import { NotApplicable, valueIfKnown, valueOrSkip } from '../fact';
 import { accountDifferences, type Difference, interfaceDifferences, tableInterfaces } from '../facts/node-differences';
 import type { Versions } from '../facts/versions';
-import { type Check, check, clusterOrSkip, type Facts, requireActive, settingsOrSkip, storageOrSkip } from '../queries';
+import { type Check, check, clusterOrSkip, type Facts, settingsOrSkip, skipIfPassive, storageOrSkip } from '../queries';
 import { interfaceFindings } from './dhcp';
-import { changeAddressAdvice, redoAdvice, versionProblems } from './node-mismatches';
+import { changeAddressAdvice, removeFirstAdvice, versionProblems } from './node-mismatches';
 
 /** Compares what the nodes have recorded of themselves on the shared directory. */
 export const nodeChecks: readonly Check[] = [
@@ -33,7 +33,7 @@ export const nodeChecks: readonly Check[] = [
           .map((key) =>
             warning(
               `${record.node}: ${key} ${record[key]}, the group has ${wanted[key]}`,
-              `correct the parameter of the resource; ${key === 'ip' || key === 'hostname' ? changeAddressAdvice : redoAdvice}`,
+              `correct the parameter of the resource; ${key === 'ip' || key === 'hostname' ? changeAddressAdvice : removeFirstAdvice}`,
             ),
           ),
       ]);
@@ -86,7 +86,7 @@ export const nodeChecks: readonly Check[] = [
     ]);
   }),
   check('nodes-interfaces', "the interfaces that xCAT's tables name exist on all nodes", (facts) => {
-    requireActive(facts);
+    skipIfPassive(facts);
     const { ip, hostname } = settingsOrSkip(facts);
     const { site, networks } = valueOrSkip(facts.tables);
     const own = valueOrSkip(facts.addresses).filter((address) => address.ip !== ip);
@@ -118,7 +118,7 @@ export function sameDataSetFinding(facts: Facts): Finding {
 }
 
 /** Whether at least two nodes are set up. */
-export function twoNodesFinding(facts: Facts): Finding {
+export function nodeCountFinding(facts: Facts): Finding {
   const joined = clusterOrSkip(facts).clusterNodes.filter((name) => recordsOf(facts).some(({ node }) => node === name));
   return joined.length > 1 ? ok(listText(joined)) : singleNodeWarning(joined);
 }

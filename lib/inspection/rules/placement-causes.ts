@@ -5,7 +5,7 @@ import { moveConstraints } from '../../cluster/state/group';
 import { failCounts } from '../../cluster/state/history';
 import { bannedByProbe, requiredPrimitiveIds } from '../../cluster/state/probes';
 import { type Finding, listText, problem, warning } from '../../findings/finding';
-import { type Remedy, remedy, showFailures } from '../../findings/remedy';
+import { crmMonCommand, type Remedy, remedy } from '../../findings/remedy';
 import { ReturnCode } from '../../ocf/return-codes';
 import {
   attributesOfNode,
@@ -20,7 +20,7 @@ import {
   propertyEntry,
   type XmlElement,
 } from '../../pacemaker/cib';
-import { withoutInstance } from '../../pacemaker/crm-mon';
+import { withoutCloneSuffix } from '../../pacemaker/crm-mon';
 import type { Cluster } from '../facts/cluster';
 
 // What in a CIB can keep the management node off a node, and how to describe it. Nothing here decides: a suspect is reported only if the
@@ -48,11 +48,11 @@ export function possibleCauses(cluster: Cluster, node: string): PossibleCause[] 
 
 function failures({ cib, situation }: Cluster, node: string): PossibleCause[] {
   const failed = [...failCounts(cib), ...situation.failures.filter(({ code }) => code !== ReturnCode.degraded)].flatMap(
-    (one) => (one.node === node ? [withoutInstance(one.resource)] : []),
+    (one) => (one.node === node ? [withoutCloneSuffix(one.resource)] : []),
   );
   const history = nodeStates(cib, node).flatMap((state) => descendants(state, 'lrm_resource'));
   const recordsOf = (id: string) => [
-    ...history.filter(({ attributes }) => withoutInstance(attributes.id ?? '') === id),
+    ...history.filter(({ attributes }) => withoutCloneSuffix(attributes.id ?? '') === id),
     ...attributesOfNode(cib, node).filter(({ attributes }) => attributes.name?.split(/[#:]/)[0] === `fail-count-${id}`),
   ];
   const essentialFirst = new Set([
@@ -214,7 +214,7 @@ function ties(cib: Cib, node: string): PossibleCause[] {
     const named = [...namedResources(constraint), ...(ticket ? [`the ticket ${ticket}`] : [])];
     const finding = problem(
       `the constraint ${id} between ${listText(named)} cannot be met on ${node}`,
-      remedy`see their state: ${showFailures}; unless that is intended, ${{ deleteConstraint: id }}`,
+      remedy`see their state: ${crmMonCommand}; unless that is intended, ${{ deleteConstraint: id }}`,
     );
     return { elements: [constraint], finding };
   });

@@ -9,7 +9,7 @@ import {
   findResource,
   isFalse,
   nvpairsOf,
-  valuesOf,
+  nvpairValues,
   type XmlElement,
 } from '../../pacemaker/cib';
 
@@ -28,7 +28,7 @@ export function operationProblems(cib: Cib): { readonly resource: string; readon
     const resource = findResource(cib, name);
     if (!resource) return [];
     const operations = enabledOperations(resource);
-    const stall = (durationMs(valuesOf(resource, 'instance_attributes').stall_timeout ?? '') ?? 0) / 1000;
+    const stall = (durationMs(nvpairValues(resource, 'instance_attributes').stall_timeout ?? '') ?? 0) / 1000;
     return actions.flatMap((action) => {
       const isMonitor = action.name === 'monitor';
       if (!isMonitor && action.name !== 'start' && action.name !== 'stop') return [];
@@ -71,7 +71,7 @@ function isOperationFor(operation: XmlElement, { name, depth = 0 }: AdvertisedAc
 const mandatoryScore = /^\+?INFINITY$/;
 
 /** The mandatory order constraint that starts `resource` after `needed`, or after any resource if that is omitted. */
-export function orderOf(cib: Cib, resource: string, needed?: string): XmlElement | undefined {
+export function findMandatoryOrder(cib: Cib, resource: string, needed?: string): XmlElement | undefined {
   return constraints(cib).find(({ name, attributes }) => {
     const { first, kind = 'Mandatory', score = 'INFINITY' } = attributes;
     const isMandatory = kind === 'Mandatory' && mandatoryScore.test(score);
@@ -82,7 +82,7 @@ export function orderOf(cib: Cib, resource: string, needed?: string): XmlElement
 /** Which of the order and colocation constraints between `resource` and `needed` are missing. */
 export function missingConstraints(cib: Cib, resource: string, needed?: string): string[] {
   const isTogether = isColocated(cib, resource, needed);
-  return [...(orderOf(cib, resource, needed) ? [] : ['no order']), ...(isTogether ? [] : ['no colocation'])];
+  return [...(findMandatoryOrder(cib, resource, needed) ? [] : ['no order']), ...(isTogether ? [] : ['no colocation'])];
 }
 
 /** Whether `resource` has a mandatory colocation with `needed`, or with any resource if that is omitted. */

@@ -1,8 +1,8 @@
 import { type DrbdClone, fenceConstraint, isPromoted, promotionScore } from '../../cluster/state/drbd';
-import { bans } from '../../cluster/state/group';
+import { groupBans } from '../../cluster/state/group';
 import type { ResourceStatus } from '../../cluster/state/status';
 import { type Finding, listText, mergeFindings, problem, unknown } from '../../findings/finding';
-import { onlyIf, remedy, showFailures } from '../../findings/remedy';
+import { crmMonCommand, onlyIf, remedy } from '../../findings/remedy';
 import { type DrbdPeer, isInSync } from '../../host/storage/drbd';
 import { isDisabled } from '../../pacemaker/cib';
 import { valueIfKnown } from '../fact';
@@ -50,11 +50,11 @@ export function replicationText(report: ReturnType<typeof replicationReport>): s
 
 /** The nodes that need a copy. */
 export function replicaNodes({ cib, clusterNodes }: Cluster): string[] {
-  return clusterNodes.filter((name) => !bans(cib).some(({ node }) => node === name));
+  return clusterNodes.filter((name) => !groupBans(cib).some(({ node }) => node === name));
 }
 
 /** Whether a node can run resources. */
-export function isAvailable({ situation }: Cluster, node: string): boolean {
+export function canRunResources({ situation }: Cluster, node: string): boolean {
   return situation.nodes.some(({ name, online, standby, unclean }) => name === node && online && !standby && !unclean);
 }
 
@@ -75,7 +75,7 @@ export function outdatedReplicaFinding(cluster: Cluster): Finding | undefined {
 }
 
 function isAlone(cluster: Cluster): boolean {
-  return replicaNodes(cluster).every((node) => node === cluster.node || !isAvailable(cluster, node));
+  return replicaNodes(cluster).every((node) => node === cluster.node || !canRunResources(cluster, node));
 }
 
 function judgeCopy(cluster: Cluster, replication: Replication, node: string): Finding | undefined {
@@ -124,10 +124,10 @@ function stoppedFinding(cluster: Cluster, clone: DrbdClone, node: string): Findi
   if (isDisabled(clone.primitive))
     return problem(`${clone.id} has been stopped by an administrator`, { start: clone.id });
   if (!cluster.situation.mayAct) return problem(evidence, 'Pacemaker starts it once the cluster has quorum');
-  if (!isAvailable(cluster, node)) return problem(evidence, `bring ${node} back online`);
+  if (!canRunResources(cluster, node)) return problem(evidence, `bring ${node} back online`);
   return problem(
     evidence,
-    remedy`unless it is about to start, see why: ${showFailures}; fix that, then ${{ cleanup: clone.id }}`,
+    remedy`unless it is about to start, see why: ${crmMonCommand}; fix that, then ${{ cleanup: clone.id }}`,
   );
 }
 

@@ -1,16 +1,16 @@
-import { type Finding, mergeFindings, ok, sampleText, warning } from '../../findings/finding';
+import { type Finding, mergeFindings, ok, shortListText, warning } from '../../findings/finding';
 import { remedy } from '../../findings/remedy';
 import { commandText, groupedBy } from '../../xcat/references/change';
 import { networksBypassingServiceNodes } from '../../xcat/references/service-nodes';
 import { xcatmasterKeyword } from '../../xcat/tables';
 import { valueOrSkip } from '../fact';
-import { type Check, check, type Facts, requireTables } from '../queries';
+import { type Check, check, type Facts, skipWithoutTables } from '../queries';
 
 export const serviceNodeCheck: Check = check(
   'service-nodes',
   'service nodes use the database at a virtual address, and boot their own nodes',
   (facts) => {
-    requireTables(facts);
+    skipWithoutTables(facts);
     return mergeFindings(answersFinding(facts), ...tftpFindings(facts));
   },
 );
@@ -20,11 +20,11 @@ function answersFinding(facts: Facts): Finding {
   const namesOf = (some: typeof answers): string[] => some.map(({ name }) => name);
   if (answers.length === 0) return ok('none uses the database');
   const failed = answers.filter(({ fault }) => fault !== undefined);
-  if (failed.length === 0) return ok(`xcatd answers on ${sampleText(namesOf(answers))}`);
+  if (failed.length === 0) return ok(`xcatd answers on ${shortListText(namesOf(answers))}`);
   const faults = [...groupedBy(failed, ({ fault = '' }) => fault)];
   const range = namesOf(failed).join(',');
   return warning(
-    faults.map(([fault, nodes]) => `${sampleText(namesOf(nodes))}: ${fault}`).join('; '),
+    faults.map(([fault, nodes]) => `${shortListText(namesOf(nodes))}: ${fault}`).join('; '),
     remedy`check that each is up and has a virtual address as xcatmaster, then run ${{ command: `updatenode ${range} -P servicenode` }} ${{ command: `xdsh ${range} "systemctl restart xcatd"` }}`,
   );
 }

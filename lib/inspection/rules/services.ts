@@ -1,13 +1,13 @@
 import { type Finding, listText, mergeFindings, ok, problem, warning } from '../../findings/finding';
-import { reasonsPage, remedy, savingFirst } from '../../findings/remedy';
+import { reasonsPage, remedy, withBackupFirst } from '../../findings/remedy';
 import { isNfs } from '../../host/storage/mounts';
 import { packagesText } from '../../services/required/required-services';
 import { flushHookFile } from '../../services/xcatd/flush-hook';
 import { flushUnit } from '../../shared-data/flush';
 import { NotApplicable, valueIfKnown, valueOrSkip } from '../fact';
-import { type Check, check, isActive, settingsOrSkip, storageOrSkip } from '../queries';
+import { type Check, check, isNodeActive, settingsOrSkip, storageOrSkip } from '../queries';
 import { dhcpFinding, keaDdnsFinding } from './dhcp';
-import { degradedFindings, reasonFinding } from './group-state';
+import { degradedFindings, exitReasonFinding } from './group-state';
 import { managedActivatorFindings } from './unit-activators';
 
 /** Checks of the management node's services, which only the cluster may start and stop. */
@@ -30,7 +30,7 @@ export const serviceChecks: readonly Check[] = [
     );
   }),
   check('services-running', 'the managed services run on the active node only', (facts) => {
-    if (!isActive(facts)) {
+    if (!isNodeActive(facts)) {
       const units = valueOrSkip(facts.units);
       const running = units.filter((unit) => unit.running).map(({ unit }) => unit);
       if (running.length === 0) return ok(`stopped: ${units.map(({ unit }) => unit).join(', ')}`);
@@ -46,7 +46,7 @@ export const serviceChecks: readonly Check[] = [
     const cluster = valueIfKnown(facts.cluster);
     const reported = cluster ? degradedFindings(facts) : [];
     const findings = wrong.map((reason) => {
-      const { evidence, remedy = `see xcat-services in ${reasonsPage}` } = reasonFinding(reason, cluster?.node);
+      const { evidence, remedy = `see xcat-services in ${reasonsPage}` } = exitReasonFinding(reason, cluster?.node);
       const isReported = reported.some((one) => one.evidence.includes(evidence));
       return { ...problem(evidence, remedy), ...(isReported && { sameAs: 'group-degraded' }) };
     });
@@ -93,7 +93,7 @@ export const serviceSettingChecks: readonly Check[] = [
   check(
     'services-named',
     'BIND does not run as named-chroot or under another unit than named',
-    (facts) => namedVariantFinding(valueOrSkip(facts.namedVariants)) ?? ok('no such unit runs or starts at boot'),
+    (facts) => otherBindUnitFinding(valueOrSkip(facts.namedVariants)) ?? ok('no such unit runs or starts at boot'),
   ),
   check('exports-fsid', 'NFS exports of the shared data have a file system id', (facts) => {
     settingsOrSkip(facts);
@@ -111,7 +111,7 @@ export const serviceSettingChecks: readonly Check[] = [
     if (valueIfKnown(facts.roleServices)?.running.some(({ name }) => name === 'nfs') === false)
       throw new NotApplicable('the cluster does not run the NFS server');
     const { shared, own, missing, isTracked } = nfs;
-    const active = isActive(facts);
+    const active = isNodeActive(facts);
     return mergeFindings(
       ok(active ? listText(shared) : 'the active node has the exports'),
       !active &&
@@ -146,7 +146,7 @@ export const serviceSettingChecks: readonly Check[] = [
 ];
 
 /** `units`: the other units of BIND that are in use. */
-export function namedVariantFinding(units: readonly string[]): Finding | undefined {
+export function otherBindUnitFinding(units: readonly string[]): Finding | undefined {
   if (units.length === 0) return undefined;
   return problem(
     `${listText(units)} is not supported: xCAT and the cluster run BIND as named.service, which needs the same port`,
@@ -154,7 +154,7 @@ export function namedVariantFinding(units: readonly string[]): Finding | undefin
       { command: `systemctl disable --now ${units.join(' ')}` },
       'only if site.bindconf, binddir or bindzones point into the chroot: remove them, and where xcatd runs, save the zones in /root and make them anew, without the records added by hand',
       // Before the first set-up no node is active.
-      savingFirst('/var/named', 'makedns -n', 'systemctl is-active xcatd >/dev/null'),
+      withBackupFirst('/var/named', 'makedns -n', 'systemctl is-active xcatd >/dev/null'),
     ],
   );
 }

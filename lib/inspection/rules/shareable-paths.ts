@@ -1,12 +1,12 @@
 import { absolutePathProblem, isBelow, trimSlash } from '../../host/files/paths';
 import { catalogue } from '../../services/catalogue';
-import { rotationFile } from '../../services/consoles';
+import { logrotateFile } from '../../services/consoles';
 import { type DatabaseEngine, standardPaths } from '../../xcat/layout';
 
 const below = (top: string, names: string): string[] => names.split(' ').map((name) => `${top}/${name}`);
 
 /** What each host needs locally to boot, to allow root logins and to run the cluster. No path inside or above these can be shared. */
-export const hostPaths: readonly string[] = [
+export const unshareablePaths: readonly string[] = [
   ...below('', '.xcatha bin boot dev lib lib32 lib64 proc run sbin sys tmp opt/xcat root/.ssh'),
   ...below('/usr', 'bin sbin lib lib64 libexec share/xcatha share/pacemaker local/lib/xcatha'),
   ...below('/etc', 'passwd shadow group gshadow sudoers pam.d security selinux ssh machine-id fstab exports'),
@@ -42,10 +42,10 @@ export function sharePathProblem(text: string, { directory, database, shares }: 
   const ofServices = Object.values(catalogue).flatMap(({ data }) => [
     ...(data?.directories ?? []),
     // Up to 0.4.0, sharing it was the only way to have it on both hosts.
-    ...(data?.files ?? []).filter((file) => file !== rotationFile),
+    ...(data?.files ?? []).filter((file) => file !== logrotateFile),
   ]);
   return (
-    overlap(hostPaths, 'specific to each host') ??
+    overlap(unshareablePaths, 'specific to each host') ??
     overlap([directory], 'the shared directory') ??
     overlap([...standardPaths(database), ...ofServices, ...shares], 'shared already')
   );

@@ -2,8 +2,8 @@ import { cleanupRemedy, groupId, remedyForResources } from '../../cluster/config
 import { groupFailures } from '../../cluster/state/failures';
 import { disabledResourceIds } from '../../cluster/state/group';
 import type { ClusterStatus, NodeStatus, ResourceStatus } from '../../cluster/state/status';
-import { type Finding, headed, listText, mergeFindings, problem, warning } from '../../findings/finding';
-import { onlyIfGone, reasonsPage, remedy } from '../../findings/remedy';
+import { type Finding, listText, mergeFindings, problem, warning, withHeading } from '../../findings/finding';
+import { onlyIfNodeGone, reasonsPage, remedy } from '../../findings/remedy';
 import { exitReasons, idOfReason, type ReasonId } from '../../ocf/exit-reasons';
 import { type Cib, clusterNodes, clusterProperty, fencingState, isFalse, isTrue } from '../../pacemaker/cib';
 import { corosyncValues } from '../../pacemaker/corosync';
@@ -93,7 +93,9 @@ function placementObstacles(outcome: Fact<SimulationResult>, node: string): Obst
     remedy`see the scores: ${{ command: 'crm_simulate --live-check --show-scores' }}`,
   );
   return (causes.length > 0 ? causes : [unexplained]).map((cause) =>
-    leavesAgain ? { id, ...headed('it would move away again at once', cause), isOverridable: true } : { id, ...cause },
+    leavesAgain
+      ? { id, ...withHeading('it would move away again at once', cause), isOverridable: true }
+      : { id, ...cause },
   );
 }
 
@@ -117,7 +119,7 @@ export function shutdownLockFinding(cib: Cib): Finding | undefined {
 }
 
 /** Whether a node that boots alone may start the group while another node runs it. */
-export function startupFinding(cib: Cib): Finding | undefined {
+export function startupFencingFinding(cib: Cib): Finding | undefined {
   if (!isFalse(clusterProperty(cib, 'startup-fencing'))) return undefined;
   return problem('startup-fencing=false, so a node that boots alone assumes that the other nodes are off', {
     setProperty: { name: 'startup-fencing', value: 'true' },
@@ -193,7 +195,7 @@ function unmanagedFinding({ resources, nodes, maintenanceMode, absentNode }: Clu
 
 /** Whether the state of a node keeps it from running resources. */
 export function nodeFinding(name: string, node: NodeStatus | undefined): Finding | undefined {
-  const confirm = remedy`switch ${name} off by hand, and only when it is certainly off, confirm that: ${onlyIfGone(name, `stonith_admin --confirm ${name}`)}`;
+  const confirm = remedy`switch ${name} off by hand, and only when it is certainly off, confirm that: ${onlyIfNodeGone(name, `stonith_admin --confirm ${name}`)}`;
   if (node?.isUnseen) {
     return problem(
       `${name} has not joined the cluster, and is not known to be off`,

@@ -1,6 +1,6 @@
 import { disabledResourceIds, isBannedEverywhere } from '../../cluster/state/group';
 import { type Finding, listText, problem } from '../../findings/finding';
-import { remedy, undoRun } from '../../findings/remedy';
+import { remedy, rollbackCmd } from '../../findings/remedy';
 import { valueIfKnown } from '../fact';
 import type { Cluster } from '../facts/cluster';
 import { type Facts, isMountedElsewhere } from '../queries';
@@ -8,11 +8,11 @@ import { groupObstacles } from './takeover-obstacles';
 
 // A restore stops the group, and only the restore may start it again.
 
-export type DataFacts = Pick<Facts, 'cluster' | 'role' | 'settings' | 'storage' | 'unfinished'> &
+export type SetupStateFacts = Pick<Facts, 'cluster' | 'role' | 'settings' | 'storage' | 'unfinished'> &
   Partial<Pick<Facts, 'corosync'>>;
 
 /** A data set that cannot start, because its set-up or restore has not finished. */
-export function unfinishedSetupFinding(cluster: Cluster, facts: DataFacts): Finding | undefined {
+export function unfinishedSetupFinding(cluster: Cluster, facts: SetupStateFacts): Finding | undefined {
   const storage = valueIfKnown(facts.storage);
   if (storage?.manifest) return undefined;
   const isStopped = disabledResourceIds(cluster.cib).length > 0;
@@ -20,12 +20,12 @@ export function unfinishedSetupFinding(cluster: Cluster, facts: DataFacts): Find
   if (node === undefined) return undefined;
   return problem(
     `the set-up or restore on ${node} has not finished the data set, so the cluster cannot start it`,
-    remedy`unless it is still running, run the same command there again to continue, or undo it: ${undoRun}`,
+    remedy`unless it is still running, run the same command there again to continue, or undo it: ${rollbackCmd}`,
   );
 }
 
 /** A group that is registered stopped, with the nodes that it waits for as far as this node can tell. */
-export function awaitedNodesFinding({ cib, clusterNodes, node }: Cluster, facts: DataFacts): Finding | undefined {
+export function awaitedNodesFinding({ cib, clusterNodes, node }: Cluster, facts: SetupStateFacts): Finding | undefined {
   if (!isBannedEverywhere(cib)) return undefined;
   const records = valueIfKnown(facts.storage)?.records ?? [];
   const expected = records.find(({ nodes }) => nodes)?.nodes ?? clusterNodes;
@@ -38,7 +38,7 @@ export function awaitedNodesFinding({ cib, clusterNodes, node }: Cluster, facts:
 }
 
 /** The same as groupObstacles, without the advice to start a group that has no complete data. */
-export function startObstacles(cluster: Cluster, facts: DataFacts): Finding[] {
+export function startObstacles(cluster: Cluster, facts: SetupStateFacts): Finding[] {
   const unfinished = unfinishedSetupFinding(cluster, facts);
   const obstacles = groupObstacles(cluster, facts.corosync);
   const waiting = awaitedNodesFinding(cluster, facts);
@@ -46,7 +46,7 @@ export function startObstacles(cluster: Cluster, facts: DataFacts): Finding[] {
   if (unfinished) return [...obstacles.filter(({ id }) => id !== 'group-stopped'), unfinished];
   if (valueIfKnown(facts.storage)?.manifest) return obstacles;
   // A restore on another node has no manifest at first, and this node may not see the storage at all.
-  const wayOn = remedy`if a restore was interrupted on another node, continue it there, or undo it with ${undoRun}`;
+  const wayOn = remedy`if a restore was interrupted on another node, continue it there, or undo it with ${rollbackCmd}`;
   const isEmpty = valueIfKnown(facts.storage) !== undefined && !isMountedElsewhere(facts);
   return obstacles.map((obstacle) => {
     if (obstacle.id !== 'group-stopped') return obstacle;

@@ -1,7 +1,7 @@
-import { listed, listText, ok, warning } from '../../findings/finding';
-import { remedy, savingFirst } from '../../findings/remedy';
+import { itemList, listText, ok, warning } from '../../findings/finding';
+import { remedy, withBackupFirst } from '../../findings/remedy';
 import { NotApplicable, valueOrSkip } from '../fact';
-import { type Check, check, requireActive, settingsOrSkip } from '../queries';
+import { type Check, check, settingsOrSkip, skipIfPassive } from '../queries';
 
 const reinstallCommands = {
   debian: 'apt-get install --reinstall',
@@ -13,20 +13,20 @@ const reinstallCommands = {
 /** What an upgrade of xCAT or of the database server leaves to do. */
 export const upgradeChecks: readonly Check[] = [
   check('upgrade-files', "the files in /install and /tftpboot are not older than xCAT's packages", (facts) => {
-    requireActive(facts);
+    skipIfPassive(facts);
     const { family, total, outdated } = valueOrSkip(facts.packagedFiles);
     if (outdated.length === 0) return ok(`${total} files are current, or were edited later`);
     const packages = [...new Set(outdated.map((file) => file.package))];
     const paths = outdated.map(({ path }) => path);
-    const reinstall = savingFirst('/install/postscripts', `${reinstallCommands[family]} ${packages.join(' ')}`);
+    const reinstall = withBackupFirst('/install/postscripts', `${reinstallCommands[family]} ${packages.join(' ')}`);
     return warning(
-      listed(`older than the installed ${listText(packages)}`, paths),
+      itemList(`older than the installed ${listText(packages)}`, paths),
       remedy`save any that you have edited outside /install/postscripts, then run on this node: ${reinstall}; if you use discovery, also ${{ command: 'mknb ARCH' }}`,
     );
   }),
   check('upgrade-database', "MariaDB's system tables have the version of the server", (facts) => {
     if (settingsOrSkip(facts).database !== 'mariadb') throw new NotApplicable('the database is not MariaDB');
-    requireActive(facts);
+    skipIfPassive(facts);
     const pending = valueOrSkip(facts.mariadbUpgrade);
     if (!pending) return ok('mariadb-upgrade is not needed');
     return warning(

@@ -8,7 +8,7 @@ import { shellWord } from '../../host/programs/shell-word';
 import { sshSocket } from '../../services/ssh';
 import { NotApplicable, valueOrSkip } from '../fact';
 import { virtualAddressesOf } from '../facts/settings';
-import { type Check, check, isActive, settingsOrSkip, skipIfUnfinished } from '../queries';
+import { type Check, check, isNodeActive, settingsOrSkip, skipIfSetupUnfinished } from '../queries';
 
 /** Checks that only the active node has the virtual address, that only the cluster adds or removes it, and that ssh to it works. */
 export const networkChecks: readonly Check[] = [
@@ -16,7 +16,7 @@ export const networkChecks: readonly Check[] = [
     const { ip, nic, prefix } = settingsOrSkip(facts);
     const places = valueOrSkip(facts.addresses).filter((address) => sameIp(address.ip, ip));
     const [place] = places;
-    if (!isActive(facts)) {
+    if (!isNodeActive(facts)) {
       if (!place) return ok(`${ip} is on no interface`);
       const advice = 'two hosts answer for it: remove it here with ip address delete, and find out who added it';
       return problem(ipListText(places), advice);
@@ -48,7 +48,7 @@ export const networkChecks: readonly Check[] = [
     if (links.length === 0) throw new NotApplicable('systemd-networkd does not manage their interfaces');
     const findings = links.map(({ nic, keeps, dropIn, setting }) => {
       if (keeps) return ok(`${nic} has KeepConfiguration`);
-      if (!isActive(facts)) return ok(`xcat-vip sets KeepConfiguration for ${nic} when it starts`);
+      if (!isNodeActive(facts)) return ok(`xcat-vip sets KeepConfiguration for ${nic} when it starts`);
       const command = `mkdir -p ${shellWord(dirname(dropIn))} && printf '[Network]\\n${setting}\\n' > ${shellWord(dropIn)}`;
       return warning(
         `${nic} has no KeepConfiguration, so a restart of systemd-networkd would restart the management node`,
@@ -59,7 +59,7 @@ export const networkChecks: readonly Check[] = [
   }),
   check('vip-ssh', 'ssh to the virtual address gets the same host key on every node', (facts) => {
     const settings = settingsOrSkip(facts);
-    skipIfUnfinished(facts);
+    skipIfSetupUnfinished(facts);
     const ssh = valueOrSkip(facts.ssh);
     if (ssh.state === 'no-sshd') throw new NotApplicable('sshd does not run on this node');
     if (ssh.state === 'masked') throw new NotApplicable(`${sshSocket} is masked`);

@@ -1,26 +1,26 @@
 import {
-  counted,
+  countedList,
   type Finding,
-  listed,
+  itemList,
   listText,
   mergeFindings,
   ok,
   problem,
-  sampleText,
+  shortListText,
   warning,
 } from '../../findings/finding';
-import { reasonsPage, remedy, showFailures } from '../../findings/remedy';
+import { crmMonCommand, reasonsPage, remedy } from '../../findings/remedy';
 import { isIPv4 } from '../../host/network/ip-address';
 import { redact } from '../../ocf/secrets';
 import { engineOf } from '../../xcat/cfgloc';
 import { bootFilesText } from '../../xcat/references/boot-files';
 import { commandText } from '../../xcat/references/change';
-import { corrections, manualFixLines } from '../../xcat/references/corrections';
+import { attributeFixes, manualFixLines } from '../../xcat/references/corrections';
 import { oneHostAdvice, oneHostSettings } from '../../xcat/references/single-host-settings';
 import { type AttributeChange, untrustedNames } from '../../xcat/tables';
 import { valueIfKnown, valueOrSkip } from '../fact';
-import type { Tables } from '../facts/xcat';
-import { type Check, check, type Facts, requireActive, requireTables, settingsOrSkip } from '../queries';
+import type { TableFacts } from '../facts/xcat';
+import { type Check, check, type Facts, settingsOrSkip, skipIfPassive, skipWithoutTables } from '../queries';
 
 /** A finding names only this many rows, since a table may have thousands. */
 const shownRows = 5;
@@ -35,11 +35,11 @@ export const xcatChecks: readonly Check[] = [
     return ok('known' in versions ? `version ${versions.known.xcatVersion}` : versions.why);
   }),
   check('xcatd-answers', 'xcatd answers, on the right database', (facts) => {
-    requireActive(facts);
+    skipIfPassive(facts);
     if (!('known' in facts.xcatd))
       return problem(
         facts.xcatd.why,
-        remedy`see xcat-services in ${reasonsPage}; see what the cluster does: ${showFailures}`,
+        remedy`see xcat-services in ${reasonsPage}; see what the cluster does: ${crmMonCommand}`,
       );
     const { engine, host } = facts.xcatd.known;
     const { database } = settingsOrSkip(facts);
@@ -53,7 +53,7 @@ export const xcatChecks: readonly Check[] = [
     mergeFindings(attributesFinding(facts), uncorrectableFinding(facts), oneHostFinding(facts)),
   ),
   check('boot-files', 'no boot or installation file names a single host', (facts) => {
-    requireTables(facts);
+    skipWithoutTables(facts);
     const files = valueOrSkip(facts.bootFiles);
     if (files.length === 0) return ok('none does');
     return warning(
@@ -62,10 +62,10 @@ export const xcatChecks: readonly Check[] = [
     );
   }),
   check('dead-addresses', 'no table or file names a former address of the management node', (facts) => {
-    requireTables(facts);
+    skipWithoutTables(facts);
     const findings = valueOrSkip(facts.deadAddresses).map(({ ip, namedBy }) =>
       warning(
-        listed(`no host has ${ip}, which is named by`, namedBy, ' '),
+        itemList(`no host has ${ip}, which is named by`, namedBy, ' '),
         remedy`add it with ${{ command: `xcatha-setup --extra-vip ${ip},INTERFACE` }}; to replace it everywhere then: ${{ command: `xcatha-setup retire --extra-vip ${ip}` }}`,
       ),
     );
@@ -99,14 +99,14 @@ export const xcatChecks: readonly Check[] = [
  */
 export function attributesFinding(facts: Facts, only?: (wrong: AttributeChange) => boolean): Finding {
   const { ip } = settingsOrSkip(facts);
-  const all = corrections(tablesOrSkip(facts), valueOrSkip(facts.addressing));
+  const all = attributeFixes(tablesOrSkip(facts), valueOrSkip(facts.addressing));
   const wrong = only ? all.filter((one) => only(one) && (one.table !== 'noderes' || one.found !== '')) : all;
   if (wrong.length === 0) return ok(`${ip}, where xCAT needs it`);
   const isNeeded = ({ table, attribute }: AttributeChange) =>
     table === 'site' || (table === 'networks' && attribute === 'tftpserver');
   const byHand =
     wrong.length > shownRows ? '' : ['for the tables alone:', ...wrong.map((one) => ({ command: commandText(one) }))];
-  const evidence = counted('attributes name a single host, or none', wrong.map(wrongText));
+  const evidence = countedList('attributes name a single host, or none', wrong.map(wrongText));
   return (wrong.some(isNeeded) ? problem : warning)(evidence, [setUpAgain, byHand]);
 }
 
@@ -123,7 +123,7 @@ function uncorrectableFinding(facts: Facts): Finding | undefined {
   const found = manualFixLines(tablesOrSkip(facts), valueOrSkip(facts.addressing));
   if (found.length === 0) return undefined;
   return warning(
-    `${sampleText(found, shownRows)}, in a network without a virtual address`,
+    `${shortListText(found, shownRows)}, in a network without a virtual address`,
     'add one: run xcatha-setup on this node again, with --extra-vip',
   );
 }
@@ -132,7 +132,7 @@ function oneHostFinding(facts: Facts): Finding | undefined {
   const placement = valueIfKnown(facts.placement);
   if (!placement) return undefined;
   const found = oneHostSettings(tablesOrSkip(facts), placement, valueOrSkip(facts.addressing).resolved);
-  return found.length === 0 ? undefined : warning(counted('settings name a single host', found), oneHostAdvice);
+  return found.length === 0 ? undefined : warning(countedList('settings name a single host', found), oneHostAdvice);
 }
 
 /** Like attributesFinding, for one attribute of the site table. If it is correct, the evidence is its value. */
@@ -143,8 +143,8 @@ export function siteFinding(facts: Facts, name: string): Finding {
 }
 
 /** Returns xCAT's tables. @throws NotApplicable unless this node is active; Error if xcatd did not return them. */
-function tablesOrSkip(facts: Facts): Tables {
-  requireActive(facts);
+function tablesOrSkip(facts: Facts): TableFacts {
+  skipIfPassive(facts);
   return valueOrSkip(facts.tables);
 }
 

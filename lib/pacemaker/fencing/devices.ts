@@ -5,8 +5,8 @@ import {
   isBannedFrom,
   isDisabled,
   isTrue,
+  nvpairValues,
   primitives,
-  valuesOf,
 } from '../cib';
 
 /** Used instead of a node name for a device that can fence any node and identifies the target itself, or by pcmk_host_map. */
@@ -67,8 +67,8 @@ export function readDevices(cib: Cib, traits: PropertiesById = {}): Device[] {
     .filter(({ attributes }) => attributes.class === 'stonith')
     .map((element): Device => {
       const { id = '', type = '' } = element.attributes;
-      const params = valuesOf(element, 'instance_attributes');
-      const meta = valuesOf(element, 'meta_attributes');
+      const params = nvpairValues(element, 'instance_attributes');
+      const meta = nvpairValues(element, 'meta_attributes');
       const providesUnfencing = { ...params, ...meta }.provides === 'unfencing';
       const device = newDevice(id, type, params, traits[id] ?? assumedTraits(type, providesUnfencing));
       return {

@@ -19,7 +19,7 @@ export function eventTimeText(event: FencingEvent): string {
 }
 
 /** Whether an event comes from `stonith_admin --confirm`, and not from a device. */
-export function isConfirmation({ by }: FencingEvent): boolean {
+export function isManualFence({ by }: FencingEvent): boolean {
   return by === 'a human';
 }
 

@@ -5,20 +5,20 @@ import { type ClusterState, clusterState } from '../crm-mon';
 // What Pacemaker knows about the fencing of a node. Nothing here throws: a cluster that does not answer proves nothing.
 
 /** Undefined when the cluster does not answer. */
-export function stateIfKnown(deadline: Deadline): Promise<ClusterState | undefined> {
+export function tryClusterState(deadline: Deadline): Promise<ClusterState | undefined> {
   return clusterState([], { deadline: deadline.within(10_000) }).catch(() => undefined);
 }
 
 /** Whether this node is to be fenced although it is online, as after a failed stop. */
 export async function isToBeFenced(): Promise<boolean> {
   const deadline = Deadline.in(5000);
-  const [self, state] = await Promise.all([thisNode({ deadline }).catch(() => undefined), stateIfKnown(deadline)]);
+  const [self, state] = await Promise.all([thisNode({ deadline }).catch(() => undefined), tryClusterState(deadline)]);
   return state?.nodes.some(({ name, isMember, unclean }) => name === self && isMember && unclean) ?? false;
 }
 
 /** Pacemaker goes on monitoring an unmanaged resource, whose administrator may be working on the files of a stopped server. */
 export async function isUnmanaged(resource: string, deadline: Deadline): Promise<boolean> {
-  return (await stateIfKnown(deadline))?.resources.some(({ id, managed }) => id === resource && !managed) ?? false;
+  return (await tryClusterState(deadline))?.resources.some(({ id, managed }) => id === resource && !managed) ?? false;
 }
 
 /** What a cluster with fencing can guarantee about one of its nodes. */
@@ -29,12 +29,12 @@ export type NodeCondition =
   | 'clear';
 
 /** Whether the cluster guarantees `that` for the node. Always false without fencing. */
-export async function clusterConfirms(node: string, that: NodeCondition, deadline: Deadline): Promise<boolean> {
-  const state = await stateIfKnown(deadline);
-  return state !== undefined && stateConfirms(state, node, that);
+export async function confirmNodeCondition(node: string, that: NodeCondition, deadline: Deadline): Promise<boolean> {
+  const state = await tryClusterState(deadline);
+  return state !== undefined && isNodeInCondition(state, node, that);
 }
 
-export function stateConfirms({ fencingEnabled, nodes }: ClusterState, node: string, that: NodeCondition): boolean {
+export function isNodeInCondition({ fencingEnabled, nodes }: ClusterState, node: string, that: NodeCondition): boolean {
   return (
     fencingEnabled && nodes.some((one) => one.name === node && !one.unclean && (that === 'clear' || !one.isMember))
   );

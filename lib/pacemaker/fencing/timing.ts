@@ -14,7 +14,7 @@ export function missingParameters(fencing: Fencing, device: Device): Record<stri
   const wanted = {
     pcmk_off_action: resets ? 'reboot' : undefined,
     pcmk_off_retries: retries,
-    pcmk_off_timeout: neededMs > timeoutMs(fencing, device, 'reboot') ? secondsText(neededMs) : timeout,
+    pcmk_off_timeout: neededMs > deviceTimeoutMs(fencing, device, 'reboot') ? secondsText(neededMs) : timeout,
     pcmk_on_timeout: isSbd(device) ? undefined : timeout,
   };
   return Object.fromEntries(
@@ -30,7 +30,7 @@ export function sbdTimeoutMs({ traits: { msgwaitMs } }: Device): number | undefi
 }
 
 /** How long Pacemaker lets an action of a device take. */
-export function timeoutMs(fencing: Fencing, { params }: Device, action: 'off' | 'reboot'): number {
+export function deviceTimeoutMs(fencing: Fencing, { params }: Device, action: 'off' | 'reboot'): number {
   return durationMs(params[`pcmk_${action}_timeout`] ?? '') ?? fencing.timeoutMs;
 }
 

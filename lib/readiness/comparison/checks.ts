@@ -1,11 +1,11 @@
 import { ageText, type Finding, mergeFindings, ok, reworded, unknown, warning } from '../../findings/finding';
 import { type Remedy, remedy } from '../../findings/remedy';
 import { NotApplicable, valueIfKnown, valueOrSkip } from '../../inspection/fact';
-import { type Check, check, clusterOrSkip, skipIfUnfinished } from '../../inspection/queries';
+import { type Check, check, clusterOrSkip, skipIfSetupUnfinished } from '../../inspection/queries';
 import { clockToleranceSeconds } from '../../inspection/rules/node-mismatches';
 import { globMatcher } from './compared-paths';
-import { comparisons, findingsOf, type HostComparison } from './comparisons';
-import { type Comparison, type ComparisonFacts, type Peer, staleSeconds } from './facts';
+import { comparisons, type HostComparison, runComparisons } from './comparisons';
+import { type ComparisonFacts, type NodeListings, type Peer, staleSeconds } from './facts';
 import type { DetailedFinding } from './file-findings';
 import { pairOf } from './pair';
 import { compareTimer } from './refresh';
@@ -19,7 +19,7 @@ const forTakeover = comparisons.filter(({ weight }) => weight === 'takeover');
 /** Compares what the management node depends on and what does not move with it. */
 export const localStateChecks: readonly Check<ComparisonFacts>[] = [
   check(reportingId, reportingTitle, (facts) => {
-    skipIfUnfinished(facts);
+    skipIfSetupUnfinished(facts);
     const comparison = valueOrSkip(facts.comparison);
     const timer = comparison.timerRuns
       ? ok(`${compareTimer} runs`)
@@ -40,13 +40,13 @@ export const takeoverChecks: readonly Check<ComparisonFacts>[] = [
 ];
 
 /** What keeps the comparison with the active node from being complete, and should pass by itself. `takeoverChecks` report the rest. */
-export function pendingComparison({ own, others }: Comparison, node: string, activeNode: string): string[] {
+export function whyComparisonPending({ own, others }: NodeListings, node: string, activeNode: string): string[] {
   const peer = others.find((one) => one.node === activeNode);
   if (!own || (peer && 'obstacle' in peer)) return [];
   if (!peer) return [`${activeNode} has not listed its files`];
   const pair = pairOf({ ...own, node }, { ...peer.listing, node: activeNode }, activeNode, true);
   if (!pair.scope.tables && !pair.other.isActive) return [`${activeNode} has not read xCAT's tables`];
-  return [...new Set(findingsOf(forTakeover, pair).flatMap(({ pending = [] }) => pending))];
+  return [...new Set(runComparisons(forTakeover, pair).flatMap(({ pending = [] }) => pending))];
 }
 
 /** Why this node cannot be compared with other nodes that report. */

@@ -1,7 +1,7 @@
 import { trimSlash } from '../../host/files/paths';
 import { textLines } from '../../host/files/text-file';
 
-// Everything in /etc, /opt/xcat and `localPaths` is compared, except what is known to belong to one host.
+// Everything in /etc, /opt/xcat and `adminFilePatterns` is compared, except what is known to belong to one host.
 
 /** The site's list of the differences that it intends. */
 export const ignoreFile = '/etc/xcatha.ignore';
@@ -35,7 +35,7 @@ export const serviceConfigPatterns =
   apache2/apache2.conf apache2/httpd.conf apache2/ports.conf apache2/mods-enabled/*.load profile.d/xcat.sh profile.d/xcat.csh`);
 
 /** These two and the rest of /etc are compared for a note. */
-export const localPaths = ['/root/.*', '/root/bin', '/usr/local'];
+export const adminFilePatterns = ['/root/.*', '/root/bin', '/usr/local'];
 export const rootCrontabs = ['/var/spool/cron/root', '/var/spool/cron/*tabs/root'];
 
 /** What differs between two hosts that were installed alike. */

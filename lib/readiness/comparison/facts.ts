@@ -10,10 +10,10 @@ import { type FactQueries, type Facts, queryBuilders } from '../../inspection/qu
 import { Deadline, waitUntil } from '../../ocf/deadline';
 import { nodeAttributes, setAttribute } from '../../pacemaker/node-attributes';
 import { isSetUp } from '../../xcat/records/local-data-set';
-import { comparisons, findingsOf } from './comparisons';
+import { comparisons, runComparisons } from './comparisons';
 import type { Listing } from './listing';
 import { pairOf } from './pair';
-import { compareTimer, currentKey, type Refresh, refreshReport } from './refresh';
+import { compareTimer, type Refresh, refreshReport, reportKey } from './refresh';
 import { nodesWithLegacyReports, type ReadError, readHeaders, readListing } from './report';
 import { readScope, type TableScope } from './scope';
 
@@ -28,7 +28,7 @@ export type Peer =
   | { readonly node: string; readonly at: number; readonly listing: Listing }
   | { readonly node: string; readonly obstacle: ReadError | 'damaged' };
 
-export interface Comparison {
+export interface NodeListings {
   /** This node's listing, as of now. Undefined if it has no key. */
   readonly own: Listing | undefined;
   readonly others: readonly Peer[];
@@ -58,13 +58,13 @@ export function comparisonFactQueries(site: FactQueries, deadline: Deadline) {
  * Lists this node now. Before a difference is reported, the other node is asked for a new listing, because the administrator may have just
  * changed both. That wait has its own time limit.
  */
-async function freshComparison(cluster: Cluster | undefined, tables: TableScope | undefined): Promise<Comparison> {
+async function freshComparison(cluster: Cluster | undefined, tables: TableScope | undefined): Promise<NodeListings> {
   if (!cluster) throw new NotApplicable('the nodes report through the cluster, which does not answer');
   const limit = () => Deadline.in(30_000);
   const timerRuns = await isActive(compareTimer, limit());
-  const compare = async (): Promise<Comparison> => ({
+  const compare = async (): Promise<NodeListings> => ({
     own: await ownListing({ isFromCheck: true, tables }, Deadline.in(answerMs)),
-    others: await readPeers(cluster, currentKey(), limit()),
+    others: await readPeers(cluster, reportKey(), limit()),
     timerRuns,
   });
   const first = await compare();
@@ -73,7 +73,7 @@ async function freshComparison(cluster: Cluster | undefined, tables: TableScope 
   const demand = randomUUID().slice(0, 8);
   await setAttribute(nodeAttributes.listingDemand, demand);
   const haveAnswered = async () => {
-    const heads = await readHeaders(currentKey(), limit());
+    const heads = await readHeaders(reportKey(), limit());
     return awaited
       .map((node) => heads.get(node))
       .every((head) => typeof head !== 'object' || head.demands.includes(demand));
@@ -86,15 +86,15 @@ function isWorthAsking({ node, situation }: Cluster, own: Listing | undefined, p
   if ('obstacle' in peer) return peer.obstacle === 'damaged';
   if (!own || Math.abs(Date.now() / 1000 - peer.at) >= staleSeconds) return false;
   const pair = pairOf({ ...own, node }, { ...peer.listing, node: peer.node }, situation.activeNode);
-  return findingsOf(comparisons, pair).some(
+  return runComparisons(comparisons, pair).some(
     ({ severity, pending = [] }) => pending.length > 0 || severity === 'warning' || severity === 'unknown',
   );
 }
 
 /** Like freshComparison, for the readiness test. The active node has listed itself before it answered. */
-export async function publishedComparison(cluster: Cluster, deadline: Deadline): Promise<Comparison> {
+export async function publishedComparison(cluster: Cluster, deadline: Deadline): Promise<NodeListings> {
   const own = await refreshReport({}, deadline);
-  return { own, others: await readPeers(cluster, currentKey(), deadline), timerRuns: true };
+  return { own, others: await readPeers(cluster, reportKey(), deadline), timerRuns: true };
 }
 
 /** The reports of the other nodes. */

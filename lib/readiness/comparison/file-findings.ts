@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
-import { counted, type Finding, mergeFindings, ok, sampleText, unknown, warning } from '../../findings/finding';
+import { countedList, type Finding, mergeFindings, ok, shortListText, unknown, warning } from '../../findings/finding';
 import { remedy } from '../../findings/remedy';
 import { hashLimitMiB } from '../../host/files/fingerprint';
 import { NotApplicable } from '../../inspection/fact';
@@ -8,7 +8,7 @@ import { groupedBy } from '../../xcat/references/change';
 import { globMatcher, ignoreFile, isLoadedByService, xcatRoot } from './compared-paths';
 import { directoryRemedies, fileRemedies, nonCopyRemedy } from './file-remedies';
 import { type SectionName, sharedStorageMarker } from './listing';
-import { type Comparison, compareSection, type Difference, ignoreAdvice, isComplete, type Pair } from './pair';
+import { compareSection, type Difference, ignoreAdvice, isComplete, type Pair, type SectionDiff } from './pair';
 import { configuredScopePaths, type Scope } from './scope';
 
 /** A finding that names only some of the differences has a line for each in `details`. */
@@ -109,7 +109,7 @@ function fromTables(
   section: SectionName,
   partOf: (scope: Scope) => readonly string[],
   isMeant?: (name: string) => boolean,
-): Comparison {
+): SectionDiff {
   const { own, other, scope } = pair;
   const nothing = { count: 0, bySize: 0, differences: [], directories: [], gaps: [], pending: [] };
   if (!scope.tables) {
@@ -129,7 +129,7 @@ const gapAdvice = remedy`if this lasts, see ${{ command: 'journalctl -u xcatha-c
 
 function filesFinding(
   pair: Pair,
-  parts: readonly Comparison[],
+  parts: readonly SectionDiff[],
   { afterFailover, now, advice }: Effects,
 ): DetailedFinding {
   const { own, other, activeNode, isForTakeover } = pair;
@@ -168,7 +168,10 @@ function filesFinding(
     ...(isForTakeover && choices.length > 0 ? ['xcatha-setup check gives the commands'] : choices),
     ignoreAdvice,
   ];
-  const found = warning({ ...counted(`files differ from ${other.node}`, texts), effect: effects.join('; ') }, steps);
+  const found = warning(
+    { ...countedList(`files differ from ${other.node}`, texts), effect: effects.join('; ') },
+    steps,
+  );
   return { ...mergeFindings(found, ...uncompared), pending };
 }
 
@@ -209,9 +212,9 @@ export function otherFileFinding(pair: Pair): DetailedFinding {
   const gaps = new Set([rest, local, packages].flatMap((one) => [...one.gaps, ...one.pending]));
   const parts = [
     ...differenceNotes(pair, differences, 'files'),
-    ...(modes.length > 0 ? [sampleText(modes, namedLimit.note)] : []),
+    ...(modes.length > 0 ? [shortListText(modes, namedLimit.note)] : []),
     ...differenceNotes(pair, packages.differences, 'packages'),
-    ...(unmatched.length > 0 ? [`lines of ${ignoreFile} that match nothing: ${sampleText(unmatched)}`] : []),
+    ...(unmatched.length > 0 ? [`lines of ${ignoreFile} that match nothing: ${shortListText(unmatched)}`] : []),
     ...[...gaps].map((gap) => `not all were compared: ${gap}`),
   ];
   if (parts.length === 0)
@@ -238,7 +241,7 @@ function differenceNotes({ own, other }: Pair, all: readonly Difference[], what:
   };
   return Object.entries(byHeading).flatMap(([heading, some]) => {
     const names = byDirectory(some.map(({ name }) => nameText(name)));
-    return names.length > 0 ? `${what} ${heading}: ${sampleText(names, namedLimit.note)}` : [];
+    return names.length > 0 ? `${what} ${heading}: ${shortListText(names, namedLimit.note)}` : [];
   });
 }
 

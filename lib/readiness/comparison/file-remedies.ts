@@ -2,14 +2,14 @@ import { nodeNameCondition, onlyIf, onlyOnNode, type Remedy, remedy } from '../.
 import type { Fingerprint } from '../../host/files/fingerprint';
 import { shellWord } from '../../host/programs/shell-word';
 import { isAccountFile, isOnHostOnlyList } from './compared-paths';
-import { exportPrefix, type Host, sharedStorageMarker } from './listing';
+import { exportPrefix, type HostListing, sharedStorageMarker } from './listing';
 import type { Difference, Pair } from './pair';
 
 // A digest and a time do not tell which host is right, so the administrator gets both choices. A command may be pasted much later, or on
 // the other host. It therefore acts only on its node, and only while both hosts are as they were compared.
 
 /** A host, with what it has of a file. */
-interface Side extends Host {
+interface Side extends HostListing {
   readonly entry: Fingerprint | undefined;
 }
 
@@ -89,7 +89,7 @@ function fileTest(file: string, entry: Fingerprint | undefined): string {
 export function directoryRemedies({ own, other }: Pair, { name, here, there }: Difference<number>): Remedy[] {
   if (unprintable.test(name)) return [];
   const directory = shellWord(name);
-  const choice = (at: Host, mode: number | undefined, model: Host, wanted: number | undefined) => {
+  const choice = (at: HostListing, mode: number | undefined, model: HostListing, wanted: number | undefined) => {
     const test =
       mode === undefined ? fileTest(directory, undefined) : `stat -Lc %a ${directory} | grep -qx ${mode.toString(8)}`;
     const command = wanted === undefined ? 'rmdir' : `install -d -m ${wanted.toString(8).padStart(5, '0')}`;
@@ -99,11 +99,11 @@ export function directoryRemedies({ own, other }: Pair, { name, here, there }: D
 }
 
 /** `-n` keeps ssh from reading the next lines that were pasted. */
-function over({ node }: Host, command: string): string {
+function over({ node }: HostListing, command: string): string {
   return `ssh -n ${shellWord(node)} ${shellWord(command)}`;
 }
 
-function ifUnchanged({ node }: Host, test: string, command: string, ...more: readonly string[]): Remedy {
+function ifUnchanged({ node }: HostListing, test: string, command: string, ...more: readonly string[]): Remedy {
   const otherwise = `this is for ${node}, and for the state that was compared`;
   return { ...onlyIf([nodeNameCondition(node), test, ...more].join(' && '), command, otherwise), host: node };
 }

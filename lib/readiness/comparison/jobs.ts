@@ -2,7 +2,7 @@ import { basename, join, resolve } from 'node:path';
 import { isBelow } from '../../host/files/paths';
 import { textLines } from '../../host/files/text-file';
 import { xcatRoot } from './compared-paths';
-import { type Edit, isActiveFlag, readSchedules, type ScheduleEntry, withoutComments } from './schedules';
+import { isActiveFlag, readSchedules, type ScheduleEdit, type ScheduleEntry, withoutComments } from './schedules';
 import type { TrackedFiles } from './tracked-files';
 
 /** What a scheduled job does, as a host reports it. */
@@ -16,7 +16,7 @@ export interface Job extends Pick<ScheduleEntry, 'file' | 'place' | 'line'> {
   /** What it would also do on a passive node, and should not. */
   readonly does?: string | undefined;
   /** Undefined if it runs on the active node only. */
-  readonly guarding?: Edit | undefined;
+  readonly guarding?: ScheduleEdit | undefined;
 }
 
 export interface JobSearch {

@@ -58,7 +58,7 @@ export interface Listing {
   readonly ownCopy?: PassiveWrites | undefined;
 }
 
-export interface Host extends Listing {
+export interface HostListing extends Listing {
   readonly node: string;
 }
 

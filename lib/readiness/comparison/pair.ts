@@ -1,13 +1,13 @@
 import type { Fingerprint, Fingerprints } from '../../host/files/fingerprint';
 import { parentsOf } from '../../host/files/paths';
 import { globMatcher, ignoreFile, isAccountFile, isOnHostOnlyList } from './compared-paths';
-import type { Host, Sections } from './listing';
+import type { HostListing, Sections } from './listing';
 import type { Scope } from './scope';
 
 /** Two hosts that are compared. */
 export interface Pair {
-  readonly own: Host;
-  readonly other: Host;
+  readonly own: HostListing;
+  readonly other: HostListing;
   readonly activeNode: string | undefined;
   /** That of the active node. */
   readonly scope: Scope;
@@ -19,7 +19,12 @@ export interface Pair {
 
 export const ignoreAdvice = `if the difference is intended, list it in ${ignoreFile}`;
 
-export function pairOf(own: Host, other: Host, activeNode: string | undefined, isForTakeover = false): Pair {
+export function pairOf(
+  own: HostListing,
+  other: HostListing,
+  activeNode: string | undefined,
+  isForTakeover = false,
+): Pair {
   const { scope } = [own, other].find(({ isActive }) => isActive) ?? own;
   const ignored = [own, other].flatMap((host) => [...host.ignored, ...(host.ignoredByOthers ?? [])]);
   const isExempt = globMatcher([...scope.following, ...ignored]);
@@ -33,7 +38,7 @@ export interface Difference<T = Fingerprint> {
   readonly there: T | undefined;
 }
 
-export interface Comparison {
+export interface SectionDiff {
   readonly count: number;
   /** How many of these count only by their size. */
   readonly bySize: number;
@@ -50,7 +55,7 @@ export function compareSection(
   { own, other, isExempt }: Pair,
   section: keyof Sections,
   isMeant: (name: string) => boolean = () => true,
-): Comparison {
+): SectionDiff {
   const unlisted: Fingerprints = { files: {}, gap: 'an earlier release of xcatha lists fewer files' };
   const [mine, theirs] = [own.sections[section] ?? unlisted, other.sections[section] ?? unlisted];
   const onlyThere = Object.keys(theirs.files).filter((name) => !entryOf(mine, name));

@@ -10,8 +10,8 @@ import { readMounts } from '../../host/storage/mounts';
 import { xcatPackageFiles } from '../../inspection/facts/packaged-files';
 import type { Deadline } from '../../ocf/deadline';
 import { attempt, errnoOf } from '../../ocf/failure';
-import { usedDataSet } from '../../xcat/attached-data';
-import { loadCached, saveState, stateDirectory } from '../cache';
+import { dataSetInUse } from '../../xcat/attached-data';
+import { loadCached, saveCached, stateDirectory } from '../cache';
 import { globMatcher } from './compared-paths';
 import type { PassiveWrites } from './listing';
 import { type CachedResult, cacheResult } from './tracked-files';
@@ -57,7 +57,7 @@ export async function findPassiveWrites(
   given: PassiveWritesSearch,
   deadline: Deadline,
 ): Promise<PassiveWrites | undefined> {
-  if (usedDataSet()) return undefined;
+  if (dataSetInUse()) return undefined;
   const kept = (jsonValue(readLocalFile(sinceFile)) ?? {}) as PassiveWritesSearch['since'];
   const since = Object.fromEntries(Object.entries(given.since).map(([path, time]) => [path, kept[path] ?? time]));
   const search = { ...given, since };
@@ -74,7 +74,7 @@ export async function findPassiveWrites(
   const found = new Set(former.found.filter((path) => isCurrent(path) && attempt(() => lstatSync(path))));
   const packaged = new Set(written.length + found.size > 0 ? await packagedPaths(deadline) : []);
   // A takeover has begun, and the search may have seen the shared data.
-  if (usedDataSet()) return undefined;
+  if (dataSetInUse()) return undefined;
   for (const path of written) found.add(path);
   for (const path of packaged) found.delete(path);
   const progress: Progress = {
@@ -86,7 +86,7 @@ export async function findPassiveWrites(
         ? `the list ends at the limit of ${foundLimit} files`
         : (gap ?? (isNewPass ? undefined : former.gap)),
   };
-  await saveState('own-copy', progress);
+  await saveCached('own-copy', progress);
   if (progress.found.join() !== former.found.join()) await replaceFile(writtenFiles, progress.found.join('\0'), 0o600);
   const { found: files, isSearched } = progress;
   const isKept = Object.keys(kept).length > 0;
@@ -107,7 +107,7 @@ async function packagedPaths(deadline: Deadline): Promise<string[]> {
     for (const path of packageDatabases) inputs.watch(path);
     return (await xcatPackageFiles(deadline)).map(({ path }) => path);
   });
-  if (current !== former) await saveState('packaged', current);
+  if (current !== former) await saveCached('packaged', current);
   return current.value;
 }
 

@@ -3,7 +3,7 @@ import { remedyText } from '../../findings/remedy';
 import { Deadline } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';
 import { obstacleFindings } from './checks';
-import { comparisons, findingsOf } from './comparisons';
+import { comparisons, runComparisons } from './comparisons';
 import { readPeers } from './facts';
 import { pairOf } from './pair';
 import { clusterKey, sharedDataKey } from './report';
@@ -45,7 +45,7 @@ export async function comparisonForPlan(host: Newcomer): Promise<WarningsAndNote
     const { scope, ignored: ignoredByOthers } = peer.listing;
     const { listing } = await scanHost({ isActive: false, scope, ignoredByOthers }, key, {}, deadline);
     const pair = pairOf({ ...listing, node: host.node }, { ...peer.listing, node: peer.node }, peer.node);
-    const findings = findingsOf(comparisons, pair).filter(
+    const findings = runComparisons(comparisons, pair).filter(
       ({ remedy = '', pending = [] }) => pending.length > 0 || remedyText(remedy) !== '',
     );
     const unread = pair.scope.tables ? [] : [`what xCAT's tables name is not compared yet: ${later}`];

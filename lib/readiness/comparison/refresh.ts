@@ -14,13 +14,13 @@ import { queryCib } from '../../pacemaker/access';
 import { nodeAttributes, readAttribute } from '../../pacemaker/node-attributes';
 import { startedState } from '../../services/started-services';
 import { virtualAddressesHere } from '../../vip/state';
-import { currentAttachments, isStorageResponsive, usedDataSet } from '../../xcat/attached-data';
+import { attachedPaths, dataSetInUse, isStorageResponsive } from '../../xcat/attached-data';
 import { readTable } from '../../xcat/client';
 import { readFileTables } from '../../xcat/files/table-files';
-import { attachmentsOf, bootFileDirs, databaseEngines, standardPaths, xcatdUnit } from '../../xcat/layout';
+import { bootFileDirs, databaseEngines, sharedPathsOf, standardPaths, xcatdUnit } from '../../xcat/layout';
 import { hasListing } from '../../xcat/records/listings';
 import { isSetUp } from '../../xcat/records/local-data-set';
-import { loadCached, saveState, stateDirectory } from '../cache';
+import { loadCached, saveCached, stateDirectory } from '../cache';
 import { withdrawReadiness } from '../messages';
 import { globMatcher } from './compared-paths';
 import { hasUnreadFiles, type Listing, type PassiveWrites } from './listing';
@@ -84,7 +84,7 @@ export async function refreshReport(demand?: Refresh, latest = Deadline.in(limit
 }
 
 /** The key of this node's report, once `refreshReport` has run. */
-export function currentKey(): Buffer | undefined {
+export function reportKey(): Buffer | undefined {
   const saved = loadCached<string>('key');
   return clusterKey() ?? (saved ? Buffer.from(saved, 'base64') : undefined);
 }
@@ -131,7 +131,7 @@ async function refresh(demand: Refresh | undefined, deadline: Deadline): Promise
   await publish(listing, head, published && { ...published, node }, key, deadline);
   const { user, system } = process.cpuUsage(began);
   const pause = hasUnreadFiles(listing) ? 0 : Math.min(((user + system) / 1e6) * pauseFactor, periodSeconds.confirm);
-  await saveState('comparison', {
+  await saveCached('comparison', {
     ...state,
     ...{ scope, ignored, ignoredByOthers, ownCopy },
     measurementDue: uptimeSeconds() + pause,
@@ -141,12 +141,12 @@ async function refresh(demand: Refresh | undefined, deadline: Deadline): Promise
 
 /** A key from the shared data is kept, and read again only if it does not fit a head. */
 async function keyAndHeads(deadline: Deadline): Promise<{ key: Buffer | undefined; heads: Map<string, Header> }> {
-  let key = currentKey();
+  let key = reportKey();
   let heads = await readHeaders(key, deadline);
   if (!clusterKey() && (!key || [...heads.values()].includes('other-key'))) {
-    const directory = usedDataSet()?.directory ?? Journal.read()?.options.directory;
+    const directory = dataSetInUse()?.directory ?? Journal.read()?.options.directory;
     key = (directory === undefined ? undefined : await sharedDataKey(directory, deadline)) ?? key;
-    if (key) await saveState('key', key.toString('base64'));
+    if (key) await saveCached('key', key.toString('base64'));
     heads = await readHeaders(key, deadline);
   }
   return {
@@ -165,7 +165,7 @@ function firstState(): State {
 function isServing(): boolean {
   const hasStarted =
     startedState.all().some(({ hostsRestored }) => hostsRestored) && unitProcesses(xcatdUnit).length > 0;
-  return hasStarted && usedDataSet() !== undefined;
+  return hasStarted && dataSetInUse() !== undefined;
 }
 
 function lastSetUp(): number {
@@ -192,8 +192,8 @@ async function withOwnScope(state: State, demand: Refresh | undefined, deadline:
   return {
     ...state,
     scope: {
-      directory: usedDataSet()?.directory,
-      shared: currentAttachments().map(({ path }) => path),
+      directory: dataSetInUse()?.directory,
+      shared: attachedPaths().map(({ path }) => path),
       following: scope.following,
       setUpAt: Math.max(scope.setUpAt, lastSetUp()),
       tables: tables ?? scope.tables,
@@ -207,7 +207,7 @@ async function withOwnScope(state: State, demand: Refresh | undefined, deadline:
 }
 
 async function ifReadable<T>(read: (directory: string) => Promise<T>): Promise<T | undefined> {
-  const directory = usedDataSet()?.directory;
+  const directory = dataSetInUse()?.directory;
   return directory !== undefined && (await isStorageResponsive()) ? read(directory).catch(() => undefined) : undefined;
 }
 
@@ -228,7 +228,7 @@ async function listHost(given: ScanRequest, key: Buffer, deadline: Deadline): Pr
   const keyId = keyedDigest({}, key);
   const saved = loadCached<ScanCache & { readonly keyId: string }>('digests');
   const { listing, memory } = await scanHost(given, key, saved?.keyId === keyId ? saved : {}, deadline);
-  if (memory) await saveState('digests', { ...memory, keyId });
+  if (memory) await saveCached('digests', { ...memory, keyId });
   return listing;
 }
 
@@ -241,7 +241,7 @@ function watchedPaths({ shared, setUpAt }: Scope): Record<string, number> {
   const here = lastSetUp();
   // The set-up collects what is written to a path that it still has a listing of. A crash leaves links to the shared data.
   const paths = [...bootFileDirs, ...shares].filter((path) => !hasListing(path));
-  const own = detachedPaths(attachmentsOf(journal.options.directory, paths));
+  const own = detachedPaths(sharedPathsOf(journal.options.directory, paths));
   return Object.fromEntries(own.map(({ path }) => [path, shares.includes(path) ? Math.max(here, setUpAt) : here]));
 }
 
@@ -266,7 +266,7 @@ async function publish(
 /** Ends the comparison on a node that leaves the pair. Throws system errors. */
 export async function stopComparing(deadline: Deadline): Promise<void> {
   await stopTrigger(compareTimer, deadline);
-  await withdrawReport(currentKey(), deadline);
+  await withdrawReport(reportKey(), deadline);
   resetPassiveWrites();
   await withdrawReadiness(deadline);
   rmSync(stateDirectory, { recursive: true, force: true });

@@ -23,11 +23,11 @@ import { virtualAddressesHere } from '../../vip/state';
 import { homeDirectories } from '../../xcat/files/users';
 import { versionFile, versionIn } from '../../xcat/layout';
 import {
+  adminFilePatterns,
   globMatcher,
   ignoredPatterns,
   ignoreFile,
   isHostSpecific,
-  localPaths,
   rootCrontabs,
   serviceConfiguration,
   stripCommentsAndSpace,
@@ -199,7 +199,7 @@ async function listFiles(
       printer.list({ patterns: rootCrontabs, isLeftOut, essence: stripCommentsAndSpace }),
     ),
     local: joined(
-      printer.list({ patterns: localPaths, isLeftOut: isOwn, keepsLink }),
+      printer.list({ patterns: adminFilePatterns, isLeftOut: isOwn, keepsLink }),
       furtherRootKeys(printer, skipped),
     ),
   };

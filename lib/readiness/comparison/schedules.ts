@@ -15,7 +15,7 @@ const siteUnits = '/etc/systemd/system';
 export const redactionMarker = '...';
 
 /** A line to write, and where. It may have an `omission`. */
-export interface Edit {
+export interface ScheduleEdit {
   readonly where: string;
   readonly line: string;
 }
@@ -34,7 +34,7 @@ export interface ScheduleEntry {
   /** A crontab's line, which may have an `omission`. */
   readonly line?: string | undefined;
   /** What makes it run on the active node only. */
-  readonly guarding: Edit;
+  readonly guarding: ScheduleEdit;
 }
 
 /** Never throws. */

@@ -6,8 +6,8 @@ import { networkContains, withoutPrefix } from '../../host/network/routes';
 import { sharedStorage } from '../../host/storage/storage';
 import { hostFiles, pathsThatFailOver } from '../../inspection/facts/unshared-paths';
 import type { Deadline } from '../../ocf/deadline';
-import { type Cib, primitives, valuesOf } from '../../pacemaker/cib';
-import { currentAttachments } from '../../xcat/attached-data';
+import { type Cib, nvpairValues, primitives } from '../../pacemaker/cib';
+import { attachedPaths } from '../../xcat/attached-data';
 import { readTable } from '../../xcat/client';
 import { synclistSources } from '../../xcat/files/synclist';
 import { policyUsers } from '../../xcat/files/users';
@@ -71,7 +71,7 @@ export async function readScope(known: TableRows, request: ScopeRequest, deadlin
     sources.push(path, ...synclistSources(text, environment));
   }
   const following = pathsThatFailOver();
-  const networks = networksIn(tables);
+  const networks = networksToReach(tables);
   return {
     sources: sortedUnique(sources.filter((path) => !isBelow(path, following))),
     named: configuredLocalPaths(tables, directory),
@@ -85,13 +85,13 @@ export async function readScope(known: TableRows, request: ScopeRequest, deadlin
 export function clusterMountPoints(cib: Cib): string[] {
   const filesystems = primitives(cib).filter(({ attributes }) => attributes.type === 'Filesystem');
   return sortedUnique(
-    filesystems.flatMap((one) => trimSlash(valuesOf(one, 'instance_attributes').directory ?? '') || []),
+    filesystems.flatMap((one) => trimSlash(nvpairValues(one, 'instance_attributes').directory ?? '') || []),
   );
 }
 
 /** Throws system errors. */
 export function configuredLocalPaths(tables: TableRows, directory: string): string[] {
-  const shared = { directory, paths: currentAttachments().map(({ path }) => path), isAttached: true };
+  const shared = { directory, paths: attachedPaths().map(({ path }) => path), isAttached: true };
   return hostFiles(tables, shared, [])
     .named.map(({ path }) => path)
     .sort();
@@ -103,7 +103,7 @@ export function configuredScopePaths({ tables, namedElsewhere = [], included = [
 }
 
 /** The networks of the nodes, and the destinations of the routes that makeroutes gives the management node. */
-export function networksIn(tables: TableRows): string[] {
+export function networksToReach(tables: TableRows): string[] {
   const own = (siteValues(tables).mnroutenames ?? '').split(',').map((name) => name.trim());
   const routes = enabledRows(tables, 'routes').filter(({ routename = '' }) => own.includes(routename));
   const networks = [...enabledRows(tables, 'networks'), ...routes].flatMap(({ net = '', mask = '' }) => {

@@ -1,11 +1,11 @@
 import {
-  counted,
+  countedList,
   distinct,
   type Finding,
+  maxShownItems,
   mergeFindings,
   ok,
-  sampleText,
-  shownItems,
+  shortListText,
   unknown,
   warning,
 } from '../../findings/finding';
@@ -16,10 +16,10 @@ import { timeConfigFiles } from '../../services/ntp/time-config';
 import { groupedBy } from '../../xcat/references/change';
 import { ignoreFile } from './compared-paths';
 import type { Job } from './jobs';
-import type { Host } from './listing';
+import type { HostListing } from './listing';
 import { ignoreAdvice, type Pair } from './pair';
 import { routeLimit } from './scan';
-import { type Edit, redactionMarker } from './schedules';
+import { redactionMarker, type ScheduleEdit } from './schedules';
 
 // What the hosts report that is no file to compare: kernel settings, routes, the time service's answer, and jobs.
 
@@ -89,9 +89,9 @@ export function routeFinding(pair: Pair): Finding {
   const found = [...groupedBy([...ofNetworks, ...ofAddresses], ({ to }) => to).values()].flatMap((all) => all[0] ?? []);
   const gap = areListed && scope.tables?.managed ? '' : "; the addresses in xCAT's other tables were not compared";
   if (found.length === 0) return ok(`${networks.length} networks beside those of the virtual addresses${gap}`);
-  const steps = distinct(found.map(({ step }) => step)).slice(0, shownItems);
+  const steps = distinct(found.map(({ step }) => step)).slice(0, maxShownItems);
   const texts = found.map(({ text }) => text);
-  const seen = { ...counted('routes differ', texts), effect: 'a failover changes how the nodes there are reached' };
+  const seen = { ...countedList('routes differ', texts), effect: 'a failover changes how the nodes there are reached' };
   // A sentence before a command would be taken to introduce it, and get its host.
   const commands = steps.filter((step) => typeof step !== 'string');
   const sentences = steps.filter((step) => typeof step === 'string');
@@ -105,11 +105,11 @@ export function timeFinding(pair: Pair): Finding {
   const [mine, theirs] = [own.servesTime, other.servesTime];
   if (!mine || !theirs) throw new NotApplicable(`chronyd does not run on ${mine ? other.node : own.node}`);
   const networks = networksOf(pair).filter((network) => network in mine && network in theirs);
-  const onlyOn = (serving: Host, silent: Host): Finding | undefined => {
+  const onlyOn = (serving: HostListing, silent: HostListing): Finding | undefined => {
     const lost = networks.filter((network) => serving.servesTime?.[network] && !silent.servesTime?.[network]);
     if (lost.length === 0) return undefined;
     return warning(
-      `${serving.node} serves NTP to ${sampleText(lost)}, and ${silent.node} does not`,
+      `${serving.node} serves NTP to ${shortListText(lost)}, and ${silent.node} does not`,
       remedy`on ${silent.node}, give chronyd the same allow and local lines, restart it, and see ${{ command: 'chronyc tracking' }}`,
     );
   };
@@ -128,13 +128,13 @@ export function passiveJobFindings(jobs: readonly Job[], where = ''): Finding[] 
   );
 }
 
-function editRemedy({ where, line }: Edit): Remedy {
+function editRemedy({ where, line }: ScheduleEdit): Remedy {
   return remedy`${where}${line.includes(redactionMarker) ? ` (keep your command in place of ${redactionMarker})` : ''}: ${{ command: line }}`;
 }
 
 export function jobFinding({ own, other, isExempt }: Pair): Finding {
-  const jobsOf = (host: Host) => host.jobs.filter(({ file }) => !isExempt(file));
-  const onlyOn = (host: Host, second: Host) =>
+  const jobsOf = (host: HostListing) => host.jobs.filter(({ file }) => !isExempt(file));
+  const onlyOn = (host: HostListing, second: HostListing) =>
     jobsOf(host).flatMap((job): (Job & { text: string; steps: Remedy[] })[] => {
       const { file, place, line, guarding, isForXcat } = job;
       const same = second.jobs.filter(({ id }) => id === job.id);
@@ -149,8 +149,8 @@ export function jobFinding({ own, other, isExempt }: Pair): Finding {
     });
   const lone = [...onlyOn(own, other), ...onlyOn(other, own)];
   const found = (some: typeof lone, first: string) => {
-    const steps = some.slice(0, shownItems).flatMap((one) => one.steps);
-    return warning(counted('jobs differ', distinct(some.map(({ text }) => text))), [first, ...steps, ignoreAdvice]);
+    const steps = some.slice(0, maxShownItems).flatMap((one) => one.steps);
+    return warning(countedList('jobs differ', distinct(some.map(({ text }) => text))), [first, ...steps, ignoreAdvice]);
   };
   const [ofXcat, rest] = [lone.filter(({ isForXcat }) => isForXcat), lone.filter(({ isForXcat }) => !isForXcat)];
   const warnings = [

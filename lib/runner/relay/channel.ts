@@ -5,7 +5,7 @@ import { Deadline } from '../../ocf/deadline';
 import { attempt, messageOf, succeeds } from '../../ocf/failure';
 import { corosyncNodes } from '../../pacemaker/corosync';
 import { nodeAttributes, readAttribute, setAttribute } from '../../pacemaker/node-attributes';
-import { decrypt, encrypterFor, messageText, newKeys, pack, splitMessage, unpack } from './encryption';
+import { decrypt, deflateJson, encrypterFor, inflateJson, messageText, newKeys, splitMessage } from './encryption';
 
 // A set-up writes its request to its own property set in the CIB, and the active node replaces it with the answer. Pacemaker enforces the
 // writer's ACLs on property sets. It does not on node attributes: pacemaker-attrd accepts an update from any member of haclient, and writes
@@ -27,7 +27,7 @@ type Handler = (node: string, request: unknown) => Promise<unknown>;
 /** Sends a request from this node, and returns the answer. @throws Error if there is none, or with what has failed on the active node. */
 export async function sendRequest(node: string, request: object): Promise<unknown> {
   const keys = newKeys();
-  const message = messageText('request', [keys.getPublicKey(), pack(request)]);
+  const message = messageText('request', [keys.getPublicKey(), deflateJson(request)]);
   const deadline = Deadline.in(answerMs);
   try {
     await write(node, message);
@@ -62,7 +62,7 @@ export async function serveRequests(handle: Handler): Promise<void> {
   do {
     for (const node of corosyncNodes().flatMap(({ name }) => name ?? [])) {
       const found = await read(node);
-      const answer = await answerTo(found, (request) => handle(node, unpack(request)));
+      const answer = await answerTo(found, (request) => handle(node, inflateJson(request)));
       if (answer !== undefined) {
         await write(node, answer);
         answered.add(node);

@@ -27,12 +27,12 @@ export function newKeys(): ECDH {
   return keys;
 }
 
-export function pack(value: object): Buffer {
+export function deflateJson(value: object): Buffer {
   return deflateSync(JSON.stringify(value));
 }
 
 /** Decompresses and parses a value. Throws if it is corrupt or too large. */
-export function unpack(bytes: Buffer): unknown {
+export function inflateJson(bytes: Buffer): unknown {
   return JSON.parse(inflateSync(bytes, { maxOutputLength }).toString());
 }
 
@@ -47,7 +47,7 @@ export function encrypterFor(receiver: Buffer): (value: object) => Buffer[] {
   return (value) => {
     const nonce = randomBytes(12);
     const stream = createCipheriv(cipher, secret, nonce);
-    const text = Buffer.concat([stream.update(pack(value)), stream.final()]);
+    const text = Buffer.concat([stream.update(deflateJson(value)), stream.final()]);
     return [keys.getPublicKey(), nonce, text, stream.getAuthTag()];
   };
 }
@@ -56,5 +56,5 @@ export function encrypterFor(receiver: Buffer): (value: object) => Buffer[] {
 export function decrypt(keys: ECDH, parts: readonly Buffer[]): unknown {
   const [sender, nonce, text, tag] = parts as [Buffer, Buffer, Buffer, Buffer];
   const stream = createDecipheriv(cipher, sharedKey(keys, sender), nonce).setAuthTag(tag);
-  return unpack(Buffer.concat([stream.update(text), stream.final()]));
+  return inflateJson(Buffer.concat([stream.update(text), stream.final()]));
 }

@@ -1,16 +1,16 @@
 import {
-  address,
   anyText,
   fields,
   flag,
   hostName,
-  line,
+  ipAddress,
   listOf,
   mapOf,
   number,
   oneOf,
   optional,
   type TypeOf,
+  textLine,
   type Validator,
 } from '../../host/files/validator';
 import type { StorageFacts } from '../../inspection/facts/shared-directory';
@@ -30,11 +30,11 @@ const requests = {
   /** Remove the records of nodes that have left the cluster. */
   forget: fields({ nodes: listOf(hostName) }),
   /** Grant all cluster nodes access to the database, and trust them in xCAT's policy table. */
-  admit: fields({ database: oneOf(databaseEngines), ip: address }),
+  admit: fields({ database: oneOf(databaseEngines), ip: ipAddress }),
   /** Enter the interface names of the nodes' records in xCAT's tables. */
   interfaces: fields({}),
   /** Make DRBD replicate to another peer. */
-  replicate: fields({ survivor: hostName, peer: fields({ node: hostName, ip: address }) }),
+  replicate: fields({ survivor: hostName, peer: fields({ node: hostName, ip: ipAddress }) }),
 };
 
 export type RelayRequests = { [Name in keyof typeof requests]: TypeOf<(typeof requests)[Name]> };
@@ -42,11 +42,11 @@ export const requestShapes: { readonly [Name in keyof RelayRequests]: Validator<
 
 const storageShape = fields<StorageFacts>({
   kind: oneOf(['directory', 'other', 'absent']),
-  real: line,
+  real: textLine,
   writable: flag,
   mode: number,
-  type: line,
-  ownFileSystem: optional(line),
+  type: textLine,
+  ownFileSystem: optional(textLine),
   freeBytes: number,
   freeInodes: optional(number),
   manifest: optional(manifestShape),
@@ -55,8 +55,8 @@ const storageShape = fields<StorageFacts>({
   owner: optional(
     fields<OwnerRecord>({
       node: hostName,
-      boot: line,
-      claim: line,
+      boot: textLine,
+      claim: textLine,
       since: optional(number),
       state: oneOf(['held', 'released']),
       byCluster: optional(oneOf([true])),
@@ -73,23 +73,23 @@ const storageShape = fields<StorageFacts>({
 export const validDirectoryInfo = fields({
   storage: storageShape,
   /** Whether each shared path is a file or a directory, keyed by its location in the shared directory. */
-  kinds: mapOf<string | undefined>(line),
+  kinds: mapOf<string | undefined>(textLine),
   site: fields<SiteTable>({
-    master: line,
-    domain: optional(line),
-    dhcpBackend: optional(line),
+    master: textLine,
+    domain: optional(textLine),
+    dhcpBackend: optional(textLine),
     externalDns: optional(flag),
     externalDhcp: optional(flag),
     xcatdPort: number,
     installPort: number,
     httpPort: optional(number),
-    installDirectory: optional(line),
-    tftpDirectory: optional(line),
-    configDirectory: optional(line),
-    bindConfig: optional(line),
-    zoneDirectories: optional(listOf(line)),
-    dnsInterfaces: optional(line),
-    tftpFlags: optional(line),
+    installDirectory: optional(textLine),
+    tftpDirectory: optional(textLine),
+    configDirectory: optional(textLine),
+    bindConfig: optional(textLine),
+    zoneDirectories: optional(listOf(textLine)),
+    dnsInterfaces: optional(textLine),
+    tftpFlags: optional(textLine),
     recordsNoStatus: optional(flag),
   }),
   hostKeys: optional(fields<HostKeys>({ keys: listOf(anyText), certificates: listOf(anyText) })),

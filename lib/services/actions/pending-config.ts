@@ -6,10 +6,10 @@ import type { SavedState } from '../../saved-state/saved-state';
 import type { SiteTable } from '../../xcat/client';
 import { catalogue, type ServiceName } from '../catalogue';
 import { backUpConfiguration } from '../data/directories';
-import { recordConfigExists } from '../data/record';
+import { markConfigured } from '../data/record';
 import { restoreServiceData } from '../data/restore';
 import { type ServiceInstance, withChosenDhcp } from '../selection';
-import { recordStarted, type StartedState, startedState, updateState } from '../started-services';
+import { recordStarted, type StartedState, startedState, updateStarted } from '../started-services';
 import { generateAndStart, isNonXcatd, type NonXcatdService, startService } from './start-service';
 import type { ServiceContext } from './with-retries';
 
@@ -64,7 +64,7 @@ async function generate(
   // A configuration that leaves the service idle also counts as generated, so the next start does not ask xCAT again.
   const isMade = made ? made.outdated === undefined : catalogue[service.name].idleReason?.() !== undefined;
   const isPartial = made?.outdated && !outdated && (await acceptUnfinished(service, savedState));
-  if (isMade || isPartial) await recordConfigExists(made ?? service, savedState);
+  if (isMade || isPartial) await markConfigured(made ?? service, savedState);
   return made;
 }
 
@@ -97,7 +97,7 @@ async function backUp(
 /** Switches to the DHCP server that the site table selects, if the saved settings named the other, and schedules its configuration. */
 export function correctDhcp(site: SiteTable, log: Log): void {
   for (const resource of startedState.resources()) {
-    updateState(resource, ({ services, pendingConfig = [] }) => {
+    updateStarted(resource, ({ services, pendingConfig = [] }) => {
       const chosen = withChosenDhcp(services, site, log);
       const isOther = chosen.some(({ units }, index) => units[0] !== services[index]?.units[0]);
       return isOther ? { services: chosen, pendingConfig: [...new Set<ServiceName>([...pendingConfig, 'dhcpd'])] } : {};
@@ -108,7 +108,7 @@ export function correctDhcp(site: SiteTable, log: Log): void {
 /** Returns a resource's pending services, and records that they will be started on their existing configuration. Throws system errors. */
 export function cancelGeneration(resource: string): NonXcatdService[] {
   const state = startedState.recall(resource);
-  updateState(resource, () => ({ pendingConfig: [] }));
+  updateStarted(resource, () => ({ pendingConfig: [] }));
   return state ? servicesPendingConfig(state) : [];
 }
 

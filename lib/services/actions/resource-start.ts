@@ -23,8 +23,8 @@ import { sharedFault } from '../faults/shared-fault';
 import { nfsRuns } from '../nfs/service';
 import { prepareNfs, startWithoutNfs, takeOverNfs } from '../nfs/start';
 import { restoreTimeConfig } from '../ntp/time-config';
-import { recordServices } from '../required/reports';
-import { missingAtStart, missingReason, readServiceRecord } from '../required/required-services';
+import { saveAndReportServices } from '../required/reports';
+import { missingAtStart, missingServicesText, readServiceRecord } from '../required/required-services';
 import {
   chooseServices,
   isNetworkService,
@@ -41,14 +41,14 @@ import {
   recordStarted,
   type StartedState,
   startedState,
-  updateState,
+  updateStarted,
 } from '../started-services';
 import { updateTftp } from '../tftp';
 import { ownedUnits } from '../unit-settings';
 import { installFlushHook } from '../xcatd/flush-hook';
 import { runsTftp, xcatdIsUp } from '../xcatd/service';
 import { cancelGeneration, correctDhcp, generateConfigurations } from './pending-config';
-import { recordStartedOk } from './review-config';
+import { saveSuccessfulStart } from './review-config';
 import { startOrFallBack, tolerateFailedStart } from './start-recovery';
 import { isNonXcatd, type NonXcatdService, startService, stopConflictingUnits } from './start-service';
 import { startXcatd } from './start-xcatd';
@@ -78,7 +78,7 @@ export async function prepareStart(
   const runsXcatd = asked.names.includes('xcatd');
   const site = runsXcatd ? saved : ((await currentSite(saved, context)) ?? saved);
   const missing = record ? missingAtStart(record, asked, site) : [];
-  if (missing.length > 0) log.warning(missingReason(missing, instance));
+  if (missing.length > 0) log.warning(missingServicesText(missing, instance));
   // A site that writes the configurations itself may have one for the other DHCP server.
   const isTried = (name: ServiceName) => options.regenerate === 'never' && unitsOf(name).length > 0;
   const names = asked.names.filter((name) => !missing.some((one) => one.name === name) || isTried(name));
@@ -211,19 +211,19 @@ export async function generateMissingConfig(startup: Startup, isConfigPending: b
 export async function finishStart({ context, asked, state, failures, failed, savedState }: Startup): Promise<void> {
   // An upgrade may have enabled them since, as some of xCAT's commands do.
   await disableAtBoot(ownedUnitNames(state.services), context.deadline);
-  const started = updateState(context.instance, () => ({ tftp: runsTftp() }));
+  const started = updateStarted(context.instance, () => ({ tftp: runsTftp() }));
   if (started && savedState) {
     const site = cachedSite()?.site ?? started.site;
     const working = started.services.filter(({ name }) => !failed.has(name) && !started.pendingConfig?.includes(name));
     await Promise.all([
-      ...working.map((service) => recordStartedOk(service, site, savedState)),
+      ...working.map((service) => saveSuccessfulStart(service, site, savedState)),
       ...started.services.map(
         ({ name }) => catalogue[name].generator && reportEditBackups(name, savedState, context.instance),
       ),
     ]).catch((error: unknown) => context.log.warning(`the accepted configuration was not saved: ${messageOf(error)}`));
   }
   if (failures.length > 0) throw new Failure('services-failed', failures.join('; '));
-  if (started) await recordServices(started, asked, context);
+  if (started) await saveAndReportServices(started, asked, context);
 }
 
 function hasXcatd({ state }: Startup): boolean {
@@ -252,7 +252,7 @@ async function restoreAll(
     serviceNamesOf(those).filter((name) => catalogue[name].generator !== undefined);
   const unfit = savedState ? await restoreServiceData(instance, idle, state.site, savedState, log) : generated(idle);
   const pendingConfig = { never: [], auto: unfit, always: generated(services) }[options.regenerate];
-  updateState(instance, () => ({ pendingConfig }));
+  updateStarted(instance, () => ({ pendingConfig }));
   return pendingConfig;
 }
 
@@ -295,7 +295,7 @@ async function startOne(service: NonXcatdService, startup: Startup): Promise<'lo
   } catch (error) {
     const current = await readConfiguration(service, site, deadline).catch(() => undefined);
     if ((current?.isLost || current?.lacksOwnZone) && options.regenerate !== 'never') {
-      updateState(instance, ({ pendingConfig = [] }) => ({ pendingConfig: [...pendingConfig, name] }));
+      updateStarted(instance, ({ pendingConfig = [] }) => ({ pendingConfig: [...pendingConfig, name] }));
       return 'lost';
     }
     if (state.missing?.some((one) => one.name === name)) recordStarted(instance, name, undefined);
@@ -349,13 +349,13 @@ async function startXcatdAndConsoles(pending: Promise<readonly ServiceName[]>, s
     keys,
   ]);
   const { site, hasWrongMaster } = await cacheSiteTable(told, context);
-  updateState(instance, () => ({ databaseHost }));
+  updateStarted(instance, () => ({ databaseHost }));
   if (savedState) await saveSite(site, savedState);
   await updateTftp(site, deadline).catch((error: unknown) => log.warning(messageOf(error)));
   const makehosts = hasWrongMaster || startup.failed.has('xcatd') ? 'never' : options.regenerate;
   const names = restoreHostsEntries(site, makehosts, state.hostsRestored === true, savedState, deadline);
   const [hostsRestored] = await Promise.all([restoreOrWarn('names in /etc/hosts', names, warnings), consoles]);
-  updateState(instance, ({ restoreWarnings = [] }) => ({
+  updateStarted(instance, ({ restoreWarnings = [] }) => ({
     hostsRestored,
     restoreWarnings: [...warnings, ...restoreWarnings],
   }));

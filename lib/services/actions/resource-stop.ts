@@ -8,17 +8,17 @@ import { saveHostsEntries } from '../../saved-state/saved-hosts';
 import { openSavedState, type SavedState } from '../../saved-state/saved-state';
 import { dropPortRefusals } from '../../vip/packet-rules';
 import { vipState } from '../../vip/state';
-import { isStorageResponsive, usedDataSet } from '../../xcat/attached-data';
+import { dataSetInUse, isStorageResponsive } from '../../xcat/attached-data';
 import { isSetUp } from '../../xcat/records/local-data-set';
 import { conflictingUnits, type ServiceName } from '../catalogue';
 import { stopClientTracking } from '../clients/client-tracker-unit';
 import { detachServiceData, pathsNotUsedBy, saveServiceDirectories } from '../data/directories';
-import { saveTrigger } from '../data/save-state';
+import { savePathUnit } from '../data/save-state';
 import { savedFiles, saveStateFiles } from '../data/saved-files';
 import { clearDiagnoses } from '../faults/diagnosis-cache';
 import { keepDisabled } from '../monitor/side-effects';
 import { handOverNfs, saveExportsBeforeStop } from '../nfs/stop';
-import { lastReported } from '../required/reports';
+import { lastServiceReport } from '../required/reports';
 import {
   type ServiceInstance,
   type ServiceOptions,
@@ -26,7 +26,7 @@ import {
   servicesForAction,
   servicesToStop,
 } from '../selection';
-import { forgetSite, readStartedServices, type StartedState, startedState, updateState } from '../started-services';
+import { forgetSite, readStartedServices, type StartedState, startedState, updateStarted } from '../started-services';
 import { requestsText, runningRequests } from '../xcatd/requests';
 import { runStopWithRetries, servicesRunningAgain, stopService } from './stop-service';
 import { serviceContext } from './with-retries';
@@ -42,7 +42,7 @@ export async function prepareStop(options: ServiceOptions, context: ActionContex
   const [storageAnswers] = await Promise.all([isStorageResponsive(), dropPortRefusals(vipState.all(), context)]);
   const retry = { ...serviceContext(options, context), hurried: !storageAnswers };
   const state = readStartedServices(instance);
-  if (serviceNamesOf(state?.services ?? []).includes('xcatd')) await stopTrigger(saveTrigger, deadline);
+  if (serviceNamesOf(state?.services ?? []).includes('xcatd')) await stopTrigger(savePathUnit, deadline);
   // On slow storage, saving must leave time for stopping.
   const saving = deadline.reserving(Math.min(90_000, deadline.remaining() / 3));
   const savedState = storageAnswers ? await openSavedState(context.node, saving).catch(() => undefined) : undefined;
@@ -132,7 +132,7 @@ export async function finishStop(shutdown: Shutdown): Promise<void> {
   if (!startedState.all().some(servesTime)) await restoreOwnFiles('ntp');
   // xcat-network may have taken over services that this resource started.
   const staying = startedState.all().flatMap(({ services }) => services);
-  await detachServiceData(others, pathsNotUsedBy(staying, attached), usedDataSet()?.directory, deadline, log);
+  await detachServiceData(others, pathsNotUsedBy(staying, attached), dataSetInUse()?.directory, deadline, log);
   // Disabling reloads systemd, which can hang on dead storage (see releaseUnits).
   if (state && storageAnswers) await keepDisabled(state.services, deadline.within(15_000), log);
   // Where xcatha-setup has run, the cluster keeps the units: a reload of systemd would slow down each takeover.
@@ -146,12 +146,12 @@ export async function finishStop(shutdown: Shutdown): Promise<void> {
     await restoreOwnFiles('xcatd', savedLines ?? undefined);
   }
   clearDiagnoses(instance);
-  lastReported.forget(instance);
+  lastServiceReport.forget(instance);
   startedState.forget(instance);
 }
 
 /** A stop that is repeated must not save the node's own names and keys, which are about to return. Throws system errors. */
 async function endSaving(instance: string): Promise<void> {
-  updateState(instance, () => ({ hostsRestored: false }));
+  updateStarted(instance, () => ({ hostsRestored: false }));
   startedState.leave(instance);
 }

@@ -40,7 +40,7 @@ const partialZones: Problem = {
 };
 
 /** Records that a service has started, and on which configuration. @throws Failure `storage-*`. */
-export async function recordStartedOk(
+export async function saveSuccessfulStart(
   service: ServiceInstance,
   site: SiteTable,
   savedState: SavedState,
@@ -66,7 +66,7 @@ export async function execStartPostHook(unit: string): Promise<void> {
     const problem = await sendHealthRequest(service.name, site, deadline, servingMs);
     const savedState = await openSavedState(state.node, deadline);
     if (savedState && (!problem || exitReasons[problem.id].onlyDegrades))
-      await recordStartedOk(service, site, savedState);
+      await saveSuccessfulStart(service, site, savedState);
   }
 }
 

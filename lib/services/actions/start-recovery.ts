@@ -1,4 +1,4 @@
-import { endRestartLoop, resetUnits } from '../../host/programs/units';
+import { endRestartLoop, stopAndResetUnits } from '../../host/programs/units';
 import { bootId } from '../../host/run-state';
 import type { ActionContext } from '../../ocf/agent';
 import { exitReasons } from '../../ocf/exit-reasons';
@@ -91,7 +91,7 @@ async function startOnAccepted(
   const earlier = await readEditBackups(name, savedState);
   try {
     await saveEditBackups(name, [...earlier, { message, kept, paths }], savedState);
-    await resetUnits(units, deadline);
+    await stopAndResetUnits(units, deadline);
     await installFiles(service, files, savedState);
     const started = await startService(service, site, 'asItIs', { ...retry, retries: 1 });
     log.warning(paths.length > 0 ? message : fallback);

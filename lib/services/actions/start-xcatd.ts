@@ -11,7 +11,7 @@ import { type DatabaseInUse, databaseInUse, readSite, readTableFile, type SiteTa
 import { xcatdUnit } from '../../xcat/layout';
 import { databaseProblem } from '../xcatd/health-check';
 import { orphanedTftp, portOwnerText, xcatdProblem, xcatdProcesses, xcatdStopTimeoutMs } from '../xcatd/service';
-import { wakeSuspended } from './stop-service';
+import { resumeProcesses } from './stop-service';
 import { runWithRetries, type ServiceContext } from './with-retries';
 
 interface StartEvents {
@@ -112,7 +112,7 @@ async function untilListening(port: number, isUp: Promise<void>, deadline: Deadl
 async function unblockXcatdStart(isStarted: Promise<void>): Promise<void> {
   const help = () => {
     for (const pid of orphanedTftp()) killProcess(pid);
-    wakeSuspended(xcatdUnit);
+    resumeProcesses(xcatdUnit);
   };
   const look = setInterval(() => attempt(help), 1000);
   await isStarted.finally(() => clearInterval(look));

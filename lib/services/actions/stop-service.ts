@@ -6,7 +6,7 @@ import type { ActionContext } from '../../ocf/agent';
 import { type Deadline, waitUntil } from '../../ocf/deadline';
 import { attempt, Failure, messageOf } from '../../ocf/failure';
 import type { Log } from '../../ocf/log';
-import { usedDataSet } from '../../xcat/attached-data';
+import { dataSetInUse } from '../../xcat/attached-data';
 import { xcatdUnit } from '../../xcat/layout';
 import { localSetId } from '../../xcat/records/local-data-set';
 import { catalogue } from '../catalogue';
@@ -32,7 +32,7 @@ export function stopService({ name, units }: ServiceInstance, context: ServiceCo
       // A clean stop writes to the shared data. On dead storage it would hang, and even SIGKILL would not end it.
       const isToKill = isHurried && worksOnSharedData;
       if (isToKill) await killUnit(unit, deadline);
-      const isDeaf = !wakeSuspended(unit);
+      const isDeaf = !resumeProcesses(unit);
       const patience = isHurried || isDeaf ? hurriedMs : politeMs;
       const isStopped = stopUnit(unit, deadline, isToKill ? killedMs : patience);
       await (name === 'xcatd' ? speedUpXcatd(isStopped) : isStopped);
@@ -52,7 +52,7 @@ export function runStopWithRetries(name: string, work: (deadline: Deadline) => P
  * Continues a unit's stopped processes (SIGSTOP), so that they react to SIGTERM or finish starting. Returns whether all are running again;
  * a debugger may hold some.
  */
-export function wakeSuspended(unit: string): boolean {
+export function resumeProcesses(unit: string): boolean {
   const suspended = unitProcesses(unit).filter(isSuspended);
   for (const pid of suspended) killProcess(pid, 'SIGCONT');
   return !suspended.some(isSuspended);
@@ -110,7 +110,7 @@ async function endStrayXcatd(deadline: Deadline): Promise<void> {
 
 /** Before the shared data is attached, a running xcatd works on this node's own data and must not answer at the address. */
 export async function stopStrayXcatd({ deadline, log }: ActionContext): Promise<void> {
-  if (localSetId() === undefined || usedDataSet() !== undefined) return;
+  if (localSetId() === undefined || dataSetInUse() !== undefined) return;
   // xcat-shareddata fails where it still runs.
   await stopXcatdOnLocalData(deadline.reserving(10_000), log).catch((error: unknown) => log.warning(messageOf(error)));
 }

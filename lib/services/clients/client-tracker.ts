@@ -1,11 +1,11 @@
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import {
-  acceptedCount,
+  acceptedConnectionCount,
   localConnections,
   openConnections,
+  sendTickleAcks,
   type TcpConnection,
-  tickle,
 } from '../../host/network/connections';
 import { processesToBeKilled } from '../../host/storage/disk-holders';
 import { sharedStorage, storageTimeoutMs } from '../../host/storage/storage';
@@ -15,7 +15,7 @@ import { publishRecord } from '../../pacemaker/attribute-records';
 import { pacemakerRuns } from '../../pacemaker/installation';
 import { nodeAttributes } from '../../pacemaker/node-attributes';
 import { savedStateDirectory } from '../../saved-state/saved-state';
-import { usedDataSet } from '../../xcat/attached-data';
+import { dataSetInUse } from '../../xcat/attached-data';
 import { nfsChangeSaver } from '../nfs/saved-clients';
 import { noRequests, publishRequests, runningRequests } from '../xcatd/requests';
 
@@ -36,14 +36,14 @@ type LogLine = (line: string) => void;
 
 /** Resets the previous active node's connections, and tracks this node's connections, requests and NFS clients until `stop`. */
 export async function trackClients(stop: AbortSignal, say: LogLine): Promise<void> {
-  const directory = usedDataSet()?.directory;
+  const directory = dataSetInUse()?.directory;
   if (directory === undefined) return;
   let inherited = await readConnections(directory, say);
   const reset = resetConnections(inherited, stop, say).then(() => {
     if (!stop.aborted) inherited = [];
   });
   // Inherited connections stay listed until they are reset, in case the management node moves again at once.
-  const others = [trackRequests(stop), trackDiskHolders(directory, stop), trackNfs(stop, say)];
+  const others = [trackXcatdRequests(stop), trackDiskHolders(directory, stop), trackNfs(stop, say)];
   await Promise.all([reset, trackConnections(directory, () => inherited, stop, say), ...others]);
 }
 
@@ -54,7 +54,7 @@ async function resetConnections(connections: readonly TcpConnection[], stop: Abo
     for (const pauseMs of ticklePausesMs) {
       // A further virtual address may arrive between two rounds.
       const own = localConnections(connections);
-      if (own.length > 0) await tickle(own);
+      if (own.length > 0) await sendTickleAcks(own);
       if (!(await pause(pauseMs, stop))) return;
     }
   } catch (error) {
@@ -72,7 +72,7 @@ async function trackConnections(
   let saved: string | undefined;
   let seen = '';
   for (let isLast = false; ; ) {
-    const now = `${acceptedCount()} ${inherited().length}`;
+    const now = `${acceptedConnectionCount()} ${inherited().length}`;
     let scanMs = 0;
     if (now !== seen || isLast) {
       const began = performance.now();
@@ -89,13 +89,13 @@ async function trackConnections(
 }
 
 /** Publishes each change of the running requests until `stop`. A publication that fails is repeated in the next round. */
-export async function trackRequests(stop: AbortSignal): Promise<void> {
+export async function trackXcatdRequests(stop: AbortSignal): Promise<void> {
   let published: string | undefined;
   let requests = noRequests;
   let seen: number[] = [];
   do {
     // A request gets its title some time after its connection was accepted.
-    seen = [...seen.slice(-10), acceptedCount()];
+    seen = [...seen.slice(-10), acceptedConnectionCount()];
     if (published === undefined || requests.count > 0 || seen[0] !== seen.at(-1)) requests = runningRequests();
     const key = [requests.count, ...requests.oldest.map(({ pid }) => pid)].join();
     if (key !== published && pacemakerRuns()) published = (await publishRequests(requests)) ? key : undefined;

@@ -18,11 +18,11 @@ const checkers = {
   conserver: ['conserver', '-S', '-C'],
 } as const;
 
-export type Server = keyof typeof checkers;
+export type CheckableServer = keyof typeof checkers;
 
 /** A server's main configuration file. */
-export interface ServerFile {
-  readonly server: Server;
+export interface MainConfig {
+  readonly server: CheckableServer;
   readonly path: string;
 }
 
@@ -40,13 +40,13 @@ export type ConfigCheckResult = 'accepted' | 'unknown' | ConfigRejection;
 const checkLimitMs = 20_000;
 
 /** The DHCP server that reads a file of this name as its configuration, if any. */
-export function dhcpServerFile(path: string): ServerFile | undefined {
-  const server = (Object.keys(checkers) as Server[]).find((name) => path.endsWith(`/${name}.conf`));
+export function dhcpServerFile(path: string): MainConfig | undefined {
+  const server = (Object.keys(checkers) as CheckableServer[]).find((name) => path.endsWith(`/${name}.conf`));
   return server && { server, path };
 }
 
 /** Kea also rejects an interface that this node lacks; ISC dhcpd does not look at interfaces. */
-export async function checkConfiguration({ server, path }: ServerFile, deadline: Deadline): Promise<ConfigCheckResult> {
+export async function checkConfiguration({ server, path }: MainConfig, deadline: Deadline): Promise<ConfigCheckResult> {
   const [program, ...args] = checkers[server];
   return parseCheckerResult(await run(program, [...args, path], { deadline, timeoutMs: checkLimitMs }), path);
 }
@@ -62,7 +62,7 @@ const coverAndRun = `
 
 /** Asks whether the server would reject its configuration with these new texts, without installing them. Throws system errors. */
 export async function checkNewConfig(
-  main: ServerFile,
+  main: MainConfig,
   rewritten: ConfigFiles,
   deadline: Deadline,
 ): Promise<ConfigRejection | undefined> {
@@ -75,7 +75,7 @@ export async function checkNewConfig(
  * apply. The paths must exist. Throws system errors.
  */
 export async function checkRewrite(
-  { server, path }: ServerFile,
+  { server, path }: MainConfig,
   rewritten: ConfigFiles,
   deadline: Deadline,
 ): Promise<ConfigCheckResult> {

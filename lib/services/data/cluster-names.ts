@@ -7,7 +7,7 @@ import { editLatin1, readLatin1 } from '../../host/names/text-block';
 import { isNetworkMount, readMounts } from '../../host/storage/mounts';
 import type { Deadline } from '../../ocf/deadline';
 import { queryCib } from '../../pacemaker/access';
-import { primitives, valuesOf } from '../../pacemaker/cib';
+import { nvpairValues, primitives } from '../../pacemaker/cib';
 import { corosyncConf } from '../../pacemaker/corosync';
 import { readHostsFile, readHostsWhenIdle } from '../../saved-state/hosts-entries';
 import { nameSettingsOf, vipState, virtualAddressesHere } from '../../vip/state';
@@ -73,7 +73,7 @@ async function wordsOfCluster(deadline: Deadline): Promise<Set<string>> {
   const resources = await queryCib({ deadline }).then(primitives, () => []);
   const texts = [
     readLocalFile(corosyncConf)?.replace(/#.*/g, '') ?? '',
-    ...resources.flatMap((resource) => Object.values(valuesOf(resource, 'instance_attributes'))),
+    ...resources.flatMap((resource) => Object.values(nvpairValues(resource, 'instance_attributes'))),
     ...readMounts()
       .filter(isNetworkMount)
       .map(({ source }) => source),

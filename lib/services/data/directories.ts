@@ -5,16 +5,16 @@ import { isBelow } from '../../host/files/paths';
 import { errorLine } from '../../host/programs/error-line';
 import { detachPath, withMountDetails } from '../../host/storage/attach-detach';
 import { copyToShared } from '../../host/storage/copy-to-shared';
-import { attachmentState, detachedPaths, type SharedPath } from '../../host/storage/shared-path';
+import { detachedPaths, type SharedPath, sharedPathState } from '../../host/storage/shared-path';
 import { type SharedStorage, sharedStorage } from '../../host/storage/storage';
 import type { Deadline } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
 import type { Log } from '../../ocf/log';
 import type { SavedState } from '../../saved-state/saved-state';
-import { attachmentsOf, recordsDirectory } from '../../xcat/layout';
+import { recordsDirectory, sharedPathsOf } from '../../xcat/layout';
 import { catalogue } from '../catalogue';
 import type { ServiceInstance } from '../selection';
-import { existingPaths, recordConfigExists, serviceDataPaths } from './record';
+import { existingPaths, markConfigured, serviceDataPaths } from './record';
 
 // The data of a service (zones, leases, hosts, its configuration) is on the shared directory while it runs, so that the next management
 // node answers as this one did, also after a power cut. Bind mounts keep the paths that the service, AppArmor and SELinux expect.
@@ -23,7 +23,7 @@ import { existingPaths, recordConfigExists, serviceDataPaths } from './record';
  * Returns an attachment for each service directory that exists on this node. Those in `attached` are skipped without being accessed,
  * because their storage may be dead.
  */
-export function serviceAttachments(
+export function serviceSharedPaths(
   services: readonly ServiceInstance[],
   directory: string,
   attached: readonly SharedPath[] = [],
@@ -35,7 +35,7 @@ export function serviceAttachments(
 }
 
 /**
- * Like serviceAttachments, but includes directories that do not exist. For a symbolic link, such as to a larger disk, the target is used.
+ * Like serviceSharedPaths, but includes directories that do not exist. For a symbolic link, such as to a larger disk, the target is used.
  */
 function allServiceAttachments(
   services: readonly ServiceInstance[],
@@ -43,9 +43,9 @@ function allServiceAttachments(
   attached: readonly SharedPath[],
 ): SharedPath[] {
   const paths = services.flatMap(({ name }) => catalogue[name].data?.directories ?? []);
-  const others = attachmentsOf(directory, paths).filter(({ source }) => !attached.some((one) => one.source === source));
+  const others = sharedPathsOf(directory, paths).filter(({ source }) => !attached.some((one) => one.source === source));
   const places = others.map((one) =>
-    attachmentState(one) === 'attached' ? one : { ...one, path: resolveLinks(one.path) },
+    sharedPathState(one) === 'attached' ? one : { ...one, path: resolveLinks(one.path) },
   );
   // A link may also lead into another of them, or to the shared directory itself.
   const covered = [directory, ...attached.map(({ path }) => path)];
@@ -64,7 +64,7 @@ export async function sharedServiceDirectories(directory: string, deadline: Dead
   const paths = Object.values(catalogue).flatMap(({ data }) => existingPaths(data?.directories));
   const places = await filterBySourceType(
     'directory',
-    attachmentsOf(directory, paths),
+    sharedPathsOf(directory, paths),
     sharedStorage(directory, deadline),
   );
   return places.map(({ path }) => path);
@@ -92,9 +92,9 @@ export async function saveServiceDirectories(
 ): Promise<void> {
   const { directory, deadline } = savedState;
   for (const service of services) {
-    const left = detachedPaths(serviceAttachments([service], directory, attached));
+    const left = detachedPaths(serviceSharedPaths([service], directory, attached));
     for (const place of left) await copyToShared(place, directory, deadline);
-    if (left.length > 0 && service.outdated === undefined) await recordConfigExists(service, savedState);
+    if (left.length > 0 && service.outdated === undefined) await markConfigured(service, savedState);
   }
 }
 
@@ -113,7 +113,7 @@ export async function detachServiceData(
   log: Log,
 ): Promise<void> {
   const unknown = directory === undefined ? [] : allServiceAttachments(services, directory, attached);
-  const bound = [...attached, ...unknown].filter((one) => attachmentState(one) === 'attached');
+  const bound = [...attached, ...unknown].filter((one) => sharedPathState(one) === 'attached');
   await Promise.all(bound.map((one) => detachPath(one, deadline, log.warning)));
 }
 

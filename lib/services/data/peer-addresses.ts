@@ -14,7 +14,7 @@ import { iscSettings } from '../dhcp/isc-conf';
 import { isKeaText, keaSettings } from '../dhcp/kea-conf';
 import { namedSettings } from '../dns/listen-on';
 import type { ServiceData } from '../service';
-import { checkNewConfig, dhcpServerFile, type ServerFile } from './checkers';
+import { checkNewConfig, dhcpServerFile, type MainConfig } from './checkers';
 import { replaceHostsInText } from './settings';
 
 // Unless its tables say otherwise, xCAT uses the first address of its host as boot, log and time server and as gateway, never the virtual
@@ -66,7 +66,7 @@ export function replacementsBySubnet(addresses: readonly Network[], candidates: 
 /**
  * Returns the discovery boot files that send new nodes to a peer's address. Those for the main network name site.master, and are skipped.
  */
-export async function discoveryFiles(
+export async function staleDiscoveryFiles(
   { discovery = [] }: ServiceData,
   master: string,
   servers: ReadonlyMap<string, string>,
@@ -121,7 +121,7 @@ export async function readdressIfAccepted(
   { deadline, log }: Pick<ActionContext, 'deadline' | 'log'>,
 ): Promise<string> {
   const moved = readdressConfig(text, hosts, service);
-  const file: ServerFile | undefined = service === 'named' ? { server: service, path } : dhcpServerFile(path);
+  const file: MainConfig | undefined = service === 'named' ? { server: service, path } : dhcpServerFile(path);
   if (moved === text || !file) return moved;
   const rejectionOf = (candidate: string) =>
     checkNewConfig(file, new Map([[path, encodeLossless(candidate).toString('latin1')]]), deadline.within(checkMs));

@@ -65,7 +65,7 @@ export async function recordInitialOwners(savedState: SavedState): Promise<void>
 /**
  * Records that a service has a configuration for this node. `edit` changes the saved texts of single files. @throws Failure `storage-*`.
  */
-export async function recordConfigExists(
+export async function markConfigured(
   service: ServiceInstance,
   savedState: SavedState,
   edit = (text: string): string => text,

@@ -6,26 +6,26 @@ import { readLocalFile } from '../../host/files/local-file';
 import { isBelow } from '../../host/files/paths';
 import { attachPath } from '../../host/storage/attach-detach';
 import { copyToShared } from '../../host/storage/copy-to-shared';
-import { attachmentState, type SharedPath } from '../../host/storage/shared-path';
+import { type SharedPath, sharedPathState } from '../../host/storage/shared-path';
 import { Failure } from '../../ocf/failure';
 import type { Log } from '../../ocf/log';
 import type { SavedState } from '../../saved-state/saved-state';
 import type { SiteTable } from '../../xcat/client';
-import { attachmentsOf } from '../../xcat/layout';
+import { sharedPathsOf } from '../../xcat/layout';
 import { replaceServersInText } from '../../xcat/references/replace-servers';
 import { catalogue, type ServiceName } from '../catalogue';
-import { localInterfaces, renamedRecord, renamingFor, withRenamedInterfaces } from '../dhcp/interface-names';
+import { interfacesAfterRenaming, localInterfaces, renamingFor, withRenamedInterfaces } from '../dhcp/interface-names';
 import { type ServiceInstance, serviceNamesOf } from '../selection';
 import type { ServiceData } from '../service';
 import { recordServicePaths } from '../started-services';
-import { filterBySourceType, runOnStorage, serviceAttachments } from './directories';
+import { filterBySourceType, runOnStorage, serviceSharedPaths } from './directories';
 import {
-  discoveryFiles,
   editSharedFile,
   type FormerHosts,
   formerHostsFor,
   noFormerHosts,
   readdressIfAccepted,
+  staleDiscoveryFiles,
 } from './peer-addresses';
 import {
   accountsOf,
@@ -55,7 +55,7 @@ export async function restoreServiceData(
     const missing = catalogue[name].data?.stateDirectories?.[units[0] ?? ''];
     if (missing !== undefined) mkdirSync(missing, { recursive: true, mode: 0o755 });
   }
-  recordServicePaths(resource, serviceAttachments(services, savedState.directory));
+  recordServicePaths(resource, serviceSharedPaths(services, savedState.directory));
   let asked: Promise<FormerHosts> | undefined;
   const formerHosts = () => {
     asked ??= formerHostsFor(master, savedState);
@@ -76,11 +76,11 @@ async function restoreOne(
   const { generator } = catalogue[service.name];
   const data = await serviceDataPaths(service.name, savedState);
   if (!data) return true;
-  const places = serviceAttachments([service], directory).filter((place) => attachmentState(place) !== 'attached');
+  const places = serviceSharedPaths([service], directory).filter((place) => sharedPathState(place) !== 'attached');
   const absent = await filterBySourceType('absent', places, storage);
   for (const place of absent) await copyToShared(place, directory, deadline);
   const accounts = accountsOf(data);
-  const named = attachmentsOf(directory, data.siteDirectories ?? []);
+  const named = sharedPathsOf(directory, data.siteDirectories ?? []);
   const ofSite = await filterBySourceType('directory', named, storage);
   const sources = [...places.filter((place) => !absent.includes(place)), ...ofSite].map(({ source }) => source);
   const saved = await remapOwners(service.name, accounts, sources, savedState, log);
@@ -115,7 +115,7 @@ async function restoreOne(
   // makedns does not create the directory of its configuration.
   for (const path of data.files ?? [])
     if (namesNode.includes(path)) mkdirSync(dirname(path), { recursive: true, mode: 0o755 });
-  for (const path of await discoveryFiles(data, master, servers, savedState)) {
+  for (const path of await staleDiscoveryFiles(data, master, servers, savedState)) {
     await editSharedFile(path, (text) => replaceServersInText(text, servers), savedState);
   }
   const single = fitting?.files && { files: Object.fromEntries(texts.filter(([path]) => !shared.includes(path))) };
@@ -147,7 +147,7 @@ async function withOwnInterfaces(
     if (text !== null) texts.set(path, text);
   }
   const files = Object.fromEntries([...texts].map(([path, text]) => [path, withRenamedInterfaces(text, renaming)]));
-  const renamed = { ...saved, ...renamedRecord([...texts.values()], renaming), files };
+  const renamed = { ...saved, ...interfacesAfterRenaming([...texts.values()], renaming), files };
   await writeDataRecord(savedState, name, renamed);
   return renamed;
 }

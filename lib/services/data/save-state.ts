@@ -14,16 +14,16 @@ import { restoreClusterHostLines, restoreVirtualNames } from './cluster-names';
 import { saveStateFiles } from './saved-files';
 
 /** Calls `saveChanges` whenever a file has changed that belongs to the saved state. */
-export const saveTrigger = 'xcatha-carry.path';
+export const savePathUnit = 'xcatha-carry.path';
 const saveLimitMs = 100_000;
 /** After this long without a change, a script has probably finished writing /etc/hosts, ms. */
 const quietMs = 1000;
 
 /** Starts the trigger. A file that site.bindconf names gets a transient one: a drop-in would need a reload of systemd. Never throws. */
 export async function watchForChanges(site: SiteTable, deadline: Deadline): Promise<void> {
-  await startTrigger(saveTrigger, deadline);
+  await startTrigger(savePathUnit, deadline);
   for (const file of unsharedBindConfig(site)) {
-    const properties = [`PathChanged=${file}`, `PartOf=${saveTrigger}`].map((one) => `--path-property=${one}`);
+    const properties = [`PathChanged=${file}`, `PartOf=${savePathUnit}`].map((one) => `--path-property=${one}`);
     const command = ['systemctl', 'start', 'xcatha-carry.service'];
     await run('systemd-run', ['--unit=xcatha-carry-bindconf', '--collect', ...properties, ...command], {
       deadline,
@@ -48,7 +48,7 @@ export async function saveChanges(): Promise<number> {
  * Flushes everything that an xCAT command has written, so that it survives a power cut. The command waits for this (flush-hook.ts). Reports
  * a failure through `say`, and returns the exit code. An xcatd that was started under an earlier release names no `command`.
  */
-export async function saveCommandResult(say: (line: string) => void, command?: string): Promise<number> {
+export async function flushAfterCommand(say: (line: string) => void, command?: string): Promise<number> {
   try {
     await flushSharedData();
     // During a start or stop, the agent saves the local files.

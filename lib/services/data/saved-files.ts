@@ -2,7 +2,7 @@ import { withLockOrTimeout } from '../../host/lock';
 import { hostsFile } from '../../host/names/hosts-file';
 import type { Deadline } from '../../ocf/deadline';
 import type { Log } from '../../ocf/log';
-import { hasNewLines, readHostsWhenIdle, recordNodes, removeSavedLines } from '../../saved-state/hosts-entries';
+import { hasNewLines, readHostsWhenIdle, removeSavedLines, saveNodeNames } from '../../saved-state/hosts-entries';
 import {
   makeRootKeysPermanent,
   restoreOwnRootKeys,
@@ -140,9 +140,9 @@ export const savedFiles: readonly RoleFile[] = [
   {
     what: "the list of xCAT's nodes",
     save: {
-      changed: async ({ savedState }) => recordNodes(await definedNodes(savedState.deadline)),
+      changed: async ({ savedState }) => saveNodeNames(await definedNodes(savedState.deadline)),
       async stopping({ savedState }) {
-        if (hasNewLines()) await recordNodes(await definedNodes(savedState.deadline.within(nodesLimitMs)));
+        if (hasNewLines()) await saveNodeNames(await definedNodes(savedState.deadline.within(nodesLimitMs)));
       },
     },
   },

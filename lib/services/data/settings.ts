@@ -1,6 +1,6 @@
 import { type ConfigFiles, editedFiles } from '../../host/files/config-files';
 import type { Edit, Token } from '../../host/files/config-tokens';
-import { hexDigits, isIPv4 } from '../../host/network/ip-address';
+import { ipAsHex, isIPv4 } from '../../host/network/ip-address';
 import type { ServerReplacements } from '../../xcat/references/replace-servers';
 
 // The reader of each format replaces hosts in the settings that it knows. Whatever else names a host is only reported.
@@ -31,7 +31,7 @@ export function replaceHosts(files: ConfigFiles, hosts: ServerReplacements, read
 /** Spares a takeover the parsing of files that have no host in any form that a reader replaces. */
 function mayName(files: ConfigFiles, hosts: ServerReplacements): boolean {
   return [...hosts.keys()].some((host) => {
-    const encoded = isIPv4(host) ? [hexPattern(host), `"${hexDigits(host).replace(/../g, '\\x$&')}"`] : [];
+    const encoded = isIPv4(host) ? [hexPattern(host), `"${ipAsHex(host).replace(/../g, '\\x$&')}"`] : [];
     const form = new RegExp([`\\b${host.replace(/\W/g, '\\$&')}\\b`, ...encoded].join('|'), 'i');
     return [...files.values()].some((text) => form.test(text));
   });
@@ -92,7 +92,7 @@ export function withLineNumbers(content: string, texts: Iterable<readonly [numbe
 export function hostFinder(hosts: ServerReplacements): (value: string) => string | undefined {
   const encodings = [...hosts.keys()].filter(isIPv4).map((ip) => {
     const decimal = ip.replaceAll('.', '[ ,]+');
-    const packed = `(?:0x)?(?:[\\da-f]{2})*${hexDigits(ip)}[\\da-f]*`;
+    const packed = `(?:0x)?(?:[\\da-f]{2})*${ipAsHex(ip)}[\\da-f]*`;
     return { ip, form: new RegExp(`\\b(?:${decimal}|${hexPattern(ip)}|${packed})\\b`, 'i') };
   });
   return (value) =>

@@ -22,14 +22,14 @@ import type { ConfiguredPath } from '../../xcat/data-paths';
 import type { ServerReplacements } from '../../xcat/references/replace-servers';
 import { catalogue, unitsOf } from '../catalogue';
 import { dhcpUnits, iscConfigurations } from '../dhcp/dhcpd';
-import { iscPartners, iscSettings, iscSubnet } from '../dhcp/isc-conf';
+import { iscFailoverPeers, iscSettings, iscSubnet } from '../dhcp/isc-conf';
 import { kea } from '../dhcp/kea';
 import { keaSettings, keaSubnet, keaValues, membersOf } from '../dhcp/kea-conf';
 import { namedSettings } from '../dns/listen-on';
 import { absoluteName, nonZonePaths, readNamedConf, stockZones, zoneIncludes, zonesIn } from '../dns/named-conf';
 import type { ServiceInstance } from '../selection';
 import { isGeneratedByXcat } from '../service';
-import { checkNewConfig, dhcpServerFile, type ServerFile } from './checkers';
+import { checkNewConfig, dhcpServerFile, type MainConfig } from './checkers';
 import { goconserverSettings, readConserverFiles } from './console-conf';
 import { replaceHosts, type SettingsReader } from './settings';
 
@@ -48,7 +48,7 @@ export interface SiteConfiguration {
   readonly hostPaths?: readonly string[];
   readonly settings: SettingsReader;
   /** The files to give to the server's checker. */
-  readonly mainFiles?: readonly ServerFile[];
+  readonly mainFiles?: readonly MainConfig[];
   /** The addresses or URLs of the partners in the DHCP server's own failover protocol. */
   readonly partners?: readonly Token[];
 }
@@ -121,7 +121,7 @@ function readIscSetup(): Reading {
     places: leases.map(dirname),
     settings: iscSettings,
     mainFiles: [...files.keys()].slice(0, 1).map((path) => ({ server: 'dhcpd', path })),
-    partners: iscPartners(statements),
+    partners: iscFailoverPeers(statements),
   };
 }
 

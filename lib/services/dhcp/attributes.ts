@@ -2,7 +2,7 @@ import type { NicAddress } from '../../host/network/addresses';
 import { splitAlias } from '../../host/network/interfaces';
 import type { VirtualAddress } from '../../host/network/virtual-address';
 import { wordsOf } from '../../ocf/parameters';
-import { isSet, type Row } from '../../xcat/client';
+import { isPerlTrue, type Row } from '../../xcat/client';
 import { type Host, hostNameTests, type ResolvedNames } from '../../xcat/references/host-naming';
 import { enabledRows, siteValue, type TableRows } from '../../xcat/references/rows';
 import { type AttributeChange, networkContains, xcatmasterKeyword } from '../../xcat/tables';
@@ -53,7 +53,7 @@ export function wrongInterfaces(
     detected: [main, ...defined].map(({ nic }) => nic).filter(isDetected),
     required: [...new Set([main, ...extra.filter(hasRange)].map(({ nic }) => nic))],
   });
-  const isRight = wanted === value || isSet(siteSetting(tables, 'externaldhcpservers'));
+  const isRight = wanted === value || isPerlTrue(siteSetting(tables, 'externaldhcpservers'));
   return [
     ...(isRight ? [] : changedInSite(tables, 'dhcpinterfaces', wanted)),
     ...changedInSite(tables, 'dnsinterfaces', wantedDnsInterfaces(siteSetting(tables, 'dnsinterfaces'), layout)),

@@ -16,8 +16,8 @@ import type { DhcpBackend } from '../../xcat/distribution';
 import { checkNewConfig } from '../data/checkers';
 import { replaceHosts } from '../data/settings';
 import { dhcpUnits, iscConfigurations } from './dhcpd';
-import { iscIdentifiers, iscSettings } from './isc-conf';
-import { keaIdentifiers, keaSettings } from './kea-conf';
+import { iscMissingIds, iscSettings } from './isc-conf';
+import { keaMissingIds, keaSettings } from './kea-conf';
 import type { ServerIdLookup } from './options';
 
 // makedhcp names the host's first address in a network wherever xCAT's tables leave a server open, and both DHCP servers use that address
@@ -25,8 +25,8 @@ import type { ServerIdLookup } from './options';
 // systemd runs this correction whenever the server is about to read its configuration (see dhcpd.ts).
 
 const backends = {
-  isc: { server: 'dhcpd', paths: iscConfigurations, settings: iscSettings, identifiers: iscIdentifiers },
-  kea: { server: 'kea-dhcp4', paths: ['/etc/kea/kea-dhcp4.conf'], settings: keaSettings, identifiers: keaIdentifiers },
+  isc: { server: 'dhcpd', paths: iscConfigurations, settings: iscSettings, identifiers: iscMissingIds },
+  kea: { server: 'kea-dhcp4', paths: ['/etc/kea/kea-dhcp4.conf'], settings: keaSettings, identifiers: keaMissingIds },
 } as const;
 
 /** The files that must change to name the virtual addresses, and what is wrong with the originals. */

@@ -88,7 +88,7 @@ export function renamingFor(
 }
 
 /** The result of a renaming, with the places in these texts from which it removes interfaces. */
-export function renamedRecord(texts: readonly string[], { names, result }: Renaming): ConfiguredInterfaces {
+export function interfacesAfterRenaming(texts: readonly string[], { names, result }: Renaming): ConfiguredInterfaces {
   const uses = texts
     .flatMap(interfaceSettings)
     .flatMap(({ id, entries }) => entries.map((entry, index) => ({ setting: id, index, entry })));

@@ -10,17 +10,17 @@ import {
   type Token,
   unquoted,
 } from '../../host/files/config-tokens';
-import { hexDigits, type Network, prefixLength } from '../../host/network/ip-address';
+import { ipAsHex, type Network, prefixLength } from '../../host/network/ip-address';
 import type { ServerReplacements } from '../../xcat/references/replace-servers';
 import { replacementAddress, type Setting } from '../data/settings';
 import {
-  identifierOption,
   isServerOption,
-  type MissingIdentifier,
+  type MissingServerId,
   replacedServers,
   replaceListedServers,
   replaceUrlServers,
   type ServerIdLookup,
+  serverIdOption,
 } from './options';
 
 // The configuration and the leases of ISC dhcpd.
@@ -87,7 +87,7 @@ function listEdits(values: readonly Token[], hosts: ServerReplacements, content:
 function serverInExpression(name: string, token: Token, hosts: ServerReplacements): string {
   const encoded = (bytes: readonly number[]) => {
     const successor = hosts.get(bytes.join('.'));
-    return successor && hexDigits(successor).replace(/..\B/g, '$&:');
+    return successor && ipAsHex(successor).replace(/..\B/g, '$&:');
   };
   if (!isQuoted(token))
     return (
@@ -108,9 +108,9 @@ export function iscSubnet({ keyword, values: [net, , mask], open }: Statement): 
 }
 
 /** The subnets that neither have nor inherit a server identifier. */
-export function iscIdentifiers(files: ConfigFiles, identify: ServerIdLookup): MissingIdentifier[] {
+export function iscMissingIds(files: ConfigFiles, identify: ServerIdLookup): MissingServerId[] {
   const statements = statementsOf(files);
-  const own = statements.filter((one) => ['server-identifier', identifierOption].includes(assignmentOf(one).name));
+  const own = statements.filter((one) => ['server-identifier', serverIdOption].includes(assignmentOf(one).name));
   // The global scope is `undefined`.
   const identified = new Set(own.map(({ parent }) => parent));
   for (const statement of statements) if (identified.has(statement.parent)) identified.add(statement);
@@ -123,7 +123,7 @@ export function iscIdentifiers(files: ConfigFiles, identify: ServerIdLookup): Mi
 }
 
 /** The addresses of both partners in each `failover peer`. */
-export function iscPartners(statements: readonly Statement[]): Token[] {
+export function iscFailoverPeers(statements: readonly Statement[]): Token[] {
   return statements
     .filter(({ parent, keyword }) => parent?.keyword === 'failover' && ['address', 'peer'].includes(keyword))
     .flatMap(({ values }) => values.slice(-1));

@@ -13,13 +13,13 @@ import type { Network } from '../../host/network/ip-address';
 import type { ServerReplacements } from '../../xcat/references/replace-servers';
 import { replacementAddress, type Setting } from '../data/settings';
 import {
-  identifierOption,
   isServerOption,
-  type MissingIdentifier,
+  type MissingServerId,
   optionNames,
   replaceListedServers,
   replaceUrlServers,
   type ServerIdLookup,
+  serverIdOption,
 } from './options';
 
 // Kea's configuration: JSON with comments and includes.
@@ -144,10 +144,10 @@ export function keaSubnet(object: KeaValue | undefined): Network | undefined {
 }
 
 /** The subnets that neither have nor inherit a server identifier. */
-export function keaIdentifiers(files: ConfigFiles, identify: ServerIdLookup): MissingIdentifier[] {
+export function keaMissingIds(files: ConfigFiles, identify: ServerIdLookup): MissingServerId[] {
   const values = keaValues(files);
   const lists = values.filter(({ key, token }) => key === 'option-data' && token.text === '[');
-  const own = lists.filter(({ children }) => children.some((option) => nameOfOption(option) === identifierOption));
+  const own = lists.filter(({ children }) => children.some((option) => nameOfOption(option) === serverIdOption));
   const identified = new Set(own.flatMap(({ parent }) => parent ?? []));
   for (const value of values) if (value.parent && identified.has(value.parent)) identified.add(value);
   const wantedBy = (scope: KeaValue | undefined) => {
@@ -161,7 +161,7 @@ export function keaIdentifiers(files: ConfigFiles, identify: ServerIdLookup): Mi
     wanted.set(placeOf(list), (wanted.get(placeOf(list)) ?? new Set<string | undefined>()).add(wantedBy(list.parent)));
 
   const addition = (scope: KeaValue, identifier: string): Edit | undefined => {
-    const option = `{ "name": "${identifierOption}", "data": "${identifier}" }`;
+    const option = `{ "name": "${serverIdOption}", "data": "${identifier}" }`;
     const [list, network] = [memberOf(scope, 'option-data'), memberOf(scope, 'subnet')];
     if (!list) return network && insertionAfter(network.token, `, "option-data": [ ${option} ]`);
     if (wanted.get(placeOf(list))?.size !== 1) return undefined;

@@ -6,7 +6,7 @@ import { readLocalFile } from '../../host/files/local-file';
 import { probeSocket } from '../../host/network/service-requests';
 import { installedUnit } from '../../host/programs/unit-files';
 import { type UnitNames, unitNames } from '../../xcat/distribution';
-import type { ServerFile } from '../data/checkers';
+import type { MainConfig } from '../data/checkers';
 
 /** Kea's daemons, each with its unit and configuration file. The IPv4 server comes first. */
 const parts = [
@@ -48,10 +48,10 @@ export const kea = {
   },
 
   /** Returns the files of the IPv4 server and of the other daemons that are configured. */
-  mainFiles(units: readonly string[]): ServerFile[] {
+  mainFiles(units: readonly string[]): MainConfig[] {
     const inUse = [...units.slice(0, 1), ...kea.companionUnits()];
     return parts
-      .map(({ file }) => ({ server: basename(file, '.conf') as ServerFile['server'], path: file }))
+      .map(({ file }) => ({ server: basename(file, '.conf') as MainConfig['server'], path: file }))
       .filter(({ server }) => inUse.some((unit) => unit.includes(server)));
   },
 

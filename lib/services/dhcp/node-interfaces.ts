@@ -55,7 +55,7 @@ export async function readNodeNics(
     hosts: [{ node, addresses }, ...others.filter((host) => host.addresses.length > 0 || expected.includes(host.node))],
     virtual,
     hostname,
-    probed: probedInterface(listing.stdout, virtual[0]),
+    probed: xcatprobeInterface(listing.stdout, virtual[0]),
     bridges: addresses.map(({ nic }) => nic).filter((nic) => hasBrctl && existsSync(`/sys/class/net/${nic}/bridge`)),
     forwards: forwardsPackets(),
     backends: { isc: backendFor('isc'), kea: backendFor('kea'), auto: backendFor('auto') },
@@ -79,7 +79,7 @@ export function forwardsPackets(): boolean {
 }
 
 /** xcatprobe takes the label of the first line of `ip -4 -o address` that contains site.master, even as part of a longer address. */
-export function probedInterface(listing: string, { ip, nic, label }: NicAddress): string {
+export function xcatprobeInterface(listing: string, { ip, nic, label }: NicAddress): string {
   const line = listing.split('\n').find((each) => each.includes(ip));
   const name = line?.split('\\')[0]?.trim().split(/\s+/).at(-1);
   return name !== undefined && splitAlias(name).nic === nic ? name : (label ?? nic);

@@ -5,7 +5,7 @@ import { replacementAddress } from '../data/settings';
 
 // Where the options of DHCP name a server. ISC dhcpd and Kea use the same names.
 
-export const identifierOption = 'dhcp-server-identifier';
+export const serverIdOption = 'dhcp-server-identifier';
 
 /** The options whose value is a server or a list of servers, by code. */
 const serverOptions: Readonly<Record<string, string>> = {
@@ -20,7 +20,7 @@ const serverOptions: Readonly<Record<string, string>> = {
   44: 'netbios-name-servers',
   45: 'netbios-dd-server',
   48: 'font-servers',
-  54: identifierOption,
+  54: serverIdOption,
   65: 'nisplus-servers',
   66: 'tftp-server-name',
   69: 'smtp-server',
@@ -74,7 +74,7 @@ export function replaceListedServers(text: string, hosts: ServerReplacements): s
 export type ServerIdLookup = (subnet: Network) => string | undefined;
 
 /** A subnet that lacks its server identifier, with the edit that adds it, if there is a place for it. */
-export interface MissingIdentifier {
+export interface MissingServerId {
   readonly subnet: Network;
   readonly edit: Edit | undefined;
 }

@@ -18,7 +18,7 @@ import type { SiteTable } from '../../xcat/client';
 import { checkNewConfig } from '../data/checkers';
 import { parseInterfaceEntries } from '../dhcp/interfaces';
 import { startedState } from '../started-services';
-import { missingListeners, repeatedListeners, sourceOptions } from './listen-on';
+import { dedupeListeners, missingListeners, sourceOptions } from './listen-on';
 import { networkOf, readNamedConf } from './named-conf';
 
 // named sends from the host's own address, but secondaries, primaries and forwarders know the management node by a virtual one. xCAT has no
@@ -30,7 +30,7 @@ import { networkOf, readNamedConf } from './named-conf';
 type DnsSettings = Pick<SiteTable, 'bindConfig' | 'dnsInterfaces'>;
 
 /** Where the kernel sends packets for a network. */
-export interface Route extends Network {
+export interface KernelRoute extends Network {
   /** An address in the network that they leave through. */
   readonly via: string;
 }
@@ -45,14 +45,14 @@ const mark = '/* xcatha */';
 export function withVirtualAddresses(
   found: ConfigFiles,
   virtual: readonly Network[],
-  routes: readonly Route[],
+  routes: readonly KernelRoute[],
   chosen: readonly Network[] = [],
 ): ConfigFiles {
   const files = withoutAdditions(found);
   const ipv4 = virtual.filter(({ ip }) => isIPv4(ip));
   const statements = statementsOf(files);
   const [options] = blocksOf(statements, 'options');
-  const sourceOf = ({ via }: Route) => ipv4.find(({ ip, prefix }) => sameNetwork(ip, via, prefix))?.ip;
+  const sourceOf = ({ via }: KernelRoute) => ipv4.find(({ ip, prefix }) => sameNetwork(ip, via, prefix))?.ip;
   /** The options that the site has not set itself, globally or in `server`. */
   const sources = (address: string, server: Statement | undefined) =>
     sourceOptions
@@ -81,7 +81,7 @@ export function withVirtualAddresses(
     });
   const inLists = blocksOf(statements, 'listen-on').flatMap((list) => [
     ...prepended(list, missingListeners(list, ipv4, chosen)),
-    ...repeatedListeners(list, ipv4, files),
+    ...dedupeListeners(list, ipv4, files),
   ]);
   const edited = new Map(editedFiles(files, [...inServers, ...inLists]));
   const [main] = edited;
@@ -128,7 +128,7 @@ function contains(outer: Network, inner: Network): boolean {
 }
 
 /** The routes in the output of `ip -json -4 route`, with the loopback network. Of several for one network the kernel lists the best first. */
-export function routesIn(json: string): Route[] {
+export function parseIpRoutes(json: string): KernelRoute[] {
   const listed: { dst: string; gateway?: string; prefsrc?: string }[] = JSON.parse(json || '[]');
   return [...listed, { dst: '127.0.0.0/8' }]
     .filter(({ dst }, index, all) => all.findIndex((other) => other.dst === dst) === index)
@@ -148,7 +148,7 @@ export async function dnsCorrections(site: DnsSettings, deadline: Deadline): Pro
     nics = dnsInterfacesOf(site.dnsInterfaces, own, readHosts());
   }
   const chosen = virtual.filter(({ nic }) => nics.includes(nic));
-  return withVirtualAddresses(readNamedConf(site), virtual, routesIn(stdout), chosen);
+  return withVirtualAddresses(readNamedConf(site), virtual, parseIpRoutes(stdout), chosen);
 }
 
 /**

@@ -3,7 +3,7 @@ import { run } from '../../host/programs/run';
 import type { Deadline } from '../../ocf/deadline';
 import type { ServerReplacements } from '../../xcat/references/replace-servers';
 import { stockZones, workingDirectory, type Zone, zonesIn } from './named-conf';
-import { type DnsRecord, labelOf, recordsIn } from './own-records';
+import { type DnsRecord, firstLabel, recordsIn } from './own-records';
 
 // The site's DNS records that point to a single host. They are reported, not changed: only the site knows what they stand for.
 
@@ -44,12 +44,12 @@ export function recordsPointingToHosts(
   const isHost = (name: string) => names.has(name) || hosts.has(name.replace(/\.$/, ''));
   const dynamic = zones.flatMap(({ name, updateKeys }) => (updateKeys.length > 0 ? name : []));
   const isCorrected = ({ name, type, data }: DnsRecord) =>
-    type === 'NS' && dynamic.includes(name) && hosts.has(labelOf(data));
+    type === 'NS' && dynamic.includes(name) && hosts.has(firstLabel(data));
   const servers = records.filter(
     (record) => serverTypes.includes(record.type) && isHost(record.data.replace(/.*\s/, '')) && !isCorrected(record),
   );
   const found = [...addresses, ...servers].filter(
-    ({ name }) => !hosts.has(labelOf(name)) || zones.some((zone) => zone.name === name),
+    ({ name }) => !hosts.has(firstLabel(name)) || zones.some((zone) => zone.name === name),
   );
   return [...new Set(found.map(({ name, type, data }) => `${name} ${type} ${data}`))];
 }

@@ -31,7 +31,7 @@ export function namedSettings(
 }
 
 /** Leaves each virtual address once in a listen-on list: it may have taken the place of a host's address beside it. */
-export function repeatedListeners({ body }: Statement, virtual: readonly Network[], files: ConfigFiles): Edit[] {
+export function dedupeListeners({ body }: Statement, virtual: readonly Network[], files: ConfigFiles): Edit[] {
   return virtual
     .flatMap(({ ip }) => body.filter(({ keyword }) => keyword === ip).slice(1))
     .flatMap(({ first, last = first }) => [first, last].map((token) => removal(token, files.get(token.path) ?? '')));

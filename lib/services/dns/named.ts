@@ -5,7 +5,7 @@ import { run } from '../../host/programs/run';
 import { unitProcesses } from '../../host/programs/unit-processes';
 import { type Deadline, pollUntil } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
-import { currentAttachments } from '../../xcat/attached-data';
+import { attachedPaths } from '../../xcat/attached-data';
 import type { SiteTable } from '../../xcat/client';
 import { firstExistingConfig, hookCommand, type Service, unitFields } from '../service';
 import { makednsMark, namedConfigurations } from './main-files';
@@ -62,7 +62,7 @@ export const named: Service = {
 
 /** The file that site.bindconf names, if it would not move with the management node otherwise. */
 export function unsharedBindConfig({ bindConfig }: SiteTable): string[] {
-  const shared = [...files, ...(named.data?.directories ?? []), ...currentAttachments().map(({ path }) => path)];
+  const shared = [...files, ...(named.data?.directories ?? []), ...attachedPaths().map(({ path }) => path)];
   return bindConfig === undefined || isBelow(bindConfig, shared) ? [] : [bindConfig];
 }
 

@@ -43,19 +43,19 @@ export async function updateOwnRecords(
   const virtual = vipState
     .all()
     .flatMap(({ address: { ip }, hostname: name, entry = name }) => (entry ? [{ ip, name: fullName(entry) }] : []));
-  const own = fullName(labelOf(hostname()));
-  const former = [...formerNames, ...corosyncNodes().flatMap(({ name }) => name ?? [])].map(labelOf);
+  const own = fullName(firstLabel(hostname()));
+  const former = [...formerNames, ...corosyncNodes().flatMap(({ name }) => name ?? [])].map(firstLabel);
   const xcatZone = absoluteName(domain);
 
   const found = await ask([...apexQuestions(xcatZone), ...virtual.flatMap(({ ip, name }) => [name, addressType(ip)])]);
   const updates = virtual.filter(({ name }) => !found.some((record) => record.name === name)).flatMap(hostUpdates);
-  const isStale = serverUpdates(xcatZone, found, own, former).length > 0;
+  const isStale = replaceServerUpdates(xcatZone, found, own, former).length > 0;
   if (!isStale) return updates.length > 0 ? send(updates, site, deadline) : [];
 
-  const ip = addressesOfName(readHosts(), labelOf(own)).find((one) => isIPv4(one) && !one.startsWith('127.'));
+  const ip = addressesOfName(readHosts(), firstLabel(own)).find((one) => isIPv4(one) && !one.startsWith('127.'));
   // named refuses a name server without an address.
   const failures = await send([...updates, ...hostUpdates({ name: own, ip: ip ?? master })], site, deadline);
-  const replace = (zone: string, apex: readonly DnsRecord[]) => serverUpdates(zone, apex, own, former);
+  const replace = (zone: string, apex: readonly DnsRecord[]) => replaceServerUpdates(zone, apex, own, former);
   return [...failures, ...(await updateApexes(site, replace, deadline))];
 }
 
@@ -83,9 +83,9 @@ export async function moveOwnRecords(site: SiteTable, from: Host, to: Host, dead
   if (from.ip === to.ip && name === fullNameIn(site.domain, from.hostname)) return failures;
   const add = (owner: string, record: string) => ({ name: owner, commands: [`update add ${owner} ${ttl} ${record}`] });
   failures.push(...(await send([add(name, `A ${to.ip}`), add(reverseName(to.ip), `PTR ${name}`)], site, deadline)));
-  if (labelOf(from.hostname) !== labelOf(name))
+  if (firstLabel(from.hostname) !== firstLabel(name))
     failures.push(
-      ...(await updateApexes(site, (zone, apex) => renameUpdates(zone, apex, from.hostname, name), deadline)),
+      ...(await updateApexes(site, (zone, apex) => renameServerUpdates(zone, apex, from.hostname, name), deadline)),
     );
   return [...failures, ...(await removeOwnRecords(site, [from], deadline))];
 }
@@ -113,8 +113,8 @@ async function updateApexes(
 }
 
 /** Returns the update that replaces the host name `from` by the full name `to` in a zone's SOA and NS records. */
-export function renameUpdates(zone: string, records: readonly DnsRecord[], from: string, to: string): Update[] {
-  const isOld = (name: string) => labelOf(name) === labelOf(from);
+export function renameServerUpdates(zone: string, records: readonly DnsRecord[], from: string, to: string): Update[] {
+  const isOld = (name: string) => firstLabel(name) === firstLabel(from);
   const [primary = '', contact = '', serial, ...times] = dataOf(records, zone, 'SOA')[0]?.split(/\s+/) ?? [];
   const mailbox = contact.endsWith(`.${primary}`) ? contact.slice(0, -primary.length) + to : contact;
   const soa = [to, mailbox, (Number(serial) + 1) % 2 ** 32, ...times].join(' ');
@@ -163,7 +163,7 @@ async function send(updates: readonly Update[], site: SiteTable, deadline: Deadl
 }
 
 /** Returns the update that replaces former management nodes by `own` in a zone's SOA and NS records. Other name servers are kept. */
-export function serverUpdates(
+export function replaceServerUpdates(
   zone: string,
   records: readonly DnsRecord[],
   own: string,
@@ -173,10 +173,10 @@ export function serverUpdates(
   // makedns writes the name of its host as primary, and that host's root as contact.
   const isByXcat = contact === `root.${primary}`;
   const isFormer = (name: string) =>
-    labelOf(name) !== labelOf(own) && (former.includes(labelOf(name)) || (isByXcat && name === primary));
+    firstLabel(name) !== firstLabel(own) && (former.includes(firstLabel(name)) || (isByXcat && name === primary));
   const stale = dataOf(records, zone, 'NS').filter(isFormer);
   // Earlier releases could leave a node in the SOA record alone.
-  if (stale.length === 0 && !(isFormer(primary) && former.includes(labelOf(primary)))) return [];
+  if (stale.length === 0 && !(isFormer(primary) && former.includes(firstLabel(primary)))) return [];
   const soa = [own, isByXcat ? `root.${own}` : contact, (Number(serial) + 1) % 2 ** 32, ...times].join(' ');
   const commands = [
     ...(isFormer(primary) ? [`update add ${zone} ${ttl} SOA ${soa}`] : []),
@@ -220,6 +220,6 @@ function addressType(ip: string): string {
   return isIPv4(ip) ? 'A' : 'AAAA';
 }
 
-export function labelOf(name: string): string {
+export function firstLabel(name: string): string {
   return name.toLowerCase().replace(/\..*/, '');
 }

@@ -14,10 +14,10 @@ import { detachedPaths } from '../../host/storage/shared-path';
 import { sharedStorage } from '../../host/storage/storage';
 import type { Deadline } from '../../ocf/deadline';
 import { attempt, type Problem } from '../../ocf/failure';
-import { currentAttachments, usedDataSet } from '../../xcat/attached-data';
+import { attachedPaths, dataSetInUse } from '../../xcat/attached-data';
 import type { SiteTable } from '../../xcat/client';
 import { catalogue, type ServiceName } from '../catalogue';
-import { checkConfiguration, type ServerFile } from '../data/checkers';
+import { checkConfiguration, type MainConfig } from '../data/checkers';
 import { absoluteName, readNamedConf, zoneIncludes, zonesIn } from '../dns/named-conf';
 import type { ServiceInstance } from '../selection';
 import { isGeneratedByXcat } from '../service';
@@ -49,7 +49,7 @@ export async function readConfiguration(
   site: SiteTable,
   deadline: Deadline,
 ): Promise<Configuration | undefined> {
-  const directory = usedDataSet()?.directory;
+  const directory = dataSetInUse()?.directory;
   if (directory === undefined || !catalogue[service.name].generator) return undefined;
   const command = selfCommand(['read-config', JSON.stringify([{ name: service.name, units: service.units }, site])]);
   const { stdout } = await sharedStorage(directory, deadline, limitMs).run(command);
@@ -63,7 +63,7 @@ function isDetached({ files, mainFiles }: Configuration, directory: string): boo
     .resources()
     .flatMap((resource) => startedState.recall(resource)?.attachedDirectories ?? []);
   // A directory that is a symbolic link is attached at its target, and its source has the link's name.
-  const lost = detachedPaths([...ofServices, ...currentAttachments()]).flatMap(({ path, source }) => [
+  const lost = detachedPaths([...ofServices, ...attachedPaths()]).flatMap(({ path, source }) => [
     path,
     source.slice(directory.length),
   ]);
@@ -85,7 +85,7 @@ function configurationOf(service: ServiceInstance, site: SiteTable) {
     ...others.map((path) => [path, readLocalFile(path, 'latin1')] as const),
   ]);
   const { directories = [], files: single = [] } = { ...data, ...dataAt?.(site) };
-  const following = [...directories, ...single, ...currentAttachments().flatMap(({ path, source }) => [path, source])];
+  const following = [...directories, ...single, ...attachedPaths().flatMap(({ path, source }) => [path, source])];
   const files: Record<string, string> = {};
   for (const [path, text] of texts)
     if (text !== undefined && isBelow(path, following)) files[path] = decodeLossless(Buffer.from(text, 'latin1'));
@@ -136,7 +136,7 @@ function digestOf(value: object): string {
 /** A checker's objection to the configuration that begins with `main`, with the file and the line. */
 export interface ConfigError {
   readonly text: string;
-  readonly main?: ServerFile;
+  readonly main?: MainConfig;
   readonly line?: number | undefined;
 }
 

@@ -2,7 +2,7 @@ import { uptimeSeconds } from '../../host/clock';
 import { listeningPorts } from '../../host/network/ports';
 import { recentLogMs, unitError, wasStoppedOnRequest } from '../../host/programs/unit-log';
 import { unitProcesses } from '../../host/programs/unit-processes';
-import { unitActivity } from '../../host/programs/units';
+import { unitStateSummary } from '../../host/programs/units';
 import type { ActionContext } from '../../ocf/agent';
 import type { Deadline } from '../../ocf/deadline';
 import type { Problem } from '../../ocf/failure';
@@ -82,7 +82,7 @@ async function awaitsStart(
     return xcatdProcesses().length === 0 && wasStoppedOnRequest(xcatdUnit, Date.now() - recentLogMs, deadline);
   if (catalogue[name].supervisor !== 'systemd') return false;
   // systemd would have restarted the unit after anything else.
-  const { isStopped, hasCrashed } = await unitActivity(units, Number.POSITIVE_INFINITY, deadline);
+  const { isStopped, hasCrashed } = await unitStateSummary(units, Number.POSITIVE_INFINITY, deadline);
   return isStopped && !hasCrashed;
 }
 
@@ -122,7 +122,7 @@ async function awaitRestart(
   const patience = deadline.reserving(finalCheckMs);
   for (let hasWaited = false; ; hasWaited = true) {
     const after = hasWaited || patience.passed() ? Number.POSITIVE_INFINITY : since;
-    const { isChanging, isStopped, hasCrashed, restarts } = await unitActivity(units, after, deadline);
+    const { isChanging, isStopped, hasCrashed, restarts } = await unitStateSummary(units, after, deadline);
     // makedns -n keeps named stopped while it writes the zones.
     const isUnderWay = isChanging || catalogue[name].isStarting?.(after) || (isStopped && isBeingConfigured(name));
     if (!isUnderWay) return { restart: hasWaited ? 'over' : 'none' };

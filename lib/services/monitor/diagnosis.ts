@@ -29,7 +29,7 @@ export interface ServiceFacts {
 }
 
 /** A restart that takes longer than this has failed, in seconds. */
-export const longestRestart = 300;
+export const maxRestartSeconds = 300;
 
 interface ServiceRow extends Row<ServiceFacts & { readonly problem: Problem | undefined }> {
   /** `degraded` and `down` return 190. A service that is `down` is left so, and the deep monitor tries to start it. */
@@ -51,11 +51,11 @@ export const serviceDiagnoses: readonly ServiceRow[] = [
     reason: ({ problem }) => problem && exitReasons[problem.id].onlyDegrades && problem,
   },
   {
-    when: `It has a problem during a restart that has taken less than ${longestRestart} s`,
+    when: `It has a problem during a restart that has taken less than ${maxRestartSeconds} s`,
     result: 'degraded',
     ids: ['service-restarting'],
-    reason: ({ name, problem, restartSeconds = longestRestart }) =>
-      problem && restartSeconds < longestRestart && `${name} is being restarted`,
+    reason: ({ name, problem, restartSeconds = maxRestartSeconds }) =>
+      problem && restartSeconds < maxRestartSeconds && `${name} is being restarted`,
   },
   {
     when: 'The shared data explains its problem, or it has failed to start on two nodes',

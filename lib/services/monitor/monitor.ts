@@ -15,7 +15,7 @@ import {
   type MonitoredState,
   type Observation,
   serviceProblem,
-  shouldGiveUp,
+  shouldEndRestarts,
 } from './processes';
 
 // A monitor observes here, decides in diagnosis.ts, and acts in side-effects.ts. While all is well, depth 0 reads only /proc and /run.
@@ -32,7 +32,7 @@ export async function monitorServices(watch: Monitored, context: ActionContext):
   if (depth >= 10) await (await import('./side-effects.js')).startRepairedServices(watch.expected(), context);
   const seen = await observe(watch, context);
   for (const observation of seen) remember(observation, context);
-  if (depth >= 10 || seen.some(shouldGiveUp))
+  if (depth >= 10 || seen.some(shouldEndRestarts))
     await ifInTime((await import('./side-effects.js')).remediate(seen, watch, context), undefined, context);
   const isHealthy = !seen.some(diagnoseService);
   const outcome = outcomeOf(seen, await resourceFacts(watch, isHealthy, context));
@@ -99,7 +99,9 @@ async function resourceFacts(watch: Monitored, isHealthy: boolean, context: Acti
   const notes = diagnosesOf(instance);
   return {
     missing:
-      missing.length > 0 ? [(await import('../required/required-services.js')).missingReason(missing, instance)] : [],
+      missing.length > 0
+        ? [(await import('../required/required-services.js')).missingServicesText(missing, instance)]
+        : [],
     elsewhere:
       depth >= 10 && isHealthy
         ? await (await import('../xcatd/health-check.js')).xcatdOnOtherNodeNotice(node, known, deadline)

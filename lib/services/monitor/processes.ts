@@ -7,7 +7,7 @@ import { catalogue, type ServiceName, serviceNames, unitsOf } from '../catalogue
 import { isConsoleServer } from '../consoles';
 import type { ConfigReview } from '../faults/configuration';
 import { type RequestedServices, type ServiceInstance, serviceNamesOf } from '../selection';
-import { isStarting, latestSite, type StartedState } from '../started-services';
+import { isAnyStartRunning, latestSite, type StartedState } from '../started-services';
 import { portOwnerText, xcatdIsUp } from '../xcatd/service';
 import { diagnoseService, type ServiceFacts } from './diagnosis';
 
@@ -48,7 +48,7 @@ export interface Observation extends ServiceFacts {
 }
 
 /** Whether systemd should stop trying to restart a service. */
-export function shouldGiveUp(seen: Observation): boolean {
+export function shouldEndRestarts(seen: Observation): boolean {
   return seen.isLooping === true || (seen.loss !== undefined && diagnoseService(seen)?.row.result === 'down');
 }
 
@@ -59,7 +59,7 @@ export function shouldGiveUp(seen: Observation): boolean {
 export function monitoredState(state: StartedState, asked: RequestedServices, database: string): MonitoredState {
   const { pendingConfig = [] } = state;
   const site = latestSite(state);
-  const arePending = pendingConfig.length > 0 && (isStarting() || !xcatdIsUp(site));
+  const arePending = pendingConfig.length > 0 && (isAnyStartRunning() || !xcatdIsUp(site));
   const services = currentServices(state)
     .filter(({ name }) => asked.names.includes(name))
     .filter(({ name }) => !(arePending && pendingConfig.includes(name)));

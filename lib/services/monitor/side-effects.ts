@@ -12,20 +12,20 @@ import { requireSharedData } from '../../xcat/attached-data';
 import { readSite } from '../../xcat/client';
 import { pendingConfigRejection } from '../actions/review-config';
 import { catalogue } from '../catalogue';
-import { recordConfigExists } from '../data/record';
+import { markConfigured } from '../data/record';
 import { chooseDhcp, dhcpUnits } from '../dhcp/dhcpd';
 import { reportEditBackups, saveAcceptedConfig } from '../faults/accepted-config';
 import { isBeingConfigured } from '../faults/configuration';
 import { cacheDiagnosis, diagnosesOf } from '../faults/diagnosis-cache';
 import { clearFailedStarts } from '../faults/shared-fault';
-import { recordServices } from '../required/reports';
+import { saveAndReportServices } from '../required/reports';
 import { ownedUnitNames, type ServiceInstance, serviceNamesOf } from '../selection';
 import { readStartedServices, recordStarted, type StartedState } from '../started-services';
 import { updateTftp } from '../tftp';
 import { unitsToManage } from '../unit-settings';
 import { xcatdIsStarting, xcatdIsUp, xcatdProcesses } from '../xcatd/service';
 import { diagnoseService } from './diagnosis';
-import { type Monitored, type MonitoredState, type Observation, shouldGiveUp } from './processes';
+import { type Monitored, type MonitoredState, type Observation, shouldEndRestarts } from './processes';
 
 // All that a monitor changes besides its own notes. Rule 3 of docs/design.md lists the same.
 
@@ -63,7 +63,7 @@ export async function remediate(seen: readonly Observation[], watch: Monitored, 
   const { instance, depth, deadline, log } = context;
   const step = (what: string, work: Promise<unknown>) =>
     work.catch((error: unknown) => log.warning(`${what}: ${messageOf(error)}`));
-  await Promise.all(seen.filter(shouldGiveUp).map(({ service }) => endRestartLoop(service.units, deadline)));
+  await Promise.all(seen.filter(shouldEndRestarts).map(({ service }) => endRestartLoop(service.units, deadline)));
   const state = readStartedServices(instance);
   if (depth < 10 || !state) return;
   // The next node starts on the saved settings, and no watched file changes with a table.
@@ -81,7 +81,7 @@ export async function remediate(seen: readonly Observation[], watch: Monitored, 
     if (serviceNamesOf(services).includes('xcatd'))
       await step("the drop-ins of the cluster's units were not updated", updateOwnedUnits(deadline, unitsToManage()));
   }
-  if (!diagnoses.some(({ row }) => row.result === 'failed')) await recordServices(state, watch.asked, context);
+  if (!diagnoses.some(({ row }) => row.result === 'failed')) await saveAndReportServices(state, watch.asked, context);
 }
 
 /** Records that a service works, and on which configuration. Ends the notice of an edit that was set aside. @throws Failure `storage-*`. */
@@ -130,7 +130,7 @@ export async function refreshSiteSettings(
   const dhcp = { name: 'dhcpd', units: chosen.filter((unit) => unitProcesses(unit).length > 0) } as const;
   const isOther = services.some(({ name, units }) => name === 'dhcpd' && units[0] !== chosen[0]);
   if (!isOther || chosen.length === 0 || dhcp.units[0] !== chosen[0]) return hasChanged;
-  await recordConfigExists(dhcp, savedState);
+  await markConfigured(dhcp, savedState);
   recordStarted(instance, 'dhcpd', dhcp);
   return true;
 }

@@ -6,7 +6,7 @@ import { messageOf } from '../../ocf/failure';
 import { virtualAddressesHere } from '../../vip/state';
 import { isSetUp } from '../../xcat/records/local-data-set';
 import { isNetworkService } from '../selection';
-import { startedState, updateState } from '../started-services';
+import { startedState, updateStarted } from '../started-services';
 import { xcatUsesNfs } from './service';
 
 // Drops NFS traffic to a virtual address while the address is on a node that does not export the shared data, so that clients wait instead
@@ -61,7 +61,7 @@ export async function releaseNfsClients(
   const warn = (ip: string, error: unknown) => {
     const text = `NFS at ${ip} stays blocked: ${messageOf(error)}`;
     log.warning(text);
-    updateState(instance, ({ restoreWarnings = [] }) => ({ restoreWarnings: [...restoreWarnings, text] }));
+    updateStarted(instance, ({ restoreWarnings = [] }) => ({ restoreWarnings: [...restoreWarnings, text] }));
   };
   await Promise.all(ips.filter(isNfsBlocked).map((ip) => release(ip).catch((error: unknown) => warn(ip, error))));
 }

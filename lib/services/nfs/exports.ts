@@ -5,7 +5,7 @@ import { ifValid } from '../../host/files/json';
 import { isBelow } from '../../host/files/paths';
 import { editLatin1, readLatin1 } from '../../host/names/text-block';
 import type { SavedState } from '../../saved-state/saved-state';
-import { allSharedPaths, editedExports, exportsCommentMarker } from './service';
+import { allSharedPaths, exportsCommentMarker, hasEditedExports } from './service';
 
 // The export lines of shared paths follow the management node. On the active node they are in the files where xCAT and the administrator
 // wrote them. A node's own lines for those paths are commented out from the set-up until the removal.
@@ -50,7 +50,7 @@ export async function installExports(savedState: SavedState): Promise<string[]> 
 /** Removes or comments out the exports of shared paths in this node's files. Throws system errors. */
 export async function withdrawExports(places: readonly string[]): Promise<void> {
   await disableAll(places);
-  if (editedExports()) await prepend({}, places, passiveNote);
+  if (hasEditedExports()) await prepend({}, places, passiveNote);
 }
 
 async function disableAll(places: readonly string[]): Promise<void> {

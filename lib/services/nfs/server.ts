@@ -62,7 +62,7 @@ export async function restoreClientRecords(
  * Tells NFSv3 clients to reclaim their locks. `holders` is keyed by the address or name under which they know the server. @throws as
  * notifyLockHolders.
  */
-export async function announceRestart(
+export async function requestLockReclaim(
   holders: ReadonlyMap<string, readonly string[]>,
   deadline: Deadline,
 ): Promise<void> {

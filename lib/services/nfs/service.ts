@@ -6,7 +6,7 @@ import { isSingleNodeFileSystem, localOnlyFs, mountOf, readMounts } from '../../
 import { sharedStorage } from '../../host/storage/storage';
 import type { Deadline } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
-import { attachedDataSets, attachedPathsAndSources, pathAliases, usedDataSet } from '../../xcat/attached-data';
+import { attachedDataSets, attachedPathsAndSources, dataSetInUse, pathAliases } from '../../xcat/attached-data';
 import { standardPaths } from '../../xcat/layout';
 import { type Service, unitFields } from '../service';
 
@@ -69,7 +69,7 @@ export async function nfsRuns(deadline: Deadline): Promise<boolean> {
  * judges the result. @throws Failure `storage-hung`.
  */
 export async function reexport(deadline: Deadline): Promise<void> {
-  await sharedStorage(usedDataSet()?.directory ?? '/install', deadline, limitMs).run(['exportfs', '-ra']);
+  await sharedStorage(dataSetInUse()?.directory ?? '/install', deadline, limitMs).run(['exportfs', '-ra']);
 }
 
 /** Whether /etc/exports names a path of the management node's data. Reads local files only. */
@@ -78,13 +78,13 @@ export function exportsSharedPaths(): boolean {
 }
 
 /** Whether xcatha has changed the exports files. */
-export function editedExports(): boolean {
+export function hasEditedExports(): boolean {
   return exportFiles().some((file) => `\n${readLocalFile(file)}`.includes(`\n${exportsCommentMarker}`));
 }
 
 /** Whether the management node exports anything, as far as this node knows when it is passive. */
 export function xcatUsesNfs(): boolean {
-  return exportsSharedPaths() || editedExports();
+  return exportsSharedPaths() || hasEditedExports();
 }
 
 /** Whether the NFS server serves nothing but the management node's data on this node. */

@@ -4,12 +4,12 @@ import type { ActionContext } from '../../ocf/agent';
 import { messageOf } from '../../ocf/failure';
 import { restoreOrWarn, type SavedState } from '../../saved-state/saved-state';
 import { type RequestedServices, type ServiceInstance, serviceNamesOf } from '../selection';
-import { type StartedState, servesNfs, startedState, updateState } from '../started-services';
+import { type StartedState, servesNfs, startedState, updateStarted } from '../started-services';
 import { blockNfsClients, isNfsBlocked, releaseNfsClients, virtualIps } from './block-clients';
 import { installExports, restoreOwnExports } from './exports';
 import { noClients, readSavedClients, withNfsSaveLock } from './saved-clients';
-import { announceRestart, clientsToRecord, restoreClientRecords, stopServer } from './server';
-import { editedExports, exportsOnlyShared, nfs, nfsRuns, reexport } from './service';
+import { clientsToRecord, requestLockReclaim, restoreClientRecords, stopServer } from './server';
+import { exportsOnlyShared, hasEditedExports, nfs, nfsRuns, reexport } from './service';
 
 // The NFS part of a start of xcat-services.
 //
@@ -55,9 +55,9 @@ export async function startWithoutNfs(
   const { instance, deadline, log } = context;
   if (stage === undefined || (stage === 'starting' && serviceNamesOf(services).includes('nfs'))) return;
   try {
-    if (stage === 'starting') updateState(instance, () => ({ nfs: 'serving' }));
+    if (stage === 'starting') updateStarted(instance, () => ({ nfs: 'serving' }));
     // The site has excluded the NFS server from the cluster's control.
-    if (!asked.names.includes('nfs') && editedExports()) {
+    if (!asked.names.includes('nfs') && hasEditedExports()) {
       await restoreOwnExports();
       await reexport(deadline);
     }
@@ -101,12 +101,12 @@ export async function takeOverNfs<T>(
     await restoreClientRecords(all, saved && !servesOwn ? 'replace' : 'add', deadline).catch(warn);
     return await start();
   } finally {
-    updateState(instance, () => ({ nfs: 'serving' }));
+    updateStarted(instance, () => ({ nfs: 'serving' }));
     await Promise.all([releaseNfsClients(virtualIps(), context), servesOwn && resumeNfs(deadline).catch(warn)]);
     // Nothing records which address a client has mounted. It ignores the others.
     const holders = new Map([[node, own.v3], ...ips.map((ip) => [ip, v3] as const)]);
     if (v4.length + v3.length > 0)
       log.info(`nfs: ${v4.length} NFSv4 and ${v3.length} NFSv3 clients may reclaim their locks`);
-    await announceRestart(holders, deadline).catch(warn);
+    await requestLockReclaim(holders, deadline).catch(warn);
   }
 }

@@ -13,8 +13,8 @@ import { type StartedState, servesNfs, startedState } from '../started-services'
 import { blockNfsClients, virtualIps } from './block-clients';
 import { saveExports, withdrawExports } from './exports';
 import { type NfsClients, noClients, saveClients, withNfsSaveLock } from './saved-clients';
-import { announceRestart, clientsToRecord, dropLocks, restoreClientRecords, stopServer } from './server';
-import { allSharedPaths, editedExports, exportsOnlyShared, nfsRuns, sharedExports, xcatUsesNfs } from './service';
+import { clientsToRecord, dropLocks, requestLockReclaim, restoreClientRecords, stopServer } from './server';
+import { allSharedPaths, exportsOnlyShared, hasEditedExports, nfsRuns, sharedExports, xcatUsesNfs } from './service';
 
 // The NFS part of a stop of xcat-services.
 
@@ -76,14 +76,14 @@ async function resumeOwnExports(units: readonly string[], clients: NfsClients, c
     await stopServer(units, deadline);
   }
   await resumeNfs(deadline).catch(warn);
-  await announceRestart(new Map([[node, clients.v3]]), deadline).catch(warn);
+  await requestLockReclaim(new Map([[node, clients.v3]]), deadline).catch(warn);
 }
 
 /** Runs at boot, before the server starts, and does the cleanup that a crash kept the stop from doing. Throws system errors. */
 export async function cleanUpNfsAtBoot(places: readonly string[], deadline: Deadline): Promise<void> {
   if (!xcatUsesNfs()) return;
   await notifyAsOwnHostname();
-  if (!editedExports()) return;
+  if (!hasEditedExports()) return;
   await withdrawExports(places);
   // The table of current exports has survived the crash.
   if (!listeningPorts().has('tcp', nfsPort)) await run('exportfs', ['-au'], { deadline, timeoutMs: 5000 });

@@ -18,12 +18,12 @@ import { installedServices, writeServiceRecord } from './required-services';
 const limitMs = 3000;
 
 /** What each resource has last recorded: a monitor writes only when that has changed. */
-export const lastReported = new PerResourceState<{ readonly text: string }>('recorded-services', 'xcat-services', {
+export const lastServiceReport = new PerResourceState<{ readonly text: string }>('recorded-services', 'xcat-services', {
   text: 'string',
 });
 
 /** Records the services of a resource for the next node, and reports those that run. Never throws: the next monitor tries again. */
-export async function recordServices(
+export async function saveAndReportServices(
   known: StartedState,
   asked: RequestedServices,
   context: ActionContext,
@@ -31,12 +31,12 @@ export async function recordServices(
   const { instance, node, deadline, log } = context;
   const { expected, running } = servicesOf(known, asked);
   const text = JSON.stringify([asked, expected, running]);
-  if (lastReported.recall(instance)?.text === text) return;
+  if (lastServiceReport.recall(instance)?.text === text) return;
   try {
     const isReported = publish(nodeAttributes.runningServices(instance), running, deadline);
     const savedState = await openSavedState(node, deadline);
     if (savedState) await writeServiceRecord(instance, { asked, expected }, savedState);
-    if (await isReported) lastReported.remember(instance, { text });
+    if (await isReported) lastServiceReport.remember(instance, { text });
   } catch (error) {
     log.warning(`the list of services was not saved for the next node: ${messageOf(error)}`);
   }

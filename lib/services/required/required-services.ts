@@ -92,7 +92,7 @@ export function packagesText(missing: readonly RequiredService[]): string {
 }
 
 /** Why services that were missing at the start of `resource` do not run, and what to do. */
-export function missingReason(missing: readonly RequiredService[], resource: string): string {
+export function missingServicesText(missing: readonly RequiredService[], resource: string): string {
   const restart = `restart ${resource}`;
   if (missingServices(missing, serviceNames, installedServices()).length === 0) {
     return `${packagesText(missing)}: installed after the start; ${restart}`;

@@ -5,7 +5,7 @@ import { Failure } from '../../ocf/failure';
 import { readRecords } from '../../pacemaker/attribute-records';
 import { nodeAttributes } from '../../pacemaker/node-attributes';
 import type { SavedState } from '../../saved-state/saved-state';
-import { certificateIn, isValidAt, type Period, periodOf, tlsFiles } from '../../xcat/certificates';
+import { certificateIn, isValidAt, tlsFiles, type ValidityPeriod, validityOf } from '../../xcat/certificates';
 import { readTableFile, type SiteTable } from '../../xcat/client';
 import { policyDenialCause } from './policy';
 
@@ -43,13 +43,13 @@ async function outdatedCertificate(site: SiteTable, { storage, deadline }: Saved
   const clocks = [now, ...(await differingClocks(now, deadline))];
   for (const file of tlsFiles(site.configDirectory).flat()) {
     const certificate = certificateIn(file, await storage.read(storage.directory + file));
-    const period = certificate && periodOf(certificate);
+    const period = certificate && validityOf(certificate);
     if (period && !clocks.some((time) => isValidAt(period, time))) return outdated(file, period, now);
   }
   return undefined;
 }
 
-function outdated(file: string, { begins, expires }: Period, now: Date): Failure {
+function outdated(file: string, { begins, expires }: ValidityPeriod, now: Date): Failure {
   const minute = (date: Date) => `${date.toISOString().slice(0, 16).replace('T', ' ')} UTC`;
   const what =
     now > expires ? `expired on ${minute(expires)};` : `is not valid before ${minute(begins)}; check the clock, or`;

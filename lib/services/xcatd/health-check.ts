@@ -4,7 +4,7 @@ import { sharedStorage } from '../../host/storage/storage';
 import type { Deadline } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
 import { corosyncNodes } from '../../pacemaker/corosync';
-import { startedBeforeAttach, usedDataSet } from '../../xcat/attached-data';
+import { dataSetInUse, startedBeforeAttach } from '../../xcat/attached-data';
 import { engineOf } from '../../xcat/cfgloc';
 import { type DatabaseInUse, databaseInUse, readSite, type SiteTable } from '../../xcat/client';
 import { configurationDirectory } from '../../xcat/layout';
@@ -109,7 +109,7 @@ export async function xcatdOnOtherNodeNotice(
 
 /** A host keeps its own xcatd until its set-up. If the storage does not answer, it counts as set up. */
 async function isSetUp(node: string, deadline: Deadline): Promise<boolean> {
-  const directory = usedDataSet()?.directory;
+  const directory = dataSetInUse()?.directory;
   return (
     directory === undefined ||
     nodeRecordFile(directory, node)

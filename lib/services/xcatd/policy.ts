@@ -1,6 +1,6 @@
 import { shellWord } from '../../host/programs/shell-word';
 import { attempt, commandMark } from '../../ocf/failure';
-import { isEnabled, isSet, type Row } from '../../xcat/client';
+import { isPerlTrue, isRowEnabled, type Row } from '../../xcat/client';
 
 /** The commands with which starts and monitors query xcatd, and their arguments. */
 const queries = { lsxcatd: '-d', tabdump: 'site' };
@@ -11,7 +11,7 @@ const queries = { lsxcatd: '-d', tabdump: 'site' };
  */
 export function policyDenialCause(rows: readonly Row[], host = 'localhost'): string | undefined {
   const rules = rows
-    .filter((row) => isEnabled(row) && isAny(row.noderange))
+    .filter((row) => isRowEnabled(row) && isAny(row.noderange))
     .filter((row) => (isAny(row.name) || row.name === 'root') && (isAny(row.host) || row.host === host))
     .sort((one, other) => Number(one.priority) - Number(other.priority));
   // A rule that also denies others must stay, so root gets a new one before all the rest.
@@ -30,5 +30,5 @@ export function policyDenialCause(rows: readonly Row[], host = 'localhost'): str
 }
 
 function isAny(value = ''): boolean {
-  return !isSet(value) || value === '*';
+  return !isPerlTrue(value) || value === '*';
 }

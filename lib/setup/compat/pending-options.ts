@@ -27,7 +27,7 @@ export function readPendingOptions(cib: Cib): OptionTexts | undefined {
 }
 
 /** Deletes the set, once the registered group has the options. */
-export const pendingOptions: Step = {
+export const deleteOldOptionsStep: Step = {
   id: 'options',
   name: 'the options of an earlier release',
   title: () => 'the options that an earlier release left in the cluster are deleted',

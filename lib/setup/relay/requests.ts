@@ -15,11 +15,11 @@ import { readSavedSite } from '../../saved-state/saved-site';
 import { savedStateIn } from '../../saved-state/saved-state';
 import { storeNicsInTables } from '../../services/dhcp/adopt-interfaces';
 import { savedHostKeys } from '../../services/ssh';
-import { usedDataSet } from '../../xcat/attached-data';
+import { dataSetInUse } from '../../xcat/attached-data';
 import { type Manifest, readManifest } from '../../xcat/records/manifest';
 import { forgetNodes, putNodeRecord } from '../node-records';
 import { grantClientAccess } from '../steps/database';
-import { trustNames } from '../steps/policy';
+import { addMissingTrustRules } from '../steps/policy';
 
 // What the active node does for the set-up of another node.
 
@@ -50,7 +50,7 @@ const handlers: {
   async admit({ directory }, { database, ip }) {
     if (database !== (await manifestIn(directory))?.database) throw new Error(`xCAT does not run on ${database}`);
     await grantClientAccess(database, ip);
-    await trustNames(clusterNodes(await queryCib()));
+    await addMissingTrustRules(clusterNodes(await queryCib()));
   },
   async interfaces({ directory }) {
     const deadline = Deadline.in(limitMs);
@@ -63,7 +63,7 @@ const handlers: {
 export async function handleRequest(node: string, request: unknown): Promise<unknown> {
   const envelope = fields({ name: matching(/^[a-z-]{1,40}$/), details: anything });
   const { name, details } = requireValid(request, envelope, 'the request');
-  const directory = usedDataSet()?.directory;
+  const directory = dataSetInUse()?.directory;
   if (directory === undefined) throw new Error('the management node has stopped there');
   if (!isKnown(name)) throw new Error(`its xcatha does not know the request "${name}": upgrade it`);
   openSyslog('xcatha-setup')(`request from the set-up of ${node}: ${name}`);

@@ -1,16 +1,16 @@
 import { shareddata } from '../../cluster/configuration/resources';
 import { registeredParameters } from '../../cluster/state/group';
 import {
-  isAnyRegistered,
+  isAnyItemRegistered,
   type RetiredItems,
   retireCommand,
   retiredButRegistered,
   staleSharesByNode,
 } from '../../cluster/state/retired';
-import type { Retirement } from '../../features/feature';
+import type { RetireFacts } from '../../features/feature';
 import { retirableOptions } from '../../features/features';
 import { problem } from '../../findings/finding';
-import { remedy, undoRun } from '../../findings/remedy';
+import { remedy, rollbackCmd } from '../../findings/remedy';
 import { type Cluster, queryCluster } from '../../inspection/facts/cluster';
 import { configuredSettings } from '../../inspection/facts/settings';
 import { storageFacts } from '../../inspection/facts/shared-directory';
@@ -27,7 +27,7 @@ import { localSetId } from '../../xcat/records/local-data-set';
 const lookMs = 60_000;
 
 /** Checks that this node can take part in a retirement, without changing anything. @throws Refusal; Failure `cluster-*`, `storage-*`. */
-export async function examineRetirement(given: Options, log: Log): Promise<Retirement> {
+export async function examineRetirement(given: Options, log: Log): Promise<RetireFacts> {
   const deadline = Deadline.in(lookMs);
   const earlier = Journal.read();
   if (!earlier || localSetId() === undefined) throw new Refusal(['this node is not set up']);
@@ -37,12 +37,12 @@ export async function examineRetirement(given: Options, log: Log): Promise<Retir
   const settings = registeredParameters(cib) && configuredSettings(cib);
   if (!settings) throw new Refusal(['the management node is not registered: finish its set-up or its removal first']);
   const isActive = nodeRunningGroup(cluster) === node && dataSetOfResource(shareddata.name) !== undefined;
-  if (isAnyRegistered(request, cib)) requireInControl(cluster, isActive, earlier);
+  if (isAnyItemRegistered(request, cib)) requireInControl(cluster, isActive, earlier);
 
   const { directory } = settings;
   const found = await storageFacts(directory, deadline).catch((error: unknown) => {
     // An interrupted run has its own copy, and may end without the storage.
-    if (!earlier.unfinished || isAnyRegistered(request, cib)) throw error;
+    if (!earlier.unfinished || isAnyItemRegistered(request, cib)) throw error;
   });
   const storage = found?.manifest?.set === localSetId() ? (found ?? undefined) : undefined;
   const registered = retiredButRegistered(request, cib);
@@ -84,7 +84,7 @@ async function requestOf(given: Options, journal: Journal, deadline: Deadline): 
   const { retire: interrupted } = journal.options;
   if (interrupted && (isEmpty || retireCommand(interrupted) === retireCommand(request))) return interrupted;
   const command = interrupted ? { command: retireCommand(interrupted) } : 'that command again';
-  const advice = remedy`to continue it, run ${command}; or undo it with ${undoRun}`;
+  const advice = remedy`to continue it, run ${command}; or undo it with ${rollbackCmd}`;
   throw new Refusal([problem('another run was interrupted', advice)]);
 }
 
@@ -93,7 +93,7 @@ function requireInControl(cluster: Cluster, isActive: boolean, { unfinished }: J
   const { node, situation } = cluster;
   const active = nodeRunningGroup(cluster);
   if (!isActive && unfinished) {
-    const advice = remedy`undo the interrupted run with ${undoRun}, or continue it when this node is active again`;
+    const advice = remedy`undo the interrupted run with ${rollbackCmd}, or continue it when this node is active again`;
     throw new Refusal([problem(`the management node no longer runs on ${node}`, advice)]);
   }
   if (active !== undefined && active !== node)

@@ -5,7 +5,7 @@ import {
   retireServicesStep,
   retireSshStep,
 } from '../../features/extra-vips/retire';
-import type { Retirement } from '../../features/feature';
+import type { RetireFacts } from '../../features/feature';
 import { retirableOptions } from '../../features/features';
 import { finalCopyStep, localPathsStep, preCopyStep } from '../../features/shares/retire';
 import { retireUnitsStep } from '../../features/units/retire';
@@ -19,22 +19,22 @@ import { checkPlan, performSteps } from '../../runner/runner';
 import type { Step } from '../../runner/step';
 import { optionKey } from '../read-options';
 import { examineRetirement } from './context';
-import { journalWithoutRetired, start, stop, unregister, updateRecordsStep } from './steps';
+import { journalWithoutRetired, startStep, stopStep, unregisterStep, updateRecordsStep } from './steps';
 
 /**
  * The steps of `xcatha-setup retire`. Those before `unregister` can be rolled back. The other host runs the same steps afterwards, and finds
  * only its own part left to do.
  */
-export const retirementPlan: readonly Step<unknown, Retirement>[] = [
+export const retirementPlan: readonly Step<unknown, RetireFacts>[] = [
   preCopyStep,
   retireReferencesStep,
   retireServicesStep,
-  stop,
+  stopStep,
   finalCopyStep,
-  unregister,
+  unregisterStep,
   localPathsStep,
   retireUnitsStep,
-  start,
+  startStep,
   retireListenersStep,
   retireSshStep,
   updateRecordsStep,
@@ -54,7 +54,7 @@ export async function prepareRetirement(given: Options, log: Log) {
  * Refuses a value that is mistyped. A host that runs the command second cannot tell, since the cluster no longer has any of them. That is
  * a passive one, or one that was made active to get the data.
  */
-function unknownValues(context: Retirement): string[] {
+function unknownValues(context: RetireFacts): string[] {
   const { request, cluster, journal, isActive } = context;
   const { cib, node } = cluster;
   const outdated = staleSharesByNode(cib)[node] ?? [];

@@ -5,24 +5,24 @@ import {
   type Draft,
   deleteElements,
   draftPatch,
-  merge,
+  mergeXml,
   verifyDraft,
 } from '../../cluster/change/draft';
 import { enableResources } from '../../cluster/change/resource-settings';
 import { refersTo } from '../../cluster/change/unregister';
 import { shareddata } from '../../cluster/configuration/resources';
 import { registeredUnits } from '../../cluster/state/colocated';
-import { isAnyRegistered } from '../../cluster/state/retired';
+import { isAnyItemRegistered } from '../../cluster/state/retired';
 import { readClusterStatus } from '../../cluster/state/status';
 import { extraVipResources } from '../../features/extra-vips/resources';
-import type { Retirement } from '../../features/feature';
+import type { RetireFacts } from '../../features/feature';
 import { retirableOptions } from '../../features/features';
 import { archiveCopiesPlan, archiveSharedCopies, deleteShares, remainingShares } from '../../features/shares/retire';
 import { servicesToPause, stopServicesForCopy } from '../../features/shares/steps';
 import { unitResources } from '../../features/units/resources';
 import { historyWithoutUnits, remainingOrderConstraints, runningUnits } from '../../features/units/retire';
 import { errorOf, problem } from '../../findings/finding';
-import { showFailures } from '../../findings/remedy';
+import { crmMonCommand } from '../../findings/remedy';
 import { resumeLoggers } from '../../host/programs/loggers';
 import { storageFacts } from '../../inspection/facts/shared-directory';
 import { Deadline } from '../../ocf/deadline';
@@ -48,7 +48,7 @@ interface StopMemo {
 }
 
 /** Stops the retired units, and what may write to the retired paths. */
-export const stop: Step<StopMemo, Retirement> = {
+export const stopStep: Step<StopMemo, RetireFacts> = {
   id: 'retire-stop',
   name: 'the stop of resources',
   title: () => 'the items to retire are not in use',
@@ -68,7 +68,7 @@ export const stop: Step<StopMemo, Retirement> = {
   undo: ({ memo }) => resume(memo.resources),
 };
 
-async function toStop({ paths, registered, cluster, settings }: Retirement): Promise<string[]> {
+async function toStop({ paths, registered, cluster, settings }: RetireFacts): Promise<string[]> {
   const writing = await servicesToPause({ units: [], database: settings.database }, paths);
   const enabled = registered.units.filter(
     ({ id }) => !cluster.situation.units.some((one) => one.id === id && one.disabled),
@@ -81,22 +81,22 @@ async function resume(resources: readonly string[]): Promise<void> {
   await enableResources(resources);
 }
 
-export const start: Step<never, Retirement> = {
+export const startStep: Step<never, RetireFacts> = {
   id: 'retire-start',
   name: 'the start of resources',
   title: () => 'the resources stopped for the copy run again',
   applies: ({ paths, request, journal }) =>
-    paths.length > 0 || (request.shares.length > 0 && journal.memo(stop.id) !== undefined),
+    paths.length > 0 || (request.shares.length > 0 && journal.memo(stopStep.id) !== undefined),
   check: async () => StepPlan.todo('start the remaining resources'),
-  run: ({ context }) => resume(context.journal.memo<StopMemo>(stop.id)?.resources ?? []),
+  run: ({ context }) => resume(context.journal.memo<StopMemo>(stopStep.id)?.resources ?? []),
 };
 
 /** One patch takes everything out of the cluster. From then on the run can only be finished (see rollbackProblem). */
-export const unregister: Step<never, Retirement> = {
+export const unregisterStep: Step<never, RetireFacts> = {
   id: 'retire-cluster',
   name: 'the cluster configuration',
   title: () => 'the retired items are removed from the cluster',
-  applies: ({ request, cluster }) => isAnyRegistered(request, cluster.cib),
+  applies: ({ request, cluster }) => isAnyItemRegistered(request, cluster.cib),
 
   async check(context) {
     const { registered, cluster } = context;
@@ -123,7 +123,7 @@ export const unregister: Step<never, Retirement> = {
     });
     const { allResources } = await readClusterStatus();
     const left = allResources.find(({ id, nodes }) => nodes.length > 0 && resourceIds(context).includes(id));
-    if (left) throw errorOf(problem(`${left.id} has not stopped`, showFailures));
+    if (left) throw errorOf(problem(`${left.id} has not stopped`, crmMonCommand));
     if (!dataSetOfResource(shareddata.name)) throw new Error(`the management node has left ${context.node}`);
     say(`the former cluster configuration is in ${backUpCib(cib.text)}`);
     await applyPatch(patch, {});
@@ -131,12 +131,12 @@ export const unregister: Step<never, Retirement> = {
   },
 };
 
-function resourceIds({ registered }: Retirement): string[] {
+function resourceIds({ registered }: RetireFacts): string[] {
   return [...registered.units, ...registered.extraVips].map(({ id }) => id);
 }
 
 /** The constraints that name the retired resources. `own` are the set-up's, and the locations of a single resource, such as bans. */
-function constraintsOn(context: Retirement, cib: Cib): Record<'own' | 'foreign', XmlElement[]> {
+function constraintsOn(context: RetireFacts, cib: Cib): Record<'own' | 'foreign', XmlElement[]> {
   const generated = [
     ...unitResources(registeredUnits(cib)),
     ...extraVipResources(context.registered.extraVips, context.settings.database),
@@ -148,11 +148,11 @@ function constraintsOn(context: Retirement, cib: Cib): Record<'own' | 'foreign',
   return { own: all.filter(isOwn), foreign: all.filter((one) => !isOwn(one)) };
 }
 
-async function deleteResources(context: Retirement, cib: Cib, draft: Draft): Promise<void> {
+async function deleteResources(context: RetireFacts, cib: Cib, draft: Draft): Promise<void> {
   const orders = remainingOrderConstraints(context, cib);
   for (const constraint of constraintsOn(context, cib).own) {
     const order = orders.find(({ id }) => id === constraint.attributes.id);
-    if (order) await merge(draft, `<${constraint.name} id="${order.id}" first="${order.first}"/>`);
+    if (order) await mergeXml(draft, `<${constraint.name} id="${order.id}" first="${order.first}"/>`);
     else await deleteElements([constraint], draft.access);
   }
   const resources = resourceIds(context).flatMap((id) => findResource(cib, id) ?? []);
@@ -160,7 +160,7 @@ async function deleteResources(context: Retirement, cib: Cib, draft: Draft): Pro
 }
 
 /** Takes what is retired out of every record from which a set-up, a backup or a removal would take it. */
-export const updateRecordsStep: Step<never, Retirement> = {
+export const updateRecordsStep: Step<never, RetireFacts> = {
   id: 'retire-records',
   name: 'the records',
   title: () => "xcatha's records do not list the retired items",
@@ -189,7 +189,7 @@ export const updateRecordsStep: Step<never, Retirement> = {
   },
 };
 
-function changedRecords({ request, storage }: Retirement): NodeRecord[] {
+function changedRecords({ request, storage }: RetireFacts): NodeRecord[] {
   return (storage?.records ?? []).flatMap((record) => {
     const units = record.units?.filter(({ name }) => !request.units.includes(name));
     const extraVips = record.extraVips?.filter(({ ip }) => !request.extraVips.includes(ip));
@@ -199,7 +199,7 @@ function changedRecords({ request, storage }: Retirement): NodeRecord[] {
 }
 
 /** The options and the history in this node's journal, without what is retired. */
-export function journalWithoutRetired(context: Retirement) {
+export function journalWithoutRetired(context: RetireFacts) {
   const { request } = context;
   const options = { ...context.options };
   for (const { option, nameOf } of retirableOptions) {

@@ -9,7 +9,7 @@ import { sameIp } from '../../host/network/ip-address';
 import { otherHostAnswering } from '../../host/network/neighbours';
 import { clusterManagedUnits, releaseUnits } from '../../host/programs/owned-units';
 import { processesToBeKilled } from '../../host/storage/disk-holders';
-import { attachmentState, originalPath } from '../../host/storage/shared-path';
+import { originalPath, sharedPathState } from '../../host/storage/shared-path';
 import { localDatabaseEngine } from '../../inspection/facts/local-xcat';
 import { killedProcessesText } from '../../inspection/rules/data';
 import { networkServices, restartTftp, startXcatd, stopServices } from '../../local-services';
@@ -21,7 +21,7 @@ import { originalKeysRecord } from '../../saved-state/root-keys';
 import { ownerIdOf, releaseOwnership } from '../../shared-data/owner';
 import { mergeIntoShared } from '../../transfer/switch/hidden-writes';
 import { requireNoWriters, waitLimitMs } from '../../transfer/switch/writers';
-import { currentAttachments } from '../../xcat/attached-data';
+import { attachedPaths } from '../../xcat/attached-data';
 import type { DatabaseEngine } from '../../xcat/layout';
 import { manifestFile } from '../../xcat/records/manifest';
 import { manifestOf } from './data';
@@ -70,7 +70,7 @@ interface VipMemo {
  * The address is started first, so that an xCAT that reaches its database through it can be stopped, and restarted in a rollback. Before
  * that, the node takes ownership of the shared directory, so that only one of two concurrent set-ups continues.
  */
-export const vip: Step<VipMemo> = {
+export const vipStep: Step<VipMemo> = {
   id: 'vip',
   name: 'the virtual address',
   title: ({ address, hostname }) => `${address.ip} and the host name ${hostname} are temporarily on this node`,
@@ -138,7 +138,7 @@ export const attachStep: Step<{ readonly database: DatabaseEngine; readonly sett
   },
 
   async undo({ memo: { database, setting }, progress, warn }) {
-    await awaitSharedWriters({ attachments: currentAttachments(), units: [], database }, { progress, warn });
+    await awaitSharedWriters({ attachments: attachedPaths(), units: [], database }, { progress, warn });
     // The servers of boot files would keep the shared directory busy.
     await stopServices(database, ['named', 'dhcpd']);
     await runAgent(shareddata, 'stop', setting);
@@ -150,7 +150,7 @@ export const attachStep: Step<{ readonly database: DatabaseEngine; readonly sett
  * Makes the copy the data set and this node passive, so that the cluster decides where the management node runs. It needs no undo, since it
  * only stops what earlier steps started.
  */
-export const deactivate: Step = {
+export const deactivateStep: Step = {
   id: 'deactivate',
   name: 'the deactivation',
   title: ({ node }) => `${node} is passive until the cluster starts the resources`,
@@ -189,7 +189,7 @@ export const deactivate: Step = {
  * Removes what a crashed or unstopped management node has left on this node: the address, lines in the name resolution files, and links to
  * the shared directory, through which later steps would change the shared data. It runs the agents' stop actions.
  */
-export const removeLeftovers: RemovalStep = {
+export const removeLeftoversStep: RemovalStep = {
   id: 'role-over',
   title: ({ node }) => `leftovers of the management node are removed from ${node}`,
 
@@ -232,7 +232,7 @@ const notes = [hostsRecord, originalKeysRecord];
 
 async function findLeftovers({ attachments, ip }: RemovalContext): Promise<string[]> {
   const addresses = await nicAddresses(Deadline.in(limitMs));
-  const attached = attachments.filter((attachment) => attachmentState(attachment) === 'attached');
+  const attached = attachments.filter((attachment) => sharedPathState(attachment) === 'attached');
   const aside = attachments.map(({ path }) => originalPath(path)).filter((path) => existsSync(path));
   const edited = nameFiles.filter((path) => hasBlocks(readLocalFile(path) ?? ''));
   return [

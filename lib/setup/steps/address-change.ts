@@ -10,13 +10,13 @@ import { extraVipDefinition } from '../../features/extra-vips/resources';
 import { stopExtraVips } from '../../features/extra-vips/steps';
 import {
   type Finding,
-  listed,
+  itemList,
   listText,
   type Message,
   mergeFindings,
-  observed,
   problem,
-  sampleText,
+  shortListText,
+  toObservation,
   warning,
 } from '../../findings/finding';
 import { writeConfigFiles } from '../../host/files/config-files';
@@ -47,21 +47,21 @@ import { reloadConserverIfChanged } from '../../services/consoles';
 import { readdressedConserver } from '../../services/data/console-conf';
 import { recordsNamingHosts } from '../../services/dns/host-records';
 import { readNamedConf } from '../../services/dns/named-conf';
-import { labelOf, moveOwnRecords } from '../../services/dns/own-records';
+import { firstLabel, moveOwnRecords } from '../../services/dns/own-records';
 import { installedSshFiles, installSsh, savedHostKeys, sshFiles } from '../../services/ssh';
 import { cacheSiteTable } from '../../services/started-services';
 import { virtualAddressesHere } from '../../vip/state';
-import { usedDataSet } from '../../xcat/attached-data';
+import { dataSetInUse } from '../../xcat/attached-data';
 import { cfglocFile, parseCfgloc, withHost } from '../../xcat/cfgloc';
 import { readSite, readTable, type SiteTable } from '../../xcat/client';
 import { readFileTables } from '../../xcat/files/table-files';
 import type { NodeRecord } from '../../xcat/records/node-record';
 import { mainAddressReplacements } from '../../xcat/references/addressing';
 import { putNodeRecord } from '../node-records';
-import { attributes } from './attributes';
-import { accountAccess, putCfgloc } from './database';
-import { policy } from './policy';
-import { register } from './register';
+import { attributesStep } from './attributes';
+import { putCfgloc, xcatAccountAccess } from './database';
+import { policyStep } from './policy';
+import { registerStep } from './register';
 
 // Changes the main virtual address and its name on the active node (--change-address). Until the group restarts with the new address, the
 // cluster has both, so the pair serves and can fail over wherever the run is interrupted.
@@ -90,7 +90,7 @@ const newAddress: Step<Change> = {
   async check(context) {
     const { node, activeOn, journal, database } = context;
     const { from, to } = changeOf(context);
-    if (!isActiveHere(context) || !usedDataSet()) {
+    if (!isActiveHere(context) || !dataSetInUse()) {
       const advice = journal.unfinished
         ? `wait until it runs on ${node}, or move it there`
         : `run this on ${activeOn ?? 'the active node'}`;
@@ -131,14 +131,14 @@ const newAddress: Step<Change> = {
         parameters: { [id]: extraVipParameters({ ip: to.ip, prefix }) },
       });
       await registerAddresses(change, true);
-      await provisionerFor(database)?.addAddress(accountAccess(to.ip), Deadline.in(limitMs));
+      await provisionerFor(database)?.addAddress(xcatAccountAccess(to.ip), Deadline.in(limitMs));
     }
     await readdressServices(change, warn);
   },
 
   async undo({ memo: change, warn }) {
     const { to, node } = change;
-    if (!usedDataSet() || Journal.read()?.entry('attributes'))
+    if (!dataSetInUse() || Journal.read()?.entry('attributes'))
       throw new Error(
         `${to.ip} stays until the rest is rolled back, for which the management node must run on ${node}`,
       );
@@ -175,9 +175,13 @@ async function obstacleTo(context: SetupContext): Promise<Message | undefined> {
   const stale = context.records.filter(({ former }) => former).map(({ node }) => node);
   if (stale.length > 0)
     return `the last change of the address is incomplete: first run xcatha-setup on ${listText(stale)}`;
-  const others = await register.check({ ...context, address: { ...address, ip: from.ip }, hostname: from.hostname });
+  const others = await registerStep.check({
+    ...context,
+    address: { ...address, ip: from.ip },
+    hostname: from.hostname,
+  });
   if (others.state === 'impossible')
-    return mergeFindings(...others.problems.map((one): Finding => ({ severity: 'problem', ...observed(one) })));
+    return mergeFindings(...others.problems.map((one): Finding => ({ severity: 'problem', ...toObservation(one) })));
   if (others.state === 'todo' || newShares.length > 0)
     return `the pair has other changes to make: first run xcatha-setup with --vip ${from.ip} --hostname ${from.hostname}`;
   return undefined;
@@ -196,16 +200,16 @@ async function leftoverWarnings(context: SetupContext, site: SiteTable): Promise
   const { files, unsearched } = await filesNamingHosts(tables, exchange, directory);
   const { records } = await recordsNamingHosts(readNamedConf(site), exchange, deadline);
   // The run replaces the management node's own record, so those that point to its name stay right if that does.
-  const [oldName, newName] = [labelOf(from.hostname), labelOf(to.hostname)];
+  const [oldName, newName] = [firstLabel(from.hostname), firstLabel(to.hostname)];
   const foreign = records.filter(
-    (record) => labelOf(record) !== oldName && labelOf(record.replace(/.* /, '')) !== newName,
+    (record) => firstLabel(record) !== oldName && firstLabel(record.replace(/.* /, '')) !== newName,
   );
   const defined = (await readTable('hosts', deadline)).find(({ ip }) => ip === from.ip && ip !== to.ip)?.node;
   const correction = { command: `chdef ${defined} ip=${to.ip}` };
   return [
-    files.length > 0 && listed(`these files of yours keep naming ${old}`, files),
-    unsearched.length > 0 && `there was no time to search ${sampleText(unsearched)} for ${old}`,
-    foreign.length > 0 && listed(`these DNS records keep pointing to ${old}`, foreign),
+    files.length > 0 && itemList(`these files of yours keep naming ${old}`, files),
+    unsearched.length > 0 && `there was no time to search ${shortListText(unsearched)} for ${old}`,
+    foreign.length > 0 && itemList(`these DNS records keep pointing to ${old}`, foreign),
     defined && warning(`xCAT's node ${defined} keeps ${from.ip}, which makehosts would write`, correction),
     `replace ${old} yourself in /etc/xcatha.conf on both nodes, in images, and on other hosts such as DHCP relays, firewalls and name servers; then make a new backup`,
   ].flatMap((text) => text || []);
@@ -247,10 +251,10 @@ const restart: Step<Change & { readonly records: readonly NodeRecord[] }> = {
   /** Needs no running management node, since the new address may be what keeps it from starting. */
   async undo({ memo: { records, ...change } }) {
     const { from, to, node, directory, database } = change;
-    if (usedDataSet() && from.ip !== to.ip) {
+    if (dataSetInUse() && from.ip !== to.ip) {
       // The database may be down; then its old address has not been dropped either.
       await provisionerFor(database)
-        ?.addAddress(accountAccess(from.ip), Deadline.in(limitMs))
+        ?.addAddress(xcatAccountAccess(from.ip), Deadline.in(limitMs))
         .catch(() => {});
     }
     for (const record of records) await putNodeRecord(directory, record.node, record);
@@ -316,7 +320,7 @@ async function dropOldAddress(change: Change, warn: StepIo['warn']): Promise<voi
 }
 
 /** Corrects the administrator's line for the virtual address: on the active node, and on each other node at its next set-up. */
-export const hostsEntry: Step<Record<string, string>> = {
+export const hostsEntryStep: Step<Record<string, string>> = {
   id: 'hosts-entry',
   name: `the line in ${hostsFile}`,
   title: ({ address, hostname }) => `${hostsFile} maps ${hostname} to ${address.ip}`,
@@ -356,13 +360,13 @@ function replaceHostsLines(pairs: readonly [string, string][]): Promise<void> {
 }
 
 /** The undo of "attributes" would give up on a passive node. Here the new address must stay for as long as the tables name it. */
-const tables: typeof attributes = {
-  ...attributes,
+const tables: typeof attributesStep = {
+  ...attributesStep,
   async undo(work) {
-    if (!usedDataSet()) throw new Error('the management node does not run on this node');
-    await attributes.undo?.(work);
+    if (!dataSetInUse()) throw new Error('the management node does not run on this node');
+    await attributesStep.undo?.(work);
   },
 };
 
 /** The steps of a run with --change-address. /etc/hosts comes before the restart, which would take the old line for a node's and carry it. */
-export const addressPlan: readonly Step[] = [newAddress, policy, tables, hostsEntry, restart];
+export const addressChangePlan: readonly Step[] = [newAddress, policyStep, tables, hostsEntryStep, restart];

@@ -1,6 +1,6 @@
 import { databaseFor } from '../../database/engines';
-import { type Message, sampleText, warning } from '../../findings/finding';
-import { remedy, savingFirst } from '../../findings/remedy';
+import { type Message, shortListText, warning } from '../../findings/finding';
+import { remedy, withBackupFirst } from '../../findings/remedy';
 import { isBelow } from '../../host/files/paths';
 import { nicAddresses } from '../../host/network/addresses';
 import { releaseUnits } from '../../host/programs/owned-units';
@@ -12,11 +12,11 @@ import { messageOf } from '../../ocf/failure';
 import {
   affectsConserver,
   type CorrectionsUndo,
-  correctAll,
   correctionPlan,
   correctLivePair,
-  nodeCommands,
-  type References,
+  correctReferences,
+  nodeUpdateCommands,
+  type StaleReferences,
   undoCorrections,
   updateNodesAdvice,
 } from '../../readdressing/tables';
@@ -32,12 +32,12 @@ import {
 import { withoutVirtualAddresses, wrongGateways, wrongInterfaces } from '../../services/dhcp/attributes';
 import { forwardsPackets, readNodeNics } from '../../services/dhcp/node-interfaces';
 import { excludeFromRollback } from '../../transfer/switch/listing';
-import { usedDataSet } from '../../xcat/attached-data';
+import { dataSetInUse } from '../../xcat/attached-data';
 import { cfglocFile } from '../../xcat/cfgloc';
 import { readTable, siteOf } from '../../xcat/client';
 import { type Addressing, mainAddressReplacements, singleHostAddressing } from '../../xcat/references/addressing';
 import { bootFilePaths, findBootFiles } from '../../xcat/references/boot-files';
-import { corrections, manualFixLines, readServerTables, type TableReader } from '../../xcat/references/corrections';
+import { attributeFixes, manualFixLines, readServerTables, type TableReader } from '../../xcat/references/corrections';
 import { missingNetworks } from '../../xcat/references/extra-networks';
 import { renamedInterfaceHosts, type TableRows, withChanges } from '../../xcat/references/rows';
 import { serviceNodeRange } from '../../xcat/references/service-nodes';
@@ -51,7 +51,7 @@ const lookMs = 600_000;
 const unitMs = 15_000;
 
 /** Makes xCAT's tables and boot files name virtual addresses: on the first node's copy, and later on the active node. */
-export const attributes: Step<CorrectionsUndo> = {
+export const attributesStep: Step<CorrectionsUndo> = {
   id: 'attributes',
   name: "xCAT's tables and boot files",
   title: ({ address }) => `xCAT's tables and boot files name ${address.ip}, not a single host`,
@@ -65,14 +65,14 @@ export const attributes: Step<CorrectionsUndo> = {
       excludeFromRollback(context.attachments, references.files);
       return references;
     };
-    const found = context.mode === 'join' ? await correctLivePair(find, work) : await correctAll(find, work);
+    const found = context.mode === 'join' ? await correctLivePair(find, work) : await correctReferences(find, work);
     // The plan has these already, unless it could not read the tables.
     for (const warning of warningsOf(found, context)) warn(warning);
   },
 
   async undo(work) {
     // With the data detached, the undo would change this node's local data.
-    if (!usedDataSet()) return work.warn('the corrected tables and boot files stay: this node is not active any more');
+    if (!dataSetInUse()) return work.warn('the corrected tables and boot files stay: this node is not active any more');
     await undoCorrections(work);
   },
 };
@@ -81,7 +81,7 @@ export const attributes: Step<CorrectionsUndo> = {
 export async function planAttributes(context: SetupContext, read: TableReader = readLocalTable): Promise<StepPlan> {
   const { mode, address } = context;
   const { ip } = address;
-  if (mode === 'join' && !(isActiveHere(context) && usedDataSet()))
+  if (mode === 'join' && !(isActiveHere(context) && dataSetInUse()))
     return StepPlan.unneeded('they are in the shared data');
   if (context.journal.isDone('attributes') || (mode === 'create' && !needsActivation(context)))
     return StepPlan.done('set by an earlier run');
@@ -99,7 +99,7 @@ export async function planAttributes(context: SetupContext, read: TableReader = 
   return { ...state, warnings: warningsOf(found, context) };
 }
 
-function warningsOf(found: References, { mode }: SetupContext): Message[] {
+function warningsOf(found: StaleReferences, { mode }: SetupContext): Message[] {
   const { addressing, tables, changes, oneHost = [] } = found;
   const left = manualFixLines(tables, addressing);
   const changesRunning = (name: string) => mode === 'join' && changes.some(({ attribute }) => attribute === name);
@@ -108,12 +108,12 @@ function warningsOf(found: References, { mode }: SetupContext): Message[] {
       'not every node can inherit xcatmaster from the group all: set it for new nodes, or they will boot from a single host',
     changesRunning('dhcpinterfaces') && dhcpWarning,
     changesRunning('dnsinterfaces') && 'site.dnsinterfaces changes: compare listen-on in named.conf with it',
-    left.length > 0 && `${sampleText(left)}, in a network without a virtual address: add one with --extra-vip`,
+    left.length > 0 && `${shortListText(left)}, in a network without a virtual address: add one with --extra-vip`,
     ...oneHost.map((setting) => `${setting}: ${oneHostAdvice}`),
     ...unsharedExports(found).map(
       (path) => `nodes now mount ${path} from the virtual address: share it with --share, or mount it on both hosts`,
     ),
-    nodeCommands(found).length > 0 && runningNodesWarning,
+    nodeUpdateCommands(found).length > 0 && runningNodesWarning,
     changes.some(({ attribute }) => attribute === 'master') &&
       serviceNodeRange(tables, addressing) !== '' &&
       'service nodes lose the database at the old address, and cannot serve their nodes then: run the commands of the plan right afterwards, in their order',
@@ -122,7 +122,7 @@ function warningsOf(found: References, { mode }: SetupContext): Message[] {
 
 export const dhcpWarning = warning(
   'DHCP keeps serving the networks that it has',
-  remedy`for others, on the active node, save its configuration in /root and make it anew, without your edits: ${savingFirst('$(ls -d /etc/dhcp /etc/kea 2>/dev/null)', 'makedhcp -n && makedhcp -a')}`,
+  remedy`for others, on the active node, save its configuration in /root and make it anew, without your edits: ${withBackupFirst('$(ls -d /etc/dhcp /etc/kea 2>/dev/null)', 'makedhcp -n && makedhcp -a')}`,
 );
 
 const runningNodesWarning = warning(
@@ -137,7 +137,7 @@ function changesIn({ journal }: SetupContext): AttributeChange[] {
 }
 
 /** @throws Failure `xcat-table`; Error. */
-async function hostReferences(context: SetupContext, read?: TableReader): Promise<References> {
+async function hostReferences(context: SetupContext, read?: TableReader): Promise<StaleReferences> {
   const { extraVips, nodes = context.clusterNodes, records, clusterAddresses } = context;
   const deadline = Deadline.in(lookMs);
   const { networks = [], ...others } = await readServerTables(deadline, read);
@@ -164,14 +164,14 @@ async function referencesIn(
   addressing: Addressing,
   ofDhcp: AttributeChange[],
   { attachments, manifest }: SetupContext | RemovalContext,
-): Promise<References> {
+): Promise<StaleReferences> {
   const shared = [...new Set([...attachments.map(({ path }) => path), ...(manifest?.paths ?? [])])];
   const files = await findBootFiles(bootFilePaths(tables, shared), addressing.exchange, Deadline.in(lookMs));
-  return { addressing, tables, changes: corrections(tables, addressing, ofDhcp), files, shared };
+  return { addressing, tables, changes: attributeFixes(tables, addressing, ofDhcp), files, shared };
 }
 
 /** The directories in corrected NFS sources that do not move with the management node. */
-function unsharedExports({ changes, shared, addressing }: References): string[] {
+function unsharedExports({ changes, shared, addressing }: StaleReferences): string[] {
   const virtual = [...addressing.exchange.values()];
   const sources = changes.flatMap(({ wanted }) => [...wanted.matchAll(/([\d.]+):\/*(\/[\w.-]+)(\/[^\s,]*)?/g)]);
   const unshared = sources.filter(
@@ -181,7 +181,7 @@ function unsharedExports({ changes, shared, addressing }: References): string[] 
 }
 
 /** Makes xCAT use this node's own data and addresses again, wherever a virtual address was set. */
-export const readdressXcat: RemovalStep = {
+export const readdressXcatStep: RemovalStep = {
   id: 'own-xcat',
   title: ({ node, ip }) => `xCAT uses the address of ${node} instead of ${ip}`,
 
@@ -195,7 +195,7 @@ export const readdressXcat: RemovalStep = {
       `${cfglocFile}: host=localhost`,
     ];
     // Once the group has stopped, only the run can read the tables.
-    const found = usedDataSet() && (await virtualReferences(context).catch(() => undefined));
+    const found = dataSetInUse() && (await virtualReferences(context).catch(() => undefined));
     const ofNodes = found ? updateNodesAdvice(found) : ['print the commands that update running nodes'];
     const plan = StepPlan.todo(
       ...(database === 'sqlite' ? [] : reached),
@@ -212,14 +212,14 @@ export const readdressXcat: RemovalStep = {
     const { database } = context;
     await useLocalhost(context);
     await startXcatd(database);
-    await correctAll(() => virtualReferences(context), work);
+    await correctReferences(() => virtualReferences(context), work);
     // The database was started with the cluster's unit settings; systemd controls it from now on.
     await releaseUnits(databaseFor(database).runningUnits(), Deadline.in(unitMs));
   },
 };
 
 /** @throws Failure `xcat-table`; Error. */
-async function virtualReferences(context: RemovalContext): Promise<References> {
+async function virtualReferences(context: RemovalContext): Promise<StaleReferences> {
   const tables = await readServerTables(Deadline.in(lookMs));
   const addressing = await localHostAddressing(context, tables);
   if (addressing === undefined) throw new Error(noOwnAddress(context));

@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { registeredUnits } from '../../cluster/state/colocated';
 import { listText } from '../../findings/finding';
 import { reopenLogs } from '../../host/programs/loggers';
-import { attachmentState, type SharedPath } from '../../host/storage/shared-path';
+import { type SharedPath, sharedPathState } from '../../host/storage/shared-path';
 import { pseudoMountsBelow } from '../../host/storage/submounts';
 import { readCopyProgress, savedProgress, writeCopyProgress } from '../../journal/removal-progress';
 import { Deadline } from '../../ocf/deadline';
@@ -15,7 +15,7 @@ import {
   flushStorage,
   isFile,
   preCopy,
-  removeRecord,
+  removeInternalPath,
   rsyncPaths,
   skippedMountText,
 } from '../../transfer/copy';
@@ -33,21 +33,21 @@ import {
 import { localSpaceProblem, outageEstimateText, sizeText, totalSize } from '../../transfer/space';
 import { recordLocalListing } from '../../transfer/switch/hidden-writes';
 import { requireNoWriters, waitLimitMs, writerProblems } from '../../transfer/switch/writers';
-import { usedDataSet } from '../../xcat/attached-data';
+import { dataSetInUse } from '../../xcat/attached-data';
 import { forgetListings, hasListing, unmergedFilesText } from '../../xcat/records/listings';
-import { isMerged, pathsToCheckForWriters, writersIn } from './merge-writes';
+import { isMergeable, pathsToCheckForWriters, writersIn } from './merge-writes';
 
 const smallMs = 15_000;
 /** How long a removal stops the services, apart from the last pass of the copy. */
 const outageSeconds = 30;
 
 /** Copies the bulk of the data to this node's disk while the group still runs. The pair is unchanged if the removal ends here. */
-export const preCopyBack: RemovalStep = {
+export const preCopyBackStep: RemovalStep = {
   id: 'pre-copy',
   title: ({ node }) => `most of the data is copied to the disk of ${node} while xCAT runs`,
 
   async check(context) {
-    if (!context.takesData || !usedDataSet()) return StepPlan.unneeded('the management node does not run here');
+    if (!context.takesData || !dataSetInUse()) return StepPlan.unneeded('the management node does not run here');
     const switched = await switchedBy(context);
     const problems = await writerProblems(pathsToCheckForWriters(switched), switched);
     if (problems.length > 0) return StepPlan.impossible(...problems);
@@ -71,11 +71,11 @@ export const preCopyBack: RemovalStep = {
     const shortage = await localSpaceProblem(attachments);
     if (shortage) throw new Error(shortage);
     const switched = await switchedBy(context);
-    const attached = attachments.filter((one) => attachmentState(one) === 'attached');
+    const attached = attachments.filter((one) => sharedPathState(one) === 'attached');
     // An earlier listing would have everything merged that this node has written since, as while it was passive.
     dropListings(attached, work);
     for (const one of switched.attachments)
-      if (isMerged(one.path, context) && !hasListing(one.path)) await recordLocalListing(one);
+      if (isMergeable(one.path, context) && !hasListing(one.path)) await recordLocalListing(one);
     await requireNoWriters(writersIn(switched), waitLimitMs.afterCopy, work);
     if ((await readOwner(directory, Deadline.in(smallMs)))?.claim !== claim)
       throw new Error('the management node has moved or restarted during the copy');
@@ -97,7 +97,7 @@ async function switchedBy({ attachments, manifest, database }: RemovalContext) {
 }
 
 /** Copies the data from the shared directory back to this node's disk. Neither the shared copy nor the old local data is deleted. */
-export const copyBack: RemovalStep = {
+export const copyBackStep: RemovalStep = {
   id: 'bring-home',
   title: ({ node, directory }) => `xCAT's data is copied from ${directory} back to the disk of ${node}`,
 
@@ -141,13 +141,13 @@ export const copyBack: RemovalStep = {
     await hold.take();
     const claim = (await readOwner(directory, Deadline.in(smallMs)))?.claim ?? '';
     let copied = await writeCopyProgress({ ...known, claim });
-    const attached = attachments.find((attachment) => attachmentState(attachment) === 'attached');
+    const attached = attachments.find((attachment) => sharedPathState(attachment) === 'attached');
     if (attached) throw new Error(`${attached.path} is still attached to ${attached.source}`);
     const uncollected = attachments.filter(({ path }) => unmergedFilesText(path) !== undefined);
     // With a stopped group there was no pre-copy to drop what the set-up has left.
     dropListings(uncollected, work);
     // No node will take this data over again, so the reserved space is not needed.
-    await removeRecord(reserveDirectory(directory));
+    await removeInternalPath(reserveDirectory(directory));
     for (const { path, source } of attachments) {
       if (copied.paths.includes(path)) continue;
       await hold.require();

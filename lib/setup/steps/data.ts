@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { runningSiteUnits, startUnits, stopUnits } from '../../features/units/steps';
 import { problem } from '../../findings/finding';
-import { remedy, undoRun } from '../../findings/remedy';
+import { remedy, rollbackCmd } from '../../findings/remedy';
 import { stepTextWidth, wrap } from '../../findings/render';
 import { resolveLinks } from '../../host/files/atomic-file';
 import { pauseLoggers, resumeLoggers } from '../../host/programs/loggers';
@@ -12,13 +12,13 @@ import { fileTreeAt } from '../../host/storage/local-tree';
 import { fileSystemAdvice, fileSystemProblem } from '../../host/storage/mounts';
 import {
   type AttachMode,
-  attachmentState,
   detachedPaths,
   originalPath,
   type SharedPath,
+  sharedPathState,
 } from '../../host/storage/shared-path';
 import { whyPathCannotBeShared } from '../../inspection/facts/local-path';
-import { inventoryText, localSite } from '../../inspection/facts/local-xcat';
+import { inventoryText, localSiteTable } from '../../inspection/facts/local-xcat';
 import { findOwnersCommand, parseOwners } from '../../inspection/facts/node-differences';
 import {
   networkServices,
@@ -47,11 +47,11 @@ import {
   incomingDirectory,
   killOrphanCopies,
   makeParents,
-  mountsPlan,
+  mountPlanLines,
   moveTree,
   preCopyToStaging,
   removeEmptyParents,
-  removeRecord,
+  removeInternalPath,
   removeStagingDirectory,
   rsyncFlagsFor,
   rsyncPaths,
@@ -62,7 +62,7 @@ import { recordLocalListing } from '../../transfer/switch/hidden-writes';
 import { excludeFromRollback, recordListing } from '../../transfer/switch/listing';
 import { requireNoWriters, waitLimitMs, writerProblems } from '../../transfer/switch/writers';
 import type { SiteTable } from '../../xcat/client';
-import { attachmentsOf, standardPaths, xcatdUnit } from '../../xcat/layout';
+import { sharedPathsOf, standardPaths, xcatdUnit } from '../../xcat/layout';
 import { type DataSetOrigin, dataSetOriginFile } from '../../xcat/records/data-set-origin';
 import { forgetListings } from '../../xcat/records/listings';
 import { type Manifest, manifestFile, removedManifestFile } from '../../xcat/records/manifest';
@@ -92,7 +92,7 @@ export interface DataUndo extends PreCopyMemo {
 }
 
 /** Copies the bulk of the data to the staging directory, before anything on this node is changed. */
-export const preCopyData: Step<PreCopyMemo> = {
+export const preCopyDataStep: Step<PreCopyMemo> = {
   id: 'pre-copy',
   name: 'the first copy',
   title: ({ directory }) => `most of the data is copied to ${directory} while xCAT runs`,
@@ -136,7 +136,7 @@ export const preCopyData: Step<PreCopyMemo> = {
 };
 
 /** Stops xCAT, and completes the copy of its data in the shared directory, either wholly or not at all. */
-export const data: Step<DataUndo> = {
+export const copyDataStep: Step<DataUndo> = {
   id: 'data',
   name: 'the data on the shared directory',
   title: ({ directory }) => `xCAT's data is on ${directory}`,
@@ -166,7 +166,7 @@ export const data: Step<DataUndo> = {
     if (problems.length > 0) return StepPlan.impossible(...problems);
     const flags = [...rsyncFlagsFor(directory), '--delete'].map((flag) => (flag.includes(' ') ? `'${flag}'` : flag));
     const running = runningServices(context.database);
-    const writing = servicesWritingTo(pathsOf(context), await localSite()).flatMap(unitsOf);
+    const writing = servicesWritingTo(pathsOf(context), await localSiteTable()).flatMap(unitsOf);
     return StepPlan.todo(
       ...wrap(`use the xCAT data of ${node}: ${inventoryText(context.inventory)}`, '', stepTextWidth),
       'stop xcatd, its database and the consoles for the last pass',
@@ -178,7 +178,7 @@ export const data: Step<DataUndo> = {
         ({ path, source }) =>
           `rsync ${flags.join(' ')} ${rsyncPaths(path, source)} (via ${incomingDirectory(directory, node)})`,
       ),
-      ...attachments.flatMap(({ path }) => mountsPlan(path)),
+      ...attachments.flatMap(({ path }) => mountPlanLines(path)),
       `write ${directory}/.xcatha/manifest.json`,
     );
   },
@@ -198,7 +198,7 @@ export const data: Step<DataUndo> = {
     await testStoppedServer(work, memo);
     await hold.take();
     const origin = await originOf(work);
-    const site = await localSite();
+    const site = await localSiteTable();
     const merged = await mergedPaths(context);
     if (memo.moved.length === 0) await preCopyToStaging(attachments, work);
     await requireNoWriters(writersIn(context), waitLimitMs.serving, work);
@@ -222,7 +222,7 @@ export const data: Step<DataUndo> = {
     await flushStorage(directory);
     await hold.require();
     // Remove the saved state of a former data set that was copied back from this directory.
-    await removeRecord(savedStateDirectory(directory));
+    await removeInternalPath(savedStateDirectory(directory));
     await manifestFile(directory).write({ ...manifestOf(context), unfinishedOn: node }, Deadline.in(smallMs));
   },
 
@@ -233,19 +233,19 @@ export const data: Step<DataUndo> = {
   async undo({ memo, warn }) {
     const { directory, node, running, moved } = memo;
     const incoming = incomingDirectory(directory, node);
-    const busy = attachmentsOf(directory, moved).find((attachment) => attachmentState(attachment) === 'attached');
+    const busy = sharedPathsOf(directory, moved).find((attachment) => sharedPathState(attachment) === 'attached');
     if (busy) throw new Error(`${busy.path} is still attached to the shared directory`);
     await killOrphanCopies(incoming);
     await resumeLoggers(Deadline.in(smallMs));
     await stopTftp();
     if (memo.testedUnit !== undefined) await stopTestedServer(memo.testedUnit);
     await startUnits(running, warn);
-    if (!(await isCreatedHere(memo))) return forgetListings();
+    if (!(await isDataCreatedHere(memo))) return forgetListings();
     await mergeToLocal(directory, moved, warn);
     forgetListings();
-    await removeRecord(manifestFile(directory).path);
-    await removeRecord(dataSetOriginFile(directory).path);
-    await removeRecord(reserveDirectory(directory));
+    await removeInternalPath(manifestFile(directory).path);
+    await removeInternalPath(dataSetOriginFile(directory).path);
+    await removeInternalPath(reserveDirectory(directory));
     for (const path of [...moved].reverse()) {
       const source = `${directory}${path}`;
       if (await existsOnStorage(directory, source)) await moveTree(source, join(incoming, path));
@@ -292,7 +292,7 @@ async function stopWriters(site: SiteTable, { context, warn }: StepRun<DataUndo>
 function checkCopy({ node, attachments, options }: SetupContext): StepPlan {
   const runsOnOwnData = unitProcesses(xcatdUnit).length > 0 && detachedPaths(attachments).length > 0;
   if (!runsOnOwnData || options.restore) return StepPlan.done('copied by an earlier run');
-  const advice = remedy`run ${undoRun}, then start again`;
+  const advice = remedy`run ${rollbackCmd}, then start again`;
   return StepPlan.impossible(problem(`xCAT has been started on ${node} since its data was copied`, advice));
 }
 
@@ -312,7 +312,7 @@ async function originOf({ context, stop }: StepRun<DataUndo>): Promise<DataSetOr
 }
 
 /** Whether this node created the data in the shared directory. A concurrent set-up on another node may have been first. */
-export async function isCreatedHere({ directory, node, moved }: Omit<DataUndo, 'running'>): Promise<boolean> {
+export async function isDataCreatedHere({ directory, node, moved }: Omit<DataUndo, 'running'>): Promise<boolean> {
   const owner = await readOwner(directory, Deadline.in(smallMs));
   return owner ? owner.node === node : moved.length > 0;
 }
@@ -340,7 +340,7 @@ function unusableProblem({ directory, fileSystem, database }: SetupContext): str
 function attachProblem(attachment: SharedPath, mode: AttachMode): string | undefined {
   const { path } = attachment;
   // Only the administrator knows which of the two holds the real data.
-  if (existsSync(originalPath(path)) && attachmentState(attachment) === 'detached' && existsSync(path)) {
+  if (existsSync(originalPath(path)) && sharedPathState(attachment) === 'detached' && existsSync(path)) {
     return `${path} and ${originalPath(path)} both exist: move away the one that is not needed`;
   }
   return whyPathCannotBeShared(attachment, mode);
@@ -363,7 +363,7 @@ async function foreignDataProblem(context: SetupContext): Promise<string | undef
     const { path, source } = attachment;
     if (moved.includes(path) || !(await existsOnStorage(directory, source))) continue;
     taken.push(source);
-    if (attachmentState(attachment) === 'attached') live.push(attachment);
+    if (sharedPathState(attachment) === 'attached') live.push(attachment);
   }
   const copiedBack = removedManifestFile(directory).read(Deadline.in(smallMs));
   const isFormer = (await copiedBack.catch(() => undefined)) !== undefined;

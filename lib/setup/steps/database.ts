@@ -39,7 +39,7 @@ interface DatabaseMemo {
  * Migrates xCAT's tables to the requested database server, at the virtual address. The server runs on the copy, so no undo is needed: this
  * node's local database stays unchanged.
  */
-export const database: Step<DatabaseMemo> = {
+export const databaseStep: Step<DatabaseMemo> = {
   id: 'database',
   name: "xCAT's database",
   title: ({ database: engine, address }) =>
@@ -125,7 +125,7 @@ async function listenOnVip(
 ): Promise<string> {
   const provision = provisionOf(context);
   const cfgloc = readLocalFile(cfglocFile) ?? '';
-  const wanted = accountAccess(context.address.ip, await clientAddresses());
+  const wanted = xcatAccountAccess(context.address.ip, await clientAddresses());
   await stopXcatd();
   await note({ ...known, hosts: known.hosts ?? (await provision.hosts(deadline)) });
   await provision.listen(plannedAddresses(context), deadline);
@@ -146,7 +146,7 @@ export async function useLocalhost({ database, ip, virtual, journal }: RemovalCo
   // Service nodes keep their access.
   const nodes = (await databaseClients(deadline)).filter(({ kind }) => kind === 'node');
   const clients = nodes.flatMap(({ addresses }) => addresses);
-  const wanted = { ...accountAccess(ip, clients), virtual: virtual.map((one) => one.ip) };
+  const wanted = { ...xcatAccountAccess(ip, clients), virtual: virtual.map((one) => one.ip) };
   const moved = journal.pastMemo<DatabaseMemo>('database');
   const hosts = moved?.created ? [] : moved?.hosts;
   // An upgrade may have given the server another unit since.
@@ -202,11 +202,11 @@ async function extendAccess(context: SetupContext): Promise<void> {
 export async function grantClientAccess(engine: DatabaseEngine, address: string): Promise<void> {
   if (engine === 'sqlite') return;
   const clients = await withoutAccess(engine, await clientAddresses());
-  if (clients.length > 0) await provisionerFor(engine).admit(accountAccess(address, clients), Deadline.in(lookMs));
+  if (clients.length > 0) await provisionerFor(engine).admit(xcatAccountAccess(address, clients), Deadline.in(lookMs));
 }
 
 /** The access of xCAT's existing account, whose password is in cfgloc. */
-export function accountAccess(address: string, clients: readonly string[] = []): WantedDatabase {
+export function xcatAccountAccess(address: string, clients: readonly string[] = []): WantedDatabase {
   return { address, clients, password: parseConnection(readLocalFile(cfglocFile) ?? '').password };
 }
 

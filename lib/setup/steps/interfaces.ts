@@ -1,12 +1,12 @@
 import { vip } from '../../cluster/configuration/resources';
 import { arbiterResources } from '../../cluster/fencing/edits';
 import type { NicAddress } from '../../host/network/addresses';
-import { kernelNic, splitAlias } from '../../host/network/interfaces';
+import { kernelNicName, splitAlias } from '../../host/network/interfaces';
 import { virtualAddressIn } from '../../host/network/virtual-address';
 import { Deadline } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';
 import { queryCib, runToolOk, waitForIdleCluster } from '../../pacemaker/access';
-import { type Cib, clusterProperty, findResource, isTrue, valuesOf } from '../../pacemaker/cib';
+import { type Cib, clusterProperty, findResource, isTrue, nvpairValues } from '../../pacemaker/cib';
 import { isActiveHere, isNewHost } from '../../runner/membership';
 import { askActiveNode } from '../../runner/relay/active-node';
 import { type SetupContext, type Step, StepPlan } from '../../runner/step';
@@ -21,7 +21,7 @@ type Misnamed = Awaited<ReturnType<typeof misnamedIn>>[number];
  * Adapts a registered pair to a host whose interfaces have other names. Without the parameter `nic`, each node's agent finds its interface
  * by the address's network. A changed parameter would restart the management node, so the resources are probed again in maintenance mode.
  */
-export const interfaces: Step<{ readonly endsMaintenance: boolean }> = {
+export const interfaceNamesStep: Step<{ readonly endsMaintenance: boolean }> = {
   id: 'interfaces',
   name: 'the interface names',
   title: ({ node }) => `the cluster and xCAT accept the interface names of ${node}`,
@@ -76,9 +76,9 @@ async function misnamedIn(cib: Cib, context: SetupContext) {
   const misnamed = [];
   for (const { id, address } of addressesOf(context)) {
     const resource = findResource(cib, id);
-    const registered = resource && valuesOf(resource, 'instance_attributes').nic;
+    const registered = resource && nvpairValues(resource, 'instance_attributes').nic;
     if (!registered) continue;
-    const { nic } = splitAlias(await kernelNic(registered, Deadline.in(lookMs)));
+    const { nic } = splitAlias(await kernelNicName(registered, Deadline.in(lookMs)));
     if (nic !== address.nic) misnamed.push({ id, registered, address });
   }
   return misnamed;

@@ -7,12 +7,12 @@ import { isActive, startTrigger, stopTrigger } from '../../host/programs/units';
 import { clearDataSetMembership } from '../../journal/removal-progress';
 import { Deadline } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';
-import { clusterConfirms } from '../../pacemaker/fencing/node-state';
+import { confirmNodeCondition } from '../../pacemaker/fencing/node-state';
 import { compareTimer, stopComparing } from '../../readiness/comparison/refresh';
 import { clearFailedDrill } from '../../readiness/failed-drill';
 import { askActiveNode } from '../../runner/relay/active-node';
 import { type RemovalStep, type SetupContext, type Step, StepPlan } from '../../runner/step';
-import { removeRecord } from '../../transfer/copy';
+import { removeInternalPath } from '../../transfer/copy';
 import { leaveSharedDirectory } from '../../transfer/leaving';
 import { localSetId, writeLocalSetId } from '../../xcat/records/local-data-set';
 import { type NodeRecord, nodeRecordFile } from '../../xcat/records/node-record';
@@ -37,7 +37,7 @@ interface JoinMemo {
 }
 
 /** Records this node as one of the set's nodes, on the shared directory and on its own disk. */
-export const join: Step<JoinMemo> = {
+export const joinDataSetStep: Step<JoinMemo> = {
   id: 'join',
   name: 'the node record',
   title: ({ node, set, mode }) => `${node} has joined ${mode === 'create' ? 'the new data set' : `data set ${set}`}`,
@@ -48,7 +48,7 @@ export const join: Step<JoinMemo> = {
     const isKnown = owner !== undefined && clusterNodes.includes(owner.node);
     const isAtWork = isKnown && (owner.state === 'held' || !records.some((record) => record.node === owner.node));
     const owned = mode === 'join' && !registered && isAtWork && owner.node !== node;
-    if (owned && !(await clusterConfirms(owner.node, 'dead', Deadline.in(limitMs)))) {
+    if (owned && !(await confirmNodeCondition(owner.node, 'dead', Deadline.in(limitMs)))) {
       return StepPlan.impossible(
         `xcatha-setup is still running on ${owner.node}, or was killed there: let it finish there first; if that host is lost, try again when the cluster has fenced it`,
       );
@@ -83,7 +83,7 @@ export const join: Step<JoinMemo> = {
     const keep = (error: unknown) => warn(`${record} may stay as this run wrote it: ${messageOf(error)}`);
     if (relayedFor !== undefined) await askActiveNode(relayedFor, 'record', { record: before }).catch(keep);
     else if (before) await nodeRecordFile(before.directory, before.node).write(before, Deadline.in(limitMs));
-    else await removeRecord(record);
+    else await removeInternalPath(record);
     await writeLocalSetId(set);
     if (set === undefined) await stopTimers();
   },
@@ -114,7 +114,7 @@ function recordOf(context: SetupContext): NodeRecord {
 }
 
 /** This node leaves its data set. Where the data was copied back, the copy on the shared directory no longer counts as a set. */
-export const leave: RemovalStep = {
+export const leaveDataSetStep: RemovalStep = {
   id: 'leave',
   title: ({ node, set }) => `${node} has left data set ${set}`,
 

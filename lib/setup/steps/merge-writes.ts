@@ -3,23 +3,29 @@ import { unsharedFiles } from '../../database/unshared-files';
 import { isBelow } from '../../host/files/paths';
 import type { Writer } from '../../host/programs/writers';
 import { fileTreeAt } from '../../host/storage/local-tree';
-import { attachmentState, type SharedPath } from '../../host/storage/shared-path';
+import { type SharedPath, sharedPathState } from '../../host/storage/shared-path';
 import { Deadline } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';
-import { mayRunNowhere } from '../../runner/membership';
+import { noNodeAllowed } from '../../runner/membership';
 import { type SetupContext, type Step, type StepIo, StepPlan } from '../../runner/step';
 import { existsOnStorage } from '../../transfer/copy';
 import { localChangesText, mergeHiddenWrites } from '../../transfer/switch/hidden-writes';
 import { localTarget, mergeNewChanges } from '../../transfer/switch/merge-changes';
-import { awaitWriters, type Progress, unmanagedWriters, waitLimitMs, writersText } from '../../transfer/switch/writers';
-import { attachmentsOf, configurationDirectory, isDatabaseServerPath } from '../../xcat/layout';
+import {
+  awaitWriters,
+  type ProgressIo,
+  unmanagedWriters,
+  waitLimitMs,
+  writersText,
+} from '../../transfer/switch/writers';
+import { configurationDirectory, isDatabaseServerPath, sharedPathsOf } from '../../xcat/layout';
 import { hasListing, pathsWithListing } from '../../xcat/records/listings';
 
 // The first node's paths are switched three times: to the copy in the step "links", back in "deactivate" or a rollback, and to the copy
 // again when the cluster starts the group. Jobs and administrators may write there at any time.
 
 /** Whether late changes to a path of the data set are merged. Those to xCAT's database cannot be, and a passive node keeps its own logs. */
-export function isMerged(path: string, { database }: Pick<SetupContext, 'database'>): boolean {
+export function isMergeable(path: string, { database }: Pick<SetupContext, 'database'>): boolean {
   return path !== configurationDirectory && !isDatabaseServerPath(path, database) && !isBelow(path, ['/var/log']);
 }
 
@@ -32,7 +38,7 @@ export async function mergedPaths(context: SetupContext): Promise<string[]> {
   const ofDatabase: FileLocation[] = [];
   for (const each of shares.length > 0 ? new Set([engine, database]) : [])
     ofDatabase.push(...(await unsharedFiles({ ...layout, engine: each }, Deadline.in(60_000))));
-  return paths.filter((path) => isMerged(path, context) && !ofDatabase.some((file) => isBelow(file.path, [path])));
+  return paths.filter((path) => isMergeable(path, context) && !ofDatabase.some((file) => isBelow(file.path, [path])));
 }
 
 type Switched = Pick<SetupContext, 'attachments' | 'units' | 'database'>;
@@ -47,15 +53,15 @@ export function writersIn(context: Switched): () => Writer[] {
 }
 
 /** Gives writers time before the paths are detached. Failing would not help them: a rollback detaches the paths too. */
-export async function awaitSharedWriters(context: Switched, io: Progress & Pick<StepIo, 'warn'>): Promise<void> {
-  const attachments = context.attachments.filter((one) => attachmentState(one) === 'attached');
+export async function awaitSharedWriters(context: Switched, io: ProgressIo & Pick<StepIo, 'warn'>): Promise<void> {
+  const attachments = context.attachments.filter((one) => sharedPathState(one) === 'attached');
   const staying = await awaitWriters(writersIn({ ...context, attachments }), waitLimitMs.outage, io);
   if (staying.length > 0) io.warn(`${writersText(staying)}, which is detached now: check its result, or run it again`);
 }
 
 /** For a rollback: repeats in the local paths what others have written to their copies. */
 export async function mergeToLocal(directory: string, paths: readonly string[], warn: StepIo['warn']): Promise<void> {
-  for (const { path, source } of attachmentsOf(directory, paths)) {
+  for (const { path, source } of sharedPathsOf(directory, paths)) {
     if (hasListing(source) && (await existsOnStorage(directory, source)))
       await mergeNewChanges(source, fileTreeAt(source), localTarget(path, warn));
   }
@@ -64,7 +70,7 @@ export async function mergeToLocal(directory: string, paths: readonly string[], 
 /** The paths whose switch has not ended. */
 export function pathsAwaitingMerge(directory: string): SharedPath[] {
   const local = pathsWithListing().filter((side) => hasListing(side) && !isBelow(side, [directory]));
-  return attachmentsOf(directory, local);
+  return sharedPathsOf(directory, local);
 }
 
 /** Copies what was written while the paths were detached. The node is set up by now, so a failure is only a warning. */
@@ -83,7 +89,7 @@ export const mergeLocalWritesStep: Step = {
   name: 'the files written during the switch',
   title: ({ node }) => `what was written on ${node} during the switch is in the shared data`,
   applies: (context) =>
-    !context.options.restore && !mayRunNowhere(context) && pathsAwaitingMerge(context.directory).length > 0,
+    !context.options.restore && !noNodeAllowed(context) && pathsAwaitingMerge(context.directory).length > 0,
 
   async check({ directory, node }) {
     const plan: string[] = [];
@@ -91,7 +97,7 @@ export const mergeLocalWritesStep: Step = {
     for (const attachment of pathsAwaitingMerge(directory)) {
       const files = await localChangesText(attachment);
       if (files === undefined) continue;
-      if (attachmentState(attachment) === 'attached')
+      if (sharedPathState(attachment) === 'attached')
         plan.push(`copy ${files} from the disk of ${node} to ${directory}`);
       else warnings.push(`not in the shared data: ${files}; make ${node} active, and run xcatha-setup again`);
     }

@@ -14,7 +14,7 @@ const limitMs = 120_000;
 /**
  * Makes xCAT trust both nodes and the management node's name. While xcatd is running, it also saves what other nodes need besides the data.
  */
-export const policy: Step<{ readonly directory: string }> = {
+export const policyStep: Step<{ readonly directory: string }> = {
   id: 'policy',
   name: 'the policy rules',
   title: (context) => `xCAT trusts ${namesOf(context).join(', ')}`,
@@ -32,10 +32,10 @@ export const policy: Step<{ readonly directory: string }> = {
 
   async run({ context, note }) {
     // On the active node no memo is needed: nothing is started, and a rule for a cluster node need not be rolled back.
-    if (isActiveHere(context)) return trustNames(namesOf(context));
+    if (isActiveHere(context)) return addMissingTrustRules(namesOf(context));
     const { directory } = context;
     await note({ directory });
-    await trustNames(namesOf(context));
+    await addMissingTrustRules(namesOf(context));
     const deadline = Deadline.in(limitMs);
     const origin = await dataSetOriginFile(directory).read(deadline);
     // Only earlier releases read the interfaces, when a node joins.
@@ -71,7 +71,7 @@ async function trustHere(context: SetupContext): Promise<StepPlan> {
 }
 
 /** Adds the missing rules to the policy table. @throws Failure `xcat-table`; Error. */
-export async function trustNames(names: readonly string[]): Promise<void> {
+export async function addMissingTrustRules(names: readonly string[]): Promise<void> {
   const deadline = Deadline.in(limitMs);
   for (const rule of missingTrustRules(await readTable('policy', deadline), names)) await addTrustRule(rule, deadline);
   const left = untrustedNames(await readTable('policy', deadline), names);

@@ -22,7 +22,7 @@ import { Deadline, waitUntil } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';
 import { queryCib, runToolOk, waitForIdleCluster } from '../../pacemaker/access';
 import type { Cib } from '../../pacemaker/cib';
-import { allowedNodes, isNewHost, mayRunNowhere, outdatedNodesText, waitsForOtherNodes } from '../../runner/membership';
+import { allowedNodes, isNewHost, noNodeAllowed, outdatedNodesText, waitsForOtherNodes } from '../../runner/membership';
 import { type RemovalStep, type SetupContext, type Step, StepPlan, type StepRun } from '../../runner/step';
 import { configuredServices } from '../../services/required/managed-services';
 import { addToManifest } from '../../xcat/records/manifest';
@@ -43,7 +43,7 @@ const drafts = new WeakMap<SetupContext, RegistrationPlan>();
  * The first node registers the group, banned from the nodes that are not set up. Each further node lifts its ban. Either is one atomic
  * change of the cluster's configuration, which is not rolled back: the management node may run on this node at once (lib/runner/rollback-safety.ts).
  */
-export const register: Step<{ readonly admitsNode: true }> = {
+export const registerStep: Step<{ readonly admitsNode: true }> = {
   id: 'register',
   name: 'the registration',
   title: (context) => `the group g-xcat is registered in the cluster${waitsForOtherNodes(context) ? ', stopped' : ''}`,
@@ -74,12 +74,12 @@ export const register: Step<{ readonly admitsNode: true }> = {
 const idleLooks = 3;
 
 /** Waits for the first start. The node is set up by now, so a group that does not start is only a warning. */
-export const firstStart: Step = {
+export const firstStartStep: Step = {
   id: 'first-start',
   name: 'the first start',
   title: () => 'the cluster starts the management node',
   applies: (context) =>
-    mayRunNowhere(context) && !waitsForOtherNodes(context) && outdatedNodesText(context) === undefined,
+    noNodeAllowed(context) && !waitsForOtherNodes(context) && outdatedNodesText(context) === undefined,
 
   check: async () => StepPlan.todo('wait until all resources are started'),
 
@@ -100,7 +100,7 @@ export const firstStart: Step = {
 
 /** Registers again, after a later step has changed what the model depends on. @throws as the step. */
 export async function updateRegistration(context: SetupContext): Promise<void> {
-  if ((await register.check(context)).state === 'todo')
+  if ((await registerStep.check(context)).state === 'todo')
     await registerGroup(requestOf(context), { deadline: Deadline.in(limitMs) });
 }
 
@@ -144,7 +144,7 @@ function requestOf(context: SetupContext): RegistrationRequest {
 }
 
 /** Stops the group and removes it from the cluster. */
-export const removeGroup: RemovalStep = {
+export const removeGroupStep: RemovalStep = {
   id: 'unregister',
   title: () => 'the group g-xcat is stopped and removed from the cluster',
 
@@ -182,7 +182,7 @@ export const removeGroup: RemovalStep = {
 };
 
 /** Refreshes the probe results from before this node was set up, and waits for those that its ban has put off. There is nothing to undo. */
-export const probes: Step = {
+export const refreshProbesStep: Step = {
   id: 'probes',
   name: 'the probes',
   title: ({ node }) => `the cluster's probes of ${node} are current`,
@@ -191,7 +191,7 @@ export const probes: Step = {
   async check(context) {
     const ids = await outdatedProbes(context, await queryCib());
     if (ids.length > 0) return StepPlan.todo(`crm_resource --refresh --node ${context.node}, for ${ids.join(', ')}`);
-    if (context.banned.includes(context.node) && !mayRunNowhere(context))
+    if (context.banned.includes(context.node) && !noNodeAllowed(context))
       return StepPlan.todo('wait for the first probes');
     return StepPlan.done('none has found a resource "not installed"');
   },

@@ -1,13 +1,13 @@
 import { existsSync } from 'node:fs';
 import { hasUnrecordedAddress } from '../../features/extra-vips/steps';
-import { sampleText } from '../../findings/finding';
+import { shortListText } from '../../findings/finding';
 import { resolveLinks } from '../../host/files/atomic-file';
 import { type ConfigFiles, writeConfigFiles } from '../../host/files/config-files';
 import { isBelow, unusedPath } from '../../host/files/paths';
 import { copyToShared } from '../../host/storage/copy-to-shared';
 import type { SharedPath } from '../../host/storage/shared-path';
 import { readAddressing } from '../../inspection/facts/host-addresses';
-import { localSite } from '../../inspection/facts/local-xcat';
+import { localSiteTable } from '../../inspection/facts/local-xcat';
 import { dnsLoopWarnings } from '../../inspection/facts/resolving';
 import { stopServices } from '../../local-services';
 import { Deadline } from '../../ocf/deadline';
@@ -24,16 +24,16 @@ import { readSavedSite } from '../../saved-state/saved-site';
 import { savedStateIn } from '../../saved-state/saved-state';
 import { catalogue } from '../../services/catalogue';
 import { type ConsoleServer, isConsoleServer, saveConsoleServer } from '../../services/consoles';
-import { backUpConfiguration, serviceAttachments } from '../../services/data/directories';
-import { dropDataRecords, recordConfigExists } from '../../services/data/record';
+import { backUpConfiguration, serviceSharedPaths } from '../../services/data/directories';
+import { dropDataRecords, markConfigured } from '../../services/data/record';
 import { replaceHostsInText } from '../../services/data/settings';
 import { checkedRewrite, type SiteConfiguration, siteConfigurations } from '../../services/data/site-configuration';
 import { chooseDhcp, dhcpUnits } from '../../services/dhcp/dhcpd';
 import { dnsCorrections } from '../../services/dns/addresses';
 import { recordsNamingHosts } from '../../services/dns/host-records';
 import type { ServiceInstance } from '../../services/selection';
-import { existsOnStorage, makeParents, moveTree, removeEmptyParents, removeRecord } from '../../transfer/copy';
-import { usedDataSet } from '../../xcat/attached-data';
+import { existsOnStorage, makeParents, moveTree, removeEmptyParents, removeInternalPath } from '../../transfer/copy';
+import { dataSetInUse } from '../../xcat/attached-data';
 import type { SiteTable } from '../../xcat/client';
 import type { ServerReplacements } from '../../xcat/references/replace-servers';
 import type { DataUndo } from './data';
@@ -51,7 +51,7 @@ interface Memo {
  * DNS, DHCP and consoles keep their existing configuration, zones and leases, which the first node copies to the shared directory. Only the
  * hosts' addresses are replaced: in the copy, and later on the active node.
  */
-export const serviceData: Step<Memo> = {
+export const serviceDataStep: Step<Memo> = {
   id: 'service-data',
   name: 'the configuration of DNS, DHCP and consoles',
   title: () => 'DNS, DHCP and consoles keep their configuration, with the virtual addresses',
@@ -59,12 +59,12 @@ export const serviceData: Step<Memo> = {
 
   async check(context) {
     if (context.mode === 'join')
-      return isActiveHere(context) && usedDataSet()
+      return isActiveHere(context) && dataSetInUse()
         ? checkRunning(context)
         : StepPlan.unneeded('it is in the shared data');
     if (context.journal.isDone('service-data') || !needsActivation(context))
       return StepPlan.done('copied by an earlier run');
-    const site = await localSite();
+    const site = await localSiteTable();
     const exchange = await exchangeFor(context, site);
     const kept = siteConfigurations(site).filter((one) => isKept(one, site));
     const problems = await readdressProblems(kept, exchange);
@@ -125,9 +125,9 @@ async function recordWarnings(configuration: ConfigFiles, hosts: ServerReplaceme
   const { records, unread } = await recordsNamingHosts(configuration, hosts, Deadline.in(zonesMs));
   const advice = 'point those that mean the management node to the virtual address';
   return [
-    records.length > 0 && `these DNS records keep pointing to a single host: ${sampleText(records)}; ${advice}`,
+    records.length > 0 && `these DNS records keep pointing to a single host: ${shortListText(records)}; ${advice}`,
     unread.length > 0 &&
-      `named-checkzone did not read ${sampleText(unread)}: look there for records that point to a single host`,
+      `named-checkzone did not read ${shortListText(unread)}: look there for records that point to a single host`,
   ].flatMap((text) => text || []);
 }
 
@@ -152,7 +152,7 @@ function whyNotKept({ service: { name, units }, state }: SiteConfiguration, site
 
 function pathsOf(service: ServiceInstance, { directory }: SetupContext): string[] {
   const files = catalogue[service.name].data?.files ?? [];
-  return [...serviceAttachments([service], directory).map(({ path }) => path), ...files.filter(existsSync)];
+  return [...serviceSharedPaths([service], directory).map(({ path }) => path), ...files.filter(existsSync)];
 }
 
 async function copyAll(site: SiteTable, exchange: ServerReplacements, work: StepRun<Memo>): Promise<void> {
@@ -161,16 +161,16 @@ async function copyAll(site: SiteTable, exchange: ServerReplacements, work: Step
   const all = siteConfigurations(site).filter(({ state }) => state !== 'unused');
   const kept = all.filter((one) => isKept(one, site));
   const services = kept.map(({ service }) => service);
-  const places = serviceAttachments(services, directory);
+  const places = serviceSharedPaths(services, directory);
   await copyDirectories(places, savedState.deadline, work);
   for (const one of kept) {
     const rewritten = await checkedRewrite(one, exchange, savedState.deadline);
     await writeConfigFiles(inCopies(rewritten, [...places, ...attachments]));
-    await recordConfigExists(one.service, savedState, (text) => replaceHostsInText(text, exchange, one.settings));
+    await markConfigured(one.service, savedState, (text) => replaceHostsInText(text, exchange, one.settings));
   }
   await saveConsoleServer(savedState, consoleServerAmong(services, work.context));
   for (const { service } of all.filter((one) => !kept.includes(one))) {
-    const copy = await backUpConfiguration(service, serviceAttachments([service], directory), savedState);
+    const copy = await backUpConfiguration(service, serviceSharedPaths([service], directory), savedState);
     work.say(`the former configuration of ${service.units[0]} is kept in ${copy}`);
   }
 }
@@ -216,8 +216,8 @@ function consoleServerAmong(
 
 async function removeCopies({ directory, copies }: Memo): Promise<void> {
   for (const source of copies) {
-    await removeRecord(source);
-    await removeRecord(`${source}.xcatha-incoming`);
+    await removeInternalPath(source);
+    await removeInternalPath(`${source}.xcatha-incoming`);
     await removeEmptyParents(source.slice(directory.length), directory);
   }
 }

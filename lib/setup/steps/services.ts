@@ -38,7 +38,7 @@ import { Deadline } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';
 import { type Log, noLog } from '../../ocf/log';
 import { hostMentionLines, runningConfigurations } from '../../readdressing/service-files';
-import { isActiveHere, isSuperseded, needsActivation } from '../../runner/membership';
+import { isActiveHere, isFormerXcatHost, needsActivation } from '../../runner/membership';
 import {
   type RemovalContext,
   type RemovalStep,
@@ -66,12 +66,12 @@ import {
   withdrawExports,
 } from '../../services/nfs/exports';
 import { stopServer } from '../../services/nfs/server';
-import { editedExports, exportsOnlyShared, nfs, nfsRuns, reexport } from '../../services/nfs/service';
+import { exportsOnlyShared, hasEditedExports, nfs, nfsRuns, reexport } from '../../services/nfs/service';
 import { chooseServices, type ServiceInstance, withChosenDhcp } from '../../services/selection';
 import { unitsToManage } from '../../services/unit-settings';
-import { usedDataSet } from '../../xcat/attached-data';
+import { dataSetInUse } from '../../xcat/attached-data';
 import { readSite, type SiteTable } from '../../xcat/client';
-import { attachmentsOf, xcatdUnit } from '../../xcat/layout';
+import { sharedPathsOf, xcatdUnit } from '../../xcat/layout';
 import { localSetId } from '../../xcat/records/local-data-set';
 import { unitsLeftByOldSetup } from '../compat/old-tables';
 import { localHostAddressing } from './attributes';
@@ -102,7 +102,7 @@ interface ServicesMemo {
 }
 
 /** From now on the cluster alone starts and stops the services of the management node. */
-export const services: Step<ServicesMemo> = {
+export const servicesStep: Step<ServicesMemo> = {
   id: 'services',
   name: 'the services',
   title: (context) =>
@@ -133,7 +133,7 @@ export const services: Step<ServicesMemo> = {
   async run({ context, memo, note }) {
     const savedState = savedStateIn(context.directory, Deadline.in(limitMs));
     const isExporting = exportsToWithdraw(context).length > 0;
-    const withdraws = memo?.withdraws ?? (isExporting && !editedExports());
+    const withdraws = memo?.withdraws ?? (isExporting && !hasEditedExports());
     const enabled = [...new Set([...(memo?.enabled ?? []), ...(await enabledAmong(bootUnits(context.database)))])];
     const running = memo?.running ?? runningHere(context);
     const idle = memo?.idle ?? stoppedHostUnits();
@@ -181,7 +181,7 @@ export const services: Step<ServicesMemo> = {
 };
 
 function placesOf(context: SetupContext | RemovalContext): string[] {
-  const shares = attachmentsOf(context.directory, 'shares' in context ? context.shares : []);
+  const shares = sharedPathsOf(context.directory, 'shares' in context ? context.shares : []);
   return [...context.attachments, ...shares].flatMap(({ path, source }) => [path, source]);
 }
 
@@ -195,7 +195,7 @@ async function applyExports(): Promise<void> {
 
 async function restoreExports(): Promise<void> {
   await cancelNotifications(Deadline.in(limitMs));
-  if (!editedExports()) return;
+  if (!hasEditedExports()) return;
   await restoreOwnExports();
   await applyExports();
 }
@@ -229,13 +229,13 @@ async function enabledAmong(units: readonly string[]): Promise<string[]> {
  * Restores the configuration of DNS, DHCP and consoles from before the set-up: a name server that starts at boot would otherwise
  * serve old zones. The node that gets the data keeps the configuration that xCAT has made.
  */
-export const restoreLocalConfig: RemovalStep = {
+export const restoreLocalConfigStep: RemovalStep = {
   id: 'own-files',
   title: ({ node }) => `DNS, DHCP and consoles of ${node} are configured as before the set-up`,
 
   async check({ takesData }) {
     if (takesData) return StepPlan.unneeded('xCAT stays on this node and keeps its configuration');
-    const exports = editedExports() ? ["this node's own NFS exports"] : [];
+    const exports = hasEditedExports() ? ["this node's own NFS exports"] : [];
     if (!hasOriginalFiles() && exports.length === 0) return StepPlan.unneeded('the set-up made no backup of them');
     const changed = [...changedSinceSaved(), ...exports];
     return changed.length === 0
@@ -254,7 +254,7 @@ export const restoreLocalConfig: RemovalStep = {
  * and enabled at boot. DNS, DHCP and consoles keep their configuration, with this node's addresses. Failures are only warnings, since xCAT
  * itself works anyway.
  */
-export const keepServicesRunning: RemovalStep = {
+export const keepServicesRunningStep: RemovalStep = {
   id: 'own-services',
   title: ({ node }) => `DNS, DHCP and consoles use the address of ${node}`,
 
@@ -296,7 +296,7 @@ export const keepServicesRunning: RemovalStep = {
 
 /** The settings that will still name a virtual address. They can be read only while the shared data is attached. */
 async function remainingMentions(context: RemovalContext): Promise<string[]> {
-  if (!usedDataSet()) return [];
+  if (!dataSetInUse()) return [];
   const site = await readSavedSite(savedStateIn(context.directory, Deadline.in(limitMs)));
   const addressing = await localHostAddressing(context, { site: [{ key: 'domain', value: site.domain ?? '' }] });
   return addressing ? runningConfigurations(site).flatMap((one) => hostMentionLines(one, addressing.exchange)) : [];
@@ -306,7 +306,7 @@ async function remainingMentions(context: RemovalContext): Promise<string[]> {
  * Restores the services of this node: those that started at boot do so again, those that ran are started, others are stopped. Those that
  * would compete with the host that keeps xCAT stay off.
  */
-export const restoreUnits: RemovalStep = {
+export const restoreUnitsStep: RemovalStep = {
   id: 'own-units',
   title: ({ node }) => `the services of ${node} start at boot as before the set-up`,
 
@@ -328,7 +328,7 @@ export const restoreUnits: RemovalStep = {
     const turnOff = remedy`to turn it off: ${{ command: 'systemctl disable --now xcatd' }}`;
     const warnings = [
       withheld.length > 0 && `left stopped and disabled, because ${whyWithheld(context)}: ${withheld.join(', ')}`,
-      isSuperseded(context) &&
+      isFormerXcatHost(context) &&
         (running.includes(xcatdUnit) || runs(xcatdUnit)) &&
         warning(`xCAT on ${context.node} has the data from before the set-up`, turnOff),
     ];
@@ -361,7 +361,7 @@ function unitsToRestore(
 ): Record<'enabled' | 'running' | 'idle' | 'withheld', readonly string[]> {
   const { enabled, running, idle } = originalUnitStates(context);
   const site = journaledUnitChanges(context.journal);
-  const superseded = isSuperseded(context) ? [...unitsOf('dhcpd'), ...site.enabled, ...site.running] : [];
+  const superseded = isFormerXcatHost(context) ? [...unitsOf('dhcpd'), ...site.enabled, ...site.running] : [];
   const competing = [...superseded, ...staleConsoleServers(context)];
   const withheld = [...new Set([...enabled, ...running])].filter((unit) => competing.includes(unit));
   const restored = (units: readonly string[]) => units.filter((unit) => !withheld.includes(unit));

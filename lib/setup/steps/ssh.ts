@@ -32,7 +32,7 @@ interface SshMemo {
  * The virtual addresses present the host keys of the first node, which clients know already if its address became the virtual one.
  * xCAT works without this, so a failure is only a warning.
  */
-export const ssh: Step<SshMemo> = {
+export const sshKeysStep: Step<SshMemo> = {
   id: 'ssh',
   name: 'the ssh host keys',
   title: ({ address }) => `ssh to ${address.ip} gets the same host key on every node`,
@@ -92,7 +92,7 @@ function addressesOf(context: SetupContext): string[] {
   return plannedAddresses(context).map(({ ip }) => ip);
 }
 
-export const removeSsh: RemovalStep = {
+export const removeSshKeysStep: RemovalStep = {
   id: 'remove-ssh',
   title: ({ node }) => `${node} has only its own ssh host keys`,
 

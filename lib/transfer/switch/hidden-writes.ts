@@ -2,14 +2,14 @@ import { join } from 'node:path';
 import { reopenLogs } from '../../host/programs/loggers';
 import { isHiddenByMount, type Writer } from '../../host/programs/writers';
 import { withLocalTree } from '../../host/storage/local-tree';
-import { attachmentState, originalPath, type SharedPath } from '../../host/storage/shared-path';
+import { originalPath, type SharedPath, sharedPathState } from '../../host/storage/shared-path';
 import { Deadline } from '../../ocf/deadline';
 import type { StepIo } from '../../runner/step';
 import { newArchiveDirectory } from '../../services/data/directories';
 import { forgetListings, hasListing } from '../../xcat/records/listings';
 import { entriesText, recordListing, withChanges } from './listing';
 import { type Merge, mergeNewChanges } from './merge-changes';
-import { awaitWriters, listWriters, type Progress, waitLimitMs, writersText } from './writers';
+import { awaitWriters, listWriters, type ProgressIo, waitLimitMs, writersText } from './writers';
 
 // Writes to this node's own content of a path, which the shared data covers.
 
@@ -44,11 +44,11 @@ export function writersUnderMount({ path }: SharedPath): Writer[] {
 export async function mergeHiddenWrites(
   attachments: readonly SharedPath[],
   directory: string,
-  io: Progress & Pick<StepIo, 'warn'>,
+  io: ProgressIo & Pick<StepIo, 'warn'>,
 ): Promise<void> {
   for (const attachment of attachments) {
     const { path, source } = attachment;
-    if (!hasListing(path) || attachmentState(attachment) !== 'attached') continue;
+    if (!hasListing(path) || sharedPathState(attachment) !== 'attached') continue;
     const staying = await awaitWriters(() => writersUnderMount(attachment), waitLimitMs.serving, io);
     await mergeIntoShared(attachment, directory, io.warn);
     if (staying.length === 0) forgetListings([path, source]);

@@ -1,6 +1,6 @@
 import { appendFileSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { sampleText } from '../../findings/finding';
+import { shortListText } from '../../findings/finding';
 import { pruneArguments } from '../../host/files/find';
 import { readLocalFile } from '../../host/files/local-file';
 import { isBelow } from '../../host/files/paths';
@@ -68,7 +68,7 @@ export function excludeFromRollback(attachments: readonly SharedPath[], files: r
 
 /** Names some of the entries of the tree at `path`, for a message. */
 export function entriesText(path: string, entries: readonly Entry[]): string {
-  return sampleText(entries.map(({ name }) => pathOf(path, name).toString()).sort());
+  return shortListText(entries.map(({ name }) => pathOf(path, name).toString()).sort());
 }
 
 export function pathOf(top: string, name: string): Buffer {

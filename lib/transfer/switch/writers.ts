@@ -1,4 +1,4 @@
-import { sampleText } from '../../findings/finding';
+import { shortListText } from '../../findings/finding';
 import { loggerUnits } from '../../host/programs/loggers';
 import { callerPids, type Writer, writersOf } from '../../host/programs/writers';
 import { bootUnits, runningServices } from '../../local-services';
@@ -12,7 +12,7 @@ import type { SetupContext, StepIo } from '../../runner/step';
 export const waitLimitMs = { plan: 3000, outage: 30_000, serving: 60_000, afterCopy: 600_000 };
 
 export type UnitsAndDatabase = Pick<SetupContext, 'units' | 'database'>;
-export type Progress = Pick<StepIo, 'progress'> & Partial<Pick<StepIo, 'stop'>>;
+export type ProgressIo = Pick<StepIo, 'progress'> & Partial<Pick<StepIo, 'stop'>>;
 
 /** The writers in these paths. The shell that has started this command cannot leave while we wait, so it does not count. */
 export function listWriters(paths: readonly string[]): Writer[] {
@@ -27,7 +27,7 @@ export function unmanagedWriters(paths: readonly string[], { units, database }: 
 }
 
 /** Waits until `find` returns no writer, and names them meanwhile. Returns those that stay. */
-export async function awaitWriters(find: () => Writer[], limitMs: number, io?: Progress): Promise<Writer[]> {
+export async function awaitWriters(find: () => Writer[], limitMs: number, io?: ProgressIo): Promise<Writer[]> {
   const isOver = (writers: Writer[]) => {
     if (writers.length === 0 || io?.stop?.aborted) return true;
     io?.progress(`waiting up to ${limitMs / 1000} s: ${writersText(writers)}`);
@@ -37,7 +37,7 @@ export async function awaitWriters(find: () => Writer[], limitMs: number, io?: P
 }
 
 /** @throws Error that names the writers that stay. */
-export async function requireNoWriters(find: () => Writer[], limitMs: number, io: Progress): Promise<void> {
+export async function requireNoWriters(find: () => Writer[], limitMs: number, io: ProgressIo): Promise<void> {
   const writers = await awaitWriters(find, limitMs, io);
   if (writers.length > 0) throw new Error(refusalText(writers));
 }
@@ -57,5 +57,5 @@ function refusalText(writers: readonly Writer[]): string {
 }
 
 export function writersText(writers: readonly Writer[]): string {
-  return sampleText(writers.map(({ program, pid, place }) => `${program} (${pid}) uses ${place}`));
+  return shortListText(writers.map(({ program, pid, place }) => `${program} (${pid}) uses ${place}`));
 }

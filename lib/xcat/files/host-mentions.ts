@@ -8,7 +8,7 @@ import { attempt } from '../../ocf/failure';
 import { bootFilePaths } from '../references/boot-files';
 import { replaceServersInText, type ServerReplacements } from '../references/replace-servers';
 import type { TableRows } from '../references/rows';
-import { reproducibleFiles } from './images';
+import { rebuildablePaths } from './images';
 import { referencedFiles } from './includes';
 import { siteDirectories } from './table-files';
 
@@ -43,7 +43,7 @@ export async function hostMentions(
   const inputs = real(named.map(({ path }) => path)).filter((path) => statsOf(path)?.isFile());
   const places = [...scripts, ...inputs, ...real([join(install, 'custom'), tftp]), ...sources];
   const bootFiles = bootFilePaths(tables, real([tftp]).length > 0 ? [tftp] : []);
-  const done = new Set([...skipped, ...real([...bootFiles, ...reproducibleFiles(tables).map(({ path }) => path)])]);
+  const done = new Set([...skipped, ...real([...bootFiles, ...rebuildablePaths(tables).map(({ path }) => path)])]);
 
   const found: string[] = [];
   /** Returns false if the time has run out. Links are not followed. */

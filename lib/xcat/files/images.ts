@@ -4,7 +4,7 @@ import { leadsIntoAny } from '../../host/files/path-lookup';
 import { readAtMost } from '../../host/files/text-file';
 import { attempt } from '../../ocf/failure';
 import type { Row } from '../client';
-import { pathsIn } from '../data-paths';
+import { pathsInValue } from '../data-paths';
 import { enabledRows, type TableRows } from '../references/rows';
 import { outsideMounts, siteDirectories } from './table-files';
 
@@ -38,12 +38,12 @@ function imageDirectory({ rootimgdir, osvers = '', osarch = '', profile = '' }: 
 }
 
 /** Media and generated images, whether they exist or not. genimage cannot make an image that has no package list. */
-export function reproducibleFiles(tables: TableRows): RebuildablePath[] {
+export function rebuildablePaths(tables: TableRows): RebuildablePath[] {
   const { install, tftp } = siteDirectories(tables);
   const media = (path: string) => ({ path: resolve(path), reason: 'installation media (copycds)' });
   const ofImage = (image: Row): RebuildablePath[] => {
     const { imagename = '', osvers, osarch, pkgdir = '', pkglist, provmethod } = image;
-    const [base] = pathsIn('pkgdir', pkgdir);
+    const [base] = pathsInValue('pkgdir', pkgdir);
     const ofMedia = base && osvers && osarch && resolve(base) === join(install, osvers, osarch) ? [media(base)] : [];
     const copies = {
       path: join(tftp, 'xcat/osimage', imagename),
@@ -59,7 +59,7 @@ export function reproducibleFiles(tables: TableRows): RebuildablePath[] {
     ];
   };
   return [
-    ...enabledRows(tables, 'osdistro').flatMap(({ dirpaths = '' }) => pathsIn('dirpaths', dirpaths).map(media)),
+    ...enabledRows(tables, 'osdistro').flatMap(({ dirpaths = '' }) => pathsInValue('dirpaths', dirpaths).map(media)),
     ...linuxImages(tables).flatMap(ofImage),
   ];
 }

@@ -7,7 +7,7 @@ import { attempt, messageOf } from '../../ocf/failure';
 import type { Row } from '../client';
 import type { TableRows } from '../references/rows';
 import { siteValues } from '../references/rows';
-import { synclistSources, withVariables } from './synclist';
+import { expandVariables, synclistSources } from './synclist';
 import { type FileKind, siteDirectories, tableFiles, type UsedFile } from './table-files';
 
 /** For a node without an image, xCAT looks for these below /install/custom by the name of the node's profile. */
@@ -86,7 +86,7 @@ function includesIn(text: string, kind: FileKind, variables: string, site: Row):
       .replace(/#(?:ENV|XCATVAR):(\w+)#/g, (_text, name: string) => `\${${name}}`)
       .replace(/#(?:TABLE|TABLEBLANKOKAY|COMMAND):[^#]+#/g, '*');
     return [...expanded.matchAll(/#INCLUDE(?:_NOP|_PKGLIST|_PTRNLIST|_RMPKGLIST)?:([^#]+)#/g)].map(([, name = '']) =>
-      withVariables(name, variables).replace(/\$\{\w+\}|\$\w+/g, '*'),
+      expandVariables(name, variables).replace(/\$\{\w+\}|\$\w+/g, '*'),
     );
   });
 }

@@ -45,7 +45,7 @@ export async function neededFiles(tables: TableRows, directory: string, deadline
 const mostLines = 100;
 
 /** One line for each file. */
-export function missingLines(files: readonly MissingFile[]): string[] {
+export function missingFileLines(files: readonly MissingFile[]): string[] {
   const lines = files
     .slice(0, mostLines)
     .map(({ path, namedBy, count }) => `${path} (${namedBy}${count > 1 ? ` and ${count - 1} more` : ''}) is missing`);

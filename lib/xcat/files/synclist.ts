@@ -17,13 +17,13 @@ export function synclistSources(text: string, environment = ''): string[] {
     if (arrow >= 0) sources.push(...line.slice(0, arrow).split(/\s+/));
     else if (isScriptClause) sources.push(line.trim().split(/\s+/, 1)[0] ?? '');
   }
-  const paths = sources.map((source) => withVariables(source, environment));
+  const paths = sources.map((source) => expandVariables(source, environment));
   const absolute = paths.filter((path) => path.startsWith('/') && !path.includes('$'));
   return [...new Set(absolute.flatMap(alternatives).map((path) => trimSlash(normalize(path))))];
 }
 
 /** Replaces `$NAME` and `${NAME}` where `environment` defines them. */
-export function withVariables(path: string, environment: string): string {
+export function expandVariables(path: string, environment: string): string {
   const values = new Map([...environment.matchAll(/(\w+)\s*=\s*([^,\s]*)/g)].map(([, name, value]) => [name, value]));
   return path.replace(/\$\{(\w+)\}|\$(\w+)/g, (text, braced, plain) => values.get(braced ?? plain) ?? text);
 }

@@ -3,9 +3,9 @@ import { isBelow } from '../../host/files/paths';
 import { isNetworkMount, type Mount, mountOf, readMounts, resolveSymlinks } from '../../host/storage/mounts';
 import { isPseudo } from '../../host/storage/submounts';
 import { type Row, siteOf } from '../client';
-import { pathsIn } from '../data-paths';
+import { pathsInValue } from '../data-paths';
 import { enabledRows, readSeveralTables, siteValues, type TableRows } from '../references/rows';
-import { withVariables } from './synclist';
+import { expandVariables } from './synclist';
 
 // The files and directories of the management node that xCAT's tables name.
 
@@ -51,7 +51,7 @@ function scriptsIn(directory: string): PathColumn {
 }
 
 const postscripts = { postscripts: scriptsIn('postscripts'), postbootscripts: scriptsIn('postscripts') };
-const withArguments = (value: string) => pathsIn('', value).map((command) => command.replace(/\s.*/s, ''));
+const withArguments = (value: string) => pathsInValue('', value).map((command) => command.replace(/\s.*/s, ''));
 /** `SERVER:/PATH`, up to the first directory with a variable. */
 const exported: PathColumn = {
   isOptional: true,
@@ -107,14 +107,14 @@ export function tableFiles(tables: TableRows): UsedFile[] {
       const owner = table === 'site' ? '' : ` of ${row.imagename ?? Object.values(row)[0]}`;
       const environment = environments.get(row.imagename) ?? '';
       for (const [name, { kind = 'plain', isOptional, parse }] of Object.entries(ofTable)) {
-        const value = withVariables(row[name] ?? '', environment);
+        const value = expandVariables(row[name] ?? '', environment);
         const key = [table, name, value, row.imagename, enabled.has(row)].join('\0');
         if (value === '' || files.has(key)) continue;
         const named = (path: string): UsedFile => ({
           ...{ path: resolve(install, path), namedBy: `${table}.${name}${owner}`, kind, environment },
           isRequired: !isOptional && enabled.has(row) && !path.includes('$'),
         });
-        files.set(key, (parse?.(value) ?? pathsIn(name, value)).map(named));
+        files.set(key, (parse?.(value) ?? pathsInValue(name, value)).map(named));
       }
     }
   }

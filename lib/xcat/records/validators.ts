@@ -1,17 +1,17 @@
 import type { Accounts } from '../../host/accounts';
 import {
   absolutePath,
-  address,
   fields,
   flag,
   hostName,
-  line,
+  ipAddress,
   listOf,
   mapOf,
   matching,
   number,
   oneOf,
   optional,
+  textLine,
 } from '../../host/files/validator';
 import { databaseEngines } from '../layout';
 
@@ -20,14 +20,14 @@ import { databaseEngines } from '../layout';
 const setId = matching(/^[\w-]+$/);
 export const ownersFields = { users: listOf(number), groups: listOf(number) };
 export const validAccounts = fields<Accounts>({ users: mapOf(number), groups: mapOf(number) });
-export const validAddress = fields({ nic: line, ip: address, prefix: number });
+export const validAddress = fields({ nic: textLine, ip: ipAddress, prefix: number });
 
 export const versionsFields = {
-  xcatVersion: line,
+  xcatVersion: textLine,
   /** The distribution with its major release, such as `debian 12`. Earlier releases did not record it. */
-  distribution: optional(line),
+  distribution: optional(textLine),
   /** The version of the database server, as far as its data depends on it; none with SQLite. */
-  databaseVersion: optional(line),
+  databaseVersion: optional(textLine),
 };
 
 export const manifestShape = fields({
@@ -36,7 +36,7 @@ export const manifestShape = fields({
   /** Identifies this set of data among all shared directories. */
   set: setId,
   database: oneOf(databaseEngines),
-  xcatVersion: line,
+  xcatVersion: textLine,
   /** The paths whose data is here. */
   paths: listOf(absolutePath),
   /** The node whose set-up has not finished it yet. */
@@ -49,29 +49,29 @@ export const nodeRecordShape = fields({
   set: setId,
   /** Where the node sees the shared directory: the group has one value for all nodes. */
   directory: absolutePath,
-  ip: address,
+  ip: ipAddress,
   prefix: number,
-  nic: line,
+  nic: textLine,
   hostname: hostName,
   /** The address and name before a change, until the node's next set-up has corrected its own files. */
-  former: optional(fields({ ip: address, hostname: hostName })),
+  former: optional(fields({ ip: ipAddress, hostname: hostName })),
   extraVips: optional(
-    listOf(fields({ ip: address, prefix: optional(number), nic: optional(line), hostname: optional(hostName) })),
+    listOf(fields({ ip: ipAddress, prefix: optional(number), nic: optional(textLine), hostname: optional(hostName) })),
   ),
   database: oneOf(databaseEngines),
   attach: oneOf(['symlink', 'bind']),
   /** The storage resource that the group must follow (--after), if one was given. */
-  after: optional(line),
+  after: optional(textLine),
   /** What the cluster is to mount at the shared directory. */
-  filesystem: optional(fields({ device: line, type: line, options: optional(line) })),
+  filesystem: optional(fields({ device: textLine, type: textLine, options: optional(textLine) })),
   nodes: optional(listOf(hostName)),
   /** The preferred node, and the addresses that show whether a node reaches the network. */
   prefer: optional(hostName),
-  ping: optional(listOf(line)),
+  ping: optional(listOf(textLine)),
   /** Whether its set-up was run with --tune-cluster. */
   tuneCluster: optional(flag),
   /** The site's own units (--unit). Undefined where the node's xcatha knows neither them nor --share. */
-  units: optional(listOf(fields({ name: line, critical: flag }))),
+  units: optional(listOf(fields({ name: textLine, critical: flag }))),
   /** The node's local accounts, which map UIDs and GIDs to names, and its own addresses. Earlier releases did not record them. */
   accounts: optional(validAccounts),
   addresses: optional(listOf(validAddress)),
@@ -81,11 +81,11 @@ export const nodeRecordShape = fields({
 
 export const validInterfaces = fields({
   /** site.dhcpinterfaces; empty where it is not set. */
-  dhcp: line,
+  dhcp: textLine,
   /** site.dnsinterfaces, if set. */
-  dns: optional(line),
+  dns: optional(textLine),
   /** networks.mgtifname of the networks that the management node is in. Kea uses them if site.dhcpinterfaces is not set. */
-  networks: listOf(line),
+  networks: listOf(textLine),
 });
 
 export const originShape = fields({

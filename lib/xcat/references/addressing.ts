@@ -68,7 +68,7 @@ export function pairAddressing(
   }
   for (const name of spellings(hostNames, pair)) servers.set(name, servers.get(name) ?? master);
   // A host's former name may have gone to the virtual address, together with its former address.
-  const virtualNames = virtual.flatMap((one) => namesOf(one, pair));
+  const virtualNames = virtual.flatMap((one) => vipNames(one, pair));
   for (const name of virtualNames) servers.delete(name);
   return {
     master,
@@ -92,7 +92,7 @@ export function singleHostAddressing(pair: PairNetwork): Addressing | undefined 
   const own = held.filter(({ ip }) => isIPv4(ip) && !virtual.some((one) => one.ip === ip));
   const pairs = virtual.flatMap((address) => {
     const server = own.find(({ ip, prefix }) => sameNetwork(ip, address.ip, prefix))?.ip;
-    return server === undefined ? [] : [address.ip, ...namesOf(address, pair)].map((word) => [word, server] as const);
+    return server === undefined ? [] : [address.ip, ...vipNames(address, pair)].map((word) => [word, server] as const);
   });
   // If two addresses share a name, the first one wins.
   const exchange = new Map(pairs.reverse());
@@ -113,7 +113,7 @@ export function mainAddressReplacements(
   return new Map(words(from).flatMap((word) => (words(to).includes(word) ? [] : [[word, to.ip]])));
 }
 
-export function namesOf({ ip, hostname }: VirtualAddress, pair: PairNetwork): string[] {
+export function vipNames({ ip, hostname }: VirtualAddress, pair: PairNetwork): string[] {
   return spellings([...namesOfAddress(pair.hosts, ip), ...(hostname ? [hostname] : [])], pair);
 }
 

@@ -7,8 +7,8 @@ import { isBelow } from '../../host/files/paths';
 import { failureText, run } from '../../host/programs/run';
 import type { Deadline } from '../../ocf/deadline';
 import { nodeRange } from '../node-range';
-import { groupedBy, type Progress } from './change';
-import { originalNames, replaceServersInText, restoreNames, type ServerReplacements } from './replace-servers';
+import { groupedBy, type ProgressIo } from './change';
+import { originalServers, replaceServersInText, restoreServers, type ServerReplacements } from './replace-servers';
 import { enabledRows, siteValue, type TableRows } from './rows';
 
 // The files that nodeset and mknb write are edited, not regenerated: nodeset would also reset a node's chain, or have it reinstall.
@@ -107,7 +107,7 @@ export function collectUndoData(paths: readonly string[], exchange: ServerReplac
   const files: Record<string, string[]> = {};
   for (const names of linkGroups(paths)) {
     const text = read(names) ?? '';
-    const words = originalNames(text, exchanged(text, names, exchange), addresses).join(' ');
+    const words = originalServers(text, exchanged(text, names, exchange), addresses).join(' ');
     files[words] ??= [];
     for (const name of names) files[words].push(name);
   }
@@ -118,15 +118,15 @@ export function collectUndoData(paths: readonly string[], exchange: ServerReplac
 export function replaceServersInFiles(
   paths: readonly string[],
   exchange: ServerReplacements,
-  work: Progress,
+  work: ProgressIo,
 ): Promise<void> {
   return edit(paths, (text, names) => exchanged(text, names, exchange), work);
 }
 
 /** Restores only the servers: a node that has been installed meanwhile must not get its former file back. Throws system errors. */
-export async function restoreInFiles({ addresses, files }: ReplacementUndoData, work: Progress): Promise<void> {
+export async function restoreBootFiles({ addresses, files }: ReplacementUndoData, work: ProgressIo): Promise<void> {
   for (const [words, paths] of Object.entries(files))
-    await edit(paths, (text) => restoreNames(text, words.split(' '), addresses), work);
+    await edit(paths, (text) => restoreServers(text, words.split(' '), addresses), work);
 }
 
 function exchanged(text: string, names: readonly string[], exchange: ServerReplacements): string {
@@ -143,7 +143,7 @@ function isOfHost(path: string, exchange: ServerReplacements): boolean {
 async function edit(
   paths: readonly string[],
   change: (text: string, names: readonly string[]) => string,
-  { progress, stop }: Progress,
+  { progress, stop }: ProgressIo,
 ): Promise<void> {
   const groups = linkGroups(paths);
   for (const [index, names] of groups.entries()) {

@@ -4,7 +4,7 @@ import { Deadline } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
 import { redact } from '../../ocf/secrets';
 import { readCfgloc } from '../cfgloc';
-import { readTable, xcat } from '../client';
+import { readTable, runXcat } from '../client';
 import { configurationDirectory } from '../layout';
 import { nodeRange } from '../node-range';
 import { type AttributeChange, changeCommand } from '../tables';
@@ -14,7 +14,7 @@ import { keyColumnOf } from './schema';
 const limitMs = 1_800_000;
 
 /** The progress callback and abort signal of a long change. */
-export interface Progress {
+export interface ProgressIo {
   readonly progress: (text: string) => void;
   readonly stop?: AbortSignal;
 }
@@ -25,7 +25,7 @@ export interface Progress {
  */
 export async function applyChanges(
   changes: readonly AttributeChange[],
-  { progress, stop }: Progress,
+  { progress, stop }: ProgressIo,
   deadline = Deadline.in(limitMs),
 ): Promise<AttributeChange[]> {
   const overtaken: AttributeChange[][] = [];
@@ -47,7 +47,7 @@ export async function applyChanges(
 }
 
 /** Reverses changes, except where the attribute has yet another value now. @throws as applyChanges. */
-export async function undoChanges(changes: readonly AttributeChange[], work: Progress): Promise<void> {
+export async function undoChanges(changes: readonly AttributeChange[], work: ProgressIo): Promise<void> {
   const reversed = changes.map((change) => ({ ...change, found: change.wanted, wanted: change.found }));
   await applyChanges(reversed.reverse(), work);
 }
@@ -161,7 +161,7 @@ async function updateCells(
   // On standard input, because the location has the password.
   const input = [location, ...changes.flatMap((change) => [...cellOf(change), change.found, change.wanted])].join('\0');
   const options = { deadline, timeoutMs: deadline.remaining(), input, stop };
-  const result = await xcat('perl', ['-e', program, table, keyColumnOf(table)], options);
+  const result = await runXcat('perl', ['-e', program, table, keyColumnOf(table)], options);
   stop?.throwIfAborted();
   if (result.code !== 0) throw new Failure('xcat-change', `cannot change table ${table}: ${failureCause(result)}`);
 }

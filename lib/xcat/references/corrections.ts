@@ -1,11 +1,11 @@
 import type { Deadline } from '../../ocf/deadline';
-import { isEnabled, type Row, readTable } from '../client';
+import { isRowEnabled, type Row, readTable } from '../client';
 import { nodeRange } from '../node-range';
 import { type AttributeChange, missingMaster, wrongServers, wrongSiteAttributes, wrongTftpServers } from '../tables';
 import type { Addressing } from './addressing';
 import { cellTexts } from './change';
 import { consoleServerChanges } from './console-servers';
-import { missingServerAttributes, nodesOf, nodesWithoutVipNetwork } from './defaults';
+import { missingServerAttributes, nodesWithoutVipNetwork, xcatNodesOf } from './defaults';
 import { extraNetworkServers } from './extra-networks';
 import { attributesToReplace, cellOf, readSeveralTables, rowsByKey, type TableRows, withChanges } from './rows';
 import { serverTables } from './schema';
@@ -23,7 +23,7 @@ export function readServerTables(deadline: Deadline, read: TableReader = readTab
  * Returns the attributes that must change so that compute nodes use only the addresses of `addressing`, with the site table first. The
  * changes in `first` are applied before the rules.
  */
-export function corrections(
+export function attributeFixes(
   tables: TableRows,
   addressing: Addressing,
   first: AttributeChange[] = [],
@@ -57,7 +57,7 @@ export function corrections(
     .flatMap((change) => {
       const [name, column] = cellOf(change);
       const row = before.get(change.table)?.get(name) ?? {};
-      return isEnabled(row) ? { ...change, found: row[column] ?? '' } : [];
+      return isRowEnabled(row) ? { ...change, found: row[column] ?? '' } : [];
     })
     .filter(({ found, wanted }) => found !== wanted)
     .sort((one, other) => serverTables.indexOf(one.table) - serverTables.indexOf(other.table));
@@ -66,15 +66,15 @@ export function corrections(
 function masterOfAll(tables: TableRows, addressing: Addressing): AttributeChange[] {
   const { networks = [], noderes = [], hosts = [] } = tables;
   const own = addressing.networks.map(({ ip }) => ip);
-  const addresses = nodesOf(tables, addressing).flatMap(({ ip }) => (ip ? [{ ip }] : []));
+  const addresses = xcatNodesOf(tables, addressing).flatMap(({ ip }) => (ip ? [{ ip }] : []));
   return own.length === 0 ? [] : missingMaster(networks, noderes, [...hosts, ...addresses], addressing.master, own);
 }
 
 /** Describes the settings that cannot be corrected, because they name an individual host in a network without a virtual address. */
 export function manualFixLines(tables: TableRows, addressing: Addressing): string[] {
-  const now = withChanges(tables, corrections(tables, addressing));
+  const now = withChanges(tables, attributeFixes(tables, addressing));
   const named = attributesToReplace(now, new Map(addressing.stranded.map((word) => [word, '?'])));
-  const nodes = nodesWithoutVipNetwork(nodesOf(now, addressing), addressing);
+  const nodes = nodesWithoutVipNetwork(xcatNodesOf(now, addressing), addressing);
   const booting = `${nodeRange(nodes)} ${nodes.length === 1 ? 'boots' : 'boot'} from a host's own address`;
   return [...(nodes.length > 0 ? [booting] : []), ...cellTexts(named)];
 }

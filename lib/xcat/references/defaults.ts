@@ -1,5 +1,5 @@
 import { isIPv4, sameNetwork } from '../../host/network/ip-address';
-import { isEnabled } from '../client';
+import { isRowEnabled } from '../client';
 import type { AttributeChange } from '../tables';
 import type { Addressing } from './addressing';
 import { enabledRows, type TableRows } from './rows';
@@ -7,7 +7,7 @@ import { enabledRows, type TableRows } from './rows';
 // Without an xcatmaster, nodeset writes the host's first address in the node's network into its boot files, and that is never a virtual one.
 
 /** A node, with the attributes that it has itself or from its groups. */
-export interface Node {
+export interface XcatNode {
   readonly name: string;
   readonly groups: readonly string[];
   readonly ip: string | undefined;
@@ -15,7 +15,7 @@ export interface Node {
 }
 
 /** The defined nodes. Where the hosts table has an expression for an address, makehosts has written the result to /etc/hosts. */
-export function nodesOf(tables: TableRows, { resolved }: Addressing): Node[] {
+export function xcatNodesOf(tables: TableRows, { resolved }: Addressing): XcatNode[] {
   const byNode = (table: string) => new Map(enabledRows(tables, table).map((row) => [row.node, row]));
   const [noderes, hosts] = [byNode('noderes'), byNode('hosts')];
   return enabledRows(tables, 'nodelist').map(({ node: name = '', groups: list = '' }) => {
@@ -32,7 +32,7 @@ export function nodesOf(tables: TableRows, { resolved }: Addressing): Node[] {
 }
 
 /** The network in which the management node itself serves a node; undefined if a service node does, or if it is in none of this host's. */
-function networkOf({ ip, attribute }: Node, { networks }: Addressing): Addressing['networks'][number] | undefined {
+function networkOf({ ip, attribute }: XcatNode, { networks }: Addressing): Addressing['networks'][number] | undefined {
   const serviceNodes = attribute('servicenode');
   if (serviceNodes && !networks.some(({ server }) => server === serviceNodes)) return undefined;
   if (ip === undefined) return networks.length === 1 ? networks[0] : undefined;
@@ -40,7 +40,7 @@ function networkOf({ ip, attribute }: Node, { networks }: Addressing): Addressin
 }
 
 /** The attributes for which xCAT would take the host's own address. Switches, BMCs and the like have no boot method, and need none. */
-const defaults: Readonly<Record<string, (node: Node) => boolean>> = {
+const defaults: Readonly<Record<string, (node: XcatNode) => boolean>> = {
   xcatmaster: ({ attribute }) => attribute('netboot') !== '' && attribute('xcatmaster') === '',
   // Only with grub2 does this keyword not resolve to the node's xcatmaster.
   tftpserver: ({ attribute }) => attribute('netboot').startsWith('grub2') && attribute('tftpserver') === '<xcatmaster>',
@@ -51,7 +51,7 @@ const defaults: Readonly<Record<string, (node: Node) => boolean>> = {
  * largest group whose members all need the same value, so that new nodes inherit it.
  */
 export function missingServerAttributes(tables: TableRows, addressing: Addressing): AttributeChange[] {
-  const nodes = nodesOf(tables, addressing);
+  const nodes = xcatNodesOf(tables, addressing);
   if (!nodes.some(usesDefault)) return [];
   const servers = new Map(nodes.map((node) => [node, networkOf(node, addressing)?.server]));
   const groups = new Map<string, { readonly size: number; readonly server: string | undefined }>();
@@ -62,7 +62,7 @@ export function missingServerAttributes(tables: TableRows, addressing: Addressin
       groups.set(group, { size: known.size + 1, server: known.server === suits ? suits : undefined });
     }
   }
-  for (const row of tables.noderes ?? []) if (!isEnabled(row)) groups.delete(row.node ?? '');
+  for (const row of tables.noderes ?? []) if (!isRowEnabled(row)) groups.delete(row.node ?? '');
   const size = (group: string) => groups.get(group)?.size ?? 0;
   const changes = new Map<string, AttributeChange>();
   for (const [node, wanted] of servers) {
@@ -78,14 +78,14 @@ export function missingServerAttributes(tables: TableRows, addressing: Addressin
 }
 
 /** Returns the nodes that rely on these defaults in a network without a virtual address. */
-export function nodesWithoutVipNetwork(nodes: readonly Node[], addressing: Addressing): string[] {
-  const isStranded = (node: Node) => {
+export function nodesWithoutVipNetwork(nodes: readonly XcatNode[], addressing: Addressing): string[] {
+  const isStranded = (node: XcatNode) => {
     const network = networkOf(node, addressing);
     return network !== undefined && network.server === undefined;
   };
   return nodes.filter((node) => usesDefault(node) && isStranded(node)).map(({ name }) => name);
 }
 
-function usesDefault(node: Node): boolean {
+function usesDefault(node: XcatNode): boolean {
   return Object.values(defaults).some((isDefault) => isDefault(node));
 }

@@ -40,13 +40,13 @@ export function replaceServersInText(text: string, exchange: ServerReplacements,
 }
 
 /** For each occurrence of `addresses` in the changed text, in order, returns the word that the original text had there. */
-export function originalNames(original: string, exchanged: string, addresses: readonly string[]): string[] {
+export function originalServers(original: string, exchanged: string, addresses: readonly string[]): string[] {
   const words = exchanged.match(word) ?? [];
   return (original.match(word) ?? []).filter((_found, index) => addresses.includes(words[index] ?? ''));
 }
 
 /** Puts the original words back. If the number of addresses differs, the text has been rewritten since, and is returned unchanged. */
-export function restoreNames(text: string, originals: readonly string[], addresses: readonly string[]): string {
+export function restoreServers(text: string, originals: readonly string[], addresses: readonly string[]): string {
   let count = 0;
   const restored = text.replace(word, (found) => (addresses.includes(found) ? (originals[count++] ?? found) : found));
   return count === originals.length ? restored : text;

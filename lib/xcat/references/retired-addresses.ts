@@ -1,9 +1,9 @@
 import { sameNetwork } from '../../host/network/ip-address';
 import type { VirtualAddress } from '../../host/network/virtual-address';
 import type { AttributeChange } from '../tables';
-import { type Addressing, namesOf, type PairNetwork } from './addressing';
-import { corrections } from './corrections';
-import { nodesOf } from './defaults';
+import { type Addressing, type PairNetwork, vipNames } from './addressing';
+import { attributeFixes } from './corrections';
+import { xcatNodesOf } from './defaults';
 import type { ServerReplacements } from './replace-servers';
 import { attributesToReplace, renamedInterfaceHosts, type TableRows, withChanges } from './rows';
 
@@ -20,13 +20,13 @@ export interface AddressReplacements {
  */
 export function replacementsForRetired(retired: readonly VirtualAddress[], pair: PairNetwork): AddressReplacements {
   const { virtual, held } = pair;
-  const inUse = virtual.flatMap((address) => namesOf(address, pair));
+  const inUse = virtual.flatMap((address) => vipNames(address, pair));
   const exchange = new Map<string, string>();
   const stranded: string[] = [];
   for (const address of retired) {
     const own = held.find(({ ip, prefix }) => sameNetwork(ip, address.ip, prefix));
     const other = own && virtual.find(({ ip }) => sameNetwork(ip, address.ip, own.prefix));
-    const words = [address.ip, ...namesOf(address, pair).filter((name) => !inUse.includes(name))];
+    const words = [address.ip, ...vipNames(address, pair).filter((name) => !inUse.includes(name))];
     for (const word of words) exchange.set(word, (other ?? own ?? virtual[0]).ip);
     if (!other) stranded.push(...words);
   }
@@ -49,7 +49,7 @@ export function retirementChanges(
   const first = [...ofNetworks, ...withDefaultMasters(others, tables, addressing, stranded)];
   const cell = ({ table, object, attribute }: AttributeChange) => `${table} ${object} ${attribute}`;
   const cells = new Set(named.map(cell));
-  const all = corrections(tables, { ...addressing, stranded: [...addressing.stranded, ...stranded] }, first);
+  const all = attributeFixes(tables, { ...addressing, stranded: [...addressing.stranded, ...stranded] }, first);
   // An entry such as `10.1.0.100|eth1` stands for the active node, as one with the main address does.
   const toMaster = new Map([...exchange.keys()].map((word) => [word, addressing.master]));
   return [...renamedInterfaceHosts(tables, toMaster), ...all.filter((change) => cells.has(cell(change)))];
@@ -66,7 +66,7 @@ function withDefaultMasters(
   const emptied = changes.map((change) =>
     change.attribute === 'xcatmaster' && isStranded(change.found) ? { ...change, wanted: '' } : change,
   );
-  const masters = (rows: TableRows) => nodesOf(rows, addressing).map(({ attribute }) => attribute('xcatmaster'));
+  const masters = (rows: TableRows) => xcatNodesOf(rows, addressing).map(({ attribute }) => attribute('xcatmaster'));
   const after = masters(withChanges(tables, emptied));
   return masters(tables).some((master, at) => isStranded(master) && after[at] !== '') ? changes : emptied;
 }

@@ -1,4 +1,4 @@
-import { isEnabled, type Row } from '../client';
+import { isRowEnabled, type Row } from '../client';
 import type { AttributeChange } from '../tables';
 import { replaceServersInList, replaceServersInText, type ServerReplacements } from './replace-servers';
 import { keyColumnOf, type ServerColumns, serverColumns, siteColumns } from './schema';
@@ -25,7 +25,7 @@ export async function readSeveralTables(
 
 /** The rows of a table that xCAT uses. */
 export function enabledRows(tables: TableRows, table: string): Row[] {
-  return (tables[table] ?? []).filter(isEnabled);
+  return (tables[table] ?? []).filter(isRowEnabled);
 }
 
 export function siteValues(tables: TableRows): Row {

@@ -2,12 +2,12 @@ import { wordsOf } from '../../ocf/parameters';
 import type { Row } from '../client';
 import { meansDhcpServer, networkContains } from '../tables';
 import { type Addressing, isManagementNode } from './addressing';
-import { type Node, nodesOf } from './defaults';
+import { type XcatNode, xcatNodesOf } from './defaults';
 import { enabledRows, type TableRows } from './rows';
 
 // What xCAT's tables say about service nodes. The same columns may name the management node, which is none.
 
-interface ServiceNode extends Node {
+interface ServiceNode extends XcatNode {
   /** Whether a column of the servicenode table is on for it. */
   readonly runs: (service: 'dhcpserver' | 'tftpserver') => boolean;
 }
@@ -15,7 +15,7 @@ interface ServiceNode extends Node {
 function serviceNodesIn(tables: TableRows, addressing: Addressing): ServiceNode[] {
   const byKey = new Map(enabledRows(tables, 'servicenode').map((row) => [row.node, row]));
   if (byKey.size === 0) return [];
-  return nodesOf(tables, addressing).flatMap((node): ServiceNode[] => {
+  return xcatNodesOf(tables, addressing).flatMap((node): ServiceNode[] => {
     const { name, groups, ip = name } = node;
     const rows = [name, ...groups].map((key) => byKey.get(key)).filter((row) => row !== undefined);
     if (rows.length === 0 || [name, ip].some((host) => isManagementNode(host, addressing))) return [];
@@ -23,7 +23,7 @@ function serviceNodesIn(tables: TableRows, addressing: Addressing): ServiceNode[
   });
 }
 
-function isAmong(nodes: readonly Node[], host: string, { resolved }: Addressing): boolean {
+function isAmong(nodes: readonly XcatNode[], host: string, { resolved }: Addressing): boolean {
   const address = resolved.get(host.toLowerCase()) ?? host;
   return nodes.some(({ name, ip }) => name === host || ip === address);
 }
@@ -32,7 +32,7 @@ function isAmong(nodes: readonly Node[], host: string, { resolved }: Addressing)
 export function serviceNodeRange(tables: TableRows, addressing: Addressing): string {
   const servers = serviceNodesIn(tables, addressing);
   if (servers.length === 0) return '';
-  const all = nodesOf(tables, addressing);
+  const all = xcatNodesOf(tables, addressing);
   const isExact = (group: string): boolean =>
     [servers, all].every((nodes) => nodes.filter(({ groups }) => groups.includes(group)).length === servers.length);
   const keys = enabledRows(tables, 'servicenode').flatMap(({ node }) => node ?? []);
@@ -43,7 +43,7 @@ export function serviceNodeRange(tables: TableRows, addressing: Addressing): str
 export function serviceNetworks(tables: TableRows, addressing: Addressing): string[] {
   const isOther = (servers = ''): boolean => wordsOf(servers).some((host) => !isManagementNode(host, addressing));
   const served = enabledRows(tables, 'noderes').some(({ servicenode }) => isOther(servicenode))
-    ? nodesOf(tables, addressing).filter(({ attribute }) => isOther(attribute('servicenode')))
+    ? xcatNodesOf(tables, addressing).filter(({ attribute }) => isOther(attribute('servicenode')))
     : [];
   const servers = serviceNodesIn(tables, addressing);
   const nodes = [...servers.filter(({ runs }) => runs('dhcpserver') || runs('tftpserver')), ...served];
@@ -62,7 +62,7 @@ export function networksBypassingServiceNodes(tables: TableRows, addressing: Add
   if (servers.length === 0) return [];
   // An expression, which begins with | or /, may give any service node.
   const isServer = (host: string): boolean => /^[|/]/.test(host) || isAmong(servers, host, addressing);
-  const affected = nodesOf(tables, addressing).filter(
+  const affected = xcatNodesOf(tables, addressing).filter(
     ({ attribute }) => meansDhcpServer(attribute('tftpserver')) && wordsOf(attribute('servicenode')).some(isServer),
   );
   return enabledRows(tables, 'networks')

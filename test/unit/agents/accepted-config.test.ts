@@ -5,7 +5,7 @@ import type { ActionContext } from '../../../lib/ocf/agent';
 import { Deadline } from '../../../lib/ocf/deadline';
 import { Failure } from '../../../lib/ocf/failure';
 import { savedStateIn } from '../../../lib/saved-state/saved-state';
-import { recordStartedOk, reviewConfiguration } from '../../../lib/services/actions/review-config';
+import { reviewConfiguration, saveSuccessfulStart } from '../../../lib/services/actions/review-config';
 import { startOrFallBack } from '../../../lib/services/actions/start-recovery';
 import type { ServiceContext } from '../../../lib/services/actions/with-retries';
 import { readAcceptedConfig, saveAcceptedConfig } from '../../../lib/services/faults/accepted-config';
@@ -54,7 +54,7 @@ async function node(t: Test, file = '/etc/named.conf') {
   const savedState = savedStateIn('/shared', deadline);
   const log = { warning: (line: string) => t.comment(line) };
   const context = { instance: 'xcat-network', node: 'mn1', deadline, log } as ActionContext;
-  await recordStartedOk(named, site, savedState);
+  await saveSuccessfulStart(named, site, savedState);
   return {
     world,
     text,

@@ -366,7 +366,7 @@ async function withNamed(t: Test, conf: string, outcome = {}) {
   const { mn1, run } = await node(t, {}, programs, { named: { processes: ['named'], ports: [53] } });
   // The simulated machine has neither UDP nor bind mounts.
   for (const field of ['udp', 'ask', 'afterStart']) t.intercept(catalogue.named, field, { value: undefined });
-  t.intercept(require('../../../lib/services/data/directories'), 'serviceAttachments', { value: () => [] });
+  t.intercept(require('../../../lib/services/data/directories'), 'serviceSharedPaths', { value: () => [] });
   write();
   t.strictSame([await run('start'), await run('stop')], [success, success]);
   mn1.changes();

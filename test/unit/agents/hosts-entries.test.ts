@@ -1,7 +1,7 @@
 import { appendFileSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { type Test, test } from 'tap';
 import { Deadline } from '../../../lib/ocf/deadline';
-import { recordNodes, removeSavedLines } from '../../../lib/saved-state/hosts-entries';
+import { removeSavedLines, saveNodeNames } from '../../../lib/saved-state/hosts-entries';
 import {
   makeHostsEntriesPermanent,
   restoreHostsEntries,
@@ -199,7 +199,7 @@ for (const end of ['stop', 'power cut'] as const) {
   test(`${end}: unsaved hand-written lines stay on their host`, async (t) => {
     const { move, save, disks } = await pair(t, withNodes(base, [cn1]));
     await move();
-    await recordNodes(['cn1', 'cn9']);
+    await saveNodeNames(['cn1', 'cn9']);
     const inBlock = '# cn1 is on loan\n10.0.0.80 my_printer\n';
     edit((text) => text.replace('# END', `${inBlock}# END`));
     appendFileSync('/etc/hosts', '127.0.0.1 cn9\n');

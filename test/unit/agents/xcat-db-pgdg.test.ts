@@ -1,7 +1,7 @@
 import { existsSync, readdirSync, readFileSync, statSync, utimesSync } from 'node:fs';
 import { type Test, test } from 'tap';
 import { agent } from '../../../agents/xcat-db';
-import { postgresqlProvision } from '../../../lib/database/postgresql/provision';
+import { postgresqlProvisioner } from '../../../lib/database/postgresql/provision';
 import { postgresql } from '../../../lib/database/postgresql/server';
 import { databaseContext } from '../../../lib/local-services';
 import { Deadline } from '../../../lib/ocf/deadline';
@@ -104,7 +104,7 @@ test('start requires the unit parameter if the old version has crashed and a new
 
 test('a passive node determines the PostgreSQL version from the shared data', async (t) => {
   node(t, ['13', '16'], { 13: { written: 1 } }, '/shared');
-  t.strictSame(postgresqlProvision.missing('10.0.0.100'), []);
+  t.strictSame(postgresqlProvisioner.missing('10.0.0.100'), []);
   t.strictSame(postgresql.bootUnits(), ['postgresql-16', 'postgresql-13']);
   t.strictSame(await postgresql.dataBelow('/shared', Deadline.in(60_000)), [
     { unit: 'postgresql-13', data: '/shared/var/lib/pgsql/13/data' },

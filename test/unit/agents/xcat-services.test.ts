@@ -6,7 +6,7 @@ import { agent as sharedData } from '../../../agents/xcat-shareddata';
 import { agent as vip } from '../../../agents/xcat-vip';
 import { unitFacts } from '../../../lib/inspection/facts/host';
 import { Deadline } from '../../../lib/ocf/deadline';
-import { saveCommandResult } from '../../../lib/services/data/save-state';
+import { flushAfterCommand } from '../../../lib/services/data/save-state';
 import { startedState } from '../../../lib/services/started-services';
 import { flushHookFile } from '../../../lib/services/xcatd/flush-hook';
 import { checked, goodFacts } from '../check/samples';
@@ -256,7 +256,7 @@ test("a command's result is saved before the command returns, or it fails", asyn
   const mn1 = await node(t);
   await mn1.run(agent, 'start');
   const said: string[] = [];
-  const save = () => saveCommandResult((line) => said.push(line));
+  const save = () => flushAfterCommand((line) => said.push(line));
   appendFileSync('/etc/hosts', `${laterLine}\n`);
   mn1.changes();
   t.equal(await save(), 0);
@@ -275,7 +275,7 @@ test("an /etc/hosts that makehosts has just emptied overwrites neither the saved
   const mn1 = await node(t);
   await mn1.run(agent, 'start');
   writeFileSync('/etc/hosts', '');
-  t.equal(await saveCommandResult(t.fail), 0);
+  t.equal(await flushAfterCommand(t.fail), 0);
   t.strictSame(await mn1.run(agent, 'stop'), success);
   t.match(savedHosts(mn1), nodeLine.trim());
   t.equal(mn1.files()['/etc/hosts'], files['/etc/hosts']);

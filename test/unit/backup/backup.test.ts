@@ -2,7 +2,7 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, truncateSync,
 import { join } from 'node:path';
 import { test } from 'tap';
 import { pathsByArchive } from '../../../lib/backup/contents';
-import { deleteOldBackups, overlapOf } from '../../../lib/backup/destination';
+import { deleteOldBackups, sharedDirOverlap } from '../../../lib/backup/destination';
 import { type BackupIndex, writeIndexAndChecksums } from '../../../lib/backup/format';
 import { openSource } from '../../../lib/backup/restore/source';
 import { pack, unpack } from '../../../lib/host/files/archive';
@@ -59,7 +59,7 @@ test('a destination on the shared storage is recognised through any mount', asyn
 2 1 8:16 / /shared rw - xfs /dev/sdb rw
 3 1 8:16 /xcat/install /install rw - xfs /dev/sdb rw
 4 2 8:32 / /shared/xcat/other rw - xfs /dev/sdc rw`);
-  const overlap = (destination: string, directory = '/shared/xcat') => overlapOf(destination, directory, mounts);
+  const overlap = (destination: string, directory = '/shared/xcat') => sharedDirOverlap(destination, directory, mounts);
   t.same([overlap('/shared/xcat'), overlap('/install/b'), overlap('/shared/b', '/shared')], Array(3).fill('inside'));
   t.equal(overlap('/shared/xcat-backups'), 'same-file-system');
   t.same([overlap('/var/backups'), overlap('/shared/xcat/other/b')], [undefined, undefined]);

@@ -8,7 +8,7 @@ import { saveSiteFiles } from '../../../lib/backup/site-files';
 import { Deadline } from '../../../lib/ocf/deadline';
 import { savedStateDirectory } from '../../../lib/saved-state/saved-state';
 import { unfinishedImages } from '../../../lib/xcat/files/images';
-import { missingFiles, missingLines } from '../../../lib/xcat/files/missing';
+import { missingFileLines, missingFiles } from '../../../lib/xcat/files/missing';
 import { livedInFiles, writeFiles } from './lived-in-files';
 
 const stop = new AbortController().signal;
@@ -123,7 +123,7 @@ test("a restore copies only installation media and images from the node's local 
 test('missing files are listed with the attribute or file that refers to them', async (t) => {
   const { top, directory, tables } = livedInFiles(t);
   const missing = async () =>
-    missingLines(await missingFiles(tables, directory, Deadline.in(60_000)))
+    missingFileLines(await missingFiles(tables, directory, Deadline.in(60_000)))
       .map((line) => line.replaceAll(top, ''))
       .sort();
   t.same(await missing(), [], 'unused images, disabled rows and unmatched wildcards are ignored');

@@ -1,10 +1,10 @@
 import { spawnSync } from 'node:child_process';
 import { test } from 'tap';
 import { describeResults } from '../../../lib/cli/check';
-import { counted, mergeFindings, warning } from '../../../lib/findings/finding';
+import { countedList, mergeFindings, warning } from '../../../lib/findings/finding';
 import { commandsOf, stepsOf } from '../../../lib/findings/remedy';
 import { render, wrap } from '../../../lib/findings/render';
-import { namedVariantFinding } from '../../../lib/inspection/rules/services';
+import { otherBindUnitFinding } from '../../../lib/inspection/rules/services';
 import { maskKeys } from '../../../lib/ocf/secrets';
 import { unwrapped } from '../printed';
 import { defects } from './defects';
@@ -65,7 +65,7 @@ test("for every check's sample fault, prose is wrapped, each command stands alon
 });
 
 test('each part of a merged finding is printed with its own advice, and a list with one line per item', async (t) => {
-  const files = warning(counted('files differ', ['/a differs', '/b differs']), { host: 'mn1', command: 'cp a b' });
+  const files = warning(countedList('files differ', ['/a differs', '/b differs']), { host: 'mn1', command: 'cp a b' });
   const merged = mergeFindings(files, warning('x is off', 'start it'), warning('y is off', 'start it'), files);
   t.equal(merged.evidence, '/a differs and /b differs; x is off; y is off');
   t.strictSame(render(merged, { label: '  found: ' }), [
@@ -124,7 +124,7 @@ test('a subcommand stays with its program', async (t) => {
 });
 
 test('the zones are made anew only for a chroot in the site table, and also before the first set-up', async (t) => {
-  const [, condition, remake] = stepsOf(namedVariantFinding(['named-chroot']).remedy).slice(-3);
+  const [, condition, remake] = stepsOf(otherBindUnitFinding(['named-chroot']).remedy).slice(-3);
   t.match(condition, /^only if site\.bindconf/);
   const programs = 'cp() { :; }; mktemp() { :; }; makedns() { echo made; }';
   const run = (xcatd: string) =>

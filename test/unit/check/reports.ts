@@ -1,4 +1,4 @@
-import type { Comparison } from '../../../lib/readiness/comparison/facts';
+import type { NodeListings } from '../../../lib/readiness/comparison/facts';
 import type { Listing, SectionName } from '../../../lib/readiness/comparison/listing';
 
 /** Digests by name, for each section that is to differ from the usual one. */
@@ -44,6 +44,6 @@ export function comparison(
     ...changes
   }: Partial<Listing & { node: string; at: number }> = {},
   digests: Digests = {},
-): { known: Comparison } {
+): { known: NodeListings } {
   return { known: { own: listing(), others: [{ node, at, listing: listing(changes, digests) }], timerRuns: true } };
 }

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { type CheckFacts, inspect } from '../../../lib/check/inspect';
+import { type CheckFacts, runChecks } from '../../../lib/check/inspect';
 import { withAdvice } from '../../../lib/cli/check';
 import { buildModel, tuningProperties } from '../../../lib/cluster/configuration/model';
 import { render } from '../../../lib/cluster/configuration/render';
@@ -324,5 +324,5 @@ export async function passiveFacts(changes: Partial<CheckFacts> = {}, edits: Edi
 
 /** The results of all checks, as they are printed. */
 export function checked(facts: CheckFacts) {
-  return withAdvice(inspect(facts), facts);
+  return withAdvice(runChecks(facts), facts);
 }

@@ -29,10 +29,10 @@ test('a query of the cluster does not search the log', async (t) => {
 });
 
 test('one search within the deadline completes the failures and the logged operations', async (t) => {
-  const { searches, withWholeReasons } = withLog(t, '../../../lib/check/whole-reasons');
+  const { searches, withFullExitReasons } = withLog(t, '../../../lib/check/whole-reasons');
   const deadline = Deadline.in(60_000);
   const known = { node: 'mn1', situation: { failures: [failure] } };
-  const { cluster, log } = await withWholeReasons({ cluster: { known }, log: { operations: [failure] } }, deadline);
+  const { cluster, log } = await withFullExitReasons({ cluster: { known }, log: { operations: [failure] } }, deadline);
   t.strictSame([cluster.known.situation.failures[0].reason, log.operations[0].reason], [whole, whole]);
   t.strictSame(searches, [deadline]);
 });

@@ -6,7 +6,7 @@ import { JsonReporter, planAsJson, runAsJson } from '../../../lib/cli/json';
 import { type Severity as State, severities as states } from '../../../lib/findings/finding';
 import { valueOrSkip } from '../../../lib/inspection/fact';
 import { StepPlan } from '../../../lib/runner/step';
-import { plan } from '../../../lib/setup/plan';
+import { setupPlan } from '../../../lib/setup/plan';
 import type { PreparedSetup } from '../../../lib/setup/setup';
 import type { NodeRecord } from '../../../lib/xcat/records/node-record';
 import {
@@ -234,7 +234,7 @@ test('aliases follow the checks in --json, keep their group, and stay out of the
 });
 
 function prepared(directory: string): PreparedSetup {
-  const checked = plan.map((step) => ({
+  const checked = setupPlan.map((step) => ({
     step,
     finding: step.id === 'vip' ? StepPlan.todo('start xcat-vip') : StepPlan.unneeded(`no ${step.id}`),
   }));
@@ -251,7 +251,7 @@ test('the JSON plan keeps the former steps hostname and xcat as aliases', async 
     ],
   );
   t.strictSame(steps.find(({ id }) => id === 'xcat')?.plan, []);
-  t.equal(steps.length, plan.length + 2);
+  t.equal(steps.length, setupPlan.length + 2);
 });
 
 test('the JSON result has aliases only for the steps that were reached', async (t) => {

@@ -4,7 +4,7 @@ import { buildStatusReport, type StatusReport, statusCode } from '../../../lib/c
 import { describeStatus, statusAsJson } from '../../../lib/cli/status';
 import type { Terminal } from '../../../lib/cli/terminal';
 import { emptyLog } from '../../../lib/cluster/state/log';
-import { counted, mergeFindings, problem, warning } from '../../../lib/findings/finding';
+import { countedList, mergeFindings, problem, warning } from '../../../lib/findings/finding';
 import { valueOrSkip } from '../../../lib/inspection/fact';
 import { clusterOf, type Edits, goodFacts, lossForecast, recorded } from '../check/samples';
 import { parseSituation } from '../crm-mon';
@@ -299,7 +299,7 @@ test('differences between the hosts are counted, unless another reason or an ear
   };
   const differ = (id: string, count = 1) => ({
     id,
-    ...mergeFindings(warning(counted('differ', Array(count).fill('/a differs')), '')),
+    ...mergeFindings(warning(countedList('differ', Array(count).fill('/a differs')), '')),
   });
   t.equal(line(differ('nodes-files')), '1 file differs');
   const build = { id: 'nodes-files', ...mergeFindings(warning('xCAT is another build', '')) };

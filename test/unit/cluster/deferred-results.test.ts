@@ -1,5 +1,5 @@
 import { test } from 'tap';
-import { degradedFromAttributes } from '../../../lib/cluster/state/failures';
+import { publishedDegradedResults } from '../../../lib/cluster/state/failures';
 import { parseCib } from '../../../lib/pacemaker/cib';
 
 test('the degraded attribute of a monitor whose interval has changed is ignored', async (t) => {
@@ -9,7 +9,7 @@ test('the degraded attribute of a monitor whose interval has changed is ignored'
       <nvpair name="xcatha-degraded-xcat-network-20000" value="former"/>
       <nvpair name="xcatha-degraded-xcat-network-60000" value="current"/>
     </node_state></status></cib>`);
-  t.strictSame(degradedFromAttributes(cib), [
+  t.strictSame(publishedDegradedResults(cib), [
     { resource: 'xcat-network', interval: 60_000, node: 'mn1', reason: 'current' },
   ]);
 });

@@ -16,7 +16,7 @@ test("a run in which every part reaches its deadline still ends before its unit'
     [`${lib}/ocf/deadline`]: require(`${lib}/ocf/deadline`),
     'node:fs': { ...require('node:fs'), mkdirSync: () => {} },
     [`${lib}/xcat/records/local-data-set`]: { isSetUp: () => true },
-    [`${lib}/xcat/attached-data`]: { usedDataSet: () => undefined },
+    [`${lib}/xcat/attached-data`]: { dataSetInUse: () => undefined },
     [`${lib}/readiness/messages`]: {
       readVerdicts: (deadline: Deadline) => exhaust(deadline).then(() => Promise.reject(new Error('too late'))),
     },
@@ -42,7 +42,7 @@ test('a node that has just become active waits for the first request of the pass
       'node:fs': { ...require('node:fs'), mkdirSync: () => {} },
       [`${lib}/host/clock`]: { uptimeSeconds: () => 1000 + activeSeconds },
       [`${lib}/xcat/records/local-data-set`]: { isSetUp: () => true },
-      [`${lib}/xcat/attached-data`]: { usedDataSet: () => ({ since: 1000 }) },
+      [`${lib}/xcat/attached-data`]: { dataSetInUse: () => ({ since: 1000 }) },
       [`${lib}/readiness/cache`]: {
         loadCached: () => ({ activeSince: 1000, nodes: polls < 3 ? {} : { mn2: { id: 'a', uptime: 1000 } } }),
       },

@@ -1,7 +1,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { type Test, test } from 'tap';
-import { mariadbProvision } from '../../../lib/database/mariadb/provision';
-import { postgresqlProvision } from '../../../lib/database/postgresql/provision';
+import { mariadbProvisioner } from '../../../lib/database/mariadb/provision';
+import { postgresqlProvisioner } from '../../../lib/database/postgresql/provision';
 import { Deadline } from '../../../lib/ocf/deadline';
 import { machine } from '../agents/machine';
 
@@ -32,7 +32,7 @@ function postgresql(t: Test, inFile: string, altered?: string): () => string {
 
 function removeSetup(): Promise<void> {
   const wanted = { address: '10.0.0.100', virtual: virtual.map(({ ip }) => ip), clients: [], password: '' };
-  return postgresqlProvision.localize(wanted, { unit }, [], limit());
+  return postgresqlProvisioner.localize(wanted, { unit }, [], limit());
 }
 
 for (const [before, after] of Object.entries({
@@ -44,9 +44,9 @@ for (const [before, after] of Object.entries({
 })) {
   test(`PostgreSQL on ${before} listens on ${after} after the set-up, and as before after a removal`, async (t) => {
     const listeners = postgresql(t, before);
-    await postgresqlProvision.listen(virtual, limit());
+    await postgresqlProvisioner.listen(virtual, limit());
     t.equal(listeners(), after);
-    t.strictSame(await postgresqlProvision.missingListeners(virtual, limit()), []);
+    t.strictSame(await postgresqlProvisioner.missingListeners(virtual, limit()), []);
     await removeSetup();
     t.equal(listeners(), before);
   });
@@ -54,15 +54,15 @@ for (const [before, after] of Object.entries({
 
 test('PostgreSQL listens again in a network that an earlier release removed from listen_addresses', async (t) => {
   const listeners = postgresql(t, 'localhost,10.0.0.1,10.1.0.1', 'localhost,10.0.0.100');
-  t.strictSame(await postgresqlProvision.missingListeners(virtual, limit()), ['10.1.0.100']);
-  await postgresqlProvision.listen(virtual, limit());
+  t.strictSame(await postgresqlProvisioner.missingListeners(virtual, limit()), ['10.1.0.100']);
+  await postgresqlProvisioner.listen(virtual, limit());
   t.equal(listeners(), 'localhost,10.0.0.100,10.1.0.100');
 });
 
 test("an administrator's later listen_addresses survives a set-up and a removal", async (t) => {
   const own = 'localhost,10.0.0.100,192.0.2.1';
   const listeners = postgresql(t, 'localhost,10.1.0.1', own);
-  await postgresqlProvision.listen(virtual, limit());
+  await postgresqlProvisioner.listen(virtual, limit());
   await removeSetup();
   t.equal(listeners(), own);
 });
@@ -78,10 +78,10 @@ for (const [before, missing, after] of [
       files: { [`${directory}/50-server.cnf`]: '', '/usr/bin/mariadb': '' },
       programs: { mariadb: () => before },
     });
-    t.strictSame(await mariadbProvision.missingListeners(virtual, limit()), missing);
-    await mariadbProvision.listen(virtual, limit());
+    t.strictSame(await mariadbProvisioner.missingListeners(virtual, limit()), missing);
+    await mariadbProvisioner.listen(virtual, limit());
     t.match(readFileSync(`${directory}/zz-xcatha.cnf`, 'utf8'), `bind-address = ${after}\n`);
-    t.strictSame(await mariadbProvision.missingListeners(virtual, limit()), []);
+    t.strictSame(await mariadbProvisioner.missingListeners(virtual, limit()), []);
   });
 }
 
@@ -99,6 +99,6 @@ test("MariaDB with local option files is refused if they bind only the host's ow
     '::': 0,
   })) {
     writeFileSync(file, `[mysqld]\nbind-address=${value}\n`);
-    t.equal(mariadbProvision.missing('10.0.0.100').length, problems, value);
+    t.equal(mariadbProvisioner.missing('10.0.0.100').length, problems, value);
   }
 });

@@ -5,9 +5,9 @@ import { registeredParameters } from '../../../lib/cluster/state/group';
 import { classifyMoves, recordConstraint } from '../../../lib/failover/constraint';
 import {
   conflictingMoves,
-  destinations,
   type FailoverState,
   isAlreadyDone,
+  requireTargetNodes,
 } from '../../../lib/failover/failover-state';
 import type { FailoverAction } from '../../../lib/failover/plan';
 import type { SimulationResult } from '../../../lib/inspection/facts/simulation';
@@ -54,7 +54,7 @@ function targets(
   outcome: Partial<SimulationResult> = {},
   force = false,
 ) {
-  return destinations(found, direction, moveForecast(found, outcome), force);
+  return requireTargetNodes(found, direction, moveForecast(found, outcome), force);
 }
 
 const location = (id: string, node: string, score: string, rsc = 'g-xcat') =>
@@ -107,8 +107,10 @@ test('a move that the scheduler would not complete is refused, and a forced one 
   t.equal(await failureOf(() => targets(here, 'deactivate', { missing, leavesAgain: true })), 'no-other-node');
   t.same(targets(here, 'deactivate', { missing, leavesAgain: true }, true), ['mn2']);
   const unknown = { outcomeOn: () => ({ why: 'crm_simulate timed out' }) };
-  t.match(await failureFrom(() => destinations(here, 'deactivate', unknown)), { message: /not known .* timed out/ });
-  t.same(destinations(here, 'deactivate', unknown, true), ['mn2']);
+  t.match(await failureFrom(() => requireTargetNodes(here, 'deactivate', unknown)), {
+    message: /not known .* timed out/,
+  });
+  t.same(requireTargetNodes(here, 'deactivate', unknown, true), ['mn2']);
 });
 
 test('a move is refused while the running group could not start again, unless it is forced', async (t) => {

@@ -22,9 +22,10 @@ test('running xCAT requests are listed in one printable line', async (t) => {
 });
 
 test('a move warns of running requests only if they are known and their node will be stopped', async (t) => {
-  t.match(await withAnswers(t, one).requestsWarning(plan), /^mn1 is running 1 xCAT request: updatenode to cn1/);
-  t.equal(await withAnswers(t, one).requestsWarning({}), undefined);
-  for (const answer of [noRequests, undefined]) t.equal(await withAnswers(t, answer).requestsWarning(plan), undefined);
+  t.match(await withAnswers(t, one).abortedRequestsWarning(plan), /^mn1 is running 1 xCAT request: updatenode to cn1/);
+  t.equal(await withAnswers(t, one).abortedRequestsWarning({}), undefined);
+  for (const answer of [noRequests, undefined])
+    t.equal(await withAnswers(t, answer).abortedRequestsWarning(plan), undefined);
 });
 
 test('a move warns of the processes that it may end on the node to be stopped', async (t) => {

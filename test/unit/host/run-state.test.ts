@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { chmodSync, closeSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Test, test } from 'tap';
-import { contentOf, scratchFile } from '../../../lib/host/files/scratch-file';
+import { readOpenFile, scratchFile } from '../../../lib/host/files/scratch-file';
 import { readSecretLine, withSecretFile } from '../../../lib/host/files/secret-file';
 import { editLatin1 } from '../../../lib/host/names/text-block';
 import { dropState, hasStateWithPrefix, PerResourceState, storeState } from '../../../lib/host/run-state';
@@ -88,7 +88,7 @@ test('a scratch file is unlinked, even if a leftover has the same name', async (
   const directory = fixture(t);
   writeFileSync(join(directory, `.scratch.${process.pid}`), 'old');
   const file = scratchFile('text');
-  t.equal(contentOf(file), 'text');
+  t.equal(readOpenFile(file), 'text');
   closeSync(file);
   t.strictSame(readdirSync(directory), ['value.json']);
   t.ok(hasStateWithPrefix('val'));

@@ -1,5 +1,5 @@
 import { test } from 'tap';
-import { findingOf } from '../../../lib/check/inspect';
+import { runCheck } from '../../../lib/check/inspect';
 import { ok } from '../../../lib/findings/finding';
 import { fact, NotApplicable, once, runQueries, valueIfKnown, valueOrSkip } from '../../../lib/inspection/fact';
 import { goodFacts } from '../check/samples';
@@ -32,7 +32,7 @@ test('a check is skipped if its fact does not apply, and unknown if gathering it
     const answer = await fact((): string => {
       throw error;
     })();
-    return findingOf(() => ok(valueOrSkip(answer)), await goodFacts());
+    return runCheck(() => ok(valueOrSkip(answer)), await goodFacts());
   };
   const evidence = 'the shared directory does not answer';
   t.match(await stateAfter(new NotApplicable(evidence)), { severity: 'skipped', evidence });

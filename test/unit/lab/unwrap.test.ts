@@ -1,5 +1,5 @@
 import { test } from 'tap';
-import { findingText, listed, warning } from '../../../lib/findings/finding';
+import { findingText, itemList, warning } from '../../../lib/findings/finding';
 import { render } from '../../../lib/findings/render';
 import { unwrap } from '../../lab/unwrap';
 
@@ -13,7 +13,7 @@ test('unwrapping a message gives the same line as the JSON output', async (t) =>
 });
 
 test('items are joined, and commands and other output keep their lines', async (t) => {
-  const message = warning(listed('missing', ['a', 'b']), ['copy them', { command: 'cp a b c' }, 'then go on']);
+  const message = warning(itemList('missing', ['a', 'b']), ['copy them', { command: 'cp a b c' }, 'then go on']);
   const lines = [...render(message, { label: 'xcatha-setup: ' }), 'other', '        output'];
   t.strictSame(
     unwrap(lines.join('\n'))

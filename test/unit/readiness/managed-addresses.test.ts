@@ -19,7 +19,7 @@ function activeNode(t: Test, tables, { hosts = '', dns = {}, computed = (_node) 
     [`${lib}/host/storage/storage`]: { ...storage, sharedStorage: () => ({ run: async () => ({ stdout: '' }) }) },
     [`${lib}/vip/state`]: { virtualAddressesHere: () => [{ ip: '10.88.0.100', prefix: 24 }] },
     [`${lib}/host/names/resolver`]: {
-      async addressesOf(names) {
+      async resolveHosts(names) {
         asked.names.push(...names);
         return names.flatMap((name) => dns[name] ?? []);
       },

@@ -1,6 +1,6 @@
 import { test } from 'tap';
 import { checkById } from '../../../lib/check/inspect';
-import { operations } from '../../../lib/cluster/state/history';
+import { endedOperations } from '../../../lib/cluster/state/history';
 import { isReadinessTestDue } from '../../../lib/daemons/compare-timer';
 import { findingText } from '../../../lib/findings/finding';
 import { pendingComparisonResult, reasonsNotReady, type TestFacts } from '../../../lib/readiness/judge';
@@ -244,7 +244,7 @@ test('an incomplete comparison is repeated at once, and becomes a fault if it la
 
 test('a readiness result is valid until it expires, and a missing one is reported only if it was due', async (t) => {
   const recorded = await clusterOf();
-  const start = Math.max(...operations(recorded.cib).map(({ ended }) => ended));
+  const start = Math.max(...endedOperations(recorded.cib).map(({ ended }) => ended));
   const judged = (
     seconds: number,
     verdict?: Partial<Verdict>,
@@ -279,7 +279,7 @@ test('a readiness result is valid until it expires, and a missing one is reporte
 
 test('a missing readiness result is explained only with facts that this node has', async (t) => {
   const recorded = await clusterOf();
-  const start = Math.max(...operations(recorded.cib).map(({ ended }) => ended));
+  const start = Math.max(...endedOperations(recorded.cib).map(({ ended }) => ended));
   const verdicts = new Map([['mn1', { ...good, at: start, activeAt: start }]]);
   const said = (node: string, seconds: number, isTimerActive: boolean) => {
     const published = { verdicts, testing: ['mn1'], isTimerActive };

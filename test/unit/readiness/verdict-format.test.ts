@@ -1,5 +1,5 @@
 import { test } from 'tap';
-import { findingText, listed, mergeFindings, warning } from '../../../lib/findings/finding';
+import { findingText, itemList, mergeFindings, warning } from '../../../lib/findings/finding';
 import { render } from '../../../lib/findings/render';
 
 /** Publishes and reads verdicts by way of JSON, as the node attribute does. */
@@ -19,7 +19,7 @@ const verdict = { boot: 'b', uptime: 1, at: 1, demands: [], remarks: [], blocked
 
 test('a published readiness result keeps its advice as steps, and as one line for earlier releases', async (t) => {
   const { stored, publishVerdict, read } = exchange(t);
-  const files = warning(listed('missing', ['/a', '/b']), { host: 'mn1', command: 'cp a b' });
+  const files = warning(itemList('missing', ['/a', '/b']), { host: 'mn1', command: 'cp a b' });
   const reason = { ...mergeFindings(files, warning('x is off', 'start it')), id: 'nodes-files' };
   await publishVerdict({ ...verdict, reasons: [reason] });
   t.hasStrict(stored.get('mn2').reasons[0], {
@@ -35,7 +35,7 @@ test('a published readiness result keeps its advice as steps, and as one line fo
 test('a long list is cut before it is published', async (t) => {
   const { publishVerdict, read } = exchange(t);
   const names = Array.from({ length: 10_000 }, (_, at) => `cn${at}`);
-  await publishVerdict({ ...verdict, reasons: [warning(listed('down', names), 'start them')] });
+  await publishVerdict({ ...verdict, reasons: [warning(itemList('down', names), 'start them')] });
   t.strictSame(render((await read())[0]).slice(-3), ['- cn8', '- 9991 more', '  to do: start them']);
 });
 

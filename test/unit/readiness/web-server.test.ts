@@ -12,7 +12,7 @@ async function faults(t: Test, pkgdir: string, active: string, passive: string):
   const { webRequirements, webFindings } = t.mockRequire(`${lib}/readiness/web-server`, {
     [`${lib}/host/programs/apache`]: { apacheConfiguration: async () => parseApacheListing(active) },
     [`${lib}/xcat/client`]: {
-      isEnabled: () => true,
+      isRowEnabled: () => true,
       readTable: async (table: string) => (table === 'linuximage' ? [{ imagename: 'compute', pkgdir }] : []),
     },
   });

@@ -1,13 +1,13 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'tap';
-import { restoreFiles } from '../../../lib/backup/restore/files';
+import { restoreFilesStep } from '../../../lib/backup/restore/files';
 import { restorePlan, restoreWarnings } from '../../../lib/backup/restore/plan';
 import { openSource } from '../../../lib/backup/restore/source';
 import { unpack } from '../../../lib/host/files/archive';
 import { setSelfCommand } from '../../../lib/host/programs/self';
 import type { OwnerLease } from '../../../lib/runner/owner-lease';
-import { attachmentsOf, standardPaths } from '../../../lib/xcat/layout';
+import { sharedPathsOf, standardPaths } from '../../../lib/xcat/layout';
 import { writeFiles } from '../backup/lived-in-files';
 import { options, recordingReporter, sampleContext } from '../setup/samples';
 import { compiledProgram, sourceTree } from '../support';
@@ -24,7 +24,7 @@ test('a backup of e528c78 is restored', async (t) => {
   const context = sampleContext(join(top, 'journal'), {
     options: { ...options, restore: { ...source, shares: ['/srv/tftp'], kept: [], records: [] } },
     directory,
-    attachments: attachmentsOf(directory, [...standardPaths('sqlite'), '/srv/tftp']),
+    attachments: sharedPathsOf(directory, [...standardPaths('sqlite'), '/srv/tftp']),
     hold: { take: async () => {}, require() {} } as unknown as OwnerLease,
   });
   // What the step before has copied from the node's disk.
@@ -37,7 +37,7 @@ test('a backup of e528c78 is restored', async (t) => {
     'not in the backup, and taken from the disk of mn1: /install, /tftpboot, /srv/tftp',
   ]);
   t.equal(restorePlan.find(({ id }) => id === 'restore-local')?.applies?.(context), false);
-  await restoreFiles.run?.({ ...recordingReporter(), context, stop, memo: undefined, note: async () => {} });
+  await restoreFilesStep.run?.({ ...recordingReporter(), context, stop, memo: undefined, note: async () => {} });
 
   const read = (name: string) => readFileSync(join(directory, name), 'utf8').trim();
   t.same(

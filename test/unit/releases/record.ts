@@ -12,10 +12,10 @@ import { parseCib } from '../../../lib/pacemaker/cib';
 import { Interrupted } from '../../../lib/runner/refusal';
 import { performPlan } from '../../../lib/runner/runner';
 import type { SetupContext } from '../../../lib/runner/step';
-import { plan } from '../../../lib/setup/plan';
+import { setupPlan } from '../../../lib/setup/plan';
 import { readOptions } from '../../../lib/setup/read-options';
 import { manifestOf } from '../../../lib/setup/steps/data';
-import { attachmentsOf, standardPaths } from '../../../lib/xcat/layout';
+import { sharedPathsOf, standardPaths } from '../../../lib/xcat/layout';
 import { manifestFile } from '../../../lib/xcat/records/manifest';
 import { machine } from '../agents/machine';
 import { cibText, sectionOf, templates } from '../cluster/sources';
@@ -59,7 +59,7 @@ function firstNode(): SetupContext {
     options,
     address: { nic: 'eth0', ip: requested.ip, prefix: 24, label: 'eth0:0' },
     ownAddresses: [{ nic: 'eth0', ip: '10.0.0.1', prefix: 24 }],
-    attachments: attachmentsOf('/shared', standardPaths('sqlite')),
+    attachments: sharedPathsOf('/shared', standardPaths('sqlite')),
     journal: Journal.begin({ options, mode: 'create', node: 'mn1', set: 'set-1' }),
   });
 }
@@ -79,7 +79,7 @@ test('record the files of an active node after its set-up', async (t) => {
 
   const context = firstNode();
   await manifestFile('/shared').write(manifestOf(context), Deadline.in(60_000));
-  const checked = plan.filter(({ id }) => steps.includes(id)).map((step) => ({ step, finding }));
+  const checked = setupPlan.filter(({ id }) => steps.includes(id)).map((step) => ({ step, finding }));
   await performPlan(checked, context, recordingReporter(), new AbortController().signal);
 
   appendFileSync('/etc/hosts', `${adminsLine}\n`);
@@ -96,7 +96,7 @@ test('record the journal of a set-up that was interrupted after its first change
   const node = machine(t, { files: { ...ownFiles, ...sharedFiles }, ...software });
   const interrupt = new AbortController();
   const reporter = { ...recordingReporter(), end: () => interrupt.abort() };
-  const checked = plan.filter(({ id }) => id !== 'drbd' && id !== 'vip-free').map((step) => ({ step, finding }));
+  const checked = setupPlan.filter(({ id }) => id !== 'drbd' && id !== 'vip-free').map((step) => ({ step, finding }));
   await t.rejects(performPlan(checked, firstNode(), reporter, interrupt.signal), Interrupted);
   writeFileSync(join(target, 'journal-interrupted.json'), node.files()['/var/lib/xcatha/journal.json'] ?? '');
 });

@@ -6,7 +6,7 @@ import { resourceDefinitions } from '../../../lib/cluster/configuration/resource
 import { registeredParameters } from '../../../lib/cluster/state/group';
 import { configuredSettings } from '../../../lib/inspection/facts/settings';
 import { parameterProblems } from '../../../lib/ocf/parameters';
-import { type Cib, parseCib, primitives, valuesOf } from '../../../lib/pacemaker/cib';
+import { type Cib, nvpairValues, parseCib, primitives } from '../../../lib/pacemaker/cib';
 import { cibText, sectionOf, templates } from '../cluster/sources';
 import { recordOf, releases } from './recorded';
 
@@ -41,7 +41,7 @@ for (const release of releases) {
       for (const resource of ours) {
         const { id = '' } = resource.attributes;
         const table = resourceDefinitions.find(({ name }) => name === id)?.parameters ?? {};
-        const given = valuesOf(resource, 'instance_attributes');
+        const given = nvpairValues(resource, 'instance_attributes');
         t.strictSame(parameterProblems(table, given), [], id);
         t.hasProps(table, Object.keys(given), `${id} knows them all`);
       }

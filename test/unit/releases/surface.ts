@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import type { Command } from 'commander';
-import { inspect } from '../../../lib/check/inspect';
+import { runChecks } from '../../../lib/check/inspect';
 import { buildStatusReport } from '../../../lib/check/status/report';
 import { resultsAsJson } from '../../../lib/cli/check';
 import { settableOptions } from '../../../lib/cli/config-file';
@@ -13,7 +13,7 @@ import { buildModel } from '../../../lib/cluster/configuration/model';
 import { templateScope } from '../../../lib/cluster/configuration/render';
 import { emptyLog } from '../../../lib/cluster/state/log';
 import type { AgentDefinition } from '../../../lib/ocf/agent';
-import { plan, removalPlan } from '../../../lib/setup/plan';
+import { removalPlan, setupPlan } from '../../../lib/setup/plan';
 import { clusterOf, goodFacts, recorded } from '../check/samples';
 import { parseSituation } from '../crm-mon';
 import { sampleContext } from '../setup/samples';
@@ -65,7 +65,7 @@ function exitReasons(): string[] {
 
 async function checkNames(): Promise<string[]> {
   const facts = await goodFacts();
-  const json = resultsAsJson(inspect(facts), facts);
+  const json = resultsAsJson(runChecks(facts), facts);
   const rows: { readonly id: string; readonly group: string }[] = JSON.parse(json);
   return [...rows.map(({ id, group }) => `check ${id} in ${group}`), ...jsonKeys('check', json)];
 }
@@ -93,7 +93,7 @@ function setupNames(): string[] {
   const finding = { state: 'todo', plan: ['a change'] } as const;
   const inventory = { nodes: 1, rows: {}, places: [], changed: '2026-01-01T00:00:00Z' };
   const context = sampleContext('/nonexistent/journal.json', { inventory });
-  const prepared = { context, checked: plan.map((step) => ({ step, finding })), warnings: [] };
+  const prepared = { context, checked: setupPlan.map((step) => ({ step, finding })), warnings: [] };
   const reporter = new JsonReporter(['data'], () => {});
   reporter.begin(1, 1, 'a step');
   reporter.end('passed', '');

@@ -1,11 +1,11 @@
 import { readFileSync } from 'node:fs';
 import { test } from 'tap';
 import { parseSshdSettings } from '../../../lib/host/sshd';
-import { loadSshRules, sshDirectory, sshFiles, sshRules } from '../../../lib/services/ssh';
+import { loadSshNftRules, sshDirectory, sshFiles, sshNftRules } from '../../../lib/services/ssh';
 import { machine } from '../agents/machine';
 
 function taken(addresses: string[], ...listeners: string[]): string[] {
-  const rules = sshRules(addresses, parseSshdSettings(listeners.map((one) => `listenaddress ${one}\n`).join('')));
+  const rules = sshNftRules(addresses, parseSshdSettings(listeners.map((one) => `listenaddress ${one}\n`).join('')));
   return [...rules.matchAll(/daddr (\S+) tcp dport (\d+) fib daddr type local tproxy \w+ to (\S+)/g)].map((match) =>
     match.slice(1).join(' '),
   );
@@ -52,7 +52,7 @@ for (const [title, named, passed] of [
       files: { ...Object.fromEntries(files), '/run/xcatha-ssh-keys': 'stale' },
       programs: { sshd, nft: () => undefined },
     });
-    await loadSshRules();
+    await loadSshNftRules();
     const options = [
       ...passed.map((number) => `-h ${sshDirectory}/ssh_host_${number}_key`),
       `-c ${sshDirectory}/ssh_host_1-cert.pub`,

@@ -17,10 +17,10 @@ async function warnings(
   name = 'mn1',
   read = async () => [{ file: serverFile, names: [name] }],
 ): Promise<string> {
-  const { leftToAdministrator } = t.mockRequire<typeof AfterRemoval>('../../../lib/setup/after-removal', {
+  const { manualCleanupWarnings } = t.mockRequire<typeof AfterRemoval>('../../../lib/setup/after-removal', {
     '../../../lib/xcat/certificates': { certificateFacts: read },
   });
-  return (await leftToAdministrator({ ...context, ...changes })).flatMap((one) => render(one)).join('\n');
+  return (await manualCleanupWarnings({ ...context, ...changes })).flatMap((one) => render(one)).join('\n');
 }
 
 const commandsIn = (text: string) => Array.from(text.matchAll(/^ +((?:echo|chtab) .*)$/gm), ([, command]) => command);
@@ -63,9 +63,9 @@ test('each cron job from the guide is reported, and a passive node gets no other
     '/etc/cron.d/unrelated': '0 3 * * * root tabprune auditlog -d 90',
     '/etc/systemd/system/own.service': 'ExecCondition=/usr/sbin/xcatha-failover --is-active',
   };
-  const { leftToAdministrator } = require('../../../lib/setup/after-removal');
+  const { manualCleanupWarnings } = require('../../../lib/setup/after-removal');
   machine(t, { files });
-  const found = await leftToAdministrator({ ...context, takesData: false });
+  const found = await manualCleanupWarnings({ ...context, takesData: false });
   t.strictSame(
     found.map(({ items }) => items),
     [['/etc/cron.d/backup', '/etc/cron.d/metrics', '/etc/cron.d/prune', '/etc/systemd/system/own.service']],

@@ -1,13 +1,13 @@
 import { join } from 'node:path';
 import { test } from 'tap';
 import { Journal } from '../../../lib/journal/journal';
-import { allowedNodes, needsActivation, pendingNodes } from '../../../lib/runner/membership';
-import { plan, removalPlan } from '../../../lib/setup/plan';
+import { allowedNodes, needsActivation, nodesNotSetUp } from '../../../lib/runner/membership';
+import { removalPlan, setupPlan } from '../../../lib/setup/plan';
 import { options, record, sampleContext } from './samples';
 
 test('the data is copied first, the copy is changed, and DNS and DHCP are stopped last', async (t) => {
   t.same(
-    plan.map((step) => step.id),
+    setupPlan.map((step) => step.id),
     [
       ...[
         'drbd',
@@ -55,7 +55,7 @@ test('a removal reverses the set-up, and leaves the data set as its last step', 
 });
 
 test('every step that changes something has an undo, changes only the copy, or corrects the running pair', async (t) => {
-  const without = plan.filter((step) => step.run && !step.undo).map((step) => step.id);
+  const without = setupPlan.filter((step) => step.run && !step.undo).map((step) => step.id);
   t.same(without, [
     'database',
     'deactivate',
@@ -77,12 +77,12 @@ test('only the first node is activated during the set-up, and only until the dea
   t.equal(needsActivation(sampleContext(path, { journal })), false);
 });
 
-test('pendingNodes lists the expected nodes that have not joined', async (t) => {
+test('nodesNotSetUp lists the expected nodes that have not joined', async (t) => {
   const path = join(t.testdir(), 'journal.json');
-  t.same(pendingNodes(sampleContext(path)), ['mn2']);
-  t.same(pendingNodes(sampleContext(path, { records: [{ ...record, node: 'mn2' }] })), []);
-  t.same(pendingNodes(sampleContext(path, { nodes: ['mn1'] })), []);
-  t.same(pendingNodes(sampleContext(path, { node: 'mn2', records: [record] })), []);
+  t.same(nodesNotSetUp(sampleContext(path)), ['mn2']);
+  t.same(nodesNotSetUp(sampleContext(path, { records: [{ ...record, node: 'mn2' }] })), []);
+  t.same(nodesNotSetUp(sampleContext(path, { nodes: ['mn1'] })), []);
+  t.same(nodesNotSetUp(sampleContext(path, { node: 'mn2', records: [record] })), []);
 });
 
 test('the group is allowed on the nodes that are set up, unless the storage may have to move to the next one', async (t) => {
@@ -112,7 +112,7 @@ test('the deactivation warns of processes that block the unmount, and may end th
   const stub = (name: string, functions: object) => ({
     [`../../../lib/${name}`]: { ...require(`../../../lib/${name}`), ...functions },
   });
-  const { deactivate } = t.mockRequire('../../../lib/setup/steps/activation', {
+  const { deactivateStep } = t.mockRequire('../../../lib/setup/steps/activation', {
     ...stub('host/storage/disk-holders', { processesToBeKilled: async () => ['sleep (700)'] }),
     ...stub('setup/steps/merge-writes', { awaitSharedWriters: async () => undefined }),
     ...stub('local-services', { stopServices: async () => undefined }),
@@ -127,8 +127,8 @@ test('the deactivation warns of processes that block the unmount, and may end th
   for (const serveAtOnce of [false, true]) {
     const filesystem = { device: '/dev/sdb', type: 'xfs' };
     const context = sampleContext(path, { filesystem, options: { ...options, serveAtOnce } });
-    warnings.push((await deactivate.check(context)).warnings?.length ?? 0);
-    await deactivate.run({ context: { ...context, manifest: {}, hold: { pause: () => 0 } }, say: () => 0 });
+    warnings.push((await deactivateStep.check(context)).warnings?.length ?? 0);
+    await deactivateStep.run({ context: { ...context, manifest: {}, hold: { pause: () => 0 } }, say: () => 0 });
   }
   t.strictSame({ warnings, stops }, { warnings: [1, 0], stops: [false, true] });
 });
@@ -136,7 +136,7 @@ test('the deactivation warns of processes that block the unmount, and may end th
 test('on a joining node, all activation steps are unneeded', async (t) => {
   const context = sampleContext(join(t.testdir(), 'journal.json'), { mode: 'join', activeOn: 'mn1' });
   for (const id of ['vip', 'links', 'extra-vips', 'attributes', 'policy', 'deactivate']) {
-    const step = plan.find((candidate) => candidate.id === id);
+    const step = setupPlan.find((candidate) => candidate.id === id);
     t.equal((await step?.check(context))?.state, 'unneeded', id);
   }
 });
@@ -144,7 +144,7 @@ test('on a joining node, all activation steps are unneeded', async (t) => {
 test('after an interrupted table migration, cfgloc determines what remains to be done', async (t) => {
   const path = join(t.testdir(), 'journal.json');
   const journal = Journal.begin({ options, mode: 'create', node: 'mn1', set: 'set-1' }, undefined, path);
-  const step = plan.find(({ id }) => id === 'database');
+  const step = setupPlan.find(({ id }) => id === 'database');
   await journal.begin('database');
   await journal.note('database', { server: { unit: 'postgresql' }, created: true });
   const context = sampleContext(path, { journal, database: 'postgresql' });

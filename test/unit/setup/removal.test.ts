@@ -1,7 +1,7 @@
 import { test } from 'tap';
 import { isDataSetSuperseded, type RemovalState, removalProblem } from '../../../lib/inspection/rules/removal';
 import type { RemovalContext } from '../../../lib/runner/step';
-import { copyBack } from '../../../lib/setup/steps/copy-back';
+import { copyBackStep } from '../../../lib/setup/steps/copy-back';
 import { printed } from '../support';
 import { sampleContext } from './samples';
 
@@ -70,8 +70,8 @@ test('the passive node is told to mount missing storage only if the peer does no
     virtual: [{ ip: '10.0.0.100' }],
     linked: [],
   };
-  t.match((await copyBack.check(passive)).warnings, [/mount it and start again/]);
-  const finding = await copyBack.check({ ...passive, peerMount: { resource: 'fs-xcat', node: 'mn2' } });
+  t.match((await copyBackStep.check(passive)).warnings, [/mount it and start again/]);
+  const finding = await copyBackStep.check({ ...passive, peerMount: { resource: 'fs-xcat', node: 'mn2' } });
   t.same([finding.state, finding.warnings], ['unneeded', undefined]);
 });
 

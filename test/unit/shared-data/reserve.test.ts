@@ -1,7 +1,7 @@
 import { test } from 'tap';
 import {
   type DiskSpace,
-  isExhausted,
+  isTooFullToStart,
   needsReservedBlocks,
   spaceForTakeover,
   wantedReserve,
@@ -38,11 +38,11 @@ test('the reserve is small when space is plentiful, and holds inodes only if the
 test('a disk without free blocks or inodes counts as exhausted for a database server, unless there is a reserve', async (t) => {
   const reserveFiles = Array.from({ length: 32 }, (_, index) => `inode-${index}`);
   const noInodes = { free: { bytes: gib, inodes: 0 } };
-  t.ok(isExhausted(diskSpace(gib, 0), 'postgresql'));
-  t.ok(isExhausted(diskSpace(gib, gib, noInodes), 'mariadb'));
-  t.notOk(isExhausted(diskSpace(gib, 0, { reserveBytes: 64 * mib }), 'postgresql'));
-  t.notOk(isExhausted(diskSpace(gib, gib, { ...noInodes, reserveFiles }), 'mariadb'));
-  t.notOk(isExhausted(diskSpace(gib, 0), 'sqlite'));
+  t.ok(isTooFullToStart(diskSpace(gib, 0), 'postgresql'));
+  t.ok(isTooFullToStart(diskSpace(gib, gib, noInodes), 'mariadb'));
+  t.notOk(isTooFullToStart(diskSpace(gib, 0, { reserveBytes: 64 * mib }), 'postgresql'));
+  t.notOk(isTooFullToStart(diskSpace(gib, gib, { ...noInodes, reserveFiles }), 'mariadb'));
+  t.notOk(isTooFullToStart(diskSpace(gib, 0), 'sqlite'));
 });
 
 test("the database may use root's reserved blocks only on ext4, and only if it would lack space", async (t) => {

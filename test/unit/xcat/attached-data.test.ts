@@ -3,25 +3,25 @@ import {
   attachedDataSets,
   attachedPathsAndSources,
   clearAttachedDataSet,
+  dataSetInUse,
   dataSetOfResource,
   pathAliases,
   recordAttachedDataSet,
   requireOnSharedData,
-  usedDataSet,
 } from '../../../lib/xcat/attached-data';
 
 test("of several attached data sets, the one with /etc/xcat is xCAT's", async (t) => {
   process.env.HA_RSCTMP = t.testdir();
-  t.equal(usedDataSet(), undefined);
+  t.equal(dataSetInUse(), undefined);
   t.doesNotThrow(() => requireOnSharedData('/var/lib/mysql'), 'nothing is attached');
   recordAttachedDataSet('a-first', {
     directory: '/more',
     attachments: [{ path: '/srv/extra', source: '/more/srv/extra' }],
   });
-  t.equal(usedDataSet()?.directory, '/more', 'the only one');
+  t.equal(dataSetInUse()?.directory, '/more', 'the only one');
   const attachments = ['/install', '/etc/xcat'].map((path) => ({ path, source: `/shared${path}` }));
   recordAttachedDataSet('xcat-shareddata', { directory: '/shared', attachments });
-  t.equal(usedDataSet()?.directory, '/shared');
+  t.equal(dataSetInUse()?.directory, '/shared');
   t.equal(dataSetOfResource('a-first')?.directory, '/more');
   t.equal(dataSetOfResource('never-here'), undefined);
   t.strictSame(
@@ -34,5 +34,5 @@ test("of several attached data sets, the one with /etc/xcat is xCAT's", async (t
   t.equal(attachedPathsAndSources().length, 6);
   clearAttachedDataSet('xcat-shareddata');
   t.equal(dataSetOfResource('xcat-shareddata'), undefined);
-  t.equal(usedDataSet()?.directory, '/more');
+  t.equal(dataSetInUse()?.directory, '/more');
 });

@@ -59,7 +59,7 @@ function silentXcatd(t: Test, changes = {}) {
       runningAction: () => (world.isCommand ? undefined : { name: 'monitor' }),
     },
     '../../../lib/xcat/attached-data': {
-      usedDataSet: () => undefined,
+      dataSetInUse: () => undefined,
       hasPendingStorageRequest: () => world.hasPendingStorageRequest(second()),
     },
     '../../../lib/host/network/ports': { listenersOfPids: () => [], hasUnixClients: () => world.isBlocked(second()) },

@@ -1,5 +1,5 @@
 import type { CheckFacts } from '../../../../lib/check/inspect';
-import type { Tables } from '../../../../lib/inspection/facts/xcat';
+import type { TableFacts } from '../../../../lib/inspection/facts/xcat';
 import type { Edits } from '../samples';
 
 /** A defect, and the check that reports it. */
@@ -17,7 +17,7 @@ export interface Defect {
 export const storage = (changes: object) => (good: CheckFacts) => ({
   storage: { known: { ...('known' in good.storage ? good.storage.known : {}), ...changes } } as CheckFacts['storage'],
 });
-export const tables = (changes: Partial<Tables>) => (good: CheckFacts) => ({
+export const tables = (changes: Partial<TableFacts>) => (good: CheckFacts) => ({
   tables: { known: { ...('known' in good.tables ? good.tables.known : {}), ...changes } } as CheckFacts['tables'],
 });
 export const names = (changes: object) => (good: CheckFacts) => ({

@@ -1,7 +1,7 @@
 import { test } from 'tap';
 import type * as Moves from '../../../../lib/check/status/last-move';
 import { elapsedSeconds, type LastMove, lastMove, recordedMove } from '../../../../lib/check/status/last-move';
-import { type OperationRecord, operations } from '../../../../lib/cluster/state/history';
+import { endedOperations, type OperationRecord } from '../../../../lib/cluster/state/history';
 import { mergeHistory, parseLog } from '../../../../lib/cluster/state/log';
 import type { FencingEvent } from '../../../../lib/cluster/state/status';
 import { Deadline } from '../../../../lib/ocf/deadline';
@@ -29,7 +29,7 @@ const at = epochSecondsOf(fenced.at) + 2;
 
 test('the last move of a recorded cluster is attributed to its fencing', async (t) => {
   const { fencing } = await parseSituation(recorded('crm_mon-fenced.xml'));
-  const move = lastMove(operations(await parseCib(recorded('cib-fenced.xml'))), fencing, 'mn1');
+  const move = lastMove(endedOperations(await parseCib(recorded('cib-fenced.xml'))), fencing, 'mn1');
   t.match(move, {
     from: 'mn2',
     to: 'mn1',
@@ -47,7 +47,7 @@ test('fencing by an administrator explains a move, but old or failed fencing doe
 test('a fencing that a start has requested is attributed to its agent', async (t) => {
   const mon = recorded('crm_mon-fenced.xml').replace(/client="[^"]*"/g, 'client="(null).xcat-shareddata.6659"');
   const move = lastMove(
-    operations(await parseCib(recorded('cib-fenced.xml'))),
+    endedOperations(await parseCib(recorded('cib-fenced.xml'))),
     (await parseSituation(mon)).fencing,
     'mn1',
   );

@@ -1,5 +1,5 @@
 import { test } from 'tap';
-import { failCounts, operations } from '../../../../lib/cluster/state/history';
+import { endedOperations, failCounts } from '../../../../lib/cluster/state/history';
 import { parseCib } from '../../../../lib/pacemaker/cib';
 import { recorded } from '../../check/samples';
 import { parseSituation } from '../../crm-mon';
@@ -67,17 +67,17 @@ test('fail counts come with their migration thresholds', async (t) => {
 });
 
 test("the operation history is read from the CIB's status section", async (t) => {
-  const history = operations(await parseCib(recorded('cib-fenced.xml')));
+  const history = endedOperations(await parseCib(recorded('cib-fenced.xml')));
   const start = history.find(({ resource, task }) => resource === 'xcat-services' && task === 'start');
   t.match(start, { node: 'mn1', code: 0, interval: 0, reason: '' });
   t.ok(start && start.ended >= start.since + 1, 'the end time includes the duration');
   t.equal(history.find(({ resource, interval }) => resource === 'xcat-vip' && interval === 60_000)?.task, 'monitor');
-  t.same(operations(await cib()), [], 'an empty status section');
+  t.same(endedOperations(await cib()), [], 'an empty status section');
 });
 
 test('an operation that is still under way has no result', async (t) => {
   const text = recorded('cib-fenced.xml').replace(/(operation_key="xcat-vip_start_0".*?rc-code=)"0"/, '$1"193"');
-  const history = operations(await parseCib(text));
+  const history = endedOperations(await parseCib(text));
   t.notOk(history.some(({ resource, task }) => resource === 'xcat-vip' && task === 'start'));
 });
 

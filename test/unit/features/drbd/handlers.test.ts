@@ -26,7 +26,7 @@ async function findings(t: Test, storage: object, resources: string, code = '', 
     configuration.crmHandlerOf(given, (path) => (path === command ? code : undefined));
   const options = { fencing: ['resource-and-stonith'], 'fence-peer': [command] };
   const configured = { options, crmHandler: crmHandlerOf(command), missingHandlers: [], hostname: 'mn2' };
-  const { examineHandlers } = t.mockRequire<typeof Preflight>(`${lib}/features/drbd/preflight`, {
+  const { examineFenceHandlers } = t.mockRequire<typeof Preflight>(`${lib}/features/drbd/preflight`, {
     [`${lib}/host/storage/drbd`]: {
       moduleVersion: async () => '9.3.3',
       drbdStates: async () => parseDrbdStates('exists resource name:r0\nexists device name:r0 minor:0'),
@@ -42,7 +42,7 @@ async function findings(t: Test, storage: object, resources: string, code = '', 
     <status><node_state crmd="${state}"/></status></cib>`,
   );
   const request = readOptions({ directory: '/shared', nic: 'eth0', ip: '10.0.0.100', ...storage });
-  const found = await examineHandlers(request, { ...(await clusterOf()), cib }, Deadline.in(60_000));
+  const found = await examineFenceHandlers(request, { ...(await clusterOf()), cib }, Deadline.in(60_000));
   const all = [quorumFinding(cib, corosync, found.handlers), ...found.findings];
   return all.flatMap((one) => (one ? `${one.severity}: ${one.evidence}` : [])).join('\n');
 }

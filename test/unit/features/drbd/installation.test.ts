@@ -2,7 +2,7 @@ import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { type Test, test } from 'tap';
 import type * as Installation from '../../../../lib/features/drbd/installation';
-import { conflictProblem } from '../../../../lib/features/drbd/prerequisites';
+import { resourceConflictProblem } from '../../../../lib/features/drbd/prerequisites';
 import { parseOsRelease } from '../../../../lib/host/os-release';
 import * as programs from '../../../../lib/host/programs/run';
 import { sourceTree } from '../../support';
@@ -55,7 +55,7 @@ test('the minor and port of a resource on this node are refused, also without a 
   const others = await resources(t);
   const disk = { path: '/dev/new', real: '/dev/new', numbers: '8:16', bytes: 2 ** 30 };
   const conflict = (minor: number, port: number) =>
-    conflictProblem(disk.path, disk, { hosts: [], minor, port }, others)?.evidence;
+    resourceConflictProblem(disk.path, disk, { hosts: [], minor, port }, others)?.evidence;
   t.match(conflict(0, 7800), 'client has minor 0');
   t.match(conflict(4, 7792), 'upper has port 7792');
   t.equal(conflict(3, 7790), undefined, 'a resource of other hosts');

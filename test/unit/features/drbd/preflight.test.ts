@@ -5,10 +5,10 @@ import { buildModel } from '../../../../lib/cluster/configuration/model';
 import { render } from '../../../../lib/cluster/configuration/render';
 import { drbdFileSystem } from '../../../../lib/features/drbd/options';
 import {
+  diskSizeProblem,
   drbdSetupMode,
-  hostsProblem,
+  replicationAddressProblem,
   setupModeProblem,
-  sizeProblem,
 } from '../../../../lib/features/drbd/prerequisites';
 import { drbdRecordValues, readDrbdRecord } from '../../../../lib/features/drbd/record';
 import { isWrittenForDataSet, resourceText, withDisk } from '../../../../lib/features/drbd/resource-file';
@@ -93,17 +93,23 @@ test('a node may format the disk only if the CIB has no DRBD record, or its own 
 
 test('the replication addresses and the size of the disk must fit', async (t) => {
   const pair = ['mn1', 'mn2'];
-  t.equal(hostsProblem(hosts, pair, 'mn2', ['fd00:0::2']), undefined);
-  t.match(hostsProblem(hosts, [...pair, 'mn3'], 'mn1', [])?.evidence, 'needs two nodes');
-  t.match(hostsProblem(hosts.slice(1), pair, 'mn1', [])?.evidence, 'addresses are for mn2');
-  t.match(hostsProblem(hosts, pair, 'mn1', ['10.0.0.1'])?.evidence, 'is not a permanent address of this node');
-  t.match(hostsProblem(hosts, pair, 'mn1', ['10.1.0.1', 'fd00::2'])?.evidence, 'mn2, fd00::2, is an address of this');
+  t.equal(replicationAddressProblem(hosts, pair, 'mn2', ['fd00:0::2']), undefined);
+  t.match(replicationAddressProblem(hosts, [...pair, 'mn3'], 'mn1', [])?.evidence, 'needs two nodes');
+  t.match(replicationAddressProblem(hosts.slice(1), pair, 'mn1', [])?.evidence, 'addresses are for mn2');
+  t.match(
+    replicationAddressProblem(hosts, pair, 'mn1', ['10.0.0.1'])?.evidence,
+    'is not a permanent address of this node',
+  );
+  t.match(
+    replicationAddressProblem(hosts, pair, 'mn1', ['10.1.0.1', 'fd00::2'])?.evidence,
+    'mn2, fd00::2, is an address of this',
+  );
   const loopback = [{ node: 'mn1', ip: '127.0.1.1' }, ...hosts.slice(1)];
-  t.match(hostsProblem(loopback, pair, 'mn1', ['127.0.1.1'])?.evidence, 'no address of mn1');
+  t.match(replicationAddressProblem(loopback, pair, 'mn1', ['127.0.1.1'])?.evidence, 'no address of mn1');
   const disk = (bytes: number) => ({ path: '', real: '', numbers: '', bytes });
-  t.equal(sizeProblem('/dev/sdb', disk(2 ** 41), record), undefined);
-  t.match(sizeProblem('/dev/sdb', disk(2 ** 40 - 512), record)?.evidence, 'the disk of mn1 has 1099511627776');
-  t.match(sizeProblem('/dev/sdb', disk(1024))?.evidence, 'has only 1.0 KiB');
+  t.equal(diskSizeProblem('/dev/sdb', disk(2 ** 41), record), undefined);
+  t.match(diskSizeProblem('/dev/sdb', disk(2 ** 40 - 512), record)?.evidence, 'the disk of mn1 has 1099511627776');
+  t.match(diskSizeProblem('/dev/sdb', disk(1024))?.evidence, 'has only 1.0 KiB');
 });
 
 test('the DRBD record survives a round trip through the CIB', async (t) => {

@@ -18,14 +18,14 @@ async function undoRelease(t: Test, disk: string | undefined): Promise<string[]>
     isPrimary ||= args[0] === 'primary';
   };
   const states = parseDrbdStates(`exists resource name:xcat role:Secondary\nexists device name:xcat disk:${disk}`);
-  const { releaseDrbd } = t.mockRequire<typeof Steps>(`${lib}/features/drbd/steps`, {
+  const { handOverDrbdStep } = t.mockRequire<typeof Steps>(`${lib}/features/drbd/steps`, {
     [`${lib}/host/programs/run`]: { ...programs, runOk },
     [`${lib}/host/storage/drbd`]: { drbdState: async () => disk && states[0] },
     [`${lib}/pacemaker/access`]: { ...access, queryCib: () => parseCib('<cib><configuration/></cib>') },
   });
   const memo = { set: 'set-1', filesystem: { device: '/dev/drbd0', type: 'ext4' }, directory: t.testdir(), major: 9 };
   const note = (text: string) => void seen.push(text);
-  await releaseDrbd.undo?.({ memo, warn: note, progress: note });
+  await handOverDrbdStep.undo?.({ memo, warn: note, progress: note });
   return seen;
 }
 

@@ -2,7 +2,7 @@ import { closeSync, openSync, truncateSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'tap';
 import { readLocalFile } from '../../../../lib/host/files/local-file';
-import { contentOf } from '../../../../lib/host/files/scratch-file';
+import { readOpenFile } from '../../../../lib/host/files/scratch-file';
 import { readTextFile } from '../../../../lib/host/files/text-file';
 
 test('a file beyond the limit is not read, and the error says so', async (t) => {
@@ -13,5 +13,5 @@ test('a file beyond the limit is not read, and the error says so', async (t) => 
   t.throws(() => readTextFile(path)?.length, { message });
   const file = openSync(path, 'r');
   t.teardown(() => closeSync(file));
-  t.throws(() => contentOf(file).length, /is larger than the limit of 256 MiB/);
+  t.throws(() => readOpenFile(file).length, /is larger than the limit of 256 MiB/);
 });

@@ -2,8 +2,8 @@ import { test } from 'tap';
 import {
   canonicalIp,
   familyOf,
-  hexDigits,
   hostPartProblem,
+  ipAsHex,
   ipProblem,
   netmaskProblem,
   prefixLength,
@@ -66,7 +66,7 @@ test("IPv6 addresses are normalised to the kernel's notation", async (t) => {
   t.equal(sameIp('fd00::1', 'fd00::2'), false);
   t.equal(sameIp('10.0.0.1', '10.0.0.1'), true);
   t.equal(sameIp('10.0.0.1', '10.0.0.10'), false);
-  t.equal(hexDigits('fd00::1'), 'fd000000000000000000000000000001');
+  t.equal(ipAsHex('fd00::1'), 'fd000000000000000000000000000001');
   t.strictSame(['10.0.0.1', 'fd00::1', 'xcatmn', ''].map(familyOf), [4, 6, undefined, undefined]);
 });
 

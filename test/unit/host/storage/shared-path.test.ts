@@ -23,7 +23,7 @@ import {
 import { copyReplacedLink, finishInterruptedCopies } from '../../../../lib/host/storage/copy-to-shared';
 import { mountAt, readMounts } from '../../../../lib/host/storage/mounts';
 import { linkReplacementAt } from '../../../../lib/host/storage/replaced-link';
-import { attachmentState, originalPath, unsharedContentDirs } from '../../../../lib/host/storage/shared-path';
+import { originalPath, sharedPathState, unsharedContentDirs } from '../../../../lib/host/storage/shared-path';
 import { Deadline } from '../../../../lib/ocf/deadline';
 import { failureFrom } from '../../support';
 
@@ -43,14 +43,14 @@ const link = 'symlink';
 
 test('attach makes the path show the shared directory, and detach restores the original', async (t) => {
   const { path, source, attachment } = fixture(t);
-  t.equal(attachmentState(attachment), 'detached');
+  t.equal(sharedPathState(attachment), 'detached');
   await attachPath(attachment, link, deadline);
-  t.equal(attachmentState(attachment), 'attached');
+  t.equal(sharedPathState(attachment), 'attached');
   t.equal(readlinkSync(path), source);
   t.strictSame(readdirSync(path), ['data']);
   t.strictSame(readdirSync(originalPath(path)), ['own'], 'the original is kept beside it');
   await detachPath(attachment, deadline);
-  t.equal(attachmentState(attachment), 'detached');
+  t.equal(sharedPathState(attachment), 'detached');
   t.strictSame(readdirSync(path), ['own']);
   t.strictSame(readdirSync(join(path, '..')), ['xcat'], 'nothing is left beside it');
 });
@@ -114,7 +114,7 @@ test('detach works without the shared storage', async (t) => {
   const { path, source, attachment } = fixture(t);
   await attachPath(attachment, link, deadline);
   rmSync(source, { recursive: true });
-  t.equal(attachmentState(attachment), 'attached', 'a dangling link still counts as attached');
+  t.equal(sharedPathState(attachment), 'attached', 'a dangling link still counts as attached');
   await detachPath(attachment, deadline);
   t.strictSame(readdirSync(path), ['own']);
 });
@@ -123,7 +123,7 @@ test('a link to another target is refused as foreign and left alone', async (t) 
   const { path, attachment } = fixture(t);
   rmSync(path, { recursive: true });
   symlinkSync('/elsewhere', path);
-  t.equal(attachmentState(attachment), 'foreign');
+  t.equal(sharedPathState(attachment), 'foreign');
   const failure = await failureFrom(() => checkPathCanBeShared(attachment, link));
   t.equal(failure.id, 'path-foreign');
   t.match(failure.message, '/elsewhere');
@@ -211,17 +211,17 @@ test('an interrupted adoption is completed by the next start on any node', async
 
 test('a mount point cannot be attached by symlink, but can by bind mount', async (t) => {
   const attachment = { path: '/proc', source: '/nowhere/proc' };
-  t.equal(attachmentState(attachment), 'foreign');
+  t.equal(sharedPathState(attachment), 'foreign');
   t.equal((await failureFrom(() => checkPathCanBeShared(attachment, 'symlink'))).id, 'path-mounted');
   checkPathCanBeShared(attachment, 'bind');
 });
 
 test('a bind mount is recognised as attached even after the shared directory has gone', async (t) => {
   const device = mountAt(readMounts(), '/proc')?.device ?? '';
-  t.equal(attachmentState({ path: '/proc', source: '/nowhere/proc', device }), 'attached');
-  t.equal(attachmentState({ path: '/proc', source: '/nowhere/proc', device: '0:0' }), 'foreign');
+  t.equal(sharedPathState({ path: '/proc', source: '/nowhere/proc', device }), 'attached');
+  t.equal(sharedPathState({ path: '/proc', source: '/nowhere/proc', device: '0:0' }), 'foreign');
   const given = { path: '/a', source: '/proc/sys' };
   t.strictSame(withMountDetails([given], 'bind'), [{ ...given, by: 'bind', device }]);
   const [covering = given] = withMountDetails([{ path: '/proc', source: '/proc/sys' }], 'bind');
-  t.equal(attachmentState(covering), 'foreign', 'a pre-existing mount is foreign, even from the same file system');
+  t.equal(sharedPathState(covering), 'foreign', 'a pre-existing mount is foreign, even from the same file system');
 });

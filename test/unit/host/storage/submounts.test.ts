@@ -2,7 +2,7 @@ import { test } from 'tap';
 import { strayMounts } from '../../../../lib/host/storage/attach-detach';
 import { fileTreeAt } from '../../../../lib/host/storage/local-tree';
 import { parseMounts } from '../../../../lib/host/storage/mounts';
-import { mountFilters, mountsPlan } from '../../../../lib/transfer/copy';
+import { mountFilters, mountPlanLines } from '../../../../lib/transfer/copy';
 import { inPlaceCopies } from '../../../../lib/transfer/local-copy';
 
 const host = `1 0 8:1 / / rw - ext4 /dev/sda1 rw
@@ -20,7 +20,7 @@ test('a copy leaves out pseudo file systems, and touches none in its target', as
     '--filter=exclude /img\\[1]/dev',
     '--filter=protect /img\\[1]',
   ]);
-  t.strictSame(mountsPlan('/install', mounts), [
+  t.strictSame(mountPlanLines('/install', mounts), [
     'skip /install/img[1]/dev (devtmpfs): a pseudo file system is mounted there',
     'copy the content of /install/iso (iso9660) too: unmount it first if that is not wanted',
   ]);

@@ -55,15 +55,15 @@ const hosts: readonly [title: string, host: Host, loops: boolean][] = [
 
 for (const [title, host, loops] of hosts) {
   test(`a dnsmasq ${title} ${loops ? 'leads' : 'does not lead'} back to named`, async (t) => {
-    const { dnsLoopWarnings, resolvingFacts } = withDnsmasq(t, host);
-    t.strictSame((await resolvingFacts(ip, site, [], soon()))?.loops, loops ? ['127.0.1.1'] : []);
+    const { dnsLoopWarnings, dnsQueryFacts } = withDnsmasq(t, host);
+    t.strictSame((await dnsQueryFacts(ip, site, [], soon()))?.loops, loops ? ['127.0.1.1'] : []);
     t.equal((await dnsLoopWarnings(site, true, soon())).length, Number(loops));
   });
 }
 
 test('no DNS loop is reported while resolv.conf lacks the virtual address', async (t) => {
-  const { resolvingFacts } = withDnsmasq(t, { files: { '/etc/resolv.conf': 'nameserver 127.0.1.1\n' } });
-  t.strictSame((await resolvingFacts(ip, site, [], soon()))?.loops, []);
+  const { dnsQueryFacts } = withDnsmasq(t, { files: { '/etc/resolv.conf': 'nameserver 127.0.1.1\n' } });
+  t.strictSame((await dnsQueryFacts(ip, site, [], soon()))?.loops, []);
 });
 
 /** Queries are answered in this order, and not at all afterwards. */
@@ -71,12 +71,12 @@ function withAnswers(t: Test, ...answers: (string | undefined)[]) {
   machine(t, { files: { '/etc/named.conf': '' } });
   return t.mockRequire<typeof Resolving>('../../../../lib/inspection/facts/resolving', {
     '../../../../lib/host/network/service-requests': { ...requests, primaryServerOf: async () => answers.shift() },
-  }).resolvingFacts;
+  }).dnsQueryFacts;
 }
 
 test('a resolver that gives no answer is at fault while named answers', async (t) => {
-  const resolvingFacts = withAnswers(t, 'mn.xl.test', undefined, 'mn.xl.test');
-  t.equal((await resolvingFacts(ip, site, [], soon()))?.reachesNamed, false);
+  const dnsQueryFacts = withAnswers(t, 'mn.xl.test', undefined, 'mn.xl.test');
+  t.equal((await dnsQueryFacts(ip, site, [], soon()))?.reachesNamed, false);
 });
 
 test('the resolver is not reported as faulty if named no longer answers either', async (t) => {
@@ -84,9 +84,9 @@ test('the resolver is not reported as faulty if named no longer answers either',
 });
 
 test('no answer means that no name server runs, unless the deadline had already expired', async (t) => {
-  const resolvingFacts = withAnswers(t);
-  t.equal(await resolvingFacts(ip, site, [], soon()), undefined);
-  await t.rejects(resolvingFacts(ip, site, [], Deadline.in(0)), { id: 'timeout' });
+  const dnsQueryFacts = withAnswers(t);
+  t.equal(await dnsQueryFacts(ip, site, [], soon()), undefined);
+  await t.rejects(dnsQueryFacts(ip, site, [], Deadline.in(0)), { id: 'timeout' });
 });
 
 for (const [title, addresses] of [
@@ -94,14 +94,14 @@ for (const [title, addresses] of [
   ["gathering the facts succeeds if the cluster's named answers but has no zone for the domain", []],
 ] as const) {
   test(title, async (t) => {
-    const { resolvingFacts } = t.mockRequire<typeof Resolving>('../../../../lib/inspection/facts/resolving', {
+    const { dnsQueryFacts } = t.mockRequire<typeof Resolving>('../../../../lib/inspection/facts/resolving', {
       '../../../../lib/services/started-services': { startedState: { all: () => [{ services: [{ name: 'named' }] }] } },
       '../../../../lib/host/network/service-requests': {
         primaryServerOf: async () => undefined,
         askNameServer: async () => addresses,
       },
     });
-    const facts = resolvingFacts(ip, site, [], soon());
+    const facts = dnsQueryFacts(ip, site, [], soon());
     if (addresses) t.equal(await facts, undefined);
     else await t.rejects(facts, /10\.0\.0\.100 gives no answer for xl\.test/);
   });

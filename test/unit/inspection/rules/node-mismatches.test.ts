@@ -4,7 +4,7 @@ import {
   databaseProblem,
   hostnameProblem,
   joinProblems,
-  nodesProblem,
+  nodeListProblem,
   versionProblems,
   withoutRemovedNodes,
 } from '../../../../lib/inspection/rules/node-mismatches';
@@ -29,16 +29,16 @@ test('--nodes may add nodes, but may not omit one that is set up', async (t) => 
     { ...record, node: 'mn2', nodes: ['mn1', 'mn2'] },
   ];
   t.equal(
-    printed(nodesProblem)('mn2', ['mn1'], [one]),
+    printed(nodeListProblem)('mn2', ['mn1'], [one]),
     '--nodes was mn1 when the others were set up, without mn2: give --nodes mn1,mn2 to add it',
   );
-  t.equal(printed(nodesProblem)('mn2', ['mn2', 'mn1'], [one]), undefined);
+  t.equal(printed(nodeListProblem)('mn2', ['mn2', 'mn1'], [one]), undefined);
   t.equal(
-    printed(nodesProblem)('mn1', ['mn1'], [one, both]),
+    printed(nodeListProblem)('mn1', ['mn1'], [one, both]),
     '--nodes is mn1 here and was mn1,mn2 on mn2: nodes can be added, but not removed',
   );
-  t.match(printed(nodesProblem)('mn1', ['mn1'], [record]), /was not given on mn1/);
-  t.equal(printed(nodesProblem)('mn1', undefined, [record]), undefined);
+  t.match(printed(nodeListProblem)('mn1', ['mn1'], [record]), /was not given on mn1/);
+  t.equal(printed(nodeListProblem)('mn1', undefined, [record]), undefined);
 });
 
 test("the virtual host name must not be a cluster node's name or localhost", async (t) => {
@@ -123,5 +123,5 @@ test('a join time in the future is reported as clock skew', async (t) => {
 test('a node that the cluster has lost can be replaced by another one', async (t) => {
   const left = withoutRemovedNodes({ ...record, nodes: ['mn1', 'mn2'] }, ['mn1', 'mn3']);
   t.same(left.nodes, ['mn1']);
-  t.equal(printed(nodesProblem)('mn3', ['mn1', 'mn3'], [left]), undefined);
+  t.equal(printed(nodeListProblem)('mn3', ['mn1', 'mn3'], [left]), undefined);
 });

@@ -3,7 +3,7 @@ import { buildStatusReport, statusCode } from '../../../../lib/check/status/repo
 import { describeStatus, statusAsJson } from '../../../../lib/cli/status';
 import { retriedResources } from '../../../../lib/cluster/state/group';
 import { emptyLog } from '../../../../lib/cluster/state/log';
-import { destinations } from '../../../../lib/failover/failover-state';
+import { requireTargetNodes } from '../../../../lib/failover/failover-state';
 import { requiredCluster } from '../../../../lib/inspection/facts/cluster';
 import { drbdFacts, fenced, type Pair } from '../../check/drbd-samples';
 import { checked, moveForecast } from '../../check/samples';
@@ -24,7 +24,7 @@ async function answers(pair: Pair) {
   let move: string;
   try {
     const found = { ...cluster, parameters: {}, leftovers: [], others: [] };
-    move = `to ${destinations(found, pair.on ? 'activate' : 'deactivate', moveForecast(cluster))}`;
+    move = `to ${requireTargetNodes(found, pair.on ? 'activate' : 'deactivate', moveForecast(cluster))}`;
   } catch (error) {
     move = String(error);
   }

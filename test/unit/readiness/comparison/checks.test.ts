@@ -1,7 +1,7 @@
 import { test } from 'tap';
 import { type CheckFacts, exitCodeOf } from '../../../../lib/check/inspect';
 import { describeResults } from '../../../../lib/cli/check';
-import { pendingComparison } from '../../../../lib/readiness/comparison/checks';
+import { whyComparisonPending } from '../../../../lib/readiness/comparison/checks';
 import { compareSection, pairOf } from '../../../../lib/readiness/comparison/pair';
 import { comparison, listing } from '../../check/reports';
 import { checked, goodFacts } from '../../check/samples';
@@ -49,7 +49,7 @@ test('files that were not compared are reported as such, not as equal or missing
 });
 
 test('the readiness test is told why a comparison is incomplete', async (t) => {
-  const pending = (known) => pendingComparison(known, 'mn2', 'mn1');
+  const pending = (known) => whyComparisonPending(known, 'mn2', 'mn1');
   const { scope } = listing();
   t.same(pending(comparison().known), []);
   t.same(pending({ ...comparison().known, others: [] }), ['mn1 has not listed its files']);

@@ -5,7 +5,7 @@ import { findingText } from '../../../../lib/findings/finding';
 import { render } from '../../../../lib/findings/render';
 import { readPeers } from '../../../../lib/readiness/comparison/facts';
 import { comparisonForPlan } from '../../../../lib/readiness/comparison/plan';
-import { currentKey, refreshReport } from '../../../../lib/readiness/comparison/refresh';
+import { refreshReport, reportKey } from '../../../../lib/readiness/comparison/refresh';
 import { publishHeader, publishListing } from '../../../../lib/readiness/comparison/report';
 import { machine } from '../../agents/machine';
 import { listing } from '../../check/reports';
@@ -106,7 +106,7 @@ test("an earlier release's report is recognised, and this node clears its own at
   machine(t, { files: { ...setUp, ...authkey }, programs: { attrd_updater: on('mn2'), ip: () => '[]' } });
   await refreshReport();
   t.equal(values.get('xcatha-compare').get('mn2'), '-');
-  t.same(await readPeers(cluster, currentKey(), minute()), [{ node: 'mn1', obstacle: 'other-release' }]);
+  t.same(await readPeers(cluster, reportKey(), minute()), [{ node: 'mn1', obstacle: 'other-release' }]);
 });
 
 test('the timer publishes the listing only when it has changed, and at once on request', async (t) => {
@@ -120,7 +120,7 @@ test('the timer publishes the listing only when it has changed, and at once on r
   writeFileSync('/etc/motd', 'new');
   values.set('xcatha-listing-demand', new Map([['mn2', 'now']]));
   await refreshReport();
-  const [peer] = await readPeers(cluster, currentKey(), minute());
+  const [peer] = await readPeers(cluster, reportKey(), minute());
   t.ok('/etc/motd' in peer.listing.sections.other.files);
 });
 

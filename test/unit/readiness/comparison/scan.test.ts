@@ -3,10 +3,10 @@ import { type Test, test } from 'tap';
 import { findingText } from '../../../../lib/findings/finding';
 import { remedyText } from '../../../../lib/findings/remedy';
 import { parseCib } from '../../../../lib/pacemaker/cib';
-import { comparisons, findingsOf } from '../../../../lib/readiness/comparison/comparisons';
+import { comparisons, runComparisons } from '../../../../lib/readiness/comparison/comparisons';
 import { pairOf } from '../../../../lib/readiness/comparison/pair';
 import { scanHost } from '../../../../lib/readiness/comparison/scan';
-import { clusterMountPoints, configuredLocalPaths, networksIn } from '../../../../lib/readiness/comparison/scope';
+import { clusterMountPoints, configuredLocalPaths, networksToReach } from '../../../../lib/readiness/comparison/scope';
 import { key, listed, minute, onHost } from './hosts';
 
 interface Preparation {
@@ -40,7 +40,7 @@ async function findings(
       };
     });
   const own = await list('mn1', first, { shared: ['/install'], following: [], setUpAt: 0, tables, mounted }, onFirst);
-  return findingsOf(comparisons, pairOf(own, await list('mn2', second, own.scope, onSecond, own.ignored), 'mn1'));
+  return runComparisons(comparisons, pairOf(own, await list('mn2', second, own.scope, onSecond, own.ignored), 'mn1'));
 }
 
 async function reported(...given: Parameters<typeof findings>): Promise<string[]> {
@@ -331,5 +331,5 @@ test('the networks to compare come from the networks table and site.mnroutenames
   ];
   const routes = ['ours', 'theirs'].map((routename, at) => ({ routename, net: `10.${8 + at}.0.0`, mask: '16' }));
   const site = [{ key: 'mnroutenames', value: 'other, ours' }];
-  t.same(networksIn({ networks, routes, site }), ['10.1.0.0/16', '10.8.0.0/16', 'fd00::/64']);
+  t.same(networksToReach({ networks, routes, site }), ['10.1.0.0/16', '10.8.0.0/16', 'fd00::/64']);
 });

@@ -2,10 +2,10 @@ import { inflateSync } from 'node:zlib';
 import { type Test, test } from 'tap';
 import {
   decrypt,
+  deflateJson,
   encrypterFor,
   messageText,
   newKeys,
-  pack,
   splitMessage,
 } from '../../../../lib/runner/relay/encryption';
 
@@ -83,7 +83,7 @@ test('a request that gets no reply is removed from the CIB', async (t) => {
 test('a request in the node attribute, which no ACL protects, is refused with the advice to upgrade', async (t) => {
   const { serveRequests, attributes } = cluster(t);
   const keys = newKeys();
-  attributes.set('mn2', messageText('request', [keys.getPublicKey(), pack({ name: 'look', details: {} })]));
+  attributes.set('mn2', messageText('request', [keys.getPublicKey(), deflateJson({ name: 'look', details: {} })]));
   await serveRequests(async () => 'the host keys');
   t.strictSame(decrypt(keys, splitMessage(attributes.get('mn2'), 'answer') ?? []), {
     error: 'its xcatha is newer: install the same release on mn2, and run the command again',
@@ -104,9 +104,9 @@ test('damaged messages, and the answer to a killed run, are ignored and deleted'
   const handled: unknown[] = [];
   for (const parts of [
     [],
-    [Buffer.from('no key'), pack({})],
+    [Buffer.from('no key'), deflateJson({})],
     [key, Buffer.from('x')],
-    [key, pack(['x'.repeat(5e6)])],
+    [key, deflateJson(['x'.repeat(5e6)])],
   ]) {
     properties.set(own, messageText('request', parts));
     for (const _run of [1, 2]) await serveRequests(async (_node: string, request: unknown) => handled.push(request));

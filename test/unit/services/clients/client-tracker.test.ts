@@ -6,7 +6,7 @@ test('publishing the running requests is retried after a failure', async (t) => 
   const stop = new AbortController();
   let attempts = 0;
   let rounds = 0;
-  const { trackRequests } = t.mockRequire(`${lib}/services/clients/client-tracker`, {
+  const { trackXcatdRequests } = t.mockRequire(`${lib}/services/clients/client-tracker`, {
     'node:timers/promises': { setTimeout: async () => ++rounds < 5 },
     // A lab on this machine may be running xCAT requests.
     [`${lib}/host/programs/processes`]: { findProcesses: () => [], topLevelPids: () => [] },
@@ -18,7 +18,7 @@ test('publishing the running requests is retried after a failure', async (t) => 
       },
     },
   });
-  await trackRequests(stop.signal);
+  await trackXcatdRequests(stop.signal);
   t.equal(attempts, 3, 'retries stop after a success');
 });
 

@@ -1,6 +1,6 @@
 import { test } from 'tap';
 import { withoutVirtualAddresses, wrongGateways, wrongInterfaces } from '../../../../lib/services/dhcp/attributes';
-import { type NodeNics, probedInterface } from '../../../../lib/services/dhcp/node-interfaces';
+import { type NodeNics, xcatprobeInterface } from '../../../../lib/services/dhcp/node-interfaces';
 import type { Row } from '../../../../lib/xcat/client';
 import type { AttributeChange } from '../../../../lib/xcat/tables';
 
@@ -124,9 +124,9 @@ test("xcatprobe mistakes the host's address for the virtual address if it begins
 2: eth0    inet 10.0.0.1/24 brd 10.0.0.255 scope global secondary eth0:0\\       valid_lft forever
 `;
   const address = { nic: 'eth0', ip: '10.0.0.1', prefix: 24, label: 'eth0:0' };
-  t.equal(probedInterface(listing('10.0.0.2'), address), 'eth0:0');
-  t.equal(probedInterface(listing('10.0.0.11'), address), 'eth0');
-  t.equal(probedInterface('', address), 'eth0:0', 'before the address is up');
+  t.equal(xcatprobeInterface(listing('10.0.0.2'), address), 'eth0:0');
+  t.equal(xcatprobeInterface(listing('10.0.0.11'), address), 'eth0');
+  t.equal(xcatprobeInterface('', address), 'eth0:0', 'before the address is up');
 });
 
 test("a gateway of <xcatmaster> becomes its network's virtual address if this host forwards and has no service nodes", async (t) => {

@@ -2,7 +2,7 @@ import { test } from 'tap';
 import {
   configuredInterfaces,
   type Interfaces,
-  renamedRecord,
+  interfacesAfterRenaming,
   renamingFor,
   withRenamedInterfaces,
 } from '../../../../lib/services/dhcp/interface-names';
@@ -19,7 +19,7 @@ function moved(text: string, first: Interfaces, ...others: readonly Interfaces[]
   for (const next of others) {
     const renaming = renamingFor(named, next);
     if (!renaming) return undefined;
-    [text, named] = [withRenamedInterfaces(text, renaming), renamedRecord([text], renaming)];
+    [text, named] = [withRenamedInterfaces(text, renaming), interfacesAfterRenaming([text], renaming)];
   }
   return text;
 }

@@ -1,10 +1,10 @@
 import { test } from 'tap';
-import { dnsInterfacesOf, routesIn, withVirtualAddresses } from '../../../../lib/services/dns/addresses';
+import { dnsInterfacesOf, parseIpRoutes, withVirtualAddresses } from '../../../../lib/services/dns/addresses';
 
 const virtual = ['10.0.0.100', '10.1.0.100'].map((ip) => ({ ip, prefix: 24 }));
 const onLink = (net: string) => ({ dst: `${net}.0/24`, prefsrc: `${net}.1` });
 const routes = (...further: object[]) =>
-  routesIn(JSON.stringify([...further, ...['10.0.0', '10.1.0', '10.2.0'].map(onLink)]));
+  parseIpRoutes(JSON.stringify([...further, ...['10.0.0', '10.1.0', '10.2.0'].map(onLink)]));
 const sources = (ip: string) => `notify-source ${ip}; transfer-source ${ip}; query-source address ${ip};`;
 const server = (network: string, ip: string) => `server ${network} { ${sources(ip)} }; /* xcatha */\n`;
 const both = server('10.0.0.0/24', '10.0.0.100') + server('10.1.0.0/24', '10.1.0.100');

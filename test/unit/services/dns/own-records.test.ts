@@ -1,12 +1,19 @@
 import { test } from 'tap';
 import { Deadline } from '../../../../lib/ocf/deadline';
-import { recordsIn, renameUpdates, serverUpdates, updateOwnRecords } from '../../../../lib/services/dns/own-records';
+import {
+  recordsIn,
+  renameServerUpdates,
+  replaceServerUpdates,
+  updateOwnRecords,
+} from '../../../../lib/services/dns/own-records';
 import { unknownSite } from '../../../../lib/xcat/client';
 import { machine, type Program } from '../../agents/machine';
 
 function commands(soa: string, servers: readonly string[]): readonly string[] {
   const answer = [`XL.test.\t86400\tIN\tSOA\t${soa} 7 1 2 3 4`, ...servers.map((name) => `xl.test. 60 IN NS ${name}`)];
-  return serverUpdates('xl.test.', recordsIn(answer.join('\n')), 'xcatmn.xl.test.', ['mn1', 'mn2'])[0]?.commands ?? [];
+  return (
+    replaceServerUpdates('xl.test.', recordsIn(answer.join('\n')), 'xcatmn.xl.test.', ['mn1', 'mn2'])[0]?.commands ?? []
+  );
 }
 
 test('this node replaces the host that ran makedns in the SOA and NS records, and a secondary is kept', async (t) => {
@@ -67,7 +74,7 @@ test('a zone that already names this node, in any domain, needs no update', asyn
 test('a new name replaces the old one in the SOA and NS records, whichever still has it', async (t) => {
   const renamed = (soa: string, server: string) => {
     const records = recordsIn(`xl.test. 60 IN SOA ${soa} 7 1 2 3 4\nxl.test. 60 IN NS ${server}`);
-    return renameUpdates('xl.test.', records, 'xcatmn', 'head.xl.test.').flatMap((update) => update.commands);
+    return renameServerUpdates('xl.test.', records, 'xcatmn', 'head.xl.test.').flatMap((update) => update.commands);
   };
   t.same(renamed('xcatmn.xl.test. root.xcatmn.xl.test.', 'head.xl.test.'), [
     'update add xl.test. 86400 SOA head.xl.test. root.head.xl.test. 8 1 2 3 4',
@@ -78,5 +85,5 @@ test('a new name replaces the old one in the SOA and NS records, whichever still
     'update delete xl.test. NS xcatmn.xl.test.',
   ]);
   t.same(renamed('ns.xl.test. root.ns.xl.test.', 'xcatmn2.xl.test.'), []);
-  t.same(renameUpdates('xl.test.', [], 'xcatmn', 'head.xl.test.'), []);
+  t.same(renameServerUpdates('xl.test.', [], 'xcatmn', 'head.xl.test.'), []);
 });

@@ -4,7 +4,7 @@ import { test } from 'tap';
 import { exitReasons } from '../../../../lib/ocf/exit-reasons';
 import {
   diagnoseService,
-  longestRestart,
+  maxRestartSeconds,
   outcomeOf,
   problemOf,
   resourceDiagnoses,
@@ -45,7 +45,7 @@ function anyService(): ServiceFacts {
       problem(...atWork, ...settings, ...standstills, 'storage-error', 'wrong-data'),
     ),
     databaseWait: rarely(problem('xcatd-waits', 'db-locked')),
-    restartSeconds: pick(undefined, pick(0, longestRestart - 1, longestRestart, 86_400)),
+    restartSeconds: pick(undefined, pick(0, maxRestartSeconds - 1, maxRestartSeconds, 86_400)),
     sharedFault: rarely(problem(...shared)),
     wasStopped: rarely(true),
     remembered: rarely(problem(...shared, 'service-stopped')),

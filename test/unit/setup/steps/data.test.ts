@@ -5,7 +5,7 @@ import { type Test, test } from 'tap';
 import { setSelfCommand } from '../../../../lib/host/programs/self';
 import { startUnit } from '../../../../lib/host/programs/units';
 import { Deadline } from '../../../../lib/ocf/deadline';
-import { data, preCopyData } from '../../../../lib/setup/steps/data';
+import { copyDataStep, preCopyDataStep } from '../../../../lib/setup/steps/data';
 import { machine } from '../../agents/machine';
 import { compiledProgram } from '../../support';
 import { sampleContext } from '../samples';
@@ -17,7 +17,7 @@ async function manifestSurvivesUndo(t: Test, owner: object): Promise<boolean> {
   setSelfCommand(compiledProgram);
   const directory = join(top, 'shared');
   outputJsonSync(join(directory, '.xcatha', 'owner.json'), { boot: 'b', claim: 'c', ...owner });
-  await data.undo?.({
+  await copyDataStep.undo?.({
     memo: { directory, node: 'mn1', running: [], moved: [] },
     progress: () => {},
     warn: () => {},
@@ -40,7 +40,7 @@ test('a joining node is refused at once if one of its paths cannot be attached',
   const manifest = { layout: 1, set: 'set-1', database: 'sqlite', xcatVersion: '2.17.0', paths: [] } as const;
   const found = (name: string) => {
     const attachments = [{ path: join(top, name), source: '/shared/install' }];
-    return data.check(
+    return copyDataStep.check(
       sampleContext(join(top, 'journal.json'), { mode: 'join', registeredAttach: 'bind', manifest, attachments }),
     );
   };
@@ -56,9 +56,12 @@ test('an xcatd that runs on the local data blocks a resumed set-up, but not a re
   await startUnit('xcatd', Deadline.in(60_000));
   const context = sampleContext('/var/lib/xcatha/journal.json');
   await context.journal.finish('data');
-  t.match(await data.check(context), { state: 'impossible', problems: [{ evidence: /xCAT has been started on mn1/ }] });
+  t.match(await copyDataStep.check(context), {
+    state: 'impossible',
+    problems: [{ evidence: /xCAT has been started on mn1/ }],
+  });
   const restore = { path: '/backups/one', shares: [], kept: [], records: [] };
-  t.match(await data.check({ ...context, options: { ...context.options, restore } }), { state: 'done' });
+  t.match(await copyDataStep.check({ ...context, options: { ...context.options, restore } }), { state: 'done' });
 });
 
 test('a resumed run of release e528c78 makes the preliminary copy, unless its data is already being moved into place', async (t) => {
@@ -68,10 +71,10 @@ test('a resumed run of release e528c78 makes the preliminary copy, unless its da
   const context = sampleContext(join(top, 'journal.json'), { directory, attachments });
   const memo = { directory, node: 'mn1', running: ['xcatd'], moved: [] };
   await context.journal.note('data', memo);
-  t.match(await preCopyData.check(context), {
+  t.match(await preCopyDataStep.check(context), {
     state: 'todo',
     plan: [/^copy .* in 2 files .* while all services run$/, /xcatd is down for about 30 s .* DNS, .* about 15 s$/],
   });
   await context.journal.note('data', { ...memo, moved: [path] });
-  t.match(await preCopyData.check(context), { state: 'done' });
+  t.match(await preCopyDataStep.check(context), { state: 'done' });
 });

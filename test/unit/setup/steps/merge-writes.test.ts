@@ -4,7 +4,7 @@ import { type Test, test } from 'tap';
 import { reportUnmergedFiles } from '../../../../lib/daemons/unmerged-files';
 import { fileTreeAt } from '../../../../lib/host/storage/local-tree';
 import { Journal } from '../../../../lib/journal/journal';
-import { preCopyBack } from '../../../../lib/setup/steps/copy-back';
+import { preCopyBackStep } from '../../../../lib/setup/steps/copy-back';
 import {
   mergedPaths,
   mergeLocalWrites,
@@ -244,6 +244,6 @@ test('a removal does not merge local changes that were made before it began', as
     ['cluster/state/colocated', 'registeredUnits', []],
   ] as const)
     t.intercept(require(`../../../../lib/${module}`), name, { value: () => result });
-  await preCopyBack.run({ ...io, context: { ...context, manifest: { paths: [path] } } } as never);
+  await preCopyBackStep.run({ ...io, context: { ...context, manifest: { paths: [path] } } } as never);
   t.equal(await localChangesText(attachment), undefined);
 });

@@ -3,7 +3,7 @@ import { type Test, test } from 'tap';
 import { Journal } from '../../../../lib/journal/journal';
 import type { RemovalContext } from '../../../../lib/runner/step';
 import { removalPlan } from '../../../../lib/setup/plan';
-import { originalUnitStates, restoreUnits } from '../../../../lib/setup/steps/services';
+import { originalUnitStates, restoreUnitsStep } from '../../../../lib/setup/steps/services';
 import { machine } from '../../agents/machine';
 
 /** The set-up's memo for a node that ran xCAT standalone, with named stopped. */
@@ -75,8 +75,8 @@ async function restored(t: Test, before: string, where: 'first' | 'second' | 'ke
   };
   const journal = { pastMemo: (id: string) => memos[id], pastMemos: () => [] };
   const context = { journal, takesData: where === 'keeper', set: 'set-1', database: 'sqlite' };
-  const { warnings } = await restoreUnits.check(context);
-  await restoreUnits.run({ context, warn: t.fail });
+  const { warnings } = await restoreUnitsStep.check(context);
+  await restoreUnitsStep.run({ context, warn: t.fail });
   const isEnabled = node.systemd.systemctl(['is-enabled', before], '') === 'enabled';
   return { running: node.systemd.running(), isEnabled, warnings, rotation: node.files()[rotationFile] };
 }

@@ -16,7 +16,7 @@ import {
   collectUndoData,
   findBootFiles,
   replaceServersInFiles,
-  restoreInFiles,
+  restoreBootFiles,
 } from '../../../../lib/xcat/references/boot-files';
 import { addressing, secondVip, vip } from './samples';
 
@@ -94,7 +94,7 @@ test('an undo restores the servers, and never the former state of a node', async
   const words = collectUndoData(files, exchange);
   await replaceServersInFiles(files, exchange, work);
   writeFileSync(path('tftp/petitboot/cn2'), '#boot\n');
-  for (const _attempt of [1, 2]) await restoreInFiles(words, work);
+  for (const _attempt of [1, 2]) await restoreBootFiles(words, work);
   t.equal(text('tftp/pxelinux.cfg/cn1'), pxe);
   t.equal(text('tftp/0A58000C'), '#boot\n');
 });

@@ -2,7 +2,7 @@ import { test } from 'tap';
 import { readAddressing } from '../../../../lib/inspection/facts/host-addresses';
 import { Deadline } from '../../../../lib/ocf/deadline';
 import { singleHostAddressing } from '../../../../lib/xcat/references/addressing';
-import { corrections } from '../../../../lib/xcat/references/corrections';
+import { attributeFixes } from '../../../../lib/xcat/references/corrections';
 import { withChanges } from '../../../../lib/xcat/references/rows';
 import { machine } from '../../agents/machine';
 import { addressing, pair, secondVip, vip } from './samples';
@@ -13,8 +13,8 @@ function corrected(servers: Record<string, string>, groups: Record<string, strin
     nodehm: Object.entries(servers).map(([node, conserver]) => ({ node, conserver })),
     nodelist: Object.entries(groups).map(([node, list]) => ({ node, groups: list })),
   };
-  const found = corrections(tables, by);
-  return [...found, ...corrections(withChanges(tables, found), by)]
+  const found = attributeFixes(tables, by);
+  return [...found, ...attributeFixes(withChanges(tables, found), by)]
     .filter(({ table }) => table === 'nodehm')
     .map(({ object, wanted }) => `${object}=${wanted}`)
     .sort();

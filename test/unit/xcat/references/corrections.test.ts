@@ -1,7 +1,7 @@
 import { test } from 'tap';
 import { pairAddressing, singleHostAddressing } from '../../../../lib/xcat/references/addressing';
 import { changeLines } from '../../../../lib/xcat/references/change';
-import { corrections, manualFixLines } from '../../../../lib/xcat/references/corrections';
+import { attributeFixes, manualFixLines } from '../../../../lib/xcat/references/corrections';
 import { type TableRows, withChanges } from '../../../../lib/xcat/references/rows';
 import { addressing, pair, secondVip, vip } from './samples';
 
@@ -15,8 +15,8 @@ const all = { node: 'all', xcatmaster: vip };
 /** The corrections for an otherwise correct site. After they are applied, no further ones may be needed. */
 function corrected(changes: TableRows, by = addressing): string[] {
   const tables = { site, networks, noderes: [all], ...changes };
-  const found = corrections(tables, by);
-  const again = corrections(withChanges(tables, found), by);
+  const found = attributeFixes(tables, by);
+  const again = attributeFixes(withChanges(tables, found), by);
   return [...found, ...again].map(
     ({ table, object, attribute, wanted }) => `${table} ${object} ${attribute}=${wanted}`,
   );
@@ -158,7 +158,7 @@ test('a removal reverses the corrections, and adds no xcatmaster', async (t) => 
 test('the plan for 10,000 nodes is short, and shows no password', async (t) => {
   const nodehm = Array.from({ length: 10_000 }, (_item, index) => ({ node: `n${index}`, conserver: 'mn1' }));
   const linuximage = [{ imagename: 'img', pkgdir: 'http://user:Secret@mn1/os' }];
-  const lines = changeLines(corrections({ site, networks, noderes: [all], nodehm, linuximage }, addressing));
+  const lines = changeLines(attributeFixes({ site, networks, noderes: [all], nodehm, linuximage }, addressing));
   t.same(lines.slice(4), [
     'chtab node=n4 nodehm.conserver= (old value: mn1)',
     'and nodehm.conserver in 9995 more rows: n[5-9999]',

@@ -1,6 +1,6 @@
 import { test } from 'tap';
-import { nodeCommands } from '../../../../lib/readdressing/tables';
-import { corrections } from '../../../../lib/xcat/references/corrections';
+import { nodeUpdateCommands } from '../../../../lib/readdressing/tables';
+import { attributeFixes } from '../../../../lib/xcat/references/corrections';
 import { type TableRows, withChanges } from '../../../../lib/xcat/references/rows';
 import { networksBypassingServiceNodes, serviceNodeRange } from '../../../../lib/xcat/references/service-nodes';
 import { addressing, secondVip, vip } from './samples';
@@ -29,7 +29,7 @@ function site(tftpserver: string, changes: TableRows = {}): TableRows {
 }
 
 function tftpServersAfterSetup(tables: TableRows) {
-  return withChanges(tables, corrections(tables, addressing)).networks?.map(({ tftpserver }) => tftpserver);
+  return withChanges(tables, attributeFixes(tables, addressing)).networks?.map(({ tftpserver }) => tftpserver);
 }
 
 test('tftpserver is kept where service nodes serve, unless it names a host of the pair', async (t) => {
@@ -69,10 +69,10 @@ test('a virtual address as tftpserver is reported only if it takes nodes away fr
 
 test('after a new address, the commands reconnect the service nodes before they reach the other nodes', async (t) => {
   const tables = site(keyword);
-  const commands = nodeCommands({
+  const commands = nodeUpdateCommands({
     addressing,
     tables,
-    changes: corrections(tables, addressing),
+    changes: attributeFixes(tables, addressing),
     files: [],
     shared: ['/install'],
   });
