@@ -93,7 +93,7 @@ function setupNames(): string[] {
   const finding = { state: 'todo', plan: ['a change'] } as const;
   const inventory = { nodes: 1, rows: {}, places: [], changed: '2026-01-01T00:00:00Z' };
   const context = sampleContext('/nonexistent/journal.json', { inventory });
-  const prepared = { context, checked: setupPlan.map((step) => ({ step, finding })), warnings: [] };
+  const prepared = { context, checked: setupPlan.map((step) => ({ step, finding })), warnings: [], notes: [] };
   const reporter = new JsonReporter(['data'], () => {});
   reporter.begin(1, 1, 'a step');
   reporter.end('passed', '');

@@ -1,4 +1,4 @@
-import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { type Test, test } from 'tap';
 import { configuredExports } from '../../../../lib/host/exports';
 import { nfsSetting } from '../../../../lib/host/nfs/settings';
@@ -22,6 +22,7 @@ const exported = () => configuredExports().map(({ path, client }) => `${path} ${
 
 function node(t: Test, files: Readonly<Record<string, string>>): SavedState {
   machine(t, { files });
+  mkdirSync('/shared', { recursive: true });
   share(places);
   return savedStateIn('/shared', Deadline.in(60_000));
 }
