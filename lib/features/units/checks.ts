@@ -79,7 +79,8 @@ function localFinding({ name, installed, enabled, running }: LocalUnit, isActive
     );
   if (enabled || (running && !isActiveNode)) {
     const how = enabled ? 'is enabled at boot' : 'runs outside of the cluster';
-    return problem(`${name} ${how}`, "it would work on this node's local data: run xcatha-setup here again");
+    const effect = "it would work on this node's local data";
+    return problem({ evidence: `${name} ${how}`, effect }, 'run xcatha-setup here again');
   }
   return ok(name);
 }
@@ -88,10 +89,9 @@ function starterFindings(starters: UnitActivators, isActiveNode: boolean): Findi
   const { name, links, isEnabledScript, sockets, activeTriggers } = starters;
   const triggers = [...new Set([...sockets, ...(isActiveNode ? [] : activeTriggers)])];
   const causes = [...triggers, ...links.map(({ path }) => path), ...(isEnabledScript ? ['its runlevel links'] : [])];
-  const repairable = problem(
-    `${name} can be started outside the cluster by ${listText(causes)}`,
-    'it could run on the passive node, or fail to stop and get a node fenced: run xcatha-setup here again',
-  );
+  const evidence = `${name} can be started outside the cluster by ${listText(causes)}`;
+  const effect = 'it could run on the passive node, or fail to stop and get a node fenced';
+  const repairable = problem({ evidence, effect }, 'run xcatha-setup here again');
   return [...(causes.length > 0 ? [repairable] : []), ...activatorFindings(starters)];
 }
 
@@ -101,8 +101,6 @@ function constraintFinding(cib: Cib, { id }: UnitState): Finding | undefined {
     ...missingConstraints(cib, id, vip.name).filter((bond) => bond === 'no colocation'),
   ];
   if (missing.length === 0) return undefined;
-  return problem(
-    `${missing.join(' and ')} of ${id} and ${groupId}`,
-    'it may run without its data: run xcatha-setup again',
-  );
+  const evidence = `${missing.join(' and ')} of ${id} and ${groupId}`;
+  return problem({ evidence, effect: 'it may run without its data' }, 'run xcatha-setup again');
 }

@@ -48,8 +48,8 @@ export const clusterChecks: readonly Check[] = [
     const missing = units.flatMap(({ unit, enabled }) => (enabled ? [] : [unit]));
     if (missing.length === 0) return ok(`enabled: ${units.map(({ unit }) => unit).join(', ')}`);
     return warning(
-      `not enabled: ${listText(missing)}`,
-      remedy`a fenced node would not rejoin the cluster; unless that is intended, run ${{ command: `systemctl enable ${missing.join(' ')}` }}`,
+      { evidence: `not enabled: ${listText(missing)}`, effect: 'a fenced node would not rejoin the cluster' },
+      remedy`unless that is intended, run ${{ command: `systemctl enable ${missing.join(' ')}` }}`,
     );
   }),
   check('cluster-node-names', 'each node has a name in corosync.conf', (facts) => {
@@ -114,10 +114,9 @@ export function nodeNamesFinding(corosync: string): Finding | undefined {
 export function quorumDeviceFinding(units: readonly { unit: string; running: boolean }[]): Finding | undefined {
   const dead = units.find(({ unit, running }) => unit !== 'pacemaker' && !running)?.unit;
   if (dead === undefined) return undefined;
-  return problem(
-    `${dead} does not run, so the quorum device has no vote`,
-    remedy`without it, losing a node may lose quorum: ${{ command: `systemctl start ${dead}` }}`,
-  );
+  const evidence = `${dead} does not run, so the quorum device has no vote`;
+  const effect = 'without it, losing a node may lose quorum';
+  return problem({ evidence, effect }, { command: `systemctl start ${dead}` });
 }
 
 /** The resource types that run each database: systemd unit names and standard resource agents. */

@@ -40,8 +40,8 @@ export const fencingChecks: readonly Check[] = [
   check('fencing-enabled', 'fencing is turned on', (facts) => {
     const { cib } = clusterOrSkip(facts);
     const { enabled, offBy } = fencingState(cib);
-    if (!enabled) return problem(`${offBy}=false`, remedy`${risk}: ${{ setProperty: { name: offBy, value: 'true' } }}`);
-    return startupFencingFinding(cib) ?? ok(`${offBy} is not false`);
+    if (enabled) return startupFencingFinding(cib) ?? ok(`${offBy} is not false`);
+    return problem({ evidence: `${offBy}=false`, effect: risk }, { setProperty: { name: offBy, value: 'true' } });
   }),
   check('fencing-devices', 'each node has a fencing device', (facts) => {
     const { clusterNodes } = clusterOrSkip(facts);
@@ -50,15 +50,15 @@ export const fencingChecks: readonly Check[] = [
     const gaps = clusterNodes.flatMap((node) => fencingGap(fencing, node, facts.corosync ?? '') ?? []);
     if (!fencing.devices.some(({ kind, isEnabled }) => isEnabled && kind !== 'arbiter')) {
       return problem(
-        'the cluster has no fencing device',
-        remedy`${risk}: configure one for each node: ${{ createDevice: 'any' }}`,
+        { evidence: 'the cluster has no fencing device', effect: risk },
+        remedy`configure one for each node: ${{ createDevice: 'any' }}`,
       );
     }
     return mergeFindings(
       ok(devices.join(', ') || 'each node has a watchdog for self-fencing (diskless SBD)'),
       powerLossNote(fencing, clusterNodes),
       ...gaps.map((gap) =>
-        problem(gap.evidence, remedy`a takeover from that node is blocked or unsafe: ${gap.remedy}`),
+        problem({ evidence: gap.evidence, effect: 'a takeover from that node is blocked or unsafe' }, gap.remedy),
       ),
       ...(gaps.length > 0 ? [] : obstaclesOfCheck('fencing-devices', facts)),
     );
@@ -70,18 +70,17 @@ export const fencingChecks: readonly Check[] = [
     const unused = nodes.flatMap((node) =>
       unusedDevices(fencing, node).map((device) =>
         warning(
-          `${device.id} is in no fencing level of ${node}`,
-          remedy`Pacemaker never uses it: ${levelAdvice(fencing, node, device)}`,
+          { evidence: `${device.id} is in no fencing level of ${node}`, effect: 'Pacemaker never uses it' },
+          levelAdvice(fencing, node, device),
         ),
       ),
     );
     const skipped = nodes.flatMap((node) =>
-      skippedLevels(fencing, node).map(({ level, arbiter }) =>
-        warning(
-          `level ${level.index} of ${node} is never tried, since ${arbiter} has run in an earlier level`,
-          'Pacemaker runs a device once in each fencing: run xcatha-setup again, which gives each level its own arbiter',
-        ),
-      ),
+      skippedLevels(fencing, node).map(({ level, arbiter }) => {
+        const evidence = `level ${level.index} of ${node} is never tried, since ${arbiter} has run in an earlier level`;
+        const effect = 'Pacemaker runs a device once in each fencing';
+        return warning({ evidence, effect }, 'run xcatha-setup again, which gives each level its own arbiter');
+      }),
     );
     return mergeFindings(
       ok(listText(nodes.map((node) => orderText(fencing, node)))),
@@ -121,10 +120,9 @@ export const fencingChecks: readonly Check[] = [
       return staleAddressFinding(fencing, facts) ?? headStartFinding(fencing);
     const { ip } = settingsOrSkip(facts);
     const commands = arbiterCommands(fencing, cluster.clusterNodes, { ip, ...pingParameter(cluster.cib) });
-    return warning(
-      'when the two nodes lose contact, each may fence the other at once',
-      remedy`an active node that has lost its network may fence the healthy node: ${commands}`,
-    );
+    const evidence = 'when the two nodes lose contact, each may fence the other at once';
+    const effect = 'an active node that has lost its network may fence the healthy node';
+    return warning({ evidence, effect }, commands);
   }),
   check('fencing-failures', 'no fencing device and no fencing action has failed', (facts) => {
     const cluster = clusterOrSkip(facts);
@@ -164,8 +162,8 @@ function actingDevices({ devices }: Fencing): Device[] {
 function parameterFinding(fencing: Fencing, device: Device): Finding | undefined {
   const { id, params, defersPowerOn } = device;
   const missing = pairsText(missingParameters(fencing, device));
-  if (missing)
-    return warning(`${id} lacks ${missing}`, 'it is asked for "off" instead of "reboot": run xcatha-setup again');
+  const effect = 'it is asked for "off" instead of "reboot"';
+  if (missing) return warning({ evidence: `${id} lacks ${missing}`, effect }, 'run xcatha-setup again');
   if (params.pcmk_on_action !== noPowerOnParams.pcmk_on_action || defersPowerOn || params.pcmk_reboot_action === 'off')
     return undefined;
   const removal = { command: `crm_resource --resource ${id} --delete-parameter pcmk_on_action` };
@@ -212,10 +210,9 @@ function staleAddressFinding({ devices }: Fencing, { settings }: Facts): Finding
   const commands = stale.map(({ id }) => ({
     command: `crm_resource --resource ${id} --set-parameter ip --parameter-value ${settings.ip}`,
   }));
-  return problem(
-    `${listText(stale.map(({ id, params }) => `${id} has ip=${params.ip}`))}, but the virtual address is ${settings.ip}`,
-    remedy`when the two nodes lose contact, both fence at once: ${commands}`,
-  );
+  const configured = listText(stale.map(({ id, params }) => `${id} has ip=${params.ip}`));
+  const evidence = `${configured}, but the virtual address is ${settings.ip}`;
+  return problem({ evidence, effect: 'when the two nodes lose contact, both fence at once' }, commands);
 }
 
 function headStartFinding(fencing: Fencing): Finding {
@@ -227,13 +224,14 @@ function headStartFinding(fencing: Fencing): Finding {
   if (missing.tie_delay !== undefined) {
     const delay = secondsText(longestDelayMs(fencing));
     const evidence = `fencing is delayed by up to ${delay}, which uses up the management node's head start (tie_delay)`;
-    return warning(evidence, `the passive node may fence the management node: remove the delay, or ${advice}`);
+    return warning(
+      { evidence, effect: 'the passive node may fence the management node' },
+      `remove the delay, or ${advice}`,
+    );
   }
   if (missing.pcmk_off_timeout !== undefined) {
-    return warning(
-      `${arbiterId} times out before its tie_delay is over`,
-      `a node that has to wait can never fence: ${advice}`,
-    );
+    const evidence = `${arbiterId} times out before its tie_delay is over`;
+    return warning({ evidence, effect: 'a node that has to wait can never fence' }, advice);
   }
   return ok(`${fencing.devices.find(({ kind }) => kind === 'arbiter')?.id} is asked first`);
 }

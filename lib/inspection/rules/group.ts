@@ -51,29 +51,26 @@ export const groupChecks: readonly Check[] = [
     const own = membersOf(registeredCluster(facts).cib).filter((id) => resourceNames.includes(id));
     if (own.join() === expected.join()) return ok(own.join(', '));
     const evidence = `${own.join(', ') || 'none of them'}, expected ${expected.join(', ')}`;
-    return problem(evidence, remedy`each depends on those before it: ${{ edit: groupId }}`);
+    return problem({ evidence, effect: 'each depends on those before it' }, { edit: groupId });
   }),
   check('group-network', 'DNS and DHCP are a separate resource, colocated with the data', (facts) => {
     const { cib } = registeredCluster(facts);
     const again = 'run xcatha-setup again, on any node: it fixes this without an outage';
     if (!findResource(cib, network.name)) {
       const evidence = `${services.name} runs them, as in earlier releases of xcatha`;
-      return warning(evidence, `they wait for the database and xcatd, and are restarted with them: ${again}`);
+      return warning({ evidence, effect: 'they wait for the database and xcatd, and are restarted with them' }, again);
     }
     const missing = missingConstraints(cib, network.name, shareddata.name);
     if (missing.length > 0) {
-      return problem(
-        `${missing.join(' and ')} of ${network.name} and ${shareddata.name}`,
-        `it may run on a node without the data: ${again}`,
-      );
+      const evidence = `${missing.join(' and ')} of ${network.name} and ${shareddata.name}`;
+      return problem({ evidence, effect: 'it may run on a node without the data' }, again);
     }
     const shared = servicesOfBoth(cib);
     if (shared.length === 0) return ok(`${network.name}, after and with ${shareddata.name}`);
     const { except = '' } = services.preset;
-    return problem(
-      `${services.name} and ${network.name} both run ${listText(shared)}`,
-      remedy`stopping one makes the other fail: ${{ setParameter: { resource: services.name, name: 'except', value: except } }}`,
-    );
+    const evidence = `${services.name} and ${network.name} both run ${listText(shared)}`;
+    const setParameter = { resource: services.name, name: 'except', value: except };
+    return problem({ evidence, effect: 'stopping one makes the other fail' }, { setParameter });
   }),
   check('group-parameters', 'the resources agree on the database', (facts) => {
     const given = registeredParameters(registeredCluster(facts).cib) ?? {};
@@ -87,10 +84,9 @@ export const groupChecks: readonly Check[] = [
   check('group-timeouts', 'timeouts and monitors are as the agents recommend', (facts) => {
     const problems = operationProblems(registeredCluster(facts).cib);
     if (!problems[0]) return ok('timeouts and monitors as advised');
-    return warning(
-      problems.map(({ resource, fault }) => `${resource} ${fault}`).join('; '),
-      remedy`an action that times out has failed, and a failed stop fences the node: ${{ edit: problems[0].resource }}`,
-    );
+    const evidence = problems.map(({ resource, fault }) => `${resource} ${fault}`).join('; ');
+    const effect = 'an action that times out has failed, and a failed stop fences the node';
+    return warning({ evidence, effect }, { edit: problems[0].resource });
   }),
   check('group-storage', 'the group follows the resource that mounts its directory', (facts) => {
     const { cib } = registeredCluster(facts);
@@ -103,10 +99,9 @@ export const groupChecks: readonly Check[] = [
     if (mounted.some((ids) => ids.includes(groupId))) return ok('the resource is in the group');
     const missing = missingConstraints(cib, groupId);
     if (missing.length === 0) return ok(`after and with ${findMandatoryOrder(cib, groupId)?.attributes.first}`);
-    return problem(
-      `${missing.join(' and ')} of ${groupId} and ${told ?? mounted[0]?.[0]}`,
-      `the group may start on a node without the data: run xcatha-setup again with --after ${told ?? mounted[0]?.[0]}`,
-    );
+    const evidence = `${missing.join(' and ')} of ${groupId} and ${told ?? mounted[0]?.[0]}`;
+    const effect = 'the group may start on a node without the data';
+    return problem({ evidence, effect }, `run xcatha-setup again with --after ${told ?? mounted[0]?.[0]}`);
   }),
   deviceCheck,
   check('group-nodes', 'the group may run on the nodes that are set up, at least two, and on no other', (facts) => {
@@ -120,8 +115,11 @@ export const groupChecks: readonly Check[] = [
       left.length < 2 && strange.length + banned.length === 0 ? singleNodeWarning(left) : ok(listText(left)),
       strange.length > 0 &&
         problem(
-          `may run on ${listText(strange)}, where xcatha-setup has not run`,
-          'xcatd would start on the local database there: run xcatha-setup there, or keep the group off with --nodes',
+          {
+            evidence: `may run on ${listText(strange)}, where xcatha-setup has not run`,
+            effect: 'xcatd would start on the local database there',
+          },
+          'run xcatha-setup there, or keep the group off with --nodes',
         ),
       banned.length > 0 && bannedNodesFinding(facts),
     );
@@ -130,12 +128,12 @@ export const groupChecks: readonly Check[] = [
     const left = movesInEffect(registeredCluster(facts).cib);
     if (left.length === 0) return ok('no such constraint');
     const ids = left.map(({ id }) => id).join(', ');
-    const effect = left.some(({ way }) => way === 'to')
+    const outcome = left.some(({ way }) => way === 'to')
       ? 'moves back to that node as soon as it can, a second outage after each failure there'
       : 'cannot fail over to that node';
     const clear = [...new Set(left.map(({ resource }) => resource))].map((id) => ({ clear: id }));
-    const advice = remedy`left by a move or a ban; until it is cleared the management node ${effect}: ${clear}`;
-    return warning(ids, advice);
+    const effect = `left by a move or a ban; until it is cleared the management node ${outcome}`;
+    return warning({ evidence: ids, effect }, clear);
   }),
 ];
 
@@ -156,10 +154,9 @@ export function bannedNodesFinding(facts: Facts): Finding {
   const own = banned.filter(({ id }) => id.startsWith(locationPrefix)).map(({ node }) => node);
   const remove = remedy`unless it is intended, ${{ deleteConstraint: banned.map(({ id }) => id).join(' ') }}`;
   const repair = own.length > 0 ? `run xcatha-setup on ${listText(own)} again` : remove;
-  return (left.length > 1 ? warning : problem)(
-    `kept off: ${banned.map(({ id, node }) => `${node} by ${id}`).join(', ')}`,
-    remedy`the management node cannot fail over there: ${repair}`,
-  );
+  const evidence = `kept off: ${banned.map(({ id, node }) => `${node} by ${id}`).join(', ')}`;
+  const effect = 'the management node cannot fail over there';
+  return (left.length > 1 ? warning : problem)({ evidence, effect }, repair);
 }
 
 /** The services that both resources of the agent xcat-services are told to run. */

@@ -74,16 +74,13 @@ export const hostChecks: readonly Check[] = [
     const places = valueOrSkip(room);
     const text = ({ path, freeBytes }: (typeof places)[number]) => `${path} has ${bytesText(freeBytes)} free`;
     const readOnly = places.filter(({ isReadOnly }) => isReadOnly).map(({ path }) => path);
+    const effect = 'the management node could not start here';
     if (readOnly.length > 0)
-      return problem(
-        `mounted read-only: ${readOnly.join(', ')}`,
-        'the management node could not start here: dmesg says why',
-      );
+      return problem({ evidence: `mounted read-only: ${readOnly.join(', ')}`, effect }, 'dmesg says why');
     const run = places.find(({ path, freeBytes }) => path === '/run' && freeBytes < runBytes);
     if (run) {
-      const need = bytesText(runBytes);
-      const advice = remedy`the management node could not start here, systemd needs ${need}; see what fills it: ${{ command: 'du -x /run' }}`;
-      return problem(text(run), advice);
+      const seen = { evidence: text(run), effect: `${effect}, systemd needs ${bytesText(runBytes)}` };
+      return problem(seen, remedy`see what fills it: ${{ command: 'du -x /run' }}`);
     }
     const low = places.flatMap((place) => {
       const { path, freeBytes, freeInodes = lowInodes } = place;

@@ -19,12 +19,13 @@ export const serviceChecks: readonly Check[] = [
     // node rejoins the cluster.
     const rejoins = () => valueIfKnown(facts.clusterUnits)?.some((one) => one.unit === 'pacemaker' && one.enabled);
     const enabled = units.filter((one) => one.enabled && !(one.isMaintained && rejoins())).map(({ unit }) => unit);
+    const effect = 'an upgrade often enables them; they would run outside the cluster';
     return mergeFindings(
       enabled.length === 0
         ? ok(units.map(({ unit }) => unit).join(', '))
         : problem(
-            `enabled at boot: ${listText(enabled)}`,
-            remedy`an upgrade often enables them; they would run outside the cluster: ${{ command: `systemctl disable ${enabled.join(' ')}` }}`,
+            { evidence: `enabled at boot: ${listText(enabled)}`, effect },
+            { command: `systemctl disable ${enabled.join(' ')}` },
           ),
       ...valueOrSkip(facts.starters).managed.flatMap(managedActivatorFindings),
     );
@@ -34,10 +35,9 @@ export const serviceChecks: readonly Check[] = [
       const units = valueOrSkip(facts.units);
       const running = units.filter((unit) => unit.running).map(({ unit }) => unit);
       if (running.length === 0) return ok(`stopped: ${units.map(({ unit }) => unit).join(', ')}`);
-      return problem(
-        `run outside of the cluster: ${listText(running)}`,
-        remedy`xcatd uses the local database here, and DHCP and DNS give wrong answers: ${{ command: `systemctl stop ${running.join(' ')}` }}`,
-      );
+      const evidence = `run outside of the cluster: ${listText(running)}`;
+      const effect = 'xcatd uses the local database here, and DHCP and DNS give wrong answers';
+      return problem({ evidence, effect }, { command: `systemctl stop ${running.join(' ')}` });
     }
     const services = valueOrSkip(facts.services);
     if (services.length === 0) throw new NotApplicable('the agent xcat-services has not started any service yet');
@@ -162,8 +162,7 @@ export function otherBindUnitFinding(units: readonly string[]): Finding | undefi
 /** `without`: the exported paths that have no fsid; `type`: their file system, which may have a UUID that serves instead. */
 export function exportsFinding(without: readonly string[], type: string): Finding | undefined {
   if (without.length === 0 || /^(ext[34]|xfs)$/.test(type)) return undefined;
-  return warning(
-    `no fsid= in /etc/exports or /etc/exports.d: ${without.join(', ')}`,
-    'clients would lose their mounts at a failover: give each path the same fsid= on both nodes',
-  );
+  const evidence = `no fsid= in /etc/exports or /etc/exports.d: ${without.join(', ')}`;
+  const effect = 'clients would lose their mounts at a failover';
+  return warning({ evidence, effect }, 'give each path the same fsid= on both nodes');
 }
