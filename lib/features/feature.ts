@@ -93,7 +93,7 @@ export function valueProblems(option: string, text: string, problem: string | un
  */
 export interface RetirableOption {
   readonly option: keyof RetiredItems;
-  /** The path, name or address in a value of the option, as `Retired` has it. */
+  /** The path, name or address in a value of the option, as `RetiredItems` has it. */
   nameOf(text: string): string;
   /** Replaces aliases among the names that the administrator has given. */
   resolve?(names: readonly string[], deadline: Deadline): Promise<string[]>;

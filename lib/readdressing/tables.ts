@@ -76,7 +76,7 @@ export async function correctReferences(find: () => Promise<StaleReferences>, wo
   }
 }
 
-/** Like `correct`, for a running pair: notes each attempt for `undoCorrections`, and updates the consoles. */
+/** Like `correctReferences`, for a running pair: notes each attempt for `undoCorrections`, and updates the consoles. */
 export async function correctLivePair(
   find: () => Promise<StaleReferences>,
   work: StepRun<CorrectionsUndo, unknown>,

@@ -69,7 +69,7 @@ export interface Service {
   readonly afterStart?: (deadline: Deadline, site: SiteTable) => Promise<void>;
   /** Returns the units that must not run beside it: they would hold its ports, or xCAT would refuse to configure it. */
   readonly rivals?: () => string[];
-  /** Replaces the usual check of its units' processes and ports. `tftp` is as in Running. */
+  /** Replaces the usual check of its units' processes and ports. `tftp` is as in StartedState. */
   readonly processProblem?: (site: SiteTable, tftp: boolean, listening: ListeningPorts) => Failure | undefined;
   /** Whether a start that systemd does not know of is under way, or was at this time, in seconds after boot. */
   readonly isStarting?: (at: number) => boolean;

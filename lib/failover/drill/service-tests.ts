@@ -67,7 +67,7 @@ export function testService(
   return retried(service, (limit) => requests[service](target, limit), stop, deadline);
 }
 
-/** Like `prove`, for the xcatd of each service node, which has to reconnect to the database after a move. */
+/** Like `testService`, for the xcatd of each service node, which has to reconnect to the database after a move. */
 export async function testServiceNodes(
   nodes: readonly ServiceNode[] | undefined,
   { ip, extraIps, site }: Pick<TestTarget, 'ip' | 'extraIps' | 'site'>,

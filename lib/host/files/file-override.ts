@@ -35,7 +35,7 @@ export function overridesRecordPath(name: string, records = recordDirectory): st
 }
 
 /**
- * Overrides local files until `restoreOwnFiles` is called with the same `name`. Each original stays in its directory, so restoring is a
+ * Overrides local files until `restoreOriginals` is called with the same `name`. Each original stays in its directory, so restoring is a
  * rename and works on a full disk. An existing override is replaced. If unrecorded originals are in the way, this changes nothing and
  * returns their paths. Throws system errors.
  */

@@ -22,7 +22,7 @@ export interface Fingerprints {
   readonly isBehind?: true | undefined;
 }
 
-/** The digests of an earlier run, each with the stamp that its file had, and the matches of `Limits.words` in it. */
+/** The digests of an earlier run, each with the stamp that its file had, and the matches of `FingerprintLimits.words` in it. */
 export type KnownDigests = Readonly<Record<string, readonly [stamp: string, digest: string, ...words: string[]]>>;
 
 export interface FileSelection {

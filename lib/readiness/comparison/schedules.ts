@@ -14,7 +14,7 @@ const siteUnits = '/etc/systemd/system';
 /** Stands for the part of a command that may hold a password. */
 export const redactionMarker = '...';
 
-/** A line to write, and where. It may have an `omission`. */
+/** A line to write, and where. It may have a `redactionMarker`. */
 export interface ScheduleEdit {
   readonly where: string;
   readonly line: string;
@@ -31,7 +31,7 @@ export interface ScheduleEntry {
   readonly commands: readonly string[];
   /** The directories that the crontab sets as PATH. */
   readonly searchPath?: readonly string[] | undefined;
-  /** A crontab's line, which may have an `omission`. */
+  /** A crontab's line, which may have a `redactionMarker`. */
   readonly line?: string | undefined;
   /** What makes it run on the active node only. */
   readonly guarding: ScheduleEdit;

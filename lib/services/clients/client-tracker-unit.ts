@@ -22,7 +22,7 @@ export async function startClientTracking(asked: RequestedServices, { deadline, 
   );
 }
 
-/** Call it after the resource has left `running`: the unit stays while another resource needs it. */
+/** Call it after the resource has left `startedState`: the unit stays while another resource needs it. */
 export async function stopClientTracking(asked: RequestedServices, { deadline, log }: ActionContext): Promise<void> {
   if (!runsWith(asked) || startedState.all().some((other) => other.asked && runsWith(other.asked))) return;
   await stopUnit(unit, deadline, stopLimitMs).catch((error: unknown) => log.warning(messageOf(error)));

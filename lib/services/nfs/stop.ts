@@ -20,7 +20,7 @@ import { allSharedPaths, exportsOnlyShared, hasEditedExports, nfsRuns, sharedExp
 
 const startLimitMs = 60_000;
 
-/** Call it before the resource leaves `running`: a repeated stop would save the files without the lines. Never throws. */
+/** Call it before the resource leaves `startedState`: a repeated stop would save the files without the lines. Never throws. */
 export async function saveExportsBeforeStop(savedState: SavedState | undefined, context: ActionContext): Promise<void> {
   const { instance, deadline, log } = context;
   const state = startedState.resources().includes(instance) ? startedState.recall(instance) : undefined;
