@@ -1,18 +1,20 @@
 import { execFileSync } from 'node:child_process';
-import { chmodSync, chownSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { chmodSync, chownSync, mkdirSync, mkdtempSync, rmSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type Test, test } from 'tap';
+import { exitReasonFinding } from '../../../lib/inspection/rules/group-state';
 import { Deadline } from '../../../lib/ocf/deadline';
 import type * as BootAccess from '../../../lib/services/boot-access';
 import { unknownSite } from '../../../lib/xcat/client';
+import { printedCommands } from '../printed';
 
 const asRoot = { skip: process.getuid?.() !== 0 && 'only root can act as another user' };
 const [nobody, webGroup] = [65534, 4242];
 
 /** Real directories, linked to a shared one. The web server's worker and the TFTP server run as nobody. */
-function site(t: Test, tftpFlags?: string) {
-  const top = mkdtempSync(join(tmpdir(), 'xcatha-boot-'));
+function site(t: Test, tftpFlags?: string, prefix = 'xcatha-boot-') {
+  const top = mkdtempSync(join(tmpdir(), prefix));
   t.teardown(() => rmSync(top, { recursive: true }));
   const at = (path: string) => join(top, path);
   for (const path of ['install/postscripts', 'install/private', 'tftpboot'])
@@ -34,11 +36,18 @@ function site(t: Test, tftpFlags?: string) {
     },
   });
   const table = { ...unknownSite, installDirectory: at('install'), tftpDirectory: at('tftpboot'), tftpFlags };
+  const problemOf = (name) => unreadableFiles({ name, units: [name] }, table, Deadline.in(120_000));
   const closedTo = async (name) => {
-    const problem = await unreadableFiles({ name, units: [name] }, table, Deadline.in(120_000));
+    const problem = await problemOf(name);
     return problem ? /may not read (.*), so/.exec(problem.message)[1].replaceAll(`${top}/`, '') : '';
   };
-  return { at, mounts, closed: async () => [await closedTo('http'), await closedTo('tftp'), await closedTo('named')] };
+  const closed = async () => [await closedTo('http'), await closedTo('tftp'), await closedTo('named')];
+  /** Runs the command that is printed for the web server's problem. */
+  const repair = async () => {
+    const [command] = printedCommands(exitReasonFinding((await problemOf('http')).message, 'mn1'));
+    execFileSync('sh', ['-c', command], { cwd: top });
+  };
+  return { at, mounts, closed, repair };
 }
 
 for (const [path, ofHttp, ofTftp] of [
@@ -50,15 +59,27 @@ for (const [path, ofHttp, ofTftp] of [
   ['shared', 'shared', ''],
 ]) {
   test(`${path} is named if only root may read it, until chmod a+rX`, asRoot, async (t) => {
-    const { at, closed } = site(t);
+    const { at, closed, repair } = site(t);
     mkdirSync(at('tftpboot/xcat'), 0o755);
     writeFileSync(at('install/postscripts/xcatdsklspost'), '');
     execFileSync('chmod', ['go=', at(path)]);
     t.strictSame(await closed(), [ofHttp, ofTftp, '']);
-    execFileSync('chmod', ['a+rX', at(path)]);
+    await repair();
     t.strictSame(await closed(), ['', '', '']);
   });
 }
+
+test('the printed chmod opens several paths with a blank and a quote, and nothing else', asRoot, async (t) => {
+  const { at, closed, repair } = site(t, undefined, "xcatha-boot site's ");
+  writeFileSync(at('install/postscripts/xcatdsklspost'), '', { mode: 0o600 });
+  writeFileSync(at('tftpboot/key'), '', { mode: 0o600 });
+  chmodSync(at('tftpboot'), 0o700);
+  t.equal((await closed())[0], 'shared/install/postscripts/xcatdsklspost, shared/tftpboot');
+  await repair();
+  t.strictSame(await closed(), ['', '', '']);
+  const modeOf = (path: string) => statSync(at(path)).mode & 0o777;
+  t.strictSame(['install/postscripts/xcatdsklspost', 'tftpboot', 'tftpboot/key'].map(modeOf), [0o644, 0o755, 0o600]);
+});
 
 test('an empty /tftpboot, a private directory, no listings and access by group are healthy', asRoot, async (t) => {
   const { at, closed } = site(t);

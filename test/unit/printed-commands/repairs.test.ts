@@ -1,0 +1,101 @@
+import { execFileSync } from 'node:child_process';
+import { chmodSync, existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { type Test, test } from 'tap';
+import { exitReasonFinding } from '../../../lib/inspection/rules/group-state';
+import { nodeFinding } from '../../../lib/inspection/rules/takeover-obstacles';
+import { notReportingFinding } from '../../../lib/readiness/verdict';
+import { policyDenialCause } from '../../../lib/services/xcatd/policy';
+import { printedCommands } from '../printed';
+import { sourceTree } from '../support';
+import { Hosts } from './hosts';
+
+// Printed commands that cannot lose data, and so have no row in table.ts. The chmod of files-unreadable is in services/boot-access.
+
+/** Pastes the finding's only command. Returns the words that systemctl or journalctl receives. */
+function systemdCall(t: Test, finding): string[] {
+  const hosts = new Hosts(t);
+  for (const name of ['systemctl', 'journalctl']) hosts.standIn(name, `printf '%s\\n' ${name} "$@"`);
+  const [command, ...others] = printedCommands(finding);
+  const { status, output } = hosts.paste('mn2', command);
+  t.strictSame([status, others], [0, []], 'there is one command, and it succeeds', { output });
+  return output.trimEnd().split('\n');
+}
+
+test('the command for a service without a process shows the journal of its unit', async (t) => {
+  for (const [message, unit] of [
+    ['goconserver has no process', 'goconserver'],
+    ['http: unit apache2 has no process', 'apache2'],
+    ['dhcpd: unit dhcpd@br\\x2d0 has no process', 'dhcpd@br\\x2d0'],
+  ]) {
+    const finding = exitReasonFinding(`xcat-network on mn2: [service-degraded] ${message}`, 'mn2');
+    t.strictSame(systemdCall(t, finding), ['journalctl', '-u', unit]);
+  }
+});
+
+test('the command for a node that is offline starts Pacemaker', async (t) => {
+  t.strictSame(systemdCall(t, nodeFinding('mn2', { online: false })), ['systemctl', 'start', 'pacemaker']);
+});
+
+test('the commands for a missing verdict start or show units that are shipped', async (t) => {
+  const start = systemdCall(t, notReportingFinding('mn2', false));
+  t.strictSame(start, ['systemctl', 'start', 'xcatha-compare.timer']);
+  for (const finding of [notReportingFinding('mn2', true), notReportingFinding('mn2', undefined, 3600)]) {
+    const [program, verb, ...units] = systemdCall(t, finding);
+    t.strictSame([program, verb, ...units], ['systemctl', 'status', 'xcatha-compare.timer', 'xcatha-compare']);
+    for (const unit of units)
+      t.ok(existsSync(join(sourceTree, 'packaging/units', unit.replace(/^[^.]+$/, '$&.service'))), unit);
+  }
+});
+
+/** The stand-in for xCAT on a database of its own: its chtab, and its judgement of the policy table. It runs only in Bun. */
+function xcatDouble(t: Test) {
+  const from = (file: string) => JSON.stringify(join(sourceTree, 'test/xcat-double', file));
+  const top = t.testdir({
+    tables: {},
+    chtab: `#!/bin/sh\nexec "$BUN" "$TOP/chtab.ts" "$@"\n`,
+    'chtab.ts': `import { changeTable } from ${from('commands/chtab')};
+      process.exitCode = await changeTable(process.argv.slice(2));`,
+    'policy.ts': `import { openDatabase } from ${from('database/database')};
+      import { isAllowed } from ${from('protocol/policy')};
+      const database = openDatabase();
+      if (process.argv[2]) await database.replace('policy', JSON.parse(process.argv[2]));
+      const admitted = [];
+      for (const name of ['root', 'alice', 'bob'])
+        if (await isAllowed(database, { name, host: 'localhost' }, 'tabdump')) admitted.push(name);
+      console.log(JSON.stringify({ admitted, rows: await database.rows('policy') }));`,
+  });
+  chmodSync(join(top, 'chtab'), 0o755);
+  const bun = join(sourceTree, 'node_modules/.bin/bun');
+  const env = { PATH: top, HOME: top, TOP: top, BUN: bun, XCATCFG: `SQLite:${top}/tables` };
+  const run = (program: string, ...args: string[]) => execFileSync(program, args, { env, cwd: top, encoding: 'utf8' });
+  return {
+    paste: (command: string) => run('/bin/sh', '-c', command),
+    /** Who may run tabdump, and the table. Given rows replace it first. */
+    policy: (rows?: object[]) => JSON.parse(run(bun, 'policy.ts', ...(rows ? [JSON.stringify(rows)] : []))),
+  };
+}
+
+const root = { priority: '2', name: 'root', rule: 'allow' };
+const alice = { priority: '-5', name: 'alice', rule: 'allow' };
+
+for (const [fault, rows, others] of [
+  ["root's own rule denies", [{ ...root, rule: 'deny' }], []],
+  ['an earlier rule denies everybody', [{ priority: '1', name: '*', rule: 'deny' }, root], []],
+  ['rule 0 denies everybody', [{ priority: '0', rule: 'deny' }, root], []],
+  ['a rule denies all but one user', [alice, { priority: '1', rule: 'deny' }, root], ['alice']],
+  ['root has no rule', [{ ...alice, priority: '1' }], ['alice']],
+] as const) {
+  test(`if ${fault}, the command of policy-denies admits root, and nobody else`, async (t) => {
+    const { paste, policy } = xcatDouble(t);
+    const before = policy([...rows]);
+    t.strictSame(before.admitted, others);
+    const [command] = printedCommands(exitReasonFinding(`[policy-denies] ${policyDenialCause(before.rows)}`, 'mn1'));
+    t.equal(paste(command), '');
+    const after = policy();
+    t.strictSame(after.admitted, ['root', ...others]);
+    t.equal(policyDenialCause(after.rows), undefined, 'the monitor agrees');
+    paste(command);
+    t.strictSame(policy(), after, 'a second time changes nothing');
+  });
+}
