@@ -247,6 +247,7 @@ export const repairedSeeds: readonly Seed[] = [
     on: 'active',
     make: 'ip address delete 10.88.0.100/24 dev eth0',
     undo: 'ip address add 10.88.0.100/24 broadcast + dev eth0 label eth0:0',
+    also: ['names-resolution'],
   },
   {
     id: 'vip-held',
