@@ -1,4 +1,5 @@
 import type { Command } from 'commander';
+import { checkAliases } from '../check/compat';
 import {
   type CheckFacts,
   type CheckResult,
@@ -14,7 +15,6 @@ import { render, wrap } from '../findings/render';
 import { valueIfKnown } from '../inspection/fact';
 import { maskKeys } from '../ocf/secrets';
 import { addReadOnlyCommand } from './command';
-import { checkAliases } from './compat';
 import { coloured, print, printToStderr, proseWidth, standardTerminal, type Terminal } from './terminal';
 
 const exitCodes = `
