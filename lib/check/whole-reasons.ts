@@ -8,7 +8,7 @@ interface Facts {
   readonly log?: ClusterLog;
 }
 
-/** Completes the shortened exit reasons in the facts of `status` or `check`, with one search of this node's log. Never throws. */
+/** Completes the shortened exit reasons in the cluster's failures and in its log, with one search of this node's log. Never throws. */
 export async function withFullExitReasons<T extends Facts>(facts: T, deadline: Deadline): Promise<T> {
   const cluster = valueIfKnown(facts.cluster);
   if (!cluster) return facts;

@@ -1,12 +1,5 @@
 import { endedOperations, groupStarts, latestOperation, type OperationRecord } from '../../cluster/state/history';
-import {
-  type ClusterLog,
-  clusterLog,
-  type LogEvent,
-  logDelaySeconds,
-  mergeHistory,
-  reasonCompleter,
-} from '../../cluster/state/log';
+import { type ClusterLog, clusterLog, type LogEvent, logDelaySeconds, mergeHistory } from '../../cluster/state/log';
 import type { FencingEvent } from '../../cluster/state/status';
 import { fields, flag, listOf, number, optional, safeName, textLine } from '../../host/files/validator';
 import { type Cluster, queryCluster } from '../../inspection/facts/cluster';
@@ -15,6 +8,7 @@ import { publishRecord, readRecords } from '../../pacemaker/attribute-records';
 import { distinctEvents, isManualFence } from '../../pacemaker/fencing/history';
 import { nodeAttributes } from '../../pacemaker/node-attributes';
 import { epochSecondsOf, localTime, localTimeOf } from '../../pacemaker/time';
+import { withFullExitReasons } from '../whole-reasons';
 
 /** One event in the timeline of a move. */
 export interface MoveEvent {
@@ -62,9 +56,9 @@ const departures: Partial<Record<LogEvent['what'], string>> = {
 /** Publishes how the group came to this node, for a node that was down meanwhile. @throws Failure as queryCluster and runOk. */
 export async function publishMove(deadline: Deadline): Promise<void> {
   const cluster = await queryCluster({ deadline });
-  const log = await clusterLog(cluster.cib, new Date());
-  const complete = await reasonCompleter(log.operations, cluster.node, deadline);
-  const move = recordedMove(cluster, { ...log, operations: log.operations.map(complete) }, cluster.node);
+  const facts = { cluster: { known: cluster }, log: await clusterLog(cluster.cib, new Date()) };
+  const { log } = await withFullExitReasons(facts, deadline);
+  const move = recordedMove(cluster, log, cluster.node);
   if (move) await publishRecord(nodeAttributes.lastMove, move, deadline);
 }
 
