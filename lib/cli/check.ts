@@ -103,9 +103,8 @@ function resultLines(result: Row, terminal: Terminal, shown: Verbosity): string[
   const { id, title, state, shell, details = [] } = result;
   const [width, allItems] = [proseWidth(terminal), shown !== 'found'];
   const label = state.padEnd(8);
-  const heading = wrap(state === 'ok' ? title : `expected: ${title}`, `  ${label} ${id.padEnd(idWidth)} `, width).join(
-    '\n',
-  );
+  const claim = state === 'ok' ? title : `expected: ${title}`;
+  const heading = wrap(claim, `  ${label} ${id.padEnd(idWidth)} `, width).join('\n');
   const line = heading.replace(label, coloured(terminal, colours[state], label));
   if (!hasFound(result) && shown !== 'evidence') return [line];
   return [

@@ -57,12 +57,13 @@ const seeCheck = '(see xcatha-setup check)';
 /** A plain text has no colour, and keeps its place below the findings. */
 type Line = Finding | string;
 
+const rankOf = (line: Line) => (typeof line === 'string' ? 0 : severities.indexOf(line.severity));
 const finding = (severity: Finding['severity'], evidence: string): Finding => ({ severity, evidence });
 
 /** Formats the status as one screen of text: the headline, what is wrong, worst first, and the rest. Ages are relative to `now`. */
 export function describeStatus(report: StatusReport, terminal: Terminal, now: Date): string {
   const { state, nodes, thisNode, lastMove } = report;
-  const notes = report.notes.map((note): Finding => ({ ...finding('warning', ''), ...note }));
+  const notes = report.notes.map((note): Finding => ({ severity: 'warning', ...note }));
   const once = reasonDeduplicator(notes);
   const rows: Readonly<Record<string, readonly Line[]>> = {
     'management node': [headline(report, now)],
@@ -75,15 +76,7 @@ export function describeStatus(report: StatusReport, terminal: Terminal, now: Da
     'compute nodes': report.stuckBoots?.findings ?? [],
     nodes: [nodes.map(({ name, state }) => `${name} ${state}${name === thisNode ? ' (this node)' : ''}`).join('; ')],
     readiness: report.readiness.map((one) => readinessFinding(one, notes)),
-    resources:
-      state === 'unknown'
-        ? []
-        : [
-            byState(
-              report.members.map((one) => [placeText(one), one.id]),
-              true,
-            ),
-          ],
+    resources: state === 'unknown' ? [] : [resourcesLine(report)],
     services: serviceMessages(report),
     'site units': [byState(report.units.map((one) => [placeText(one), one.unit]))],
     data: [dataMessage(report)],
@@ -92,19 +85,14 @@ export function describeStatus(report: StatusReport, terminal: Terminal, now: Da
     'last move': lastMove ? [once(moveLines(lastMove).join('\n'))] : [],
     fencing: report.fencing.slice(0, shownEvents).map(fencingLine),
   };
-  const entries = Object.entries(rows).flatMap(([label, messages]) =>
-    messages.map((message) => {
-      const lines = render(message, { label: label.padEnd(labelWidth), width: proseWidth(terminal) });
-      if (typeof message === 'string') return { rank: 0, lines };
-      const { severity } = message;
-      return {
-        rank: severities.indexOf(severity),
-        lines: lines.map((line) => coloured(terminal, colours[severity], line)),
-      };
-    }),
+  const entries = Object.entries(rows).flatMap(([label, messages]) => messages.map((message) => ({ label, message })));
+  const worstFirst = entries.slice(1).sort((one, other) => rankOf(other.message) - rankOf(one.message));
+  const lines = [...entries.slice(0, 1), ...worstFirst].flatMap(({ label, message }) =>
+    render(message, { label: label.padEnd(labelWidth), width: proseWidth(terminal) }).map((line) =>
+      typeof message === 'string' ? line : coloured(terminal, colours[message.severity], line),
+    ),
   );
-  const sorted = [...entries.slice(0, 1), ...entries.slice(1).sort((one, other) => other.rank - one.rank)];
-  return `${sorted.flatMap(({ lines }) => lines).join('\n')}\n`;
+  return `${lines.join('\n')}\n`;
 }
 
 function headline(report: StatusReport, now: Date): Finding {
@@ -173,10 +161,15 @@ function reasonsText(reasons: readonly Finding[]): string {
   return `${counts.join(' and ')} ${/^1 \w+$/.test(counts.join()) ? 'differs' : 'differ'}`;
 }
 
-/** Lists names after their state, as in "started on mn1: a, b; stopped: c". `orAll`: a state that all share needs no names. */
-function byState(items: readonly (readonly [state: string, name: string])[], orAll = false): string {
+/** Resources that are all in the same state need no names. */
+function resourcesLine({ members }: StatusReport): string {
+  const places = [...new Set(members.map(placeText))];
+  return places.length === 1 ? `all ${places[0]}` : byState(members.map((one) => [placeText(one), one.id]));
+}
+
+/** Lists names after their state, as in "started on mn1: a, b; stopped: c". */
+function byState(items: readonly (readonly [state: string, name: string])[]): string {
   const groups = [...groupedBy(items, ([state]) => state)];
-  if (orAll && groups.length === 1) return `all ${groups[0]?.[0]}`;
   return groups.map(([state, alike]) => `${state}: ${alike.map(([, name]) => name).join(', ')}`).join('; ');
 }
 
