@@ -22,13 +22,7 @@ import { failedDeviceFindings } from '../../inspection/rules/failed-devices';
 import { groupCleanup } from '../../inspection/rules/group-state';
 import { type SetupRunFacts, setupRunFinding } from '../../inspection/rules/host';
 import { probeFinding } from '../../inspection/rules/placement-causes';
-import {
-  canRunResources,
-  outdatedReplicaFinding,
-  replicaFinding,
-  replicaNodes,
-  replicationReport,
-} from '../../inspection/rules/replication';
+import { onlineReplicaFindings, outdatedReplicaFinding, replicationReport } from '../../inspection/rules/replication';
 import {
   failoverTargets,
   nodeFinding,
@@ -143,14 +137,14 @@ export function buildStatusReport(found: StatusFacts) {
   // The group's node, even if not all resources are started.
   const place = activeNode ?? members[0]?.node;
   const doubt = situation && whyStateUnknown(situation);
-  const isLeaving = doubt || situation?.absentNode || members.some((member) => isStopped(member, place, history));
   const fencing = distinctEvents(situation?.fencing ?? []);
   const starts = members.flatMap(({ since }) => since ?? []);
   const state = doubt ? 'unknown' : groupStateOf(facts);
   const noAnswer = 'known' in cluster ? (facts ? undefined : 'no cluster software on this node') : cluster.why;
   const { failed = [], degraded = [] } = facts ? groupFailures(facts) : {};
   const { running, missing = [] } = valueIfKnown(found.roleServices) ?? {};
-  const move = facts && place !== undefined && !isLeaving ? recordedMove(facts, log, place, found.moves) : undefined;
+  const isStaying = facts && place !== undefined && !isLeaving(facts, place, history);
+  const move = isStaying ? recordedMove(facts, log, place, found.moves) : undefined;
   return {
     /** This node's name in the cluster. */
     thisNode: facts?.node,
@@ -216,18 +210,13 @@ function retryState({ cib }: Cluster, { isRetryTimerActive }: StatusFacts): 'on'
   return valueIfKnown(isRetryTimerActive) ? 'on' : 'inactive';
 }
 
-/** Whether a resource is stopping, or has stopped since the group came to that node. */
-function isStopped(
-  { id, role }: { readonly id: string; readonly role: string },
-  node: string | undefined,
-  history: readonly OperationRecord[],
-): boolean {
-  const arrival = node === undefined ? undefined : groupStarts(history, node)[0];
-  const isStop = (one: OperationRecord) => one.resource === id && one.node === node && one.task === 'stop';
-  return (
-    role === 'Stopping' ||
-    (role === 'Stopped' && history.some((one) => isStop(one) && one.since > (arrival?.since ?? 0)))
-  );
+/** Whether the group's node is gone, or a resource is stopping, or has stopped since the group came to that node. */
+function isLeaving({ situation }: Cluster, node: string, history: readonly OperationRecord[]): boolean {
+  if (whyStateUnknown(situation) || situation.absentNode) return true;
+  const arrival = groupStarts(history, node)[0]?.since ?? 0;
+  const stops = history.filter((one) => one.node === node && one.task === 'stop' && one.since > arrival);
+  const hasStopped = (id: string) => stops.some(({ resource }) => resource === id);
+  return situation.resources.some(({ id, role }) => role === 'Stopping' || (role === 'Stopped' && hasStopped(id)));
 }
 
 /** The log still has what a fail count without a failed action stands for. */
@@ -328,9 +317,7 @@ function storageNotes(cluster: Cluster, said: Finding | undefined): Note[] {
     const texts = starting.map(({ id, role, nodes }) => `${id} is ${role.toLowerCase()} on ${nodes.join(' and ')}`);
     return [{ evidence: `it starts when its storage is up: ${texts.join(', ')}` }];
   }
-  const findings = replicaNodes(cluster)
-    .flatMap((node) => (canRunResources(cluster, node) && replicaFinding(cluster, node)) || [])
-    .filter(({ evidence }) => !said?.evidence.includes(evidence));
+  const findings = onlineReplicaFindings(cluster).filter(({ evidence }) => !said?.evidence.includes(evidence));
   return findings.length > 0 ? [mergeFindings(...findings)] : [];
 }
 

@@ -105,10 +105,8 @@ export function groupStarts(history: readonly OperationRecord[], node: string): 
   const found: OperationRecord[] = [];
   // A node that was fenced has no stop on record, but the group has started elsewhere since.
   const isStartElsewhere = (one: OperationRecord) => one.node !== node && one.task === 'start' && one.code === 0;
-  const left =
-    latestOperation(
-      history.filter((one) => isStartElsewhere(one) && groupResources.some(({ name }) => name === one.resource)),
-    )?.since ?? 0;
+  const ofGroup = history.filter(({ resource }) => groupResources.some(({ name }) => name === resource));
+  const left = latestOperation(ofGroup.filter(isStartElsewhere))?.since ?? 0;
   for (const { name } of [...groupResources].reverse()) {
     const own = history.filter((one) => one.resource === name && one.node === node);
     const next = found[0]?.since ?? Number.POSITIVE_INFINITY;

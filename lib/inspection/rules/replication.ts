@@ -64,6 +64,12 @@ export function replicaFinding(cluster: Cluster, node: string): Finding | undefi
   return findings.length > 0 ? mergeFindings(...findings) : undefined;
 }
 
+/** The same for each node that needs a copy, and can run resources. */
+export function onlineReplicaFindings(cluster: Cluster): Finding[] {
+  const online = replicaNodes(cluster).filter((node) => canRunResources(cluster, node));
+  return online.flatMap((node) => replicaFinding(cluster, node) ?? []);
+}
+
 /** Reports that no node is active because the only available one, this node, has outdated data. */
 export function outdatedReplicaFinding(cluster: Cluster): Finding | undefined {
   if (!isAlone(cluster)) return undefined;
