@@ -1,8 +1,7 @@
 import { ageText, type Finding, unknown } from '../findings/finding';
 import { remedy } from '../findings/remedy';
-import { NotApplicable, valueIfKnown } from '../inspection/fact';
+import { NotApplicable } from '../inspection/fact';
 import type { Check } from '../inspection/queries';
-import { promotionObstacles } from '../inspection/rules/fence-peer';
 import { messageOf } from '../ocf/failure';
 import { takeoverChecks } from './comparison/checks';
 import type { ComparisonFacts } from './comparison/facts';
@@ -42,15 +41,8 @@ function rulesWith<Known>(checkById: CheckFinder<Known>): Rule<Known & TestFacts
       ofCheck<Known & TestFacts>(one, ['unknown', 'warning', 'problem']),
     ),
     ...checksForProblems.map((id) => ofCheck(checkById(id), ['problem'])),
-    ['drbd-settings', ownPromotion],
     ...Object.entries(readinessRules),
   ];
-}
-
-/** The other nodes cannot see this node's handler, or its host name. */
-function ownPromotion(facts: TestFacts): Finding[] {
-  const cluster = valueIfKnown(facts.cluster);
-  return cluster ? promotionObstacles(cluster, cluster.node) : [];
 }
 
 function ofCheck<Known>({ id, judge }: Check<Known>, counted: readonly Finding['severity'][]): Rule<Known> {

@@ -4,7 +4,8 @@ import { isSamePort, portText } from '../host/network/sockets';
 import { valueIfKnown, valueOrSkip } from '../inspection/fact';
 import { accountDifferences, interfaceDifferences } from '../inspection/facts/node-differences';
 import { clusterOrSkip, settingsOrSkip } from '../inspection/queries';
-import { clockToleranceSeconds, versionProblems } from '../inspection/rules/node-mismatches';
+import { promotionObstacles } from '../inspection/rules/fence-peer';
+import { clockAdvice, clockToleranceSeconds, versionProblems } from '../inspection/rules/node-mismatches';
 import { interfaceFinding } from '../inspection/rules/vip';
 import { isConsoleServer } from '../services/consoles';
 import type { ReadinessFacts } from './facts';
@@ -18,6 +19,11 @@ import { timerAdvice } from './verdict';
  * Those named nodes-* judge the present state, where the check of that name judges what the nodes recorded at their set-up.
  */
 export const readinessRules: Readonly<Record<string, (facts: ReadinessFacts) => Finding[]>> = {
+  // The other nodes cannot see this node's handler, or its host name.
+  'drbd-settings': (facts) => {
+    const cluster = valueIfKnown(facts.cluster);
+    return cluster ? promotionObstacles(cluster, cluster.node) : [];
+  },
   'standby-units': unitFindings,
   'standby-programs': programFindings,
   'standby-web-server': (facts) => {
@@ -77,12 +83,7 @@ export const readinessRules: Readonly<Record<string, (facts: ReadinessFacts) => 
   'standby-clock': ({ exchanged: { activeNode, clockAhead } }) => {
     if (Math.abs(clockAhead) <= clockToleranceSeconds) return [];
     const how = `${Math.round(Math.abs(clockAhead))} s ${clockAhead > 0 ? 'ahead of' : 'behind'}`;
-    return [
-      warning(
-        `the clock is at least ${how} that of ${activeNode}`,
-        remedy`correct both clocks: ${{ command: 'chronyc makestep' }}`,
-      ),
-    ];
+    return [warning(`the clock is at least ${how} that of ${activeNode}`, clockAdvice)];
   },
   'nodes-reporting': ({ exchanged: { activeNode, unansweredSeconds = 0 } }) => {
     if (unansweredSeconds < staleSeconds) return [];

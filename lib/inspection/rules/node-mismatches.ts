@@ -126,6 +126,7 @@ export function versionProblems(here: Versions, there: Versions, node: string): 
 
 /** The clock difference that is still harmless for certificates and logs. */
 export const clockToleranceSeconds = 60;
+export const clockAdvice = remedy`correct both clocks: ${{ command: 'chronyc makestep' }}`;
 
 /**
  * Reports nodes whose join time is in this node's future, so their clocks are ahead. A clock that is behind cannot be told from an earlier
@@ -135,10 +136,7 @@ export function clockProblems(records: readonly NodeRecord[], now: number): Find
   return records.flatMap(({ node, joined }) => {
     const ahead = Math.round((joined ?? 0) - now);
     if (ahead <= clockToleranceSeconds) return [];
-    return problem(
-      `the clock of ${node} is at least ${ahead} s ahead of this node's`,
-      remedy`correct both clocks: ${{ command: 'chronyc makestep' }}`,
-    );
+    return problem(`the clock of ${node} is at least ${ahead} s ahead of this node's`, clockAdvice);
   });
 }
 
