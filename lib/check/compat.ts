@@ -5,14 +5,7 @@ import { addressesOfName } from '../host/names/name-service';
 import { sameIp } from '../host/network/ip-address';
 import { NotApplicable, valueOrSkip } from '../inspection/fact';
 import { optionalTools, requiredTools } from '../inspection/facts/tools';
-import {
-  type Check,
-  clusterOrSkip,
-  isNodeActive,
-  registeredCluster,
-  settingsOrSkip,
-  storageOrSkip,
-} from '../inspection/queries';
+import { clusterOrSkip, isNodeActive, registeredCluster, settingsOrSkip, storageOrSkip } from '../inspection/queries';
 import { caSignatureFinding } from '../inspection/rules/certificates';
 import { bannedNodesFinding } from '../inspection/rules/group';
 import { databaseToolFinding, toolFinding } from '../inspection/rules/host';
@@ -24,7 +17,7 @@ import { readFencing } from '../pacemaker/fencing/topology';
 import { type CheckFacts, checkById, runCheck } from './inspect';
 
 /** Applies the current rules to a former check's subject, usually by passing its successor only the facts about that subject. */
-type LegacyCheck = (facts: CheckFacts, successor: Check<CheckFacts>['judge']) => Finding;
+type LegacyCheck = (facts: CheckFacts, successor: (facts: CheckFacts) => Finding) => Finding;
 
 function alias(id: string, group: string, replacedBy: readonly [string, ...string[]], judge: LegacyCheck) {
   return { id, group, replacedBy, judge };
@@ -60,11 +53,9 @@ const formerChecks = [
   ),
   alias('cluster-maintenance', 'cluster', ['cluster-in-charge', 'cluster-nodes'], (facts) => {
     const cluster = clusterOrSkip(facts);
-    const mode =
-      cluster.situation.maintenanceMode && groupObstacles(cluster).find(({ id }) => id === 'group-unmanaged');
     return mergeFindings(
       ok('neither the cluster nor a node is in maintenance'),
-      mode,
+      cluster.situation.maintenanceMode && groupObstacles(cluster).find(({ id }) => id === 'group-unmanaged'),
       ...nodesIn('maintenance', facts),
     );
   }),

@@ -1,7 +1,7 @@
 import { resourceDefinitions, vip } from '../cluster/configuration/resources';
 import { endedOperations, latestOperation, type OperationRecord } from '../cluster/state/history';
 import { type ClusterLog, clusterLog, mergeHistory } from '../cluster/state/log';
-import { type Finding, mergeFindings, ok, warning } from '../findings/finding';
+import { type Finding, mergeFindings, ok, unknown, warning } from '../findings/finding';
 import { type Command, onlyIf, type Remedy, remedy } from '../findings/remedy';
 import { shortName } from '../host/names/hosts-file';
 import { shellWord } from '../host/programs/shell-word';
@@ -127,10 +127,9 @@ export const stuckBootsCheck: Check<{ readonly stuckBoots: Fact<StuckBoots> }> =
 /** The part of the status report. Undefined if the question does not apply; the lists are undefined if xCAT cannot tell. */
 export function stuckBootReport(found: Fact<StuckBoots>) {
   if ('why' in found) {
-    const unknown: Finding = { severity: 'unknown', evidence: `unknown whether any is stuck: ${found.why}` };
-    return found.applies === false && found.why !== unrecorded
-      ? undefined
-      : { toReset: undefined, toInspect: undefined, findings: [unknown] };
+    if (found.applies === false && found.why !== unrecorded) return undefined;
+    const findings = [unknown(`unknown whether any is stuck: ${found.why}`)];
+    return { toReset: undefined, toInspect: undefined, findings };
   }
   const names = (isWorking: boolean) =>
     found.known.nodes.filter(({ mayBeWorking }) => mayBeWorking === isWorking).map(({ name }) => name);
@@ -151,7 +150,7 @@ function stuckBootFindings({ nodes, backAt, isRecent }: StuckBoots): Finding[] {
   const look = remedy`they may still be working, so reset one with rpower only if its console shows no progress: ${commandsFor(working, (range) => ({ command: `nodestat ${range}` }))}`;
   return [
     ...(stuck.length > 0 ? [warning(evidence(stuck), reset)] : []),
-    ...(working.length > 0 ? [{ severity: 'unknown', evidence: evidence(working), remedy: look } as const] : []),
+    ...(working.length > 0 ? [unknown(evidence(working), look)] : []),
   ];
 }
 

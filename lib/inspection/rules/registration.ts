@@ -8,7 +8,6 @@ import {
   descendants,
   findResource,
   isFalse,
-  nvpairsOf,
   nvpairValues,
   type XmlElement,
 } from '../../pacemaker/cib';
@@ -64,8 +63,8 @@ export function enabledOperations(resource: XmlElement): XmlElement[] {
 
 function isOperationFor(operation: XmlElement, { name, depth = 0 }: AdvertisedAction): boolean {
   if (operation.attributes.name !== name) return false;
-  const level = nvpairsOf(operation, 'instance_attributes').find((pair) => pair.attributes.name === 'OCF_CHECK_LEVEL');
-  return name !== 'monitor' || Number(level?.attributes.value ?? 0) === depth;
+  const { OCF_CHECK_LEVEL: level = 0 } = nvpairValues(operation, 'instance_attributes');
+  return name !== 'monitor' || Number(level) === depth;
 }
 
 const mandatoryScore = /^\+?INFINITY$/;

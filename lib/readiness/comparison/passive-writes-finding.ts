@@ -1,4 +1,4 @@
-import { type Finding, listText, mergeFindings, ok, warning } from '../../findings/finding';
+import { type Finding, listText, mergeFindings, ok, unknown, warning } from '../../findings/finding';
 import { type Command, isActiveCondition, nodeNameCondition, onlyIf, remedy } from '../../findings/remedy';
 import { shellWord } from '../../host/programs/shell-word';
 import { NotApplicable } from '../../inspection/fact';
@@ -10,7 +10,7 @@ export function passiveWritesFinding({ own, other, activeNode }: Pair): Finding 
   const findings = [own, other].flatMap(({ node, ownCopy }): Finding[] => {
     if (!ownCopy || node === activeNode) return [];
     const { files, count, isSearched, gap } = ownCopy;
-    const gaps: Finding[] = gap ? [{ severity: 'unknown', evidence: `on ${node}, ${gap}` }] : [];
+    const gaps = gap ? [unknown(`on ${node}, ${gap}`)] : [];
     if (count === 0 && isSearched) return [ok(`nothing on ${node}`), ...gaps];
     if (count === 0) return [{ severity: 'skipped', evidence: `${node} is still searching` }, ...gaps];
     const names = listText(count > files.length ? [...files, `${count - files.length} more`] : files);
