@@ -30,7 +30,7 @@ function activeNode(t: Test, tables, { hosts = '', dns = {}, computed = (_node) 
         if (tables[table] instanceof Error) throw tables[table];
         return tables[table] ?? [];
       },
-      async xcat(_command, [range]) {
+      async runXcat(_command, [range]) {
         const nodes = range.split(',');
         asked.nodes.push(...nodes);
         return { code: 0, stdout: nodes.map((node) => `${node}: ${computed(node)}\n`).join('') };
