@@ -1,6 +1,6 @@
 import type { NicAddress } from '../../host/network/addresses';
 import { xmlAttribute } from '../../ocf/xml';
-import { queryCib, runToolOk } from '../../pacemaker/access';
+import { type ClusterAccess, queryCib, runToolOk } from '../../pacemaker/access';
 import { constraints, findResource, primitives } from '../../pacemaker/cib';
 import { readFencing } from '../../pacemaker/fencing/topology';
 import { addressResourceId } from '../configuration/colocated';
@@ -25,8 +25,9 @@ export async function setMainAddress(
   main: MainAddress,
   other: Pick<NicAddress, 'ip' | 'prefix'>,
   isKept: boolean,
+  access: ClusterAccess = {},
 ): Promise<void> {
-  const cib = await queryCib();
+  const cib = await queryCib(access);
   const id = addressResourceId(other.ip);
   const isWanted = isKept && other.ip !== main.ip;
   const isUnwanted = (one: string | undefined) => one === addressResourceId(main.ip) || (one === id && !isWanted);
@@ -35,7 +36,7 @@ export async function setMainAddress(
     ...constraints(cib).filter(({ attributes: { rsc, first, then } }) => [rsc, first, then].some(isUnwanted)),
     ...primitives(cib).filter(({ attributes }) => isUnwanted(attributes.id)),
   ];
-  await changeCib(cib, {}, async (draft) => {
+  await changeCib(cib, access, async (draft) => {
     const setParameter = (id: string, name: keyof MainAddress) => writeParameter(id, name, main[name], draft.access);
     await deleteElements(outdated, draft.access);
     // Without the parameter hostname, the agent takes the name from /etc/hosts, which is corrected only afterwards.
@@ -55,13 +56,17 @@ export async function setMainAddress(
  * transition is aborted halfway. The score is above that of --prefer and below the stickiness, so one that a killed run leaves behind moves
  * nothing. @throws Failure `cluster-*`; as `restart`.
  */
-export async function withGroupPinnedTo(node: string, restart: () => Promise<void>): Promise<void> {
+export async function withGroupPinnedTo(
+  node: string,
+  restart: () => Promise<void>,
+  access: ClusterAccess = {},
+): Promise<void> {
   const location = `<rsc_location id="${groupId}-restarts-here" rsc="${groupId}" node="${xmlAttribute(node)}" score="75"/>`;
-  await runToolOk('cibadmin', ['--modify', '--xml-text', `<constraints>${location}</constraints>`], {});
+  await runToolOk('cibadmin', ['--modify', '--xml-text', `<constraints>${location}</constraints>`], access);
   try {
     await restart();
   } finally {
-    await runToolOk('cibadmin', ['--delete', '--xml-text', location], {});
+    await runToolOk('cibadmin', ['--delete', '--xml-text', location], access);
   }
 }
 
