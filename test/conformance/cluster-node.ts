@@ -1,8 +1,8 @@
 import { execFileSync } from 'node:child_process';
 import { cpSync } from 'node:fs';
 import { join } from 'node:path';
-import type { RegistrationPlan, RegistrationResult } from '../../lib/cluster/change/register';
-import type { UnregistrationResult } from '../../lib/cluster/change/unregister';
+import type { RegistrationPlan, register } from '../../lib/cluster/change/register';
+import type { unregister } from '../../lib/cluster/change/unregister';
 import type { Format } from '../../lib/cluster/configuration/render';
 import type { Storage } from '../../lib/cluster/configuration/storage';
 import type { ClusterStatus } from '../../lib/cluster/state/status';
@@ -21,8 +21,10 @@ const program = '/shared/.registrar';
 /** The templates as nodes see them. */
 export const nodeTemplates = '/shared/.crm-templates';
 
+type Results = Awaited<ReturnType<typeof register>> & Awaited<ReturnType<typeof unregister>>;
+
 /** Any answer of the registrar: what the action gives, or the failure. */
-export type RegistrarAnswer = Partial<RegistrationResult & RegistrationPlan & UnregistrationResult & ClusterStatus> & {
+export type RegistrarAnswer = Partial<Results & RegistrationPlan & ClusterStatus> & {
   readonly failure?: string;
   readonly message?: string;
 };
