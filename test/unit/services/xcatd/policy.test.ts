@@ -12,8 +12,8 @@ test('a policy table that allows root is not reported', async (t) => {
 test('an earlier denial, a misspelt rule and a missing rule are named', async (t) => {
   t.match(policyDenialCause([root, { priority: '1.5', name: '*', rule: 'deny' }]), /^rule 1\.5 /);
   t.match(policyDenialCause([{ ...root, rule: 'alow' }]), /^rule 2 /);
-  t.match(policyDenialCause([{ priority: '4', commands: 'lsxcatd', rule: 'allow' }]), /^no rule .* run tabdump/);
-  t.match(policyDenialCause([{ ...root, host: 'elsewhere' }]), /^no rule /);
+  t.match(policyDenialCause([{ priority: '4', commands: 'lsxcatd', rule: 'allow' }]), /^no policy rule .* run tabdump/);
+  t.match(policyDenialCause([{ ...root, host: 'elsewhere' }]), /^no policy rule /);
 });
 
 test('a rule counts only if it matches the host and the arguments of the queries', async (t) => {
