@@ -27,9 +27,6 @@ export type ResourceStatus = Readonly<ReturnType<typeof resourceStatus>>;
 /** A failed action of a resource; also a monitor that returned "degraded" (190). */
 export type FailedAction = Readonly<ReturnType<typeof failedAction>>;
 
-/** The fail count of a resource on a node. */
-export type FailCount = Readonly<ReturnType<typeof failCount>>;
-
 /** An entry of the fencing history. */
 export interface FencingEvent {
   readonly target: string;
