@@ -20,12 +20,12 @@ const inInstall = ['.', 'postscripts', 'postscripts/xcatdsklspost'];
 
 /**
  * Names the paths that the web or TFTP server may not read. It touches no file system but the shared storage, which would be blamed for a
- * child that hangs. Never throws: xcat-shareddata reports storage that does not answer.
+ * child that hangs. Never throws: if it cannot tell, the problem is `service-unchecked`.
  */
 export async function unreadableFiles(service: ServiceInstance, site: SiteTable, deadline: Deadline) {
   const { name } = service;
   const [, user, group] = (name === 'http' ? workerOf(service) : name === 'tftp' && tftpAccount(site)) || [];
-  if (user === undefined || deadline.remaining() < storageTimeoutMs) return undefined;
+  if (user === undefined) return undefined;
   const { tftpDirectory = '/tftpboot', installDirectory = '/install' } = site;
   const mounts = readMounts();
   const shared = resolveMount(mounts, configurationDirectory)?.device;
@@ -36,6 +36,7 @@ export async function unreadableFiles(service: ServiceInstance, site: SiteTable,
   const served = sharedIn(tftpDirectory, inTftp);
   if (name === 'http') served.unshift(...sharedIn(installDirectory, inInstall));
   if (served.length === 0) return undefined;
+  if (deadline.remaining() < storageTimeoutMs) return unchecked(name, 'no time was left');
   const paths = new Set(served.flatMap((path) => [...parentsOf(path), path]));
   const asUser = ['setpriv', `--reuid=${user}`, `--regid=${group}`, '--init-groups', '--'];
   // A link may lead to another file system. It comes before the paths below it, and ends the search.
@@ -45,11 +46,18 @@ export async function unreadableFiles(service: ServiceInstance, site: SiteTable,
   const found = await sharedStorage(configurationDirectory, deadline)
     .run(words)
     .catch(() => undefined);
+  if (!found) return unchecked(name, 'the storage did not answer');
+  // The exit code does not tell, because find also fails for a path that does not exist.
+  if (found.stderr.startsWith('setpriv:')) return unchecked(name, found.stderr.trim());
   // in.tftpd enters its directory as root.
   const aboveRoot = name === 'tftp' ? parentsOf(resolveSymlinks(mounts, tftpDirectory)) : [];
-  const closed = (found?.stdout.match(/.+/g) ?? []).filter((path) => !aboveRoot.includes(path));
+  const closed = (found.stdout.match(/.+/g) ?? []).filter((path) => !aboveRoot.includes(path));
   const message = `${name} may not read ${closed.join(', ')}, so nodes cannot boot${commandMark}chmod a+rX ${closed.map(shellWord).join(' ')}`;
   return closed.length > 0 ? ({ id: 'files-unreadable', message } satisfies Problem) : undefined;
+}
+
+function unchecked(name: string, cause: string): Problem {
+  return { id: 'service-unchecked', message: `could not test whether ${name} may read the boot files: ${cause}` };
 }
 
 /** Matches the UID and GID of a process that has given up root's. */

@@ -244,7 +244,9 @@ export async function serviceFacts() {
       const loss = serviceProblem(service, { ...known, site }, listening);
       const { down, unanswered, refusal, replaced } = diagnosesOf(resource)[name] ?? {};
       const rejection = loss && down ? down : await pendingConfigRejection(service, site, deadline, refusal);
-      const unserved = loss ? undefined : (unanswered ?? (await unreadableFiles(service, site, deadline)));
+      const found = loss ? undefined : (unanswered ?? (await unreadableFiles(service, site, deadline)));
+      // A test that could not run is no problem of the service. The monitor reports it for the resource.
+      const unserved = found?.id === 'service-unchecked' ? undefined : found;
       // Until a monitor has found the cause of a loss, both are shown.
       const problems = [down ? undefined : loss, rejection ?? unserved].flatMap((one) => one?.message ?? []);
       return { name, units, problem: problems.join('; ') || undefined, ...(replaced && { notice: replaced.message }) };

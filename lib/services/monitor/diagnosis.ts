@@ -109,11 +109,11 @@ export const serviceDiagnoses: readonly ServiceRow[] = [
   },
 ];
 
-/** What is known about a resource besides the health of its services. Each list has one text for each finding. */
+/** What is known about a resource besides the health of its services. Each list has one entry for each finding. */
 export interface ResourceFacts {
   readonly missing: readonly string[];
   readonly elsewhere: readonly string[];
-  readonly unreadable: readonly string[];
+  readonly bootAccess: readonly Problem[];
   readonly replaced: readonly string[];
   readonly outdated: readonly string[];
   readonly notRestored: readonly string[];
@@ -129,7 +129,7 @@ export const resourceDiagnoses: readonly Row<ResourceFacts>[] = [
   {
     when: 'The web or TFTP server may not read the files that nodes fetch',
     ids: ['files-unreadable'],
-    reason: ({ unreadable }) => unreadable.join('; '),
+    reason: ({ bootAccess }) => messagesOf(bootAccess.filter(({ id }) => id === 'files-unreadable')),
   },
   {
     when: 'A takeover has reverted a rejected edit',
@@ -146,6 +146,11 @@ export const resourceDiagnoses: readonly Row<ResourceFacts>[] = [
     ids: ['luggage-lost'],
     reason: ({ notRestored }) =>
       notRestored.length > 0 && `could not be restored on this node: ${notRestored.join('; ')}`,
+  },
+  {
+    when: 'Access to the files that nodes fetch could not be tested',
+    ids: ['service-unchecked'],
+    reason: ({ bootAccess }) => messagesOf(bootAccess),
   },
 ];
 
@@ -181,5 +186,9 @@ export function outcomeOf(services: readonly ServiceFacts[], resource: ResourceF
 }
 
 function outcome(code: ReturnCode, id: ReasonId, problems: readonly Problem[]): Outcome {
-  return { code, id, reason: problems.map(({ message }) => message).join('; ') };
+  return { code, id, reason: messagesOf(problems) };
+}
+
+function messagesOf(problems: readonly Problem[]): string {
+  return problems.map(({ message }) => message).join('; ');
 }

@@ -3,7 +3,7 @@ import { listeningPorts } from '../../host/network/ports';
 import type { ActionContext, Outcome } from '../../ocf/agent';
 import { raceTimeout } from '../../ocf/deadline';
 import { exitReasons } from '../../ocf/exit-reasons';
-import { attempt } from '../../ocf/failure';
+import { attempt, type Problem } from '../../ocf/failure';
 import { hasPendingStorageRequest } from '../../xcat/attached-data';
 import type { ServiceName } from '../catalogue';
 import { cacheDiagnosis, diagnosesOf, isSameReasonAsBefore } from '../faults/diagnosis-cache';
@@ -106,20 +106,20 @@ async function resourceFacts(watch: Monitored, isHealthy: boolean, context: Acti
       depth >= 10 && isHealthy
         ? await (await import('../xcatd/health-check.js')).xcatdOnOtherNodeNotice(node, known, deadline)
         : [],
-    unreadable: depth >= 10 && isHealthy ? await closedPaths(known, context) : [],
+    bootAccess: depth >= 10 && isHealthy ? await bootAccessProblems(known, context) : [],
     replaced: [...replaced, ...services.flatMap(({ name }) => notes[name]?.replaced?.message ?? [])],
     outdated: services.flatMap(({ name, outdated }) => (outdated ? `${name} may lack entries: ${outdated}` : [])),
     notRestored: restoreWarnings,
   };
 }
 
-async function closedPaths({ services, site }: MonitoredState, { deadline }: ActionContext): Promise<string[]> {
+async function bootAccessProblems({ services, site }: MonitoredState, { deadline }: ActionContext): Promise<Problem[]> {
   const { unreadableFiles } = await import('../boot-access.js');
-  const messages: string[] = [];
+  const problems: Problem[] = [];
   // One at a time, so that only one child blocks if the storage hangs.
   for (const service of services) {
     const problem = await unreadableFiles(service, site, deadline.reserving(evaluationMs));
-    if (problem) messages.push(problem.message);
+    if (problem) problems.push(problem);
   }
-  return messages;
+  return problems;
 }

@@ -36,7 +36,7 @@ function site(t: Test, tftpFlags?: string, prefix = 'xcatha-boot-') {
     },
   });
   const table = { ...unknownSite, installDirectory: at('install'), tftpDirectory: at('tftpboot'), tftpFlags };
-  const problemOf = (name) => unreadableFiles({ name, units: [name] }, table, Deadline.in(120_000));
+  const problemOf = (name, ms = 120_000) => unreadableFiles({ name, units: [name] }, table, Deadline.in(ms));
   const closedTo = async (name) => {
     const problem = await problemOf(name);
     return problem ? /may not read (.*), so/.exec(problem.message)[1].replaceAll(`${top}/`, '') : '';
@@ -47,7 +47,7 @@ function site(t: Test, tftpFlags?: string, prefix = 'xcatha-boot-') {
     const [command] = printedCommands(exitReasonFinding((await problemOf('http')).message, 'mn1'));
     execFileSync('sh', ['-c', command], { cwd: top });
   };
-  return { at, mounts, closed, repair };
+  return { at, mounts, statuses, problemOf, closed, repair };
 }
 
 for (const [path, ofHttp, ofTftp] of [
@@ -116,4 +116,12 @@ test('another file system is not touched, whether it is mounted there or a link 
   rmSync(at('install/postscripts'), { recursive: true });
   symlinkSync(at('other'), at('install/postscripts'));
   t.strictSame(await closed(), ['', '', ''], 'a link');
+});
+
+test('access is unchecked if there is no time to test it, or the test cannot run as that user', asRoot, async (t) => {
+  const { statuses, problemOf } = site(t);
+  t.equal((await problemOf('http', 1000))?.id, 'service-unchecked');
+  t.equal(await problemOf('named', 1000), undefined, 'a service that has no boot files needs no time');
+  statuses['2/status'] = 'Uid:\t61234\t0\nGid:\t61234\t0\n';
+  t.match(await problemOf('http'), { id: 'service-unchecked', message: /could not test.*setpriv: .*61234/ });
 });

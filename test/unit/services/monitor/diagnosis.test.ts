@@ -59,7 +59,7 @@ const cases = Array.from({ length: 40_000 }, () => {
   const resource = {
     missing: notices(),
     elsewhere: notices(),
-    unreadable: notices(),
+    bootAccess: notices().map((message) => ({ id: pick('files-unreadable', 'service-unchecked'), message })),
     replaced: notices(),
     outdated: notices(),
     notRestored: notices(),
@@ -186,7 +186,15 @@ test('docs/design.md shows the same decision tables as the code', async (t) => {
 });
 
 test('unreadable boot files degrade the resource, and do not hide an xcatd on a passive node', async (t) => {
-  const facts = { missing: [], elsewhere: [], unreadable: ['closed'], replaced: [], outdated: [], notRestored: [] };
+  const bootAccess = [{ id: 'files-unreadable', message: 'closed' }];
+  const facts = { missing: [], elsewhere: [], bootAccess, replaced: [], outdated: [], notRestored: [] };
   t.strictSame(outcomeOf([], facts), { code: 190, id: 'files-unreadable', reason: 'closed' });
   t.equal(outcomeOf([], { ...facts, elsewhere: ['open'] }).id, 'xcatd-elsewhere');
+});
+
+test('boot files that were not tested make the resource unchecked, and hide no known problem', async (t) => {
+  const bootAccess = [{ id: 'service-unchecked', message: 'untested' }];
+  const facts = { missing: [], elsewhere: [], bootAccess, replaced: [], outdated: [], notRestored: [] };
+  t.strictSame(outcomeOf([], facts), { code: 190, id: 'service-unchecked', reason: 'untested' });
+  t.equal(outcomeOf([], { ...facts, replaced: ['reverted'] }).id, 'config-replaced');
 });
