@@ -31,18 +31,10 @@ export interface StuckBoots {
 
 /** Where the facts come from. xCAT is asked only if there is an outage on record. */
 export interface BootFactSources {
-  /** Unix time. */
-  now(): number;
-  /** That of xcatd. */
-  readonly timeZone: string | undefined;
   log(cluster: Cluster): Promise<ClusterLog>;
   site(): Promise<SiteTable>;
   /** The rows of nodelist. Those of booted nodes may be left out. */
   nodelist(): Promise<readonly Row[]>;
-}
-
-export function timeAndTimeZone(): Pick<BootFactSources, 'now' | 'timeZone'> {
-  return { now: () => Date.now() / 1000, timeZone: daemonTimeZone() };
 }
 
 /** How long a server may take from a reset to its first report. */
@@ -60,14 +52,14 @@ export async function findStuckBoots(cluster: Cluster | undefined, sources: Boot
   if (!move) throw new NotApplicable('the cluster has no takeover on record');
   const outages = outagesSince(move, mergeHistory(endedOperations(cluster.cib), log));
   const backAt = Math.max(...outages.map(({ ended }) => ended));
-  const age = sources.now() - backAt;
+  const age = Date.now() / 1000 - backAt;
   if ((await sources.site()).recordsNoStatus) throw new NotApplicable(unrecorded);
   // A site may define the pair's hosts as nodes, and must not be told to reset them.
   const hosts = cluster.clusterNodes.map(shortName);
   const rows = (await sources.nodelist()).filter(({ node = '' }) => !hosts.includes(shortName(node)));
   const offsets = cluster.clusterNodes.flatMap((node) => (node === cluster.node ? [] : (lastUtcOffset(node) ?? [])));
   return {
-    nodes: stuckNodes(rows, outages, sources.now(), sources.timeZone, offsets),
+    nodes: stuckNodes(rows, outages, Date.now() / 1000, daemonTimeZone(), offsets),
     backAt,
     isRecent: age < bootSeconds,
     isOld: age > warningSeconds,
@@ -104,7 +96,6 @@ function beginningOf({ at, course: [first] }: LastMove, history: readonly Operat
 /** `check` has read the tables anyway. */
 export function stuckBootFactQueries(site: FactQueries) {
   const sources: BootFactSources = {
-    ...timeAndTimeZone(),
     log: ({ cib }) => clusterLog(cib, new Date()),
     site: async () => siteOf(valueOrSkip(await site.tables()).site),
     nodelist: async () => enabledRows(valueOrSkip(await site.tables()), 'nodelist'),

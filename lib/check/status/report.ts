@@ -41,7 +41,7 @@ import { currentRetryText } from '../../services/actions/with-retries';
 import { packagesText } from '../../services/required/required-services';
 import { unbootedNodes } from '../../xcat/client';
 import { lastBackupFile } from '../../xcat/records/last-backup';
-import { findStuckBoots, stuckBootReport, timeAndTimeZone } from '../stuck-boots';
+import { findStuckBoots, stuckBootReport } from '../stuck-boots';
 import { withFullExitReasons } from '../whole-reasons';
 import { publishedMoves, recordedMove, withoutDnsEvent } from './last-move';
 
@@ -103,7 +103,6 @@ export async function statusFacts({ withBoots = false } = {}) {
     stuckBoots: fact(async () => {
       if (!withBoots) throw new NotApplicable('xCAT was not asked');
       return findStuckBoots(valueIfKnown(await cluster()), {
-        ...timeAndTimeZone(),
         log,
         async site() {
           // Start no second child on storage that hangs.

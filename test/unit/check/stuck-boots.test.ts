@@ -1,16 +1,22 @@
 import { mkdirSync } from 'node:fs';
-import { test } from 'tap';
+import tap, { test } from 'tap';
 import { buildStatusReport, statusCode } from '../../../lib/check/status/report';
-import { findStuckBoots } from '../../../lib/check/stuck-boots';
 import { describeStatus, statusAsJson } from '../../../lib/cli/status';
 import { emptyLog } from '../../../lib/cluster/state/log';
-import { fact } from '../../../lib/inspection/fact';
+import * as timeZone from '../../../lib/host/time-zone';
+import { fact, NotApplicable } from '../../../lib/inspection/fact';
 import { Deadline } from '../../../lib/ocf/deadline';
 import { stateDirectory } from '../../../lib/readiness/cache';
 import { siteOf } from '../../../lib/xcat/client';
 import { parseSituation } from '../crm-mon';
 import { remedyLines } from '../printed';
 import { checked, clusterOf, goodFacts, recorded } from './samples';
+
+const { findStuckBoots } = tap.mockRequire('../../../lib/check/stuck-boots', {
+  '../../../lib/host/time-zone': { ...timeZone, daemonTimeZone: () => 'UTC' },
+  // A second copy of the class would not be recognised.
+  '../../../lib/inspection/fact': { NotApplicable },
+});
 
 /** In the recorded cluster mn2 was fenced at this time, and mn1 took over. */
 const takeover = Date.parse('2026-11-25T04:06:25Z');
@@ -21,10 +27,9 @@ const booting = (node, status = 'powering-on') => ({ node, status, statustime: '
 async function shown(rows, { minutes = 60, nodestatus = '', node = 'mn1' } = {}) {
   const cluster = { ...(await clusterOf()), node, situation: await parseSituation(recorded('crm_mon-fenced.xml')) };
   let queries = 0;
+  const clock = tap.capture(Date, 'now', () => takeover + minutes * 60_000);
   const stuckBoots = await fact(() =>
     findStuckBoots(cluster, {
-      now: () => takeover / 1000 + minutes * 60,
-      timeZone: 'UTC',
       log: async () => emptyLog,
       site: async () => siteOf([{ key: 'nodestatus', value: nodestatus }]),
       async nodelist() {
@@ -34,6 +39,7 @@ async function shown(rows, { minutes = 60, nodestatus = '', node = 'mn1' } = {})
       },
     }),
   )();
+  clock.restore();
   const facts = await goodFacts({ stuckBoots });
   const report = buildStatusReport({
     ...facts,
