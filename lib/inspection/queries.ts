@@ -225,7 +225,7 @@ export function factQueries(deadline: Deadline, request?: SetupOptions) {
     assumptions: once(assumedPlatformText),
     missingOfXcat: once(async () => xcatInstallationProblems((await settings())?.directory ?? '/')),
     versions: ofXcat(async (database) =>
-      localVersions(database, deadline, undefined, valueIfKnown(await storage())?.records),
+      localVersions(database, deadline, valueIfKnown(await storage())?.records[0]?.databaseVersion),
     ),
     cfgloc: ofData(async (_, directory) => parseCfgloc(await readCfgloc(deadline, directory))),
     databaseAnswer: ofData((database, directory) => queryDatabase(database, directory, deadline)),
@@ -329,6 +329,14 @@ export function factQueries(deadline: Deadline, request?: SetupOptions) {
 
 export type FactQueries = ReturnType<typeof factQueries>;
 
+/** The questions that decide whether another one applies. */
+interface BasicQueries {
+  readonly cluster: () => Promise<Fact<Cluster | undefined>>;
+  readonly role: () => Promise<NodeSetupState>;
+  readonly settings: () => Promise<Settings | undefined>;
+  readonly storage: () => Promise<Fact<StorageFacts>>;
+}
+
 /**
  * A fact's wrapper says where its value comes from, and so when it does not apply and its checks are skipped:
  *
@@ -337,17 +345,7 @@ export type FactQueries = ReturnType<typeof factQueries>;
  * - `ofXcat`: from xCAT's programs, or from paths such as /install, which lead to the shared directory on the active node
  * - `ofData`: from xCAT's data, which both nodes see on the shared directory
  */
-export function queryBuilders({
-  cluster,
-  role,
-  settings,
-  storage,
-}: {
-  readonly cluster: () => Promise<Fact<Cluster | undefined>>;
-  readonly role: () => Promise<NodeSetupState>;
-  readonly settings: () => Promise<Settings | undefined>;
-  readonly storage: () => Promise<Fact<StorageFacts>>;
-}) {
+export function queryBuilders({ cluster, role, settings, storage }: BasicQueries) {
   const ofSetup = <T>(gather: (settings: Settings) => T | Promise<T>) =>
     fact(async () => gather(settingsOrSkip({ settings: await settings() })));
   /**

@@ -203,10 +203,8 @@ export async function comparedVersions(
   expected: string | undefined,
   deadline: Deadline,
 ): Promise<Versions> {
-  const versions = await localVersions('sqlite', deadline, undefined);
-  if (database === 'postgresql' && usesDebianClusters()) return versions;
-  const databaseVersion = await databaseFor(database).version(databaseContext(deadline), expected);
-  return { ...versions, ...(databaseVersion && { databaseVersion }) };
+  // With SQLite, no server is asked for its version.
+  return localVersions(database === 'postgresql' && usesDebianClusters() ? 'sqlite' : database, deadline, expected);
 }
 
 async function neededServices(

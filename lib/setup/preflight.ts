@@ -191,7 +191,7 @@ async function admit(host: Host, log: Log): Promise<SetupContext> {
   // An xcatd that is still starting does not answer; the versions then come from the node's record.
   const versions = problems.any
     ? undefined
-    : await problems.attempt(() => localVersions(database, deadline, member.ownRecord, records));
+    : await problems.attempt(() => localVersions(database, deadline, records[0]?.databaseVersion, member.ownRecord));
   if (!resolved || !versions) throw problems.refusal();
 
   const outside = member.takesData ? await site.outside() : { known: [] };
@@ -224,7 +224,7 @@ async function admit(host: Host, log: Log): Promise<SetupContext> {
   const accounts = valueOrSkip(await site.accounts());
   const findings = [
     ...(await hostWarnings(host, further.warnings)),
-    ...accountWarnings({ origin, records, node, accounts, directory }),
+    ...accountWarnings(origin, records, { node, accounts }, directory),
   ];
   const inventory = manifest || restore ? undefined : await site.inventory();
   // Last, because without xcatd each table takes seconds to read.

@@ -10,7 +10,7 @@ import type { FileOwners, TableInterfaces } from '../../xcat/records/data-set-or
 import type { OwnAddress } from '../../xcat/records/node-record';
 import { type Host, hostNameTests } from '../../xcat/references/host-naming';
 
-type AccountsOfNode = { readonly node: string; readonly accounts: Accounts };
+export type AccountsOfNode = { readonly node: string; readonly accounts: Accounts };
 
 /** A difference between the nodes that matters for the shared data, with the commands that fix it. */
 export interface Difference {
@@ -34,13 +34,12 @@ export function findOwnersCommand(paths: readonly string[], depth?: number): str
 
 /** Parses the output of `findOwnersCommand`. */
 export function parseOwners(printed: string): FileOwners {
-  const pairs = [...new Set(printed.split('\n'))].flatMap((line) => {
-    const [, user, group] = /^(\d+) (\d+)$/.exec(line) ?? [];
-    return user === undefined ? [] : [{ user: Number(user), group: Number(group) }];
-  });
-  const distinct = (numbers: readonly number[]) =>
-    [...new Set(numbers)].filter((number) => number !== 0).sort((one, other) => one - other);
-  return { users: distinct(pairs.map(({ user }) => user)), groups: distinct(pairs.map(({ group }) => group)) };
+  const lines = [...new Set(printed.split('\n'))].filter((line) => /^\d+ \d+$/.test(line));
+  const idsIn = (column: number) => {
+    const ids = new Set(lines.map((line) => Number(line.split(' ')[column])));
+    return [...ids].filter((id) => id !== 0).sort((one, other) => one - other);
+  };
+  return { users: idsIn(0), groups: idsIn(1) };
 }
 
 /** Users and groups are handled alike, apart from the commands. */

@@ -10,20 +10,20 @@ import type { NodeRecord } from '../../xcat/records/node-record';
 export type Versions = Pick<NodeRecord, 'xcatVersion' | 'distribution' | 'databaseVersion'>;
 
 /**
- * The versions on this node. While xcatd is starting and does not answer, the xCAT version comes from this node's `own` record. `records`:
- * those of all nodes that have joined. @throws Error.
+ * The versions on this node. Of several database servers, the one of the `expected` version counts. While xcatd is starting and does not
+ * answer, the xCAT version comes from this node's `own` record. @throws Error.
  */
 export async function localVersions(
   database: DatabaseEngine,
   deadline: Deadline,
-  own: NodeRecord | undefined,
-  records: readonly NodeRecord[] = [],
+  expected: string | undefined,
+  own?: NodeRecord,
 ): Promise<Versions> {
   const version = (await xcatVersion(deadline)) ?? own?.xcatVersion;
   if (version === undefined) {
     throw new Error('lsxcatd -v reports no xCAT version: check that xCAT works on this node');
   }
-  const databaseVersion = await databaseFor(database).version(databaseContext(deadline), records[0]?.databaseVersion);
+  const databaseVersion = await databaseFor(database).version(databaseContext(deadline), expected);
   return {
     xcatVersion: version,
     distribution: distributionName(),

@@ -1,13 +1,12 @@
 import { type Finding, problem, warning } from '../../findings/finding';
 import { remedy } from '../../findings/remedy';
-import type { Accounts } from '../../host/accounts';
 import { namesOfAddress, otherAddressOfName } from '../../host/names/name-service';
 import type { SetupOptions } from '../../options';
 import { standardPaths } from '../../xcat/layout';
 import type { DataSetOrigin } from '../../xcat/records/data-set-origin';
 import type { Manifest } from '../../xcat/records/manifest';
 import type { NodeRecord } from '../../xcat/records/node-record';
-import { accountDifferences } from '../facts/node-differences';
+import { type AccountsOfNode, accountDifferences } from '../facts/node-differences';
 import type { Versions } from '../facts/versions';
 
 /** Returns a record without the nodes that were removed from the cluster, which are no longer waited for. A `successor` replaces them. */
@@ -141,21 +140,17 @@ export function clockProblems(records: readonly NodeRecord[], now: number): Find
 }
 
 /** Warns about accounts that own shared files and have another UID or GID on this node. */
-export function accountWarnings(context: {
-  origin: DataSetOrigin | undefined;
-  records: readonly NodeRecord[];
-  node: string;
-  accounts: Accounts;
-  directory: string;
-}): Finding[] {
-  const { origin, records, node, accounts, directory } = context;
+export function accountWarnings(
+  origin: DataSetOrigin | undefined,
+  records: readonly NodeRecord[],
+  own: AccountsOfNode,
+  directory: string,
+): Finding[] {
   if (!origin) return [];
   // The node that the data came from goes first, because its account names are the reference.
   const others = records
-    .filter((record) => record.node !== node)
+    .filter((record) => record.node !== own.node)
     .sort((one, other) => Number(other.node === origin.node) - Number(one.node === origin.node));
   const accountsOf = others.flatMap((record) => (record.accounts ? [{ ...record, accounts: record.accounts }] : []));
-  return accountDifferences(origin.owners, [...accountsOf, { node, accounts }], directory).map((one) =>
-    warning(one.text, one.advice),
-  );
+  return accountDifferences(origin.owners, [...accountsOf, own], directory).map((one) => warning(one.text, one.advice));
 }
