@@ -1,6 +1,6 @@
 import { appendFileSync, readlinkSync } from 'node:fs';
 import { Deadline, raceTimeout } from './deadline';
-import { attempt } from './failure';
+import { attempt, messageOf } from './failure';
 import { maskKeys } from './secrets';
 
 /** The log of an action. */
@@ -13,6 +13,11 @@ export interface Log {
 
 /** A log that discards everything, for callers that report the result themselves. */
 export const noLog: Log = { debug: () => {}, info: () => {}, warning: () => {}, error: () => {} };
+
+/** For the `catch` of a step that may fail: logs the error as a warning, after `what` if that is given. */
+export function asWarning(log: Log, what?: string): (error: unknown) => undefined {
+  return (error) => void log.warning(what === undefined ? messageOf(error) : `${what}: ${messageOf(error)}`);
+}
 
 type Level = keyof Log;
 

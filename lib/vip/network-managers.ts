@@ -2,7 +2,7 @@ import { resolvFile } from '../host/names/resolver';
 import { protectFromNetworkManager } from '../host/network/network-manager';
 import { protectFromNetworkd } from '../host/network/networkd';
 import type { ActionContext } from '../ocf/agent';
-import { messageOf } from '../ocf/failure';
+import { asWarning } from '../ocf/log';
 import { hostnamesOf, nameSettingsOf, type VipState } from './state';
 
 /**
@@ -13,8 +13,7 @@ export async function protectFromNetworkManagers(
   states: readonly VipState[],
   { deadline, log }: ActionContext,
 ): Promise<void> {
-  const warn = (program: string) => (error: unknown) =>
-    log.warning(`${program} was not reconfigured: ${messageOf(error)}`);
+  const warn = (program: string) => asWarning(log, `${program} was not reconfigured`);
   const settings = states.flatMap(nameSettingsOf);
   const addresses = states.map(({ address }) => address);
   await protectFromNetworkd(addresses).catch(warn('systemd-networkd'));

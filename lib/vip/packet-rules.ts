@@ -1,7 +1,7 @@
 import { familyOf, ipAsHex } from '../host/network/ip-address';
 import { removeTable, replaceTable } from '../host/network/nftables';
 import type { ActionContext } from '../ocf/agent';
-import { messageOf } from '../ocf/failure';
+import { asWarning } from '../ocf/log';
 import type { VipState } from './state';
 
 // The nftables rules of a virtual address.
@@ -38,8 +38,8 @@ async function suppressRefusals({ address: { ip }, holdMs }: VipState, { deadlin
       ${fromAddress} ${icmp} type destination-unreachable ${icmp} code port-unreachable drop
     }
   `;
-  await replaceTable(tablesOf(ip).refusals, body, deadline).catch((error: unknown) =>
-    log.warning(`clients of ${ip} may be refused during the takeover: ${messageOf(error)}`),
+  await replaceTable(tablesOf(ip).refusals, body, deadline).catch(
+    asWarning(log, `clients of ${ip} may be refused during the takeover`),
   );
 }
 
@@ -74,16 +74,14 @@ export async function correctUdpReplies(ip: string, { deadline, log }: ActionCon
   // A client may ask another address next, from the same port. Before Linux 5.4 a rule cannot delete its entry, which then only expires.
   await replaceTable(tablesOf(ip).replies, body(`${header} daddr != ${ip} ${request} delete ${client}`), deadline)
     .catch(() => replaceTable(tablesOf(ip).replies, body(''), deadline))
-    .catch((error: unknown) =>
-      log.warning(`UDP requests to ${ip} may be answered from another address: ${messageOf(error)}`),
-    );
+    .catch(asWarning(log, `UDP requests to ${ip} may be answered from another address`));
 }
 
 /** Removes the rules of dropPortRefusals and correctUdpReplies, if there are any. A failure is only logged. */
 export async function removeRules(ip: string, { deadline, log }: ActionContext): Promise<void> {
   const remove = (table: string) =>
-    removeTable(table, deadline).catch((error: unknown) =>
-      log.warning(`the nftables table ${table} was not removed; it blocks nothing: ${messageOf(error)}`),
+    removeTable(table, deadline).catch(
+      asWarning(log, `the nftables table ${table} was not removed; it blocks nothing`),
     );
   await Promise.all(Object.values(tablesOf(ip)).map(remove));
 }

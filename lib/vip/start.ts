@@ -8,7 +8,8 @@ import { kernelNicName, linkState } from '../host/network/interfaces';
 import { startAddressAnnouncer } from '../host/network/neighbours';
 import type { ActionContext } from '../ocf/agent';
 import { waitUntil } from '../ocf/deadline';
-import { Failure, messageOf } from '../ocf/failure';
+import { Failure } from '../ocf/failure';
+import { asWarning } from '../ocf/log';
 import { protectFromNetworkManagers } from './network-managers';
 import { hostnamesOf, isNameserver, nameSettingsOf, type VipState, vipState } from './state';
 
@@ -73,8 +74,8 @@ export async function bringUpAddress(
   const added = await claimAddress(address, held, options.conflict_check, deadline);
   if (added && options.conflict_check) vipState.remember(instance, { ...state, askedAt: uptimeSeconds() });
   if (added) log.info(`added ${address.ip}/${address.prefix} to ${address.nic}`);
-  await startAddressAnnouncer(address, options.announce_count, options.announce_interval).catch((error: unknown) =>
-    log.warning(`${address.ip} could not be announced to the network: ${messageOf(error)}`),
+  await startAddressAnnouncer(address, options.announce_count, options.announce_interval).catch(
+    asWarning(log, `${address.ip} could not be announced to the network`),
   );
 }
 
@@ -86,9 +87,7 @@ export function applyVipNames(state: VipState, context: ActionContext): Promise<
     await protectFromNetworkManagers([...others, state], context);
     if (isNameserver(state)) {
       const virtual = [...others, state].map(({ address }) => address.ip);
-      await addResolvedDropIn(virtual, deadline).catch((error: unknown) =>
-        log.warning(`systemd-resolved was not reconfigured: ${messageOf(error)}`),
-      );
+      await addResolvedDropIn(virtual, deadline).catch(asWarning(log, 'systemd-resolved was not reconfigured'));
     }
     const names = await applyNameSettings(nameSettingsOf(state), others.flatMap(nameSettingsOf));
     for (const text of names.done) log.info(text);

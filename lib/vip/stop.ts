@@ -4,14 +4,15 @@ import { removeResolvedDropIn, removeResolvedServer } from '../host/names/resolv
 import { nicAddresses, removeAddress } from '../host/network/addresses';
 import { resetTcpConnections } from '../host/network/neighbours';
 import type { ActionContext } from '../ocf/agent';
-import { Failure, messageOf } from '../ocf/failure';
+import { Failure } from '../ocf/failure';
+import { asWarning } from '../ocf/log';
 import { protectFromNetworkManagers } from './network-managers';
 import { hostnamesOf, isNameserver, nameSettingsOf, vipState } from './state';
 
 /** Restores the node's own names, except for the entries of its other virtual addresses. A failure is only logged. */
 export function restoreOwnNames(ip: string, hostname: string | undefined, context: ActionContext): Promise<void> {
   const { instance, deadline, log } = context;
-  const warn = (error: unknown) => log.warning(`this node's name settings were not restored: ${messageOf(error)}`);
+  const warn = asWarning(log, "this node's name settings were not restored");
   return withNamesLock(deadline, async () => {
     const others = vipState.all(instance);
     await restoreHostname(hostname, deadline, hostnamesOf(others)).catch(warn);

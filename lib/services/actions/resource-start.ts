@@ -5,6 +5,7 @@ import { disableAtBoot } from '../../host/programs/units';
 import type { ActionContext } from '../../ocf/agent';
 import { raceTimeout } from '../../ocf/deadline';
 import { Failure, messageOf, type Problem } from '../../ocf/failure';
+import { asWarning } from '../../ocf/log';
 import { restoreRootKeys } from '../../saved-state/root-keys';
 import { restoreHostsEntries } from '../../saved-state/saved-hosts';
 import { readSavedSite, saveSite } from '../../saved-state/saved-site';
@@ -154,9 +155,7 @@ export async function startServices(startup: Startup): Promise<boolean> {
 /** Last, because DNS and DHCP must not wait for a restart of the time service. The node keeps the time without it. */
 async function followTimeConfig({ state, savedState, context: { log } }: Startup): Promise<void> {
   if (!savedState || !serviceNamesOf(state.services).includes('ntp')) return;
-  await restoreTimeConfig(savedState, log).catch((error: unknown) =>
-    log.warning(`the configuration of makentp was not installed: ${messageOf(error)}`),
-  );
+  await restoreTimeConfig(savedState, log).catch(asWarning(log, 'the configuration of makentp was not installed'));
 }
 
 /** `bootFiles` is what DHCP waits for: a server that fails or hangs does not hold it back. */
@@ -190,8 +189,8 @@ export async function generateMissingConfig(startup: Startup, isConfigPending: b
   }
   if (savedState) {
     const regeneratesDhcp = startedState.all().some((resource) => resource.pendingConfig?.includes('dhcpd'));
-    await storeNicsInTables(savedState, regeneratesDhcp, context).catch((error: unknown) =>
-      log.warning(`xCAT's tables may not name this node's interfaces: ${messageOf(error)}`),
+    await storeNicsInTables(savedState, regeneratesDhcp, context).catch(
+      asWarning(log, "xCAT's tables may not name this node's interfaces"),
     );
   }
   const made = await generateConfigurations(site, savedState, retry);
@@ -220,7 +219,7 @@ export async function finishStart({ context, asked, state, failures, failed, sav
       ...started.services.map(
         ({ name }) => catalogue[name].generator && reportEditBackups(name, savedState, context.instance),
       ),
-    ]).catch((error: unknown) => context.log.warning(`the accepted configuration was not saved: ${messageOf(error)}`));
+    ]).catch(asWarning(context.log, 'the accepted configuration was not saved'));
   }
   if (failures.length > 0) throw new Failure('services-failed', failures.join('; '));
   if (started) await saveAndReportServices(started, asked, context);
@@ -327,9 +326,7 @@ async function startXcatdAndConsoles(pending: Promise<readonly ServiceName[]>, s
   const { options, context, retry, savedState, state } = startup;
   const { deadline, log, instance } = context;
   if (savedState) {
-    await installFlushHook().catch((error: unknown) =>
-      log.warning(`a power cut may lose the results of xCAT's last commands: ${messageOf(error)}`),
-    );
+    await installFlushHook().catch(asWarning(log, "a power cut may lose the results of xCAT's last commands"));
   }
   const warnings: string[] = [];
   const keys = savedState && restoreOrWarn("root's ssh key", restoreRootKeys(savedState, log), warnings);
@@ -351,7 +348,7 @@ async function startXcatdAndConsoles(pending: Promise<readonly ServiceName[]>, s
   const { site, hasWrongMaster } = await cacheSiteTable(told, context);
   updateStarted(instance, () => ({ databaseHost }));
   if (savedState) await saveSite(site, savedState);
-  await updateTftp(site, deadline).catch((error: unknown) => log.warning(messageOf(error)));
+  await updateTftp(site, deadline).catch(asWarning(log));
   const makehosts = hasWrongMaster || startup.failed.has('xcatd') ? 'never' : options.regenerate;
   const names = restoreHostsEntries(site, makehosts, state.hostsRestored === true, savedState, deadline);
   const [hostsRestored] = await Promise.all([restoreOrWarn('names in /etc/hosts', names, warnings), consoles]);

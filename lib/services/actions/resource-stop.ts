@@ -3,7 +3,7 @@ import { unitProcesses } from '../../host/programs/unit-processes';
 import { stopTrigger } from '../../host/programs/units';
 import type { ActionContext } from '../../ocf/agent';
 import { Failure, messageOf } from '../../ocf/failure';
-import type { Log } from '../../ocf/log';
+import { asWarning, type Log } from '../../ocf/log';
 import { saveHostsEntries } from '../../saved-state/saved-hosts';
 import { openSavedState, type SavedState } from '../../saved-state/saved-state';
 import { dropPortRefusals } from '../../vip/packet-rules';
@@ -113,7 +113,7 @@ export async function stopServices(shutdown: Shutdown, isDatabaseLost: () => Pro
 export async function finishStop(shutdown: Shutdown): Promise<void> {
   const { context, state, savedState, storageAnswers, xcatd, others, active } = shutdown;
   const { deadline, log, instance } = context;
-  const warn = (error: unknown) => log.warning(`not everything was cleaned up: ${messageOf(error)}`);
+  const warn = asWarning(log, 'not everything was cleaned up');
   const { attachedDirectories: attached = [], idle = [] } = state ?? {};
   const servesTime = ({ services }: StartedState) => serviceNamesOf(services).includes('ntp');
   const restoreOwnFiles = async (service: ServiceName, savedHosts?: readonly string[]) => {
@@ -143,7 +143,7 @@ export async function finishStop(shutdown: Shutdown): Promise<void> {
   if (xcatd.length > 0) {
     if (state?.hostsRestored) await endSaving(instance).catch(warn);
     forgetSite();
-    await restoreOwnFiles('xcatd', savedLines ?? undefined);
+    await restoreOwnFiles('xcatd', savedLines);
   }
   clearDiagnoses(instance);
   lastServiceReport.forget(instance);

@@ -5,7 +5,7 @@ import { recallDelegations } from '../../host/storage/delegations';
 import { type Deadline, waitUntil } from '../../ocf/deadline';
 import { exitReasons } from '../../ocf/exit-reasons';
 import { Failure, messageOf } from '../../ocf/failure';
-import type { Log } from '../../ocf/log';
+import { asWarning, type Log } from '../../ocf/log';
 import { startedBeforeAttach } from '../../xcat/attached-data';
 import { runMakeCommand, type SiteTable } from '../../xcat/client';
 import { catalogue, conflictingUnits, isClusterManaged, type ServiceName, sendHealthRequest } from '../catalogue';
@@ -71,10 +71,7 @@ export async function startDuringNfsRecall<T>(
   log: Log,
 ): Promise<T> {
   const directories = [...(data?.directories ?? []), ...(dataAt?.(site).siteDirectories ?? [])];
-  const hadToWait = recallDelegations(directories, deadline).catch((error: unknown) => {
-    log.warning(messageOf(error));
-    return false;
-  });
+  const hadToWait = recallDelegations(directories, deadline).catch(asWarning(log));
   const [first] = await Promise.allSettled([start(), hadToWait]);
   if (first.status === 'fulfilled') return first.value;
   if (await hadToWait) return start();

@@ -4,8 +4,8 @@ import { killUnit, notStoppedUnits, stopUnit } from '../../host/programs/units';
 import { clearStall, hasStalled } from '../../host/stall';
 import type { ActionContext } from '../../ocf/agent';
 import { type Deadline, waitUntil } from '../../ocf/deadline';
-import { attempt, Failure, messageOf } from '../../ocf/failure';
-import type { Log } from '../../ocf/log';
+import { attempt, Failure } from '../../ocf/failure';
+import { asWarning, type Log } from '../../ocf/log';
 import { dataSetInUse } from '../../xcat/attached-data';
 import { xcatdUnit } from '../../xcat/layout';
 import { localSetId } from '../../xcat/records/local-data-set';
@@ -112,5 +112,5 @@ async function endStrayXcatd(deadline: Deadline): Promise<void> {
 export async function stopStrayXcatd({ deadline, log }: ActionContext): Promise<void> {
   if (localSetId() === undefined || dataSetInUse() !== undefined) return;
   // xcat-shareddata fails where it still runs.
-  await stopXcatdOnLocalData(deadline.reserving(10_000), log).catch((error: unknown) => log.warning(messageOf(error)));
+  await stopXcatdOnLocalData(deadline.reserving(10_000), log).catch(asWarning(log));
 }

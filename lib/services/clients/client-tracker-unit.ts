@@ -1,7 +1,7 @@
 import { hasUnitFile } from '../../host/programs/unit-files';
 import { startUnit, stopUnit } from '../../host/programs/units';
 import type { ActionContext } from '../../ocf/agent';
-import { messageOf } from '../../ocf/failure';
+import { asWarning } from '../../ocf/log';
 import { isNetworkService, type RequestedServices } from '../selection';
 import { startedState } from '../started-services';
 
@@ -17,13 +17,13 @@ function runsWith({ names }: RequestedServices): boolean {
 
 export async function startClientTracking(asked: RequestedServices, { deadline, log }: ActionContext): Promise<void> {
   if (!runsWith(asked)) return;
-  await startUnit(unit, deadline.within(10_000)).catch((error: unknown) =>
-    log.warning(`connections will not be reset after a failover: ${messageOf(error)}`),
+  await startUnit(unit, deadline.within(10_000)).catch(
+    asWarning(log, 'connections will not be reset after a failover'),
   );
 }
 
 /** Call it after the resource has left `startedState`: the unit stays while another resource needs it. */
 export async function stopClientTracking(asked: RequestedServices, { deadline, log }: ActionContext): Promise<void> {
   if (!runsWith(asked) || startedState.all().some((other) => other.asked && runsWith(other.asked))) return;
-  await stopUnit(unit, deadline, stopLimitMs).catch((error: unknown) => log.warning(messageOf(error)));
+  await stopUnit(unit, deadline, stopLimitMs).catch(asWarning(log));
 }

@@ -5,7 +5,7 @@ import { disableAtBoot, endRestartLoop, startUnit } from '../../host/programs/un
 import type { ActionContext } from '../../ocf/agent';
 import type { Deadline } from '../../ocf/deadline';
 import { messageOf, succeeds } from '../../ocf/failure';
-import type { Log } from '../../ocf/log';
+import { asWarning, type Log } from '../../ocf/log';
 import { differsFromSaved, lastSavedSite, saveSite } from '../../saved-state/saved-site';
 import { openSavedState } from '../../saved-state/saved-state';
 import { requireSharedData } from '../../xcat/attached-data';
@@ -61,8 +61,7 @@ export async function startRepairedServices(
 /** Acts on the diagnoses. Depth 0 only ends restart loops. What fails is logged, and tried again by the next monitor. */
 export async function remediate(seen: readonly Observation[], watch: Monitored, context: ActionContext): Promise<void> {
   const { instance, depth, deadline, log } = context;
-  const step = (what: string, work: Promise<unknown>) =>
-    work.catch((error: unknown) => log.warning(`${what}: ${messageOf(error)}`));
+  const step = (what: string, work: Promise<unknown>) => work.catch(asWarning(log, what));
   await Promise.all(seen.filter(shouldEndRestarts).map(({ service }) => endRestartLoop(service.units, deadline)));
   const state = readStartedServices(instance);
   if (depth < 10 || !state) return;

@@ -2,6 +2,7 @@ import { hostname } from 'node:os';
 import { pauseNfs, resumeNfs } from '../../host/nfs/ports';
 import type { ActionContext } from '../../ocf/agent';
 import { messageOf } from '../../ocf/failure';
+import { asWarning } from '../../ocf/log';
 import { restoreOrWarn, type SavedState } from '../../saved-state/saved-state';
 import { type RequestedServices, type ServiceInstance, serviceNamesOf } from '../selection';
 import { type StartedState, servesNfs, startedState, updateStarted } from '../started-services';
@@ -80,7 +81,7 @@ export async function takeOverNfs<T>(
 ): Promise<T> {
   const { instance, node = hostname(), deadline, log } = context;
   if (stage !== 'starting' || !savedState) return start();
-  const warn = (error: unknown) => void log.warning(`nfs: clients may lose their locks: ${messageOf(error)}`);
+  const warn = asWarning(log, 'nfs: clients may lose their locks');
   const ips = virtualIps();
   const servesOwn = nfsRanBefore && !exportsOnlyShared();
   const [saved, runs] = await Promise.all([

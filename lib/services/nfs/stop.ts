@@ -6,7 +6,8 @@ import { run } from '../../host/programs/run';
 import { startUnit } from '../../host/programs/units';
 import type { ActionContext } from '../../ocf/agent';
 import type { Deadline } from '../../ocf/deadline';
-import { attempt, messageOf } from '../../ocf/failure';
+import { attempt } from '../../ocf/failure';
+import { asWarning } from '../../ocf/log';
 import type { SavedState } from '../../saved-state/saved-state';
 import { type ServiceInstance, serviceNamesOf } from '../selection';
 import { type StartedState, servesNfs, startedState } from '../started-services';
@@ -25,8 +26,8 @@ export async function saveExportsBeforeStop(savedState: SavedState | undefined, 
   const { instance, deadline, log } = context;
   const state = startedState.resources().includes(instance) ? startedState.recall(instance) : undefined;
   if (!savedState || !state || !servesNfs(state)) return;
-  await withNfsSaveLock(deadline, () => saveExports(savedState)).catch((error: unknown) =>
-    log.warning(`the NFS exports were not saved for the next node: ${messageOf(error)}`),
+  await withNfsSaveLock(deadline, () => saveExports(savedState)).catch(
+    asWarning(log, 'the NFS exports were not saved for the next node'),
   );
 }
 
@@ -41,7 +42,7 @@ export async function handOverNfs(
   context: ActionContext,
 ): Promise<void> {
   const { deadline, log } = context;
-  const warn = (error: unknown) => log.warning(`nfs: ${messageOf(error)}`);
+  const warn = asWarning(log, 'nfs');
   await blockNfsClients(virtualIps(), context);
   if (savedState && state && servesNfs(state))
     await withNfsSaveLock(deadline, () => saveClients(savedState)).catch(warn);
@@ -66,7 +67,7 @@ export async function handOverNfs(
 /** A server that does not start is no reason to fence the node. @throws as stopServer. */
 async function resumeOwnExports(units: readonly string[], clients: NfsClients, context: ActionContext): Promise<void> {
   const { node = hostname(), deadline, log } = context;
-  const warn = (error: unknown) => log.warning(`nfs: this node's own exports: ${messageOf(error)}`);
+  const warn = asWarning(log, "nfs: this node's own exports");
   await restoreClientRecords(clients, 'add', deadline).catch(warn);
   await startUnit(units[0] ?? '', deadline.within(Math.min(startLimitMs, deadline.remaining() / 2))).catch(warn);
   if (sharedExports().length > 0) {
