@@ -28,8 +28,8 @@ import {
 } from '../selection';
 import { forgetSite, readStartedServices, type StartedState, startedState, updateStarted } from '../started-services';
 import { requestsText, runningRequests } from '../xcatd/requests';
-import { runStopWithRetries, servicesRunningAgain, stopService } from './stop-service';
-import { serviceContext } from './with-retries';
+import { servicesRunningAgain, stopService } from './stop-service';
+import { runWithRetries, serviceContext } from './with-retries';
 
 // The steps of a stop of xcat-services. stop-service.ts has the stop of a single service.
 
@@ -83,7 +83,7 @@ export async function stopServices(shutdown: Shutdown, isDatabaseLost: () => Pro
   const stopAll = async (services: readonly ServiceInstance[], how = retry) => {
     const stopOne = (one: ServiceInstance) =>
       one.name === 'nfs'
-        ? runStopWithRetries('nfs', () => handOverNfs(one, state, savedState, context), how)
+        ? runWithRetries('stop', 'nfs', () => handOverNfs(one, state, savedState, context), how)
         : stopService(one, how);
     const results = await Promise.allSettled(services.map(stopOne));
     return results.flatMap((result) => (result.status === 'rejected' ? [messageOf(result.reason)] : []));

@@ -40,12 +40,7 @@ export function stopService({ name, units }: ServiceInstance, context: ServiceCo
     if (name === 'xcatd') await endStrayXcatd(deadline);
     clearStall(name);
   };
-  return runStopWithRetries(name, work, context);
-}
-
-/** A hurried stop is tried only once: a process that survives SIGKILL waits in the kernel. Throws what `work` throws. */
-export function runStopWithRetries(name: string, work: (deadline: Deadline) => Promise<void>, context: ServiceContext) {
-  return runWithRetries('stop', name, work, context.hurried ? { ...context, retries: 1 } : context);
+  return runWithRetries('stop', name, work, context);
 }
 
 /**

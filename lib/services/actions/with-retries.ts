@@ -14,7 +14,7 @@ export interface ServiceContext {
   readonly log: Log;
   readonly retries: number;
   readonly retryDelayMs: number;
-  /** Use a short timeout when stopping a service. */
+  /** Stop a service with a short timeout, and try only once: a process that survives SIGKILL waits in the kernel. */
   readonly hurried?: boolean;
   /** Called when a try has failed and another will follow. */
   readonly onRetry?: () => void;
@@ -34,7 +34,7 @@ export async function runWithRetries<T>(
   verb: 'start' | 'stop',
   service: string,
   work: (deadline: Deadline) => Promise<T>,
-  { deadline, log, retries, retryDelayMs, onRetry, isFutile }: ServiceContext,
+  { deadline, log, retries, retryDelayMs, hurried, onRetry, isFutile }: ServiceContext,
 ): Promise<T> {
   const what = `${verb} ${service}`;
   for (let tries = 1; ; tries++) {
@@ -46,7 +46,7 @@ export async function runWithRetries<T>(
     } catch (error) {
       // After a standstill each further try would take another `stall_timeout`, while the other node may do better.
       const isHopeless = (await isFutile?.(error)) || hasStalled(service);
-      if (isHopeless || tries >= Math.max(1, retries) || deadline.remaining() <= retryDelayMs) {
+      if (isHopeless || hurried || tries >= retries || deadline.remaining() <= retryDelayMs) {
         log.error(`${what} [Failed]: ${messageOf(error)}`);
         if (tries > 1) recordRetry(undefined);
         throw error;
