@@ -1,5 +1,4 @@
 import { existsSync } from 'node:fs';
-import { basename } from 'node:path';
 import { tokensIn } from '../../host/files/config-tokens';
 import { jsonValue } from '../../host/files/json';
 import { readLocalFile } from '../../host/files/local-file';
@@ -10,16 +9,17 @@ import type { MainConfig } from '../data/checkers';
 
 /** Kea's daemons, each with its unit and configuration file. The IPv4 server comes first. */
 const parts = [
-  { unit: keaUnitNames('kea-dhcp4', 'kea-dhcp4-server'), file: '/etc/kea/kea-dhcp4.conf' },
-  { unit: keaUnitNames('kea-dhcp6', 'kea-dhcp6-server'), file: '/etc/kea/kea-dhcp6.conf' },
-  { unit: keaUnitNames('kea-dhcp-ddns', 'kea-dhcp-ddns-server'), file: '/etc/kea/kea-dhcp-ddns.conf' },
-  { unit: keaUnitNames('kea-ctrl-agent', 'kea-ctrl-agent'), file: '/etc/kea/kea-ctrl-agent.conf' },
+  daemon('kea-dhcp4', 'kea-dhcp4-server'),
+  daemon('kea-dhcp6', 'kea-dhcp6-server'),
+  daemon('kea-dhcp-ddns', 'kea-dhcp-ddns-server'),
+  daemon('kea-ctrl-agent', 'kea-ctrl-agent'),
 ] as const;
 
 /** ISC's own packages for Debian add the prefix `isc-`. */
-function keaUnitNames(usual: string, onDebian: string): UnitNames {
+function daemon(server: MainConfig['server'], onDebian: string): MainConfig & { readonly unit: UnitNames } {
   const debian = [onDebian, `isc-${onDebian}`];
-  return { debian, redHat: [usual], suse: [usual], unknown: [...new Set([usual, ...debian])] };
+  const unit = { debian, redHat: [server], suse: [server], unknown: [...new Set([server, ...debian])] };
+  return { server, path: `/etc/kea/${server}.conf`, unit };
 }
 
 /** The control socket of the IPv4 server, if xCAT has configured one. */
@@ -30,8 +30,8 @@ export const kea = {
   server: parts[0].unit,
   ddnsServer: parts[2].unit,
   units: parts.map(({ unit }) => unit),
-  files: parts.map(({ file }) => file),
-  namesNode: [parts[0].file, parts[2].file],
+  files: parts.map(({ path }) => path),
+  namesNode: [parts[0].path, parts[2].path],
   directories: ['/etc/kea', '/var/lib/kea'],
   stateDirectories: { 'kea-dhcp4-server': '/var/lib/kea' },
   accounts: ['_kea', 'kea'],
@@ -43,16 +43,14 @@ export const kea = {
     const hasData = /"ddns-domains":\[\{|"subnet":"(?!2001:db8:)/;
     const compact = (content: string) => Array.from(tokensIn(content), ({ text }) => text).join('');
     const isConfigured = (text = '') => typeof jsonValue(text) === 'object' || hasData.test(compact(text));
-    const configured = parts.slice(1).filter(({ file }) => isConfigured(readLocalFile(file)));
+    const configured = parts.slice(1).filter(({ path }) => isConfigured(readLocalFile(path)));
     return configured.flatMap(({ unit }) => installedUnit(unitNames(unit)) ?? []);
   },
 
   /** Returns the files of the IPv4 server and of the other daemons that are configured. */
   mainFiles(units: readonly string[]): MainConfig[] {
     const inUse = [...units.slice(0, 1), ...kea.companionUnits()];
-    return parts
-      .map(({ file }) => ({ server: basename(file, '.conf') as MainConfig['server'], path: file }))
-      .filter(({ server }) => inUse.some((unit) => unit.includes(server)));
+    return parts.filter(({ server }) => inUse.some((unit) => unit.includes(server)));
   },
 
   /** Sends a command to the IPv4 server. Returns undefined if it has no control socket. */
