@@ -22,18 +22,11 @@ export async function ownWebConfiguration(deadline: Deadline): Promise<string[]>
   const result = await run(program, ['-t', '-D', 'DUMP_INCLUDES'], { deadline, timeoutMs: 15_000 });
   // Apache lists its includes even if it then rejects a directive.
   if (result.code !== 0 && (result.timedOut || result.stdout === '')) throw new Error(failureText(result));
-  return ownIncludes(result.stdout, (paths) => modifiedOrUnownedFiles(paths, deadline));
-}
-
-/** The site's files in Apache's `listing` of its includes. A link, as a2enconf makes it, is judged by the file that it leads to. */
-export async function ownIncludes(
-  listing: string,
-  notPackaged: (paths: readonly string[]) => Promise<readonly string[]>,
-): Promise<string[]> {
-  const included = [...listing.matchAll(/^ +\((?:\*|\d+)\) (\/.*)$/gm)].map(([, path = '']) => path);
+  const included = [...result.stdout.matchAll(/^ +\((?:\*|\d+)\) (\/.*)$/gm)].map(([, path = '']) => path);
   const paths = [...new Set(included)].filter(
     (path) => !writtenByXcat.test(basename(path)) && !isBelow(path, generated),
   );
-  const own = await notPackaged(paths.map(resolveLinks));
+  // A link, as a2enconf makes it, is judged by the file that it leads to.
+  const own = await modifiedOrUnownedFiles(paths.map(resolveLinks), deadline);
   return paths.filter((path) => own.includes(resolveLinks(path)));
 }

@@ -3,13 +3,7 @@ import type { UnitDefinition } from '../../host/programs/unit-definition';
 import type { Deadline } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
 import type { SiteTable } from '../../xcat/client';
-import {
-  type DhcpBackend,
-  type Distribution,
-  thisDistribution,
-  type UnitNames,
-  unitNames,
-} from '../../xcat/distribution';
+import { type DhcpBackend, thisDistribution, type UnitNames, unitNames } from '../../xcat/distribution';
 import { installedVersion } from '../../xcat/layout';
 import { firstExistingConfig, hookCommand, installedUnits, type Service } from '../service';
 import { kea } from './kea';
@@ -115,10 +109,10 @@ async function hangProblem(_site: SiteTable, deadline: Deadline): Promise<Failur
 }
 
 /** Returns the DHCP server that site.dhcpbackend (`asked`: auto, isc, kea or unset) selects on this node. */
-export function wantedDhcp(asked: string | undefined, usual: DhcpBackend = thisDistribution().dhcp): DhcpBackend {
+export function wantedDhcp(asked: string | undefined): DhcpBackend {
   if (!xcatKnowsKea()) return 'isc';
   const word = asked?.trim().toLowerCase();
-  return word === 'isc' || word === 'kea' ? word : usual;
+  return word === 'isc' || word === 'kea' ? word : thisDistribution().dhcp;
 }
 
 /** Before 2.18, xCAT has neither Kea nor site.dhcpbackend. An unknown version counts as recent. */
@@ -128,15 +122,12 @@ function xcatKnowsKea(): boolean {
 }
 
 /** Like wantedDhcp, but falls back to the other server if only that one is installed. `note` explains a fallback. */
-export function chooseDhcp(
-  asked: string | undefined,
-  { name, dhcp }: Pick<Distribution, 'name' | 'dhcp'> = thisDistribution(),
-  isInstalled = (backend: DhcpBackend) => dhcpUnits(backend).length > 0,
-): { readonly backend: DhcpBackend; readonly note?: string } {
-  const wanted = wantedDhcp(asked, dhcp);
+export function chooseDhcp(asked: string | undefined): { readonly backend: DhcpBackend; readonly note?: string } {
+  const wanted = wantedDhcp(asked);
   const other = wanted === 'isc' ? 'kea' : 'isc';
-  if (isInstalled(wanted) || !isInstalled(other)) return { backend: wanted };
-  const source = asked?.trim().toLowerCase() === wanted ? 'site.dhcpbackend says so' : `usual on ${name}`;
+  if (dhcpUnits(wanted).length > 0 || dhcpUnits(other).length === 0) return { backend: wanted };
+  const source =
+    asked?.trim().toLowerCase() === wanted ? 'site.dhcpbackend says so' : `usual on ${thisDistribution().name}`;
   const why = xcatKnowsKea() ? source : 'the only one that this xCAT supports';
   return { backend: other, note: `DHCP by ${other}: ${wanted} (${why}) is not installed on this node` };
 }

@@ -142,9 +142,12 @@ for (const [type, restart] of [
 test('Kea is chosen only from xCAT 2.18 on, whatever the site table says', async (t) => {
   const file = '/opt/xcat/lib/perl/xCAT/Version.pm';
   machine(t, { files: { [file]: '' } });
+  t.intercept(require('../../../lib/xcat/distribution'), 'thisDistribution', {
+    value: () => ({ name: 'ubuntu 24.04', dhcp: 'kea' }),
+  });
   const chosen = (version: string, asked?: string) => {
     writeFileSync(file, `$version = 'Version '    . '${version}' . ' (git)';\n`);
-    return chooseDhcp(asked, { name: 'ubuntu 24.04', dhcp: 'kea' }, () => true).backend;
+    return chooseDhcp(asked).backend;
   };
   for (const version of ['2.9.4', '2.16.5', '2.17.0'])
     t.strictSame([chosen(version), chosen(version, 'kea')], ['isc', 'isc'], version);

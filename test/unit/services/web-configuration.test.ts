@@ -1,5 +1,7 @@
 import { test } from 'tap';
-import { ownIncludes } from '../../../lib/services/web-configuration';
+import { Deadline } from '../../../lib/ocf/deadline';
+
+const lib = '../../../lib';
 
 test("only the site's own Apache includes are listed", async (t) => {
   const top = t.testdir({
@@ -11,7 +13,12 @@ test("only the site's own Apache includes are listed", async (t) => {
   });
   const includes = ['charset.conf', 'site.conf', 'xcat.conf'].map((name) => `    (222) ${top}/${name}`);
   const listing = ['Included configuration files:', `  (*) ${top}/httpd.conf`, ...includes].join('\n');
-  const notPackaged = async (paths: readonly string[]) =>
+  const modifiedOrUnownedFiles = async (paths: readonly string[]) =>
     paths.filter((path) => path !== `${top}/available/charset.conf`);
-  t.strictSame(await ownIncludes(listing, notPackaged), [`${top}/httpd.conf`, `${top}/site.conf`]);
+  const { ownWebConfiguration } = t.mockRequire(`${lib}/services/web-configuration`, {
+    [`${lib}/services/catalogue`]: { unitsOf: () => ['httpd'] },
+    [`${lib}/host/programs/run`]: { isInstalled: () => true, run: async () => ({ code: 0, stdout: listing }) },
+    [`${lib}/host/packages`]: { modifiedOrUnownedFiles },
+  });
+  t.strictSame(await ownWebConfiguration(Deadline.in(60_000)), [`${top}/httpd.conf`, `${top}/site.conf`]);
 });

@@ -1,6 +1,5 @@
-import { test } from 'tap';
+import { type Test, test } from 'tap';
 import { readdressConfig, replaceDhcpServers } from '../../../../lib/services/data/peer-addresses';
-import { chooseDhcp } from '../../../../lib/services/dhcp/dhcpd';
 import { type DhcpBackend, distributionOf } from '../../../../lib/xcat/distribution';
 
 function usual(id: string, version: string): DhcpBackend {
@@ -14,9 +13,20 @@ test("the default DHCP server follows xCAT's choice for each distribution", asyn
   for (const name of isc) t.equal(usual(name.split(' ')[0] ?? '', name.split(' ')[1] ?? ''), 'isc', name);
 });
 
+/** chooseDhcp on a node that has these servers installed. */
+function chooserOn(t: Test, distribution: { name: string; dhcp: DhcpBackend }, installed: readonly DhcpBackend[]) {
+  const lib = '../../../../lib';
+  const backendOf = (names: unknown) => (JSON.stringify(names).includes('kea') ? 'kea' : 'isc');
+  const installedUnits = (names: unknown) => installed.filter((backend) => backend === backendOf(names));
+  return t.mockRequire(`${lib}/services/dhcp/dhcpd`, {
+    [`${lib}/xcat/distribution`]: { thisDistribution: () => distribution },
+    [`${lib}/services/service`]: { installedUnits },
+  }).chooseDhcp;
+}
+
 test('site.dhcpbackend selects the server in any letter case; auto or an unknown value selects the default', async (t) => {
-  const both = () => true;
-  const chosen = (asked: string | undefined, dhcp: DhcpBackend) => chooseDhcp(asked, { name: 'X', dhcp }, both);
+  const chosen = (asked: string | undefined, dhcp: DhcpBackend) =>
+    chooserOn(t, { name: 'X', dhcp }, ['isc', 'kea'])(asked);
   t.strictSame(chosen('kea', 'isc'), { backend: 'kea' });
   t.strictSame(chosen(' ISC ', 'kea'), { backend: 'isc' });
   for (const asked of [undefined, '', 'auto', 'frob'])
@@ -24,15 +34,14 @@ test('site.dhcpbackend selects the server in any letter case; auto or an unknown
 });
 
 test('if the chosen DHCP server is not installed, the other is used, with a note', async (t) => {
-  const only = (installed: DhcpBackend) => (backend: DhcpBackend) => backend === installed;
   const distribution = { name: 'rocky 10', dhcp: 'kea' } as const;
-  t.match(chooseDhcp(undefined, distribution, only('isc')), {
+  t.match(chooserOn(t, distribution, ['isc'])(undefined), {
     backend: 'isc',
     note: /kea \(usual on rocky 10\) is not installed/,
   });
-  t.match(chooseDhcp('isc', distribution, only('kea')), { backend: 'kea', note: /isc \(site.dhcpbackend says so\)/ });
+  t.match(chooserOn(t, distribution, ['kea'])('isc'), { backend: 'kea', note: /isc \(site.dhcpbackend says so\)/ });
   t.strictSame(
-    chooseDhcp('isc', distribution, () => false),
+    chooserOn(t, distribution, [])('isc'),
     { backend: 'isc' },
     'if neither is installed, the choice is unchanged',
   );
