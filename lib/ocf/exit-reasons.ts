@@ -122,7 +122,7 @@ const table = {
   'xcatd-hung': transient,
   'xcatd-busy': degraded,
   'xcatd-elsewhere': degraded,
-  'xcatd-waits': { ...transient, onlyDegrades: true },
+  'xcatd-waits': degraded,
   'xcatd-denies': transient,
   'xcatd-certificates': permanent,
   'xcatd-silent': transient,

@@ -3,7 +3,6 @@ import type { Deadline } from '../ocf/deadline';
 import { attempt, Failure } from '../ocf/failure';
 import type { Log } from '../ocf/log';
 import { wordsOf } from '../ocf/parameters';
-import { ReturnCode } from '../ocf/return-codes';
 import type { SavedState } from '../saved-state/saved-state';
 import type { SiteTable } from '../xcat/client';
 import {
@@ -124,7 +123,7 @@ export async function chooseServices(
     const candidates = catalogue[name].candidates();
     const advice = `install the package ${packageOf(candidates[0] ?? name)}`;
     const text = `service ${name} is not installed on this node (no unit ${candidates.join(' or ')}): ${advice}`;
-    throw new Failure('service-absent', text, ReturnCode.installed);
+    throw new Failure('service-absent', text);
   });
 }
 
