@@ -27,7 +27,7 @@ export function missingPrivileges(showGrants: string): string[] {
     }),
   );
   const on = (database?: string) =>
-    grants.filter(({ pattern }) => pattern === undefined || (database !== undefined && isLike(database, pattern)));
+    grants.filter(({ pattern }) => pattern === undefined || database?.match(likePattern(pattern)));
   const has = (privilege: string, database?: string) =>
     on(database).some(({ privileges }) => privileges.includes(privilege) || privileges.includes('ALL PRIVILEGES'));
   const needs: readonly (readonly [text: string, isMet: boolean])[] = [
@@ -39,7 +39,8 @@ export function missingPrivileges(showGrants: string): string[] {
   return needs.filter(([, isMet]) => !isMet).map(([text]) => text);
 }
 
-/** SQL's LIKE, for a name of letters only: a pattern with any other character cannot match it. */
-function isLike(name: string, pattern: string): boolean {
-  return /^[\w%]+$/.test(pattern) && new RegExp(`^${pattern.replaceAll('%', '.*').replaceAll('_', '.')}$`).test(name);
+/** Converts a pattern of SQL's LIKE, as accounts and grants have them, to a regular expression. */
+export function likePattern(pattern: string): string {
+  const escaped = pattern.replace(/[.*+?^${}()|[\]\\]/g, '\\$&');
+  return `^${escaped.replaceAll('%', '.*').replaceAll('_', '.')}$`;
 }

@@ -17,7 +17,7 @@ import { serverPathsOf } from '../../xcat/database-servers';
 import { addedAddresses, listensOn, virtualListenAddresses } from '../listeners';
 import { databaseName, runStatements, type ServerProvisioner, type WantedDatabase } from '../provision';
 import { fillTables } from '../sqlite-migration';
-import { missingPrivileges } from './grants';
+import { likePattern, missingPrivileges } from './grants';
 import { configuredLocations, locationsInVariables, locationsQuery } from './locations';
 import { mariadbUnit, mariadbUnits, runMariadb, sqlString } from './server';
 
@@ -269,11 +269,7 @@ function exactness({ host }: Account): number {
 function fits(host: string, address: string): boolean {
   const [network = '', mask] = host.split('/');
   if (mask !== undefined) return sameNetwork(network, address, prefixLength(mask) ?? 32);
-  const pattern = host
-    .replace(/[.*+?^${}()|[\]\\]/g, '\\$&')
-    .replaceAll('%', '.*')
-    .replaceAll('_', '.');
-  return new RegExp(`^${pattern}$`, 'i').test(address);
+  return new RegExp(likePattern(host), 'i').test(address);
 }
 
 /** Runs statements as root, who is authenticated through the socket. */
