@@ -4,14 +4,9 @@ import { mariadbProvisioner } from './mariadb/provision';
 import { postgresqlProvisioner } from './postgresql/provision';
 import type { ServerProvisioner } from './provision';
 
-const provisions: Readonly<Record<ServerEngine, ServerProvisioner>> = {
-  postgresql: postgresqlProvisioner,
-  mariadb: mariadbProvisioner,
-};
-
 /** Returns an engine's provisioning, or undefined for SQLite, which has no server. */
 export function provisionerFor(engine: ServerEngine): ServerProvisioner;
 export function provisionerFor(engine: DatabaseEngine): ServerProvisioner | undefined;
 export function provisionerFor(engine: DatabaseEngine): ServerProvisioner | undefined {
-  return engine === 'sqlite' ? undefined : provisions[engine];
+  return { sqlite: undefined, postgresql: postgresqlProvisioner, mariadb: mariadbProvisioner }[engine];
 }

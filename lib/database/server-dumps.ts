@@ -1,13 +1,13 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
-import { type CommandResult, failureCause, isInstalled, run, runOk } from '../host/programs/run';
+import { type CommandResult, failureCause, run, runOk } from '../host/programs/run';
 import { Deadline } from '../ocf/deadline';
 import { redact } from '../ocf/secrets';
 import { type ServerEngine, sharedConfigurationOf } from '../xcat/database-servers';
 import { mariadbDumpProblem, portableMariadbDump, postgresqlDumpProblem } from './dump-compatibility';
 import { runSql as mariadbSql } from './mariadb/provision';
-import { runMariadb } from './mariadb/server';
+import { mariadbProgram, runMariadb } from './mariadb/server';
 import { pgdgProgram, pgdgVersionOf, psqlProgram } from './postgresql/installed-servers';
 import { asPostgres, localServer, xcatConnection } from './postgresql/provision';
 
@@ -94,7 +94,7 @@ async function dumpMariadb(directory: string, stop: AbortSignal): Promise<void> 
   const flags = ['--single-transaction', '--routines', '--events', '--hex-blob', '--no-tablespaces'];
   const args = ['--protocol=socket', ...flags, '--add-drop-database', '--databases', '--', ...databases];
   const options = { outputFile: join(directory, dumpName), timeoutMs: dumpMs, stop };
-  const program = isInstalled('mariadb-dump') ? 'mariadb-dump' : 'mysqldump';
+  const program = mariadbProgram('dump');
   requireSuccess(`${program} failed`, await run(program, args, options));
   writeFileSync(join(directory, accountsName), await mariadbAccounts(stop), { mode: 0o600 });
 }
@@ -113,10 +113,8 @@ async function mariadbAccounts(stop: AbortSignal): Promise<string> {
 }
 
 async function loadMariadb(directory: string, stop: AbortSignal): Promise<string[]> {
-  // A stream can be given to one program only.
-  const client = isInstalled('mariadb') ? 'mariadb' : 'mysql';
   const load = (name: string, ...flags: string[]) =>
-    run(client, ['--batch', '--protocol=socket', ...flags], {
+    runMariadb(['--batch', '--protocol=socket', ...flags], {
       input: Readable.from(portableMariadbDump(join(directory, name)), { objectMode: false }),
       timeoutMs: dumpMs,
       stop,

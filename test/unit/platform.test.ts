@@ -14,7 +14,7 @@ const passesOptionsTo: Readonly<Record<string, string>> = {
   'lib/daemons/retry.ts': 'crm_mon',
   'lib/database/postgresql/provision.ts': 'psql',
   'lib/database/postgresql/server.ts': 'psql',
-  'lib/database/server-dumps.ts': 'psql',
+  'lib/database/server-dumps.ts': 'psql mariadb-dump',
   'lib/features/drbd/steps.ts': 'mkfs.ext4 mkfs.xfs',
   'lib/host/programs/apache.ts': 'httpd',
   'lib/readiness/comparison/file-remedies.ts': 'rsync',

@@ -18,12 +18,25 @@ const namesOfUnit: UnitNames = {
   unknown: ['mariadb', 'mysqld', 'mysql'],
 };
 
+/** The names of MariaDB's programs, the current one first. Enterprise Linux 8 has the server only outside the PATH. */
+const programNames = {
+  client: ['mariadb', 'mysql'],
+  server: ['mariadbd', 'mysqld', '/usr/libexec/mariadbd', '/usr/libexec/mysqld'],
+  dump: ['mariadb-dump', 'mysqldump'],
+  upgrade: ['mariadb-upgrade', 'mysql_upgrade'],
+} as const;
+
+/** The name that a program has on this node, or its last name if it is not installed. */
+export function mariadbProgram(role: keyof typeof programNames): string {
+  return programNames[role].find(isInstalled) ?? programNames[role].at(-1) ?? '';
+}
+
 /** MariaDB, as configured by mysqlsetup. */
 export const mariadb: ServerKind = {
   engine: 'mariadb',
   name: databaseServers.mariadb.title,
   account: 'mysql',
-  client: { names: ['mariadb', 'mysql'], from: { deb: 'mariadb-client', rpm: 'mariadb', suse: 'mariadb-client' } },
+  client: { names: programNames.client, from: { deb: 'mariadb-client', rpm: 'mariadb', suse: 'mariadb-client' } },
   isServer: (words) => /^\S*(mariadbd|mysqld)(\s|$)/.test(words),
   unitSettings: [],
   listenSetting: 'bind-address in its configuration on this node',
@@ -39,7 +52,7 @@ export const mariadb: ServerKind = {
       deadline,
       timeoutMs: statementTimeoutMs + 1000,
     }),
-  endSessionCommand: (id) => `${isInstalled('mariadb') ? 'mariadb' : 'mysql'} -e 'KILL ${id}'`,
+  endSessionCommand: (id) => `${mariadbProgram('client')} -e 'KILL ${id}'`,
   keyColumn: '`key`',
   // The latest writes are lost in a crash if the log is not flushed at each commit, or if a table does not use InnoDB.
   riskySettingsQuery: `SELECT CONCAT('innodb_flush_log_at_trx_commit=', @@innodb_flush_log_at_trx_commit) FROM DUAL WHERE @@innodb_flush_log_at_trx_commit = 0 OR @@innodb_flush_log_at_trx_commit = 2
@@ -75,7 +88,7 @@ export const mariadb: ServerKind = {
     // Enterprise Linux keeps the option files on each host.
     if (sharedConfigurationOf('mariadb').length === 0) return '';
     const words = ['--help', '--verbose', '--datadir=/proc', '--skip-log-bin'];
-    return (await runFirstInstalled(serverPrograms, words, { deadline, timeoutMs: 5000 })).stderr;
+    return (await run(mariadbProgram('server'), words, { deadline, timeoutMs: 5000 })).stderr;
   },
 
   /** Runs a query over xCAT's connection, with a timeout. */
@@ -136,8 +149,7 @@ export async function pendingUpgrade(
   const ofData = await versionOfData(data, context);
   const installed = await installedVersion(context);
   if (!ofData || !installed || !isOlderVersion(ofData, installed)) return undefined;
-  const command = isInstalled('mariadb-upgrade') ? 'mariadb-upgrade' : 'mysql_upgrade';
-  return { server: installed, data: ofData, command };
+  return { server: installed, data: ofData, command: mariadbProgram('upgrade') };
 }
 
 /** Returns the version that mariadb-upgrade recorded in the data directory, under the file's current or former name. */
@@ -154,11 +166,8 @@ function versionIn(text: string): string | undefined {
   return /(\d+\.\d+)\.\d+/.exec(text)?.[1];
 }
 
-/** Enterprise Linux 8 has the server only outside the PATH. */
-const serverPrograms = ['mariadbd', 'mysqld', '/usr/libexec/mariadbd', '/usr/libexec/mysqld'] as const;
-
 async function installedVersion({ deadline }: DatabaseContext): Promise<string | undefined> {
-  return versionIn((await runFirstInstalled(serverPrograms, ['--version'], { deadline, timeoutMs: 5000 })).stdout);
+  return versionIn((await run(mariadbProgram('server'), ['--version'], { deadline, timeoutMs: 5000 })).stdout);
 }
 
 /** Quotes a text for SQL. */
@@ -166,18 +175,8 @@ export function sqlString(value: string): string {
   return `'${value.replace(/[\\']/g, '\\$&')}'`;
 }
 
-/** Runs the client as `mariadb`, or under its former name `mysql`. */
 export function runMariadb(args: readonly string[], options: RunOptions): Promise<CommandResult> {
-  return runFirstInstalled(['mariadb', 'mysql'], args, options);
-}
-
-async function runFirstInstalled(
-  [name, next, ...others]: readonly [string, ...string[]],
-  args: readonly string[],
-  options: RunOptions,
-): Promise<CommandResult> {
-  const result = await run(name, args, options);
-  return result.missing && next !== undefined ? runFirstInstalled([next, ...others], args, options) : result;
+  return run(mariadbProgram('client'), args, options);
 }
 
 /** Quotes a value for an option file (MariaDB's documentation, "Configuring MariaDB with Option Files"). */

@@ -22,6 +22,8 @@ async function node(t: Test, found = `${optionFile}:2:max_conections=5\n`) {
     files: {
       '/etc/xcat/cfgloc': 'mysql:dbname=xcatdb;host=10.0.0.1|xcatadmin|secret',
       '/var/lib/mysql/mysql/user.frm': '',
+      '/usr/bin/mariadb': '',
+      '/usr/sbin/mariadbd': '',
       ...load,
     },
     units: { mariadb: { processes: server.processes, ports: [3306] } },

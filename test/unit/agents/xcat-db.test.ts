@@ -6,6 +6,8 @@ import { type Machine, machine } from './machine';
 const files = {
   '/etc/xcat/cfgloc': 'mysql:dbname=xcatdb;host=10.0.0.100|xcatadmin|secret',
   '/var/lib/mysql/mysql/user.frm': '',
+  '/usr/bin/mariadb': '',
+  '/usr/sbin/mariadbd': '',
 };
 const parameters = { database: 'mariadb' };
 const success = { code: 0, reason: '' };

@@ -93,7 +93,11 @@ test("files older than their rpm package are found, and the site's own changes a
 
 test('mariadb-upgrade is due after a new series, not after a new patch level', async (t) => {
   let server = '10.11.9';
-  const files = { '/data/mysql_upgrade_info': '10.11.6-MariaDB', '/usr/bin/mariadb-upgrade': '' };
+  const files = {
+    '/data/mysql_upgrade_info': '10.11.6-MariaDB',
+    '/usr/bin/mariadb-upgrade': '',
+    '/usr/sbin/mariadbd': '',
+  };
   machine(t, { files, programs: { mariadbd: () => `mariadbd  Ver ${server}-MariaDB for Linux` } });
   const context = { deadline: soon(), log: noLog, statementTimeoutMs: 5000 };
   t.equal(await pendingUpgrade('/data', context), undefined);
@@ -103,7 +107,7 @@ test('mariadb-upgrade is due after a new series, not after a new patch level', a
 });
 
 test("MariaDB's version is also found where Enterprise Linux 8 has the server", async (t) => {
-  const files = { '/data/mysql_upgrade_info': '5.5.68-MariaDB' };
+  const files = { '/data/mysql_upgrade_info': '5.5.68-MariaDB', '/usr/libexec/mysqld': '' };
   machine(t, { files, programs: { '/usr/libexec/mysqld': () => 'mysqld  Ver 10.3.39-MariaDB for Linux' } });
   t.match(await pendingUpgrade('/data', { deadline: soon(), log: noLog, statementTimeoutMs: 5000 }), {
     server: '10.3',
