@@ -1,13 +1,8 @@
 import type { Command } from 'commander';
 import { buildStatusReport, statusFacts } from '../check/status/report';
+import { optionProblems } from '../cluster/configuration/resources';
 import { planDrill } from '../failover/drill/plan';
-import {
-  conflictingOptions,
-  givenOptionProblems,
-  noChangeFailureIds,
-  planFailover,
-  withFailoverLock,
-} from '../failover/failover';
+import { conflictingOptions, noChangeFailureIds, planFailover, withFailoverLock } from '../failover/failover';
 import type { FailoverPlan } from '../failover/plan';
 import { abortedRequestsWarning, killedProcessesWarning, waitForRequests } from '../failover/requests';
 import { type Message, messageFor } from '../findings/finding';
@@ -89,7 +84,9 @@ function optionProblem(texts: OptionTexts, options: Options): string | undefined
   if (isActive) return '--is-active takes no other options';
   if (drill && (activate || deactivate)) return '--drill moves both ways: omit --activate and --deactivate';
   if (!drill && activate === deactivate) return 'give either --activate or --deactivate: see xcatha-failover --help';
-  for (const { option, problem } of givenOptionProblems(options)) return `${flagsOf(option)}: ${problem}`;
+  // The set-up's options are all optional here.
+  const wrong = optionProblems(options).find(({ text }) => text !== undefined);
+  if (wrong) return `${flagsOf(wrong.option)}: ${wrong.problem}`;
   if (ownerIsOff !== undefined && !activate) return '--owner-is-off can only be used with --activate';
   if (json && !drill) return '--json can only be used with --drill';
   const badTime = texts.waitForRequests !== undefined && optionTable.waitForRequests.problem(texts.waitForRequests);

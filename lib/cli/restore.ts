@@ -3,14 +3,11 @@ import type { Command } from 'commander';
 import { restoreOptions } from '../backup/restore/request';
 import { openSource } from '../backup/restore/source';
 import { awaitJoin } from '../cluster/state/joining';
-import { toObservation } from '../findings/finding';
 import { waitingFor } from '../host/waiting';
-import type { OptionTexts, SetupOptions } from '../options';
-import { inheritedOptionsText } from '../setup/known-options';
+import type { OptionTexts } from '../options';
 import { ChangeRunner } from './change-runner';
 import { addOptions, addSubcommand, explicitOptions } from './command';
 import { groupSetupOptions } from './help-groups';
-import type { Session } from './session';
 import { performSetup } from './setup-changes';
 
 const help = `
@@ -35,22 +32,16 @@ export function addRestoreCommand(program: Command): void {
   command.action((directory: string) => {
     const [path, given] = [resolve(directory), explicitOptions(command)];
     return ChangeRunner.run(program.name(), given, (driver) =>
-      driver.exclusively(async (stop) => performSetup(driver, await optionsFor(path, given, driver.session, stop))),
+      driver.exclusively((stop) => restore(driver, path, given, stop)),
     );
   });
 }
 
-async function optionsFor(
-  directory: string,
-  given: OptionTexts,
-  { say }: Session,
-  stop: AbortSignal,
-): Promise<SetupOptions> {
+async function restore(driver: ChangeRunner, directory: string, given: OptionTexts, stop: AbortSignal): Promise<void> {
+  const { say } = driver.session;
   const source = await waitingFor(`the verification of ${directory}`, () => openSource(directory, stop));
   const { path, backup } = source;
   if (backup) say(`the backup ${path} is intact; it was made on ${backup.node} at ${backup.created}`);
   await awaitJoin(say);
-  return restoreOptions(source, given, ({ taken }) => {
-    for (const one of taken) say(toObservation(inheritedOptionsText(one)));
-  });
+  await performSetup(driver, await restoreOptions(source, given, say));
 }

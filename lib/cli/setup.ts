@@ -1,7 +1,7 @@
 import type { Command } from 'commander';
 import { awaitJoin } from '../cluster/state/joining';
-import { type Message, reworded, toObservation } from '../findings/finding';
-import type { OptionTexts, SetupOptions } from '../options';
+import { reworded, toObservation } from '../findings/finding';
+import type { OptionTexts } from '../options';
 import { Refusal } from '../runner/refusal';
 import { completeOptions, inheritedOptionsText } from '../setup/known-options';
 import { lacksRequiredOption, readOptions } from '../setup/read-options';
@@ -89,17 +89,14 @@ export function setupCommand(): Command {
   });
 }
 
-/** Returns the given options, completed with those that the pair already has. @throws Refusal. */
-async function allOptions(given: OptionTexts, say: (message: Message) => void): Promise<SetupOptions> {
+/** Runs the set-up with the given options, completed with those that the pair already has. @throws Refusal. */
+async function setUp(driver: ChangeRunner, given: OptionTexts): Promise<void> {
+  const { say } = driver.session;
   await awaitJoin(say);
   const { texts, taken } = await completeOptions(given);
   for (const one of taken) say(toObservation(inheritedOptionsText(one)));
   if (lacksRequiredOption(texts))
     say('found no earlier set-up; to take its options, run this as root on a node that has joined the cluster');
-  return readOptions(texts);
-}
-
-async function setUp(driver: ChangeRunner, given: OptionTexts): Promise<void> {
-  const options = await allOptions(given, driver.session.say);
+  const options = readOptions(texts);
   await driver.exclusively(async () => performSetup(driver, await withFormerAddress(options)));
 }

@@ -1,7 +1,6 @@
 import {
   type GroupOptions,
   givenParameters,
-  optionProblems,
   type RawGroupOptions,
   resourceDefinitions,
 } from '../cluster/configuration/resources';
@@ -38,11 +37,6 @@ export async function withFailoverLock<T>(work: () => Promise<T>): Promise<T> {
     throw new Failure('not-root', 'this command moves the management node: run it as root');
   }
   return withLock(lockFile, work);
-}
-
-/** Validates the set-up options that were given to xcatha-failover, where all of them are optional. */
-export function givenOptionProblems(texts: RawGroupOptions): { option: keyof GroupOptions; problem: string }[] {
-  return optionProblems(texts).filter(({ text }) => text !== undefined);
 }
 
 /**

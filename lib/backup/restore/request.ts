@@ -3,7 +3,7 @@ import { shareddata } from '../../cluster/configuration/resources';
 import { registeredParameters } from '../../cluster/state/group';
 import { serverDumps } from '../../database/server-dumps';
 import { filterInstalledUnits } from '../../features/units/preflight';
-import { type Finding, warning } from '../../findings/finding';
+import { type Finding, type Message, toObservation, warning } from '../../findings/finding';
 import { remedy } from '../../findings/remedy';
 import { isBelow, trimSlash } from '../../host/files/paths';
 import { type Fact, requiredValue } from '../../inspection/fact';
@@ -16,7 +16,7 @@ import { wordsOf } from '../../ocf/parameters';
 import type { OptionTexts, SetupOptions } from '../../options';
 import { Refusal, refusalFor } from '../../runner/refusal';
 import { sharedServiceDirectories } from '../../services/data/directories';
-import { type CompletedOptions, completeOptions, type KnownOptions } from '../../setup/known-options';
+import { completeOptions, inheritedOptionsText, type KnownOptions } from '../../setup/known-options';
 import { optionKey, optionRowsWith, readOptions } from '../../setup/read-options';
 import { closeFinishedRun } from '../../setup/setup';
 import { existsOnStorage } from '../../transfer/copy';
@@ -32,19 +32,19 @@ import { type RestoreDetails, type RestoreSource, restoredPaths } from './source
 const lookMs = 60_000;
 const failureMs = 120_000;
 
-/** Returns the set-up options for a restore. `show` is called with the options that were filled in. @throws Refusal. */
+/** Returns the set-up options for a restore. `say` is told which options were filled in. @throws Refusal. */
 export async function restoreOptions(
   source: RestoreSource,
   given: OptionTexts,
-  show: (completed: CompletedOptions) => void,
+  say: (message: Message) => void,
 ): Promise<SetupOptions> {
   try {
     const cluster = await clusterNow();
     // Somebody has started the group on the complete data of a restore that was killed at its end.
     if (groupRunningProblem(cluster)) await closeFinishedRun(setupOrRestorePlan);
-    const completed = await completeOptions(given, await otherOptions(source, given, cluster));
-    show(completed);
-    const options = readOptions(completed.texts);
+    const { texts, taken } = await completeOptions(given, await otherOptions(source, given, cluster));
+    for (const one of taken) say(toObservation(inheritedOptionsText(one)));
+    const options = readOptions(texts);
     const journal = Journal.read();
     const restore = journal?.unfinished ? await resume(source, options, journal) : await examine(source, options);
     return { ...options, restore };

@@ -1,5 +1,5 @@
 import { test } from 'tap';
-import { conflictingOptions, givenOptionProblems } from '../../../lib/failover/failover';
+import { conflictingOptions } from '../../../lib/failover/failover';
 import { agentParameters } from '../../../lib/failover/without-pacemaker';
 import { record } from '../setup/samples';
 
@@ -30,9 +30,4 @@ test('an option that differs from the set-up is reported once', async (t) => {
   t.same(conflictingOptions({ database: 'postgresql' }, { 'xcat-db': {} }), [
     'postgresql was given, but the management node has database sqlite',
   ]);
-});
-
-test('an invalid option is reported without examining the host', async (t) => {
-  t.same(givenOptionProblems({}), []);
-  t.match(givenOptionProblems({ ip: '1.2.3' }), [{ option: 'ip' }]);
 });
