@@ -71,20 +71,15 @@ export async function examineFencing(cib: Cib, request: FencingRequest) {
  */
 async function withTraits(fence: FenceDeviceSpec): Promise<FenceDeviceSpec> {
   const { node, agent, params } = fence;
+  const unusable = (evidence: string, advice: Remedy) => failureOf('fence-unknown', problem(evidence, advice));
   const traits = await inspectDevice(fence);
   if (traits === undefined) {
     const advice = remedy`install it (fence-agents), or correct its name; this lists them: ${{ command: 'stonith_admin --list-installed' }}`;
-    throw failureOf(
-      'fence-unknown',
-      problem(`--fence ${node}=${agent}: this node has no fence agent ${agent}`, advice),
-    );
+    throw unusable(`--fence ${node}=${agent}: this node has no fence agent ${agent}`, advice);
   }
   if (agent === 'fence_sbd' && traits.msgwaitMs === undefined) {
     const advice = remedy`check the disk with ${{ command: 'sbd -d DISK dump' }}`;
-    throw failureOf(
-      'fence-unknown',
-      problem(`cannot read the msgwait of the SBD disk ${params.devices ?? ''}`, advice),
-    );
+    throw unusable(`cannot read the msgwait of the SBD disk ${params.devices ?? ''}`, advice);
   }
   return { ...fence, traits };
 }
