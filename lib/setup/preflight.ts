@@ -5,9 +5,10 @@ import { requestedDevices } from '../cluster/fencing/request';
 import { reviewFencing } from '../cluster/fencing/review';
 import { bannedNodes, isBannedEverywhere, registeredParameters } from '../cluster/state/group';
 import { mountedElsewhere, resolveStorage } from '../cluster/state/storage';
+import { examineFenceHandlers } from '../features/drbd/preflight';
+import { drbdClone } from '../features/drbd/resources';
+import { examineDrbdStorage, type ProvidedStorage } from '../features/drbd/storage';
 import { examineExtraVips } from '../features/extra-vips/preflight';
-import type { ProvidedStorage } from '../features/feature';
-import { storageFeature } from '../features/features';
 import { resolveSharesAndUnits } from '../features/shares/preflight';
 import { type Finding, isProblem, type Message } from '../findings/finding';
 import { withHostRenamed } from '../host/names/hosts-file';
@@ -153,9 +154,9 @@ async function examineHost(survey: Survey) {
   const { options, relayed, site, problems } = survey;
   const examined = await problems.attempt(() => examineCluster(survey));
   const placed = await problems.attempt(() => placeVip(site, options));
-  const isProvided = storageFeature.isRequested(options);
-  await problems.attempt(() => checkTemplates(options.templates, isProvided ? [storageFeature.sampleResource()] : []));
-  const provided = examined && (await problems.attempt(() => storageFeature.examine({ ...survey, ...examined })));
+  const isProvided = options.drbd !== undefined;
+  await problems.attempt(() => checkTemplates(options.templates, isProvided ? [drbdClone(false)] : []));
+  const provided = examined && (await problems.attempt(() => examineDrbdStorage({ ...survey, ...examined })));
   const needsFencing = examined !== undefined && (await storageAwaitsFencing(site, options, examined.cluster));
   const isUnmounted = needsFencing || (isProvided && !provided?.canBeExamined);
   const storage =
@@ -305,7 +306,7 @@ function withMembership(host: Host, localSet: string | undefined) {
     ? storage.records.flatMap(({ node: name }) => (clusterNodes.includes(name) ? [] : name))
     : [];
   // The storage is mounted before a node is admitted to the data set.
-  const hasBegun = earlier?.unfinished && earlier.entries.some(({ step }) => step !== storageFeature.stepId);
+  const hasBegun = earlier?.unfinished && earlier.entries.some(({ step }) => step !== 'drbd');
   const interrupted = hasBegun ? earlier : undefined;
   const isUnattached = localSet === undefined && !interrupted;
   // A restore stops the group first.
@@ -438,7 +439,7 @@ async function examineCluster({ site, options, deadline }: Survey) {
   const fences = requestedDevices(options, hasWatchdog(cib));
   const parameters = registeredParameters(cib);
   refuseProblems(nodeNamesFinding(corosync));
-  const { handlers, findings: ofHandlers } = await storageFeature.examineHandlers(options, cluster, deadline);
+  const { handlers, findings: ofHandlers } = await examineFenceHandlers(options, cluster, deadline);
   // On a registered pair these must not block the set-up, which may be repairing something else.
   const safety = [
     quorumFinding(cib, corosync, handlers),
