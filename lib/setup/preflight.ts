@@ -1,11 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { checkTemplates } from '../cluster/configuration/render';
-import { network } from '../cluster/configuration/resources';
-import { requestedDevices } from '../cluster/fencing/request';
-import { reviewFencing } from '../cluster/fencing/review';
-import { bannedNodes, isBannedEverywhere, registeredParameters } from '../cluster/state/group';
-import { mountedElsewhere, resolveStorage } from '../cluster/state/storage';
-import { examineFenceHandlers } from '../features/drbd/preflight';
+import { isBannedEverywhere } from '../cluster/state/group';
+import { mountedElsewhere } from '../cluster/state/storage';
 import { drbdClone } from '../features/drbd/resources';
 import { examineDrbdStorage, type ProvidedStorage } from '../features/drbd/storage';
 import { examineExtraVips } from '../features/extra-vips/preflight';
@@ -16,29 +12,18 @@ import { resolveInterface } from '../host/network/add-address';
 import type { NicAddress } from '../host/network/addresses';
 import { isIPv4, sameNetwork } from '../host/network/ip-address';
 import { mountAt } from '../host/storage/mounts';
-import type { AttachMode } from '../host/storage/shared-path';
 import { requiredValue, valueIfKnown, valueOrSkip } from '../inspection/fact';
-import { requiredCluster } from '../inspection/facts/cluster';
-import { clusterAddresses } from '../inspection/facts/host-addresses';
 import type { StorageFacts } from '../inspection/facts/shared-directory';
 import { optionalTools } from '../inspection/facts/tools';
 import { localVersions } from '../inspection/facts/versions';
 import { setupFactQueries } from '../inspection/queries';
-import {
-  cibConflicts,
-  nodeNamesFinding,
-  pacemakerReleaseFinding,
-  quorumDeviceFinding,
-  unlistedNodes,
-} from '../inspection/rules/cluster';
+import { quorumDeviceFinding } from '../inspection/rules/cluster';
 import { unsharedFindings } from '../inspection/rules/data';
-import { unsafeRepairProblem } from '../inspection/rules/device';
 import { keaDdnsFinding } from '../inspection/rules/dhcp';
 import { selinuxFinding, toolFinding } from '../inspection/rules/host';
 import { engineProblem, moreLocalNodesProblem } from '../inspection/rules/local-xcat';
 import { absentDeviceProblems, mountProblems, peerMountProblem, secondMountProblem } from '../inspection/rules/mounts';
 import { resolverFinding } from '../inspection/rules/names';
-import { quorumFinding } from '../inspection/rules/node-loss';
 import {
   accountWarnings,
   databaseProblem,
@@ -51,7 +36,6 @@ import {
   dataSetMismatch,
   interfaceStateProblem,
   netmaskWarning,
-  nodeNamesProblem,
   nodeRunningGroup,
   notMountedProblem,
   notSetUpProblem,
@@ -59,14 +43,11 @@ import {
 } from '../inspection/rules/prerequisites';
 import { exportsFinding, otherBindUnitFinding } from '../inspection/rules/services';
 import { accessFindings, directoryFinding, symlinkFinding } from '../inspection/rules/storage';
-import { startupFencingFinding } from '../inspection/rules/takeover-obstacles';
 import { bootAddressFinding } from '../inspection/rules/vip';
 import { Journal } from '../journal/journal';
 import { Deadline } from '../ocf/deadline';
 import type { Log } from '../ocf/log';
 import { directoryLocationProblem, type ResolvedOptions, type SetupOptions } from '../options';
-import { findResource } from '../pacemaker/cib';
-import { arbiterId, hasWatchdog } from '../pacemaker/fencing/devices';
 import { firewallWarnings } from '../readiness/firewall';
 import { isNewHost } from '../runner/membership';
 import { OwnerLease } from '../runner/owner-lease';
@@ -77,6 +58,7 @@ import type { PreparationStep, SetupContext } from '../runner/step';
 import { notInstalledReason } from '../xcat/installation';
 import { configuredSharedPaths, standardPaths } from '../xcat/layout';
 import type { OwnAddress } from '../xcat/records/node-record';
+import { examineCluster } from './cluster-preflight';
 import { databasePassword } from './database-preflight';
 import { preliminaryFencingStep, storageAwaitsFencing } from './early-fencing';
 import { optionMismatches, resolveOptions } from './resolve-options';
@@ -151,8 +133,8 @@ export async function preflight(
 
 /** Checks what does not depend on the data set. `storage` is undefined if a preliminary step must mount it. @throws XcatMissing; Refusal. */
 async function examineHost(survey: Survey) {
-  const { options, relayed, site, problems } = survey;
-  const examined = await problems.attempt(() => examineCluster(survey));
+  const { options, relayed, site, deadline, problems } = survey;
+  const examined = await problems.attempt(() => examineCluster(site, options, deadline));
   const placed = await problems.attempt(() => placeVip(site, options));
   const isProvided = options.drbd !== undefined;
   await problems.attempt(() => checkTemplates(options.templates, isProvided ? [drbdClone(false)] : []));
@@ -175,8 +157,8 @@ async function examineHost(survey: Survey) {
 async function admit(host: Host, log: Log): Promise<SetupContext> {
   const { options, earlier, site, deadline, problems } = host;
   const { directory, database, restore } = options;
-  const { cluster, parameters, storage, provided, address } = host;
-  const { node, clusterNodes, cib } = cluster;
+  const { cluster, ofCluster, storage, provided, address } = host;
+  const { node, clusterNodes } = cluster;
   const { manifest, origin } = storage;
   const member = withMembership(host, requiredValue(await site.ownSet()));
   const { records, interrupted } = member;
@@ -237,11 +219,12 @@ async function admit(host: Host, log: Log): Promise<SetupContext> {
       hostFiles: await site.hostFiles(),
       hostCredentials: await site.hostCredentials(),
       webFiles: await site.webFiles(),
-      mentions: await site.mentions({ virtual, nodes, records, clusterAddresses: clusterAddresses(cib) }),
+      mentions: await site.mentions({ virtual, nodes, records, clusterAddresses: ofCluster.clusterAddresses }),
     };
     findings.push(...unsharedFindings(unshared, { directory, database, shares: extras.shares }));
   }
   return {
+    ...ofCluster,
     ...resolved,
     ...extras,
     ...engines,
@@ -255,13 +238,6 @@ async function admit(host: Host, log: Log): Promise<SetupContext> {
     attachments: configuredSharedPaths(directory, standardPaths(database), manifest ? [] : extras.shares),
     node,
     clusterNodes,
-    clusterAddresses: clusterAddresses(cib),
-    unlisted: host.unlisted,
-    registered: parameters !== undefined,
-    banned: bannedNodes(cib),
-    registeredAttach: host.registeredAttach,
-    findsOwnNic: parameters !== undefined && parameters['xcat-vip']?.nic === undefined,
-    hasWatchdog: hasWatchdog(cib),
     addsLaterResources: host.addsLaterResources || further.addsResources,
     manifest,
     origin,
@@ -292,7 +268,7 @@ async function admit(host: Host, log: Log): Promise<SetupContext> {
 
 /** Determines this node's place in the data set. `localSet` is the set that this node belongs to, if any. */
 function withMembership(host: Host, localSet: string | undefined) {
-  const { options, earlier, cluster, parameters, storage } = host;
+  const { options, earlier, cluster, ofCluster, storage } = host;
   const { restore } = options;
   const { node, clusterNodes } = cluster;
   const { manifest } = storage;
@@ -301,7 +277,7 @@ function withMembership(host: Host, localSet: string | undefined) {
   const ownRecord = records.find((record) => record.node === node);
   // The journal of a removal that was killed at its very end no longer describes this node.
   const former = localSet === undefined ? undefined : earlier;
-  const isReplacing = parameters !== undefined && (former === undefined || isNewHost({ journal: former }));
+  const isReplacing = ofCluster.registered && (former === undefined || isNewHost({ journal: former }));
   const departed = isReplacing
     ? storage.records.flatMap(({ node: name }) => (clusterNodes.includes(name) ? [] : name))
     : [];
@@ -361,23 +337,24 @@ async function checkAgreement(member: Member, resolved: ResolvedOptions, hosts: 
 
 /** Checks that the shared directory is provided as the options say, and that this node can attach its data. */
 async function checkStorage(member: Member, { after, attach, filesystem }: ResolvedOptions): Promise<void> {
-  const { options, site, problems, cluster, parameters, storage, provided, relayed, activeOn } = member;
+  const { options, site, problems, cluster, storage, provided, relayed, activeOn } = member;
+  const { registered, registeredAttach, banned } = member.ofCluster;
   const { directory } = options;
   const { manifest } = storage;
   if (after && !manifest && storage.ownFileSystem && !activeOn) problems.add(notMountedProblem(directory, after));
   problems.add(
     otherBindUnitFinding(valueIfKnown(await site.namedVariants()) ?? []),
-    symlinkFinding(directory, storage, member.registeredAttach ?? attach),
+    symlinkFinding(directory, storage, registeredAttach ?? attach),
   );
   if (provided) problems.add(manifest ? undefined : provided.emptyProblem);
   else if (filesystem) {
     const mounts = await site.mounts();
     // A removal leaves fs-xcat in the cluster.
-    const peerMount = parameters || mountAt(mounts, directory) ? undefined : mountedElsewhere(cluster, directory);
+    const peerMount = registered || mountAt(mounts, directory) ? undefined : mountedElsewhere(cluster, directory);
     if (peerMount) problems.add(peerMountProblem(directory, peerMount, cluster.node));
-    else if (!parameters || isBannedEverywhere(cluster.cib))
+    else if (!registered || isBannedEverywhere(cluster.cib))
       problems.add(...mountProblems(filesystem, directory, mounts));
-    else if (bannedNodes(cluster.cib).includes(cluster.node)) problems.add(secondMountProblem(directory, mounts));
+    else if (banned.includes(cluster.node)) problems.add(secondMountProblem(directory, mounts));
     if (relayed) problems.add(...absentDeviceProblems(filesystem));
   }
   if (!manifest) return;
@@ -393,9 +370,9 @@ async function checkStorage(member: Member, { after, attach, filesystem }: Resol
  * began with.
  */
 async function countUnusedNodes(member: Member): Promise<number | undefined> {
-  const { options, site, cluster, parameters, ownRecord, interrupted } = member;
+  const { options, site, cluster, ofCluster, ownRecord, interrupted } = member;
   const { origin } = member.storage;
-  const isAwaited = !ownRecord && (!parameters || bannedNodes(cluster.cib).includes(cluster.node));
+  const isAwaited = !ownRecord && (!ofCluster.registered || ofCluster.banned.includes(cluster.node));
   if (origin?.nodes === undefined || !isAwaited || interrupted || options.giveUpOwnData) return undefined;
   const count = (await site.inventory())?.nodes ?? 0;
   const from = cluster.clusterNodes.includes(origin.node) ? origin.node : undefined;
@@ -420,46 +397,6 @@ async function hostWarnings(
     quorumDeviceFinding(valueIfKnown(await site.clusterUnits()) ?? []),
     exportsFinding(valueIfKnown(await site.exportsWithoutFsid()) ?? [], storage.type),
   ];
-}
-
-/** @throws Refusal; Failure where the cluster does not answer, has no fencing or no resource for --after, or --fence cannot be read. */
-async function examineCluster({ site, options, deadline }: Survey) {
-  const answer = await site.cluster();
-  // Check the release first, since the output of an old crm_mon cannot be parsed.
-  const release = pacemakerReleaseFinding(
-    valueIfKnown(await site.pacemakerRelease()),
-    valueIfKnown(answer)?.situation.release,
-  );
-  refuseProblems(release);
-  const found = requiredCluster(answer);
-  const corosync = (await site.corosync()) ?? '';
-  const unlisted = registeredParameters(found.cib) ? unlistedNodes(found, corosync) : [];
-  const cluster = { ...found, clusterNodes: found.clusterNodes.filter((name) => !unlisted.includes(name)) };
-  const { cib } = cluster;
-  const fences = requestedDevices(options, hasWatchdog(cib));
-  const parameters = registeredParameters(cib);
-  refuseProblems(nodeNamesFinding(corosync));
-  const { handlers, findings: ofHandlers } = await examineFenceHandlers(options, cluster, deadline);
-  // On a registered pair these must not block the set-up, which may be repairing something else.
-  const safety = [
-    quorumFinding(cib, corosync, handlers),
-    ...ofHandlers,
-    options.fencing ? startupFencingFinding(cib) : undefined,
-  ];
-  if (!parameters)
-    refuseProblems(...safety, ...cibConflicts(cib, options.database, options.nodes ?? cluster.clusterNodes));
-  if (options.after !== undefined) resolveStorage(options.after, cib, parameters ? undefined : options.directory);
-  const fenced = fences.map(({ node }) => node);
-  refuseProblems(nodeNamesProblem(options, fenced, cluster), unsafeRepairProblem(cib, nodeRunningGroup(cluster)));
-  return {
-    cluster,
-    unlisted,
-    parameters,
-    registeredAttach: parameters?.['xcat-shareddata']?.attach as AttachMode | undefined,
-    findings: [release, ...safety],
-    addsLaterResources: [network.name, ...(fences.length > 0 ? [arbiterId] : [])].some((id) => !findResource(cib, id)),
-    fencingWarnings: await reviewFencing(cib, fences, { ...options, unlisted }, deadline),
-  };
 }
 
 /** Determines the interface and prefix of the virtual address on this node. @throws Refusal. */
