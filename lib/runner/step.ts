@@ -40,6 +40,8 @@ type StepState =
 export const StepPlan = {
   done: (found: string): StepPlan => ({ state: 'done', found }),
   todo: (...plan: string[]): StepPlan => ({ state: 'todo', plan }),
+  /** `todo`, unless the plan is empty. */
+  todoOr: (plan: string[], otherwise: StepPlan): StepPlan => (plan.length > 0 ? { state: 'todo', plan } : otherwise),
   unneeded: (why: string): StepPlan => ({ state: 'unneeded', why }),
   impossible: (...problems: Message[]): StepPlan => ({ state: 'impossible', problems }),
 };

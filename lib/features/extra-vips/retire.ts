@@ -62,7 +62,7 @@ export const retireReferencesStep: Step<CorrectionsUndo, RetireFacts> = {
     if (context.journal.isDone('retire-references')) return StepPlan.done('changed by an earlier run');
     const found = await referencesTo(context);
     const plan = correctionPlan(found.references);
-    return { ...(plan.length > 0 ? StepPlan.todo(...plan) : StepPlan.done('none does')), warnings: found.warnings };
+    return { ...StepPlan.todoOr(plan, StepPlan.done('none does')), warnings: found.warnings };
   },
 
   async run(work) {

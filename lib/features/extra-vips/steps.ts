@@ -58,7 +58,7 @@ export const extraVipsStep: Step<Memo> = {
       ...added.map(({ ip }) => agentCommand(extraVipDefinition(addressResourceId(ip)), 'start')),
       ...networks.map(definitionCommand).map((words) => words.join(' ')),
     ];
-    return plan.length > 0 ? StepPlan.todo(...plan) : StepPlan.done('they are managed by the cluster');
+    return StepPlan.todoOr(plan, StepPlan.done('they are managed by the cluster'));
   },
 
   async run({ context, memo, note }) {

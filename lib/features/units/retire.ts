@@ -60,10 +60,7 @@ export const retireUnitsStep: Step<never, RetireFacts> = {
       idle.length > 0 &&
         `${listText(idle)} does not run now, and will be off on all hosts: enable it where you want it`,
     ].flatMap((text) => text || []);
-    return {
-      ...(plan.length > 0 ? StepPlan.todo(...plan) : StepPlan.done('nothing to change on this host')),
-      warnings,
-    };
+    return { ...StepPlan.todoOr(plan, StepPlan.done('nothing to change on this host')), warnings };
   },
 
   async run({ context, warn }) {

@@ -64,7 +64,7 @@ export const unitsStep: Step<UnitsUndo> = {
     ];
     const stopped = [...toStop, ...stoppedForCopy(context)];
     if (plan.length === 0 && stopped.length > 0) plan.push(`leave ${listText(stopped)} stopped`);
-    return plan.length > 0 ? StepPlan.todo(...plan) : StepPlan.done('nothing else starts them');
+    return StepPlan.todoOr(plan, StepPlan.done('nothing else starts them'));
   },
 
   async run({ context, memo, note }) {
@@ -183,7 +183,7 @@ export const restoreUnitLinksStep: RemovalStep = {
       ...ties.map(({ socket, service }) => `remove the drop-ins that tie ${socket} to ${service}`),
       ...(isFormerXcatHost(context) ? [] : links.map(({ path }) => `restore ${path}`)),
     ];
-    return plan.length > 0 ? StepPlan.todo(...plan) : StepPlan.unneeded('xCAT stays on another host');
+    return StepPlan.todoOr(plan, StepPlan.unneeded('xCAT stays on another host'));
   },
 
   async run({ context, warn }) {

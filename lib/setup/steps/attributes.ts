@@ -95,8 +95,7 @@ export async function planAttributes(context: SetupContext, read: TableReader = 
   }
   const changes = [...changesIn(context), ...found.changes];
   const plan = [...correctionPlan(found), ...(mode === 'join' && affectsConserver(changes) ? ['makeconservercf'] : [])];
-  const state = plan.length > 0 ? StepPlan.todo(...plan) : StepPlan.done(`all are set to ${ip}`);
-  return { ...state, warnings: warningsOf(found, context) };
+  return { ...StepPlan.todoOr(plan, StepPlan.done(`all are set to ${ip}`)), warnings: warningsOf(found, context) };
 }
 
 function warningsOf(found: StaleReferences, { mode }: SetupContext): Message[] {

@@ -188,8 +188,7 @@ async function checkAccess(context: SetupContext): Promise<StepPlan> {
       `${context.database} listens on ${added.join(', ')} only from its next start: if service nodes need that, move the management node`,
     );
   }
-  const state = plan.length > 0 ? StepPlan.todo(...plan) : StepPlan.done('all nodes and service nodes have access');
-  return { ...state, warnings };
+  return { ...StepPlan.todoOr(plan, StepPlan.done('all nodes and service nodes have access')), warnings };
 }
 
 async function extendAccess(context: SetupContext): Promise<void> {

@@ -38,7 +38,7 @@ export const interfaceNamesStep: Step<{ readonly endsMaintenance: boolean }> = {
       ...(context.journal.entry('interfaces')?.state === 'begun' ? ['finish the interrupted step'] : []),
       ...(needsTables(context) ? [`have ${context.activeOn} enter the names in xCAT's site table`] : []),
     ];
-    return plan.length > 0 ? StepPlan.todo(...plan) : StepPlan.unneeded('they need no change');
+    return StepPlan.todoOr(plan, StepPlan.unneeded('they need no change'));
   },
 
   async run({ context, memo, note, warn }) {

@@ -101,7 +101,7 @@ export const mergeLocalWritesStep: Step = {
         plan.push(`copy ${files} from the disk of ${node} to ${directory}`);
       else warnings.push(`not in the shared data: ${files}; make ${node} active, and run xcatha-setup again`);
     }
-    return { ...(plan.length > 0 ? StepPlan.todo(...plan) : StepPlan.unneeded('nothing can be copied now')), warnings };
+    return { ...StepPlan.todoOr(plan, StepPlan.unneeded('nothing can be copied now')), warnings };
   },
 
   run: mergeLocalWrites,

@@ -48,7 +48,7 @@ export const policyStep: Step<{ readonly directory: string }> = {
       await saveInitial?.(site, savedState, context.options.restore === undefined);
   },
 
-  /** The rules exist only in the copy and need no undo. The saved saved state, with root's key, is outside it. */
+  /** The rules exist only in the copy and need no undo. The saved state, with root's key, is outside it. */
   async undo({ memo: { directory } }) {
     const savedState = savedStateIn(directory, Deadline.in(limitMs));
     for (const name of savedFiles.flatMap(({ records = [] }) => records)) await savedState.remove(name);
@@ -64,10 +64,8 @@ async function trustHere(context: SetupContext): Promise<StepPlan> {
     (rows) => missingTrustRules(rows, names),
     () => [],
   );
-  if (missing.length === 0) return StepPlan.unneeded('it is in the shared data');
-  return StepPlan.todo(
-    ...missing.map(({ priority, name }) => `chdef -t policy -o ${priority} name=${name} rule=trusted`),
-  );
+  const plan = missing.map(({ priority, name }) => `chdef -t policy -o ${priority} name=${name} rule=trusted`);
+  return StepPlan.todoOr(plan, StepPlan.unneeded('it is in the shared data'));
 }
 
 /** Adds the missing rules to the policy table. @throws Failure `xcat-table`; Error. */

@@ -127,7 +127,7 @@ export const servicesStep: Step<ServicesMemo> = {
       ...(isOutdated ? ['update the systemd drop-ins of an earlier release'] : []),
       ...(dhcp ? [`systemctl restart ${dhcp}, so that DHCP hands out the virtual addresses`] : []),
     ];
-    return plan.length > 0 ? StepPlan.todo(...plan) : StepPlan.done(bootUnits(context.database).join(', '));
+    return StepPlan.todoOr(plan, StepPlan.done(bootUnits(context.database).join(', ')));
   },
 
   async run({ context, memo, note }) {
@@ -237,10 +237,8 @@ export const restoreLocalConfigStep: RemovalStep = {
     if (takesData) return StepPlan.unneeded('xCAT stays on this node and keeps its configuration');
     const exports = hasEditedExports() ? ["this node's own NFS exports"] : [];
     if (!hasOriginalFiles() && exports.length === 0) return StepPlan.unneeded('the set-up made no backup of them');
-    const changed = [...changedSinceSaved(), ...exports];
-    return changed.length === 0
-      ? StepPlan.done('no file has changed since the set-up')
-      : StepPlan.todo(...changed.map((path) => `restore ${path}`));
+    const plan = [...changedSinceSaved(), ...exports].map((path) => `restore ${path}`);
+    return StepPlan.todoOr(plan, StepPlan.done('no file has changed since the set-up'));
   },
 
   async run() {
@@ -321,10 +319,7 @@ export const restoreUnitsStep: RemovalStep = {
       ...lingering.map((unit) => `systemctl stop ${unit}`),
       ...withheld.map((unit) => `leave ${unit} stopped and disabled: ${whyWithheld(context)}`),
     ];
-    const state =
-      commands.length > 0
-        ? StepPlan.todo(...commands)
-        : StepPlan.done([...new Set([...enabled, ...running])].join(', '));
+    const state = StepPlan.todoOr(commands, StepPlan.done([...new Set([...enabled, ...running])].join(', ')));
     const turnOff = remedy`to turn it off: ${{ command: 'systemctl disable --now xcatd' }}`;
     const warnings = [
       withheld.length > 0 && `left stopped and disabled, because ${whyWithheld(context)}: ${withheld.join(', ')}`,
