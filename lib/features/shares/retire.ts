@@ -105,8 +105,7 @@ export const preCopyStep: Step<{ readonly staged: readonly string[] }, RetireFac
     const copies = stagedCopies(await sourcesOf(work.context));
     await work.note({ staged: copies.map(({ to }) => to) });
     await preCopy(copies, work);
-    const writers = () => unpausedWriters(work.context.paths, servicesOf(work.context));
-    await requireNoWriters(writers, waitLimitMs.afterCopy, work);
+    await requireNoWriters(writersIn(work.context), waitLimitMs.afterCopy, work);
   },
 
   async undo({ memo: { staged } }) {
@@ -144,12 +143,12 @@ async function useProblems(context: RetireFacts): Promise<string[]> {
     ),
     ...[...exported].map((path) => `${path} is exported by NFS, and its clients would lose it: end the export first`),
     ...mounts.map((mount) => `${mountText(mount)} is mounted inside a retired path: unmount it first`),
-    ...(await writerProblems(paths, servicesOf(context), unpausedWriters)),
+    ...(await writerProblems(writersIn(context))),
   ];
 }
 
-function servicesOf({ cluster, settings }: RetireFacts) {
-  return { units: registeredUnits(cluster.cib), database: settings.database };
+function writersIn({ paths, cluster, settings }: RetireFacts) {
+  return () => unpausedWriters(paths, { units: registeredUnits(cluster.cib), database: settings.database });
 }
 
 interface LastCopyMemo {

@@ -35,7 +35,7 @@ import { recordLocalListing } from '../../transfer/switch/hidden-writes';
 import { requireNoWriters, waitLimitMs, writerProblems } from '../../transfer/switch/writers';
 import { dataSetInUse } from '../../xcat/attached-data';
 import { forgetListings, hasListing, unmergedFilesText } from '../../xcat/records/listings';
-import { isMergeable, pathsToCheckForWriters, writersIn } from './merge-writes';
+import { isMergeable, writersIn } from './merge-writes';
 
 const smallMs = 15_000;
 /** How long a removal stops the services, apart from the last pass of the copy. */
@@ -48,8 +48,7 @@ export const preCopyBackStep: RemovalStep = {
 
   async check(context) {
     if (!context.takesData || !dataSetInUse()) return StepPlan.unneeded('the management node does not run here');
-    const switched = await switchedBy(context);
-    const problems = await writerProblems(pathsToCheckForWriters(switched), switched);
+    const problems = await writerProblems(writersIn(await switchedBy(context)));
     if (problems.length > 0) return StepPlan.impossible(...problems);
     const size = await totalSize(stagedCopies(context.attachments).map(({ from }) => from));
     const inPlace = context.attachments.filter((one) => isUpdatedInPlace(one)).map(({ path }) => path);

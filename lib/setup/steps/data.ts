@@ -60,7 +60,7 @@ import {
 import { localSize, outageEstimateText, sizeText, spaceProblem } from '../../transfer/space';
 import { recordLocalListing } from '../../transfer/switch/hidden-writes';
 import { excludeFromRollback, recordListing } from '../../transfer/switch/listing';
-import { requireNoWriters, waitLimitMs, writerProblems } from '../../transfer/switch/writers';
+import { requireNoWriters, unmanagedWriters, waitLimitMs, writerProblems } from '../../transfer/switch/writers';
 import type { SiteTable } from '../../xcat/client';
 import { sharedPathsOf, standardPaths, xcatdUnit } from '../../xcat/layout';
 import { type DataSetOrigin, dataSetOriginFile } from '../../xcat/records/data-set-origin';
@@ -160,7 +160,7 @@ export const copyDataStep: Step<DataUndo> = {
       ...attachments.map((attachment) => attachProblem(attachment, context.attach)),
       ownerProblem(context),
       await foreignDataProblem(context),
-      ...(await writerProblems(places, context)),
+      ...(await writerProblems(() => unmanagedWriters(places, context))),
     ];
     const problems = found.filter((problem) => problem !== undefined);
     if (problems.length > 0) return StepPlan.impossible(...problems);

@@ -42,13 +42,9 @@ export async function requireNoWriters(find: () => Writer[], limitMs: number, io
   if (writers.length > 0) throw new Error(refusalText(writers));
 }
 
-/** The problem for a plan, if foreign writers stay in these paths. */
-export async function writerProblems(
-  paths: readonly string[],
-  services: UnitsAndDatabase,
-  find = unmanagedWriters,
-): Promise<string[]> {
-  const writers = await awaitWriters(() => find(paths, services), waitLimitMs.plan);
+/** The problem for a plan, if the writers that `find` returns stay. */
+export async function writerProblems(find: () => Writer[]): Promise<string[]> {
+  const writers = await awaitWriters(find, waitLimitMs.plan);
   return writers.length > 0 ? [refusalText(writers)] : [];
 }
 

@@ -1,5 +1,10 @@
 import { test } from 'tap';
-import { listWriters, requireNoWriters, writerProblems } from '../../../../lib/transfer/switch/writers';
+import {
+  listWriters,
+  requireNoWriters,
+  unmanagedWriters,
+  writerProblems,
+} from '../../../../lib/transfer/switch/writers';
 import { startWriter, switchedPath, withoutWaiting } from './support';
 
 for (const [title, script, place] of [
@@ -12,7 +17,7 @@ for (const [title, script, place] of [
     const { pid, finish } = await startWriter(t, top, script);
     const named = `sh (${pid}) uses ${path}${place}`;
     const find = () => listWriters([path]);
-    t.match(await writerProblems([path], { units: [], database: 'sqlite' }), [named]);
+    t.match(await writerProblems(() => unmanagedWriters([path], { units: [], database: 'sqlite' })), [named]);
     await t.rejects(requireNoWriters(find, 0, io), { message: named });
     const progress = t.captureFn(finish);
     await requireNoWriters(find, 120_000, { progress });
