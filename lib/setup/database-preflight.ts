@@ -79,13 +79,9 @@ export function stopTestedServer(unit: string): Promise<void> {
  * Returns the password for xCAT's account on the database server that it migrates to: the first line of `file`, or else an environment
  * variable. It is never taken from the command line, which all users can see. @throws Refusal if it is missing or invalid.
  */
-export function databasePassword(
-  engine: DatabaseEngine,
-  file: string | undefined,
-  environment: Readonly<Record<string, string | undefined>>,
-): string {
+export function databasePassword(engine: DatabaseEngine, file: string | undefined): string {
   const variable = provisionerFor(engine)?.passwordVariable ?? '';
-  const password = file === undefined ? environment[variable] : firstLineOf(file);
+  const password = file === undefined ? process.env[variable] : firstLineOf(file);
   if (!password) {
     throw new Refusal([
       `${engine} needs a password for xCAT's account: give one with --database-password-file FILE, or in the variable ${variable}`,

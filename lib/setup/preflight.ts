@@ -316,7 +316,7 @@ async function examineDatabase({ options, site, problems, storage, held }: Host,
   const migrates = engine === 'sqlite' && database !== 'sqlite';
   if (usesOwnTables && !migrates) problems.add(engineProblem(database, ip, await site.ownCfgloc(), { held, hosts }));
   const password = migrates
-    ? await problems.attempt(() => databasePassword(database, options.databasePasswordFile, process.env))
+    ? await problems.attempt(() => databasePassword(database, options.databasePasswordFile))
     : undefined;
   return { engine: engine === 'other' ? database : engine, databasePassword: password };
 }

@@ -13,7 +13,7 @@ import { fenceHandlers } from '../../host/storage/drbd-configuration';
 import { mountAt, readMounts } from '../../host/storage/mounts';
 import { Journal } from '../../journal/journal';
 import { Deadline, waitUntil } from '../../ocf/deadline';
-import { attempt, messageOf } from '../../ocf/failure';
+import { messageOf } from '../../ocf/failure';
 import type { Log } from '../../ocf/log';
 import { queryCib, runToolOk, thisNode } from '../../pacemaker/access';
 import { findResource } from '../../pacemaker/cib';
@@ -302,10 +302,7 @@ export const handOverDrbdStep: Step<
 export const removeDrbdStep: RemovalStep = {
   id: 'remove-drbd',
   title: ({ node }) => `DRBD is stopped and unconfigured on ${node}; its disk keeps the data`,
-  applies() {
-    const journal = attempt(() => Journal.read());
-    return (journal?.options.drbd ?? journal?.pastMemo('drbd')) !== undefined;
-  },
+  applies: ({ journal }) => (journal.options.drbd ?? journal.pastMemo('drbd')) !== undefined,
 
   async check({ set, directory, takesData, withoutStorage }) {
     const cib = await queryCib();

@@ -12,7 +12,7 @@ import { isTrigger, serviceName, unitName } from '../../host/programs/unit-files
 import { restoreLinks, type Symlink } from '../../host/programs/unit-links';
 import { disableUnits, enableAtBoot, startUnit, stopUnit } from '../../host/programs/units';
 import { activatorFindings } from '../../inspection/rules/unit-activators';
-import { Journal } from '../../journal/journal';
+import type { Journal } from '../../journal/journal';
 import { savedProgress } from '../../journal/removal-progress';
 import { Deadline } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';
@@ -172,8 +172,8 @@ export async function startUnits(names: readonly string[], warn: (text: string) 
 export const restoreUnitLinksStep: RemovalStep = {
   id: 'unit-links',
   title: () => "the links and sockets of the site's units are as before the set-up",
-  applies: () => {
-    const { links, ties } = journaledUnitChanges(Journal.read());
+  applies({ journal }) {
+    const { links, ties } = journaledUnitChanges(journal);
     return links.length + ties.length > 0;
   },
 
@@ -214,8 +214,8 @@ export function wasSocketActivated(name: string, journal: Journal): boolean {
   return ties.some(({ socket, service }) => service === unitName(name) && enabled.includes(socket));
 }
 
-export function journaledUnitChanges(journal: Journal | undefined): Required<Omit<UnitsUndo, 'stoppedForCopy'>> {
-  const memos = journal?.pastMemos<UnitsUndo>('units') ?? [];
+export function journaledUnitChanges(journal: Journal): Required<Omit<UnitsUndo, 'stoppedForCopy'>> {
+  const memos = journal.pastMemos<UnitsUndo>('units');
   return {
     enabled: memos.flatMap(({ enabled }) => enabled),
     running: memos.flatMap(({ running }) => running),

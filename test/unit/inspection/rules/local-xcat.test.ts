@@ -79,15 +79,19 @@ function fileWith(t: Test, text: string, mode = 0o600): string {
 }
 
 test('the password comes from a file, else from the variable that xCAT itself reads', (t) => {
-  t.equal(databasePassword('postgresql', fileWith(t, 'Secret1\nmore\n'), { XCATPGPW: 'Other2' }), 'Secret1');
-  t.equal(databasePassword('postgresql', undefined, { XCATPGPW: 'Other2' }), 'Other2');
-  t.equal(databasePassword('mariadb', undefined, { XCATMYSQLADMIN_PW: 'Other3' }), 'Other3');
+  t.intercept(process, 'env', { value: { ...process.env, XCATPGPW: 'Other2', XCATMYSQLADMIN_PW: 'Other3' } });
+  t.equal(databasePassword('postgresql', fileWith(t, 'Secret1\nmore\n')), 'Secret1');
+  t.equal(databasePassword('postgresql', undefined), 'Other2');
+  t.equal(databasePassword('mariadb', undefined), 'Other3');
   t.end();
 });
 
 test('a missing, exposed or invalid database password is refused without being echoed', (t) => {
-  const refused = (file: string | undefined, env: Record<string, string>, words: RegExp) =>
-    t.throws(() => databasePassword('postgresql', file, env), words);
+  const refused = (file: string | undefined, env: Record<string, string>, words: RegExp) => {
+    const { restore } = t.intercept(process, 'env', { value: env });
+    t.throws(() => databasePassword('postgresql', file), words);
+    restore();
+  };
   refused(undefined, {}, /needs a password .* --database-password-file FILE, or in the variable XCATPGPW/);
   refused(fileWith(t, '\n'), { XCATPGPW: 'Other2' }, /has nothing in its first line/);
   refused(fileWith(t, 'Secret1', 0o644), {}, /can be read by others: chmod 600/);
