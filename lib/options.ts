@@ -2,7 +2,7 @@ import { formats } from './cluster/configuration/render';
 import type { FileSystemRequest } from './cluster/configuration/storage';
 import { fenceOptionSyntax } from './cluster/fencing/request';
 import type { RetiredItems } from './cluster/state/retired';
-import { absolutePathProblem, trimSlash } from './host/files/paths';
+import { absolutePathProblem, isBelow, trimSlash } from './host/files/paths';
 import { hostNameProblem } from './host/names/hostname';
 import { interfaceProblem } from './host/network/interfaces';
 import { familyOf, ipProblem, netmaskProblem } from './host/network/ip-address';
@@ -460,8 +460,7 @@ const systemDirectories = /^\/(bin|boot|dev|etc|lib\d*|proc|run|sbin|sys|tmp|usr
  * and then linked to itself.
  */
 export function directoryLocationProblem(directory: string): string | undefined {
-  const isAround = (own: string) => `${trimSlash(directory)}/`.startsWith(`${own}/`);
-  const path = databaseEngines.flatMap((engine) => standardPaths(engine)).find(isAround);
+  const path = databaseEngines.flatMap((engine) => standardPaths(engine)).find((own) => isBelow(directory, [own]));
   if (path) return `is inside ${path}, which will be moved to the shared directory: choose another directory`;
   const system = systemDirectories.exec(directory)?.[0];
   return system && `is inside the system directory ${system}: choose a directory on shared storage`;

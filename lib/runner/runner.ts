@@ -112,7 +112,7 @@ export async function performSteps<
   const interrupted = () => new Interrupted(steps.filter((step) => journal.isDone(step.id)).map((step) => step.name));
   const perform = async (step: Step<unknown, Context>, running: StepIo) => {
     await journal.begin(step.id);
-    const { memo } = journal.entry(step.id) ?? {};
+    const memo = journal.memo(step.id);
     await step.run?.({ ...running, context, memo, note: (noted) => journal.note(step.id, noted) });
     await journal.finish(step.id);
   };

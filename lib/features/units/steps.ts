@@ -1,5 +1,5 @@
 import { rmSync } from 'node:fs';
-import { listText } from '../../findings/finding';
+import { distinct, listText } from '../../findings/finding';
 import {
   bindSocketToService,
   isSocketBound,
@@ -149,7 +149,7 @@ async function requireNoStarters(context: SetupContext): Promise<void> {
 }
 
 function union<T>(before: readonly T[] = [], now: readonly T[]): T[] {
-  return [...new Map([...before, ...now].map((one) => [JSON.stringify(one), one])).values()];
+  return distinct([...before, ...now]);
 }
 
 /** The site's units that run on this node now, and their sockets, in start order. */
