@@ -10,9 +10,15 @@ import { confirmNodeCondition } from '../pacemaker/fencing/node-state';
 import { type DatabaseEngine, recordsDirectory } from '../xcat/layout';
 import { type Claimant, heartbeatPath, nextHeartbeat, type OwnerRecord, ownerRecordPath, readOwner } from './owner';
 import { type DiskSpace, measureSpace, releaseReserve } from './reserve';
-import { awaitOwnerStopped, evidenceOwnerStopped, requireOwnerStopped } from './takeover-proof';
+import { awaitOwnerStopped, evidenceOwnerStopped, requireOwnerStopped, type Takeover } from './takeover-proof';
 
 // How a node becomes the owner of a shared directory. What the owner does afterwards is in owner.ts.
+
+interface Claim extends Takeover {
+  readonly me: Claimant;
+  readonly ownerTimeoutMs: number;
+  readonly database: DatabaseEngine;
+}
 
 /**
  * Makes this node the owner, as soon as it is certain that no other one is. On a full disk it frees room for a start with that database.
@@ -30,7 +36,7 @@ export async function takeOwnership(
   // If the storage pauses after the decision, the claim waits and then decides again. A disk that is only slow gets more time.
   for (let writeMs = storageTimeoutMs; ; writeMs *= 2) {
     try {
-      return await claim(directory, me, { ownerTimeoutMs, writeMs, database }, deadline, log);
+      return await tryClaim({ directory, me, ownerTimeoutMs, database, deadline, log }, writeMs);
     } catch (error) {
       const isLate = error instanceof Failure && ['storage-hung', 'storage-delayed', 'timeout'].includes(error.id);
       if (!isLate || !runningStartOrStop() || hasStorageStalled() || deadline.remaining() < 4 * writeMs) throw error;
@@ -38,17 +44,11 @@ export async function takeOwnership(
   }
 }
 
-async function claim(
-  directory: string,
-  me: Claimant,
-  { ownerTimeoutMs, writeMs, database }: { ownerTimeoutMs: number; writeMs: number; database: DatabaseEngine },
-  deadline: Deadline,
-  log: Log,
-): Promise<DiskSpace | undefined> {
-  if (isStartingOnNfs4(directory)) await recallOwnerFiles(directory, me, deadline);
+async function tryClaim(claim: Claim, writeMs: number): Promise<DiskSpace | undefined> {
+  const { directory, me, database, deadline, log } = claim;
+  if (isStartingOnNfs4(directory)) await recallOwnerFiles(claim);
   const found = await readOwner(directory, deadline);
-  const former =
-    found && !isFree(found, me) ? await awaitFormerOwner(directory, found, me, ownerTimeoutMs, deadline, log) : found;
+  const former = found && !isFree(found, me) ? await awaitFormerOwner(found, claim) : found;
   // From here on nothing may wait for a pause or a lease to end: the decision to take over would be out of date by then.
   const soon = () => sharedStorage(directory, deadline.within(writeMs));
   const makeRoom = (isFull: boolean) => releaseReserve(directory, database, deadline.within(3 * writeMs), log, isFull);
@@ -83,7 +83,7 @@ async function claim(
  * Waits out delegations before anything is decided. A node gets them on NFS 4.0, with an earlier release, or from a command such as cat.
  * One on the heartbeat would also make a live owner look silent.
  */
-async function recallOwnerFiles(directory: string, me: Claimant, deadline: Deadline): Promise<void> {
+async function recallOwnerFiles({ directory, me, deadline }: Claim): Promise<void> {
   const { node } = (await readOwner(directory, deadline)) ?? me;
   await recallDelegations([ownerRecordPath(directory), heartbeatPath(directory, node)], deadline);
   // A write delegation delays even a stat of the file.
@@ -91,28 +91,20 @@ async function recallOwnerFiles(directory: string, me: Claimant, deadline: Deadl
 }
 
 /** Waits until an owner that has not released the data can no longer write to it. Returns the record that was seen last. */
-async function awaitFormerOwner(
-  directory: string,
-  owner: OwnerRecord,
-  me: Claimant,
-  ownerTimeoutMs: number,
-  deadline: Deadline,
-  log: Log,
-): Promise<OwnerRecord | undefined> {
+async function awaitFormerOwner(owner: OwnerRecord, claim: Claim): Promise<OwnerRecord | undefined> {
+  const { directory, me, ownerTimeoutMs, deadline, log } = claim;
   const areBothResources = (other: OwnerRecord) => other.byCluster === true && me.byCluster === true;
   if (await confirmNodeCondition(owner.node, areBothResources(owner) ? 'clear' : 'dead', deadline)) {
     // A set-up never requests fencing.
-    const proof = await (me.byCluster
-      ? awaitOwnerStopped(directory, owner, deadline, log)
-      : evidenceOwnerStopped(directory, owner, deadline));
+    const proof = await (me.byCluster ? awaitOwnerStopped(owner, claim) : evidenceOwnerStopped(owner, claim));
     if (proof !== undefined) {
       log.info(`taking ${directory} over from ${owner.node}: the cluster reports that it has stopped, and ${proof}`);
       return owner;
     }
   }
-  const last = await waitForSilence(directory, owner, me, ownerTimeoutMs, deadline, log);
+  const last = await waitForSilence(owner, claim);
   if (!last || isFree(last, me)) return last;
-  await requireOwnerStopped(directory, last, areBothResources(last), deadline, log);
+  await requireOwnerStopped(last, areBothResources(last), claim);
   log.warning(
     `taking ${directory} over from ${last.node}: its heartbeat has not changed for ${ownerTimeoutMs / 1000} s`,
   );
@@ -137,14 +129,8 @@ function isFree(record: OwnerRecord, me: Claimant): boolean {
  * the data, since without fencing a start can precede the other node's stop. So a start by the cluster keeps watching while it has time.
  * Returns the last owner record seen.
  */
-async function waitForSilence(
-  directory: string,
-  first: OwnerRecord,
-  me: Claimant,
-  ownerTimeoutMs: number,
-  deadline: Deadline,
-  log: Log,
-): Promise<OwnerRecord | undefined> {
+async function waitForSilence(first: OwnerRecord, claim: Claim): Promise<OwnerRecord | undefined> {
+  const { directory, me, ownerTimeoutMs, deadline, log } = claim;
   const readSequence = ({ node }: OwnerRecord) =>
     sharedStorage(directory, deadline).read(heartbeatPath(directory, node));
   const refuse = ({ node }: OwnerRecord, why: string) => {

@@ -25,12 +25,16 @@ const reportingMs = 5000;
 /** A heartbeat this long after a fencing comes from a later boot. A smaller gap may be clock skew. */
 const clockSlackSeconds = 60;
 
+/** What all steps of taking a shared directory over have in common. */
+export interface Takeover {
+  readonly directory: string;
+  readonly deadline: Deadline;
+  readonly log: Log;
+}
+
 /** Why the owner can no longer write; undefined where that is not known. @throws Failure `storage-*`. */
-export async function evidenceOwnerStopped(
-  directory: string,
-  owner: OwnerRecord,
-  deadline: Deadline,
-): Promise<string | undefined> {
+export async function evidenceOwnerStopped(owner: OwnerRecord, takeover: Takeover): Promise<string | undefined> {
+  const { directory, deadline } = takeover;
   const [{ current, stored }, fencedAt] = await Promise.all([
     flushReportsOf(owner.node, directory, deadline),
     lastFenced(owner.node, deadline),
@@ -93,12 +97,8 @@ async function lastKnownAlive(directory: string, { node }: OwnerRecord, deadline
  * Either way it then waits as long as it can.
  * @throws Failure `owned`, `storage-*`.
  */
-export async function awaitOwnerStopped(
-  directory: string,
-  owner: OwnerRecord,
-  deadline: Deadline,
-  log: Log,
-): Promise<string> {
+export async function awaitOwnerStopped(owner: OwnerRecord, takeover: Takeover): Promise<string> {
+  const { directory, deadline, log } = takeover;
   const { node } = owner;
   const refusal = (text: string) => new Failure('owned', `${node} may still write to the shared data${text}`);
   const whileHanging = deadline.within(hangingPatienceMs);
@@ -109,7 +109,7 @@ export async function awaitOwnerStopped(
   let wasAway = false;
   let hasAskedFencer = false;
   do {
-    const proof = await evidenceOwnerStopped(directory, owner, deadline);
+    const proof = await evidenceOwnerStopped(owner, takeover);
     if (proof !== undefined) {
       await withdrawFencingRequest();
       return proof;
@@ -143,19 +143,13 @@ export async function awaitOwnerStopped(
  * silence is enough only if it cannot be fenced. `mayFence`: the cluster runs both that owner and this start. @throws Failure `owned`,
  * `storage-*`.
  */
-export async function requireOwnerStopped(
-  directory: string,
-  owner: OwnerRecord,
-  mayFence: boolean,
-  deadline: Deadline,
-  log: Log,
-): Promise<void> {
+export async function requireOwnerStopped(owner: OwnerRecord, mayFence: boolean, takeover: Takeover): Promise<void> {
   if (!pacemakerRuns()) return;
   const { node } = owner;
-  const state = await tryClusterState(deadline);
+  const state = await tryClusterState(takeover.deadline);
   if (mayFence && (!state || (state.fencingEnabled && state.nodes.some(({ name }) => name === node)))) {
-    await awaitOwnerStopped(directory, owner, deadline, log);
-  } else if (await reportsIoHang(node, deadline)) {
+    await awaitOwnerStopped(owner, takeover);
+  } else if (await reportsIoHang(node, takeover.deadline)) {
     throw new Failure('owned', `${node} may still write to the shared data: repair its storage, or reboot it`);
   }
 }
