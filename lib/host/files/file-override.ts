@@ -30,8 +30,8 @@ interface OverrideEntry {
 }
 
 /** The path of the record of overridden files, which exists as long as any file is overridden. */
-export function overridesRecordPath(name: string, records = recordDirectory): string {
-  return join(records, `${name}.json`);
+export function overridesRecordPath(name: string): string {
+  return join(recordDirectory, `${name}.json`);
 }
 
 /**
@@ -39,12 +39,8 @@ export function overridesRecordPath(name: string, records = recordDirectory): st
  * rename and works on a full disk. An existing override is replaced. If unrecorded originals are in the way, this changes nothing and
  * returns their paths. Throws system errors.
  */
-export async function overrideFiles(
-  name: string,
-  files: readonly FileOverride[],
-  records = recordDirectory,
-): Promise<string[]> {
-  const record = overridesRecordPath(name, records);
+export async function overrideFiles(name: string, files: readonly FileOverride[]): Promise<string[]> {
+  const record = overridesRecordPath(name);
   const puts = new Map(readOverrides(record).map((put) => [put.path, put]));
   const inTheWay = files.filter(({ path }) => !puts.has(path) && entryExists(asideOf(path)));
   if (inTheWay.length > 0) return inTheWay.map(({ path }) => asideOf(path));
@@ -76,8 +72,8 @@ function overrideFile({ path, text, mode }: FileOverride, wasAbsent: boolean): v
  * Restores the original files. An override that somebody has changed stays in place; the new paths of such originals are returned. Throws
  * system errors.
  */
-export async function restoreOriginals(name: string, records = recordDirectory): Promise<string[]> {
-  const record = overridesRecordPath(name, records);
+export async function restoreOriginals(name: string): Promise<string[]> {
+  const record = overridesRecordPath(name);
   const changed: string[] = [];
   for (const put of readOverrides(record)) {
     if ((await restoreOwnFile(put)) || !entryExists(asideOf(put.path))) continue;
@@ -91,8 +87,8 @@ export async function restoreOriginals(name: string, records = recordDirectory):
 }
 
 /** Makes the overrides permanent and renames the originals to NAME.xcatha-before. Returns those names. Throws system errors. */
-export function makeOverridesPermanent(name: string, records = recordDirectory): string[] {
-  const record = overridesRecordPath(name, records);
+export function makeOverridesPermanent(name: string): string[] {
+  const record = overridesRecordPath(name);
   const waiting: string[] = [];
   for (const { path } of readOverrides(record)) {
     if (!entryExists(asideOf(path))) continue;
