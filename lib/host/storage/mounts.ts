@@ -151,15 +151,11 @@ export const fileSystemAdvice = 'use a cluster file system, or a file system on 
 
 /** Returns the mount that a path leads to. Only links on the root file system are followed, so no other file system is accessed. */
 export function resolveMount(mounts: readonly Mount[], path: string): Mount | undefined {
-  return followLinks(mounts, path).mount;
+  return mountOf(mounts, resolveSymlinks(mounts, path));
 }
 
 /** Resolves a path in the same way, so that it can be compared with the mount table. */
-export function resolveSymlinks(mounts: readonly Mount[], path: string): string {
-  return followLinks(mounts, path).path;
-}
-
-function followLinks(mounts: readonly Mount[], path: string, depth = 0): { path: string; mount: Mount | undefined } {
+export function resolveSymlinks(mounts: readonly Mount[], path: string, depth = 0): string {
   const names = path.split('/').filter(Boolean);
   for (const index of names.keys()) {
     const place = `/${names.slice(0, index + 1).join('/')}`;
@@ -167,7 +163,7 @@ function followLinks(mounts: readonly Mount[], path: string, depth = 0): { path:
     const target = linkTarget(place);
     if (target === undefined || depth > 8) continue;
     const behind = join(resolve(dirname(place), target), ...names.slice(index + 1));
-    return followLinks(mounts, behind, depth + 1);
+    return resolveSymlinks(mounts, behind, depth + 1);
   }
-  return { path, mount: mountOf(mounts, path) };
+  return path;
 }
