@@ -52,20 +52,16 @@ export async function withLock<T>(
 
 /** Runs `work` while holding the lock. If `patience` expires first, `work` runs without it, because the holder may be hung. */
 export async function withLockOrTimeout<T>(path: string, patience: Deadline, work: () => Promise<T>): Promise<T> {
-  let giveBack: (() => void) | undefined;
-  while (!giveBack && !patience.passed()) {
+  let release: (() => void) | undefined;
+  while (!release && !patience.passed()) {
     try {
-      giveBack = takeLock(path);
+      release = takeLock(path);
     } catch (error) {
       if (!(error instanceof Failure && error.id === 'locked')) break; // no room in /run
       await patience.sleep(20);
     }
   }
-  try {
-    return await work();
-  } finally {
-    giveBack?.();
-  }
+  return work().finally(release);
 }
 
 /** Returns the PID of the running process that holds the lock, if any. */

@@ -17,7 +17,7 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
-import { attempt, errnoOf, withPathInErrors } from '../../ocf/failure';
+import { attempt, withPathInErrors } from '../../ocf/failure';
 import { run } from '../programs/run';
 import { jsonValue } from './json';
 import { readLocalFile } from './local-file';
@@ -92,13 +92,10 @@ export function removeDropIn(path: string): void {
 
 /** Resolves symbolic links, even if the target does not exist. Throws system errors, including ELOOP. */
 export function resolveLinks(path: string): string {
-  try {
-    return realpathSync(path);
-  } catch (error) {
-    if (errnoOf(error) !== 'ENOENT') throw error;
-    const target = linkTarget(path);
-    return target === undefined ? path : resolveLinks(resolve(dirname(path), target));
-  }
+  const real = attempt(() => realpathSync(path), 'ENOENT');
+  if (real !== undefined) return real;
+  const target = linkTarget(path);
+  return target === undefined ? path : resolveLinks(resolve(dirname(path), target));
 }
 
 /** Creates a file and syncs it to disk. `flags` are additional open flags. Throws system errors with the path, including EEXIST. */

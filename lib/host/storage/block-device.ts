@@ -1,6 +1,6 @@
 import { closeSync, constants, existsSync, openSync, realpathSync, statSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import { attempt, errnoOf } from '../../ocf/failure';
+import { attempt } from '../../ocf/failure';
 import { listDir, readLocalFile } from '../files/local-file';
 import { allProcesses, openFiles, programName } from '../programs/processes';
 import { runOk } from '../programs/run';
@@ -75,13 +75,9 @@ export function deviceUse(device: BlockDevice): string | undefined {
 }
 
 function isClaimed(path: string): boolean {
-  try {
-    closeSync(openSync(path, constants.O_RDONLY | constants.O_EXCL));
-    return false;
-  } catch (error) {
-    if (errnoOf(error) === 'EBUSY') return true;
-    throw error;
-  }
+  const file = attempt(() => openSync(path, constants.O_RDONLY | constants.O_EXCL), 'EBUSY');
+  if (file !== undefined) closeSync(file);
+  return file === undefined;
 }
 
 /** The signatures on a device: file systems, partition tables, RAID, LVM, LUKS and others. @throws Failure as runOk. */

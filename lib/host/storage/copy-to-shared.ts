@@ -30,8 +30,9 @@ export async function copyReplacedLink(attachment: SharedPath, directory: string
  */
 export async function copyToShared({ path, source }: SharedPath, directory: string, deadline: Deadline): Promise<void> {
   const incoming = `${source}.xcatha-incoming`;
+  const storage = sharedStorage(directory, deadline, copyMs);
   const step = async (...words: string[]) => {
-    const { code, stderr } = await sharedStorage(directory, deadline, copyMs).run(words);
+    const { code, stderr } = await storage.run(words);
     if (code !== 0) throw new Error(errorLine(stderr) || `${words[0]} ended with ${code}`);
   };
   await step('rm', '--recursive', '--force', '--one-file-system', '--', incoming); // an incomplete earlier copy
@@ -39,7 +40,7 @@ export async function copyToShared({ path, source }: SharedPath, directory: stri
   // A chroot of dhcpd, as on SUSE, may have /proc mounted in it.
   await step('cp', '--archive', '--one-file-system', '--no-target-directory', '--', path, incoming);
   await step('sync', '--file-system', incoming);
-  await sharedStorage(directory, deadline, copyMs).perform({ op: 'replace', path: source, by: incoming });
+  await storage.perform({ op: 'replace', path: source, by: incoming });
 }
 
 /** Finishes an `copyReplacedLink` that was killed on any node after its copy was complete. @throws Failure `storage-*`. */
@@ -48,10 +49,9 @@ export async function finishInterruptedCopies(
   attachments: readonly SharedPath[],
   deadline: Deadline,
 ): Promise<void> {
-  const paths = attachments.map(({ source }) => stagingPath(source));
-  const kinds = await sharedStorage(directory, deadline, copyMs).kinds(paths);
+  const storage = sharedStorage(directory, deadline, copyMs);
+  const kinds = await storage.kinds(attachments.map(({ source }) => stagingPath(source)));
   for (const [index, { source }] of attachments.entries()) {
-    if (kinds[index] !== 'absent')
-      await sharedStorage(directory, deadline, copyMs).perform({ op: 'replace', path: source });
+    if (kinds[index] !== 'absent') await storage.perform({ op: 'replace', path: source });
   }
 }

@@ -18,6 +18,7 @@ export interface LinkReplacement {
 const quietMs = 30_000;
 const mostFiles = 10_000;
 const mostBytes = 200 * 1024 * 1024;
+
 /** What has taken the place of a link while the local original waits beside it; undefined where nothing has. Local disk only. */
 export function linkReplacementAt({ path, by }: SharedPath, now = Date.now()): LinkReplacement | undefined {
   if (by !== 'symlink' || !entryExists(originalPath(path))) return undefined;
@@ -40,13 +41,9 @@ function survey(top: string, now: number): LinkReplacement {
     files += 1;
     bytes += stat.isFile() ? stat.size : 0;
     if (files > mostFiles || bytes > mostBytes) return { size: 'much', isGrowing };
-    if (stat.isDirectory()) for (const entry of below(path)) waiting.push(entry);
+    if (stat.isDirectory()) for (const name of readdirSync(path)) waiting.push(join(path, name));
   }
   return { size: files > 1 ? 'little' : 'nothing', isGrowing };
-}
-
-function below(path: string): string[] {
-  return readdirSync(path).map((name) => join(path, name));
 }
 
 /** Uses the absolute difference, because the clock may have been set meanwhile. */

@@ -64,8 +64,7 @@ export function hasOwnFileSystem({ path, source }: SharedPath, mounts = readMoun
   return there.length > (isBindOf(mounts, path, source) ? 1 : 0);
 }
 
-/** Returns the attachments that are not attached, reading the mount table once. */
+/** Returns the attachments that are not attached. */
 export function detachedPaths(attachments: readonly SharedPath[]): SharedPath[] {
-  const mounts = readMounts();
-  return attachments.filter((attachment) => sharedPathState(attachment, mounts) !== 'attached');
+  return attachments.filter((attachment) => sharedPathState(attachment) !== 'attached');
 }

@@ -5,8 +5,7 @@ import { expandGlob, realPath } from '../../host/files/path-lookup';
 import { decodeText, readSmallFile, textLines } from '../../host/files/text-file';
 import { attempt, messageOf } from '../../ocf/failure';
 import type { Row } from '../client';
-import type { TableRows } from '../references/rows';
-import { siteValues } from '../references/rows';
+import { siteValues, type TableRows } from '../references/rows';
 import { expandVariables, synclistSources } from './synclist';
 import { type FileKind, siteDirectories, tableFiles, type UsedFile } from './table-files';
 

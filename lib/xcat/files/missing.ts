@@ -8,8 +8,7 @@ import { bootScriptDirs, grepOutputParser } from '../references/boot-files';
 import type { TableRows } from '../references/rows';
 import { kernelsInUse } from './images';
 import { referencedFiles } from './includes';
-import type { SiteDirectories } from './table-files';
-import { outsideMounts, siteDirectories } from './table-files';
+import { outsideMounts, type SiteDirectories, siteDirectories } from './table-files';
 
 /** A needed file, with the first table, list or boot file that names it, and the number of references. */
 export interface MissingFile {

@@ -1,5 +1,5 @@
 import { textLines } from '../../host/files/text-file';
-import { parseHostsLine } from '../../host/names/hosts-file';
+import { entriesOf } from '../../host/names/hosts-file';
 import { namesOfAddress } from '../../host/names/name-service';
 import { isIPv4, type Network, sameNetwork } from '../../host/network/ip-address';
 import { type VirtualAddress, virtualAddressIn } from '../../host/network/virtual-address';
@@ -129,7 +129,7 @@ function spellings(names: readonly string[], { domain }: Pick<PairNetwork, 'doma
 
 /** `hosts`: the text of /etc/hosts. */
 export function resolvedNames(hosts: string): ResolvedNames {
-  const lines = textLines(hosts.toLowerCase()).flatMap((line) => parseHostsLine(line) ?? []);
+  const lines = entriesOf(textLines(hosts.toLowerCase()));
   const entries = lines.flatMap(({ address, names }) =>
     isIPv4(address) ? names.map((name) => [name, address] as const) : [],
   );
