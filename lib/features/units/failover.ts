@@ -9,14 +9,15 @@ import { unitTimeouts, withLocalState } from './resources';
 
 /**
  * Returns the units to act on, in order. A start selects those that are not running. A stop selects all installed ones, because a socket
- * may outlive its service.
+ * may outlive its service. If systemd does not answer, both select all units.
  */
 export async function unitsToChange(
   action: 'start' | 'stop',
   units: readonly CustomUnit[],
   deadline: Deadline,
 ): Promise<CustomUnit[]> {
-  const local = await withLocalState(units, deadline);
+  const assumed = units.map((unit) => ({ ...unit, installed: true, running: false }));
+  const local = await withLocalState(units, deadline).catch(() => assumed);
   if (action === 'start') return local.filter(({ running }) => !running);
   return local.filter(({ installed, running }) => installed || running).toReversed();
 }

@@ -1,6 +1,8 @@
 import { symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'tap';
+import { unitsToChange } from '../../../../lib/features/units/failover';
+import { localUnits } from '../../../../lib/host/programs/local-units';
 import { installedUnit } from '../../../../lib/host/programs/unit-files';
 import { isUnitInTransition, stopUnit } from '../../../../lib/host/programs/units';
 import { Deadline } from '../../../../lib/ocf/deadline';
@@ -55,3 +57,26 @@ for (const [how, states, verbs] of [
     );
   });
 }
+
+const noBus = { code: 1, stderr: 'Failed to connect to bus: Connection refused' };
+const notFound = 'Id=own.service\nLoadState=not-found\nActiveState=inactive\nUnitFileState=\n';
+
+test('a unit counts as not installed only if systemd says so', async (t) => {
+  const answers = [noBus, notFound];
+  machine(t, { programs: { systemctl: () => answers.shift() } });
+  const ask = () => localUnits(['own'], Deadline.in(60_000));
+  await t.rejects(ask(), { id: 'command-failed', message: /Failed to connect to bus/ });
+  t.strictSame(await ask(), [{ name: 'own', realName: 'own', installed: false, enabled: false, running: false }]);
+});
+
+test("a failover without Pacemaker acts on all of the site's units if their state is unknown", async (t) => {
+  let answer: typeof noBus | string = noBus;
+  machine(t, { programs: { systemctl: () => answer } });
+  const units = ['first', 'second'].map((name) => ({ name, critical: false }));
+  const names = async (action: 'start' | 'stop') =>
+    (await unitsToChange(action, units, Deadline.in(60_000))).map(({ name }) => name);
+  t.strictSame(await names('start'), ['first', 'second']);
+  t.strictSame(await names('stop'), ['second', 'first']);
+  answer = notFound;
+  t.strictSame(await names('stop'), [], 'a unit that is known to be missing is not stopped');
+});
