@@ -45,7 +45,7 @@ export async function detachPaths(attachments: readonly SharedPath[], deadline: 
   for (const attachment of [...attachments].reverse()) {
     await detachPath(attachment, deadline, log.warning).catch((error: unknown) => failures.push(error));
   }
-  await resumeLoggers(deadline).catch(warn);
+  await resumeLoggers(deadline, warn).catch(warn);
   if (failures.length > 0) throw failures[0];
 }
 

@@ -40,14 +40,16 @@ export async function pauseLoggers(paths: readonly string[], deadline: Deadline)
   for (const unit of units) await stopUnit(unit, deadline.within(3 * limitMs), limitMs).catch(() => undefined);
 }
 
-export async function resumeLoggers(deadline: Deadline): Promise<void> {
+/** Starts the paused loggers. If that fails, they stay recorded for the next call. */
+export async function resumeLoggers(deadline: Deadline, warn?: (text: string) => void): Promise<void> {
   const units = paused();
   if (units.length === 0) return;
   // systemd limits how often a unit may start.
   await systemctl(['reset-failed', ...units], deadline);
   // Debian's rsyslog requires the socket, which does not start where rsyslog runs without being enabled.
-  await systemctl(['start', '--no-block', '--job-mode=ignore-requirements', ...units], deadline);
-  dropState(pausedMemory);
+  const start = ['start', '--no-block', '--job-mode=ignore-requirements', ...units];
+  if (await systemctl(start, deadline)) dropState(pausedMemory);
+  else warn?.(`systemctl start failed, so ${units.join(', ')} may still be stopped`);
 }
 
 function paused(): string[] {

@@ -3,9 +3,11 @@ import { join } from 'node:path';
 import { test } from 'tap';
 import { unitsToChange } from '../../../../lib/features/units/failover';
 import { localUnits } from '../../../../lib/host/programs/local-units';
+import { pauseLoggers, resumeLoggers } from '../../../../lib/host/programs/loggers';
 import { installedUnit } from '../../../../lib/host/programs/unit-files';
 import { isUnitInTransition, stopUnit } from '../../../../lib/host/programs/units';
 import { Deadline } from '../../../../lib/ocf/deadline';
+import { detachPaths } from '../../../../lib/shared-data/stop';
 import { machine } from '../../agents/machine';
 
 test('a unit in transition is distinguished from one that is down', async (t) => {
@@ -79,4 +81,24 @@ test("a failover without Pacemaker acts on all of the site's units if their stat
   t.strictSame(await names('stop'), ['second', 'first']);
   answer = notFound;
   t.strictSame(await names('stop'), [], 'a unit that is known to be missing is not stopped');
+});
+
+test('a paused logger that could not be started is reported, and started by the next attempt', async (t) => {
+  const mn1 = machine(t, { units: { rsyslog: { processes: ['rsyslogd'] } } });
+  const deadline = Deadline.in(60_000);
+  const warnings: string[] = [];
+  const stop = () => detachPaths([], deadline, { warning: (text: string) => warnings.push(text) } as never);
+  mn1.systemd.systemctl(['start', 'rsyslog'], '');
+  await pauseLoggers(['/var/log/xcat'], deadline);
+  mn1.refuse('systemctl start --no-block --job-mode=ignore-requirements syslog.socket rsyslog');
+  await t.resolves(resumeLoggers(deadline), 'the set-up goes on');
+  await stop();
+  t.strictSame(mn1.systemd.running(), []);
+  mn1.refuse(undefined);
+  await stop();
+  t.strictSame(mn1.systemd.running(), ['rsyslog']);
+  t.strictSame(warnings, ['system logger: systemctl start failed, so syslog.socket, rsyslog may still be stopped']);
+  mn1.changes();
+  await stop();
+  t.strictSame(mn1.changes(), [], 'once started, it is left to the administrator');
 });
