@@ -141,8 +141,6 @@ export interface SetupContext extends NodeContext, ResolvedOptions, SiteAddition
   readonly databasePassword: string | undefined;
   /** What this node's xCAT contains; set only if its data will become the shared data. */
   readonly inventory: Inventory | undefined;
-  /** The number of nodes that a joining node's local xCAT defines. That data stays on its disk, unused. */
-  readonly unusedNodes: number | undefined;
   readonly versions: Versions;
   /** This node's local accounts and its non-virtual addresses. */
   readonly accounts: Accounts;

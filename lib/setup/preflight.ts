@@ -198,7 +198,7 @@ async function admit(host: Host, log: Log): Promise<SetupContext> {
   problems.add(...further.problems);
   if (manifest && member.isNew) problems.add(...joinProblems(options, manifest, versions, member.others));
   if (problems.any) throw problems.refusal();
-  const unusedNodes = await countUnusedNodes(member);
+  const ofLocalNodes = await localNodesWarnings(member);
 
   const set = manifest?.set ?? provided?.set ?? restore?.set ?? randomUUID();
   const journal = earlier?.unfinished
@@ -251,13 +251,13 @@ async function admit(host: Host, log: Log): Promise<SetupContext> {
     departed: member.departed,
     versions,
     accounts,
-    unusedNodes,
     inventory,
     journal,
     mode: journal.mode,
     set: manifest?.set ?? journal.set,
     hold: new OwnerLease(directory, node, log),
     warnings: [
+      ...ofLocalNodes,
       ...findings.flatMap((one) => (one?.remedy ? [one] : [])),
       ...(await firewallWarnings(site, deadline)),
       ...host.fencingWarnings,
@@ -366,18 +366,24 @@ async function checkStorage(member: Member, { after, attach, filesystem }: Resol
 }
 
 /**
- * Counts the nodes in the local xCAT of a node that the pair has been waiting for. @throws Refusal if it has far more than the shared data
- * began with.
+ * Warns if the local xCAT of a node that the pair has been waiting for has more nodes than the shared data began with, or may have.
+ * @throws Refusal if it has far more.
  */
-async function countUnusedNodes(member: Member): Promise<number | undefined> {
+export async function localNodesWarnings(member: Member): Promise<string[]> {
   const { options, site, cluster, ofCluster, ownRecord, interrupted } = member;
   const { origin } = member.storage;
   const isAwaited = !ownRecord && (!ofCluster.registered || ofCluster.banned.includes(cluster.node));
-  if (origin?.nodes === undefined || !isAwaited || interrupted || options.giveUpOwnData) return undefined;
-  const count = (await site.inventory())?.nodes ?? 0;
+  if (origin?.nodes === undefined || !isAwaited || interrupted || options.giveUpOwnData) return [];
+  const unused = "the local data stays on this node's disk, unused";
+  const count = (await site.inventory())?.nodes;
+  if (count === undefined)
+    return [
+      `the local xCAT does not answer, and may define more nodes than the data on ${options.directory} (${origin.nodes}): ${unused}`,
+    ];
   const from = cluster.clusterNodes.includes(origin.node) ? origin.node : undefined;
   refuseProblems(moreLocalNodesProblem(count, origin.nodes, options.directory, from));
-  return count;
+  if (count <= origin.nodes) return [];
+  return [`the local xCAT defines ${count} nodes, the data on ${options.directory} only ${origin.nodes}: ${unused}`];
 }
 
 /** Returns what may be corrected after the set-up, and so does not stop it. `ofAddresses` is listed after the main address's findings. */

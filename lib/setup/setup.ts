@@ -155,7 +155,6 @@ function hasFormerSteps({ entries, mode }: Journal, steps: readonly Pick<Step, '
 
 function warningsOf(context: SetupContext): Message[] {
   const { ownFileSystem, fileSystem, directory, database, options, address, hostname } = context;
-  const { origin, unusedNodes } = context;
   const warnings: Message[] = [];
   if (hasNoComputeNodes(context)) {
     const advice = 'if your nodes are defined on another host, run xcatha-setup there first';
@@ -177,10 +176,6 @@ function warningsOf(context: SetupContext): Message[] {
       otherName === undefined
         ? `/etc/hosts has no ${hostname}: add the line "${address.ip} ${hostname}" on both nodes`
         : `/etc/hosts maps ${address.ip} to ${otherName}, not ${hostname}: correct --hostname, or that line on both nodes`,
-    );
-  if (origin?.nodes !== undefined && unusedNodes !== undefined && unusedNodes > origin.nodes)
-    warnings.push(
-      `the local xCAT defines ${unusedNodes} nodes, the data on ${directory} only ${origin.nodes}: the local data stays on this node's disk, unused`,
     );
   warnings.push(...context.warnings, ...tablesNotUpdatedWarning(context));
   const assumed = assumedPlatformText();

@@ -3,7 +3,7 @@ import { findingText } from '../../../lib/findings/finding';
 import type { NicAddress } from '../../../lib/host/network/addresses';
 import { netmaskWarning, vipPlacementProblem } from '../../../lib/inspection/rules/prerequisites';
 import { Refusal } from '../../../lib/runner/refusal';
-import { preflight } from '../../../lib/setup/preflight';
+import { localNodesWarnings, preflight } from '../../../lib/setup/preflight';
 import { printed, recordingLog } from '../support';
 import { options } from './samples';
 
@@ -74,4 +74,28 @@ test("a netmask gets a warning unless it is the network's or /32", async (t) => 
   t.equal(printed(netmaskWarning)(vip(24), held), undefined);
   t.equal(printed(netmaskWarning)(vip(32), [...held, vip(32)]), undefined);
   t.match(printed(netmaskWarning)(vip(16), held), /^--netmask \/16: eth0 has 10\.0\.0\.1\/24/);
+});
+
+/** The warnings for mn2, whose xCAT has this many nodes, when it joins data that began with 10. */
+function joiningWith(nodes: number | undefined, giveUpOwnData = false): Promise<string[]> {
+  const member = {
+    options: { ...options, giveUpOwnData },
+    site: { inventory: async () => (nodes === undefined ? undefined : { nodes, rows: {} }) },
+    cluster: { node: 'mn2', clusterNodes: ['mn1', 'mn2'] },
+    ofCluster: { registered: true, banned: ['mn2'] },
+    storage: { origin: { node: 'mn1', nodes: 10 } },
+  };
+  return localNodesWarnings(member as never);
+}
+
+test('a joining node whose local nodes cannot be counted gets a warning, and is not refused', async (t) => {
+  t.match(await joiningWith(undefined), [/^the local xCAT does not answer, .* \/shared \(10\): .* unused$/]);
+  t.strictSame(await joiningWith(undefined, true), []);
+});
+
+test('a joining node is warned or refused only if it has more nodes than the shared data', async (t) => {
+  for (const nodes of [0, 10]) t.strictSame(await joiningWith(nodes), []);
+  t.match(await joiningWith(20), [/^the local xCAT defines 20 nodes, the data on \/shared only 10: .* unused$/]);
+  await t.rejects(joiningWith(21), Refusal);
+  t.strictSame(await joiningWith(21, true), []);
 });

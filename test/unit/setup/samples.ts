@@ -62,7 +62,6 @@ export function sampleContext(journalPath: string, changes: Partial<SetupContext
     manifest: undefined,
     origin: undefined,
     inventory: undefined,
-    unusedNodes: undefined,
     owner: undefined,
     records: [],
     isNew: true,
