@@ -5,7 +5,7 @@ import { listText } from '../../findings/finding';
 import { addAddress, type NicAddress, nicAddresses } from '../../host/network/addresses';
 import { otherHostAnswering } from '../../host/network/neighbours';
 import { Deadline } from '../../ocf/deadline';
-import { savedCib } from '../../pacemaker/access';
+import { queryCib, savedCib } from '../../pacemaker/access';
 import { findResource } from '../../pacemaker/cib';
 import { readdressDnsAndDhcp } from '../../readdressing/service-files';
 import { isActiveHere, needsActivation, outdatedNodesText } from '../../runner/membership';
@@ -81,7 +81,7 @@ export const extraVipsStep: Step<Memo> = {
   },
 
   async undo({ memo: { node, ids, addresses = [], before, networks }, warn }) {
-    const cib = await savedCib();
+    const cib = await queryCib().catch(savedCib);
     if (cib && ids.some((id) => findResource(cib, id))) return; // they belong to the cluster by now
     await stopExtraVips(node, ids);
     const held = await nicAddresses(Deadline.in(lookMs));
