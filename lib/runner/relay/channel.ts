@@ -3,6 +3,7 @@ import { anyText, anything, fields, optional, requireValid } from '../../host/fi
 import { run } from '../../host/programs/run';
 import { Deadline } from '../../ocf/deadline';
 import { attempt, messageOf, succeeds } from '../../ocf/failure';
+import { toolFailure } from '../../pacemaker/access';
 import { corosyncNodes } from '../../pacemaker/corosync';
 import { nodeAttributes, readAttribute, setAttribute } from '../../pacemaker/node-attributes';
 import { decrypt, deflateJson, encrypterFor, inflateJson, messageText, newKeys, splitMessage } from './encryption';
@@ -13,6 +14,8 @@ import { decrypt, deflateJson, encrypterFor, inflateJson, messageText, newKeys, 
 
 const prefix = 'xcatha-relay';
 const toolMs = 15_000;
+/** The exit code of crm_attribute if there is no such attribute. */
+const noMatch = 105;
 const pollMs = 2000;
 /** The active node polls for requests every 30 s. */
 const answerMs = 75_000;
@@ -33,7 +36,8 @@ export async function sendRequest(node: string, request: object): Promise<unknow
     await write(node, message);
     while (!deadline.passed()) {
       await deadline.sleep(pollMs);
-      const found = await read(node);
+      // After a failed query, ask again: writing the request again could replace its answer.
+      const found = await read(node).catch((error: unknown) => (deadline.passed() ? Promise.reject(error) : message));
       if (found === message) continue;
       const answer = attempt(() => decrypt(keys, splitMessage(found, 'answer') ?? []));
       if (answer !== undefined) return valueIn(answer);
@@ -61,7 +65,7 @@ export async function serveRequests(handle: Handler): Promise<void> {
   await refuseEarlierReleases(whole);
   do {
     for (const node of corosyncNodes().flatMap(({ name }) => name ?? [])) {
-      const found = await read(node);
+      const found = await read(node).catch(() => '');
       const answer = await answerTo(found, (request) => handle(node, inflateJson(request)));
       if (answer !== undefined) {
         await write(node, answer);
@@ -109,9 +113,10 @@ async function remove(node: string): Promise<void> {
   await deletePropertySet(`${prefix}-${node}`).catch(() => undefined);
 }
 
-/** Returns a node's message, or an empty string if it has none. */
+/** Returns a node's message, or an empty string if it has none. @throws Failure `cluster-refused`. */
 async function read(node: string): Promise<string> {
   const words = ['--type', 'crm_config', '--name', `${prefix}-${node}-message`, '--query', '--quiet'];
-  const { code, stdout } = await run('crm_attribute', words, { timeoutMs: toolMs });
-  return code === 0 ? stdout.trim() : '';
+  const result = await run('crm_attribute', words, { timeoutMs: toolMs });
+  if (result.code !== 0 && result.code !== noMatch) throw toolFailure('crm_attribute', result);
+  return result.code === 0 ? result.stdout.trim() : '';
 }

@@ -16,6 +16,8 @@ function cluster(t: Test) {
   const properties = new Map<string, string>();
   const attributes = new Map<string, string>();
   const written: string[] = [];
+  /** How many of the next queries fail. */
+  const faults = { queries: 0 };
   let now = 0;
   const until = (end: number) => ({
     passed: () => now >= end,
@@ -40,13 +42,15 @@ function cluster(t: Test) {
     return '';
   };
   const run = async (program: string, words: string[], options?: { input?: string }) => {
+    if (program === 'crm_attribute' && faults.queries-- > 0)
+      return { command: program, code: 102, stdout: '', stderr: 'Could not connect to the CIB' };
     const stdout = answer(program, words, options?.input);
     return { code: stdout === undefined ? 105 : 0, stdout: stdout ?? '' };
   };
   const channel = t.mockRequire('../../../../lib/runner/relay/channel', {
     '../../../../lib/ocf/deadline': { Deadline: { in: (ms: number) => until(now + ms) } },
     '../../../../lib/pacemaker/corosync': { corosyncNodes: () => [{ name: 'mn1' }, { name: 'mn2' }] },
-    '../../../../lib/host/programs/run': { run, runOk: run },
+    '../../../../lib/host/programs/run': { ...require('../../../../lib/host/programs/run'), run, runOk: run },
   });
   /** Calls sendRequest, and waits until the request is in the cluster. */
   const send = async (request: object) => {
@@ -54,7 +58,7 @@ function cluster(t: Test) {
     while (!properties.has(own)) await new Promise(setImmediate);
     return { answered };
   };
-  return { ...channel, send, properties, attributes, written };
+  return { ...channel, send, properties, attributes, written, faults };
 }
 
 test('only the requesting process can decrypt the reply, and nothing stays in the CIB', async (t) => {
@@ -78,6 +82,38 @@ test('a request that gets no reply is removed from the CIB', async (t) => {
   const { sendRequest, properties } = cluster(t);
   await t.rejects(sendRequest('mn2', {}), /no answer from the active node/);
   t.equal(properties.size, 0);
+});
+
+test('a failed query does not make the requesting node replace the answer with its request', async (t) => {
+  const { send, properties, written, faults } = cluster(t);
+  const { answered } = await send({});
+  const [key] = splitMessage(properties.get(own), 'request') as [Buffer];
+  properties.set(own, messageText('answer', encrypterFor(key)({ value: 'done' })));
+  faults.queries = 2;
+  t.equal(await answered.catch(String), 'done');
+  t.equal(written.length, 1);
+});
+
+test('a request that has been deleted is sent again', async (t) => {
+  const { send, properties, written } = cluster(t);
+  const { answered } = await send({});
+  properties.clear();
+  await t.rejects(answered, /no answer from the active node/);
+  t.equal(written.length, 2);
+});
+
+test('the active node is not blamed if its answer cannot be queried', async (t) => {
+  const { sendRequest, faults } = cluster(t);
+  faults.queries = Number.POSITIVE_INFINITY;
+  await t.rejects(sendRequest('mn2', {}), /^crm_attribute .*Could not connect to the CIB/);
+});
+
+test("a failed query of one node's message does not keep the active node from answering another", async (t) => {
+  const { serveRequests, properties, written, faults } = cluster(t);
+  properties.set(own, messageText('request', [newKeys().getPublicKey(), deflateJson({})]));
+  faults.queries = 1;
+  await serveRequests(async () => 'done');
+  t.match(written, [/^answer\./]);
 });
 
 test('a request in the node attribute, which no ACL protects, is refused with the advice to upgrade', async (t) => {
