@@ -85,15 +85,19 @@ export const firstStartStep: Step = {
 
   async run(work) {
     const { stop, warn } = work;
-    const isRunning = async () => (await readClusterStatus().catch(() => undefined))?.activeNode !== undefined;
+    const isRunning = async () => (await readClusterStatus()).activeNode !== undefined;
     let idle = 0;
     const isOver = async (): Promise<boolean> => {
-      if (stop.aborted || (await isRunning())) return true;
+      if (stop.aborted || (await isRunning().catch(() => false))) return true;
       idle = (await waitForIdleCluster(1000)) ? idle + 1 : 0;
       return idle >= idleLooks;
     };
     await waitUntil(isOver, Deadline.in(settleMs), 1000);
-    if (!(await isRunning())) warn('the management node does not run yet: xcatha-setup status says why');
+    try {
+      if (!(await isRunning())) warn('the management node does not run yet: xcatha-setup status says why');
+    } catch (error) {
+      warn(`cannot tell whether the management node runs: ${messageOf(error)}`);
+    }
     await mergeLocalWrites(work);
   },
 };

@@ -18,3 +18,27 @@ test('nothing is registered that a node with release 3e3a6b7 cannot run', async 
   );
   t.same(outdatedNodes({ ...context, addsLaterResources: false }), [], 'other changes, such as repairs, do not wait');
 });
+
+test('the first start is reported as missing only if the status of the cluster says so', async (t) => {
+  const lib = '../../../../lib';
+  const warningsWith = async (readClusterStatus: () => Promise<object>) => {
+    const replacing = (module: string, members: object) => ({
+      [`${lib}/${module}`]: { ...require(`${lib}/${module}`), ...members },
+    });
+    const { firstStartStep } = t.mockRequire(`${lib}/setup/steps/register`, {
+      ...replacing('cluster/state/status', { readClusterStatus }),
+      ...replacing('ocf/deadline', { waitUntil: async () => true }),
+      ...replacing('setup/steps/merge-writes', { mergeLocalWrites: async () => {} }),
+    });
+    const warnings: string[] = [];
+    await firstStartStep.run({ stop: new AbortController().signal, warn: (text: string) => warnings.push(text) });
+    return warnings;
+  };
+  t.strictSame(await warningsWith(async () => ({ activeNode: 'mn1' })), []);
+  t.strictSame(await warningsWith(async () => ({})), [
+    'the management node does not run yet: xcatha-setup status says why',
+  ]);
+  t.strictSame(await warningsWith(() => Promise.reject(new Error('crm_mon timed out'))), [
+    'cannot tell whether the management node runs: crm_mon timed out',
+  ]);
+});
