@@ -261,7 +261,7 @@ async function obstacles({ directory, shares, newShares, manifest, relayed }: Se
 
 /**
  * Files store numeric UIDs and GIDs. If an owner's id differs between nodes, its service cannot read its data on one of them, and another
- * account can. This is refused for a path that --share adds and on a joining node; later, `check` reports it.
+ * account can. This is refused for a path that --share adds and on a joining node that can read the files. Otherwise `check` reports it.
  */
 async function ownerProblems(context: SetupContext): Promise<Message[]> {
   const { directory, node, accounts, records, shares, newShares, options, isNew, origin } = context;
