@@ -48,9 +48,10 @@ export async function saveSuccessfulStart(
   await clearFailedStarts(service.name, savedState);
   const current = await readConfiguration(service, site, savedState.deadline);
   if (!current) return;
-  const isKnown = (await readAcceptedConfig(service, savedState))?.digest === current.digest;
-  // The server may have been running before the last edit.
-  if (isKnown || typeof (await checkFiles(current, savedState.deadline)) === 'string')
+  const former = await readAcceptedConfig(service, savedState);
+  // The server may have been running before the last edit. One that cannot be checked is left to the deep monitor.
+  const checked = former?.digest === current.digest ? 'accepted' : await checkFiles(current, savedState.deadline);
+  if (checked === 'accepted' || (checked === 'unknown' && !former))
     await saveAcceptedConfig(service, current, savedState);
 }
 
@@ -65,8 +66,7 @@ export async function execStartPostHook(unit: string): Promise<void> {
     if (!(await waitUntil(() => !portProblem(service, site), deadline.within(servingMs)))) return;
     const problem = await sendHealthRequest(service.name, site, deadline, servingMs);
     const savedState = await openSavedState(state.node, deadline);
-    if (savedState && (!problem || exitReasons[problem.id].onlyDegrades))
-      await saveSuccessfulStart(service, site, savedState);
+    if (savedState && (!problem || exitReasons[problem.id].onlyDegrades)) await saveSuccessfulStart(service, site, savedState);
   }
 }
 

@@ -24,7 +24,7 @@ const manifest = { layout: 1, set: 'our-set', database: 'sqlite', xcatVersion: '
 
 /** A node whose named has accepted `good`. `world` is what a test may change. */
 async function node(t: Test, file = '/etc/named.conf') {
-  const world = { journal: '', loadedIn: 2001, isZoneBad: false };
+  const world = { journal: '', loadedIn: 2001, isZoneBad: false, mayRead: true };
   const text = () => readFileSync(file, 'utf8');
   const lacksZone = () => world.isZoneBad || text() === mistyped;
   const mn1 = machine(t, {
@@ -35,7 +35,10 @@ async function node(t: Test, file = '/etc/named.conf') {
       '/shared/etc/xcat/site.sqlite': '',
     },
     programs: {
-      'named-checkconf': ([option]) => (option === '-z' && lacksZone() ? { code: 1, stdout: zoneErrors } : undefined),
+      'named-checkconf': ([option]) => {
+        if (!world.mayRead) return { code: 1, stdout: `open: ${file}: permission denied\n` };
+        return option === '-z' && lacksZone() ? { code: 1, stdout: zoneErrors } : undefined;
+      },
       rndc: () => `last configured: Mon, 01 Jan ${world.loadedIn} 00:00:00 GMT\n`,
       journalctl: () => world.journal,
     },
@@ -59,6 +62,11 @@ async function node(t: Test, file = '/etc/named.conf') {
     world,
     text,
     edit: (content: string) => writeFileSync(file, content),
+    savedState,
+    acceptedAfterStart: async () => {
+      await saveSuccessfulStart(named, site, savedState);
+      return (await readAcceptedConfig(named, savedState))?.files[file];
+    },
     acceptedAfterReview: async () => {
       const { accepted } = (await reviewConfiguration(named, site, context)) ?? {};
       if (accepted) await saveAcceptedConfig(named, accepted, savedState);
@@ -118,4 +126,23 @@ test('local files that a lost bind mount has exposed do not become the accepted 
   edit('// as packaged\n');
   world.loadedIn = 2999;
   t.equal(await acceptedAfterReview(), good);
+});
+
+test('a start replaces the accepted configuration only with an edit that the checker has passed', async (t) => {
+  const { world, edit, acceptedAfterStart } = await node(t);
+  edit(edited);
+  world.mayRead = false;
+  t.equal(await acceptedAfterStart(), good);
+  world.mayRead = true;
+  t.equal(await acceptedAfterStart(), edited);
+});
+
+test('where the checker cannot tell, the first configuration and an edit that named has loaded are accepted', async (t) => {
+  const { world, edit, savedState, acceptedAfterStart, acceptedAfterReview } = await node(t);
+  await savedState.remove('accepted-named');
+  world.mayRead = false;
+  t.equal(await acceptedAfterStart(), good);
+  edit(edited);
+  world.loadedIn = 2999;
+  t.equal(await acceptedAfterReview(), edited);
 });
