@@ -102,10 +102,13 @@ export const serviceDiagnoses: readonly ServiceRow[] = [
     reason: ({ problem }) => problem?.message,
   },
   {
-    when: 'Its request was skipped, for lack of time or because the storage does not respond',
+    when: 'Its request was not sent: time ran out, the storage does not respond, or the monitor had an error',
     result: 'degraded',
     ids: ['service-unchecked'],
-    reason: ({ name, request }) => request === 'skipped' && `${name} runs, but the monitor could not send it a request`,
+    reason: ({ name, request }) =>
+      request === 'skipped'
+        ? `${name} runs, but the monitor could not send it a request`
+        : request !== 'answered' && request,
   },
 ];
 
@@ -160,7 +163,7 @@ export function diagnoseService(facts: ServiceFacts): Diagnosis<ServiceRow> | un
 }
 
 export function problemOf({ loss, request }: ServiceFacts): Problem | undefined {
-  return loss ?? (typeof request === 'object' ? request : undefined);
+  return loss ?? (typeof request === 'object' && request.id !== 'service-unchecked' ? request : undefined);
 }
 
 /** Whether the facts give a cause for the service's problem, so that a monitor need not look for another. */

@@ -2,12 +2,13 @@ import { clearStall } from '../../host/stall';
 import { sharedStorage } from '../../host/storage/storage';
 import type { ActionContext } from '../../ocf/agent';
 import { type Deadline, raceTimeout } from '../../ocf/deadline';
-import { Failure, messageOf } from '../../ocf/failure';
+import { Failure } from '../../ocf/failure';
 import type { SiteTable } from '../../xcat/client';
 import { configurationDirectory } from '../../xcat/layout';
 import { reviewConfiguration } from '../actions/review-config';
 import { type ServiceName, sendHealthRequest } from '../catalogue';
 import { type ServiceInstance, serviceNamesOf } from '../selection';
+import { uncheckedService } from '../service';
 import { askXcatd } from '../xcatd/health-check';
 import { problemOf } from './diagnosis';
 import { evaluationMs, type Monitored, type MonitoredState, type Observation } from './processes';
@@ -40,7 +41,7 @@ export function healthRequestSender({ expected, critical, whyDatabaseWaits }: Mo
     return { request: problem ?? 'answered', site };
   };
   return async ({ name }: ServiceInstance, known: MonitoredState): Promise<Answer> => {
-    const answer = await send(name, known).catch((error: unknown): Answer => ({ request: asFailure(error) }));
+    const answer = await send(name, known).catch((error: unknown): Answer => ({ request: asFailure(name, error) }));
     const { request } = answer;
     const isStorage = request === 'skipped' || (typeof request === 'object' && request.id.startsWith('storage-'));
     const mayBeDatabase = name === 'xcatd' && request !== 'answered' && !isStorage;
@@ -53,8 +54,8 @@ export function healthRequestSender({ expected, critical, whyDatabaseWaits }: Mo
   };
 }
 
-function asFailure(error: unknown): Failure {
-  return error instanceof Failure ? error : new Failure('xcatd-silent', messageOf(error));
+function asFailure(name: ServiceName, error: unknown): Failure {
+  return error instanceof Failure ? error : uncheckedService(name, error);
 }
 
 async function storageProblem(deadline: Deadline): Promise<Failure | undefined> {

@@ -9,6 +9,7 @@ import { Deadline } from '../../../lib/ocf/deadline';
 import { Failure } from '../../../lib/ocf/failure';
 import { savedStateIn } from '../../../lib/saved-state/saved-state';
 import { execStartPostHook } from '../../../lib/services/actions/review-config';
+import { catalogue } from '../../../lib/services/catalogue';
 import { saveChanges } from '../../../lib/services/data/save-state';
 import { sharedFault } from '../../../lib/services/faults/shared-fault';
 import { xcatdPsTitles } from '../../../lib/services/xcatd/service';
@@ -367,6 +368,16 @@ test('a service whose restart leaves the monitor no time to query it is reported
   const slow = { ...agent, definition: { ...agent.definition, actions: [{ name: 'monitor', timeout: 60 }] } };
   t.match(await mn1.run(slow, 'monitor', {}, 10), { code: 190, reason: /^\[service-unchecked\] http/ });
   t.strictSame(await run('monitor', 10), success);
+});
+
+test("an error of the monitor itself is no failure of a critical service, but the service's error is", async (t) => {
+  const { mn1 } = await node(t);
+  let error = new Error('EMFILE: too many open files');
+  t.intercept(catalogue.http, 'ask', { value: () => Promise.reject(error) });
+  const monitor = () => mn1.run(agent, 'monitor', { critical: 'http' }, 10);
+  t.match(await monitor(), { code: 190, reason: /^\[service-unchecked\] http .*EMFILE/ });
+  error = new Failure('http-install', 'status 500');
+  t.match(await monitor(), { code: 1, reason: /^\[http-install\]/ });
 });
 
 test('status shows a failed request to a service until a later request succeeds', async (t) => {
