@@ -7,7 +7,6 @@ import { unitName } from '../../host/programs/unit-files';
 import { unitProcesses } from '../../host/programs/unit-processes';
 import type { ActionContext } from '../../ocf/agent';
 import { Deadline, waitUntil } from '../../ocf/deadline';
-import { exitReasons } from '../../ocf/exit-reasons';
 import { messageOf, type Problem } from '../../ocf/failure';
 import { openSavedState, type SavedState } from '../../saved-state/saved-state';
 import type { SiteTable } from '../../xcat/client';
@@ -66,7 +65,7 @@ export async function execStartPostHook(unit: string): Promise<void> {
     if (!(await waitUntil(() => !portProblem(service, site), deadline.within(servingMs)))) return;
     const problem = await sendHealthRequest(service.name, site, deadline, servingMs);
     const savedState = await openSavedState(state.node, deadline);
-    if (savedState && (!problem || exitReasons[problem.id].onlyDegrades)) await saveSuccessfulStart(service, site, savedState);
+    if (savedState && (!problem || problem.id === 'site-changed')) await saveSuccessfulStart(service, site, savedState);
   }
 }
 

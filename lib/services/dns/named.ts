@@ -7,7 +7,7 @@ import { type Deadline, pollUntil } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
 import { attachedPaths } from '../../xcat/attached-data';
 import type { SiteTable } from '../../xcat/client';
-import { firstExistingConfig, hookCommand, type Service, unitFields } from '../service';
+import { firstExistingConfig, hookCommand, type Service, uncheckedService, unitFields } from '../service';
 import { makednsMark, namedConfigurations } from './main-files';
 import type { ZoneAnswer } from './zone-query';
 
@@ -85,8 +85,9 @@ async function answerProblem(
   // On a slow host, loading the zones takes longer.
   const isLoading = () => named.units().some((unit) => unitProcesses(unit).some((pid) => anyThreadIs(pid, 'R')));
   const isFinal = (found: ZoneAnswer) =>
-    found === 'served' || found === 'foreign' || (settling.passed() && !isLoading());
+    found === 'served' || found === 'foreign' || found instanceof Error || (settling.passed() && !isLoading());
   const answer = await pollUntil(() => askForZone(master, domain, deadline.remaining()), isFinal, deadline, 20);
+  if (answer instanceof Error) return uncheckedService('named', answer);
   if (answer !== 'served' && answer !== 'foreign') {
     if (answer === 'closed') return new Failure('dns-silent', `named does not listen on ${master}`);
     const how = answer === 'SERVFAIL' ? 'answers SERVFAIL' : 'does not answer';

@@ -1,8 +1,9 @@
 import { createSocket } from 'node:dgram';
 import { raceTimeout } from '../../ocf/deadline';
+import { errnoOf } from '../../ocf/failure';
 
-/** `closed`: nothing listens at the address. `foreign`: the server answers, but has no such zone. */
-export type ZoneAnswer = 'served' | 'foreign' | 'SERVFAIL' | 'closed' | 'silent';
+/** `closed`: nothing listens at the address. `foreign`: the server answers, but has no such zone. An Error: it could not be asked. */
+export type ZoneAnswer = 'served' | 'foreign' | 'SERVFAIL' | 'closed' | 'silent' | Error;
 
 /** Long enough that our own queries do not look like sustained work of the server. */
 const resendMs = 3000;
@@ -11,7 +12,7 @@ const resendMs = 3000;
 export async function askForZone(server: string, domain: string, limitMs: number, port = 53): Promise<ZoneAnswer> {
   const socket = createSocket(server.includes(':') ? 'udp6' : 'udp4');
   const answer = new Promise<ZoneAnswer>((resolve) => {
-    socket.on('error', () => resolve('closed'));
+    socket.on('error', (error) => resolve(errnoOf(error) === 'ECONNREFUSED' ? 'closed' : error));
     socket.on('message', (reply) => resolve(meaningOf(reply)));
     socket.connect(port, server);
   });

@@ -1,6 +1,8 @@
 import { createSocket } from 'node:dgram';
-import { once } from 'node:events';
+import { EventEmitter, once } from 'node:events';
 import { test } from 'tap';
+import { Deadline } from '../../../../lib/ocf/deadline';
+import { named } from '../../../../lib/services/dns/named';
 import { askForZone } from '../../../../lib/services/dns/zone-query';
 
 for (const [what, flags, expected] of [
@@ -29,3 +31,19 @@ test('a query is repeated, and a late answer to the first one counts', async (t)
   await once(server.bind(0, '127.0.0.1'), 'listening');
   t.equal(await askForZone('127.0.0.1', 'new.test.', 60_000, server.address().port), 'served');
 });
+
+for (const [code, expected] of [
+  ['ECONNREFUSED', { id: 'dns-silent', message: /^named does not listen/ }],
+  ['EMFILE', { id: 'service-unchecked', message: /^named .*EMFILE/ }],
+  ['ENOBUFS', { id: 'service-unchecked', message: /^named .*ENOBUFS/ }],
+] as const) {
+  test(`the socket error ${code} is reported as ${expected.id}`, async (t) => {
+    const failingSocket = () => {
+      const socket = new EventEmitter();
+      const connect = () => socket.emit('error', Object.assign(new Error(`socket ${code}`), { code }));
+      return Object.assign(socket, { connect, close: () => {} });
+    };
+    t.intercept(require('node:dgram'), 'createSocket', { value: failingSocket });
+    t.match(await named.ask({ master: '127.0.0.1' }, Deadline.in(200)), expected);
+  });
+}
