@@ -107,8 +107,8 @@ export async function trackXcatdRequests(stop: AbortSignal): Promise<void> {
 export async function trackDiskHolders(directory: string, stop: AbortSignal): Promise<void> {
   let published: string | undefined;
   do {
-    const names = await processesToBeKilled(directory).catch(() => []);
-    if (names.join() === published || !pacemakerRuns()) continue;
+    const names = await processesToBeKilled(directory).catch(() => undefined);
+    if (!names || names.join() === published || !pacemakerRuns()) continue;
     if (await succeeds(publishRecord(nodeAttributes.diskHolders, names, Deadline.in(5000)))) published = names.join();
   } while (await pause(holdersEveryMs, stop));
 }

@@ -34,3 +34,17 @@ test("the processes that block the disk's unmount are published when the list ch
   await trackDiskHolders('/shared', new AbortController().signal);
   t.strictSame(published, [[], ['sleep (700)'], []]);
 });
+
+test('a failed search for those processes leaves the published list as it is', async (t) => {
+  const rounds = [undefined, ['sleep (700)'], undefined, ['sleep (700)'], []];
+  const published: unknown[] = [];
+  const processesToBeKilled = async () => rounds.shift() ?? Promise.reject(new Error('EMFILE'));
+  const { trackDiskHolders } = t.mockRequire(`${lib}/services/clients/client-tracker`, {
+    'node:timers/promises': { setTimeout: async () => rounds.length > 0 },
+    [`${lib}/host/storage/disk-holders`]: { processesToBeKilled },
+    [`${lib}/pacemaker/installation`]: { pacemakerRuns: () => true },
+    [`${lib}/pacemaker/attribute-records`]: { publishRecord: async (_, names) => published.push(names) },
+  });
+  await trackDiskHolders('/shared', new AbortController().signal);
+  t.strictSame(published, [['sleep (700)'], []]);
+});
