@@ -1,5 +1,6 @@
 import { messageOf } from '../ocf/failure';
 import { correctDhcpConfiguration } from '../services/dhcp/configuration';
+import { requestedByParameters } from '../services/required/managed-services';
 import { activeOnlyServices } from './passive-node';
 
 /**
@@ -8,7 +9,8 @@ import { activeOnlyServices } from './passive-node';
  * An allowed start also gets the configuration of `backend` corrected. The units of earlier releases pass none, and run the role `dhcp`.
  */
 export async function dhcpConditionCode(say: (line: string) => void, backend?: string): Promise<0 | 1> {
-  const elsewhere = await activeOnlyServices().catch(() => undefined);
+  // A mistyped parameter must not let a second server answer.
+  const elsewhere = await activeOnlyServices(requestedByParameters).catch(() => undefined);
   if (elsewhere?.includes('dhcpd')) {
     say('xcatha: not started, because this node is passive and the cluster runs DHCP on the active node');
     return 1;

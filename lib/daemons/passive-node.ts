@@ -8,12 +8,12 @@ import { Deadline } from '../ocf/deadline';
 import { savedCib } from '../pacemaker/access';
 import { pacemakerRuns } from '../pacemaker/installation';
 import type { ServiceName } from '../services/catalogue';
-import { requestedByParameters, serviceResources } from '../services/required/managed-services';
+import { serviceResources, surelyRequested } from '../services/required/managed-services';
 import { dataSetInUse } from '../xcat/attached-data';
 import { isSetUp } from '../xcat/records/local-data-set';
 
 /** The services that the cluster runs elsewhere, if this is a passive node. Works before Pacemaker has started. Throws system errors. */
-export async function activeOnlyServices(): Promise<ServiceName[]> {
+export async function activeOnlyServices(select = surelyRequested): Promise<ServiceName[]> {
   if (dataSetInUse() !== undefined || !isSetUp()) return [];
   // A rollback or removal restarts the node's own services.
   if (lockHolder(lockFile) !== undefined) return [];
@@ -22,5 +22,5 @@ export async function activeOnlyServices(): Promise<ServiceName[]> {
   // Check the mounts and links too, because the agents' run state is in another directory if Pacemaker sets HA_RSCTMP.
   if (configuredSettings(cib)?.attachments.some((one) => sharedPathState(one) === 'attached')) return [];
   const parameters = (cib && registeredParameters(cib)) ?? {};
-  return serviceResources.flatMap((id) => (id in parameters ? requestedByParameters(parameters[id]) : []));
+  return serviceResources.flatMap((id) => (id in parameters ? select(parameters[id]) : []));
 }

@@ -2,7 +2,7 @@ import type { Deadline } from '../../ocf/deadline';
 import { wordsOf } from '../../ocf/parameters';
 import { savedStateIn } from '../../saved-state/saved-state';
 import { type ServiceName, serviceNames } from '../catalogue';
-import { type RequiredService, requestedServices, servicesProblem } from '../selection';
+import { exceptParameterProblem, type RequiredService, requestedServices, servicesProblem } from '../selection';
 import { servicesOn } from './reports';
 import { readServiceRecord } from './required-services';
 
@@ -49,6 +49,12 @@ export function requestedByParameters({
 }: ResourceParameters[string] = {}): readonly ServiceName[] {
   return requestedServices({ services: servicesProblem(services) ? [] : wordsOf(services), except: wordsOf(except) })
     .names;
+}
+
+/** Those of them that the site cannot have meant to exclude with a mistyped parameter. */
+export function surelyRequested({ services, except = '' }: ResourceParameters[string] = {}): readonly ServiceName[] {
+  const named = exceptParameterProblem(except) ? ['xcatd'] : wordsOf(services);
+  return requestedServices({ services: named, except: wordsOf(except) }).names;
 }
 
 /** The services that the two resources are configured to run, those of xcat-services first; all if the group is not registered. */

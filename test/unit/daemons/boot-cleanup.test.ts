@@ -26,6 +26,18 @@ test('a service that the site runs itself is left alone', async (t) => {
   t.strictSame(await boot(t, files, ['pacemaker', 'goconserver']), [['goconserver'], ['goconserver']]);
 });
 
+for (const [name, value, expected] of [
+  ['services', 'dhcpd', ['goconserver']],
+  ['services', 'dhcpd,nmaed', ['goconserver']],
+  ['except', 'consoels', ['goconserver', 'kea-dhcp4-server']],
+] as const) {
+  test(`with ${name}=${value}, no service is stopped that the site may have excluded`, async (t) => {
+    const pair = `$&<instance_attributes id="a"><nvpair id="b" name="${name}" value="${value}"/></instance_attributes>`;
+    const files = { ...setUp, '/var/lib/pacemaker/cib/cib.xml': cib.replace('type="xcat-services">', pair) };
+    t.strictSame(await boot(t, files, ['pacemaker', 'goconserver', 'kea-dhcp4-server']), [expected, expected]);
+  });
+}
+
 test('boot cleanup changes nothing on a node that is not set up', async (t) => {
   const files = { '/var/lib/pacemaker/cib/cib.xml': cib };
   t.strictSame(await boot(t, files, ['pacemaker', ...services]), [services, services]);

@@ -32,6 +32,12 @@ test('DHCP does not start on a passive node, and the journal says why', async (t
   t.match(said, [/this node is passive/]);
 });
 
+test('a mistyped parameter does not let a second DHCP server start', async (t) => {
+  passiveNode(t);
+  writeFileSync(cibFile, withExcept.replace('value="dhcpd"', 'value="consoels"'));
+  t.equal(await dhcpConditionCode((line) => t.comment(line)), 1);
+});
+
 const exceptions: Readonly<Record<string, (node: ReturnType<typeof passiveNode>) => unknown>> = {
   'the shared data is attached': () => symlinkSync('/shared/xcat/install', '/install'),
   'the node is not set up': () => rmSync(setFile),
