@@ -53,7 +53,7 @@ async function requireTables({ deadline }: DatabaseContext): Promise<undefined> 
 
 /**
  * Checks the tables for damage. After a power cut a journal may need to be rolled back, which is a write: a start may do that, a monitor
- * must not. Returns a problem if a table is locked, or its check has not finished. @throws Failure `sqlite-damaged`.
+ * must not. Returns a problem if a table is locked, or its check has not finished. @throws Failure `sqlite-damaged`, `command-failed`.
  */
 async function checkIntegrity(
   { deadline, log, statementTimeoutMs }: DatabaseContext,
@@ -63,7 +63,8 @@ async function checkIntegrity(
     log.debug('sqlite3 is not installed: the tables are not checked for damage');
     return undefined;
   }
-  const flags = access === 'readOnly' ? ['-batch', '-readonly'] : ['-batch'];
+  // Without -init, root's .sqliterc could change the form of the answer.
+  const flags = ['-batch', '-init', '/dev/null', ...(access === 'readOnly' ? ['-readonly'] : [])];
   const check = async (file: string): Promise<Problem | undefined> => {
     const words = [program, ...flags, '-cmd', `.timeout ${Math.floor(statementTimeoutMs * 0.8)}`, file];
     const query = [...words, 'PRAGMA quick_check(1)'];
@@ -76,7 +77,8 @@ async function checkIntegrity(
         const isLate = error instanceof Failure && ['storage-waits', 'storage-hung', 'timeout'].includes(error.id);
         if (!isLate || access !== 'readOnly') throw error;
       });
-    if (!result) return { id: 'db-waits', message: `the check of ${file} has not finished; ${measuredLoad()}` };
+    if (!result || (result.code === null && access === 'readOnly'))
+      return { id: 'db-waits', message: `the check of ${file} has not finished; ${measuredLoad()}` };
     if (result.code === 0 && result.stdout.trim() === 'ok') return undefined;
     const said = errorLine(result.stderr, result.stdout);
     if (/database is locked|database is busy/i.test(said)) {
@@ -88,10 +90,11 @@ async function checkIntegrity(
     }
     // The table is not damaged: it has a hot journal, which the next writer rolls back.
     if (access === 'readOnly' && /readonly database/i.test(said)) return undefined;
-    throw new Failure(
-      'sqlite-damaged',
-      `${file} is damaged: ${said}; restore it from a dump (XCATBYPASS=1 restorexCATdb)`,
-    );
+    // The check prints what it finds. Worse damage keeps it from running.
+    if (/^(ok)?$/.test(result.stdout.trim()) && !/malformed|not a database|unsupported file format/.test(said))
+      throw new Failure('command-failed', `cannot check ${file}: ${said || 'sqlite3 gave no answer'}`);
+    const advice = 'restore it from a dump (XCATBYPASS=1 restorexCATdb)';
+    throw new Failure('sqlite-damaged', `${file} is damaged: ${said}; ${advice}`);
   };
   return (await Promise.all(tableFiles.map(check))).find((problem) => problem !== undefined);
 }
