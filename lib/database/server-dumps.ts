@@ -121,7 +121,8 @@ async function loadMariadb(directory: string, stop: AbortSignal): Promise<string
     });
   requireSuccess('MariaDB rejected the dump', await load(dumpName, '--max-allowed-packet=1G'));
   // A rejected role grant or a missing authentication plugin must not keep xCAT's own account from being created.
-  const { stderr } = await load(accountsName, '--force');
-  const lines = [...stderr.matchAll(/^ERROR .*? at line (\d+)/gm)].map(([, line]) => line);
+  const result = await load(accountsName, '--force');
+  const lines = [...result.stderr.matchAll(/^ERROR .*? at line (\d+)/gm)].map(([, line]) => line);
+  if (lines.length === 0 || result.code === undefined) requireSuccess(`cannot load ${accountsName}`, result);
   return lines.length === 0 ? [] : [`MariaDB rejected these lines of ${accountsName}: ${lines.join(', ')}`];
 }

@@ -22,3 +22,22 @@ for (const [client, dumper] of [
     t.equal(readFileSync(join(directory, 'database.sql'), 'utf8'), `dump of ${dumper}\n`);
   });
 }
+
+test('rejected accounts are a warning, and a load of the accounts that breaks off is an error', async (t) => {
+  const directory = t.testdir({ 'database.sql': '', 'accounts.sql': '' });
+  const load = (script: string) => {
+    const { serverDumps } = t.mockRequire('../../../lib/database/server-dumps', {
+      '../../../lib/host/programs/run': {
+        ...programs,
+        run: (_name, args) => programs.run('sh', ['-c', args.includes('--force') ? script : '']),
+      },
+    });
+    return serverDumps.mariadb.load(directory, new AbortController().signal);
+  };
+  const rejection = 'echo "ERROR 1959 (OP000) at line 3: Invalid role specification" >&2';
+  t.strictSame(await load(''), []);
+  for (const code of [0, 1])
+    t.strictSame(await load(`${rejection}; exit ${code}`), ['MariaDB rejected these lines of accounts.sql: 3']);
+  await t.rejects(load('echo "ERROR 2002 (HY000): Cannot connect" >&2; exit 1'), /accounts\.sql: ERROR 2002/);
+  await t.rejects(load(`${rejection}; kill -KILL $$`), /accounts\.sql: it was killed/);
+});
