@@ -1,6 +1,7 @@
 import { Deadline } from '../../ocf/deadline';
 import { thisNode } from '../access';
 import { type ClusterState, clusterState } from '../crm-mon';
+import { pacemakerRuns } from '../installation';
 
 // What Pacemaker knows about the fencing of a node. Nothing here throws: a cluster that does not answer proves nothing.
 
@@ -16,9 +17,13 @@ export async function isToBeFenced(): Promise<boolean> {
   return state?.nodes.some(({ name, isMember, unclean }) => name === self && isMember && unclean) ?? false;
 }
 
-/** Pacemaker goes on monitoring an unmanaged resource, whose administrator may be working on the files of a stopped server. */
+/**
+ * Pacemaker goes on monitoring an unmanaged resource, whose administrator may be working on the files of a stopped server. Also true if
+ * Pacemaker runs and does not answer: the next monitor asks again.
+ */
 export async function isUnmanaged(resource: string, deadline: Deadline): Promise<boolean> {
-  return (await tryClusterState(deadline))?.resources.some(({ id, managed }) => id === resource && !managed) ?? false;
+  const state = await tryClusterState(deadline);
+  return state?.resources.some(({ id, managed }) => id === resource && !managed) ?? pacemakerRuns();
 }
 
 /** What a cluster with fencing can guarantee about one of its nodes. */
