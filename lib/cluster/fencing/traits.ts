@@ -1,6 +1,7 @@
 import { parseShellVariables } from '../../host/files/shell-variables';
 import { readTextFile } from '../../host/files/text-file';
-import { run } from '../../host/programs/run';
+import { failureText, run } from '../../host/programs/run';
+import { Failure } from '../../ocf/failure';
 import { type Cib, descendants, isTrue, parseXml } from '../../pacemaker/cib';
 import { type Device, type DeviceProperties, isSbd, readDevices } from '../../pacemaker/fencing/devices';
 
@@ -8,17 +9,20 @@ import { type Device, type DeviceProperties, isSbd, readDevices } from '../../pa
 
 const timeoutMs = 20_000;
 
-/** The traits of a device, as far as this node can find them out; undefined where it does not have the agent. */
+/** The traits of a device, as far as this node can find them out; undefined where it does not have the agent. @throws Failure `command-failed`. */
 export async function inspectDevice(device: Pick<Device, 'agent' | 'params'>): Promise<DeviceProperties | undefined> {
-  const { code, stdout } = await run('stonith_admin', ['--metadata', '--agent', device.agent], { timeoutMs });
-  if (code !== 0) return undefined;
-  return { ...(await parseMetadata(stdout)), msgwaitMs: isSbd(device) ? await msgwaitOf(device.params) : undefined };
+  const result = await run('stonith_admin', ['--metadata', '--agent', device.agent], { timeoutMs });
+  if (result.code === undefined && !result.missing) throw new Failure('command-failed', failureText(result));
+  if (result.code !== 0) return undefined;
+  const traits = await parseMetadata(result.stdout);
+  return { ...traits, msgwaitMs: isSbd(device) ? await msgwaitOf(device.params) : undefined };
 }
 
-/** The traits of the cluster's devices, by their ids. */
+/** The traits of the cluster's devices, by their ids; undefined where they are not known. */
 export async function inspectDevices(cib: Cib): Promise<Record<string, DeviceProperties | undefined>> {
   const devices = readDevices(cib).filter(({ kind }) => kind === 'power' || kind === 'storage');
-  return Object.fromEntries(await Promise.all(devices.map(async (device) => [device.id, await inspectDevice(device)])));
+  const entries = devices.map(async (device) => [device.id, await inspectDevice(device).catch(() => undefined)]);
+  return Object.fromEntries(await Promise.all(entries));
 }
 
 /** An agent that cuts off storage marks its "on" as automatic. If the target has to run that action itself, the device provides unfencing. */

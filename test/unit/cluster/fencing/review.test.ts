@@ -5,6 +5,7 @@ import { plannedFencing } from '../../../../lib/cluster/fencing/plan';
 import type { FenceDeviceSpec } from '../../../../lib/cluster/fencing/request';
 import { examineFencing, requireFencing as requireOfNodes } from '../../../../lib/cluster/fencing/review';
 import { findingText } from '../../../../lib/findings/finding';
+import * as programs from '../../../../lib/host/programs/run';
 import { allNodes, type Cib, parseCib } from '../../../../lib/pacemaker/cib';
 import { corosyncNodes, requireNodeNames } from '../../../../lib/pacemaker/corosync';
 import { readFencing } from '../../../../lib/pacemaker/fencing/topology';
@@ -143,4 +144,19 @@ test('foreign resources in the group are reported, since a removal would delete 
     findingText(foreignResourcesProblem(await group('a', ...own, 'b'))),
     /^a, b are in .* remove a and crm .* remove b$/,
   );
+});
+
+test('a fence agent is not reported as missing when stonith_admin gives no answer', async (t) => {
+  const examine = async (ending: Partial<programs.CommandResult>, fences: FenceDeviceSpec[]) => {
+    const result = { command: 'stonith_admin', stdout: '', stderr: '', ...ending };
+    const review = t.mockRequire('../../../../lib/cluster/fencing/review', {
+      '../../../../lib/host/programs/run': { ...programs, run: async () => result },
+    });
+    return review.examineFencing(await cib(), { fences, noFencing: true });
+  };
+  const fences = [{ node: 'mn1', agent: 'fence_ipmilan', params: {} }];
+  await t.rejects(examine({ timedOut: true }, fences), { id: 'command-failed', message: 'stonith_admin timed out' });
+  for (const ending of [{ code: 1 }, { missing: true }])
+    await t.rejects(examine(ending, fences), { id: 'fence-unknown', message: /has no fence agent/ });
+  await t.resolves(examine({ timedOut: true }, []), "the cluster's own devices do not need an answer");
 });
