@@ -92,14 +92,15 @@ export async function querySiteTable(
   return { id, message: `${kind.name} at ${host}: ${said}` };
 }
 
-/** Describes the settings under which a power cut or a kill loses committed transactions. Never throws. */
+/** Describes the settings under which a power cut or a kill loses committed transactions. @throws Error if the query fails. */
 export async function riskySettings(
   kind: ServerKind,
   connection: DatabaseConnection,
   context: DatabaseContext,
 ): Promise<string[]> {
-  const { code, stdout } = await kind.query(kind.riskySettingsQuery, connection, context);
-  return code === 0 ? stdout.split('\n').filter(Boolean) : [];
+  const result = await kind.query(kind.riskySettingsQuery, connection, context);
+  if (result.code !== 0) throw new Error(`cannot read the settings of ${kind.name}: ${failureCause(result)}`);
+  return result.stdout.split('\n').filter(Boolean);
 }
 
 export function isOlderVersion(version: string, other: string): boolean {

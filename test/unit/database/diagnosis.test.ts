@@ -3,6 +3,8 @@ import { join } from 'node:path';
 import fc from 'fast-check';
 import { test } from 'tap';
 import { type DatabaseFacts, diagnoseDatabase, diagnosisTable } from '../../../lib/database/diagnosis';
+import { riskySettings } from '../../../lib/database/server-kind';
+import { run } from '../../../lib/host/programs/run';
 import { exitReasons } from '../../../lib/ocf/exit-reasons';
 import { sourceTree } from '../support';
 
@@ -123,4 +125,11 @@ test('docs/design.md shows the same decision table as the code', async (t) => {
     return `| ${when} | ${monitor}, and a start ${start} | ${reasons} |`;
   });
   t.strictSame(shown, rows);
+});
+
+test('a failed query for risky settings does not mean that there are none', async (t) => {
+  const ask = (script: string) => riskySettings({ name: 'MariaDB', query: () => run('sh', ['-c', script]) }, {}, {});
+  t.strictSame(await ask(''), []);
+  t.strictSame(await ask('echo fsync=off'), ['fsync=off']);
+  await t.rejects(ask('echo "ERROR 1040: Too many connections" >&2; exit 1'), /settings of MariaDB: ERROR 1040/);
 });
