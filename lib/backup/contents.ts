@@ -142,13 +142,13 @@ async function saveZones(paths: readonly string[], saving: BackupJob): Promise<v
   if (paths.length === 0) return;
   const { directory, warn, stop } = saving;
   const search = [...paths.map((path) => directory + path), '-name', '*.jnl', '-printf', '%p %i %s %T@\n'];
-  const journals = async () => (await run('find', search, { stop })).stdout;
   for (let count = 0; count < zonePasses; count++) {
-    const before = await journals();
+    const before = await run('find', search, { stop });
     await save('dns.tar', paths, saving);
-    if ((await journals()) === before) return;
+    const after = await run('find', search, { stop });
+    if (before.code === 0 && after.code === 0 && after.stdout === before.stdout) return;
   }
   warn(
-    'the DNS zones kept changing: if named does not load one after a restore, makedns -n rebuilds them from the tables alone',
+    'the DNS zones kept changing or could not be listed: if named does not load one after a restore, makedns -n rebuilds them from the tables alone',
   );
 }

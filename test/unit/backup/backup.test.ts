@@ -143,3 +143,26 @@ test('a restore does not choose between the backups of several management nodes'
   await t.rejects(openSource(directory, never), { name: 'Refusal', message });
   t.equal((await openSource(own, never)).path, own);
 });
+
+test('DNS journals that cannot be listed do not count as unchanged', async (t) => {
+  const directory = t.testdir({});
+  const warningsWith = async (codes: number[]) => {
+    const { saveContents } = t.mockRequire('../../../lib/backup/contents', {
+      '../../../lib/host/programs/run': { run: async () => ({ code: codes.shift() ?? 1, stdout: '' }) },
+      '../../../lib/host/files/archive': { pack: async () => undefined },
+      '../../../lib/database/server-dumps': { serverDumps: { mariadb: { dump() {}, configuration: () => [] } } },
+      '../../../lib/saved-state/saved-site': { readSavedSite: () => ({}) },
+      '../../../lib/services/data/directories': { sharedServiceDirectories: () => ['/var/named'] },
+      '../../../lib/transfer/copy': { existsOnStorage: () => false },
+      '../../../lib/xcat/files/table-files': { readFileTables: async () => ({}) },
+      '../../../lib/backup/site-files': { saveSiteFiles() {} },
+    });
+    const warnings: string[] = [];
+    const manifest = { database: 'mariadb', paths: [] };
+    await saveContents({ directory, target: directory, manifest, stop: never, warn: (text) => warnings.push(text) });
+    return warnings.join('\n');
+  };
+  t.equal(await warningsWith([0, 0]), '');
+  t.equal(await warningsWith([1, 1, 0, 0]), '', 'a later pass succeeds');
+  t.match(await warningsWith([]), /^the DNS zones .*could not be listed/);
+});
