@@ -186,7 +186,7 @@ export function factQueries(deadline: Deadline, request?: SetupOptions) {
     ),
     diskHolders: ofXcat((_, directory) => (directory === undefined ? [] : processesToBeKilled(directory))),
     addresses,
-    /** The hardware address of another host that answers for the virtual address; undefined: none, or not looked for. */
+    /** The hardware address of another host that answers for the virtual address; undefined: none. */
     otherHolder: ofSetup(async (own) =>
       host.findDuplicateAddress(own, await isActiveHere(), (await knownCluster())?.situation, deadline),
     ),

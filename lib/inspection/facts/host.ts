@@ -35,6 +35,7 @@ import { latestSite, type StartedState, startedState } from '../../services/star
 import { attachedPaths } from '../../xcat/attached-data';
 import type { DatabaseEngine } from '../../xcat/layout';
 import { unmergedFilesText } from '../../xcat/records/listings';
+import { NotApplicable } from '../fact';
 import { whyPathCannotBeShared } from './local-path';
 import type { Settings } from './settings';
 
@@ -209,7 +210,8 @@ export async function findDuplicateAddress(
   deadline: Deadline,
 ): Promise<string | undefined> {
   const isFree = situation?.resources.every(({ nodes }) => nodes.length === 0) ?? false;
-  if (nic === undefined || (!isActive && !isFree)) return undefined;
+  if (nic === undefined) throw new NotApplicable('the interface is not configured');
+  if (!isActive && !isFree) throw new NotApplicable('the management node may run on another node, which then answers');
   return otherHostAnswering(ip, nic, deadline, isActive);
 }
 

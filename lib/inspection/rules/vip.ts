@@ -29,14 +29,11 @@ export const networkChecks: readonly Check[] = [
     return problem(`${ipListText(places)}, ${expected}`, 'remove it where it does not belong: ip address delete');
   }),
   check('vip-unique', 'no other host answers for the address', (facts) => {
-    const { ip, nic } = settingsOrSkip(facts);
+    const { ip } = settingsOrSkip(facts);
     const other = valueOrSkip(facts.otherHolder);
-    if (other !== undefined) {
-      const who = other === 'unknown' ? 'another host' : `the host with hardware address ${other}`;
-      return problem(`${who} answers for ${ip}`, 'find it (the switch knows its port) and remove the address there');
-    }
-    if (nic === undefined) throw new NotApplicable('the interface is not configured');
-    return ok('no answer from another host');
+    if (other === undefined) return ok('no answer from another host');
+    const who = other === 'unknown' ? 'another host' : `the host with hardware address ${other}`;
+    return problem(`${who} answers for ${ip}`, 'find it (the switch knows its port) and remove the address there');
   }),
   check('vip-at-boot', 'no file of this node brings the address up at boot', (facts) => {
     const { ip } = settingsOrSkip(facts);
