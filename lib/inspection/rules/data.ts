@@ -23,6 +23,7 @@ import { addUnsharedFiles, type HostFiles, type UnsharedPath } from '../facts/un
 import {
   type Check,
   check,
+  clusterOrSkip,
   type Facts,
   isMountedElsewhere,
   isNodeActive,
@@ -106,8 +107,7 @@ export const dataChecks: readonly Check[] = [
     );
   }),
   check('data-retired', 'every host has the current data of the retired shares', (facts) => {
-    const cib = valueIfKnown(facts.cluster)?.cib;
-    const outdated = Object.entries(cib ? staleSharesByNode(cib) : {}).map(([node, shares]) =>
+    const outdated = Object.entries(staleSharesByNode(clusterOrSkip(facts).cib)).map(([node, shares]) =>
       warning(`${node} still has its old content of ${listText(shares)}`, {
         host: node,
         command: retireCommand({ shares }),

@@ -96,6 +96,13 @@ test('a cluster that does not answer is a problem on a node that is set up', asy
   t.same(idsOf(results, 'unknown'), []);
 });
 
+test('data-retired is ok only if the cluster answers', async (t) => {
+  const stateOf = async (changes = {}) =>
+    checked(await passiveFacts(changes)).find(({ id }) => id === 'data-retired')?.state;
+  t.equal(await stateOf({ cluster: { why: 'the cluster does not answer' } }), 'skipped');
+  t.equal(await stateOf(), 'ok');
+});
+
 test('hung storage is reported by storage-answers, and the checks that read it are skipped', async (t) => {
   const results = checked(await passiveFacts({ storage: { why: 'the storage under /shared/xcat hangs' } }));
   t.same(idsOf(results, 'problem'), ['storage-answers']);
