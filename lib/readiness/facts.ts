@@ -9,14 +9,14 @@ import { apacheConfiguration } from '../host/programs/apache';
 import { type LocalUnit, localUnits } from '../host/programs/local-units';
 import type { LoadedModules } from '../host/programs/perl';
 import { procText, programName } from '../host/programs/processes';
-import { failureCause, isInstalled, run } from '../host/programs/run';
+import { type CommandResult, failureCause, failureText, isInstalled, run } from '../host/programs/run';
 import { unitDefinition } from '../host/programs/unit-definition';
 import { type Fact, fact, NotApplicable, once, type Results } from '../inspection/fact';
 import type { Cluster } from '../inspection/facts/cluster';
 import type { Settings } from '../inspection/facts/settings';
 import type { Facts } from '../inspection/queries';
 import type { Deadline } from '../ocf/deadline';
-import { attempt } from '../ocf/failure';
+import { attempt, Failure } from '../ocf/failure';
 import { filesystemResources, nvpairValues } from '../pacemaker/cib';
 import { isConsoleServer } from '../services/consoles';
 import { installedServices } from '../services/required/required-services';
@@ -95,6 +95,13 @@ function needsOrSkip({ activeNode, needs }: ExchangeResult): Requirements {
   throw new NotApplicable(`${activeNode} has not reported its requirements`);
 }
 
+/** Runs a program whose failure is an answer too. @throws Error if it times out, is killed or cannot be started. */
+async function ask(program: string, args: readonly string[], deadline: Deadline, env = {}): Promise<CommandResult> {
+  const result = await run(program, args, { env, deadline, timeoutMs: limitMs });
+  if (result.code === undefined) throw new Error(failureText(result));
+  return result;
+}
+
 /** The daemons and start commands that cannot run here, by service. */
 async function programFaults({ services }: Requirements, deadline: Deadline) {
   const wanted = services.flatMap(({ name, units, programs }) => {
@@ -106,7 +113,7 @@ async function programFaults({ services }: Requirements, deadline: Deadline) {
     .filter(isExecutable)
     .filter(isRootControlled);
   // ldd names each file only if it gets more than one.
-  const { stdout } = await run('ldd', ['/bin/true', ...daemons], { deadline, timeoutMs: limitMs });
+  const { stdout } = await ask('ldd', ['/bin/true', ...daemons], deadline);
   return wanted.flatMap(({ service, program }) => {
     if (!isExecutable(program))
       return [{ service, fault: `${program} is ${existsSync(program) ? 'not executable' : 'missing'}` }];
@@ -132,7 +139,7 @@ function isExecutable(path: string): boolean {
 async function webServerError({ services }: Requirements, { attachments }: Settings, deadline: Deadline) {
   const program = webServerProgram(services);
   if (program === undefined || !isInstalled(program)) return undefined;
-  const result = await run(program, ['-t'], { deadline, timeoutMs: limitMs });
+  const result = await ask(program, ['-t'], deadline);
   // It may refer to files that only the active node has.
   const isShared = attachments.some(({ path }) =>
     new RegExp(`(^|[\\s'"])${path.replace(/\W/g, '\\$&')}\\b`).test(result.stderr),
@@ -143,7 +150,10 @@ async function webServerError({ services }: Requirements, { attachments }: Setti
 /** None if Apache cannot list its configuration: webServerError reports that, if it is a fault. */
 async function webFaults({ services, web }: Requirements, settings: Settings, activeNode: string, deadline: Deadline) {
   const program = webServerProgram(services);
-  const configuration = web && program && (await apacheConfiguration(program, deadline).catch(() => undefined));
+  const unlessTimedOut = (error: unknown): undefined => {
+    if (error instanceof Failure && error.id === 'command-timeout') throw error;
+  };
+  const configuration = web && program && (await apacheConfiguration(program, deadline).catch(unlessTimedOut));
   return web && configuration ? webFindings(web, configuration, settings, activeNode) : [];
 }
 
@@ -169,7 +179,7 @@ function stampsOf(files: readonly string[]): string {
 async function missingLocales(locales: readonly string[], deadline: Deadline): Promise<string[]> {
   const missing: string[] = [];
   for (const locale of locales) {
-    const { stderr } = await run('locale', ['charmap'], { env: { LC_ALL: locale }, deadline, timeoutMs: limitMs });
+    const { stderr } = await ask('locale', ['charmap'], deadline, { LC_ALL: locale });
     if (stderr.includes('Cannot set')) missing.push(locale);
   }
   return missing;
@@ -210,5 +220,7 @@ async function canMount(type: string, deadline: Deadline): Promise<boolean> {
   if (type === 'none' || isInstalled(`mount.${type}`)) return true;
   if (/^(nfs4?|cifs)$/.test(type)) return false;
   if (readLocalFile('/proc/filesystems')?.split(/\s+/).includes(type)) return true;
-  return (await run('modprobe', ['--dry-run', '--quiet', `fs-${type}`], { deadline, timeoutMs: limitMs })).code === 0;
+  return (
+    isInstalled('modprobe') && (await ask('modprobe', ['--dry-run', '--quiet', `fs-${type}`], deadline)).code === 0
+  );
 }
