@@ -10,7 +10,7 @@ import { unitFindings } from '../../features/units/checks';
 import { unitStates } from '../../features/units/resources';
 import { type Finding, mergeFindings, withHeading } from '../../findings/finding';
 import { remedy } from '../../findings/remedy';
-import { isActive } from '../../host/programs/units';
+import { run } from '../../host/programs/run';
 import { nfsLeaseWaitTexts } from '../../host/storage/delays';
 import { fact, NotApplicable, once, runQueries, valueIfKnown, valueOrSkip } from '../../inspection/fact';
 import type { Cluster } from '../../inspection/facts/cluster';
@@ -48,6 +48,7 @@ import { publishedMoves, recordedMove, withoutDnsEvent } from './last-move';
 /** The overall timeout for gathering the status. */
 const statusMs = 45_000;
 const backupRecordMs = 5000;
+const systemdMs = 5000;
 /** A busy or hung xcatd delays the status by no more than this. `check` waits longer. */
 const nodelistMs = 8000;
 
@@ -90,7 +91,10 @@ export async function statusFacts({ withBoots = false } = {}) {
     /** What an agent on this node is retrying. */
     retrying: fact(currentRetryText),
     leaseWaits: fact(nfsLeaseWaitTexts),
-    isRetryTimerActive: fact(() => isActive('xcatha-retry.timer', Deadline.in(statusMs))),
+    isRetryTimerActive: fact(async () => {
+      const { stdout } = await run('systemctl', ['is-active', 'xcatha-retry.timer'], { timeoutMs: systemdMs });
+      return stdout === '' ? undefined : stdout === 'active';
+    }),
     lastBackup: once(async () => {
       const directory = valueIfKnown(await storage())?.manifest && (await registered())?.directory;
       if (!directory) return undefined;
@@ -203,10 +207,12 @@ export function buildStatusReport(found: StatusFacts) {
   };
 }
 
-/** Whether xcatha-retry.timer clears transient failures. `inactive`: it is not turned off, but does not run on this node. */
-function retryState({ cib }: Cluster, { isRetryTimerActive }: StatusFacts): 'on' | 'off' | 'inactive' {
+/** Whether xcatha-retry.timer clears transient failures. `inactive`: not turned off, but not running here. Undefined: systemd does not say. */
+function retryState({ cib }: Cluster, { isRetryTimerActive }: StatusFacts): 'on' | 'off' | 'inactive' | undefined {
   if (retriedResources(cib).length === 0) return 'off';
-  return valueIfKnown(isRetryTimerActive) ? 'on' : 'inactive';
+  const isActive = valueIfKnown(isRetryTimerActive);
+  if (isActive === undefined) return undefined;
+  return isActive ? 'on' : 'inactive';
 }
 
 /** Whether the group's node is gone, or a resource is stopping, or has stopped since the group came to that node. */
@@ -231,8 +237,8 @@ function overwrittenFailures(cluster: Cluster, history: readonly OperationRecord
 /** An interrupted run of xcatha-setup, which continues only when it is started again. */
 function interruptedRun(runs: SetupRunFacts): Note[] {
   if (runs.atWork !== undefined || !('known' in runs.removing && 'known' in runs.unfinished)) return [];
-  const run = setupRunFinding(runs);
-  return run ? [run] : [];
+  const finding = setupRunFinding(runs);
+  return finding ? [finding] : [];
 }
 
 function startOf(history: readonly OperationRecord[], resource: string, node: string): number | undefined {

@@ -1,11 +1,12 @@
 import { test } from 'tap';
 import type { CheckFacts } from '../../../lib/check/inspect';
-import { buildStatusReport, type StatusReport, statusCode } from '../../../lib/check/status/report';
+import { buildStatusReport, type StatusReport, statusCode, statusFacts } from '../../../lib/check/status/report';
 import { describeStatus, statusAsJson } from '../../../lib/cli/status';
 import type { Terminal } from '../../../lib/cli/terminal';
 import { emptyLog } from '../../../lib/cluster/state/log';
 import { countedList, mergeFindings, problem, warning } from '../../../lib/findings/finding';
 import { valueOrSkip } from '../../../lib/inspection/fact';
+import { machine } from '../agents/machine';
 import { clusterOf, type Edits, goodFacts, lossForecast, recorded } from '../check/samples';
 import { parseSituation } from '../crm-mon';
 
@@ -422,4 +423,17 @@ test('status shows the notice of a reverted edit, and lists its service as runni
     describeStatus(await report({ services: { known } }), plain, now),
     /\nservices +the edit is kept in \/x\n.*\nservices +running: dhcpd\n/s,
   );
+});
+
+test('status says nothing about the retry timer if systemd gives no answer', async (t) => {
+  const { cluster } = await goodFacts();
+  let stdout = '';
+  machine(t, { programs: { systemctl: () => ({ code: stdout === 'active' ? 0 : 3, stdout }) } });
+  const retryIf = async (answer: string) => {
+    stdout = answer;
+    return JSON.parse(statusAsJson(buildStatusReport({ ...(await statusFacts()), cluster }))).retry;
+  };
+  t.equal(await retryIf(''), null);
+  t.equal(await retryIf('inactive'), 'inactive');
+  t.equal(await retryIf('active'), 'on');
 });
