@@ -3,7 +3,7 @@ import { namesOfAddress } from '../../host/names/name-service';
 import type { NicAddress } from '../../host/network/addresses';
 import { isIPv4, sameNetwork } from '../../host/network/ip-address';
 import { otherHostAnswering } from '../../host/network/neighbours';
-import { run } from '../../host/programs/run';
+import { failureText, run } from '../../host/programs/run';
 import type { Deadline } from '../../ocf/deadline';
 import { readdressedFiles, siteConfigurations } from '../../services/data/site-configuration';
 import { siteOf } from '../../xcat/client';
@@ -28,7 +28,7 @@ interface ActiveSite {
 /**
  * Finds former addresses of the management node that no host has, and that are still `namedBy` table attributes or files. It looks among
  * those that the set-up has recorded, and those from which nodes boot. Only a host on this node's own link has to answer, so a boot server
- * behind a router counts as alive. @throws Error.
+ * behind a router counts as alive. A recorded address outside those links `isUnprobed`. @throws Error.
  */
 export async function obsoleteAddresses(site: ActiveSite, deadline: Deadline) {
   const { tables, addressing, records, held, registered, shared } = site;
@@ -57,7 +57,7 @@ export async function obsoleteAddresses(site: ActiveSite, deadline: Deadline) {
       ...(files.length > 0 ? [bootFilesText(files, tables)] : []),
       ...cellTexts(attributesToReplace(tables, exchange)),
     ];
-    return namedBy.length > 0 ? [{ ip, namedBy }] : [];
+    return namedBy.length > 0 ? [{ ip, namedBy, ...(linkOf(ip) === undefined && { isUnprobed: true }) }] : [];
   };
   return (await Promise.all([...suspects].map(examine))).flat();
 }
@@ -101,8 +101,9 @@ function addressOf(word: string, { resolved }: Addressing): string {
 async function addressesIn(places: readonly string[], deadline: Deadline): Promise<string[]> {
   const flags = ['--recursive', '--no-filename', '-I', '--devices=skip', '--only-matching', '--perl-regexp'];
   const options = { deadline, timeoutMs: deadline.remaining(), input: places.join('\0') };
-  const { stdout } = await run('xargs', ['--null', '--no-run-if-empty', 'grep', ...flags, inFiles, '--'], options);
-  return stdout.split('\n');
+  const result = await run('xargs', ['--null', '--no-run-if-empty', 'grep', ...flags, inFiles, '--'], options);
+  if (result.code === undefined) throw new Error(failureText({ ...result, command: 'grep', stdout: '' }));
+  return result.stdout.split('\n');
 }
 
 /** The addresses of all interfaces of the defined nodes, and those by which nodes reach their service nodes. */

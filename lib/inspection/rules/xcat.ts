@@ -63,9 +63,13 @@ export const xcatChecks: readonly Check[] = [
   }),
   check('dead-addresses', 'no table or file names a former address of the management node', (facts) => {
     skipWithoutTables(facts);
-    const findings = valueOrSkip(facts.deadAddresses).map(({ ip, namedBy }) =>
+    const findings = valueOrSkip(facts.deadAddresses).map(({ ip, namedBy, isUnprobed }) =>
       warning(
-        itemList(`no host has ${ip}, which is named by`, namedBy, ' '),
+        itemList(
+          `${isUnprobed ? 'the management node no longer' : 'no host'} has ${ip}, which is named by`,
+          namedBy,
+          ' ',
+        ),
         remedy`add it with ${{ command: `xcatha-setup --extra-vip ${ip},INTERFACE` }}; to replace it everywhere then: ${{ command: `xcatha-setup retire --extra-vip ${ip}` }}`,
       ),
     );

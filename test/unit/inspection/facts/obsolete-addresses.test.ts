@@ -1,7 +1,9 @@
 import { test } from 'tap';
-import { bootServers } from '../../../../lib/inspection/facts/obsolete-addresses';
+import { bootServers, obsoleteAddresses } from '../../../../lib/inspection/facts/obsolete-addresses';
 import { Deadline } from '../../../../lib/ocf/deadline';
 import { pairAddressing } from '../../../../lib/xcat/references/addressing';
+import { machine } from '../../agents/machine';
+import { checked, goodFacts } from '../../check/samples';
 
 const hosts = '10.0.0.50 old\n10.0.0.21 sn1\n10.0.0.22 sn1-eth1\n';
 const held = [{ ip: '10.0.0.1', prefix: 24 }];
@@ -30,4 +32,24 @@ test('service nodes, name and time servers, gateways and disabled rows do not co
     networks: [{ dhcpserver: '10.0.0.23', gateway: '10.0.0.254', nameservers: '10.0.0.53', ntpservers: '10.0.0.123' }],
   };
   t.same(await servers(tables), []);
+});
+
+test('a former address is always reported, but is said to be on no host only after a probe', async (t) => {
+  const facts = await goodFacts();
+  machine(t, { programs: { xargs: () => '' } });
+  const resultFor = async (ip: string) => {
+    const site = {
+      ...{ tables: { noderes: [{ node: 'all', xcatmaster: ip }] }, addressing, registered: [], shared: [] },
+      ...{ records: [{ extraVips: [{ ip }] }], held: [{ ...held[0], nic: 'eth0' }] },
+    };
+    const deadAddresses = { known: await obsoleteAddresses(site as never, Deadline.in(60_000)) };
+    return checked({ ...facts, deadAddresses }).find(({ id }) => id === 'dead-addresses');
+  };
+  t.match(await resultFor('10.9.0.7'), { state: 'warning', evidence: /^the management node no longer has 10.9.0.7,/ });
+  t.match(await resultFor('10.0.0.7'), { state: 'warning', evidence: /^no host has 10.0.0.7,/ });
+});
+
+test('a search for boot servers that runs out of time has no result', async (t) => {
+  machine(t, { programs: { xargs: () => null } });
+  await t.rejects(bootServers({}, ['/tftpboot'], addressing, Deadline.in(50)), /timed out/);
 });
