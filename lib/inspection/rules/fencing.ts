@@ -8,7 +8,7 @@ import {
   noPowerOnParams,
   withNewArbiter,
 } from '../../cluster/fencing/plan';
-import { type Finding, listText, mergeFindings, ok, problem, warning } from '../../findings/finding';
+import { type Finding, listText, mergeFindings, ok, problem, unknown, warning } from '../../findings/finding';
 import { type Remedy, remedy } from '../../findings/remedy';
 import { canonicalIp } from '../../host/network/ip-address';
 import { type Cib, fencingState, findResource, nvpairValues } from '../../pacemaker/cib';
@@ -133,10 +133,10 @@ export const fencingChecks: readonly Check[] = [
         .filter(({ resource }) => resource === device.id)
         .map((one) => failedDeviceFinding(cluster, device, one)),
     );
-    // Only the latest event for each node counts, so a failure followed by a success is ignored.
-    const latest = situation.fencing.filter(
-      (event, at, all) => all.findIndex(({ target }) => target === event.target) === at,
-    );
+    const pending = situation.fencing.filter(({ status }) => status === 'pending');
+    const ended = situation.fencing.filter(({ status }) => status !== 'pending');
+    // Only the latest result for each node counts, so a failure followed by a success is ignored.
+    const latest = ended.filter((event) => ended.find(({ target }) => target === event.target) === event);
     const bad = latest.filter(({ status }) => status !== 'success');
     const forget = (node: string) =>
       remedy`repair the fencing device of ${node}, or the network if the cluster's log says that fence-xcatha refused; then clear the history: ${{ command: `stonith_admin --cleanup --history ${node}` }}`;
@@ -145,6 +145,7 @@ export const fencingChecks: readonly Check[] = [
       ...failed,
       ...powerOnFailureFindings(cluster),
       ...bad.map(({ target, action, status }) => problem(`${action} of ${target}: ${status}`, forget(target))),
+      ...pending.map(({ target, action }) => unknown(`${action} of ${target}: pending`)),
     );
   }),
 ];

@@ -5,7 +5,7 @@ import { remedyText } from '../../../lib/findings/remedy';
 import { valueOrSkip } from '../../../lib/inspection/fact';
 import { Failure } from '../../../lib/ocf/failure';
 import { defects } from './defects';
-import { constraint, type Defect, inCib } from './defects/edits';
+import { constraint, type Defect, inCib, inMon } from './defects/edits';
 import { checked, goodFacts, passiveFacts, record } from './samples';
 
 /** The checks that do not apply to an active node on SQLite whose directory the cluster does not mount. */
@@ -291,4 +291,16 @@ test('what the set-up would add to the cluster is advised only where there is a 
       .map(({ id }) => id);
   t.strictSame(await advising({}), ['cluster-tuning', 'fencing-tie']);
   t.strictSame(await advising({ settings: undefined, role: 'plain' }), []);
+});
+
+test('a pending fencing is unknown, and does not hide the failure of the attempt before it', async (t) => {
+  const resultOf = async (...newestFirst: string[]) => {
+    const events = newestFirst.map((status) => `<fence_event target="mn1" action="reboot" status="${status}"/>`);
+    const edits = inMon('</resources>', `</resources><fence_history>${events.join('')}</fence_history>`);
+    return checked(await goodFacts({}, edits)).find(({ id }) => id === 'fencing-failures');
+  };
+  t.has(await resultOf('pending'), { state: 'unknown', evidence: 'reboot of mn1: pending', advice: '' });
+  t.has(await resultOf('pending', 'success', 'failed'), { state: 'unknown' });
+  t.match(await resultOf('pending', 'failed'), { state: 'problem', evidence: 'mn1: failed', advice: 'repair the' });
+  t.has(await resultOf('success', 'failed'), { state: 'ok' });
 });
