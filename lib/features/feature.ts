@@ -1,15 +1,19 @@
 import type { ClusterOptions, UngroupedResource } from '../cluster/configuration/model';
 import type { RetiredItems, retiredButRegistered } from '../cluster/state/retired';
-import type { Message } from '../findings/finding';
+import type { Finding, Message } from '../findings/finding';
 import type { VirtualAddress } from '../host/network/virtual-address';
+import type { CrmHandler } from '../host/storage/drbd-configuration';
 import type { Cluster } from '../inspection/facts/cluster';
 import type { Settings } from '../inspection/facts/settings';
 import type { StorageFacts } from '../inspection/facts/shared-directory';
+import type { Journal, StepId } from '../journal/journal';
 import type { Deadline } from '../ocf/deadline';
+import type { Log } from '../ocf/log';
 import { printable } from '../ocf/parameters';
-import type { Options, OptionTexts } from '../options';
+import type { Options, OptionTexts, SetupOptions } from '../options';
 import type { Cib } from '../pacemaker/cib';
-import type { SetupContext } from '../runner/step';
+import type { SharedDirectoryInfo } from '../runner/relay/protocol';
+import type { PreparationStep, SetupContext } from '../runner/step';
 import type { NodeRecord } from '../xcat/records/node-record';
 
 /**
@@ -30,6 +34,52 @@ export interface Feature {
     backup: { readonly options: OptionTexts; readonly shares: readonly string[] },
     context: SetupContext,
   ): Message[];
+}
+
+/** The preflight of a feature that provides the shared directory itself. Its storage.ts exports it. */
+export interface StorageFeature {
+  /** The step that mounts the directory. */
+  readonly stepId: StepId;
+  isRequested(options: Options): boolean;
+  /** A resource like the one that it registers, for checking the templates. */
+  sampleResource(): UngroupedResource;
+  /** Examines the fence-peer handlers that a takeover would call, also those of the site's own storage. */
+  examineHandlers(options: SetupOptions, cluster: Cluster, deadline: Deadline): Promise<FenceHandlerReview>;
+  /** Returns undefined unless the feature is requested. @throws Refusal, also if it is not requested but must be. */
+  examine(survey: StorageInputs): Promise<ProvidedStorage | undefined>;
+}
+
+export interface StorageInputs {
+  readonly options: SetupOptions;
+  readonly cluster: Cluster;
+  /** This node's journal, if it has one. */
+  readonly earlier: Journal | undefined;
+  /** The answer of the active node, if it has given one. */
+  readonly relayed: SharedDirectoryInfo | undefined;
+  readonly deadline: Deadline;
+}
+
+export interface FenceHandlerReview {
+  readonly handlers: readonly CrmHandler[];
+  readonly findings: readonly (Finding | undefined)[];
+}
+
+/** The shared directory as a feature will provide it on this node. */
+export interface ProvidedStorage {
+  /** The id of the data set that it is for. */
+  readonly set: string;
+  /** The given options, with those that the feature implies. */
+  readonly options: SetupOptions;
+  /** Goes into the context of the set-up, together with what only the feature's own steps read. */
+  readonly context: Pick<SetupContext, 'expectedSpace'>;
+  /** False if the preliminary step must run first. */
+  readonly canBeExamined: boolean;
+  /** How the directory will differ from its present state once a new file system is mounted there. */
+  readonly expected: Partial<StorageFacts>;
+  /** The problem to report if the directory holds no data set. */
+  readonly emptyProblem: Message | undefined;
+  /** @throws Refusal. */
+  preliminaryStep(log: Log): Promise<PreparationStep>;
 }
 
 /** The message for the value `text` of an option, if there is a `problem` with it. */

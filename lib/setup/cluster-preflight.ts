@@ -3,7 +3,7 @@ import { requestedDevices } from '../cluster/fencing/request';
 import { reviewFencing } from '../cluster/fencing/review';
 import { bannedNodes, registeredParameters } from '../cluster/state/group';
 import { resolveStorage } from '../cluster/state/storage';
-import { examineFenceHandlers } from '../features/drbd/preflight';
+import { storageFeature } from '../features/features';
 import type { AttachMode } from '../host/storage/shared-path';
 import { valueIfKnown } from '../inspection/fact';
 import { requiredCluster } from '../inspection/facts/cluster';
@@ -37,7 +37,7 @@ export async function examineCluster(site: FactQueries, options: SetupOptions, d
   const fences = requestedDevices(options, hasWatchdog(cib));
   const parameters = registeredParameters(cib);
   refuseProblems(nodeNamesFinding(corosync));
-  const { handlers, findings: ofHandlers } = await examineFenceHandlers(options, cluster, deadline);
+  const { handlers, findings: ofHandlers } = await storageFeature.examineHandlers(options, cluster, deadline);
   // On a registered pair these must not block the set-up, which may be repairing something else.
   const safety = [
     quorumFinding(cib, corosync, handlers),

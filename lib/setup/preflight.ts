@@ -2,9 +2,9 @@ import { randomUUID } from 'node:crypto';
 import { checkTemplates } from '../cluster/configuration/render';
 import { isBannedEverywhere } from '../cluster/state/group';
 import { mountedElsewhere } from '../cluster/state/storage';
-import { drbdClone } from '../features/drbd/resources';
-import { examineDrbdStorage, type ProvidedStorage } from '../features/drbd/storage';
 import { examineExtraVips } from '../features/extra-vips/preflight';
+import type { ProvidedStorage } from '../features/feature';
+import { storageFeature } from '../features/features';
 import { resolveSharesAndUnits } from '../features/shares/preflight';
 import { type Finding, isProblem, type Message } from '../findings/finding';
 import { withHostRenamed } from '../host/names/hosts-file';
@@ -136,9 +136,9 @@ async function examineHost(survey: Survey) {
   const { options, relayed, site, deadline, problems } = survey;
   const examined = await problems.attempt(() => examineCluster(site, options, deadline));
   const placed = await problems.attempt(() => placeVip(site, options));
-  const isProvided = options.drbd !== undefined;
-  await problems.attempt(() => checkTemplates(options.templates, isProvided ? [drbdClone(false)] : []));
-  const provided = examined && (await problems.attempt(() => examineDrbdStorage({ ...survey, ...examined })));
+  const isProvided = storageFeature.isRequested(options);
+  await problems.attempt(() => checkTemplates(options.templates, isProvided ? [storageFeature.sampleResource()] : []));
+  const provided = examined && (await problems.attempt(() => storageFeature.examine({ ...survey, ...examined })));
   const needsFencing = examined !== undefined && (await storageAwaitsFencing(site, options, examined.cluster));
   const isUnmounted = needsFencing || (isProvided && !provided?.canBeExamined);
   const storage =
@@ -282,7 +282,7 @@ function withMembership(host: Host, localSet: string | undefined) {
     ? storage.records.flatMap(({ node: name }) => (clusterNodes.includes(name) ? [] : name))
     : [];
   // The storage is mounted before a node is admitted to the data set.
-  const hasBegun = earlier?.unfinished && earlier.entries.some(({ step }) => step !== 'drbd');
+  const hasBegun = earlier?.unfinished && earlier.entries.some(({ step }) => step !== storageFeature.stepId);
   const interrupted = hasBegun ? earlier : undefined;
   const isUnattached = localSet === undefined && !interrupted;
   // A restore stops the group first.

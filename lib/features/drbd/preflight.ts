@@ -15,21 +15,20 @@ import { listeningPorts } from '../../host/network/ports';
 import { isEnabledAtBoot } from '../../host/programs/units';
 import { type BlockDevice, blockDevice, deviceUse, isSameDevice, signaturesOn } from '../../host/storage/block-device';
 import { drbdState, moduleVersion } from '../../host/storage/drbd';
-import { type CrmHandler, crmHandlerOf, fenceHandlers } from '../../host/storage/drbd-configuration';
+import { crmHandlerOf, fenceHandlers } from '../../host/storage/drbd-configuration';
 import { mountAt, readMounts } from '../../host/storage/mounts';
 import type { Cluster } from '../../inspection/facts/cluster';
 import { crmHandlers, replicationFacts } from '../../inspection/facts/replication';
 import { drbdPackages } from '../../inspection/rules/drbd-packages';
 import { peerTimeoutFinding, promotionObstacles } from '../../inspection/rules/fence-peer';
-import type { Journal } from '../../journal/journal';
 import type { Deadline } from '../../ocf/deadline';
 import type { SetupOptions } from '../../options';
 import { findResource, nvpairValues } from '../../pacemaker/cib';
 import { corosyncNodes } from '../../pacemaker/corosync';
 import { Refusal, refuseProblems } from '../../runner/refusal';
-import type { SharedDirectoryInfo } from '../../runner/relay/protocol';
 import type { SetupContext } from '../../runner/step';
 import { localSetId } from '../../xcat/records/local-data-set';
+import type { FenceHandlerReview, StorageInputs } from '../feature';
 import { type ConfiguredResource, configuredResources, missingPrograms } from './installation';
 import { deviceUuidOf, readDeviceUuid } from './metadata';
 import { drbdFileSystem } from './options';
@@ -51,21 +50,6 @@ import { type DrbdHost, type DrbdLayout, drbdResource, isWrittenForDataSet, reso
 import { drbdCloneId } from './resources';
 
 // The preflight for --drbd: determines what it involves on this node, before anything is changed.
-
-export interface StorageInputs {
-  readonly options: SetupOptions;
-  readonly cluster: Cluster;
-  /** This node's journal, if it has one. */
-  readonly earlier: Journal | undefined;
-  /** The answer of the active node, if it has given one. */
-  readonly relayed: SharedDirectoryInfo | undefined;
-  readonly deadline: Deadline;
-}
-
-interface FenceHandlerReview {
-  readonly handlers: readonly CrmHandler[];
-  readonly findings: readonly (Finding | undefined)[];
-}
 
 export type DrbdSetup = NonNullable<Awaited<ReturnType<typeof resolveDrbd>>>;
 

@@ -25,17 +25,10 @@ import { checkPlan, performSteps, undoSteps } from '../../runner/runner';
 import { type PreparationStep, type RemovalStep, type Step, StepPlan, type StepRun } from '../../runner/step';
 import { leaveSharedDirectory } from '../../transfer/leaving';
 import { localSetId } from '../../xcat/records/local-data-set';
+import type { StorageInputs } from '../feature';
 import { demote, drbdadm, forcePrimary, localDrbdState, takeDrbdDown } from './control';
 import { createMetadata, deviceUuidOf, eraseMetadata, readDeviceUuid } from './metadata';
-import {
-  type DrbdContext,
-  type DrbdSetup,
-  type DrbdUndo,
-  drbdNodes,
-  examineDisk,
-  isMounted,
-  type StorageInputs,
-} from './preflight';
+import { type DrbdContext, type DrbdSetup, type DrbdUndo, drbdNodes, examineDisk, isMounted } from './preflight';
 import { createDrbdRecord, drbdRecordId, readDrbdRecord, updateDrbdRecord } from './record';
 import {
   type DrbdHost,

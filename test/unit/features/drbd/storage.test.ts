@@ -1,6 +1,7 @@
 import { test } from 'tap';
 import type { DrbdSetup } from '../../../../lib/features/drbd/preflight';
-import { examineDrbdStorage, providedStorage } from '../../../../lib/features/drbd/storage';
+import { providedStorage } from '../../../../lib/features/drbd/storage';
+import { storageFeature } from '../../../../lib/features/features';
 import { Deadline } from '../../../../lib/ocf/deadline';
 import { readOptions } from '../../../../lib/setup/read-options';
 import { clusterOf } from '../../check/samples';
@@ -42,6 +43,7 @@ test('--drbd implies --device and --fstype, and in a larger cluster --nodes', as
 
 test('without --drbd, the feature provides no storage', async (t) => {
   const plain = readOptions(site);
+  t.strictSame([options, plain].map(storageFeature.isRequested), [true, false]);
   const survey = { options: plain, cluster: await clusterOf(), earlier: undefined, relayed: undefined };
-  t.equal(await examineDrbdStorage({ ...survey, deadline: Deadline.in(60_000) }), undefined);
+  t.equal(await storageFeature.examine({ ...survey, deadline: Deadline.in(60_000) }), undefined);
 });
