@@ -2,11 +2,11 @@ import { readFileSync, realpathSync } from 'node:fs';
 import { basename } from 'node:path';
 import { writeFully } from './lib/host/files/output';
 import { setSelfCommand } from './lib/host/programs/self';
-import { measuredLoad } from './lib/host/stall';
+import { hostLoadText } from './lib/host/stall';
 import type { Agent } from './lib/ocf/agent';
 import { Deadline } from './lib/ocf/deadline';
 import { actionBudgetMs, readEnvironment, runAction } from './lib/ocf/dispatch';
-import { attempt, messageOf, shortened } from './lib/ocf/failure';
+import { errorText, truncateText, tryCall } from './lib/ocf/failure';
 import type { ParameterTable } from './lib/ocf/parameters';
 import { ReturnCode } from './lib/ocf/return-codes';
 import { maskKeys } from './lib/ocf/secrets';
@@ -37,9 +37,7 @@ async function main(): Promise<number> {
     case 'xcatha-failover':
       // Cron jobs ask this often, so it does not load the command line's parser.
       if (args.join() === '--is-active')
-        return (await import('./lib/failover/is-active.js')).activeExitCode(process.getuid?.(), (line) =>
-          write(2, line),
-        );
+        return (await import('./lib/failover/is-active.js')).runIsActive(process.getuid?.(), (line) => write(2, line));
       return (await import('./lib/cli/failover.js')).runFailover(args);
     default:
       if (args[0] === 'internal')
@@ -67,8 +65,8 @@ async function runAgent<T extends ParameterTable>(agent: Agent<T>, [action = '']
   const code = await runAction(agent, action, {
     elapsedMs: performance.now(),
     reportDeadline: deadline,
-    load: measuredLoad,
-    ...(shutdown && { awaitStart: shutdown.unlessShuttingDown }),
+    load: hostLoadText,
+    ...(shutdown && { awaitStart: shutdown.abortOnShutdown }),
     env: process.env,
     release,
     uid: process.getuid?.() ?? 0,
@@ -76,7 +74,7 @@ async function runAgent<T extends ParameterTable>(agent: Agent<T>, [action = '']
     stderr: (text) => {
       if (!text.startsWith(exitReasonPrefix)) return writeError(text);
       reason = maskKeys(text.slice(exitReasonPrefix.length)).trim();
-      write(2, `${exitReasonPrefix}${isRunByPacemaker() ? shortened(reason, exitReasonBytes) : reason}\n`);
+      write(2, `${exitReasonPrefix}${isRunByPacemaker() ? truncateText(reason, exitReasonBytes) : reason}\n`);
     },
   });
   const isAnswer = (action === 'monitor' && interval > 0) || (action === 'stop' && code === ReturnCode.success);
@@ -92,7 +90,7 @@ async function runAgent<T extends ParameterTable>(agent: Agent<T>, [action = '']
 const exitReasonBytes = 128;
 
 function isRunByPacemaker(): boolean {
-  return /^(pacemaker-|crm_resource)/.test(attempt(() => readFileSync(`/proc/${process.ppid}/comm`, 'utf8')) ?? '');
+  return /^(pacemaker-|crm_resource)/.test(tryCall(() => readFileSync(`/proc/${process.ppid}/comm`, 'utf8')) ?? '');
 }
 
 async function runFencing(args: readonly string[]): Promise<number> {
@@ -129,7 +127,7 @@ function write(descriptor: number, text: string): void {
 main().then(
   (code) => process.exit(code),
   (error: unknown) => {
-    writeError(`xcatha: ${messageOf(error)}\n`);
+    writeError(`xcatha: ${errorText(error)}\n`);
     process.exit(1);
   },
 );

@@ -177,7 +177,7 @@ async function viewOf(target: string, values: Values, deadline: Deadline): Promi
     },
     isServedElsewhere: async () => {
       if (hasAddress()) return false;
-      const { otherHostAnswering } = await import('../lib/host/network/neighbours.js');
+      const { findDuplicateHost: otherHostAnswering } = await import('../lib/host/network/neighbours.js');
       return (await otherHostAnswering(ip, nic, deadline)) !== undefined;
     },
   };

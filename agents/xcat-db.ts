@@ -1,7 +1,7 @@
 import type { Database, DatabaseContext } from '../lib/database/database';
-import { unitProblem } from '../lib/host/programs/unit-files';
+import { unitNameProblem } from '../lib/host/programs/unit-files';
 import { PerResourceState } from '../lib/host/run-state';
-import { stallTimeout, withStallTimeout } from '../lib/host/stall';
+import { stallTimeoutParameter, trackActions } from '../lib/host/stall';
 import type { ActionContext, Agent, AgentDefinition, Outcome } from '../lib/ocf/agent';
 import { Failure } from '../lib/ocf/failure';
 import type { ParameterTable, ParameterValues, StopParameters } from '../lib/ocf/parameters';
@@ -23,7 +23,7 @@ const parameters = {
     shortdesc: 'systemd unit of the database server',
     longdesc:
       'The systemd unit that runs the server, without ".service". Unset: the one of the distribution; where several servers of PostgreSQL stand side by side (Debian, Ubuntu, the PGDG packages), the one that holds the port in /etc/xcat/cfgloc, such as postgresql@15-main or postgresql-15. Of several PGDG versions with that port, the one that ran last. SQLite has none.',
-    check: unitProblem,
+    check: unitNameProblem,
   },
   statement_timeout: {
     type: 'duration',
@@ -33,7 +33,7 @@ const parameters = {
     longdesc:
       'How long one query of a start or monitor may take. The queries only read. One that takes longer only degrades the resource.',
   },
-  stall_timeout: stallTimeout,
+  stall_timeout: stallTimeoutParameter,
 } as const satisfies ParameterTable;
 
 export const definition: AgentDefinition<typeof parameters> = {
@@ -68,7 +68,7 @@ const isStarted = (id: string): boolean => memory.recall(id) !== undefined;
 
 export const agent: Agent<typeof parameters> = {
   definition,
-  actions: withStallTimeout<typeof parameters>({ start, stop, monitor, isStarted }),
+  actions: trackActions<typeof parameters>({ start, stop, monitor, isStarted }),
 };
 
 async function start(values: Values, context: ActionContext): Promise<void> {

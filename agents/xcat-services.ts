@@ -1,4 +1,4 @@
-import { hasStalled, stallTimeout, withStallTimeout } from '../lib/host/stall';
+import { hasStalled, stallTimeoutParameter, trackActions } from '../lib/host/stall';
 import type { ActionContext, Agent, AgentDefinition, Outcome } from '../lib/ocf/agent';
 import { type Problem, succeeds } from '../lib/ocf/failure';
 import type { ParameterTable, ParameterValues, StopParameters } from '../lib/ocf/parameters';
@@ -13,7 +13,7 @@ import {
   servicesForAction,
   servicesProblem,
 } from '../lib/services/selection';
-import { readStartedServices } from '../lib/services/started-services';
+import { readStartedState } from '../lib/services/started-services';
 import { requireSharedData } from '../lib/xcat/attached-data';
 import { type DatabaseEngine, databaseEngines } from '../lib/xcat/layout';
 
@@ -74,7 +74,7 @@ const parameters = {
     shortdesc: 'database engine that xcatd must be using',
     longdesc: `xCAT's database: ${databaseEngines.join(', ')}. xcatd also starts on empty local tables, and its clients return 0 all the same; start and monitor therefore compare the engine that xcatd reports with this one.`,
   },
-  stall_timeout: stallTimeout,
+  stall_timeout: stallTimeoutParameter,
 } as const satisfies ParameterTable;
 
 export const definition: AgentDefinition<typeof parameters> = {
@@ -100,11 +100,11 @@ service is left running, and restores the node's own entries and key.`,
 
 type Values = ParameterValues<typeof parameters>;
 
-const isStarted = (id: string): boolean => readStartedServices(id) !== undefined;
+const isStarted = (id: string): boolean => readStartedState(id) !== undefined;
 
 export const agent: Agent<typeof parameters> = {
   definition,
-  actions: withStallTimeout<typeof parameters>({ start, stop, monitor, isStarted }),
+  actions: trackActions<typeof parameters>({ start, stop, monitor, isStarted }),
 };
 
 async function start(values: Values, context: ActionContext): Promise<void> {
@@ -124,13 +124,13 @@ async function stop(values: StopParameters<typeof parameters>, context: ActionCo
 }
 
 async function monitor(values: Values, context: ActionContext): Promise<Outcome> {
-  const state = readStartedServices(context.instance);
+  const state = readStartedState(context.instance);
   const asked = servicesForAction(values, context, state?.asked);
   if (context.isProbe)
     await (await import('../lib/services/required/reports.js')).reportServices(state, asked, context);
   if (!state) return { code: ReturnCode.notRunning };
   const watch = {
-    expected: () => monitoredState(readStartedServices(context.instance) ?? state, asked, values.database),
+    expected: () => monitoredState(readStartedState(context.instance) ?? state, asked, values.database),
     asked,
     critical: values.critical,
     whyDatabaseWaits: () => whyDatabaseWaits(values.database, context),

@@ -1,5 +1,5 @@
 import { absolutePathListProblem, absolutePathProblem, trimSlash } from '../lib/host/files/paths';
-import { stallTimeout, withStallTimeout } from '../lib/host/stall';
+import { stallTimeoutParameter, trackActions } from '../lib/host/stall';
 import type { ActionContext, Agent, AgentDefinition, Outcome } from '../lib/ocf/agent';
 import type { Deadline } from '../lib/ocf/deadline';
 import { durationMs } from '../lib/ocf/duration';
@@ -13,7 +13,7 @@ import {
   probeWrite,
   refillReserve,
   stalledStorageOutcome,
-  stillLocalPathOutcome,
+  unsharedPathOutcome,
 } from '../lib/shared-data/monitor';
 import { actionOwnerId, renewOwnership, requireOwnership } from '../lib/shared-data/owner';
 import {
@@ -21,7 +21,7 @@ import {
   attachedDataSets,
   clearAttachedDataSet,
   dataSetOfResource,
-  hasPendingStorageRequest,
+  hasStuckStorageRequest,
   isStorageResponsive,
 } from '../lib/xcat/attached-data';
 import { configuredSharedPaths, databaseEngines, standardPaths } from '../lib/xcat/layout';
@@ -75,7 +75,7 @@ const parameters = {
     longdesc:
       "Without fencing: how long the heartbeat of another owner must stay unchanged, by this node's clock, before start takes the data over. With fencing, start requires instead that the other node has been fenced, has rebooted or has flushed its writes; otherwise it asks Pacemaker to fence that node, and fails. Set 30s or more: the monitor writes the heartbeat every 10 s, and busy storage may take another 15 s.",
   },
-  stall_timeout: stallTimeout,
+  stall_timeout: stallTimeoutParameter,
 } as const satisfies ParameterTable;
 
 export const definition: AgentDefinition<typeof parameters> = {
@@ -103,7 +103,7 @@ const isStarted = (id: string): boolean => dataSetOfResource(id) !== undefined;
 
 export const agent: Agent<typeof parameters> = {
   definition,
-  actions: withStallTimeout<typeof parameters>({ start, stop, monitor, validate, isStarted }),
+  actions: trackActions<typeof parameters>({ start, stop, monitor, validate, isStarted }),
 };
 
 /** Rejects a shared directory that lies inside one of the paths to attach. */
@@ -167,8 +167,8 @@ async function stop(values: StopParameters<typeof parameters>, context: ActionCo
     throw new Failure('bad-parameter', text);
   }
   // Detaching is forceful while a request waits, so a pause is waited out first.
-  if (hasPendingStorageRequest()) await isStorageResponsive();
-  if (known) await steps.importNewerContent(known, context);
+  if (hasStuckStorageRequest()) await isStorageResponsive();
+  if (known) await steps.saveReplacedLinks(known, context);
   const attachments = [...(known?.attachments ?? []), ...(known?.adding ? [known.adding] : [])];
   const others = attachedDataSets(context.instance);
   const taken = [...attachments, ...others.flatMap((set) => set.attachments)];
@@ -218,7 +218,7 @@ async function examine(set: AttachedData, values: Values, action: ActionContext)
   if (paths.status === 'rejected') throw paths.reason;
   // On a copy-on-write file system, such as that of a filer with snapshots, even renewing the record needs free space.
   if (renewed.status === 'rejected') return enospcOutcome(renewed.reason);
-  const outcome = paths.value.reason ? paths.value : (stillLocalPathOutcome(set, values.shares) ?? paths.value);
+  const outcome = paths.value.reason ? paths.value : (unsharedPathOutcome(set, values.shares) ?? paths.value);
   if (context.depth < 10) return outcome;
   await requireOwnership(set.directory, me, context.deadline);
   // If the storage is busy, skip the remaining writes: they would be as slow as the first, and exceed the timeout.

@@ -1,13 +1,13 @@
 import { hostNameProblem } from '../lib/host/names/hostname';
 import { shortNameOfAddress } from '../lib/host/names/name-service';
 import { interfaceProblem } from '../lib/host/network/interfaces';
-import { canonicalIp, familyOf, ipProblem, netmaskProblem, prefixLength } from '../lib/host/network/ip-address';
-import { stallTimeout, withStallTimeout } from '../lib/host/stall';
+import { canonicalIp, ipFamily, ipProblem, netmaskProblem, prefixLength } from '../lib/host/network/ip-address';
+import { stallTimeoutParameter, trackActions } from '../lib/host/stall';
 import type { ActionContext, Agent, AgentDefinition, Outcome } from '../lib/ocf/agent';
-import { attempt, Failure } from '../lib/ocf/failure';
+import { Failure, tryCall } from '../lib/ocf/failure';
 import type { ParameterTable, ParameterValues, StopParameters } from '../lib/ocf/parameters';
 import { ReturnCode } from '../lib/ocf/return-codes';
-import { addressConflict, addressProblem, changedNamesOutcome, expectedNic } from '../lib/vip/monitor';
+import { addressConflict, addressProblem, expectedNic, namesDriftOutcome } from '../lib/vip/monitor';
 import { vipState } from '../lib/vip/state';
 
 const parameters = {
@@ -110,7 +110,7 @@ both nodes, or set this to false.`,
     longdesc:
       'Whether stop ends the TCP connections that are open at the address (ss -K), so that clients notice at once and connect to the next management node, instead of waiting for an answer. It needs kernel support (CONFIG_INET_DIAG_DESTROY); without it a warning is logged.',
   },
-  stall_timeout: stallTimeout,
+  stall_timeout: stallTimeoutParameter,
 } as const satisfies ParameterTable;
 
 export const definition: AgentDefinition<typeof parameters> = {
@@ -138,17 +138,19 @@ const isStarted = (id: string): boolean => vipState.recall(id) !== undefined;
 
 export const agent: Agent<typeof parameters> = {
   definition,
-  actions: withStallTimeout<typeof parameters>({ start, stop, monitor, validate, isStarted }),
+  actions: trackActions<typeof parameters>({ start, stop, monitor, validate, isStarted }),
 };
 
 function validate({ ip, cidr_netmask: netmask }: Values): string | undefined {
-  const problem = netmask === undefined ? undefined : netmaskProblem(netmask, familyOf(ip));
+  const problem = netmask === undefined ? undefined : netmaskProblem(netmask, ipFamily(ip));
   return problem && `parameter cidr_netmask="${netmask}": ${problem} for ${ip}`;
 }
 
 async function start(values: Values, context: ActionContext): Promise<void> {
   const { planAddress, bringUpAddress, applyVipNames } = await import('../lib/vip/start.js');
-  const { dropPortRefusals, correctUdpReplies } = await import('../lib/vip/packet-rules.js');
+  const { suppressPortRefusals: dropPortRefusals, fixUdpReplySource: correctUdpReplies } = await import(
+    '../lib/vip/packet-rules.js'
+  );
   const { blockUntilExported } = await import('../lib/services/nfs/block-clients.js');
   const { stopStrayXcatd } = await import('../lib/services/actions/stop-service.js');
   const ip = canonicalIp(values.ip);
@@ -170,7 +172,7 @@ async function start(values: Values, context: ActionContext): Promise<void> {
  * have it.
  */
 async function stop(values: StopParameters<typeof parameters>, context: ActionContext): Promise<void> {
-  const { restoreOwnNames, resetConnections, takeDownAddress } = await import('../lib/vip/stop.js');
+  const { revertVipNames: restoreOwnNames, resetConnections, takeDownAddress } = await import('../lib/vip/stop.js');
   const { removeRules } = await import('../lib/vip/packet-rules.js');
   const { releaseNfsClients } = await import('../lib/services/nfs/block-clients.js');
   const state = vipState.recall(context.instance);
@@ -181,7 +183,7 @@ async function stop(values: StopParameters<typeof parameters>, context: ActionCo
     throw new Failure('bad-parameter', text);
   }
   const hostname =
-    state?.hostname ?? (values.set_hostname ? (values.hostname ?? attempt(() => shortNameOfAddress(ip))) : undefined);
+    state?.hostname ?? (values.set_hostname ? (values.hostname ?? tryCall(() => shortNameOfAddress(ip))) : undefined);
   // The last seconds are reserved for the address.
   const early = { ...context, deadline: context.deadline.reserving(5000) };
   vipState.leave(context.instance);
@@ -204,6 +206,6 @@ async function monitor(values: Values, context: ActionContext): Promise<Outcome>
     (await addressProblem(expected, values.check_link, context)) ??
     (await addressConflict(expected, state, context)) ??
     // Checked last, because this problem may persist and would hide the others.
-    (state && changedNamesOutcome({ ...state, nameserver: values.set_nameserver }, context));
+    (state && namesDriftOutcome({ ...state, nameserver: values.set_nameserver }, context));
   return problem ?? { code: ReturnCode.success };
 }

@@ -5,13 +5,13 @@ import { resolveLinks } from './host/files/atomic-file';
 import { isBelow } from './host/files/paths';
 import { unitProcesses } from './host/programs/unit-processes';
 import { restartUnit, startUnit, stopUnit } from './host/programs/units';
-import { writersOf } from './host/programs/writers';
+import { findWriters } from './host/programs/writers';
 import { Deadline } from './ocf/deadline';
 import { noLog } from './ocf/log';
 import { startService } from './services/actions/start-service';
 import { catalogue, groupUnits, isClusterManaged, type ServiceName, serviceNames, unitsOf } from './services/catalogue';
-import { siteConfigurations } from './services/data/site-configuration';
-import { engineOf } from './xcat/cfgloc';
+import { daemonConfigs } from './services/data/daemon-configs';
+import { parseEngine } from './xcat/cfgloc';
 import { databaseInUse, type SiteTable } from './xcat/client';
 import { type DatabaseEngine, xcatdUnit } from './xcat/layout';
 
@@ -37,10 +37,10 @@ export function servicesWritingTo(paths: readonly string[], site: SiteTable): Se
   const overlaps = (directory: string) => isBelow(directory, paths) || paths.some((path) => isBelow(path, [directory]));
   const isDirectory = (path: string) => statSync(path, { throwIfNoEntry: false })?.isDirectory();
   // The places are the files that a server reads, and the directories that it writes to.
-  const configured = siteConfigurations(site)
+  const configured = daemonConfigs(site)
     .filter(({ places }) => places.filter(isDirectory).map(resolveLinks).some(overlaps))
     .map(({ service }) => service.name);
-  const writers = writersOf(paths);
+  const writers = findWriters(paths);
   const writes = (name: ServiceName) =>
     name === 'tftp'
       ? /(^|\s)(-[A-Za-z]*c|--create)/.test(site.tftpFlags ?? '')
@@ -58,7 +58,7 @@ export function runningServices(database: DatabaseEngine): string[] {
 }
 
 /** Units that any node may run and that do not run now: the management node starts them, and its stop leaves them running. */
-export function stoppedHostUnits(): string[] {
+export function stoppedPerNodeUnits(): string[] {
   const everywhere = serviceNames.filter((name) => catalogue[name].supervisor === 'node');
   return everywhere.flatMap(unitsOf).filter((unit) => !runs(unit));
 }
@@ -110,7 +110,7 @@ export async function startXcatd(database: DatabaseEngine): Promise<void> {
   const deadline = Deadline.in(xcatdLimitMs);
   await startUnit(xcatdUnit, deadline);
   const { engine } = await databaseInUse(deadline);
-  if (engineOf(engine) !== database) throw new Error(`xcatd uses the database ${engine}, expected ${database}`);
+  if (parseEngine(engine) !== database) throw new Error(`xcatd uses the database ${engine}, expected ${database}`);
 }
 
 /** @throws Failure `unit-stop`. */

@@ -5,12 +5,12 @@ import type { RetiredItems } from './cluster/state/retired';
 import { absolutePathProblem, isBelow, trimSlash } from './host/files/paths';
 import { hostNameProblem } from './host/names/hostname';
 import { interfaceProblem } from './host/network/interfaces';
-import { familyOf, ipProblem, netmaskProblem } from './host/network/ip-address';
+import { ipFamily, ipProblem, netmaskProblem } from './host/network/ip-address';
 import { virtualAddressSyntax } from './host/network/virtual-address';
 import type { AttachMode } from './host/storage/shared-path';
 import { durationMs } from './ocf/duration';
 import { wordsOf } from './ocf/parameters';
-import { engineOf } from './xcat/cfgloc';
+import { parseEngine } from './xcat/cfgloc';
 import { installProblem } from './xcat/installation';
 import { type DatabaseEngine, databaseEngines, standardPaths } from './xcat/layout';
 import type { NodeRecord } from './xcat/records/node-record';
@@ -468,14 +468,14 @@ export function directoryLocationProblem(directory: string): string | undefined 
 
 /** The agent serves an IPv6 address too, but xCAT's own tables (site.master, networks) are set up with an IPv4 one. */
 function vipProblem(text: string): string | undefined {
-  const family = familyOf(text);
+  const family = ipFamily(text);
   if (family === 6) return 'is an IPv6 address: xCAT needs an IPv4 address (site.master), such as 10.0.0.100';
   return family === 4 ? ipProblem(text) : 'must be an IPv4 address such as 10.0.0.100';
 }
 
 /** Returns the canonical name of a database engine. An unknown name is only converted to lower case. */
 function engineNamed(text: string): string {
-  const engine = engineOf(text);
+  const engine = parseEngine(text);
   return engine === 'other' ? text.toLowerCase() : engine;
 }
 

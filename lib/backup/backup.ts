@@ -14,12 +14,12 @@ import { databaseTool, tar, toolFacts } from '../inspection/facts/tools';
 import { factQueries } from '../inspection/queries';
 import { toolFinding } from '../inspection/rules/host';
 import { Deadline } from '../ocf/deadline';
-import { messageOf } from '../ocf/failure';
+import { errorText } from '../ocf/failure';
 import type { OptionTexts } from '../options';
 import type { Cib } from '../pacemaker/cib';
 import { Refusal } from '../runner/refusal';
 import type { StepIo } from '../runner/step';
-import { optionTextsOf } from '../setup/read-options';
+import { toOptionTexts } from '../setup/read-options';
 import { recordedOptions } from '../setup/resolve-options';
 import { readOwner } from '../shared-data/owner';
 import { dataSetInUse } from '../xcat/attached-data';
@@ -28,7 +28,7 @@ import { lastBackupFile } from '../xcat/records/last-backup';
 import { isSetUp } from '../xcat/records/local-data-set';
 import type { NodeRecord } from '../xcat/records/node-record';
 import { saveContents } from './contents';
-import { beginBackup, deleteOldBackups, discardPartialBackup, examineDestination, finishBackup } from './destination';
+import { beginBackup, checkDestination, deleteOldBackups, discardPartialBackup, finishBackup } from './destination';
 import { type BackupIndex, backupName, type ExcludedPath, writeIndexAndChecksums } from './format';
 import type { BackupJob } from './site-files';
 
@@ -61,11 +61,11 @@ export async function backUp(request: BackupRequest, running: BackupIo): Promise
   const site = factQueries(Deadline.in(lookMs));
   const directory = dataSetInUse()?.directory;
   if (directory === undefined) return { activeOn: otherActiveNode(await site.cluster()) };
-  examineDestination(request.destination, directory, running.warn);
+  checkDestination(request.destination, directory, running.warn);
   // The tools that write the files inherit the umask.
   process.umask(0o077);
   useSeparateProcessGroups();
-  const refusal = (error: unknown) => new Refusal([`another backup may be running: ${messageOf(error)}`]);
+  const refusal = (error: unknown) => new Refusal([`another backup may be running: ${errorText(error)}`]);
   return withLock(lockFile, () => backUpHere(request, directory, site, running), refusal);
 }
 
@@ -96,13 +96,13 @@ async function backUpHere(request: BackupRequest, directory: string, site: Site,
     await finishBackup(target, path);
   } catch (error) {
     discardPartialBackup(target);
-    throw new Error(`no backup was made: ${running.stop.aborted ? 'interrupted' : messageOf(error)}`);
+    throw new Error(`no backup was made: ${running.stop.aborted ? 'interrupted' : errorText(error)}`);
   }
   try {
     if (dataSetInUse()) await lastBackupFile(directory).write({ created, node: about.node, path }, Deadline.in(lookMs));
     if (keep !== undefined) deleteOldBackups(path, keep);
   } catch (error) {
-    running.warn(`the backup is complete, but: ${messageOf(error)}`);
+    running.warn(`the backup is complete, but: ${errorText(error)}`);
   }
   return { path, leftOut: contents.siteFiles?.leftOut ?? [] };
 }
@@ -164,7 +164,7 @@ export function setupOptionsForRestore(settings: Settings, record: NodeRecord, c
     ...features.map((one) => one.optionsOfPair?.(settings, record, cib)),
   );
   const texts = {
-    ...optionTextsOf(recordedOptions(record)),
+    ...toOptionTexts(recordedOptions(record)),
     // An administrator may have changed the settings in the cluster since the record was written.
     ...{ directory, nic, ip, database, attach, tuneCluster },
     hostname: settings.hostname ?? record.hostname,

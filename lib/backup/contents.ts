@@ -1,12 +1,12 @@
 import { join } from 'node:path';
 import { ensureDirSync, removeSync } from 'fs-extra';
-import { serverDumps } from '../database/server-dumps';
+import { dumpTools } from '../database/server-dumps';
 import { snapshotTables } from '../database/sqlite/snapshot';
 import { pack } from '../host/files/archive';
 import { outermostPaths } from '../host/files/paths';
 import { run } from '../host/programs/run';
 import { Deadline } from '../ocf/deadline';
-import { messageOf } from '../ocf/failure';
+import { errorText } from '../ocf/failure';
 import { readSavedSite } from '../saved-state/saved-site';
 import { savedStateDirectory, savedStateIn } from '../saved-state/saved-state';
 import { sharedServiceDirectories } from '../services/data/directories';
@@ -99,7 +99,7 @@ async function readTables({ warn, stop }: BackupJob): Promise<TableRows> {
     return await readWith(readTable).catch(() => readWith(readTableFile));
   } catch (error) {
     stop.throwIfAborted();
-    warn(`media and images are saved too, but no files outside the shared data: ${messageOf(error)}`);
+    warn(`media and images are saved too, but no files outside the shared data: ${errorText(error)}`);
     return {};
   }
 }
@@ -118,7 +118,7 @@ async function save(
 async function saveDatabase(saving: BackupJob): Promise<void> {
   const { directory, manifest, target, warn, stop } = saving;
   if (manifest.database !== 'sqlite') {
-    const server = serverDumps[manifest.database];
+    const server = dumpTools[manifest.database];
     await server.dump(target, stop);
     await save('server.tar', await server.configuration(), saving);
     return;

@@ -4,10 +4,10 @@ import { ensureDirSync, removeSync } from 'fs-extra';
 import { syncDirectory } from '../host/files/atomic-file';
 import { isBelow } from '../host/files/paths';
 import { type Mount, mountOf, readMounts } from '../host/storage/mounts';
-import { attempt, messageOf } from '../ocf/failure';
+import { errorText, tryCall } from '../ocf/failure';
 import { Refusal } from '../runner/refusal';
 import { flushStorage } from '../transfer/copy';
-import { type BackupIndex, backupsIn, readIndex } from './format';
+import { type BackupIndex, listBackups, readIndex } from './format';
 
 // The directory that holds the backups. A backup is written under a hidden name and renamed when it is complete.
 
@@ -37,7 +37,7 @@ function realPath(path: string): string {
 }
 
 /** Warns if the destination is on the shared file system. @throws Refusal if it is inside the shared directory. */
-export function examineDestination(destination: string, directory: string, warn: (text: string) => void): void {
+export function checkDestination(destination: string, directory: string, warn: (text: string) => void): void {
   const overlap = sharedDirOverlap(realPath(destination), realPath(directory), readMounts());
   const advice = 'give a directory on other storage';
   if (overlap === 'inside')
@@ -59,7 +59,7 @@ export function beginBackup(destination: string, set: string): string {
       discardPartialBackup(join(destination, name));
     mkdirSync(partial, { mode: 0o700 });
   } catch (error) {
-    throw new Refusal([`cannot write to ${destination}: ${messageOf(error)}`]);
+    throw new Refusal([`cannot write to ${destination}: ${errorText(error)}`]);
   }
   if ((statSync(partial).mode & 0o077) === 0) return partial;
   discardPartialBackup(partial);
@@ -68,7 +68,7 @@ export function beginBackup(destination: string, set: string): string {
 
 /** Deletes an incomplete backup. Errors are ignored, since the next backup tries again. */
 export function discardPartialBackup(partial: string): void {
-  attempt(() => removeSync(partial));
+  tryCall(() => removeSync(partial));
 }
 
 /** Flushes a backup to disk and renames it to its final name. @throws Failure as runOk; system errors. */
@@ -85,8 +85,8 @@ export async function finishBackup(partial: string, path: string): Promise<void>
 export function deleteOldBackups(newest: string, keep: number): void {
   const kindOf = ({ set, trees }: BackupIndex) => `${set} ${trees['install.tar'] !== undefined}`;
   const own = readIndex(newest);
-  const isLike = (path: string) => path !== newest && attempt(() => kindOf(readIndex(path))) === kindOf(own);
-  const older = backupsIn(dirname(newest)).filter(isLike);
+  const isLike = (path: string) => path !== newest && tryCall(() => kindOf(readIndex(path))) === kindOf(own);
+  const older = listBackups(dirname(newest)).filter(isLike);
   for (const path of older.slice(keep - 1)) {
     // Rename it first, so that a partly deleted backup never has a valid name.
     const aside = join(dirname(path), `${partialPrefix(own.set)}${basename(path)}`);

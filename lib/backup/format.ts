@@ -2,16 +2,16 @@ import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { writeJsonSync } from 'fs-extra';
 import { sha256 } from '../host/files/archive';
-import { ifValid, jsonValue } from '../host/files/json';
-import { filesIn } from '../host/files/local-file';
+import { ifValid, tryParseJson } from '../host/files/json';
+import { listPaths } from '../host/files/local-file';
 import { textLines } from '../host/files/text-file';
 import { bytesText } from '../host/storage/directory';
 import type { Versions } from '../inspection/facts/versions';
 import type { OptionTexts } from '../options';
-import type { MissingFile } from '../xcat/files/missing';
+import type { NeededFile } from '../xcat/files/missing';
 import type { DatabaseEngine } from '../xcat/layout';
 import type { NodeRecord } from '../xcat/records/node-record';
-import { groupedBy } from '../xcat/references/change';
+import { groupBy } from '../xcat/references/change';
 
 // What a backup looks like on disk. docs/guide/backup.md describes it for administrators.
 
@@ -45,7 +45,7 @@ export interface SiteFiles {
   readonly homes: Readonly<Record<string, string>>;
   readonly leftOut: readonly ExcludedPath[];
   /** The files that xCAT needs and that the backup lacks. Earlier releases did not record them. */
-  readonly needed?: readonly MissingFile[] | undefined;
+  readonly needed?: readonly NeededFile[] | undefined;
 }
 
 /** The content of backup.json. */
@@ -78,8 +78,8 @@ export function backupName(created: Date): string {
 }
 
 /** The backups in a directory, the newest first. Throws system errors. */
-export function backupsIn(directory: string): string[] {
-  return filesIn(directory, /^xcatha-\d{8}T\d{6}Z$/).reverse();
+export function listBackups(directory: string): string[] {
+  return listPaths(directory, /^xcatha-\d{8}T\d{6}Z$/).reverse();
 }
 
 /** Whether a directory looks like a backup, complete or not. SHA256SUMS is no evidence, since a site may keep its own next to a dump. */
@@ -102,7 +102,7 @@ export async function writeIndexAndChecksums(
 
 /** Reads the index without verifying it. @throws Error where it is missing, unreadable, or of a newer release. */
 export function readIndex(directory: string): BackupIndex {
-  const value = jsonValue(readPart(directory, indexName)) as Partial<BackupIndex> | undefined;
+  const value = tryParseJson(readPart(directory, indexName)) as Partial<BackupIndex> | undefined;
   if (Number(value?.format) > format)
     throw new Error(`it has format ${value?.format}, written by a newer release: upgrade xcatha on this node`);
   const index = ifValid<BackupIndex>(value, {
@@ -138,7 +138,7 @@ function readPart(directory: string, name: string): string {
 
 /** Returns `PATH: REASON, SIZE` for each item that was left out. The files of an image are grouped under their directory. */
 export function excludedPathTexts(leftOut: readonly ExcludedPath[]): string[] {
-  const groups = groupedBy(
+  const groups = groupBy(
     leftOut,
     ({ path, reason }) => `${reason.startsWith('image ') ? dirname(path) : path}: ${reason}`,
   );

@@ -3,7 +3,7 @@ import { findPaths } from '../host/files/find';
 import { leadsIntoAny, realPath } from '../host/files/path-lookup';
 import { entryExists, isBelow, linkTarget, outermostPaths } from '../host/files/paths';
 import { unshareablePaths } from '../inspection/rules/shareable-paths';
-import { attempt } from '../ocf/failure';
+import { tryCall } from '../ocf/failure';
 import { rebuildablePaths } from '../xcat/files/images';
 import { referencedFiles } from '../xcat/files/includes';
 import type { TableRows } from '../xcat/references/rows';
@@ -49,8 +49,8 @@ export async function selectFiles(tables: TableRows, others: readonly string[], 
     return isBelow(place, [directory]) && isBelow(path, shared) ? path : place;
   };
   const resolved = (path: string, links: string[] = []) => {
-    const real = attempt(() => realPath(path, '/', foreign, links));
-    return real !== undefined && attempt(() => entryExists(real)) ? asSeen(real) : undefined;
+    const real = tryCall(() => realPath(path, '/', foreign, links));
+    return real !== undefined && tryCall(() => entryExists(real)) ? asSeen(real) : undefined;
   };
 
   const made = new Map<string, string>();

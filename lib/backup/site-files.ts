@@ -2,16 +2,16 @@ import { existsSync, realpathSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { pack, tarTimeoutMs } from '../host/files/archive';
 import { findPaths } from '../host/files/find';
-import { isBelow, parentsOf } from '../host/files/paths';
+import { isBelow, parentDirs } from '../host/files/paths';
 import { hasInvalidBytes } from '../host/files/text-file';
 import { treeSize } from '../host/storage/directory';
-import { literalPattern } from '../host/storage/submounts';
+import { escapeGlob } from '../host/storage/submounts';
 import { Deadline } from '../ocf/deadline';
-import { messageOf } from '../ocf/failure';
+import { errorText } from '../ocf/failure';
 import type { StepIo } from '../runner/step';
-import { ownWebConfiguration } from '../services/web-configuration';
-import { type MissingFile, neededFiles } from '../xcat/files/missing';
-import { outsideMounts } from '../xcat/files/table-files';
+import { customApacheFiles } from '../services/web-configuration';
+import { type NeededFile, neededFiles } from '../xcat/files/missing';
+import { foreignMounts } from '../xcat/files/table-files';
 import { credentialHomes } from '../xcat/files/users';
 import type { Manifest } from '../xcat/records/manifest';
 import type { TableRows } from '../xcat/references/rows';
@@ -41,13 +41,13 @@ export async function saveSiteFiles(
   const layout = {
     ...paths,
     directory,
-    foreign: outsideMounts(directory),
+    foreign: foreignMounts(directory),
     destination: realpathSync(dirname(target)),
   };
   const homes = await credentialHomes(tables, layout.foreign, warn);
   const credentials = Object.values(homes).map((home) => join(home, '.xcat'));
-  const web = await ownWebConfiguration(Deadline.in(webServerMs)).catch((error: unknown) => {
-    warn(`the web server's configuration is not saved: ${messageOf(error)}`);
+  const web = await customApacheFiles(Deadline.in(webServerMs)).catch((error: unknown) => {
+    warn(`the web server's configuration is not saved: ${errorText(error)}`);
     return [];
   });
   const selection = await selectFiles(tables, [...credentials, ...web], layout, stop);
@@ -66,7 +66,7 @@ export async function saveSiteFiles(
   }
   const leftOut = [...measured, ...selection.unsaved];
   const unsaved = leftOut.map(({ path }) => path);
-  const isLacking = ({ path }: MissingFile) =>
+  const isLacking = ({ path }: NeededFile) =>
     !existsSync(path) || (isBelow(path, unsaved) && !isBelow(path, selection.exceptions));
   const needed = await neededFiles(tables, directory, Deadline.in(tarTimeoutMs)).catch(() => undefined);
   return { trees, local, homes, leftOut, needed: needed?.filter(isLacking) };
@@ -77,7 +77,7 @@ async function saveInstall(selection: FileSelection, { install }: DataLayout, sa
   const exceptions = selection.exceptions.filter((path) => isBelow(path, install)).map((path) => directory + path);
   const entries = (await findPaths(exceptions, {}, stop)).map((place) => place.slice(directory.length));
   const inside = (list: readonly ExcludedPath[]) =>
-    list.filter(({ path }) => isBelow(path, install)).map(({ path }) => literalPattern(path));
+    list.filter(({ path }) => isBelow(path, install)).map(({ path }) => escapeGlob(path));
   // A mount point, or a link to one, is itself saved.
   const excluded = [...inside(selection.reproducible), ...inside(selection.unsaved).map((path) => `${path}/*`)];
   const change = await pack(join(target, 'boot.tar'), { top: directory, paths: install, excluded, entries }, stop);
@@ -96,7 +96,7 @@ async function saveLocal(
   if (paths.length === 0) return [];
   const pruned = [...selection.reproducible.map(({ path }) => path), ...shared, ...foreign, destination];
   const entries = new Set([
-    ...paths.flatMap(parentsOf),
+    ...paths.flatMap(parentDirs),
     ...(await findPaths(selection.local, { pruned }, stop)),
     ...(await findPaths(exceptions, { pruned: foreign }, stop)),
   ]);

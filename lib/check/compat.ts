@@ -9,10 +9,10 @@ import { clusterOrSkip, isNodeActive, registeredCluster, settingsOrSkip, storage
 import { caSignatureFinding } from '../inspection/rules/certificates';
 import { bannedNodesFinding } from '../inspection/rules/group';
 import { databaseToolFinding, toolFinding } from '../inspection/rules/host';
-import { nodeCountFinding, sameDataSetFinding, versionFinding } from '../inspection/rules/nodes';
+import { dataSetMatchFinding, nodeCountFinding, versionFinding } from '../inspection/rules/nodes';
 import { groupObstacles, nodeFinding } from '../inspection/rules/takeover-obstacles';
 import { attributesFinding, siteFinding } from '../inspection/rules/xcat';
-import { fencingState, findResource, isFalse, isTrue, metaOf } from '../pacemaker/cib';
+import { fencingSetting, findResource, isFalse, isTrue, metaOf } from '../pacemaker/cib';
 import { readFencing } from '../pacemaker/fencing/topology';
 import { type CheckFacts, checkById, runCheck } from './inspect';
 
@@ -62,7 +62,7 @@ const formerChecks = [
   alias('fencing-running', 'fencing', ['fencing-failures'], (facts, successor) => {
     const { cib } = clusterOrSkip(facts);
     const hasDevice = readFencing(cib).devices.some(({ kind }) => kind !== 'arbiter');
-    if (!fencingState(cib).enabled || !hasDevice) throw new NotApplicable('there is no fencing device');
+    if (!fencingSetting(cib).enabled || !hasDevice) throw new NotApplicable('there is no fencing device');
     return successor(withSituation(facts, { fencing: [] }));
   }),
   alias('fencing-history', 'fencing', ['fencing-failures'], (facts, successor) =>
@@ -97,7 +97,7 @@ const formerChecks = [
   }),
   alias('data-detached', 'data', ['data-attached'], onPassiveNode),
   alias('nodes-joined', 'nodes', ['group-nodes'], nodeCountFinding),
-  alias('nodes-set', 'nodes', ['nodes-agree'], sameDataSetFinding),
+  alias('nodes-set', 'nodes', ['nodes-agree'], dataSetMatchFinding),
   alias('nodes-xcat-version', 'nodes', ['nodes-versions'], (facts) => versionFinding(facts, 'xcatVersion')),
   alias('nodes-distribution', 'nodes', ['nodes-versions'], (facts) => versionFinding(facts, 'distribution')),
   alias('nodes-database-version', 'nodes', ['nodes-versions'], (facts) => versionFinding(facts, 'databaseVersion')),
@@ -146,7 +146,7 @@ function columns(table: string, ...names: string[]): LegacyCheck {
 }
 
 /** Returns the results of the replaced checks. An exception in a check becomes its finding. */
-export function checkAliases(facts: CheckFacts) {
+export function aliasResults(facts: CheckFacts) {
   return formerChecks.map(({ judge, ...names }) => {
     const successor = checkById(names.replacedBy[0]);
     return { ...runCheck(() => judge(facts, successor.judge), facts), ...names };

@@ -21,14 +21,14 @@ import { upgradeChecks } from '../inspection/rules/upgrades';
 import { networkChecks } from '../inspection/rules/vip';
 import { xcatChecks } from '../inspection/rules/xcat';
 import { Deadline } from '../ocf/deadline';
-import { messageOf } from '../ocf/failure';
+import { errorText } from '../ocf/failure';
 import { readinessCheck, verdictFactQueries } from '../readiness/check';
 import { localStateChecks } from '../readiness/comparison/checks';
 import { comparisonFactQueries } from '../readiness/comparison/facts';
 import type { DetailedFinding } from '../readiness/comparison/file-findings';
 import { firewallCheck, firewallFactQueries } from '../readiness/firewall';
+import { withFullExitReasons } from './full-exit-reasons';
 import { stuckBootFactQueries, stuckBootsCheck } from './stuck-boots';
-import { withFullExitReasons } from './whole-reasons';
 
 /** The questions behind all checks: the site's, and those that the higher layers bring. */
 export function allFactQueries(deadline: Deadline) {
@@ -103,12 +103,12 @@ export function runCheck(judge: Check<CheckFacts>['judge'], facts: CheckFacts): 
   try {
     return judge(facts);
   } catch (error) {
-    return { severity: error instanceof NotApplicable ? 'skipped' : 'unknown', evidence: messageOf(error) };
+    return { severity: error instanceof NotApplicable ? 'skipped' : 'unknown', evidence: errorText(error) };
   }
 }
 
 /** Exit code of a run, by the worst severity: 0 ok, 1 warning or unknown, 2 problem. */
-export function exitCodeOf(found: readonly Severity[]): 0 | 1 | 2 {
+export function worstExitCode(found: readonly Severity[]): 0 | 1 | 2 {
   if (found.includes('problem')) return 2;
   return found.includes('warning') || found.includes('unknown') ? 1 : 0;
 }

@@ -9,12 +9,12 @@ import { daemonTimeZone } from '../host/time-zone';
 import { type Fact, fact, NotApplicable, valueIfKnown, valueOrSkip } from '../inspection/fact';
 import type { Cluster } from '../inspection/facts/cluster';
 import { type Check, check, type FactQueries } from '../inspection/queries';
-import { localTime } from '../pacemaker/time';
+import { localTimeText } from '../pacemaker/time';
 import { lastUtcOffset } from '../readiness/requirements';
 import { earlyBootStatuses, type Outage, type StuckNode, stuckNodes } from '../xcat/boot-status';
 import { type Row, type SiteTable, siteOf } from '../xcat/client';
 import { splitNodeRanges } from '../xcat/node-range';
-import { groupedBy } from '../xcat/references/change';
+import { groupBy } from '../xcat/references/change';
 import { enabledRows } from '../xcat/references/rows';
 import { type LastMove, recordedMove } from './status/last-move';
 
@@ -30,7 +30,7 @@ export interface StuckBoots {
 }
 
 /** Where the facts come from. xCAT is asked only if there is an outage on record. */
-export interface BootFactSources {
+export interface StuckBootSources {
   log(cluster: Cluster): Promise<ClusterLog>;
   site(): Promise<SiteTable>;
   /** The rows of nodelist. Those of booted nodes may be left out. */
@@ -44,7 +44,7 @@ const warningSeconds = 86_400;
 const unrecorded = 'xCAT records no status (site.nodestatus), so look for nodes that hang with nodestat';
 
 /** @throws NotApplicable, except on the active node of a site that records statuses; Error if xCAT does not answer. */
-export async function findStuckBoots(cluster: Cluster | undefined, sources: BootFactSources): Promise<StuckBoots> {
+export async function findStuckBoots(cluster: Cluster | undefined, sources: StuckBootSources): Promise<StuckBoots> {
   if (!cluster || cluster.situation.activeNode !== cluster.node)
     throw new NotApplicable('the management node is not fully started on this node');
   const log = await sources.log(cluster);
@@ -95,7 +95,7 @@ function beginningOf({ at, course: [first] }: LastMove, history: readonly Operat
 
 /** `check` has read the tables anyway. */
 export function stuckBootFactQueries(site: FactQueries) {
-  const sources: BootFactSources = {
+  const sources: StuckBootSources = {
     log: ({ cib }) => clusterLog(cib, new Date()),
     site: async () => siteOf(valueOrSkip(await site.tables()).site),
     nodelist: async () => enabledRows(valueOrSkip(await site.tables()), 'nodelist'),
@@ -109,7 +109,7 @@ export const stuckBootsCheck: Check<{ readonly stuckBoots: Fact<StuckBoots> }> =
   ({ stuckBoots }) => {
     const found = valueOrSkip(stuckBoots);
     return mergeFindings(
-      ok(`xCAT shows no boot that is stuck since ${localTime(found.backAt)}`),
+      ok(`xCAT shows no boot that is stuck since ${localTimeText(found.backAt)}`),
       ...stuckBootFindings(found).map((one): Finding => (found.isOld ? { ...one, severity: 'skipped' } : one)),
     );
   },
@@ -130,13 +130,13 @@ export function stuckBootReport(found: Fact<StuckBoots>) {
 /** One finding for the nodes that probably need a reset, and one for those that may be working. None if no node is stuck. */
 function stuckBootFindings({ nodes, backAt, isRecent }: StuckBoots): Finding[] {
   const evidence = (some: readonly StuckNode[]) => {
-    const counts = [...groupedBy(some, ({ status }) => status)].map(([status, all]) => `${all.length} ${status}`);
+    const counts = [...groupBy(some, ({ status }) => status)].map(([status, all]) => `${all.length} ${status}`);
     const subject = some.length === 1 ? '1 node has' : `${some.length} nodes have`;
-    return `${subject} not advanced since the outage that ended ${localTime(backAt)} (${counts.join(', ')})`;
+    return `${subject} not advanced since the outage that ended ${localTimeText(backAt)} (${counts.join(', ')})`;
   };
   const stuck = nodes.filter(({ mayBeWorking }) => !mayBeWorking);
   const working = nodes.filter(({ mayBeWorking }) => mayBeWorking);
-  const wait = isRecent ? `a boot takes minutes, so look again at ${localTime(backAt + bootSeconds)}, then ` : '';
+  const wait = isRecent ? `a boot takes minutes, so look again at ${localTimeText(backAt + bootSeconds)}, then ` : '';
   const reset = remedy`${wait}reset them, unless nodestat shows sshd: ${commandsFor(stuck, resetCommand)}`;
   const look = remedy`they may still be working, so reset one with rpower only if its console shows no progress: ${commandsFor(working, (range) => ({ command: `nodestat ${range}` }))}`;
   return [

@@ -1,5 +1,5 @@
 import { Command, type Option } from 'commander';
-import { attempt } from '../ocf/failure';
+import { tryCall } from '../ocf/failure';
 import { printToStderr } from './terminal';
 
 // Handles arguments that commander would otherwise ignore silently.
@@ -15,7 +15,7 @@ export function moveSubcommandFirst(program: Command, args: readonly string[]): 
     .exitOverride()
     .configureOutput({ outputError: () => undefined });
   for (const { flags } of allOptions(program)) scanner.option(flags);
-  const operands = attempt(() => scanner.parseOptions([...args]).operands) ?? [];
+  const operands = tryCall(() => scanner.parseOptions([...args]).operands) ?? [];
   const [name = ''] = operands;
   if (scanner.opts().version || !program.commands.some((command) => command.name() === name)) return [...args];
   return [name, ...args.toSpliced(args.length - operands.length, 1)];

@@ -4,7 +4,7 @@ import type { Command } from 'commander';
 import { backUp } from '../backup/backup';
 import { excludedPathLines } from '../backup/format';
 import { openSyslog } from '../host/syslog';
-import { messageOf } from '../ocf/failure';
+import { errorText } from '../ocf/failure';
 import { type OptionTexts, optionTable } from '../options';
 import { Refusal } from '../runner/refusal';
 import { addSubcommand } from './command';
@@ -49,7 +49,7 @@ async function run(directory: string, { withInstall = false, keep }: OptionTexts
   };
   const request = { destination: resolve(directory), withInstall, keep: keep === undefined ? undefined : Number(keep) };
   const result = await backUp(request, running).catch((error: unknown) => {
-    log(`backup failed: ${messageOf(error)}`);
+    log(`backup failed: ${errorText(error)}`);
     throw error;
   });
   if ('activeOn' in result) return running.say(`no backup on this node: ${result.activeOn} is active`);

@@ -26,7 +26,7 @@ export function affectedDirs(effect: AffectedDir['effect'], paths: readonly stri
 }
 
 /** What a stop of the management node switches on this node. An agent that the command runs itself never ends the command's callers. */
-export function pathsDetachedBy(stopper: 'pacemaker' | 'command'): AffectedDir[] {
+export function dirsAffectedByStop(stopper: 'pacemaker' | 'command'): AffectedDir[] {
   return attachedDataSets().flatMap(({ directory, attachments }) => {
     const paths = attachments.map(({ path }) => path);
     const mount = mountOf(readMounts(), directory);
@@ -37,7 +37,7 @@ export function pathsDetachedBy(stopper: 'pacemaker' | 'command'): AffectedDir[]
 }
 
 /** Returns a warning for each directory that a caller is in. @throws Refusal if the way it was called would break the command halfway. */
-export function callerWarnings(switched: readonly AffectedDir[]): string[] {
+export function callerCwdWarnings(switched: readonly AffectedDir[]): string[] {
   return switched.flatMap(({ path, effect }) => {
     const open = openFiles(process.pid).find(({ target }) => isBelow(target, [path]));
     if (open && effect !== 'left-behind')

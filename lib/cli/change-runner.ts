@@ -4,8 +4,8 @@ import { maskKeys } from '../ocf/secrets';
 import type { Options } from '../options';
 import { Interrupted, Refusal } from '../runner/refusal';
 import type { Reporter } from '../runner/reporter';
-import { withExclusiveLock } from '../setup/setup';
-import { type AffectedDir, callerWarnings } from './caller-directories';
+import { withSetupLock } from '../setup/setup';
+import { type AffectedDir, callerCwdWarnings } from './caller-directories';
 import { describeError, type ErrorReport } from './errors';
 import { JsonReporter } from './json';
 import { ProgressReporter } from './progress';
@@ -93,14 +93,14 @@ export class ChangeRunner {
   exclusively(work: (stop: AbortSignal) => Promise<unknown>): Promise<unknown> {
     if (process.getuid?.() !== 0) throw new Refusal(['this command changes the host and the cluster: run it as root']);
     const stop = this.session.catchInterruptions();
-    return withExclusiveLock(() => work(stop));
+    return withSetupLock(() => work(stop));
   }
 
   /** Shows a change, and makes it unless this is a dry run. @throws Refusal if it is not confirmed; what `change.run` throws. */
   async carryOut(change: PlannedChange): Promise<void> {
     const { session, flags } = this;
     const { nothingToDo, result, switches = [] } = change;
-    const warnings = [...(change.warnings ?? []), ...(nothingToDo === undefined ? callerWarnings(switches) : [])];
+    const warnings = [...(change.warnings ?? []), ...(nothingToDo === undefined ? callerCwdWarnings(switches) : [])];
     const deferred = (!flags.dryRun && !flags.json && change.afterwards) || [];
     for (const one of warnings) session.say(toObservation(deferred.includes(one) ? summaryOf(one) : one), 'warning: ');
     if (flags.dryRun) {

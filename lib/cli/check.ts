@@ -1,12 +1,12 @@
 import type { Command } from 'commander';
-import { checkAliases } from '../check/compat';
+import { aliasResults } from '../check/compat';
 import {
   type CheckFacts,
   type CheckResult,
   checkGroups,
-  exitCodeOf,
   gatherSiteFacts,
   runChecks,
+  worstExitCode,
 } from '../check/inspect';
 import { awaitJoin } from '../cluster/state/joining';
 import { adviceText, distinct, type Finding, findingText, partsOf, severities } from '../findings/finding';
@@ -32,7 +32,7 @@ export function addCheckCommand(program: Command): void {
     const shown = verbose ? 'evidence' : all ? 'all' : 'found';
     const text = json ? resultsAsJson(results, facts) : describeResults(withAdvice(results, facts), terminal, shown);
     print(maskKeys(text));
-    return exitCodeOf(results.map(({ severity }) => severity));
+    return worstExitCode(results.map(({ severity }) => severity));
   });
 }
 
@@ -124,7 +124,7 @@ function summary(results: readonly Row[], terminal: Terminal): string {
 
 /** Formats the results as a JSON array, with the aliases last. The keys and their order must not change. */
 export function resultsAsJson(results: readonly CheckResult[], facts: CheckFacts): string {
-  const all: (Omit<CheckResult, 'title'> & { replacedBy?: readonly string[] })[] = [...results, ...checkAliases(facts)];
+  const all: (Omit<CheckResult, 'title'> & { replacedBy?: readonly string[] })[] = [...results, ...aliasResults(facts)];
   const keys = ['id', 'group', 'state', 'evidence', 'advice', 'replacedBy'];
   return `${JSON.stringify(withAdvice(all, facts), keys, 2)}\n`;
 }

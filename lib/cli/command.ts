@@ -1,5 +1,5 @@
 import { Command, Option } from 'commander';
-import { messageOf } from '../ocf/failure';
+import { errorText } from '../ocf/failure';
 import { type CommandName, type OptionRow, type Options, type OptionTexts, optionTable } from '../options';
 import { release } from '../release';
 import { checkOptionValues, moveSubcommandFirst } from './arguments';
@@ -98,7 +98,7 @@ export function addReadOnlyCommand(
         if (process.getuid?.() !== 0) throw new Error(`${name} ${needsRoot}`);
         process.exitCode = await work(flags);
       } catch (error) {
-        printToStderr(messageOf(error));
+        printToStderr(errorText(error));
         process.exitCode = exitNotChecked;
       }
     });

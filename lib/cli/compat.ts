@@ -7,7 +7,7 @@ const formerSteps: Record<string, readonly [replacedBy: StepId, title: string]> 
 };
 
 /** Returns the set-up's steps, each followed by the former steps that it replaces. Those are reported with a duration of 0. */
-export function withStepAliases(steps: readonly { readonly id: string }[]): object[] {
+export function stepsAndAliases(steps: readonly { readonly id: string }[]): object[] {
   return steps.flatMap((step) => [
     step,
     ...Object.entries(formerSteps)

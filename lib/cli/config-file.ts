@@ -2,7 +2,7 @@ import { type Stats, statSync } from 'node:fs';
 import type { Command, Option } from 'commander';
 import { findingText } from '../findings/finding';
 import { decodeText, hasInvalidBytes, readSmallFile, textLines } from '../host/files/text-file';
-import { messageOf } from '../ocf/failure';
+import { errorText } from '../ocf/failure';
 import { maskKeys } from '../ocf/secrets';
 import { Refusal } from '../runner/refusal';
 import { allOptions, isRepeatable } from './arguments';
@@ -56,7 +56,7 @@ export function addConfigFile(program: Command): (problem: string) => string {
       // The file describes a set-up, so the other subcommands are expected to use little of it.
       if (action === program || action.name() === 'generate') warnOfUnused(settings, action, program, file);
     } catch (error) {
-      const problems = error instanceof Refusal ? error.problems.map(findingText) : [messageOf(error)];
+      const problems = error instanceof Refusal ? error.problems.map(findingText) : [errorText(error)];
       const more = problems.length > shownProblems ? [`${file}: ${problems.length - shownProblems} more problems`] : [];
       const lines = [...problems.slice(0, shownProblems), ...more].map((line) => `${program.name()}: ${line}\n`);
       // Each command has its own exit code for wrong options.
@@ -176,7 +176,7 @@ function apply({ key, value, line }: ConfigEntry, command: Command, file: string
     command.setOptionValueWithSource(name, optionValue(option, value, earlier), 'config');
     return true;
   } catch (error) {
-    throw new Refusal([`${file} line ${line}: ${key} "${value}": ${messageOf(error)}`]);
+    throw new Refusal([`${file} line ${line}: ${key} "${value}": ${errorText(error)}`]);
   }
 }
 

@@ -3,7 +3,7 @@ import type { DrillPlan } from '../failover/drill/plan';
 import { findingText, type Message, toObservation } from '../findings/finding';
 import { remedyLines } from '../findings/render';
 import type { Options } from '../options';
-import { pathsDetachedBy } from './caller-directories';
+import { dirsAffectedByStop } from './caller-directories';
 import type { ChangeRunner } from './change-runner';
 import { ExitCode } from './command';
 import { jsonText } from './json';
@@ -18,7 +18,7 @@ export function performDrill(
     name: 'the drill',
     plan: describeDrillPlan(plan),
     warnings: plan.warnings,
-    switches: pathsDetachedBy('pacemaker'),
+    switches: dirsAffectedByStop('pacemaker'),
     opening: plan.readiness,
     async run(show, stop) {
       const report = await new Drill(plan, { show, stop }, waitForRequests).run();

@@ -1,4 +1,4 @@
-import { type Message, mergeFindings, messageFor, problem, toObservation, warning } from '../findings/finding';
+import { type Message, mergeFindings, problem, toMessage, toObservation, warning } from '../findings/finding';
 import { remedy, rollbackCmd } from '../findings/remedy';
 import { Interrupted, Refusal, SetupFailure } from '../runner/refusal';
 import { ExitCode } from './command';
@@ -11,7 +11,7 @@ export interface ErrorReport {
 
 export function describeError(error: unknown): ErrorReport {
   if (error instanceof Refusal) return { exitCode: ExitCode.refused, messages: error.problems.map(wrapped) };
-  return { exitCode: ExitCode.failed, messages: [messageFor(error), ...recoveryAdvice(error)] };
+  return { exitCode: ExitCode.failed, messages: [toMessage(error), ...recoveryAdvice(error)] };
 }
 
 /** An error in an option, on the command line or in the configuration file, stays one line. */

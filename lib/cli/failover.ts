@@ -2,16 +2,16 @@ import type { Command } from 'commander';
 import { buildStatusReport, statusFacts } from '../check/status/report';
 import { optionProblems } from '../cluster/configuration/resources';
 import { planDrill } from '../failover/drill/plan';
-import { conflictingOptions, noChangeFailureIds, planFailover, withFailoverLock } from '../failover/failover';
+import { conflictingOptions, lostRaceFailureIds, planFailover, withFailoverLock } from '../failover/failover';
 import type { FailoverPlan } from '../failover/plan';
-import { abortedRequestsWarning, killedProcessesWarning, waitForRequests } from '../failover/requests';
-import { type Message, messageFor } from '../findings/finding';
+import { abortedRequestsWarning, killedProcessesWarning, waitForRequests } from '../failover/running-requests';
+import { type Message, toMessage } from '../findings/finding';
 import { reasonsPage } from '../findings/remedy';
 import { Failure } from '../ocf/failure';
 import { type Options, type OptionTexts, optionTable } from '../options';
 import { pacemakerRuns } from '../pacemaker/installation';
 import { flagsOf, optionValues } from '../setup/read-options';
-import { pathsDetachedBy } from './caller-directories';
+import { dirsAffectedByStop } from './caller-directories';
 import { ChangeRunner } from './change-runner';
 import { addOptions, ExitCode, newProgram, runProgram } from './command';
 import { performDrill } from './drill';
@@ -72,8 +72,8 @@ async function failOver(driver: ChangeRunner, texts: OptionTexts): Promise<void>
 
 function describeFailure(error: unknown, hasBegun: boolean): ErrorReport {
   const id = error instanceof Failure ? error.id : '';
-  const exitCode = hasBegun && !noChangeFailureIds.includes(id) ? ExitCode.failed : ExitCode.refused;
-  const message = messageFor(error);
+  const exitCode = hasBegun && !lostRaceFailureIds.includes(id) ? ExitCode.failed : ExitCode.refused;
+  const message = toMessage(error);
   if (typeof message === 'string' || !id) return { exitCode, messages: [id ? `${message} [${id}]` : message] };
   return { exitCode, messages: [message, `${reasonsPage} explains [${id}]`] };
 }
@@ -122,7 +122,7 @@ function performMove(driver: ChangeRunner, move: FailoverPlan): Promise<void> {
     name: 'the move',
     plan: nothingToDo ?? `${plan.join('\n')}\n`,
     warnings,
-    switches: stops?.isHere ? pathsDetachedBy(pacemakerRuns() ? 'pacemaker' : 'command') : [],
+    switches: stops?.isHere ? dirsAffectedByStop(pacemakerRuns() ? 'pacemaker' : 'command') : [],
     nothingToDo,
     async run(show, stop) {
       if (nothingToDo) return;

@@ -2,14 +2,14 @@ import type { Command } from 'commander';
 import { buildModel } from '../cluster/configuration/model';
 import { type Format, render } from '../cluster/configuration/render';
 import { type GroupOptions, optionProblems } from '../cluster/configuration/resources';
-import { fileSystemOf, fileSystemProblems, readStorage, type Storage } from '../cluster/configuration/storage';
+import { fileSystemProblems, parseFileSystem, parseStorage, type Storage } from '../cluster/configuration/storage';
 import { plannedFencing } from '../cluster/fencing/plan';
 import { exposedSecretWarnings, fenceProblems, parseFenceArg, strippedValueWarnings } from '../cluster/fencing/request';
 import { inspectDevice } from '../cluster/fencing/traits';
 import { resolveStorage } from '../cluster/state/storage';
 import { features } from '../features/features';
 import { trimSlash } from '../host/files/paths';
-import { Failure, messageOf } from '../ocf/failure';
+import { errorText, Failure } from '../ocf/failure';
 import { printable } from '../ocf/parameters';
 import { ReturnCode } from '../ocf/return-codes';
 import { type OptionTexts, optionTable } from '../options';
@@ -33,7 +33,7 @@ export function addGenerateCommand(program: Command): void {
       try {
         print(await generate(texts));
       } catch (error) {
-        printToStderr(messageOf(error));
+        printToStderr(errorText(error));
         process.exitCode = error instanceof Failure ? error.code : 1;
       }
     });
@@ -73,7 +73,7 @@ export async function generate(texts: OptionTexts): Promise<string> {
     ...options,
     further: ofFeatures.flatMap((part) => part?.further ?? []),
     storage,
-    filesystem: ofFeatures.find((part) => part?.filesystem)?.filesystem ?? fileSystemOf(options),
+    filesystem: ofFeatures.find((part) => part?.filesystem)?.filesystem ?? parseFileSystem(options),
     noFencing: options.fencing === false,
     fences,
     existing,
@@ -83,7 +83,7 @@ export async function generate(texts: OptionTexts): Promise<string> {
 
 /** Resolves --after against the CIB. Without a cluster, the option's text must say what kind of resource it is. */
 async function storageOf(text: string): Promise<Storage> {
-  const said = readStorage(text);
+  const said = parseStorage(text);
   const cib = await queryCib().catch(() => undefined);
   return cib ? resolveStorage(text, cib) : said;
 }

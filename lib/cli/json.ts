@@ -1,12 +1,12 @@
 import { findingText, type Message } from '../findings/finding';
-import { messageOf } from '../ocf/failure';
+import { errorText } from '../ocf/failure';
 import { nodesNotSetUp, outdatedNodes } from '../runner/membership';
 import { SetupFailure } from '../runner/refusal';
 import type { Reporter, StepResult } from '../runner/reporter';
 import { hasWork } from '../runner/runner';
-import { detailOf, type SetupContext } from '../runner/step';
+import { type SetupContext, skipReason } from '../runner/step';
 import type { PreparedSetup } from '../setup/setup';
-import { withStepAliases } from './compat';
+import { stepsAndAliases } from './compat';
 import { type PlanLine, planLines } from './plan';
 
 /**
@@ -83,7 +83,7 @@ export function planAsJson({ context, checked, warnings, notes }: PreparedSetup)
     mode: context.mode,
     changes: hasWork(checked) || context.journal.unfinished,
     warnings: warnings.map(findingText),
-    steps: withStepAliases(planLines(checked, context).map(planLineAsJson)),
+    steps: stepsAndAliases(planLines(checked, context).map(planLineAsJson)),
     takes: context.inventory ?? null,
     notes: notes.map(findingText),
   });
@@ -112,11 +112,11 @@ export function outcomeAsJson(
     node: run.node,
     mode: run.mode,
     changed: reporter.changed,
-    error: error === undefined ? null : messageOf(error),
+    error: error === undefined ? null : errorText(error),
     notTakenBack: leftoversOf(error),
     waitingFor: run.waitingFor,
     warnings: run.warnings.map(findingText),
-    steps: withStepAliases(reporter.steps),
+    steps: stepsAndAliases(reporter.steps),
     remarks: reporter.remarks,
     takenBack: reporter.takenBack,
     takes: run.inventory ?? null,
@@ -143,7 +143,7 @@ export function removalAsJson(node: string | null, reporter: JsonReporter, error
   return jsonText({
     node,
     changed: reporter.changed || reporter.takenBack.length > 0,
-    error: error === undefined ? null : messageOf(error),
+    error: error === undefined ? null : errorText(error),
     takenBack: reporter.takenBack,
     notTakenBack: leftoversOf(error),
     steps: reporter.steps,
@@ -154,7 +154,7 @@ export function removalAsJson(node: string | null, reporter: JsonReporter, error
 
 function planLineAsJson({ id, title, finding }: PlanLine) {
   const plan = finding.state === 'todo' ? finding.plan : [];
-  return { id, title, state: finding.state, detail: detailOf(finding), plan };
+  return { id, title, state: finding.state, detail: skipReason(finding), plan };
 }
 
 function leftoversOf(error: unknown): readonly string[] {

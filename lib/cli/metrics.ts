@@ -102,7 +102,7 @@ function sampleLine(name: string, [value, labels = {}]: Sample): string[] {
  * Replaces a file atomically, and makes it world-readable. Follows no symbolic link, because the textfile collector's directory may belong
  * to another user. The collector ignores the temporary file, whose name does not end in .prom. Throws system errors.
  */
-export function publishFile(path: string, text: string): void {
+export function writeMetricsFile(path: string, text: string): void {
   if (lstatSync(path, { throwIfNoEntry: false })?.isFile() === false) throw new Error(`${path} is not a regular file`);
   const temporary = `${path}.${process.pid}`;
   try {

@@ -1,5 +1,5 @@
 import type { CheckedStep } from '../runner/runner';
-import { detailOf, type StepPlan } from '../runner/step';
+import { type StepPlan, skipReason } from '../runner/step';
 
 /** The question that confirms a plan. */
 export const confirmationPrompt = 'Run the steps marked [to do]?';
@@ -24,7 +24,7 @@ export function describePlan(plan: readonly PlanLine[]): string {
   const needed = plan.filter(({ finding }) => finding.state !== 'unneeded');
   const lines = needed.flatMap(({ title, finding }, index) => {
     const heading = `${String(index + 1).padStart(2)}/${needed.length} ${title}`;
-    if (finding.state !== 'todo') return `${heading} [done] ${detailOf(finding)}`;
+    if (finding.state !== 'todo') return `${heading} [done] ${skipReason(finding)}`;
     return [`${heading} [to do]`, ...finding.plan.map((line) => `        ${line}`)];
   });
   return `${lines.join('\n')}\n`;

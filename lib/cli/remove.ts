@@ -15,7 +15,7 @@ import { dataLossLines, prepareRemoval } from '../setup/removal';
 import { performRetirement, prepareRetirement } from '../setup/retire/plan';
 import { closeFinishedRun, requireUndoable, rollBack, unfinishedSteps } from '../setup/setup';
 import { dataSetInUse } from '../xcat/attached-data';
-import { type AffectedDir, affectedDirs, pathsDetachedBy } from './caller-directories';
+import { type AffectedDir, affectedDirs, dirsAffectedByStop } from './caller-directories';
 import { ChangeRunner, type PlannedChange } from './change-runner';
 import { addSubcommand } from './command';
 import { configuredValues } from './config-file';
@@ -83,8 +83,8 @@ function rollback(steps: readonly string[]): PlannedChange {
 }
 
 function switchedByRollback(journal: Journal | undefined): AffectedDir[] {
-  if (journal?.entry('main-address')) return pathsDetachedBy('pacemaker');
-  return journal?.entry('links') ? pathsDetachedBy('command') : [];
+  if (journal?.entry('main-address')) return dirsAffectedByStop('pacemaker');
+  return journal?.entry('links') ? dirsAffectedByStop('command') : [];
 }
 
 async function removal(context: RemovalContext): Promise<PlannedChange> {
@@ -100,7 +100,7 @@ async function removal(context: RemovalContext): Promise<PlannedChange> {
     plan: describePlan(lines),
     warnings: [...(withoutStorage ? dataLossLines(context) : []), ...plannedWarnings(checked), ...left],
     afterwards: left,
-    switches: dataSetInUse() ? pathsDetachedBy('pacemaker') : affectedDirs('left-behind', replaced),
+    switches: dataSetInUse() ? dirsAffectedByStop('pacemaker') : affectedDirs('left-behind', replaced),
     question: confirmationPrompt,
     opening: `removing the set-up from ${node}`,
     run: (reporter, stop) => performRemoval(checked, context, reporter, stop),

@@ -3,7 +3,7 @@ import type { Command } from 'commander';
 import { restoreOptions } from '../backup/restore/request';
 import { openSource } from '../backup/restore/source';
 import { awaitJoin } from '../cluster/state/joining';
-import { waitingFor } from '../host/waiting';
+import { trackWait } from '../host/waiting';
 import type { OptionTexts } from '../options';
 import { ChangeRunner } from './change-runner';
 import { addOptions, addSubcommand, explicitOptions } from './command';
@@ -39,7 +39,7 @@ export function addRestoreCommand(program: Command): void {
 
 async function restore(driver: ChangeRunner, directory: string, given: OptionTexts, stop: AbortSignal): Promise<void> {
   const { say } = driver.session;
-  const source = await waitingFor(`the verification of ${directory}`, () => openSource(directory, stop));
+  const source = await trackWait(`the verification of ${directory}`, () => openSource(directory, stop));
   const { path, backup } = source;
   if (backup) say(`the backup ${path} is intact; it was made on ${backup.node} at ${backup.created}`);
   await awaitJoin(say);

@@ -5,7 +5,7 @@ import { promisify } from 'node:util';
 import type { Message } from '../findings/finding';
 import { useSeparateProcessGroups } from '../host/programs/run';
 import { openSyslog } from '../host/syslog';
-import { errnoOf } from '../ocf/failure';
+import { errnoName } from '../ocf/failure';
 import { type Log, noLog } from '../ocf/log';
 import { maskKeys } from '../ocf/secrets';
 import { formatMessage, standardTerminal, type Terminal, waitingLine } from './terminal';
@@ -111,7 +111,7 @@ async function writeOrDrop(descriptor: number, text: string): Promise<void> {
     try {
       rest = rest.subarray((await promisify(write)(descriptor, rest)).bytesWritten);
     } catch (error) {
-      if (errnoOf(error) !== 'EAGAIN') return;
+      if (errnoName(error) !== 'EAGAIN') return;
       await sleep(pauseMs);
     }
   }

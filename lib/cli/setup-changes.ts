@@ -5,14 +5,14 @@ import { type Remedy, remedy } from '../findings/remedy';
 import { remedyLines } from '../findings/render';
 import { remountAdvice } from '../inspection/rules/mounts';
 import type { SetupOptions } from '../options';
-import { nodesNotSetUp, outdatedNodesText, waitsForOtherNodes } from '../runner/membership';
+import { isAwaitingNodes, nodesNotSetUp, outdatedNodesText } from '../runner/membership';
 import { Refusal, XcatMissing } from '../runner/refusal';
 import { hasWork, performPlan } from '../runner/runner';
 import { type PreparationStep, StepPlan } from '../runner/step';
 import { hasNoComputeNodes, installMissingXcat, installTitle, type PreparedSetup, prepareSetup } from '../setup/setup';
 import { dataSetInUse } from '../xcat/attached-data';
 import { installCommand } from '../xcat/installation';
-import { type AffectedDir, affectedDirs, pathsDetachedBy } from './caller-directories';
+import { type AffectedDir, affectedDirs, dirsAffectedByStop } from './caller-directories';
 import type { ChangeRunner, PlannedChange } from './change-runner';
 import { firstStepAsJson, outcomeAsJson, planAsJson, runAsJson } from './json';
 import { confirmationPrompt, describePlan, planLines } from './plan';
@@ -100,10 +100,10 @@ async function runSteps(driver: ChangeRunner, prepared: PreparedSetup): Promise<
 }
 
 function switchedPaths({ context: { options, mode, attachments, newShares } }: PreparedSetup): AffectedDir[] {
-  if (options.former) return pathsDetachedBy('pacemaker');
+  if (options.former) return dirsAffectedByStop('pacemaker');
   if (mode !== 'create') return affectedDirs('left-behind', newShares);
   // An interrupted run may have left the data attached.
-  if (dataSetInUse()) return pathsDetachedBy('command');
+  if (dataSetInUse()) return dirsAffectedByStop('command');
   return affectedDirs(
     'left-behind',
     attachments.map(({ path }) => path),
@@ -129,7 +129,7 @@ function nextSteps({ context }: PreparedSetup): Remedy {
     const watch = remedy`the cluster starts the management node; watch it with ${{ command: 'xcatha-setup status' }}`;
     return [watch, names && `then run xcatha-setup on ${names}`];
   }
-  if (waitsForOtherNodes(context)) {
+  if (isAwaitingNodes(context)) {
     return [
       `xCAT, DNS and DHCP are off until ${names} has been set up too: run xcatha-setup there`,
       context.filesystem ? remountAdvice(context.filesystem, context.directory) : [],

@@ -3,9 +3,9 @@ import { awaitJoin } from '../cluster/state/joining';
 import { reworded, toObservation } from '../findings/finding';
 import type { OptionTexts } from '../options';
 import { Refusal } from '../runner/refusal';
-import { completeOptions, inheritedOptionsText } from '../setup/known-options';
+import { completeOptions, inheritedOptionsText } from '../setup/inherited-options';
 import { lacksRequiredOption, readOptions } from '../setup/read-options';
-import { withFormerAddress } from '../setup/resolve-options';
+import { addFormerAddress } from '../setup/resolve-options';
 import { addBackupCommand } from './backup';
 import { ChangeRunner } from './change-runner';
 import { addCheckCommand } from './check';
@@ -98,5 +98,5 @@ async function setUp(driver: ChangeRunner, given: OptionTexts): Promise<void> {
   if (lacksRequiredOption(texts))
     say('found no earlier set-up; to take its options, run this as root on a node that has joined the cluster');
   const options = readOptions(texts);
-  await driver.exclusively(async () => performSetup(driver, await withFormerAddress(options)));
+  await driver.exclusively(async () => performSetup(driver, await addFormerAddress(options)));
 }

@@ -6,15 +6,15 @@ import { adviceText, ageText, type Finding, findingText, listText, partsOf, seve
 import { render } from '../findings/render';
 import { exitReasonFinding } from '../inspection/rules/group-state';
 import { replicationText } from '../inspection/rules/replication';
-import { shortened } from '../ocf/failure';
+import { truncateText } from '../ocf/failure';
 import { maskKeys } from '../ocf/secrets';
 import { eventTimeText, isManualFence } from '../pacemaker/fencing/history';
-import { localTime } from '../pacemaker/time';
+import { localTimeText } from '../pacemaker/time';
 import { type Readiness, readinessText, stateTexts } from '../readiness/verdict';
-import { groupedBy } from '../xcat/references/change';
+import { groupBy } from '../xcat/references/change';
 import { colours, reasonDeduplicator } from './check';
 import { addReadOnlyCommand } from './command';
-import { publishFile, statusAsMetrics } from './metrics';
+import { statusAsMetrics, writeMetricsFile } from './metrics';
 import { coloured, print, proseWidth, standardTerminal, type Terminal } from './terminal';
 
 const exitCodes = `
@@ -33,7 +33,7 @@ export function addStatusCommand(program: Command): void {
     const terminal = { ...standardTerminal(process.stdout), ...(output && { colour: false, interactive: false }) };
     const text = maskKeys(statusAs(format, report, terminal));
     if (output === undefined) print(text);
-    else publishFile(output, text);
+    else writeMetricsFile(output, text);
     return statusCode(report);
   });
 }
@@ -105,7 +105,7 @@ function headline(report: StatusReport, now: Date): Finding {
   }
   const changing = report.members.find(isInTransition);
   const texts: Readonly<Record<GroupState, string>> = {
-    running: `runs on ${activeNode}${since === undefined ? '' : ` since ${localTime(since)} (${ageText(Math.max(0, now.getTime() / 1000 - since))})`}`,
+    running: `runs on ${activeNode}${since === undefined ? '' : ` since ${localTimeText(since)} (${ageText(Math.max(0, now.getTime() / 1000 - since))})`}`,
     partly: changing ? `is ${placeText(changing)}` : 'is incomplete: some resources of the group are not started',
     stopped: 'does not run',
     unregistered: `${name ? 'is not managed' : 'none'}: the cluster has no group g-xcat (${absenceText(report)})`,
@@ -125,7 +125,7 @@ function absenceText({ notes, directory }: StatusReport): string {
 /** Formats a move: its source, target and cause, then its timeline. */
 export function moveLines({ at, from, to, why, course }: LastMove): string[] {
   const moments = course.map(({ event }, index) => `${event} ${elapsedSeconds(course)[index] ?? '?'}`);
-  return [`${localTime(at)} ${from ? `from ${from} ` : ''}to ${to}: ${why}`, `in seconds: ${moments.join(' → ')}`];
+  return [`${localTimeText(at)} ${from ? `from ${from} ` : ''}to ${to}: ${why}`, `in seconds: ${moments.join(' → ')}`];
 }
 
 /** A passive node's verdict in a line. `check` shows each of its reasons on every node, with the remedy. */
@@ -153,8 +153,8 @@ function reasonsText(reasons: readonly Finding[]): string {
     (one.severity === 'warning' && warningsIn(one).every(({ count }) => count) && differing[one.id ?? '']) || '';
   const first = reasons.find((one) => !kindOf(one));
   if (first)
-    return `${shortened(first.summary ?? first.evidence, 150)}${reasons.length > 1 ? `, and ${reasons.length - 1} more` : ''}`;
-  const counts = [...groupedBy(reasons, kindOf)].map(([kind, alike]) => {
+    return `${truncateText(first.summary ?? first.evidence, 150)}${reasons.length > 1 ? `, and ${reasons.length - 1} more` : ''}`;
+  const counts = [...groupBy(reasons, kindOf)].map(([kind, alike]) => {
     const count = alike.flatMap(warningsIn).reduce((sum, part) => sum + (part.count ?? 0), 0);
     return `${count} ${kind}${count === 1 ? '' : 's'}`;
   });
@@ -169,7 +169,7 @@ function resourcesLine({ members }: StatusReport): string {
 
 /** Lists names after their state, as in "started on mn1: a, b; stopped: c". */
 function byState(items: readonly (readonly [state: string, name: string])[]): string {
-  const groups = [...groupedBy(items, ([state]) => state)];
+  const groups = [...groupBy(items, ([state]) => state)];
   return groups.map(([state, alike]) => `${state}: ${alike.map(([, name]) => name).join(', ')}`).join('; ');
 }
 

@@ -1,8 +1,8 @@
 import type { Message } from '../findings/finding';
 import { nonTerminalWidth, render } from '../findings/render';
 import { writeFully } from '../host/files/output';
-import { waitingText } from '../host/waiting';
-import { errnoOf, messageOf } from '../ocf/failure';
+import { currentWaitsText } from '../host/waiting';
+import { errnoName, errorText } from '../ocf/failure';
 import { maskKeys, redact } from '../ocf/secrets';
 
 /** An output stream and its capabilities. */
@@ -61,8 +61,8 @@ export function print(text: string): void {
   try {
     writeFully(1, text);
   } catch (error) {
-    const hasHungUp = errnoOf(error) === 'EIO' && process.stdout.isTTY;
-    if (errnoOf(error) !== 'EPIPE' && !hasHungUp) throw new Error(`cannot write the result: ${messageOf(error)}`);
+    const hasHungUp = errnoName(error) === 'EIO' && process.stdout.isTTY;
+    if (errnoName(error) !== 'EPIPE' && !hasHungUp) throw new Error(`cannot write the result: ${errorText(error)}`);
   }
 }
 
@@ -103,7 +103,7 @@ class WaitingLine {
     const { title = '', text = '', at = 0, since = 0 } = this.step ?? {};
     // A line that wraps could not be erased. The title is cut first, but keeps its beginning.
     const width = this.terminal.columns - 1;
-    const detail = `${maskKeys((performance.now() - at < freshMs && text) || redact(waitingText()) || text || 'working')} ...`;
+    const detail = `${maskKeys((performance.now() - at < freshMs && text) || redact(currentWaitsText()) || text || 'working')} ...`;
     const head = `${elapsedText(since)} ${title}`.slice(0, Math.max(30, width - detail.length - 2));
     this.terminal.write(erase + `${head}${title && ': '}${detail}`.replace(/[^ -~]/g, ' ').slice(0, width));
     this.isShown = true;

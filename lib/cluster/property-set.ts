@@ -1,4 +1,4 @@
-import { xmlAttribute } from '../ocf/xml';
+import { escapeXmlAttr } from '../ocf/xml';
 import { type ClusterAccess, queryCib, runToolOk } from '../pacemaker/access';
 import { type Cib, childrenOf, elementById } from '../pacemaker/cib';
 
@@ -18,7 +18,7 @@ export function readPropertySet(cib: Cib, id: string): Record<string, string> | 
 /** Returns the XML of a property set, in the form that readPropertySet reads. */
 export function propertySetXml(id: string, values: Readonly<Record<string, string>>): string {
   const pairs = Object.entries(values).map(
-    ([name, value]) => `<nvpair id="${id}-${name}" name="${id}-${name}" value="${xmlAttribute(value)}"/>`,
+    ([name, value]) => `<nvpair id="${id}-${name}" name="${id}-${name}" value="${escapeXmlAttr(value)}"/>`,
   );
   return `<cluster_property_set id="${id}">${pairs.join('')}</cluster_property_set>`;
 }
@@ -45,6 +45,6 @@ export async function deletePropertySet(id: string, access: ClusterAccess = {}):
 }
 
 /** Deletes a set whose value `set` names this data set. @throws Failure `cluster-down`, `cluster-refused`. */
-export async function deleteSetOfDataSet(id: string, dataSet: string): Promise<void> {
+export async function deleteDataSetProperties(id: string, dataSet: string): Promise<void> {
   if (readPropertySet(await queryCib(), id)?.set === dataSet) await deletePropertySet(id);
 }

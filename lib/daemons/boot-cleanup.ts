@@ -1,19 +1,19 @@
 import { undoNameEdits } from '../host/names/name-service';
 import { takeOverUnits } from '../host/programs/owned-units';
-import { disableAtBoot, stopUnit } from '../host/programs/units';
+import { disableIfEnabled, stopUnit } from '../host/programs/units';
 import { hasStateWithPrefix } from '../host/run-state';
 import { detachPath } from '../host/storage/attach-detach';
 import type { SharedPath } from '../host/storage/shared-path';
 import { configuredSettings } from '../inspection/facts/settings';
 import { Journal } from '../journal/journal';
 import { Deadline } from '../ocf/deadline';
-import { messageOf } from '../ocf/failure';
+import { errorText } from '../ocf/failure';
 import { type Log, noLog } from '../ocf/log';
-import { savedCib } from '../pacemaker/access';
+import { readOnDiskCib } from '../pacemaker/access';
 import { unitsOf } from '../services/catalogue';
 import { savedFiles } from '../services/data/saved-files';
 import { cleanUpNfsAtBoot } from '../services/nfs/stop';
-import { ownedUnitNames } from '../services/selection';
+import { unitsToDisable } from '../services/selection';
 import { unitsToManage } from '../services/unit-settings';
 import { activeOnlyServices } from './passive-node';
 
@@ -22,7 +22,7 @@ export async function runBootCleanup(say: (line: string) => void): Promise<numbe
   // Leave an interrupted set-up for it to resume or roll back.
   const journal = Journal.read();
   if (journal?.unfinished && !journal.options.retire) return 0;
-  const settings = configuredSettings(await savedCib());
+  const settings = configuredSettings(await readOnDiskCib());
   if (!settings) return 0;
   const attachments = settings.attachments.map((attachment) => ({ ...attachment, by: settings.attach }));
   const problems = await cleanUpAfterCrash(attachments, { ...noLog, warning: say });
@@ -52,14 +52,14 @@ export async function cleanUpAfterCrash(attachments: readonly SharedPath[], log:
     () => cancelStarts(deadline, log),
   ];
   const problems: string[] = [];
-  for (const work of works) await work().catch((error: unknown) => problems.push(messageOf(error)));
+  for (const work of works) await work().catch((error: unknown) => problems.push(errorText(error)));
   return problems;
 }
 
 /** Disables the units that an xCAT command enabled just before a crash, or an upgrade at any time. */
 async function cancelStarts(deadline: Deadline, log: Log): Promise<void> {
   const services = (await activeOnlyServices()).map((name) => ({ name, units: unitsOf(name) }));
-  for (const unit of await disableAtBoot(ownedUnitNames(services), deadline)) {
+  for (const unit of await disableIfEnabled(unitsToDisable(services), deadline)) {
     // systemd has already queued its start.
     await stopUnit(unit, deadline, 5000);
     log.warning(`${unit}: not started, and disabled at boot; the cluster manages it`);

@@ -2,7 +2,7 @@ import { mkdirSync } from 'node:fs';
 import { uptimeSeconds } from '../host/clock';
 import { bootId } from '../host/run-state';
 import { Deadline, waitUntil } from '../ocf/deadline';
-import { attempt, messageOf, succeeds } from '../ocf/failure';
+import { errorText, succeeds, tryCall } from '../ocf/failure';
 import type { AnsweredRequests } from '../readiness/answer';
 import { loadCached, stateDirectory } from '../readiness/cache';
 import { refreshReport } from '../readiness/comparison/refresh';
@@ -29,7 +29,7 @@ const firstRequestSeconds = 30;
 
 /** One run of xcatha-compare.timer. Usually nothing is due, and the test's code is not loaded. `say` logs a line. */
 export async function runCompareTimer(say: (line: string) => void): Promise<void> {
-  const duty = doDutyOfRole(say).catch((error: unknown) => say(messageOf(error)));
+  const duty = doDutyOfRole(say).catch((error: unknown) => say(errorText(error)));
   await compareAndTest(say).finally(() => duty);
   if (pathsWithListing().some((side) => unmergedFilesText(side) === undefined))
     await (await import('./unmerged-files.js')).reportUnmergedFiles(say);
@@ -44,7 +44,7 @@ async function doDutyOfRole(say: (line: string) => void): Promise<void> {
 
 async function compareAndTest(say: (line: string) => void): Promise<void> {
   if (!isSetUp()) return;
-  attempt(() => mkdirSync(stateDirectory, { recursive: true, mode: 0o700 }));
+  tryCall(() => mkdirSync(stateDirectory, { recursive: true, mode: 0o700 }));
   const deadline = Deadline.in(limitMs);
   const forTest = deadline.reserving(comparisonMs);
   const attached = dataSetInUse();

@@ -1,6 +1,6 @@
-import { messageOf } from '../ocf/failure';
+import { errorText } from '../ocf/failure';
 import { correctDhcpConfiguration } from '../services/dhcp/configuration';
-import { requestedByParameters } from '../services/required/managed-services';
+import { servicesInParameters } from '../services/required/managed-services';
 import { activeOnlyServices } from './passive-node';
 
 /**
@@ -8,9 +8,9 @@ import { activeOnlyServices } from './passive-node';
  * xcatd. On a passive node it would answer compute nodes from stale local data. If the check fails, the start is allowed.
  * An allowed start also gets the configuration of `backend` corrected. The units of earlier releases pass none, and run the role `dhcp`.
  */
-export async function dhcpConditionCode(say: (line: string) => void, backend?: string): Promise<0 | 1> {
+export async function runDhcpCondition(say: (line: string) => void, backend?: string): Promise<0 | 1> {
   // A mistyped parameter must not let a second server answer.
-  const elsewhere = await activeOnlyServices(requestedByParameters).catch(() => undefined);
+  const elsewhere = await activeOnlyServices(servicesInParameters).catch(() => undefined);
   if (elsewhere?.includes('dhcpd')) {
     say('xcatha: not started, because this node is passive and the cluster runs DHCP on the active node');
     return 1;
@@ -18,7 +18,7 @@ export async function dhcpConditionCode(say: (line: string) => void, backend?: s
   try {
     if (backend !== undefined) for (const line of await correctDhcpConfiguration(backend)) say(line);
   } catch (error) {
-    say(`xcatha: the configuration was not corrected: ${messageOf(error)}`);
+    say(`xcatha: the configuration was not corrected: ${errorText(error)}`);
   }
   return 0;
 }

@@ -57,7 +57,7 @@ const roles: Readonly<Record<string, Role>> = {
   /** With `--once COMMAND`, an xCAT command saves its result before it returns. */
   async flush({ args, say }) {
     if (args[0] === '--once') return (await import('../services/data/save-state.js')).flushAfterCommand(say, args[1]);
-    await (await import('../shared-data/flush.js')).keepFlushing(say);
+    await (await import('../shared-data/flush.js')).runFlushLoop(say);
     return 0;
   },
   async retry({ say }) {
@@ -76,7 +76,7 @@ const roles: Readonly<Record<string, Role>> = {
     for (const line of await correctDhcpConfiguration(args[0])) say(line);
   },
   async 'dhcp-condition'({ args, say }) {
-    return (await import('./dhcp-condition.js')).dhcpConditionCode(say, args[0]);
+    return (await import('./dhcp-condition.js')).runDhcpCondition(say, args[0]);
   },
   async dns({ say }) {
     for (const line of await (await import('../services/dns/addresses.js')).correctRunningDns()) say(line);

@@ -1,10 +1,10 @@
 import { configuredExports, currentExports, type NfsExport } from '../host/exports';
 import { isBelow } from '../host/files/paths';
-import { disableAtBoot, isEnabledAtBoot } from '../host/programs/units';
+import { disableIfEnabled, isEnabledAtBoot } from '../host/programs/units';
 import { configuredSettings } from '../inspection/facts/settings';
 import { Journal } from '../journal/journal';
 import { Deadline } from '../ocf/deadline';
-import { savedCib } from '../pacemaker/access';
+import { readOnDiskCib } from '../pacemaker/access';
 import { clusterProperty, isTrue } from '../pacemaker/cib';
 import { enabledExports, withdrawExports } from '../services/nfs/exports';
 import { withNfsSaveLock } from '../services/nfs/saved-clients';
@@ -38,7 +38,7 @@ export async function withdrawStaleExports(say: (line: string) => void): Promise
     if (currentExports().some(isStale)) await reexport(deadline);
     if (!(await isEnabledInVain()) || dataSetInUse()) return;
     await stopServer(units, deadline);
-    await disableAtBoot(units, deadline);
+    await disableIfEnabled(units, deadline);
     say(`${server}: stopped, and disabled at boot; the cluster manages it`);
   });
 }
@@ -46,7 +46,7 @@ export async function withdrawStaleExports(say: (line: string) => void): Promise
 /** The paths that only another node may export. None while the site, or an interrupted set-up, is in charge of this node. */
 async function placesOfActiveNode(): Promise<string[]> {
   if (Journal.read()?.unfinished || !(await activeOnlyServices()).includes('nfs')) return [];
-  const cib = await savedCib();
+  const cib = await readOnDiskCib();
   if (!cib || isTrue(clusterProperty(cib, 'maintenance-mode'))) return [];
   return configuredSettings(cib)?.attachments.flatMap(({ path, source }) => [path, source]) ?? [];
 }

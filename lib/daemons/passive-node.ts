@@ -5,7 +5,7 @@ import { sharedPathState } from '../host/storage/shared-path';
 import { configuredSettings } from '../inspection/facts/settings';
 import { lockFile } from '../journal/journal';
 import { Deadline } from '../ocf/deadline';
-import { savedCib } from '../pacemaker/access';
+import { readOnDiskCib } from '../pacemaker/access';
 import { pacemakerRuns } from '../pacemaker/installation';
 import type { ServiceName } from '../services/catalogue';
 import { serviceResources, surelyRequested } from '../services/required/managed-services';
@@ -18,7 +18,7 @@ export async function activeOnlyServices(select = surelyRequested): Promise<Serv
   // A rollback or removal restarts the node's own services.
   if (lockHolder(lockFile) !== undefined) return [];
   if (!pacemakerRuns() && !(await isEnabledAtBoot('pacemaker', Deadline.in(10_000)))) return [];
-  const cib = await savedCib();
+  const cib = await readOnDiskCib();
   // Check the mounts and links too, because the agents' run state is in another directory if Pacemaker sets HA_RSCTMP.
   if (configuredSettings(cib)?.attachments.some((one) => sharedPathState(one) === 'attached')) return [];
   const parameters = (cib && registeredParameters(cib)) ?? {};

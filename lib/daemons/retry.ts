@@ -1,12 +1,12 @@
 import { network, shareddata } from '../cluster/configuration/resources';
-import { retriedResources } from '../cluster/state/group';
+import { retryableIds } from '../cluster/state/group';
 import { ifValid } from '../host/files/json';
 import { loadState, storeState } from '../host/run-state';
 import { exitReasons, idOfReason } from '../ocf/exit-reasons';
 import { ReturnCode } from '../ocf/return-codes';
 import { queryCib, runToolOk, thisNode, waitForIdleCluster } from '../pacemaker/access';
 import { type ClusterState, clusterState, type ResourceStatus } from '../pacemaker/crm-mon';
-import { epochSecondsOf } from '../pacemaker/time';
+import { parseCrmTime } from '../pacemaker/time';
 
 // The one job of xcatha-retry.timer. A failed start bans a resource from its node until failure-timeout, which must be longer than any
 // operation. So a switch that restarts for a few minutes would leave the management node down for an hour (test/cluster/comeback.test.ts).
@@ -18,7 +18,7 @@ const longestPause = 600;
 const incidentSeconds = 900;
 
 /** The retries of this incident, and the time of the last one in seconds since 1970. */
-export interface Retries {
+export interface RetryHistory {
   readonly count: number;
   readonly at: number;
 }
@@ -38,11 +38,11 @@ export async function retryFailedResources(log: (line: string) => void): Promise
   const state = await clusterState(['--inactive', '--exclude=operations']).catch(() => undefined);
   if (!state || state.failCounts.length === 0) return;
   const [cib, node, now] = [await queryCib(), await thisNode(), Date.now() / 1000];
-  const earlier = ifValid<Retries>(loadState('retry'), { count: 'number', at: 'number' });
-  const { bans, count } = dueRetry(state, retriedResources(cib), node, now, earlier);
+  const earlier = ifValid<RetryHistory>(loadState('retry'), { count: 'number', at: 'number' });
+  const { bans, count } = dueRetry(state, retryableIds(cib), node, now, earlier);
   // A cluster that is not idle may still start the resource elsewhere.
   if (bans.length === 0 || !(await waitForIdleCluster(1000))) return;
-  storeState('retry', { count, at: now } satisfies Retries);
+  storeState('retry', { count, at: now } satisfies RetryHistory);
   for (const ban of bans) {
     const reason = ban.exitReason || 'no exit reason on record';
     log(`clearing the fail count of ${ban.resource} on ${ban.node}; the failure may be transient: ${reason}`);
@@ -61,7 +61,7 @@ export function dueRetry(
   ids: readonly string[],
   node: string,
   now: number,
-  earlier?: Retries,
+  earlier?: RetryHistory,
 ): { readonly bans: readonly FailCountBan[]; readonly count: number } {
   const nothing = { bans: [], count: 0 };
   const resources = ids.flatMap((id) => state.resources.find((resource) => resource.id === id) ?? []);
@@ -90,13 +90,13 @@ function bansOf({ failCounts, failures, nodes }: ClusterState, ids: readonly str
   const available = nodes.filter((one) => one.online && !one.standby && !one.maintenance && !one.unclean);
   const newestFirst = failures
     .filter(({ code }) => code !== ReturnCode.degraded)
-    .toSorted((one, other) => epochSecondsOf(other.at) - epochSecondsOf(one.at));
+    .toSorted((one, other) => parseCrmTime(other.at) - parseCrmTime(one.at));
   return failCounts
     .filter(({ count, migrationThreshold }) => migrationThreshold > 0 && count >= migrationThreshold)
     .filter(({ resource, node }) => ids.includes(resource) && available.some(({ name }) => name === node))
     .map(({ resource, node, lastFailure }) => {
       const failure = newestFirst.find((one) => one.resource === resource && one.node === node);
-      return { resource, node, exitReason: failure?.reason ?? '', at: epochSecondsOf(lastFailure) || 0 };
+      return { resource, node, exitReason: failure?.reason ?? '', at: parseCrmTime(lastFailure) || 0 };
     });
 }
 

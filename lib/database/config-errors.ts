@@ -2,7 +2,7 @@ import { isBelow } from '../host/files/paths';
 import { errorLine } from '../host/programs/error-line';
 import { sharedStorage } from '../host/storage/storage';
 import type { Deadline } from '../ocf/deadline';
-import { type ServerEngine, serverPathsOf, sharedConfigurationOf } from '../xcat/database-servers';
+import { dbConfigDirectories, dbServerPaths, type ServerEngine } from '../xcat/database-servers';
 
 // Recognises a mistake in a server's shared configuration, from what the server's own programs say about it.
 
@@ -32,14 +32,14 @@ export async function sharedConfigError(
   said: string,
   deadline: Deadline,
 ): Promise<string | undefined> {
-  const { shared } = serverPathsOf(engine);
+  const { shared } = dbServerPaths(engine);
   const found = complaints[engine].map((complaint) => complaint.exec(said)?.groups).find(Boolean);
   if (!found || dependsOnHost.test(said)) return undefined;
   const { what = '', word = '', file, line } = found;
   // An included file of this host's own.
   const paths = [file ?? [], what.match(/(?<=file "|directory ")\/[^"]+/g) ?? []].flat();
   if (!paths.every((path) => isBelow(path, shared))) return undefined;
-  const files = file ? [file] : sharedConfigurationOf(engine);
+  const files = file ? [file] : dbConfigDirectories(engine);
   const place = line ? `${file}:${line}` : ((await lastLineWith(word, files, deadline)) ?? file);
   return place && `${place}: ${errorLine(what)}`;
 }

@@ -1,17 +1,17 @@
 import { localAccounts } from '../host/accounts';
-import { familyOf, sameIp } from '../host/network/ip-address';
-import { ownAddresses } from '../host/network/own-addresses';
+import { ipFamily, sameIp } from '../host/network/ip-address';
+import { localIps } from '../host/network/local-ips';
 import { listeningPorts } from '../host/network/ports';
 import { errorLine } from '../host/programs/error-line';
 import { releaseUnits, takeOverUnits } from '../host/programs/owned-units';
 import { commandLine, isSuspended, killProcess, processesWithCwdIn } from '../host/programs/processes';
 import { unitProcesses } from '../host/programs/unit-processes';
-import { disableAtBoot, killUnit, startUnit, stopUnit } from '../host/programs/units';
+import { disableIfEnabled, killUnit, startUnit, stopUnit } from '../host/programs/units';
 import { PerResourceState } from '../host/run-state';
-import { clearStall, hasStalled, measuredLoad, recordStall, stallTimeoutMs } from '../host/stall';
+import { clearStall, hasStalled, hostLoadText, recordStall, stallTimeoutMs } from '../host/stall';
 import { sharedStorage } from '../host/storage/storage';
 import { type Deadline, waitUntil } from '../ocf/deadline';
-import { attempt, Failure, messageOf, type Problem } from '../ocf/failure';
+import { errorText, Failure, type Problem, tryCall } from '../ocf/failure';
 import {
   attachedPathsAndSources,
   isStorageResponsive,
@@ -20,7 +20,7 @@ import {
   startedBeforeAttach,
 } from '../xcat/attached-data';
 import { type DatabaseConnection, parseConnection, readCfgloc } from '../xcat/cfgloc';
-import { serverPathsOf } from '../xcat/database-servers';
+import { dbServerPaths } from '../xcat/database-servers';
 import { isSetUp } from '../xcat/records/local-data-set';
 import type { Database, DatabaseContext } from './database';
 import { diagnoseDatabase, isDiagnosisPending } from './diagnosis';
@@ -86,7 +86,7 @@ async function start(kind: ServerKind, action: DatabaseContext): Promise<void> {
     await waitForTables(connection, await tryStart(context), context);
   }
   // pgsqlsetup enables the server at boot.
-  if (!context.keepsBoot) await disableAtBoot(kind.bootUnits(server.unit), deadline);
+  if (!context.keepsBoot) await disableIfEnabled(kind.bootUnits(server.unit), deadline);
 }
 
 /**
@@ -99,7 +99,7 @@ async function chownData({ kind, server, deadline, log }: ServerContext): Promis
   const { engine, account } = kind;
   const { data } = server;
   const { users, groups } = localAccounts();
-  const { shared } = serverPathsOf(engine);
+  const { shared } = dbServerPaths(engine);
   const top = shared.find((path) => data.startsWith(`${path}/`)) ?? data;
   // The trailing slash makes a symbolic link resolve to its target.
   const trees = [...shared.filter((path) => path !== top), top].map((path) => `${path}/`);
@@ -125,7 +125,7 @@ async function chownData({ kind, server, deadline, log }: ServerContext): Promis
 /** A failed start may only be slow: recovering a long log can exceed the timeout of some units' start commands. */
 async function tryStart({ server: { unit }, deadline, log }: ServerContext): Promise<StartAttempt> {
   const began = Date.now();
-  const error = await startUnit(unit, deadline).then(() => undefined, messageOf);
+  const error = await startUnit(unit, deadline).then(() => undefined, errorText);
   if (error !== undefined && unitProcesses(unit).length === 0) log.warning(error);
   return { began, error };
 }
@@ -141,7 +141,7 @@ async function waitForTables(connection: DatabaseConnection, tried: StartAttempt
     const listens = listeningPorts().has('tcp', port);
     const facts = await gatherServerFacts(connection, context, tried);
     const { id, message } = facts.problem ?? {};
-    const lacksAddress = familyOf(host) !== undefined && !ownAddresses().some((own) => sameIp(own, host));
+    const lacksAddress = ipFamily(host) !== undefined && !localIps().some((own) => sameIp(own, host));
     if (listens && (id === 'db-silent' || (id === 'db-waits' && lacksAddress))) {
       const text = `${kind.name} listens on tcp port ${port} but does not answer at ${host}: ${message}`;
       throw new Failure('db-not-on-vip', `${text}; check ${kind.listenSetting}`);
@@ -173,7 +173,7 @@ async function stop(kind: ServerKind, { resource = registered, deadline, log }: 
     if (!isSetUp()) await releaseUnits([...units], deadline, storageAnswers);
   } catch (error) {
     // Keep the record, so that the next stop tries again.
-    log.warning(`not everything was cleaned up: ${messageOf(error)}`);
+    log.warning(`not everything was cleaned up: ${errorText(error)}`);
     return;
   }
   memory.forget(resource);
@@ -231,18 +231,18 @@ async function monitor(
       facts = await gatherServerFacts(connection, context, tried);
     }
   }
-  if (facts.mistake !== server.mistake) attempt(() => memory.remember(resource, { ...server, mistake: facts.mistake }));
+  if (facts.mistake !== server.mistake) tryCall(() => memory.remember(resource, { ...server, mistake: facts.mistake }));
   if (connection && !facts.problem) facts = { ...facts, mistake: await pendingConfigError(connection, context) };
   const isTimed = isDiagnosisPending(facts) && !facts.lock;
   if (connection && !isTimed) clearStall('database');
   const standstill = isTimed ? recordStall('database', progressMarker(context)) : undefined;
-  const diagnosis = diagnoseDatabase({ ...facts, standstill, load: facts.problem && measuredLoad() });
+  const diagnosis = diagnoseDatabase({ ...facts, standstill, load: facts.problem && hostLoadText() });
   if (diagnosis?.row.monitor === 1) throw new Failure(diagnosis.id, diagnosis.message);
   return diagnosis;
 }
 
 /** What the server that the cluster has started on this node would reject at its next start. */
-export async function liveConfigError(kind: ServerKind, connection: DatabaseConnection, context: DatabaseContext) {
+export async function nextStartConfigError(kind: ServerKind, connection: DatabaseConnection, context: DatabaseContext) {
   const server = memory.recall(registered);
   return server && pendingConfigError(connection, { ...context, kind, server });
 }

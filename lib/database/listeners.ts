@@ -1,5 +1,5 @@
 import { resolveHosts } from '../host/names/resolver';
-import { familyOf, sameIp, sameNetwork } from '../host/network/ip-address';
+import { ipFamily, sameIp, sameNetwork } from '../host/network/ip-address';
 import type { Deadline } from '../ocf/deadline';
 
 // A database server's listeners are the words of listen_addresses or bind-address: addresses, host names and wildcards.
@@ -8,7 +8,7 @@ import type { Deadline } from '../ocf/deadline';
 export type VirtualAddresses = readonly { readonly ip: string; readonly prefix: number }[];
 
 export function listensOn(listeners: readonly string[], ip: string): boolean {
-  const wildcard = familyOf(ip) === 6 ? '::' : '0.0.0.0';
+  const wildcard = ipFamily(ip) === 6 ? '::' : '0.0.0.0';
   return listeners.some((one) => one === '*' || one === wildcard || sameIp(one, ip));
 }
 
@@ -23,7 +23,7 @@ export async function virtualListenAddresses(
 ): Promise<string[]> {
   const wanted: string[] = [];
   for (const listener of listeners) {
-    const isName = familyOf(listener) === undefined && !['*', 'localhost'].includes(listener);
+    const isName = ipFamily(listener) === undefined && !['*', 'localhost'].includes(listener);
     const addresses = isName ? await resolveHosts([listener], deadline) : [listener];
     const beside = virtual.filter(({ ip, prefix }) => addresses.some((address) => sameNetwork(ip, address, prefix)));
     wanted.push(...(beside.length > 0 ? beside.map(({ ip }) => ip) : [listener]));
@@ -34,6 +34,6 @@ export async function virtualListenAddresses(
 }
 
 /** Those of the virtual addresses that the listeners `wanted` cover, and those of `now` do not. */
-export function addedAddresses(now: readonly string[], wanted: readonly string[], virtual: VirtualAddresses): string[] {
+export function addedListenIps(now: readonly string[], wanted: readonly string[], virtual: VirtualAddresses): string[] {
   return virtual.map(({ ip }) => ip).filter((ip) => listensOn(wanted, ip) && !listensOn(now, ip));
 }

@@ -6,7 +6,7 @@ import type { VirtualAddresses } from './listeners';
 import type { TableContent } from './sqlite-migration';
 
 /** The database to create for xCAT on this node. */
-export interface WantedDatabase {
+export interface DatabaseSpec {
   /** The virtual address, where xCAT is to reach it. */
   readonly address: string;
   /** The addresses that also need access: all nodes that can become active, and xCAT's service nodes. */
@@ -41,9 +41,9 @@ export interface ServerProvisioner {
   /** Lists the prerequisites that this node lacks, each with advice. `address` is the main virtual one. */
   readonly missing: (address: string) => Message[];
   /** What will be done, for the plan. */
-  readonly plan: (wanted: WantedDatabase) => string[];
+  readonly plan: (wanted: DatabaseSpec) => string[];
   /** Returns the line for cfgloc. */
-  readonly location: (wanted: WantedDatabase) => string;
+  readonly location: (wanted: DatabaseSpec) => string;
   /** Reads the server's current state. @throws Failure `db-no-server`. */
   readonly before: (deadline: Deadline) => Promise<OriginalServerState>;
   /** Whether the server's data directory has been created. @throws Failure `db-no-server`. */
@@ -69,13 +69,13 @@ export interface ServerProvisioner {
   /** What the administrator must do instead, where that setting is not in the shared data. */
   readonly manualListenSetting?: () => string | undefined;
   /** Gives the clients access, and restarts the server so that `listen` takes effect. @throws Failure `unit-start`, `db-provision`. */
-  readonly open: (wanted: WantedDatabase, before: OriginalServerState, deadline: Deadline) => Promise<void>;
+  readonly open: (wanted: DatabaseSpec, before: OriginalServerState, deadline: Deadline) => Promise<void>;
   /** The hosts from which xCAT's account has access, where the server keeps that with the account. @throws Failure `db-provision`. */
   readonly hosts: (deadline: Deadline) => Promise<string[]>;
   /** Gives xCAT's existing account access from the address and the clients too, without a restart. @throws Failure `db-provision`. */
-  readonly admit: (wanted: WantedDatabase, deadline: Deadline) => Promise<void>;
+  readonly admit: (wanted: DatabaseSpec, deadline: Deadline) => Promise<void>;
   /** Like `admit`, and makes the server listen on the address too from its next start. @throws Failure `db-provision`. */
-  readonly addAddress: (wanted: WantedDatabase, deadline: Deadline) => Promise<void>;
+  readonly addAddress: (wanted: DatabaseSpec, deadline: Deadline) => Promise<void>;
   /** Reverts `addAddress`, for an address that the management node no longer has. @throws Failure `db-provision`. */
   readonly dropAddress: (address: string, deadline: Deadline) => Promise<void>;
   /** Returns the addresses from which xCAT's account cannot use its database. @throws Failure `db-provision`. */
@@ -87,7 +87,7 @@ export interface ServerProvisioner {
    * `admit`. `hosts` are those that had access before the set-up, if known. @throws Failure `unit-start`, `db-provision`.
    */
   readonly localize: (
-    wanted: WantedDatabase & { readonly virtual: readonly string[] },
+    wanted: DatabaseSpec & { readonly virtual: readonly string[] },
     before: OriginalServerState,
     hosts: readonly string[] | undefined,
     deadline: Deadline,
@@ -95,13 +95,13 @@ export interface ServerProvisioner {
   /** Whether xCAT's database or its account is there. @throws Failure `db-provision`. */
   readonly exists: (deadline: Deadline) => Promise<boolean>;
   /** Creates the empty database and its account, after removing any left by an earlier attempt. @throws Failure `db-provision`. */
-  readonly create: (wanted: WantedDatabase, deadline: Deadline) => Promise<void>;
+  readonly create: (wanted: DatabaseSpec, deadline: Deadline) => Promise<void>;
   /**
    * Inserts the rows into xCAT's empty tables in one transaction, and verifies the row counts. @throws Failure `db-provision`, `xcat-dump`.
    */
   readonly fill: (
     tables: readonly TableContent[],
-    wanted: WantedDatabase,
+    wanted: DatabaseSpec,
     deadline: Deadline,
     stop: AbortSignal,
   ) => Promise<void>;

@@ -4,12 +4,12 @@ import { Readable } from 'node:stream';
 import { type CommandResult, failureCause, run, runOk } from '../host/programs/run';
 import { Deadline } from '../ocf/deadline';
 import { redact } from '../ocf/secrets';
-import { type ServerEngine, sharedConfigurationOf } from '../xcat/database-servers';
+import { dbConfigDirectories, type ServerEngine } from '../xcat/database-servers';
 import { mariadbDumpProblem, portableMariadbDump, postgresqlDumpProblem } from './dump-compatibility';
 import { runSql as mariadbSql } from './mariadb/provision';
 import { mariadbProgram, runMariadb } from './mariadb/server';
 import { pgdgProgram, pgdgVersionOf, psqlProgram } from './postgresql/installed-servers';
-import { asPostgres, localServer, xcatConnection } from './postgresql/provision';
+import { localServer, runAsPostgres, xcatConnection } from './postgresql/provision';
 
 /** Dumps and loads a running server with its own tools. A dump includes all databases, because all of them are on the shared storage. */
 interface ServerDumps {
@@ -23,7 +23,7 @@ interface ServerDumps {
   configuration(): Promise<string[]>;
 }
 
-export const serverDumps: Readonly<Record<ServerEngine, ServerDumps>> = {
+export const dumpTools: Readonly<Record<ServerEngine, ServerDumps>> = {
   postgresql: {
     dump: dumpPostgresql,
     load: loadPostgresql,
@@ -34,7 +34,7 @@ export const serverDumps: Readonly<Record<ServerEngine, ServerDumps>> = {
     dump: dumpMariadb,
     load: loadMariadb,
     problem: (directory, ...versions) => mariadbDumpProblem(join(directory, dumpName), ...versions),
-    configuration: async () => sharedConfigurationOf('mariadb'),
+    configuration: async () => dbConfigDirectories('mariadb'),
   },
 };
 
@@ -54,7 +54,7 @@ async function dumpPostgresql(directory: string, stop: AbortSignal): Promise<voi
   const port = String((await xcatConnection(deadline)).port);
   const words = [tool, '--no-password', '--port', port, '--clean', '--if-exists'];
   const options = { outputFile: join(directory, dumpName), timeoutMs: dumpMs, stop };
-  requireSuccess('pg_dumpall failed', await asPostgres(words, options));
+  requireSuccess('pg_dumpall failed', await runAsPostgres(words, options));
 }
 
 /**
@@ -68,7 +68,7 @@ async function loadPostgresql(directory: string, stop: AbortSignal): Promise<str
   const port = String((await xcatConnection(Deadline.in(queryMs))).port);
   const words = [psqlProgram(), '-X', '-w', '-q', '-p', port, '-d', 'postgres'];
   const env = { PGOPTIONS: '-c lc_messages=C' };
-  const result = await asPostgres(words, { inputFile: join(directory, dumpName), env, timeoutMs: dumpMs, stop });
+  const result = await runAsPostgres(words, { inputFile: join(directory, dumpName), env, timeoutMs: dumpMs, stop });
   const error = result.stderr.split('\n').find((line) => /\bERROR: /.test(line) && !expectedError.test(line));
   if (error !== undefined) throw new Error(`PostgreSQL rejected the dump: ${redact(error)}`);
   requireSuccess('PostgreSQL rejected the dump', result);
@@ -80,7 +80,7 @@ async function postgresqlConfiguration(): Promise<string[]> {
   const { data } = await localServer(Deadline.in(queryMs));
   const names = (await runOk('ls', ['-1', '--', `${data}/`])).stdout.split('\n');
   const files = names.filter((name) => /\.(conf|crt|key)$|^conf\.d$/.test(name));
-  return [...sharedConfigurationOf('postgresql'), ...files.map((name) => join(data, name))];
+  return [...dbConfigDirectories('postgresql'), ...files.map((name) => join(data, name))];
 }
 
 /** These belong to the installation: another version cannot use them, and root has to keep its access while it loads the dump. */

@@ -1,10 +1,10 @@
 import { anyThreadIs, commandLine, cpuAndIo, isSuspended, topLevelPids } from '../host/programs/processes';
 import { run } from '../host/programs/run';
-import { lastRunText, recentLogMs, unitError } from '../host/programs/unit-log';
+import { lastRunLog, recentLogMs, unitError } from '../host/programs/unit-log';
 import { unitProcesses } from '../host/programs/unit-processes';
 import { raceTimeout } from '../ocf/deadline';
-import { commandMark, type Problem } from '../ocf/failure';
-import { hasPendingStorageRequest } from '../xcat/attached-data';
+import { type Problem, repairCommandPrefix } from '../ocf/failure';
+import { hasStuckStorageRequest } from '../xcat/attached-data';
 import type { DatabaseConnection } from '../xcat/cfgloc';
 import { sharedConfigError } from './config-errors';
 import type { DatabaseContext } from './database';
@@ -80,7 +80,7 @@ async function lockHolder(kind: ServerKind, connection: DatabaseConnection, cont
   const holders = [...stdout.matchAll(/^(\d+) (.+)$/gm)];
   const [, id, session] = holders[0] ?? [];
   const holds = holders.length > 1 ? `may hold a lock (1 of ${holders.length})` : 'holds a lock';
-  return id && `${session} ${holds}${commandMark}${kind.endSessionCommand(id, connection)}`;
+  return id && `${session} ${holds}${repairCommandPrefix}${kind.endSessionCommand(id, connection)}`;
 }
 
 async function whyDown({ kind, server, deadline }: ServerContext, start?: StartAttempt): Promise<DatabaseFacts> {
@@ -96,7 +96,7 @@ async function whyDown({ kind, server, deadline }: ServerContext, start?: StartA
   // Only a start reads pg_hba.conf.
   const mistake =
     (await sharedConfigError(engine, objection, deadline)) ??
-    (await sharedConfigError(engine, `${await lastRunText(unit, deadline, start?.began)}\n${logFile}`, deadline));
+    (await sharedConfigError(engine, `${await lastRunLog(unit, deadline, start?.began)}\n${logFile}`, deadline));
   const down = `${name} (unit ${unit}) ${start ? 'exited after it started' : 'does not run'}`;
   // A unit that is masked or unknown logs nothing.
   const problem: Problem = /No space left on device|disk (is )?full/i.test(error)
@@ -121,7 +121,7 @@ export async function pendingConfigError(connection: DatabaseConnection, context
  */
 export function progressMarker(context: ServerContext): string {
   const [main, pids] = [mainProcess(context), unitProcesses(context.server.unit)];
-  if (pids.some((pid) => anyThreadIs(pid, 'R')) || hasPendingStorageRequest()) return `at ${Date.now()}`;
+  if (pids.some((pid) => anyThreadIs(pid, 'R')) || hasStuckStorageRequest()) return `at ${Date.now()}`;
   // A parent inherits the counters of its children when they end.
   const workers = pids.length > 1 ? pids.filter((pid) => pid !== main) : pids;
   return `${main} ${workers.reduce((sum, pid) => sum + Math.floor(cpuAndIo(pid) / 2 ** 20), 0)}`;

@@ -1,4 +1,4 @@
-import { type CommandResult, failureCause, missingProgram } from '../host/programs/run';
+import { type CommandResult, failureCause, notInstalledFailure } from '../host/programs/run';
 import type { Deadline } from '../ocf/deadline';
 import type { ReasonId } from '../ocf/exit-reasons';
 import type { Problem } from '../ocf/failure';
@@ -81,7 +81,7 @@ export async function querySiteTable(
   const { host, database } = connection;
   const question = `SELECT COUNT(*) FROM site WHERE ${kind.keyColumn} = 'xcatdport'`;
   const result = await kind.query(question, connection, context);
-  if (result.missing) throw missingProgram(kind.client.names[0] ?? '');
+  if (result.missing) throw notInstalledFailure(kind.client.names[0] ?? '');
   if (result.code === 0 && result.stdout.trim() === '1') return undefined;
   if (result.code === 0) return { id: 'db-tables', message: `table site of database ${database} is empty` };
   const known = kind.errorPatterns.find(([meant]) => meant.test(result.stderr))?.[1] ?? 'db-silent';

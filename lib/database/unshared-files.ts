@@ -6,7 +6,7 @@ import { sharedStorage } from '../host/storage/storage';
 import type { Deadline } from '../ocf/deadline';
 import { Failure } from '../ocf/failure';
 import { cfglocFile, readCfgloc } from '../xcat/cfgloc';
-import { type ServerEngine, serverPathsOf } from '../xcat/database-servers';
+import { dbServerPaths, type ServerEngine } from '../xcat/database-servers';
 import { configurationDirectory, type DatabaseEngine } from '../xcat/layout';
 import { serverKinds } from './engines';
 import type { FileLocation } from './provision';
@@ -42,7 +42,7 @@ export async function unsharedFiles(layout: DatabaseLayout, deadline: Deadline):
     const tables = links.filter(({ path }) => path.endsWith('.sqlite')).map(({ path }) => ({ what: 'table', path }));
     return unsharedLocations([...(await sqliteDirectory(directory, deadline)), ...tables], links, layout);
   }
-  const links = await linksBelow(serverPathsOf(engine).shared, directory, deadline);
+  const links = await linksBelow(dbServerPaths(engine).shared, directory, deadline);
   return unsharedLocations(await serverLocations(engine, layout, deadline), links, layout);
 }
 

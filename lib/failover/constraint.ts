@@ -1,11 +1,11 @@
 import { cleanupRemedy, groupId } from '../cluster/configuration/model';
-import { isSameMove, type MoveConstraint, moveConstraints, otherMoveFinding } from '../cluster/state/group';
+import { isSameMove, type MoveConstraint, moveConflictProblem, moveConstraints } from '../cluster/state/group';
 import { isStarted, type ResourceStatus } from '../cluster/state/status';
-import { failureOf, problem } from '../findings/finding';
+import { problem, toFailure } from '../findings/finding';
 import { crmMonCommand, remedy } from '../findings/remedy';
 import { dropState, loadState, storeState } from '../host/run-state';
 import { Deadline } from '../ocf/deadline';
-import { type Failure, messageOf } from '../ocf/failure';
+import { errorText, type Failure } from '../ocf/failure';
 import { type ClusterAccess, queryCib, runTool, runToolOk, toolFailure } from '../pacemaker/access';
 import type { Cib } from '../pacemaker/cib';
 
@@ -30,15 +30,15 @@ const note = 'failover-wish';
 const toleranceSeconds = 120;
 
 /** A move constraint that xcatha-failover sets on this node. */
-export type OwnConstraint = Pick<MoveConstraint, 'resource' | 'way' | 'node'>;
+export type RequestedMove = Pick<MoveConstraint, 'resource' | 'way' | 'node'>;
 
-interface Noted extends OwnConstraint {
+interface Noted extends RequestedMove {
   /** The time of the request, in seconds since 1970. */
   readonly asked: number;
 }
 
 /** Notes that this constraint is about to be set. Throws system errors. */
-export function recordConstraint({ resource, way, node }: OwnConstraint, now: number): void {
+export function recordConstraint({ resource, way, node }: RequestedMove, now: number): void {
   storeState(note, { resource, way, node, asked: now } satisfies Noted);
 }
 
@@ -71,12 +71,12 @@ export function classifyMoves(cib: Cib, now = Date.now() / 1000): ClassifiedMove
 }
 
 /** Two moves at once would stop and start the services for nothing. @throws Failure `move-under-way`. */
-export function requireNoOtherMove([other]: readonly MoveConstraint[]): void {
-  if (other) throw failureOf('move-under-way', otherMoveFinding(other));
+export function refuseMoveConflict([other]: readonly MoveConstraint[]): void {
+  if (other) throw toFailure('move-under-way', moveConflictProblem(other));
 }
 
 /** The command that moves the group to a node, or bans it from there. */
-export function moveCommand({ resource, way, node }: OwnConstraint): string[] {
+export function moveCommand({ resource, way, node }: RequestedMove): string[] {
   const action = way === 'to' ? '--move' : '--ban';
   return ['crm_resource', action, '--resource', resource, '--node', node, '--lifetime', lifetime];
 }
@@ -85,9 +85,9 @@ export function moveCommand({ resource, way, node }: OwnConstraint): string[] {
  * Asks Pacemaker to move the group, and returns without waiting for the move. The constraint stays until it is cleared.
  * @throws Failure `move-under-way` or `already-there` (no constraint was set); `missing-program` (5), `cluster-refused`.
  */
-export async function requestMove(own: OwnConstraint): Promise<void> {
+export async function requestMove(own: RequestedMove): Promise<void> {
   // Somebody else may have begun a move meanwhile.
-  requireNoOtherMove(classifyMoves(await queryCib()).others);
+  refuseMoveConflict(classifyMoves(await queryCib()).others);
   recordConstraint(own, Date.now() / 1000);
   const [program = '', ...args] = moveCommand(own);
   const result = await runTool(program, args, {}, { timeoutMs: askMs });
@@ -107,28 +107,28 @@ export function alreadyOnNodeFailure(node: string, resources: readonly ResourceS
   const what = how.length > 0 ? `${how.join(', ')} there` : 'a resource is not started there yet';
   const ids = missing.map(({ id }) => id);
   const advice = remedy`wait until the cluster is done: ${{ command: 'crm_resource --wait' }}; or see why: ${crmMonCommand}; and then ${cleanupRemedy(ids)}`;
-  return failureOf('already-there', problem(`${node} already has ${groupId}, but ${what}`, advice));
+  return toFailure('already-there', problem(`${node} already has ${groupId}, but ${what}`, advice));
 }
 
 /** Detects another move that began at the same instant. Both are then abandoned. @throws Failure `failover-failed`. */
-export async function requireNoConcurrentMove(own: OwnConstraint): Promise<void> {
+export async function requireNoConcurrentMove(own: RequestedMove): Promise<void> {
   const other = classifyMoves(await queryCib()).others.find((constraint) => !isSameMove(constraint, own));
-  if (other) throw failureOf('failover-failed', otherMoveFinding(other));
+  if (other) throw toFailure('failover-failed', moveConflictProblem(other));
 }
 
 /** The command that clears this constraint, and no other one. */
-export function clearCommand({ resource, node }: OwnConstraint): string[] {
+export function clearCommand({ resource, node }: RequestedMove): string[] {
   return ['crm_resource', '--clear', '--resource', resource, '--node', node];
 }
 
 /** Clears a move constraint. @throws Failure `missing-program` (5), `cluster-refused`. */
-export async function clearConstraint(constraint: OwnConstraint, access: ClusterAccess = {}): Promise<void> {
+export async function clearConstraint(constraint: RequestedMove, access: ClusterAccess = {}): Promise<void> {
   const [program = '', ...args] = clearCommand(constraint);
   await runToolOk(program, args, access, { timeoutMs: askMs });
 }
 
 /** Clears our own constraint and verifies that it is gone. @throws Failure `constraint-stays`, with the command that clears it. */
-export async function clearMove(own: OwnConstraint): Promise<void> {
+export async function clearMove(own: RequestedMove): Promise<void> {
   const access = { deadline: Deadline.in(clearMs) };
   try {
     await clearConstraint(own, access);
@@ -137,6 +137,6 @@ export async function clearMove(own: OwnConstraint): Promise<void> {
     dropState(note);
   } catch (error) {
     const advice = [`${groupId} cannot fail over until you run`, { command: clearCommand(own).join(' ') }];
-    throw failureOf('constraint-stays', problem(`the move constraint was not cleared (${messageOf(error)})`, advice));
+    throw toFailure('constraint-stays', problem(`the move constraint was not cleared (${errorText(error)})`, advice));
   }
 }

@@ -1,22 +1,22 @@
 import { groupId } from '../cluster/configuration/model';
 import { disabledResourceIds, type MoveConstraint, registeredParameters } from '../cluster/state/group';
-import { failureOf, mergeFindings, withHeading } from '../findings/finding';
+import { addHeading, mergeFindings, toFailure } from '../findings/finding';
 import { runQueries, valueIfKnown } from '../inspection/fact';
 import { type Cluster, requiredCluster } from '../inspection/facts/cluster';
 import type { Simulation } from '../inspection/facts/simulation';
 import { factQueries } from '../inspection/queries';
 import {
+  exitReasonObstacle,
   failoverTargets,
   groupObstacles,
   type Obstacle,
-  startObstacle,
   takeoverObstacles,
 } from '../inspection/rules/takeover-obstacles';
-import { type SetupStateFacts, startObstacles } from '../inspection/rules/unfinished-setup';
+import { groupStartObstacles, type SetupStateFacts } from '../inspection/rules/unfinished-setup';
 import type { Deadline } from '../ocf/deadline';
 import { Failure } from '../ocf/failure';
 import { queryCib } from '../pacemaker/access';
-import { alreadyOnNodeFailure, type ClassifiedMoves, classifyMoves, requireNoOtherMove } from './constraint';
+import { alreadyOnNodeFailure, type ClassifiedMoves, classifyMoves, refuseMoveConflict } from './constraint';
 import type { FailoverAction } from './plan';
 
 /** The cluster's state, move constraints and resource parameters before a failover. */
@@ -44,7 +44,7 @@ export async function readFailoverState(deadline: Deadline): Promise<FailoverSta
       : undefined;
   const hasServer = cluster.situation.activeNode !== undefined && (await settings())?.database !== 'sqlite';
   const answer = hasServer ? valueIfKnown(await site.databaseAnswer()) : undefined;
-  const database = startObstacle(answer?.id, answer?.problem ?? '');
+  const database = exitReasonObstacle(answer?.id, answer?.problem ?? '');
   // Read the constraints last, so that a move that already shows in the resource states is reported as a move.
   return { ...cluster, parameters, data, database, ...classifyMoves(await queryCib({ deadline })) };
 }
@@ -71,12 +71,12 @@ export function requireTargetNodes(
   forecast: Simulation,
   force = false,
 ): readonly string[] {
-  requireNoOtherMove(found.others);
+  refuseMoveConflict(found.others);
   const { node, situation } = found;
-  const [obstacle] = found.data ? startObstacles(found, found.data) : groupObstacles(found);
+  const [obstacle] = found.data ? groupStartObstacles(found, found.data) : groupObstacles(found);
   if (obstacle) {
     const id = groupObstacles(found)[0]?.id ?? 'group-stopped';
-    throw failureOf(id satisfies 'no-quorum' | 'group-unmanaged' | 'group-stopped', obstacle);
+    throw toFailure(id satisfies 'no-quorum' | 'group-unmanaged' | 'group-stopped', obstacle);
   }
   const obstaclesOf = (name: string) =>
     [...takeoverObstacles(found, forecast, name), ...(found.database ? [found.database] : [])].filter(
@@ -85,11 +85,11 @@ export function requireTargetNodes(
   if (direction === 'deactivate') {
     const { fit, why } = failoverTargets(found, node, obstaclesOf);
     if (fit.length > 0) return fit;
-    throw failureOf('no-other-node', withHeading('no other node can become the management node', why));
+    throw toFailure('no-other-node', addHeading('no other node can become the management node', why));
   }
   const why = obstaclesOf(node);
   if (why.length > 0)
-    throw failureOf('node-unfit', withHeading(`${node} cannot become the management node`, mergeFindings(...why)));
+    throw toFailure('node-unfit', addHeading(`${node} cannot become the management node`, mergeFindings(...why)));
   // crm_resource refuses to move a group to its current node, even if the group is only partly started.
   const places = new Set(situation.resources.flatMap(({ nodes }) => nodes));
   if (places.size === 1 && places.has(node)) throw alreadyOnNodeFailure(node, situation.resources);

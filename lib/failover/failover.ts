@@ -15,7 +15,7 @@ import { planWithPacemaker } from './with-pacemaker';
 import { planWithoutPacemaker } from './without-pacemaker';
 
 /** Failures that occur before a failover has changed anything, because somebody else moved the group first. */
-export const noChangeFailureIds: readonly string[] = ['move-under-way', 'already-there'];
+export const lostRaceFailureIds: readonly string[] = ['move-under-way', 'already-there'];
 
 export const lockFile = '/run/xcatha-failover.lock';
 const lookMs = 60_000;

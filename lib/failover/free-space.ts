@@ -1,9 +1,9 @@
 import { groupFailures } from '../cluster/state/failures';
-import { failureOf, problem } from '../findings/finding';
+import { problem, toFailure } from '../findings/finding';
 import { remedy } from '../findings/remedy';
 import type { Deadline } from '../ocf/deadline';
 import { isTooFullToStart, measureSpace } from '../shared-data/reserve';
-import { engineOf } from '../xcat/layout';
+import { toEngine } from '../xcat/layout';
 import type { FailoverState } from './failover-state';
 
 const resource = 'xcat-shareddata';
@@ -12,12 +12,12 @@ const resource = 'xcat-shareddata';
 export async function requireFreeSpace(cluster: FailoverState, deadline: Deadline): Promise<void> {
   const { directory, database: name } = cluster.parameters[resource] ?? {};
   if (directory === undefined || cluster.situation.activeNode === undefined) return;
-  const database = engineOf(name);
+  const database = toEngine(name);
   // Hung storage must not block the move: it is a good reason for one.
   const room = await measureSpace(directory, deadline).catch(() => undefined);
   if (!(room ? isTooFullToStart(room, database) : isReportedExhausted(cluster))) return;
   const advice = remedy`free some space there first; this shows what is used: ${{ command: `df -h ${directory}` }} ${{ command: `df -i ${directory}` }}`;
-  throw failureOf(
+  throw toFailure(
     'no-room',
     problem(`${directory} has no room for a takeover, so ${database} would not start`, advice),
   );

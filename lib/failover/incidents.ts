@@ -1,7 +1,7 @@
 import { type ClusterStatus, type FailedAction, failedActionText } from '../cluster/state/status';
 import { Failure } from '../ocf/failure';
 import { isUndated } from '../pacemaker/fencing/history';
-import { epochSecondsOf } from '../pacemaker/time';
+import { parseCrmTime } from '../pacemaker/time';
 
 // Finds what went wrong during a move by comparing the cluster's state before and after it.
 
@@ -19,7 +19,7 @@ export function failedStopsAndFencing(before: ClusterStatus, now: ClusterStatus)
   const stops = newFailures(before, now).filter(({ task }) => task === 'stop');
   const fencing = now.fencing.filter(
     (event) =>
-      (isUndated(event) || !(epochSecondsOf(event.at) < began)) &&
+      (isUndated(event) || !(parseCrmTime(event.at) < began)) &&
       !before.fencing.some((old) => old.target === event.target && old.at === event.at && old.status === event.status),
   );
   const fencingTexts = fencing.map(({ target, status }) =>

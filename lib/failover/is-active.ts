@@ -7,7 +7,7 @@ import { isSetUp } from '../xcat/records/local-data-set';
  * Implements `xcatha-failover --is-active`. Returns 0 if the shared data is attached and 1 on a passive node. If it cannot tell, it prints
  * a message and returns 2, so that a nightly job is not skipped silently for ever. It uses neither Pacemaker nor the shared storage.
  */
-export function activeExitCode(uid: number | undefined, complain: (line: string) => void): 0 | 1 | 2 {
+export function runIsActive(uid: number | undefined, complain: (line: string) => void): 0 | 1 | 2 {
   const refuse = (why: string) => {
     complain(`xcatha-failover: ${why}\n`);
     return 2 as const;

@@ -16,7 +16,7 @@ const probeMs = 20_000;
  * Refuses a move to a node that lacks the package of a service in use. A dry run relies on the last probe instead of triggering one.
  * Returns the targets that do not report their packages. @throws Failure `target-incomplete`, `cluster-refused`.
  */
-export async function requireServicesOn(
+export async function requireTargetPackages(
   targets: readonly string[],
   found: FailoverState,
   isDryRun: boolean,

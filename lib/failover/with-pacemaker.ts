@@ -4,7 +4,7 @@ import { isSameMove, moveConstraints } from '../cluster/state/group';
 import { type ClusterStatus, failedActionText, isInTransition, readClusterStatus } from '../cluster/state/status';
 import { unitFindings } from '../features/units/checks';
 import { unitStates, unitTimeouts } from '../features/units/resources';
-import { findingText, withHeading } from '../findings/finding';
+import { addHeading, findingText } from '../findings/finding';
 import { simulateMove } from '../inspection/facts/simulation';
 import { nodeFinding } from '../inspection/rules/takeover-obstacles';
 import { Deadline } from '../ocf/deadline';
@@ -18,10 +18,10 @@ import {
   clearConstraint,
   clearMove,
   moveCommand,
-  type OwnConstraint,
+  type RequestedMove,
+  refuseMoveConflict,
   requestMove,
   requireNoConcurrentMove,
-  requireNoOtherMove,
 } from './constraint';
 import {
   conflictingMoves,
@@ -32,7 +32,7 @@ import {
 } from './failover-state';
 import { requireFreeSpace } from './free-space';
 import { failedStopsAndFencing, newFailures, requireNoFailedStop } from './incidents';
-import { requireServicesOn } from './missing-services';
+import { requireTargetPackages } from './missing-services';
 import type { FailoverAction, FailoverIo, FailoverOptions, FailoverPlan } from './plan';
 
 const silenceMs = 30_000;
@@ -46,7 +46,7 @@ const limitMs = resourceDefinitions
 /**
  * Plans a failover with Pacemaker: request a move of the group and wait for it. The move constraint is always cleared, because it would
  * keep the group from failing over. Other constraints are left alone.
- * @throws Failure as readFailoverState, destinations, requireFreeSpace and requireServicesOn.
+ * @throws Failure as readFailoverState, destinations, requireFreeSpace and requireTargetPackages.
  */
 export async function planWithPacemaker(
   direction: FailoverAction,
@@ -65,14 +65,14 @@ export async function planWithPacemaker(
     return standing;
   };
   if (isAlreadyDone(found, direction)) {
-    requireNoOtherMove(conflictingMoves(found, direction));
+    refuseMoveConflict(conflictingMoves(found, direction));
     return { parameters, plan: cleared, currentState: standing, execute: clearLeftovers };
   }
   const forecast = await simulateMove(found, direction === 'activate' ? { to: [node] } : { from: node }, deadline);
   const targets = requireTargetNodes(found, direction, forecast, force);
   if (!force) await requireFreeSpace(found, deadline);
-  const unchecked = force ? [] : await requireServicesOn(targets, found, dryRun, deadline);
-  const own: OwnConstraint = { resource: groupId, way: direction === 'activate' ? 'to' : 'from', node };
+  const unchecked = force ? [] : await requireTargetPackages(targets, found, dryRun, deadline);
+  const own: RequestedMove = { resource: groupId, way: direction === 'activate' ? 'to' : 'from', node };
   const plan = [...cleared, moveCommand(own).join(' '), clearCommand(own).join(' ')];
   const go = async (work: FailoverIo) => {
     for (const target of unchecked) work.show.say(`${target} does not report its packages: it may lack a service`);
@@ -89,14 +89,14 @@ export async function planWithPacemaker(
   // A failed readiness test only causes a warning: the result may be minutes old, and the fault already repaired.
   const warnings = (await readReadiness(found, deadline))
     .filter((one) => targets.includes(one.node))
-    .flatMap((one) => one.reasons.map((reason) => withHeading(readinessText(one), reason)));
+    .flatMap((one) => one.reasons.map((reason) => addHeading(readinessText(one), reason)));
   return { parameters, plan, currentState: standing, stops, warnings, execute: go };
 }
 
 /**
  * Moves the group and returns the resulting state. @throws Failure `failover-failed`, `failover-interrupted`; as requestMove and clearMove.
  */
-async function move(found: FailoverState, own: OwnConstraint, targets: readonly string[], work: FailoverIo) {
+async function move(found: FailoverState, own: RequestedMove, targets: readonly string[], work: FailoverIo) {
   const { show, stop } = work;
   const stage = <T>(number: number, title: string, act: () => Promise<T>) =>
     runStage(show, { number, total: 3, title, stop }, act);
@@ -178,7 +178,7 @@ function unfencedTexts({ nodes }: ClusterStatus): string[] {
 export async function moveFailure(
   before: FailoverState,
   now: ClusterStatus,
-  own: OwnConstraint,
+  own: RequestedMove,
   targets: readonly string[],
 ): Promise<Failure> {
   const why = newFailures(before.situation, now)

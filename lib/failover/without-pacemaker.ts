@@ -1,17 +1,17 @@
 import { type AgentEnvironment, agentCommand, runAgent } from '../cluster/change/agent-run';
-import type { CustomUnit } from '../cluster/configuration/colocated';
+import type { SiteUnit } from '../cluster/configuration/colocated';
 import { parametersFor, type ResourceDefinition, resourceDefinitions } from '../cluster/configuration/resources';
 import { registeredUnits } from '../cluster/state/colocated';
 import { registeredParameters } from '../cluster/state/group';
 import { extraVipDefinition, extraVipParameters, registeredExtraVipParameters } from '../features/extra-vips/resources';
 import { startSiteUnits, stopSiteUnits, unitsToChange } from '../features/units/failover';
-import { failureOf, problem } from '../findings/finding';
+import { problem, toFailure } from '../findings/finding';
 import { remedy } from '../findings/remedy';
 import { Journal } from '../journal/journal';
 import type { Deadline } from '../ocf/deadline';
-import { Failure, messageOf } from '../ocf/failure';
+import { errorText, Failure } from '../ocf/failure';
 import { ReturnCode } from '../ocf/return-codes';
-import { savedCib } from '../pacemaker/access';
+import { readOnDiskCib } from '../pacemaker/access';
 import { runStage } from '../runner/runner';
 import { packagesText } from '../services/required/required-services';
 import { actionOwnerId, readOwner } from '../shared-data/owner';
@@ -84,7 +84,7 @@ async function requireNoOwner(
   if (owner?.state !== 'held' || owner.node === actionOwnerId(node).node || owner.node === ownerOff) return;
   const seen = `${directory} is owned by ${owner.node}, and without Pacemaker it is unknown whether that node still uses it`;
   const advice = remedy`if the cluster is running there, start it here too: ${{ command: 'systemctl start corosync pacemaker' }}; and run this again; otherwise run on ${owner.node}: ${{ command: 'xcatha-failover --deactivate' }}; or, if you are sure that it is powered off, add --owner-is-off ${owner.node} here`;
-  throw failureOf('owner-held', problem(seen, advice));
+  throw toFailure('owner-held', problem(seen, advice));
 }
 
 /** Whether all resources are active. A failed probe counts as inactive; the start or stop then reports the fault. */
@@ -117,13 +117,13 @@ async function actOnAll(
     } catch (error) {
       // As under Pacemaker, a failed extra address does not keep the management node from serving the other networks.
       if (action === 'start' && definition.name in record.extraVips) {
-        show.warn(`continuing without ${definition.name}: ${messageOf(error)}; fix that and run this command again`);
+        show.warn(`continuing without ${definition.name}: ${errorText(error)}; fix that and run this command again`);
         await rollBackStarts([definition], record, show);
         continue;
       }
       const left = action === 'start' && (await rollBackStarts(resources.slice(0, index + 1), record, show));
       if (!left) throw error;
-      throw new Failure('agent-failed', `${messageOf(error)}; the rollback failed too: ${left}`);
+      throw new Failure('agent-failed', `${errorText(error)}; the rollback failed too: ${left}`);
     }
   }
 }
@@ -136,7 +136,7 @@ async function rollBackStarts(
 ) {
   for (const definition of [...begun].reverse()) {
     show.undoing(`start of ${definition.name}`);
-    const problem = await runAgent(definition, 'stop', record).then(() => undefined, messageOf);
+    const problem = await runAgent(definition, 'stop', record).then(() => undefined, errorText);
     if (problem !== undefined) return problem;
   }
   return undefined;
@@ -148,7 +148,7 @@ async function rollBackStarts(
  */
 async function recordedSetup(deadline: Deadline): Promise<RecordedSetup> {
   const journal = Journal.read();
-  const cib = await savedCib();
+  const cib = await readOnDiskCib();
   const registered = cib && registeredParameters(cib);
   if (registered) {
     const extraVips = registeredExtraVipParameters(cib);
@@ -166,7 +166,7 @@ async function recordedSetup(deadline: Deadline): Promise<RecordedSetup> {
 interface RecordedSetup extends AgentEnvironment {
   /** The parameters of further addresses, by the ids of their resources. */
   readonly extraVips: AgentEnvironment['parameters'];
-  readonly units: readonly CustomUnit[];
+  readonly units: readonly SiteUnit[];
 }
 
 /** The parameters that the group would be registered with for this node. */

@@ -1,4 +1,4 @@
-import { Failure, messageOf } from '../ocf/failure';
+import { errorText, Failure } from '../ocf/failure';
 import { type ClusterShell, type Remedy, remedyText } from './remedy';
 
 /**
@@ -81,7 +81,7 @@ export function mergeFindings(...findings: readonly (Finding | undefined | false
   const wrong = all.filter(({ severity }) => severity !== 'ok');
   const shown = wrong.length > 0 ? wrong : all;
   // Parts that leave their heading behind each begin with it.
-  const own = (one: Finding) => one.parts?.map((part) => (one.summary ? withHeading(one.summary, part) : part)) ?? one;
+  const own = (one: Finding) => one.parts?.map((part) => (one.summary ? addHeading(one.summary, part) : part)) ?? one;
   const parts = distinct(shown.flatMap(own), findingText);
   return {
     severity: severities.findLast((severity) => shown.some((one) => one.severity === severity)) ?? 'ok',
@@ -101,7 +101,7 @@ export function partsOf<T extends Partial<Finding>>(finding: T): readonly (T | F
 }
 
 /** Puts a finding under a heading, such as its consequence. */
-export function withHeading(heading: string, finding: Finding): Finding {
+export function addHeading(heading: string, finding: Finding): Finding {
   const whole = reworded(finding, (text) => `${heading}: ${text}`);
   if (finding.summary || !finding.parts || finding.parts.length < 2) return whole;
   return { ...finding, evidence: whole.evidence, summary: heading };
@@ -117,24 +117,24 @@ export function reworded<T extends Message>(message: T, change: (text: string) =
 }
 
 /** Adds steps to the remedy of a message. */
-export function followedBy(message: Message, next: Remedy): Message {
+export function appendRemedy(message: Message, next: Remedy): Message {
   if (typeof message === 'string' && typeof next === 'string') return [message, next].filter(Boolean).join('; ');
   const extended = <One extends Partial<Finding>>(one: One) => ({ ...one, remedy: [one.remedy ?? '', next] });
   const finding = toObservation(message);
   return { ...extended(finding), ...(finding.parts && { parts: finding.parts.map(extended) }) };
 }
 
-/** A Failure that a command prints as a finding, by way of messageFor. */
-export function failureOf(id: Failure['id'], finding: Message): Failure {
+/** A Failure that a command prints as a finding, by way of toMessage. */
+export function toFailure(id: Failure['id'], finding: Message): Failure {
   return Object.assign(new Failure(id, findingText(finding)), { finding });
 }
 
-export function errorOf(finding: Message): Error {
+export function toError(finding: Message): Error {
   return Object.assign(new Error(findingText(finding)), { finding });
 }
 
-export function messageFor(error: unknown): Message {
-  return (error as { finding?: Message } | undefined)?.finding ?? messageOf(error);
+export function toMessage(error: unknown): Message {
+  return (error as { finding?: Message } | undefined)?.finding ?? errorText(error);
 }
 
 /** What a message is about, without its items and its remedy. */

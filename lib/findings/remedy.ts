@@ -93,7 +93,7 @@ function flatSteps(given: Remedy): RemedyStep[] {
 }
 
 /** The steps in order. The sentence before a command names its host. */
-export function stepsOf(given: Remedy): RemedyStep[] {
+export function remedySteps(given: Remedy): RemedyStep[] {
   return flatSteps(given).flatMap((step, at, all): RemedyStep[] => {
     const [previous, host, nextHost] = [all[at - 1], hostOf(step), hostOf(all[at + 1])];
     if (typeof step === 'string') return [nextHost ? `${step.replace(/[,:]$/, '')}, on ${nextHost}:` : step];
@@ -126,7 +126,7 @@ export const crmMonCommand: Command = { command: 'crm_mon -1rf' };
 export const isActiveCondition = 'xcatha-failover --is-active';
 
 /** For a command that overwrites `paths`, which are shell words. It first copies them to a new directory in /root. */
-export function withBackupFirst(paths: string, command: string, test = isActiveCondition): Command {
+export function commandAfterBackup(paths: string, command: string, test = isActiveCondition): Command {
   const save = `cp -aH ${paths} "$(mktemp -d /root/xcat-before.XXXXXX)"`;
   return onlyIf(test, `${save} && ${command}`, 'this is for the active node');
 }
@@ -138,16 +138,16 @@ export function onlyIfNodeGone(node: string, command: string): Command {
 
 /** A remedy as one line, for JSON, logs and exit reasons, with its actions as commands of one shell. */
 export function remedyText(given: Remedy, shell?: ClusterShell): string {
-  const texts = stepsOf(given).map((step, at, all) => {
+  const texts = remedySteps(given).map((step, at, all) => {
     const previous = all[at - 1];
     if (typeof step === 'string') return at === 0 ? step : `; ${step}`;
     const joint = typeof previous === 'string' ? ' ' : 'command' in step ? '; ' : ' and ';
-    return `${at === 0 ? '' : joint}${commandsOf(step, shell).join(' and ')}`;
+    return `${at === 0 ? '' : joint}${commandLines(step, shell).join(' and ')}`;
   });
   return texts.join('');
 }
 
-export function commandsOf(step: RemedyAction | Command, given?: ClusterShell): string[] {
+export function commandLines(step: RemedyAction | Command, given?: ClusterShell): string[] {
   if ('command' in step) return [step.command];
   const shell = given ?? localClusterShell();
   const [[name, argument]] = Object.entries(step) as [[keyof Arguments, never]];

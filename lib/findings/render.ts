@@ -1,13 +1,13 @@
 import { maskKeys } from '../ocf/secrets';
 import { type Message, partsOf, shortList } from './finding';
-import { type ClusterShell, commandsOf, type Remedy, stepsOf } from './remedy';
+import { type ClusterShell, commandLines, type Remedy, remedySteps } from './remedy';
 
 /** The width of prose where the output is no terminal. */
 export const nonTerminalWidth = 100;
 /** What is left of it below the title of a step. */
 export const stepTextWidth = nonTerminalWidth - 15;
 
-export interface Layout {
+export interface RenderOptions {
   readonly width?: number;
   /** What precedes the summary, such as "warning: " or blanks. The other lines are aligned with its end. */
   readonly label?: string;
@@ -20,7 +20,7 @@ export interface Layout {
  * A message as lines for an administrator: the summary and the items of each part, and below them its remedy. Parts that have the same
  * remedy are followed by it once.
  */
-export function render(message: Message, layout: Layout = {}): string[] {
+export function render(message: Message, layout: RenderOptions = {}): string[] {
   const { label = '', width } = layout;
   if (typeof message === 'string') return wrap(message, label, width);
   const margin = ' '.repeat(label.length);
@@ -41,12 +41,12 @@ export function render(message: Message, layout: Layout = {}): string[] {
 }
 
 /** A command has a line of its own, below the sentence that introduces it. It is never wrapped, so that it can be pasted. */
-export function remedyLines(remedy: Remedy, { label = '', width, shell }: Layout): string[] {
+export function remedyLines(remedy: Remedy, { label = '', width, shell }: RenderOptions): string[] {
   const margin = ' '.repeat(label.length);
-  const given = stepsOf(remedy);
+  const given = remedySteps(remedy);
   const steps = typeof given[0] === 'object' ? ['run', ...given] : given;
   return steps.flatMap((step, at) => {
-    if (typeof step !== 'string') return commandsOf(step, shell).map((command) => `${margin}  ${command}`);
+    if (typeof step !== 'string') return commandLines(step, shell).map((command) => `${margin}  ${command}`);
     const text = typeof steps[at + 1] === 'object' ? step.replace(/[,:]?$/, ':') : step;
     return wrap(text, at === 0 ? label : margin, width);
   });

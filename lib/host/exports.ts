@@ -1,6 +1,6 @@
 import { statSync } from 'node:fs';
 import { normalize } from 'node:path';
-import { filesIn } from './files/local-file';
+import { listPaths } from './files/local-file';
 import { decodeOctalEscapes, trimSlash } from './files/paths';
 import { readTextFile, textLines } from './files/text-file';
 
@@ -18,14 +18,14 @@ export const exportsFile = '/etc/exports';
 export const exportsDirectory = '/etc/exports.d';
 
 /** The files that exportfs reads. Throws system errors. */
-export function exportFiles(): string[] {
-  const files = [exportsFile, ...filesIn(exportsDirectory, /^[^.].*\.exports$/s)];
+export function listExportsFiles(): string[] {
+  const files = [exportsFile, ...listPaths(exportsDirectory, /^[^.].*\.exports$/s)];
   return files.filter((file) => !statSync(file, { throwIfNoEntry: false })?.isDirectory());
 }
 
 /** Returns the exports in /etc/exports and /etc/exports.d. Throws system errors. */
 export function configuredExports(): NfsExport[] {
-  return exportFiles().flatMap(exportsIn);
+  return listExportsFiles().flatMap(exportsIn);
 }
 
 /** What is exported now, as mountd reads it (exportfs(8)). Throws system errors. */
@@ -41,7 +41,7 @@ function exportsIn(file: string): NfsExport[] {
 const token = /#.*|\\\n|\n|(?:"[^"\n]*"|\\(?!\n)|[^\s"\\])+/g;
 
 /** Splits a text after each line end that no backslash continues. Nothing is left out. */
-export function exportLines(text: string): string[] {
+export function splitExports(text: string): string[] {
   return text.match(/(?:(?<=^|\s)#[^\n]*|"[^"\n]*"|\\\r*\n|[^\n])+\n?|\n/g) ?? [];
 }
 

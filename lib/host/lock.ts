@@ -1,7 +1,7 @@
 import { linkSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import type { Deadline } from '../ocf/deadline';
-import { attempt, errnoOf, Failure, withPathInErrors } from '../ocf/failure';
+import { errnoName, Failure, tryCall, withPathInErrors } from '../ocf/failure';
 import { asIdentity, identityOf, isAlive, type ProcessIdentity } from './programs/processes';
 
 /** The locks that this process holds. A file may also name this process because it could not be removed. */
@@ -25,13 +25,13 @@ export function takeLock(path: string): () => void {
       discardStale(path, holder);
     }
   } finally {
-    attempt(() => rmSync(own, { force: true }));
+    tryCall(() => rmSync(own, { force: true }));
   }
   held.add(path);
   return () => {
     held.delete(path);
     // After a failed removal, other processes wait until this one ends.
-    attempt(() => rmSync(path, { force: true }));
+    tryCall(() => rmSync(path, { force: true }));
   };
 }
 
@@ -75,7 +75,7 @@ function tryLink(from: string, to: string): boolean {
     linkSync(from, to);
     return true;
   };
-  return attempt(link, 'EEXIST') ?? false;
+  return tryCall(link, 'EEXIST') ?? false;
 }
 
 /** Moves a dead process's lock out of the way; one that was taken meanwhile is put back. */
@@ -84,7 +84,7 @@ function discardStale(path: string, stale: ProcessIdentity | undefined): void {
   try {
     renameSync(path, aside);
   } catch (error) {
-    if (errnoOf(error) === 'ENOENT') return;
+    if (errnoName(error) === 'ENOENT') return;
     throw error;
   }
   const moved = holderOf(aside);
@@ -93,5 +93,5 @@ function discardStale(path: string, stale: ProcessIdentity | undefined): void {
 }
 
 function holderOf(path: string): ProcessIdentity | undefined {
-  return asIdentity(attempt(() => JSON.parse(readFileSync(path, 'utf8'))));
+  return asIdentity(tryCall(() => JSON.parse(readFileSync(path, 'utf8'))));
 }

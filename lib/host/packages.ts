@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Deadline } from '../ocf/deadline';
-import { attempt } from '../ocf/failure';
+import { tryCall } from '../ocf/failure';
 import { listDir, readLocalFile } from './files/local-file';
 import { sortedUnique } from './lists';
 import { isInstalled, run, runOk } from './programs/run';
@@ -120,6 +120,6 @@ export async function autoUpgradedPackages(prefixes: readonly string[], deadline
   // Each entry is a regular expression for the beginning of a name.
   const entries = valuesOf('Unattended-Upgrade::Package-Blacklist::\\S*');
   const excludes = (entry: string, prefix: string) =>
-    entry.startsWith(prefix) || attempt(() => prefix.match(`^(?:${entry})`));
+    entry.startsWith(prefix) || tryCall(() => prefix.match(`^(?:${entry})`));
   return prefixes.filter((prefix) => !entries.some((entry) => excludes(entry, prefix)));
 }

@@ -1,7 +1,7 @@
 import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { attempt, withPathInErrors } from '../ocf/failure';
-import { type Fields, ifValid } from './files/json';
+import { tryCall, withPathInErrors } from '../ocf/failure';
+import { type FieldTypes, ifValid } from './files/json';
 import { listDir } from './files/local-file';
 
 /** The directory for the state that agents keep between actions. HA_RSCTMP is in memory, so it needs no disk and is cleared at boot. */
@@ -11,7 +11,7 @@ export function runStateDirectory(): string {
 
 /** The remembered value, or undefined when there is none (or none that can be read). */
 export function loadState(name: string): unknown {
-  return attempt(() => JSON.parse(readFileSync(fileOf(name), 'utf8')));
+  return tryCall(() => JSON.parse(readFileSync(fileOf(name), 'utf8')));
 }
 
 function fileOf(name: string): string {
@@ -52,7 +52,7 @@ function dropLeftovers(): void {
 }
 
 /** Runs `work` with a new directory in memory that only root can enter. What a killed process leaves is removed by the next one. */
-export async function withPrivateDirectory<T>(work: (directory: string) => Promise<T>): Promise<T> {
+export async function runWithTempDirectory<T>(work: (directory: string) => Promise<T>): Promise<T> {
   dropLeftovers();
   const directory = join(runStateDirectory(), `.${crypto.randomUUID()}.${process.pid}`);
   mkdirSync(directory, { recursive: true, mode: 0o700 });
@@ -76,7 +76,7 @@ export class PerResourceState<T> {
   constructor(
     private readonly name: string,
     private readonly registered: string,
-    private readonly fields: Fields<T>,
+    private readonly fields: FieldTypes<T>,
   ) {}
 
   /** Returns the resource's state, or undefined if it does not run on this node. */

@@ -1,6 +1,6 @@
 import { existsSync, mkdirSync } from 'node:fs';
 import type { Deadline } from '../ocf/deadline';
-import { canonicalIp, familyOf } from './network/ip-address';
+import { canonicalIp, ipFamily } from './network/ip-address';
 import { run, runOk } from './programs/run';
 
 /** The units that run the host's sshd, on any distribution. */
@@ -39,6 +39,6 @@ export function parseSshdSettings(text: string): SshdSettings {
 
 /** The ports at which sshd answers on an address, if the host has it. */
 export function sshPortsAt(address: string, { listeners }: SshdSettings): number[] {
-  const reached = [canonicalIp(address), familyOf(address) === 6 ? '::' : '0.0.0.0'];
+  const reached = [canonicalIp(address), ipFamily(address) === 6 ? '::' : '0.0.0.0'];
   return [...new Set(listeners.filter(({ ip }) => reached.includes(ip)).map(({ port }) => port))];
 }

@@ -1,6 +1,6 @@
 import type { ActionContext, AgentActions } from '../ocf/agent';
 import { durationMs } from '../ocf/duration';
-import { attempt } from '../ocf/failure';
+import { tryCall } from '../ocf/failure';
 import type { Parameter, ParameterTable } from '../ocf/parameters';
 import { uptimeSeconds } from './clock';
 import { ifValid } from './files/json';
@@ -14,7 +14,7 @@ import { dropState, loadState, storeState } from './run-state';
 const defaultSeconds = 120;
 
 /** The parameter `stall_timeout`, which every agent has. */
-export const stallTimeout = {
+export const stallTimeoutParameter = {
   type: 'duration',
   default: `${defaultSeconds}s`,
   reloadable: true,
@@ -33,7 +33,7 @@ export interface RunningAction extends Pick<ActionContext, 'instance' | 'log' | 
 let running: RunningAction | undefined;
 
 /** Wraps an agent's actions, so that every wait within them knows the action and its `stall_timeout`. */
-export function withStallTimeout<T extends ParameterTable & { readonly stall_timeout: typeof stallTimeout }>(
+export function trackActions<T extends ParameterTable & { readonly stall_timeout: typeof stallTimeoutParameter }>(
   actions: AgentActions<T>,
 ): AgentActions<T> {
   const wrap =
@@ -91,7 +91,7 @@ export function recordStall(subject: string, progress: string, quietSeconds = 0)
   const last = uptimeSeconds();
   const known = recentSightings(subject);
   const first = known?.progress === progress ? known.first : last - quietSeconds;
-  attempt(() => storeState(recordOf(subject), { progress, first, last } satisfies Sightings));
+  tryCall(() => storeState(recordOf(subject), { progress, first, last } satisfies Sightings));
   return { seconds: Math.round(last - first), isTooLong: (last - first) * 1000 >= stallTimeoutMs() };
 }
 
@@ -112,7 +112,7 @@ function recentSightings(subject: string): Sightings | undefined {
 
 /** For when `subject` has answered or was stopped. Never throws. */
 export function clearStall(subject: string): void {
-  if (loadState(recordOf(subject)) !== undefined) attempt(() => dropState(recordOf(subject)));
+  if (loadState(recordOf(subject)) !== undefined) tryCall(() => dropState(recordOf(subject)));
 }
 
 function recordOf(subject: string): string {
@@ -120,7 +120,7 @@ function recordOf(subject: string): string {
 }
 
 /** The load of this host, for the reason of a wait: "load 31.2, 14 in I/O wait". */
-export function measuredLoad(): string {
+export function hostLoadText(): string {
   const blocked = /^procs_blocked (\d+)/m.exec(procText('stat'))?.[1];
   return blocked ? `load ${Number.parseFloat(procText('loadavg')).toFixed(1)}, ${blocked} in I/O wait` : 'load unknown';
 }

@@ -1,10 +1,10 @@
 import { readlinkSync } from 'node:fs';
-import { attempt } from '../ocf/failure';
+import { tryCall } from '../ocf/failure';
 
 /** The time zone of this host's daemons, if the caller's TZ overrides it in this process. Otherwise undefined, which means the default. */
 export function daemonTimeZone(): string | undefined {
   if (process.env.TZ === undefined) return undefined;
-  return /zoneinfo\/(?:posix\/)?(.+)/.exec(attempt(() => readlinkSync('/etc/localtime')) ?? '')?.[1];
+  return /zoneinfo\/(?:posix\/)?(.+)/.exec(tryCall(() => readlinkSync('/etc/localtime')) ?? '')?.[1];
 }
 
 /** Returns a function that gives how many seconds the clock in `timeZone` is ahead of UTC at a Unix time. */

@@ -2,14 +2,14 @@
 const pending = new Set<{ readonly what: string }>();
 
 /** Runs `work`, and meanwhile lists `what` as being waited for. */
-export function waitingFor<T>(what: string, work: () => Promise<T>): Promise<T> {
+export function trackWait<T>(what: string, work: () => Promise<T>): Promise<T> {
   const entry = { what };
   pending.add(entry);
   return work().finally(() => pending.delete(entry));
 }
 
 /** Names the oldest wait and the newest, which is usually a program that the oldest has started. */
-export function waitingText(): string {
+export function currentWaitsText(): string {
   const all = [...pending].map(({ what }) => what);
   return all.length > 0 ? `waiting for ${[...new Set([all[0], all.at(-1)])].join('; ')}` : '';
 }

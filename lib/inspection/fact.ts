@@ -1,5 +1,5 @@
-import { waitingFor } from '../host/waiting';
-import { Failure, messageOf } from '../ocf/failure';
+import { trackWait } from '../host/waiting';
+import { errorText, Failure } from '../ocf/failure';
 
 /** Thrown when a fact or check does not apply to this node now. The message says why. */
 export class NotApplicable extends Error {}
@@ -47,7 +47,7 @@ export function fact<T>(gather: () => T | Promise<T>): () => Promise<Fact<T>> {
       return { known: await gather() };
     } catch (error) {
       return {
-        why: messageOf(error),
+        why: errorText(error),
         ...(error instanceof NotApplicable && { applies: false }),
         ...(error instanceof Failure && { failure: error }),
       };
@@ -65,7 +65,7 @@ export async function runQueries<Questions extends Readonly<Record<string, () =>
   questions: Questions,
 ): Promise<Results<Questions>> {
   const answers = Object.entries(questions).map(
-    async ([name, ask]) => [name, await waitingFor(`fact ${name}`, ask)] as const,
+    async ([name, ask]) => [name, await trackWait(`fact ${name}`, ask)] as const,
   );
   return Object.fromEntries(await Promise.all(answers)) as Results<Questions>;
 }

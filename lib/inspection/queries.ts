@@ -17,7 +17,7 @@ import { selinuxState } from '../host/selinux';
 import { processesToBeKilled } from '../host/storage/disk-holders';
 import { readMounts } from '../host/storage/mounts';
 import { Journal, lockFile } from '../journal/journal';
-import { savedProgress } from '../journal/removal-progress';
+import { lastCopyProgress } from '../journal/removal-progress';
 import { databaseContext } from '../local-services';
 import { Deadline } from '../ocf/deadline';
 import { ReturnCode } from '../ocf/return-codes';
@@ -32,7 +32,7 @@ import { dataSetInUse } from '../xcat/attached-data';
 import { certificateFacts } from '../xcat/certificates';
 import { cfglocFile, parseCfgloc, readCfgloc } from '../xcat/cfgloc';
 import { databaseInUse, type Row, readTable, siteOf } from '../xcat/client';
-import { serverPathsOf } from '../xcat/database-servers';
+import { dbServerPaths } from '../xcat/database-servers';
 import { unfinishedImages } from '../xcat/files/images';
 import { missingFiles } from '../xcat/files/missing';
 import { readFileTables } from '../xcat/files/table-files';
@@ -47,26 +47,26 @@ import { type Cluster, localPacemakerRelease, passiveNodes, queryCluster } from 
 import { clientsWithoutAccess, findUnsharedFiles, queryDatabase, serverIncompatibility } from './facts/database';
 import * as host from './facts/host';
 import { clusterAddresses, readAddressing } from './facts/host-addresses';
-import { localDatabaseEngine, localInventory, readLocalTable, siteSettings } from './facts/local-xcat';
+import { localDatabaseEngine, localInventory, readLocalTable, savedOrLocalSite } from './facts/local-xcat';
 import { networkdLinks, resolvConfConflict } from './facts/network-managers';
 import { obsoleteAddresses } from './facts/obsolete-addresses';
 import { packagedFileFacts } from './facts/packaged-files';
 import { dnsQueryFacts } from './facts/resolving';
 import { askServiceNode, locateServiceNodes } from './facts/service-nodes';
 import { conflictingDnsUnits, missingKeaDdns, nfsFacts, serviceListFacts, writeFlushFacts } from './facts/services';
-import { configuredSettings, requestedSettings, type Settings, virtualAddressesOf } from './facts/settings';
+import { allVirtualAddresses, configuredSettings, requestedSettings, type Settings } from './facts/settings';
 import { delegationFacts, fileOwners, type StorageFacts, storageFacts } from './facts/shared-directory';
 import { simulateNodeLoss } from './facts/simulation';
 import { toolFacts } from './facts/tools';
 import { activatorFacts } from './facts/unit-activators';
 import {
-  addUnsharedFiles,
   filesNamingHosts,
   hostCredentials,
-  hostFiles,
+  hostOnlyFiles,
   hostWebFiles,
-  pathsInUse,
+  mergeUnsharedPaths,
   unsharedPaths,
+  xcatPaths,
 } from './facts/unshared-paths';
 import { localVersions } from './facts/versions';
 import { badFlowControlAddresses, requireXcatd, tableFacts } from './facts/xcat';
@@ -80,7 +80,7 @@ export type NodeSetupState = 'active' | 'passive' | 'plain';
 
 /**
  * The facts that can be collected about the site from this node. Collecting them changes nothing. To add one, add a line to the list at the
- * end, with one of the `queryBuilders`. A higher layer builds its own questions on these: see allFactQueries in lib/check/inspect.ts.
+ * end, with one of the `factWrappers`. A higher layer builds its own questions on these: see allFactQueries in lib/check/inspect.ts.
  *
  * With a `request`, the facts are for the options of that set-up instead of the registered ones.
  */
@@ -118,13 +118,13 @@ export function factQueries(deadline: Deadline, request?: SetupOptions) {
   const addresses = fact(() => nicAddresses(deadline));
   const storage = fact(async () => storageFacts(settingsOrSkip({ settings: await registered() }).directory, deadline));
 
-  const { ofSetup, ofXcat, ofData } = queryBuilders({ cluster, role, settings, storage });
+  const { ofSetup, ofXcat, ofData } = factWrappers({ cluster, role, settings, storage });
   /** Like `ofSetup`, for a list that is empty unless this node is active. */
   const listOnActive = <T>(gather: (settings: Settings) => Promise<T[]>) =>
     ofSetup(async (own) => ((await isActiveHere()) ? gather(own) : []));
 
   /** Also available on the passive node, which cannot read the tables. */
-  const siteTable = ofXcat((_, directory) => siteSettings(directory, deadline));
+  const siteTable = ofXcat((_, directory) => savedOrLocalSite(directory, deadline));
   const hasExternalDns = async () => valueIfKnown(await siteTable())?.externalDns ?? false;
   const tables = ofXcat(() => tableFacts(deadline));
   const fileTables = once(async () => {
@@ -141,7 +141,7 @@ export function factQueries(deadline: Deadline, request?: SetupOptions) {
       records,
       clusterAddresses: here ? clusterAddresses(here.cib) : [],
     };
-    return readAddressing({ ...hosts, virtual: virtualAddressesOf(own) }, valueOrSkip(await tables()), deadline);
+    return readAddressing({ ...hosts, virtual: allVirtualAddresses(own) }, valueOrSkip(await tables()), deadline);
   });
 
   return {
@@ -178,7 +178,7 @@ export function factQueries(deadline: Deadline, request?: SetupOptions) {
     /** Whether a removal, running or interrupted, has begun to copy the data back. */
     removing: fact(async () => {
       const set = valueOrSkip(await ownSet());
-      return set !== undefined && savedProgress(set) !== undefined;
+      return set !== undefined && lastCopyProgress(set) !== undefined;
     }),
     paths: ofSetup(host.pathFacts),
     coveredMounts: ofXcat(async (_, directory) =>
@@ -199,7 +199,7 @@ export function factQueries(deadline: Deadline, request?: SetupOptions) {
     }),
     /** Files of this node that would bring the virtual address up at boot. */
     persistent: ofSetup(({ ip }) => host.filesWithAddress(ip)),
-    names: fact(async () => host.nameFacts((await isActiveHere()) ? await settings() : undefined)),
+    names: fact(async () => host.hostnameFacts((await isActiveHere()) ? await settings() : undefined)),
     resolving: ofSetup(async ({ ip }) =>
       (await isActiveHere())
         ? dnsQueryFacts(ip, valueOrSkip(await siteTable()), valueOrSkip(await addresses()), deadline)
@@ -237,7 +237,7 @@ export function factQueries(deadline: Deadline, request?: SetupOptions) {
     ),
     mariadbUpgrade: ofData(async (database) =>
       database === 'mariadb' && (await isActiveHere())
-        ? pendingUpgrade(serverPathsOf(database).data, databaseContext(deadline))
+        ? pendingUpgrade(dbServerPaths(database).data, databaseContext(deadline))
         : undefined,
     ),
     databaseFilesOutside: ofData(async (_, directory) =>
@@ -250,14 +250,14 @@ export function factQueries(deadline: Deadline, request?: SetupOptions) {
     tables,
     addressing,
     misanswered: listOnActive(async (own) => {
-      const virtual = virtualAddressesOf(own).map(({ ip }) => ip);
+      const virtual = allVirtualAddresses(own).map(({ ip }) => ip);
       return badFlowControlAddresses(valueOrSkip(await tables()).site, virtual);
     }),
     /** What the xcatd of each service node answers. With SQLite none can use the database, and none is asked. */
     serviceNodes: listOnActive(async (own) => {
       if (own.database === 'sqlite') return [];
       const { xcatdPort } = siteOf(valueOrSkip(await tables()).site);
-      const virtual = virtualAddressesOf(own).map(({ ip }) => ip);
+      const virtual = allVirtualAddresses(own).map(({ ip }) => ip);
       const nodes = await locateServiceNodes(virtual, deadline);
       return Promise.all(nodes.map((node) => askServiceNode(node, xcatdPort, virtual)));
     }),
@@ -274,7 +274,7 @@ export function factQueries(deadline: Deadline, request?: SetupOptions) {
         addressing: valueOrSkip(await addressing()),
         records: valueOrSkip(await storage()).records,
         held: valueOrSkip(await addresses()),
-        registered: cib ? clusterAddresses(cib) : virtualAddressesOf(own).map(({ ip }) => ip),
+        registered: cib ? clusterAddresses(cib) : allVirtualAddresses(own).map(({ ip }) => ip),
         shared: own.attachments.map(({ path }) => path),
       };
       return obsoleteAddresses(site, deadline);
@@ -290,8 +290,8 @@ export function factQueries(deadline: Deadline, request?: SetupOptions) {
       const rows = await fileTables();
       const paths = attachments.map(({ path }) => path);
       const shared = { directory, paths, isAttached: true, cib: await knownCib() };
-      const places = await unsharedPaths(await pathsInUse(async (table) => rows[table] ?? []), shared, deadline);
-      return addUnsharedFiles(places, hostFiles(rows, shared).named);
+      const places = await unsharedPaths(await xcatPaths(async (table) => rows[table] ?? []), shared, deadline);
+      return mergeUnsharedPaths(places, hostOnlyFiles(rows, shared).named);
     }),
     /** The files that tables and boot files name, and that do not exist. */
     missingFiles: listOnActive(async ({ directory }) => missingFiles(await fileTables(), directory, deadline)),
@@ -345,7 +345,7 @@ interface BasicQueries {
  * - `ofXcat`: from xCAT's programs, or from paths such as /install, which lead to the shared directory on the active node
  * - `ofData`: from xCAT's data, which both nodes see on the shared directory
  */
-export function queryBuilders({ cluster, role, settings, storage }: BasicQueries) {
+export function factWrappers({ cluster, role, settings, storage }: BasicQueries) {
   const ofSetup = <T>(gather: (settings: Settings) => T | Promise<T>) =>
     fact(async () => gather(settingsOrSkip({ settings: await settings() })));
   /**
@@ -400,8 +400,8 @@ export function setupFactQueries(deadline: Deadline, request: SetupOptions) {
     ownEngine,
     inventory,
     /** The paths outside the standard ones that xCAT uses: this node's own xCAT on the first node, else the management node's. */
-    outside: fact(async () => unsharedPaths(await pathsInUse(ownTable), await standardData(), deadline)),
-    hostFiles: fact(async () => hostFiles(await ownFileTables(), await standardData())),
+    outside: fact(async () => unsharedPaths(await xcatPaths(ownTable), await standardData(), deadline)),
+    hostFiles: fact(async () => hostOnlyFiles(await ownFileTables(), await standardData())),
     webFiles: fact(async () => hostWebFiles(await standardData())),
     /** The site's own files that name one of the pair's hosts. */
     mentions: (pair: Parameters<typeof readAddressing>[0]) =>
@@ -467,7 +467,7 @@ export function registeredCluster(facts: Facts): Cluster {
 }
 
 /** The obstacles to a takeover by the passive nodes that this check reports. */
-export function obstaclesOfCheck(id: string, facts: Facts): Obstacle[] {
+export function obstaclesForCheck(id: string, facts: Facts): Obstacle[] {
   const cluster = clusterOrSkip(facts);
   const { forecast } = facts;
   const all = forecast ? passiveNodes(cluster).flatMap((node) => takeoverObstacles(cluster, forecast, node)) : [];
@@ -517,7 +517,7 @@ export function isGroupInTransition({ cib, situation }: Cluster): boolean {
 }
 
 /** Whether this node's data set was copied back to another node. */
-export function wasRemovedElsewhere({ copiedBack, localSet }: Facts): boolean {
+export function wasCopiedBackElsewhere({ copiedBack, localSet }: Facts): boolean {
   return localSet !== undefined && valueIfKnown(copiedBack) === localSet;
 }
 

@@ -2,7 +2,7 @@ import { mkdirSync, rmdirSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { removeFile, replaceFile } from '../host/files/atomic-file';
 import { readLocalFile } from '../host/files/local-file';
-import { attempt } from '../ocf/failure';
+import { tryCall } from '../ocf/failure';
 import type { SetupOptions } from '../options';
 
 export const journalFile = '/var/lib/xcatha/journal.json';
@@ -87,7 +87,7 @@ export class Journal {
   static read(path = journalFile): Journal | undefined {
     const text = readLocalFile(path);
     if (text === undefined) return undefined;
-    const parsed = attempt(() => JSON.parse(text) as JournalData);
+    const parsed = tryCall(() => JSON.parse(text) as JournalData);
     if (parsed?.layout === 1 && Array.isArray(parsed.entries)) return new Journal(path, parsed);
     // Writes are atomic, so xcatha did not write this file.
     throw new Error(`${path} is not a journal that this version of xcatha-setup can read; move it away`);
@@ -223,7 +223,7 @@ export class Journal {
   remove(): void {
     removeFile(this.path);
     // The directory may still hold other files of xcatha.
-    attempt(() => rmdirSync(dirname(this.path)));
+    tryCall(() => rmdirSync(dirname(this.path)));
   }
 }
 

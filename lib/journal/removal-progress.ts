@@ -26,7 +26,7 @@ export interface CopyProgress {
 
 /** What of a data set has been copied back, as long as `claim` is still the one on the shared directory. */
 export function readCopyProgress(set: string, claim: string | undefined): CopyProgress {
-  const known = savedProgress(set);
+  const known = lastCopyProgress(set);
   if (known?.claim !== undefined && known.claim === claim) return known;
   return { set, paths: [], services: known?.services, units: known?.units };
 }
@@ -38,7 +38,7 @@ export async function writeCopyProgress(progress: CopyProgress): Promise<CopyPro
 }
 
 /** The progress that a removal on this node has saved, even if the shared data has changed since. */
-export function savedProgress(set: string): CopyProgress | undefined {
+export function lastCopyProgress(set: string): CopyProgress | undefined {
   const text = readLocalFile(progressFile);
   const known = text === undefined ? undefined : (JSON.parse(text) as CopyProgress);
   return known?.set === set ? known : undefined;

@@ -1,16 +1,16 @@
 import type { ActionContext, AdvertisedAction, Agent, Outcome } from './agent';
 import { Deadline, raceTimeout } from './deadline';
 import { exitReasons, type ReasonId } from './exit-reasons';
-import { Failure, messageOf } from './failure';
+import { errorText, Failure } from './failure';
 import { type Log, openLog } from './log';
 import {
+  dropInvalidReloadable,
   type ParameterTable,
   type ParameterTexts,
   parameterProblems,
   parameterTexts,
   parseParameters,
   parseValidParameters,
-  splitInvalidReloadable,
 } from './parameters';
 import { ReturnCode } from './return-codes';
 
@@ -86,7 +86,7 @@ async function runClusterAction<T extends ParameterTable>(
   const instance = environment.instance ?? agent.definition.name;
   const log = openLog(`${agent.definition.name}(${instance})[${process.pid}]`, around.env, around.reportDeadline);
   const table = agent.definition.parameters;
-  const { usable, ignored, problems } = splitInvalidReloadable(table, parameterTexts(table, around.env));
+  const { usable, ignored, problems } = dropInvalidReloadable(table, parameterTexts(table, around.env));
   const context: ActionContext = {
     ...environment,
     instance,
@@ -161,7 +161,7 @@ async function stopWithRetry(stop: () => Promise<void>, { deadline, log }: Actio
   } catch (error) {
     const isHopeless = error instanceof Failure && error.code === ReturnCode.configured;
     if (isHopeless || deadline.remaining() <= stopPauseMs) throw error;
-    log.warning(`retrying the stop: ${messageOf(error)}`);
+    log.warning(`retrying the stop: ${errorText(error)}`);
     await deadline.sleep(stopPauseMs);
     await stop();
   }
@@ -174,7 +174,7 @@ function outcomeOf(error: unknown, action: string, runsHere: boolean): Outcome {
     const isDegraded = action === 'monitor' && exitReasons[error.id].onlyDegrades && !isUnknown;
     return { code: isDegraded ? ReturnCode.degraded : error.code, id: error.id, reason: error.message };
   }
-  return { code: ReturnCode.generic, id: 'unexpected', reason: messageOf(error) };
+  return { code: ReturnCode.generic, id: 'unexpected', reason: errorText(error) };
 }
 
 /** Writes the reason, if any, to the log and as the exit reason that Pacemaker records (`ocf-exit-reason:`). Returns the code. */

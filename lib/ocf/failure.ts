@@ -19,7 +19,7 @@ export class Failure extends Error {
 export type Problem = Pick<Failure, 'id' | 'message'>;
 
 /** The one-line text of anything thrown: an Error's message, else the value itself. */
-export function messageOf(error: unknown): string {
+export function errorText(error: unknown): string {
   const text = error instanceof Error ? error.message : String(error);
   return text.replace(/\s*\n\s*/g, '; ').trim();
 }
@@ -28,10 +28,10 @@ export function messageOf(error: unknown): string {
 export const ellipsis = ' ...';
 
 /** In a reason, precedes the command that repairs the fault. The command ends at the next semicolon. */
-export const commandMark = '; run: ';
+export const repairCommandPrefix = '; run: ';
 
 /** Shortens a text to `bytes` of UTF-8. It is cut after a word, unless even the first one is too long. */
-export function shortened(text: string, bytes: number): string {
+export function truncateText(text: string, bytes: number): string {
   if (Buffer.byteLength(text) <= bytes) return text;
   const { read } = new TextEncoder().encodeInto(text, new Uint8Array(bytes - ellipsis.length));
   const blank = text.lastIndexOf(' ', read);
@@ -39,17 +39,17 @@ export function shortened(text: string, bytes: number): string {
 }
 
 /** The errno name of a system error (`ENOENT`, ...), or undefined for anything else. */
-export function errnoOf(error: unknown): string | undefined {
+export function errnoName(error: unknown): string | undefined {
   const code = error instanceof Error ? (error as NodeJS.ErrnoException).code : undefined;
   return typeof code === 'string' ? code : undefined;
 }
 
 /** Returns the result of `work`, or undefined if it throws. If errno `names` such as `ENOENT` are given, all other errors are rethrown. */
-export function attempt<T>(work: () => T, ...names: readonly string[]): T | undefined {
+export function tryCall<T>(work: () => T, ...names: readonly string[]): T | undefined {
   try {
     return work();
   } catch (error) {
-    if (names.length === 0 || names.includes(errnoOf(error) ?? '')) return undefined;
+    if (names.length === 0 || names.includes(errnoName(error) ?? '')) return undefined;
     throw error;
   }
 }

@@ -1,9 +1,9 @@
 import type { AgentDefinition } from './agent';
 import type { AgentProcess } from './dispatch';
-import { messageOf } from './failure';
+import { errorText } from './failure';
 import { type Log, openLog } from './log';
 import { type Parameter, type ParameterTable, type ParameterValues, parseParameters } from './parameters';
-import { xmlAttribute, xmlContent } from './xml';
+import { escapeXmlAttr, escapeXmlText } from './xml';
 
 /** The description of a fence agent, from which its meta-data and manual page are generated. */
 export type FenceAgentDefinition<T extends ParameterTable = ParameterTable> = Omit<AgentDefinition<T>, 'actions'>;
@@ -72,7 +72,7 @@ export async function runFenceAgent<T extends ParameterTable>(
         return fail(`there is no action "${action}": ${actions.join(', ')}`);
     }
   } catch (error) {
-    return fail(messageOf(error));
+    return fail(errorText(error));
   } finally {
     await log.flush();
   }
@@ -87,13 +87,13 @@ async function objectionTo<T extends ParameterTable>(
   const target = targetOf(options);
   if (target === undefined) return 'no node to fence is named: give it with --plug';
   const danger = await hazard(target, action).catch(
-    (error: unknown) => `the fencing levels cannot be checked: ${messageOf(error)}`,
+    (error: unknown) => `the fencing levels cannot be checked: ${errorText(error)}`,
   );
   if (danger !== undefined) return `${target} is not fenced from here: ${danger}`;
   try {
     return await objection(target, parseParameters(definition.parameters, options), log);
   } catch (error) {
-    log.warning(`${target} may be fenced, although the check failed: ${messageOf(error)}`);
+    log.warning(`${target} may be fenced, although the check failed: ${errorText(error)}`);
     return undefined;
   }
 }
@@ -124,8 +124,8 @@ export function fenceMetadata({ name, shortdesc, longdesc, parameters }: FenceAg
   };
   const rows = Object.entries({ ...common, ...parameters }).map(parameterElement);
   return `<?xml version="1.0" ?>
-<resource-agent name="${name}" shortdesc="${xmlAttribute(shortdesc)}">
-  <longdesc>${xmlContent(longdesc)}</longdesc>
+<resource-agent name="${name}" shortdesc="${escapeXmlAttr(shortdesc)}">
+  <longdesc>${escapeXmlText(longdesc)}</longdesc>
   <vendor-url>https://xcat.org</vendor-url>
   <parameters>
 ${rows.join('\n')}
@@ -142,7 +142,7 @@ function parameterElement([name, { required, default: value, shortdesc }]: [stri
   const flag = `${letter ? `-${letter}, ` : ''}--${name.replaceAll('_', '-')}=[${name}]`;
   return `    <parameter name="${name}" unique="0" required="${required ? 1 : 0}">
       <getopt mixed="${flag}"/>
-      <content type="string"${value === undefined ? '' : ` default="${xmlAttribute(value)}"`}/>
-      <shortdesc lang="en">${xmlContent(shortdesc)}</shortdesc>
+      <content type="string"${value === undefined ? '' : ` default="${escapeXmlAttr(value)}"`}/>
+      <shortdesc lang="en">${escapeXmlText(shortdesc)}</shortdesc>
     </parameter>`;
 }

@@ -1,6 +1,6 @@
 import { appendFileSync, readlinkSync } from 'node:fs';
 import { Deadline, raceTimeout } from './deadline';
-import { attempt, messageOf } from './failure';
+import { errorText, tryCall } from './failure';
 import { maskKeys } from './secrets';
 
 /** The log of an action. */
@@ -16,7 +16,7 @@ export const noLog: Log = { debug: () => {}, info: () => {}, warning: () => {}, 
 
 /** For the `catch` of a step that may fail: logs the error as a warning, after `what` if that is given. */
 export function asWarning(log: Log, what?: string): (error: unknown) => undefined {
-  return (error) => void log.warning(what === undefined ? messageOf(error) : `${what}: ${messageOf(error)}`);
+  return (error) => void log.warning(what === undefined ? errorText(error) : `${what}: ${errorText(error)}`);
 }
 
 type Level = keyof Log;
@@ -44,7 +44,7 @@ export function openLog(tag: string, env: NodeJS.ProcessEnv, deadline = Deadline
   const write = (level: Level) => (text: string) => {
     if (level === 'debug' && !debugging) return;
     const line = maskKeys(text).replace(/[\r\n]+/g, ' | ');
-    if (attempt(() => readlinkSync('/proc/self/fd/2'))?.startsWith('/dev/pts/'))
+    if (tryCall(() => readlinkSync('/proc/self/fd/2'))?.startsWith('/dev/pts/'))
       process.stderr.write(`${tag}: ${level}: ${line}\n`);
     appendToFile(env.HA_LOGFILE || env.HA_logfile, `${tag}: ${level.toUpperCase()}: ${line}`);
     if (syslog === undefined || (!logger && deadline.passed())) return;
@@ -85,7 +85,7 @@ function facilityNumber(name: string): number | undefined {
 
 function appendToFile(file: string | undefined, line: string): void {
   if (!file?.startsWith('/') || file === '/dev/null') return;
-  attempt(() => appendFileSync(file, `${timestamp(new Date())} ${line}\n`, { mode: 0o640 }));
+  tryCall(() => appendFileSync(file, `${timestamp(new Date())} ${line}\n`, { mode: 0o640 }));
 }
 
 // Not toLocaleString: it loads the whole of ICU.

@@ -1,6 +1,6 @@
 import type { AdvertisedAction, AgentDefinition } from './agent';
 import type { Parameter } from './parameters';
-import { xmlAttributes, xmlContent } from './xml';
+import { escapeXmlText, xmlAttributes } from './xml';
 
 /**
  * ocf-tester 4.12 validates against the OCF 1.0 DTD, which knows neither `unique-group` nor `reloadable` nor the action
@@ -36,7 +36,7 @@ ${actions.map(actionElement).join('\n')}
 }
 
 function descriptionElement(element: string, text: string): string {
-  return `<${element} lang="en">${xmlContent(text)}</${element}>`;
+  return `<${element} lang="en">${escapeXmlText(text)}</${element}>`;
 }
 
 function parameterElement([name, parameter]: [string, Parameter]): string {

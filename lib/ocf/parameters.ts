@@ -1,5 +1,5 @@
 import { durationMs } from './duration';
-import { Failure, shortened } from './failure';
+import { Failure, truncateText } from './failure';
 
 /** How each type is parsed, and what a text must be. A parser returns undefined for an invalid text. */
 const types = {
@@ -74,7 +74,7 @@ export function parseParameters<T extends ParameterTable>(table: T, texts: Param
 }
 
 /** Separates out the invalid values of reloadable parameters, which actions ignore. */
-export function splitInvalidReloadable(table: ParameterTable, texts: ParameterTexts) {
+export function dropInvalidReloadable(table: ParameterTable, texts: ParameterTexts) {
   const bad = Object.entries(table).filter(
     ([name, row]) => row.reloadable && texts[name] !== undefined && parameterProblem(row, texts[name]) !== undefined,
   );
@@ -121,5 +121,5 @@ export function wordsOf(text = ''): string[] {
 
 /** Makes a text safe to quote in a message: printable ASCII only, and at most 80 characters. */
 export function printable(text: string): string {
-  return shortened(text.replace(/[^\x20-\x7e]/g, '?'), 80);
+  return truncateText(text.replace(/[^\x20-\x7e]/g, '?'), 80);
 }

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { hostname } from 'node:os';
-import { attempt } from './failure';
+import { tryCall } from './failure';
 
 // Masks keys by their shape, and passwords by the syntax around them.
 //
@@ -54,7 +54,7 @@ export function exemptFromMasking<T extends string | undefined>(text: T): T {
 function holdsBesideNames(run: string, test: (run: string) => boolean): boolean {
   if (!test(run)) return false;
   if (!knowsHosts)
-    exemptFromMasking(`${hostname()} ${attempt(() => readFileSync('/etc/hosts', 'latin1'))?.replace(/#.*/g, '')}`);
+    exemptFromMasking(`${hostname()} ${tryCall(() => readFileSync('/etc/hosts', 'latin1'))?.replace(/#.*/g, '')}`);
   knowsHosts = true;
   return test(run.replace(nameWord, (word) => (knownWords.has(word) ? '' : word)));
 }

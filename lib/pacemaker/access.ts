@@ -1,5 +1,5 @@
 import { readLocalFile } from '../host/files/local-file';
-import { type CommandResult, failureText, missingProgram, type RunOptions, run } from '../host/programs/run';
+import { type CommandResult, failureText, notInstalledFailure, type RunOptions, run } from '../host/programs/run';
 import { Deadline } from '../ocf/deadline';
 import { Failure } from '../ocf/failure';
 import { type Cib, parseCib } from './cib';
@@ -33,7 +33,7 @@ export async function runToolOk(...call: Parameters<typeof runTool>): Promise<Co
 
 /** Converts the result of a failed tool to a Failure that quotes its error. */
 export function toolFailure(program: string, result: CommandResult): Failure {
-  return result.missing ? missingProgram(program) : new Failure('cluster-refused', failureText(result));
+  return result.missing ? notInstalledFailure(program) : new Failure('cluster-refused', failureText(result));
 }
 
 /** The advice has a caveat because a single node has no quorum, so Pacemaker would stop the running resources. */
@@ -45,9 +45,9 @@ export const startClusterAdvice = [
 /** Reads the configuration. @throws Failure `missing-program` (5), `cluster-down` when the cluster does not answer. */
 export async function queryCib(access: ClusterAccess = {}): Promise<Cib> {
   const result = await runTool('cibadmin', ['--query'], access, { timeoutMs: 15_000 });
-  if (result.missing) throw missingProgram('cibadmin');
+  if (result.missing) throw notInstalledFailure('cibadmin');
   if (result.code !== 0) {
-    const { failureOf } = await import('../findings/finding.js');
+    const { toFailure: failureOf } = await import('../findings/finding.js');
     const evidence = `the cluster does not answer on this node (${failureText(result)})`;
     throw failureOf('cluster-down', { evidence, remedy: startClusterAdvice });
   }
@@ -88,7 +88,7 @@ async function isIdleDc(node: string): Promise<boolean> {
 const savedFile = '/var/lib/pacemaker/cib/cib.xml';
 
 /** The configuration that the cluster had when it last ran on this node; undefined where none ever did. Throws when it cannot be read. */
-export async function savedCib(): Promise<Cib | undefined> {
+export async function readOnDiskCib(): Promise<Cib | undefined> {
   const text = readLocalFile(savedFile);
   return text === undefined ? undefined : parseCib(text);
 }

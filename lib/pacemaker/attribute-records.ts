@@ -1,8 +1,8 @@
 import { deflateSync, inflateSync } from 'node:zlib';
-import { jsonValue } from '../host/files/json';
+import { tryParseJson } from '../host/files/json';
 import { passesValidation, type Validator } from '../host/files/validator';
 import type { Deadline } from '../ocf/deadline';
-import { attempt } from '../ocf/failure';
+import { tryCall } from '../ocf/failure';
 import { type Attribute, readAttribute, setAttribute } from './node-attributes';
 
 // Records in node attributes, as compressed JSON. They have their own file so that the agents do not load zlib.
@@ -26,8 +26,8 @@ export async function readRecords<T>(
   deadline: Deadline,
 ): Promise<Map<string, T>> {
   const records = [...(await readAttribute(attribute, deadline))].flatMap(([node, text]) => {
-    const json = attempt(() => inflateSync(Buffer.from(text, 'base64url'), { maxOutputLength }).toString());
-    const record = jsonValue(json);
+    const json = tryCall(() => inflateSync(Buffer.from(text, 'base64url'), { maxOutputLength }).toString());
+    const record = tryParseJson(json);
     return passesValidation(record, shape) ? [[node, record] as const] : [];
   });
   return new Map(records);

@@ -1,4 +1,4 @@
-import { Failure, shortened } from '../ocf/failure';
+import { Failure, truncateText } from '../ocf/failure';
 import { exemptFromMasking } from '../ocf/secrets';
 
 /** An XML element without text content: the CIB and the output of Pacemaker's tools use only attributes. */
@@ -22,7 +22,7 @@ export async function parseXml(text: string, source: string): Promise<XmlElement
     const options = { explicitChildren: true, preserveChildrenOrder: true, explicitRoot: false };
     return toElement(await parseStringPromise(text, options), undefined);
   } catch {
-    throw new Failure('unreadable-xml', `${source} did not answer in XML: ${shortened(text, 80) || 'no output'}`);
+    throw new Failure('unreadable-xml', `${source} did not answer in XML: ${truncateText(text, 80) || 'no output'}`);
   }
 }
 
@@ -131,17 +131,17 @@ export function clusterNodes(cib: Cib): string[] {
 
 /** A cluster property such as stonith-enabled, or undefined where it is not set. */
 export function clusterProperty(cib: Cib, name: string): string | undefined {
-  return propertyEntry(cib, name)?.attributes.value;
+  return propertyNvpair(cib, name)?.attributes.value;
 }
 
 /** The nvpair that sets a cluster property, or undefined. */
-export function propertyEntry(cib: Cib, name: string): XmlElement | undefined {
+export function propertyNvpair(cib: Cib, name: string): XmlElement | undefined {
   const pairs = nvpairsOf(childOf(cib.configuration, 'crm_config'), 'cluster_property_set');
   return pairs.find((pair) => pair.attributes.name === name);
 }
 
 /** Whether failed nodes are fenced, as configured; and the property that turns it off, if so. */
-export function fencingState(cib: Cib): { readonly enabled: boolean; readonly offBy: string } {
+export function fencingSetting(cib: Cib): { readonly enabled: boolean; readonly offBy: string } {
   // Pacemaker 3.0.2 has renamed the property and reads the old name too.
   const off = ['fencing-enabled', 'stonith-enabled'].find((name) => isFalse(clusterProperty(cib, name)));
   return { enabled: off === undefined, offBy: off ?? 'stonith-enabled' };

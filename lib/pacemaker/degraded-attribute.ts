@@ -1,7 +1,7 @@
 import { run } from '../host/programs/run';
 import { dropState, loadState, storeState } from '../host/run-state';
 import type { Deadline } from '../ocf/deadline';
-import { attempt, succeeds } from '../ocf/failure';
+import { succeeds, tryCall } from '../ocf/failure';
 import { degradedPrefix, deleteAttribute, nodeAttributes, setAttribute } from './node-attributes';
 
 /*
@@ -80,12 +80,12 @@ export async function unpublishDegraded(action: ResourceAction, deadline: Deadli
   const over = publishedIntervals(resource).filter((one) => action.interval === 0 || one === action.interval);
   for (const interval of over) {
     if (deadline.passed()) return;
-    attempt(() => dropState(memoryOf(resource, interval)));
+    tryCall(() => dropState(memoryOf(resource, interval)));
     const target = { node, deadline: deadline.within(toolMs) };
     if (!(await succeeds(deleteAttribute(nodeAttributes.degraded(resource, interval), target)))) continue;
     const left = publishedIntervals(resource).filter((one) => one !== interval);
     // If /run is full, the attribute is deleted once more by the next call.
-    attempt(() => (left.length > 0 ? storeState(memoryOf(resource), left) : dropState(memoryOf(resource))));
+    tryCall(() => (left.length > 0 ? storeState(memoryOf(resource), left) : dropState(memoryOf(resource))));
   }
 }
 

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { failureText, run } from '../host/programs/run';
-import { withPrivateDirectory } from '../host/run-state';
+import { runWithTempDirectory } from '../host/run-state';
 import type { Deadline } from '../ocf/deadline';
 import { xmlAttributes } from '../ocf/xml';
 import { type Cib, descendants, parseCib, parseXml, type XmlElement } from './cib';
@@ -38,7 +38,7 @@ const stalled = /An invalid transition was produced/;
  */
 export function simulate(cib: Cib, scenario: Scenario, deadline: Deadline): Promise<SimulatedCluster> {
   // crm_simulate writes the CIB, which may hold passwords, to a shadow file.
-  return withPrivateDirectory(async (directory) => {
+  return runWithTempDirectory(async (directory) => {
     const saved = join(directory, 'result.xml');
     const transition = async (input: string, ...event: string[]): Promise<string> => {
       const args = ['--simulate', '--xml-pipe', '--output-as=xml', `--save-output=${saved}`, ...event];

@@ -1,5 +1,5 @@
 /** Converts a crm_mon timestamp (2026-11-25 03:00:00Z, optionally with fractions) to seconds since 1970. Returns NaN if it is invalid. */
-export function epochSecondsOf(text: string): number {
+export function parseCrmTime(text: string): number {
   const [, day, time, zone] =
     /^(\d{4}-\d\d-\d\d)[ T](\d\d:\d\d:\d\d)(?:\.\d+)?\s*(Z|[+-]\d\d:?\d\d)?$/.exec(text.trim()) ?? [];
   const iso = day && `${day}T${time}${(zone ?? '').replace(/^([+-]\d\d)(\d\d)$/, '$1:$2')}`;
@@ -7,7 +7,7 @@ export function epochSecondsOf(text: string): number {
 }
 
 /** Formats seconds since 1970 in this node's time zone. All our output uses this format. */
-export function localTime(seconds: number): string {
+export function localTimeText(seconds: number): string {
   const date = new Date(seconds * 1000);
   const two = (number: number) => String(number).padStart(2, '0');
   const day = [date.getFullYear(), two(date.getMonth() + 1), two(date.getDate())].join('-');
@@ -15,7 +15,7 @@ export function localTime(seconds: number): string {
 }
 
 /** Converts a crm_mon timestamp to this node's time zone. Other text is returned unchanged. */
-export function localTimeOf(text: string): string {
-  const seconds = epochSecondsOf(text);
-  return Number.isNaN(seconds) ? text : localTime(seconds);
+export function crmTimeText(text: string): string {
+  const seconds = parseCrmTime(text);
+  return Number.isNaN(seconds) ? text : localTimeText(seconds);
 }

@@ -4,33 +4,33 @@ import { unitProcesses } from '../host/programs/unit-processes';
 import { restartUnit } from '../host/programs/units';
 import { Deadline } from '../ocf/deadline';
 import type { StepIo } from '../runner/step';
-import { changedSettings, hostFinder, remainingHostMentions, withLineNumbers } from '../services/data/settings';
 import {
+  type DaemonConfig,
+  daemonConfigs,
+  readdressDaemon,
   readdressedFiles,
-  readdressUnit,
   rewriteProblem,
-  type SiteConfiguration,
-  siteConfigurations,
-} from '../services/data/site-configuration';
+} from '../services/data/daemon-configs';
+import { appendLineNumbers, changedSettings, hostFinder, remainingHostMentions } from '../services/data/settings';
 import { correctDnsConfiguration } from '../services/dns/addresses';
-import { updateOwnRecords } from '../services/dns/own-records';
+import { updateVipRecords } from '../services/dns/vip-records';
 import type { SiteTable } from '../xcat/client';
 import type { ServerReplacements } from '../xcat/references/replace-servers';
 
 const limitMs = 120_000;
 
-export function runningConfigurations(site: SiteTable): SiteConfiguration[] {
-  return siteConfigurations(site).filter(({ service }) => unitProcesses(service.units[0] ?? '').length > 0);
+export function runningServiceConfigs(site: SiteTable): DaemonConfig[] {
+  return daemonConfigs(site).filter(({ service }) => unitProcesses(service.units[0] ?? '').length > 0);
 }
 
-export function readdressPlan({ files, settings }: SiteConfiguration, exchange: ServerReplacements): string[] {
+export function readdressPlan({ files, settings }: DaemonConfig, exchange: ServerReplacements): string[] {
   return [...changedSettings(settings(files, exchange))].map(
     ([path, names]) => `replace the address in ${path}: ${names}`,
   );
 }
 
 /** The lines of a plan for the settings that keep naming one of the hosts. */
-export function hostMentionLines({ files, settings }: SiteConfiguration, exchange: ServerReplacements): string[] {
+export function hostMentionPlan({ files, settings }: DaemonConfig, exchange: ServerReplacements): string[] {
   return [...remainingHostMentions(files, exchange, settings)].map(
     ([path, mentions]) => `leave unchanged in ${path}, for you to review: ${shortListText(mentions)}`,
   );
@@ -38,7 +38,7 @@ export function hostMentionLines({ files, settings }: SiteConfiguration, exchang
 
 /** Why the hosts cannot be replaced in these configurations. */
 export async function readdressProblems(
-  configurations: readonly SiteConfiguration[],
+  configurations: readonly DaemonConfig[],
   exchange: ServerReplacements,
 ): Promise<string[]> {
   const deadline = Deadline.in(limitMs);
@@ -50,11 +50,11 @@ export async function readdressProblems(
 }
 
 /** The cluster runs one DHCP server, which cannot be its own partner. A partner elsewhere would have to be changed as well. */
-function partnerProblem({ files, partners = [] }: SiteConfiguration, exchange: ServerReplacements): string | undefined {
+function partnerProblem({ files, partners = [] }: DaemonConfig, exchange: ServerReplacements): string | undefined {
   const hostIn = hostFinder(exchange);
   const partner = partners.find(({ text }) => hostIn(text));
   if (!partner) return undefined;
-  const [place] = withLineNumbers(files.get(partner.path) ?? '', [[partner.start, partner.path]]);
+  const [place] = appendLineNumbers(files.get(partner.path) ?? '', [[partner.start, partner.path]]);
   return (
     `${place} makes ${hostIn(partner.text)} a DHCP failover peer, but the cluster runs one DHCP server, at the virtual address: ` +
     "remove the `failover peer` statements or Kea's high-availability hook; " +
@@ -69,12 +69,12 @@ export async function readdressDnsAndDhcp(
   warn: StepIo['warn'],
 ): Promise<void> {
   const deadline = Deadline.in(limitMs);
-  for (const { service } of runningConfigurations(site)) {
+  for (const { service } of runningServiceConfigs(site)) {
     const [unit = ''] = service.units;
-    await readdressUnit(unit, site, exchange, deadline);
+    await readdressDaemon(unit, site, exchange, deadline);
     if (service.name !== 'named') continue;
     await correctDnsConfiguration(site, deadline);
     if ((await run('rndc', ['reconfig'], { deadline })).code !== 0) await restartUnit(unit, deadline);
-    for (const failure of await updateOwnRecords(site, deadline)) warn(`DNS was not updated: ${failure}`);
+    for (const failure of await updateVipRecords(site, deadline)) warn(`DNS was not updated: ${failure}`);
   }
 }

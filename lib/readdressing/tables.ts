@@ -2,7 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { warning } from '../findings/finding';
 import { unitProcesses } from '../host/programs/unit-processes';
 import { Deadline } from '../ocf/deadline';
-import { messageOf } from '../ocf/failure';
+import { errorText } from '../ocf/failure';
 import type { StepIo, StepRun, StepUndo } from '../runner/step';
 import { conserver, remakeConserverEntries } from '../services/consoles';
 import type { Addressing } from '../xcat/references/addressing';
@@ -15,7 +15,7 @@ import {
 } from '../xcat/references/boot-files';
 import { applyChanges, changeLines, undoChanges } from '../xcat/references/change';
 import type { TableRows } from '../xcat/references/rows';
-import { runningNodeCommands } from '../xcat/references/running-nodes';
+import { readdressCommands } from '../xcat/references/running-nodes';
 import { serviceNodeRange } from '../xcat/references/service-nodes';
 import type { AttributeChange } from '../xcat/tables';
 
@@ -77,7 +77,7 @@ export async function correctReferences(find: () => Promise<StaleReferences>, wo
 }
 
 /** Like `correctReferences`, for a running pair: notes each attempt for `undoCorrections`, and updates the consoles. */
-export async function correctLivePair(
+export async function correctWithUndo(
   find: () => Promise<StaleReferences>,
   work: StepRun<CorrectionsUndo, unknown>,
 ): Promise<StaleReferences> {
@@ -119,7 +119,7 @@ export function nodeUpdateCommands({ addressing, tables, changes, files, shared 
   const wasGiven = ({ attribute, found }: AttributeChange) => attribute !== 'conserver' && found.split(',').some(isOld);
   const isOld = (server: string) => exchange.has(server.toLowerCase());
   const isNeeded = nodes.length > 0 && (files.length > 0 || changes.some(wasGiven));
-  return isNeeded ? runningNodeCommands(exchange, nodes, shared, serviceNodeRange(tables, addressing)) : [];
+  return isNeeded ? readdressCommands(exchange, nodes, shared, serviceNodeRange(tables, addressing)) : [];
 }
 
 /** Whether conserver may send consoles to a single host. goconserver on a management node serves all, whatever the table says. */
@@ -134,6 +134,6 @@ async function updateConsoles({ attempts }: CorrectionsUndo, { warn }: Pick<Step
   if (!affectsConserver(attempts.flatMap(({ changes }) => changes))) return;
   await sleep(cacheMs);
   await remakeConserverEntries(Deadline.in(makeMs)).catch((error: unknown) =>
-    warn(warning(messageOf(error), ['fix that and run', { command: 'makeconservercf' }])),
+    warn(warning(errorText(error), ['fix that and run', { command: 'makeconservercf' }])),
   );
 }

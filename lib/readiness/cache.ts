@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { uptimeSeconds } from '../host/clock';
 import { replaceFile } from '../host/files/atomic-file';
-import { jsonValue } from '../host/files/json';
+import { tryParseJson } from '../host/files/json';
 import { readLocalFile } from '../host/files/local-file';
 
 /** Only root can read it. */
@@ -12,7 +12,7 @@ const pauseFactor = 1000;
 
 /** What an earlier run of the timer has saved since the boot. */
 export function loadCached<T>(name: string): T | undefined {
-  return jsonValue(readLocalFile(join(stateDirectory, `${name}.json`))) as T | undefined;
+  return tryParseJson(readLocalFile(join(stateDirectory, `${name}.json`))) as T | undefined;
 }
 
 /** Never throws: the test must also work, and report it, when /run is full. */

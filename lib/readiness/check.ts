@@ -1,4 +1,4 @@
-import { type Finding, mergeFindings, ok, partsOf, withHeading } from '../findings/finding';
+import { addHeading, type Finding, mergeFindings, ok, partsOf } from '../findings/finding';
 import { NotApplicable, once, type Results, valueIfKnown } from '../inspection/fact';
 import { type Check, check, type FactQueries } from '../inspection/queries';
 import type { Deadline } from '../ocf/deadline';
@@ -39,7 +39,7 @@ function verdictFinding(readiness: Readiness, here: string | undefined): Finding
     partsOf(reason).map((part) => ({ ...part, ...(id && isSeenHere(id) && { sameAs: id }) })),
   );
   if (parts.length > 0)
-    return { ...withHeading(text, mergeFindings(...reasons)), severity: 'warning', summary: text, parts };
+    return { ...addHeading(text, mergeFindings(...reasons)), severity: 'warning', summary: text, parts };
   const evidence = [text, ...readiness.remarks].join('; ');
   return readiness.state === 'ready' ? ok(evidence) : { severity: 'skipped', evidence };
 }

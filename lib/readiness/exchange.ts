@@ -6,7 +6,7 @@ import { type Deadline, waitUntil } from '../ocf/deadline';
 import { nodeAttributes, readAttribute, setAttribute } from '../pacemaker/node-attributes';
 import { compareTimer } from './comparison/refresh';
 import { needsRetest, readVerdicts } from './messages';
-import { notReportingFinding, type Readiness, readinessOf, type Verdicts } from './verdict';
+import { judgeReadiness, notReportingFinding, type Readiness, type Verdicts } from './verdict';
 
 /** Enough for a test that is under way to end, and for the timers of both nodes to run once more. */
 const freshMs = 150_000;
@@ -18,11 +18,11 @@ export async function readReadiness(
   loss = simulateNodeLoss(cluster, deadline),
 ): Promise<Readiness[]> {
   const [forecast, published] = await Promise.all([loss, readPublished(deadline)]);
-  return forecast ? readinessOf(cluster, forecast, published, Date.now() / 1000) : [];
+  return forecast ? judgeReadiness(cluster, forecast, published, Date.now() / 1000) : [];
 }
 
 /** Asks the passive nodes to test themselves now, and waits for their verdicts, usually less than a minute. @throws Failure as runOk. */
-export async function freshReadiness(cluster: Cluster, deadline: Deadline): Promise<Readiness[]> {
+export async function retestReadiness(cluster: Cluster, deadline: Deadline): Promise<Readiness[]> {
   const demand = randomUUID().slice(0, 8);
   await setAttribute(nodeAttributes.testDemand, demand, { deadline });
   const before = await readPublished(deadline);

@@ -16,7 +16,7 @@ import type { Cluster } from '../inspection/facts/cluster';
 import type { Settings } from '../inspection/facts/settings';
 import type { Facts } from '../inspection/queries';
 import type { Deadline } from '../ocf/deadline';
-import { attempt, Failure } from '../ocf/failure';
+import { Failure, tryCall } from '../ocf/failure';
 import { filesystemResources, nvpairValues } from '../pacemaker/cib';
 import { isConsoleServer } from '../services/consoles';
 import { installedServices } from '../services/required/required-services';
@@ -25,7 +25,7 @@ import { cached } from './cache';
 import type { FirewallFacts } from './firewall';
 import { gatewayFindings } from './gateway';
 import type { ServicePort } from './messages';
-import { comparedVersions, portsOf, type Requirements, webServerProgram } from './requirements';
+import { comparedVersions, type Requirements, uniquePorts, webServerProgram } from './requirements';
 import { webFindings } from './web-server';
 
 /** The result of the exchange with the active node. */
@@ -125,14 +125,14 @@ async function programFaults({ services }: Requirements, deadline: Deadline) {
 
 /** Whether only root can have put a file there. ldd is not safe on other programs, and any member of haclient can name one. */
 function isRootControlled(path: string): boolean {
-  const stats = attempt(() => statSync(path));
+  const stats = tryCall(() => statSync(path));
   return (
     stats?.uid === 0 && (stats.mode & constants.S_IWOTH) === 0 && (path === '/' || isRootControlled(dirname(path)))
   );
 }
 
 function isExecutable(path: string): boolean {
-  return attempt(() => accessSync(path, constants.X_OK) ?? true) ?? false;
+  return tryCall(() => accessSync(path, constants.X_OK) ?? true) ?? false;
 }
 
 /** The web server is the one service whose configuration stays on each host. */
@@ -173,7 +173,7 @@ interface ModuleLoadResult extends Pick<LoadedModules, 'failure' | 'files'> {
 }
 
 function stampsOf(files: readonly string[]): string {
-  return files.map((file) => attempt(() => statSync(file).ctimeMs)).join();
+  return files.map((file) => tryCall(() => statSync(file).ctimeMs)).join();
 }
 
 async function missingLocales(locales: readonly string[], deadline: Deadline): Promise<string[]> {
@@ -187,7 +187,7 @@ async function missingLocales(locales: readonly string[], deadline: Deadline): P
 
 /** The processes that listen at the ports of the services, each with the unit that it runs in. */
 async function portHolders(needs: Requirements, deadline: Deadline) {
-  const ports = portsOf(needs.services);
+  const ports = uniquePorts(needs.services);
   return (await listeningSockets(deadline)).flatMap(({ pids, ...socket }) => {
     if (pids.length === 0 || !ports.some((port) => isSamePort(port, socket))) return [];
     const pid = Math.min(...pids);

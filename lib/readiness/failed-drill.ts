@@ -1,6 +1,6 @@
 import { type Finding, warning } from '../findings/finding';
 import { remedy } from '../findings/remedy';
-import { shortened } from '../ocf/failure';
+import { truncateText } from '../ocf/failure';
 import { maskKeys } from '../ocf/secrets';
 import { runTool, runToolOk } from '../pacemaker/access';
 import { type Cib, permanentAttributes } from '../pacemaker/cib';
@@ -17,7 +17,7 @@ export const failedDrillId = 'standby-drill';
 export async function noteFailedDrill(node: string, why: string): Promise<void> {
   // crmsh and pcs must be able to show and reload the value.
   const text = `${new Date().toISOString().slice(0, 16)}Z: ${maskKeys(why)}`.replace(/[^\w./:,()[\]-]+/g, ' ');
-  await runToolOk('crm_attribute', [...wordsFor(node), `--update=${shortened(text.trim(), longestNote)}`], {});
+  await runToolOk('crm_attribute', [...wordsFor(node), `--update=${truncateText(text.trim(), longestNote)}`], {});
 }
 
 /** Never throws: `status` keeps showing a note that remains. */

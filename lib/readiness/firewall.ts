@@ -14,7 +14,7 @@ import { chooseServices, requestedServices } from '../services/selection';
 import { startedState } from '../services/started-services';
 import { unknownSite } from '../xcat/client';
 import type { ServicePort } from './messages';
-import { portsOf, publicPorts, readRequirements, servicePorts } from './requirements';
+import { publicPorts, readRequirements, servicePorts, uniquePorts } from './requirements';
 
 // What firewalld lets in on this node. The readiness test sees every firewall, but only that of a passive node in a running pair.
 
@@ -45,7 +45,7 @@ async function portsInUse(site: Site, deadline: Deadline): Promise<ServicePort[]
     valueIfKnown(await site.roleServices())?.running ??
     (await chooseServices(requestedServices({}), undefined, deadline));
   const served = services.filter(({ name }) => !isConsoleServer(name) && !catalogue[name].externalReason?.(table));
-  return portsOf(served.map(({ name }) => ({ name, sockets: servicePorts(name, table) })));
+  return uniquePorts(served.map(({ name }) => ({ name, sockets: servicePorts(name, table) })));
 }
 
 export const firewallCheck: Check<FirewallFacts> = check(

@@ -4,7 +4,7 @@ import { readLocalFile } from '../host/files/local-file';
 import { fields, flag, ipAddress, listOf, number } from '../host/files/validator';
 import type { NicAddress } from '../host/network/addresses';
 import { isIPv4, type Network, networkAddress, sameNetwork } from '../host/network/ip-address';
-import { masquerades, sourceNatRules } from '../host/network/source-nat';
+import { isMasqueraded, sourceNatRules } from '../host/network/source-nat';
 import type { Deadline } from '../ocf/deadline';
 import { isRowEnabled, readTable } from '../xcat/client';
 import { xcatmasterKeyword } from '../xcat/tables';
@@ -14,7 +14,7 @@ export interface Gateway extends Network {
   readonly masquerades: boolean;
 }
 
-export const validGateways = listOf(fields<Gateway>({ ip: ipAddress, prefix: number, masquerades: flag }));
+export const gatewaysShape = listOf(fields<Gateway>({ ip: ipAddress, prefix: number, masquerades: flag }));
 
 /** Those of the virtual addresses that are a gateway in xCAT's networks table. @throws Failure as readTable. */
 export async function gatewayAddresses(virtual: readonly NicAddress[], deadline: Deadline): Promise<Network[]> {
@@ -37,7 +37,7 @@ export async function activeGateways(
 ): Promise<Gateway[]> {
   const routed = addresses.filter((network) => forwards(network, own));
   const rules = routed.length > 0 ? await sourceNatRules(deadline) : [];
-  return routed.map((network) => ({ ...network, masquerades: masquerades(rules, network) === true }));
+  return routed.map((network) => ({ ...network, masquerades: isMasqueraded(rules, network) === true }));
 }
 
 /** What compute nodes would lose if this passive node became their gateway. @throws Failure as sourceNatRules. */
@@ -58,7 +58,7 @@ export async function gatewayFindings(
       .filter((gateway) => !forwards(gateway, own))
       .map((gateway) => problem(`${onlyThere(gateway)} forwards its packets`, forwardAdvice)),
     ...translated.flatMap((gateway): Finding[] => {
-      const here = masquerades(rules, gateway);
+      const here = isMasqueraded(rules, gateway);
       if (here !== undefined) return here ? [] : [problem(`${onlyThere(gateway)} masquerades for it`, ruleAdvice)];
       const evidence = `${onlyThere(gateway)} is known to masquerade for it: this node's rule has further conditions`;
       return [unknown(evidence, ruleAdvice)];

@@ -2,7 +2,7 @@ import { ageText, type Finding, unknown } from '../findings/finding';
 import { remedy } from '../findings/remedy';
 import { NotApplicable } from '../inspection/fact';
 import type { Check } from '../inspection/queries';
-import { messageOf } from '../ocf/failure';
+import { errorText } from '../ocf/failure';
 import { takeoverChecks } from './comparison/checks';
 import type { ComparisonFacts } from './comparison/facts';
 import type { ReadinessFacts } from './facts';
@@ -30,7 +30,7 @@ const checksForProblems = ['tools-installed', 'selinux', 'names-resolution'];
 
 /** Finds a check of `xcatha-setup check`. `Known` is the type of its facts, some of which come from the layers above this one. */
 export type CheckFinder<Known> = (id: string) => Check<Known>;
-export type QueriesFor<Known> = { readonly [Name in keyof Known]: () => Promise<Known[Name]> };
+export type QueryTable<Known> = { readonly [Name in keyof Known]: () => Promise<Known[Name]> };
 
 export type TestFacts = ComparisonFacts & ReadinessFacts;
 type Rule<Known> = readonly [id: string, evaluate: (facts: Known) => Finding[]];
@@ -51,13 +51,13 @@ function ofCheck<Known>({ id, judge }: Check<Known>, counted: readonly Finding['
 
 /** Returns the reasons why this node is not ready. A rule that cannot be evaluated also counts as a reason. */
 export async function reasonsNotReady<Known>(
-  questions: QueriesFor<Known> & QueriesFor<TestFacts>,
+  questions: QueryTable<Known> & QueryTable<TestFacts>,
   checkById: CheckFinder<Known>,
 ): Promise<Finding[]> {
   const answers = new Map<PropertyKey, unknown>();
   const reasons = new Map<string, Finding>();
   for (const [id, rule] of rulesWith(checkById)) {
-    for (const finding of await evaluateRule(rule, questions as QueriesFor<Known & TestFacts>, answers))
+    for (const finding of await evaluateRule(rule, questions as QueryTable<Known & TestFacts>, answers))
       reasons.set(finding.evidence, reasons.get(finding.evidence) ?? { ...finding, id });
   }
   return [...reasons.values()];
@@ -92,7 +92,7 @@ class Unanswered extends Error {
  */
 async function evaluateRule<Known extends object>(
   rule: (facts: Known) => Finding[],
-  questions: QueriesFor<Known>,
+  questions: QueryTable<Known>,
   answers: Map<PropertyKey, unknown>,
 ): Promise<Finding[]> {
   const facts = new Proxy({} as Known, {
@@ -106,7 +106,7 @@ async function evaluateRule<Known extends object>(
       return rule(facts);
     } catch (error) {
       if (error instanceof NotApplicable) return [];
-      if (!(error instanceof Unanswered)) return [unknown(`a test failed: ${messageOf(error)}`)];
+      if (!(error instanceof Unanswered)) return [unknown(`a test failed: ${errorText(error)}`)];
       answers.set(error.question, await questions[error.question as keyof Known]());
     }
   }

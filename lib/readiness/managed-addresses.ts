@@ -1,13 +1,13 @@
 import { sortedUnique } from '../host/lists';
-import { entriesOf, readHosts, shortName } from '../host/names/hosts-file';
+import { parseHosts, readHosts, shortName } from '../host/names/hosts-file';
 import { resolveHosts } from '../host/names/resolver';
-import { familyOf, ipAsBits, ipProblem, sameNetwork } from '../host/network/ip-address';
+import { ipAsBits, ipFamily, ipProblem, sameNetwork } from '../host/network/ip-address';
 import { failureText } from '../host/programs/run';
 import type { Deadline } from '../ocf/deadline';
 import { corosyncNodes } from '../pacemaker/corosync';
 import { virtualAddressesHere } from '../vip/state';
 import { type Row, readTable, runXcat } from '../xcat/client';
-import { groupedBy } from '../xcat/references/change';
+import { groupBy } from '../xcat/references/change';
 import { enabledRows, isExpression, readSeveralTables, type TableRows } from '../xcat/references/rows';
 import { cached } from './cache';
 
@@ -43,7 +43,7 @@ async function find(known: TableRows, deadline: Deadline): Promise<ManagedAddres
   const pair = corosyncNodes().map(({ name = '' }) => shortName(name));
   const isOther = (name = '') => !pair.includes(shortName(name));
   const rowsOf = (table: string) => enabledRows(tables, table).filter(({ node }) => isOther(node));
-  const entries = entriesOf(readHosts().toLowerCase().split('\n'));
+  const entries = parseHosts(readHosts().toLowerCase().split('\n'));
   const hosts = new Map(entries.toReversed().flatMap(({ address, names }) => names.map((name) => [name, address])));
   const virtual = virtualAddressesHere();
   const isNeeded = (ip: string) => !ipProblem(ip) && !virtual.some((one) => sameNetwork(one.ip, ip, one.prefix));
@@ -52,7 +52,7 @@ async function find(known: TableRows, deadline: Deadline): Promise<ManagedAddres
     const words = sortedUnique(values.flatMap((value) => value.toLowerCase().match(/\w[\w.:-]*/g) ?? []));
     const found = words.filter(isOther).map((word) => hosts.get(word) ?? word);
     // Many nodes have no address yet, and DNS may be slow to say so.
-    const unknown = column === 'nodelist.node' ? [] : found.filter((word) => !familyOf(word));
+    const unknown = column === 'nodelist.node' ? [] : found.filter((word) => !ipFamily(word));
     const resolved = await resolveHosts(sample(unknown), deadline.within(resolvingMs));
     return [column, outermost([...found, ...resolved].filter(isNeeded))];
   };
@@ -68,7 +68,7 @@ async function valuesIn(column: string, rowsOf: (table: string) => Row[], deadli
   const memberships = rowsOf('nodelist').flatMap(({ node = '', groups = '' }) =>
     [node, ...groups.split(',')].map((owner) => ({ owner: owner.trim(), node })),
   );
-  const members = groupedBy(memberships, ({ owner }) => owner);
+  const members = groupBy(memberships, ({ owner }) => owner);
   const computed = cells.filter(({ value }) => isExpression(value)).map(({ owner }) => members.get(owner) ?? []);
   const nodes = sample(computed.flatMap((all) => sample(all, sampleSize / 2))).map(({ node }) => node);
   if (nodes.length === 0) return plain;
@@ -85,7 +85,7 @@ function sample<T>(items: readonly T[], size = sampleSize): T[] {
 
 function outermost(addresses: readonly string[]): string[] {
   const byBits = new Map(addresses.map((ip) => [ipAsBits(ip), ip]));
-  const blocks = groupedBy([...byBits.keys()].sort(), (bits) => bits.slice(0, bits.length === 32 ? 24 : 64));
+  const blocks = groupBy([...byBits.keys()].sort(), (bits) => bits.slice(0, bits.length === 32 ? 24 : 64));
   return [...blocks.values()].flatMap((all) =>
     [...new Set([all[0], all.at(-1)])].flatMap((bits = '') => byBits.get(bits) ?? []),
   );

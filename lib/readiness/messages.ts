@@ -18,10 +18,10 @@ import { stopRecordingProbes } from '../host/network/firewall-probe';
 import { isIPv4 } from '../host/network/ip-address';
 import type { Port } from '../host/network/sockets';
 import type { Deadline } from '../ocf/deadline';
-import { attempt, succeeds } from '../ocf/failure';
+import { succeeds, tryCall } from '../ocf/failure';
 import { publishRecord, readRecords } from '../pacemaker/attribute-records';
 import { deleteAttribute, nodeAttributes, noValue, readAttribute, setAttribute } from '../pacemaker/node-attributes';
-import { clusterKey } from './comparison/report';
+import { keyFromCorosync } from './comparison/report';
 
 // What the nodes send each other for the readiness test. Every run of the timer reads some of it, so this file loads little.
 //
@@ -89,7 +89,7 @@ export function publishVerdict(verdict: Verdict, deadline: Deadline): Promise<vo
 
 /** Any member of haclient can write a verdict, and root pastes its commands. Only root can read the key. */
 function signatureOf(reasons: readonly Finding[]): string | undefined {
-  const key = reasons.length > 0 ? clusterKey() : undefined;
+  const key = reasons.length > 0 ? keyFromCorosync() : undefined;
   return key ? createHmac('sha256', key).update(JSON.stringify(reasons)).digest('hex') : undefined;
 }
 
@@ -112,7 +112,7 @@ function received({ signature, ...verdict }: Verdict): Verdict {
 
 /** Keeps only prose, of which no part gets a line of its own. Releases up to 0.5.0 send a remedy in pieces of sentences. */
 function unverified({ id, severity, evidence, remedy = '' }: Finding): Finding {
-  const pieces = attempt(() => [remedy].flat().map((piece) => (typeof piece === 'string' ? piece : remedyText(piece))));
+  const pieces = tryCall(() => [remedy].flat().map((piece) => (typeof piece === 'string' ? piece : remedyText(piece))));
   const advice = oneLine(pieces?.join('') ?? '');
   return { ...(id && { id }), severity, evidence: oneLine(evidence), remedy: advice && `unverified advice: ${advice}` };
 }

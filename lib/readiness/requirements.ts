@@ -10,7 +10,7 @@ import { unitProcesses } from '../host/programs/unit-processes';
 import { daemonTimeZone, utcOffsetReader } from '../host/time-zone';
 import { tableInterfaces } from '../inspection/facts/node-differences';
 import { locateServiceNodes, type ServiceNode } from '../inspection/facts/service-nodes';
-import { type Settings, virtualAddressesOf } from '../inspection/facts/settings';
+import { allVirtualAddresses, type Settings } from '../inspection/facts/settings';
 import { fileOwners, storageFacts } from '../inspection/facts/shared-directory';
 import { hostServicePaths } from '../inspection/facts/unshared-paths';
 import { localVersions, type Versions } from '../inspection/facts/versions';
@@ -20,7 +20,7 @@ import { publishRecord, readRecords } from '../pacemaker/attribute-records';
 import type { Cib } from '../pacemaker/cib';
 import { nodeAttributes } from '../pacemaker/node-attributes';
 import { catalogue, type ServiceName } from '../services/catalogue';
-import { programOf } from '../services/packages';
+import { unitProgram } from '../services/packages';
 import { startedState } from '../services/started-services';
 import { tftpPort } from '../services/xcatd/service';
 import { parseConnection, readCfgloc } from '../xcat/cfgloc';
@@ -28,11 +28,11 @@ import { readTable, type SiteTable } from '../xcat/client';
 import type { DatabaseEngine } from '../xcat/layout';
 import { modulesInUse } from '../xcat/perl-modules';
 import type { TableInterfaces } from '../xcat/records/data-set-origin';
-import { ownersFields, validAccounts, validAddress, validInterfaces, versionsFields } from '../xcat/records/validators';
+import { accountsShape, addressShape, interfacesShape, ownersFields, versionsFields } from '../xcat/records/validators';
 import { cached, loadCached, saveCached } from './cache';
-import { activeGateways, gatewayAddresses, validGateways } from './gateway';
+import { activeGateways, gatewayAddresses, gatewaysShape } from './gateway';
 import { portFields, readTestDemands, type ServicePort } from './messages';
-import { validWebRequirements, type WebRequirements, webRequirements } from './web-server';
+import { type WebRequirements, webRequirements, webRequirementsShape } from './web-server';
 
 const serviceShape = fields({
   name: safeName,
@@ -54,15 +54,15 @@ const needsShape = fields({
   localService: optional(safeName),
   versions: fields<Versions>(versionsFields),
   /** The active node's own addresses. */
-  addresses: listOf(validAddress),
+  addresses: listOf(addressShape),
   modules: optional(listOf(matching(/^\w+(::\w+)*$/))),
   locales: optional(listOf(safeName)),
-  interfaces: optional(validInterfaces),
+  interfaces: optional(interfacesShape),
   /** The owners of shared files, and the active node's names for them. */
-  owners: optional(fields({ ...ownersFields, accounts: validAccounts })),
+  owners: optional(fields({ ...ownersFields, accounts: accountsShape })),
   /** These three are also missing if the active node runs an earlier release. */
-  web: optional(validWebRequirements),
-  gateways: optional(validGateways),
+  web: optional(webRequirementsShape),
+  gateways: optional(gatewaysShape),
   /** What the configurations of services name outside the shared data. */
   paths: optional(listOf(fields({ unit: safeName, path: textLine }))),
   /** For a drill, which may run on a passive node. */
@@ -95,7 +95,7 @@ export function lastUtcOffset(node: string): number | undefined {
 export async function publishRequirements(settings: Settings, cib: Cib, deadline: Deadline): Promise<Requirements> {
   const { database, directory } = settings;
   const accounts = localAccounts();
-  const virtual = virtualAddressesOf(settings).map(({ ip }) => ip);
+  const virtual = allVirtualAddresses(settings).map(({ ip }) => ip);
   const ifKnown = <T>(part: Promise<T>) => part.catch(() => undefined);
   // A new demand for a test invalidates the cache.
   const key = (await readTestDemands(deadline)).join();
@@ -151,7 +151,7 @@ export function unknownRequirements({ modules, locales, interfaces, owners, web,
 
 /** Apache's control program; undefined if the management node runs no web server. */
 export function webServerProgram(services: readonly NeededService[]): string | undefined {
-  return programOf(services.find(({ name }) => name === 'http')?.units[0] ?? '');
+  return unitProgram(services.find(({ name }) => name === 'http')?.units[0] ?? '');
 }
 
 async function neededOfWebServer(
@@ -175,7 +175,7 @@ function neededPaths({ directory, attachments }: Settings, cib: Cib): Requiremen
 }
 
 /** Each port of the services once. */
-export function portsOf(
+export function uniquePorts(
   services: readonly { readonly name: string; readonly sockets: readonly Port[] }[],
 ): ServicePort[] {
   const ports = services.flatMap(({ name, sockets }) =>
@@ -186,7 +186,7 @@ export function portsOf(
 
 /** The ports that the firewall has to let in. */
 export function publicPorts(needs: Requirements): ServicePort[] {
-  return portsOf(needs.services).filter(({ service }) => service !== needs.localService);
+  return uniquePorts(needs.services).filter(({ service }) => service !== needs.localService);
 }
 
 /** The ports at which the readiness test probes the firewall. */

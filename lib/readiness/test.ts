@@ -9,13 +9,13 @@ import { isInstalled } from '../host/programs/run';
 import { bootId } from '../host/run-state';
 import { fact, valueIfKnown } from '../inspection/fact';
 import { type Deadline, pollUntil, waitUntil } from '../ocf/deadline';
-import { messageOf, succeeds } from '../ocf/failure';
+import { errorText, succeeds } from '../ocf/failure';
 import { attributeOf, deleteAttribute, nodeAttributes, setAttribute } from '../pacemaker/node-attributes';
 import { dataSetInUse } from '../xcat/attached-data';
 import { whyComparisonPending } from './comparison/checks';
 import { publishedComparison } from './comparison/facts';
 import { type ExchangeResult, readinessFactQueries } from './facts';
-import { type CheckFinder, pendingComparisonResult, type QueriesFor, reasonsNotReady, type TestFacts } from './judge';
+import { type CheckFinder, pendingComparisonResult, type QueryTable, reasonsNotReady, type TestFacts } from './judge';
 import { needsRetest, publishRequest, publishVerdict, readAnswer, type Verdict } from './messages';
 import { probedPorts, readRequirements, unknownRequirements } from './requirements';
 import { portsClosedOnBoth } from './web-server';
@@ -28,7 +28,7 @@ const moveMs = 15_000;
 interface Checks<Known> {
   allFactQueries(
     deadline: Deadline,
-  ): QueriesFor<Known> & QueriesFor<Omit<TestFacts, keyof ReturnType<typeof readinessFactQueries>>>;
+  ): QueryTable<Known> & QueryTable<Omit<TestFacts, keyof ReturnType<typeof readinessFactQueries>>>;
   readonly checkById: CheckFinder<Known>;
 }
 
@@ -131,7 +131,7 @@ async function exchange(
   const id = randomUUID().slice(0, 8);
   try {
     let obstacle = address
-      ? await startRecordingProbes({ own: address, virtual }, deadline).then(() => undefined, messageOf)
+      ? await startRecordingProbes({ own: address, virtual }, deadline).then(() => undefined, errorText)
       : `no ${hasNft ? 'IPv4 address' : 'nft'}`;
     const asked = Date.now() / 1000;
     await publishRequest({ id, address: obstacle ? undefined : address }, deadline);
@@ -155,7 +155,7 @@ async function exchange(
     try {
       if (!obstacle) blocked = await blockedPorts(probedPorts(needs), deadline);
     } catch (error) {
-      obstacle = messageOf(error);
+      obstacle = errorText(error);
     }
     const closedPorts = await portsClosedOnBoth(needs.web, blocked, virtual);
     const unknown = unknownRequirements(needs);

@@ -34,7 +34,7 @@ export interface Verdicts {
 }
 
 /** One entry for each node that is meant to take over; none unless the group runs. `now`: seconds since 1970. */
-export function readinessOf(cluster: Cluster, forecast: Simulation, published: Verdicts, now: number): Readiness[] {
+export function judgeReadiness(cluster: Cluster, forecast: Simulation, published: Verdicts, now: number): Readiness[] {
   const { nodes, activeNode } = cluster.situation;
   const unfenced = nodes.flatMap((one) => (one.name === activeNode && one.unclean && nodeFinding(one.name, one)) || []);
   return passiveNodes(cluster).map((node) => {

@@ -6,13 +6,13 @@ import { isBelow, linkTarget } from '../host/files/paths';
 import { anyText, fields, listOf, matching, number, optional, type TypeOf, textLine } from '../host/files/validator';
 import { readHosts } from '../host/names/hosts-file';
 import { addressesOfName } from '../host/names/name-service';
-import { familyOf, sameIp } from '../host/network/ip-address';
+import { ipFamily, sameIp } from '../host/network/ip-address';
 import { acceptsConnections } from '../host/network/service-requests';
 import type { Port } from '../host/network/sockets';
 import { type ApacheConfiguration, apacheConfiguration, type Directive } from '../host/programs/apache';
-import { type Settings, virtualAddressesOf } from '../inspection/facts/settings';
+import { allVirtualAddresses, type Settings } from '../inspection/facts/settings';
 import type { Deadline } from '../ocf/deadline';
-import { attempt } from '../ocf/failure';
+import { tryCall } from '../ocf/failure';
 import { readTable } from '../xcat/client';
 import { configuredPaths } from '../xcat/data-paths';
 import { enabledRows, readSeveralTables } from '../xcat/references/rows';
@@ -26,7 +26,7 @@ const webPortFields = {
   addresses: listOf(textLine),
 };
 
-export const validWebRequirements = fields({
+export const webRequirementsShape = fields({
   ...webPortFields,
   /** Its ports besides site.httpport, such as 443 for xCAT's REST API. Earlier releases do not report them. */
   otherPorts: optional(listOf(fields(webPortFields))),
@@ -35,7 +35,7 @@ export const validWebRequirements = fields({
 });
 
 /** What the active node's web server provides. */
-export interface WebRequirements extends TypeOf<typeof validWebRequirements> {}
+export interface WebRequirements extends TypeOf<typeof webRequirementsShape> {}
 
 const mostUrls = 200;
 const mostLinks = 40;
@@ -118,7 +118,7 @@ async function givenPaths(port: number, settings: Settings, deadline: Deadline):
   const directories = (await configuredPaths(async (table) => tables[table] ?? []))
     .filter(({ kind, namedBy }) => kind === 'data' && /^(linuximage\.|site\.(install|tftp)dir)/.test(namedBy))
     .map(({ path }) => `${path}/`);
-  const hosts = virtualAddressesOf(settings).flatMap(({ ip, hostname }) => [ip, hostname?.split('.')[0]]);
+  const hosts = allVirtualAddresses(settings).flatMap(({ ip, hostname }) => [ip, hostname?.split('.')[0]]);
   const isOurs = (host: string) => /^[$!<]/.test(host) || hosts.includes(host) || hosts.includes(host.split('.')[0]);
   const urlPattern = /http:\/\/([^\s/:]+)(?::(\d+))?(\/[^\s,?#"']*)/g;
   const urls = enabledRows(tables, 'linuximage')
@@ -140,7 +140,7 @@ class WebServer {
     settings: Settings,
   ) {
     const { ip, directory, attachments } = settings;
-    this.virtual = virtualAddressesOf(settings).map((one) => one.ip);
+    this.virtual = allVirtualAddresses(settings).map((one) => one.ip);
     this.shared = [directory, ...attachments.map(({ path }) => path)];
     const matching = virtualHosts.filter(({ addresses }) => addresses.some((one) => this.covers(one, ip, port)));
     const host = matching.find(({ addresses }) => addresses.some((one) => one.startsWith(ip))) ?? matching[0];
@@ -183,7 +183,7 @@ class WebServer {
       target && prefix.startsWith('/') ? [prefix] : [],
     );
     const root = this.documentRoot();
-    const names = this.isShared(this.followLinks(root)) ? [] : (attempt(() => listDir(root)) ?? []);
+    const names = this.isShared(this.followLinks(root)) ? [] : (tryCall(() => listDir(root)) ?? []);
     const paths = [...aliases, ...names.map((name) => `/${name}`)].filter((path) => !/\p{Cc}/u.test(path));
     return paths.filter((path) => this.isShared(this.placeOf(path) ?? ''));
   }
@@ -194,7 +194,7 @@ class WebServer {
     for (const at of names.keys()) {
       const part = join('/', ...names.slice(0, at + 1));
       if (this.isShared(part) || links > mostLinks) break;
-      const target = attempt(() => linkTarget(part));
+      const target = tryCall(() => linkTarget(part));
       if (target) return this.followLinks(resolve(dirname(part), target, ...names.slice(at + 1)), links + 1);
     }
     return resolve(path);
@@ -213,8 +213,8 @@ class WebServer {
     const [, host = '', given = '*'] = /^\[?(.*?)\]?(?::(\d+|\*))?$/.exec(text) ?? [];
     if (given !== '*' && Number(given) !== port) return false;
     if (['*', '_default_', '::'].includes(host)) return true;
-    if (host === '0.0.0.0') return familyOf(ip) === 4;
-    const addresses = familyOf(host) ? [host] : addressesOfName(readHosts(), host);
+    if (host === '0.0.0.0') return ipFamily(ip) === 4;
+    const addresses = ipFamily(host) ? [host] : addressesOfName(readHosts(), host);
     return addresses.length === 0 || addresses.some((address) => sameIp(address, ip));
   }
 }
@@ -227,7 +227,7 @@ function mapped({ name, words }: Directive, path: string): string | undefined {
   // The target of a redirection is a URL, even if it is written as a path.
   const mark = kind === 'redirect' && to.startsWith('/') ? 'the URL ' : '';
   if (isPattern) {
-    const match = attempt(() => new RegExp(from).exec(path));
+    const match = tryCall(() => new RegExp(from).exec(path));
     return match ? mark + to.replace(/\$(\d)/g, (_, at) => match[at] ?? '') : undefined;
   }
   const applies = path === from || path.startsWith(from.endsWith('/') ? from : `${from}/`);

@@ -22,7 +22,7 @@ export function isNewHost({ journal }: Pick<SetupContext, 'journal'>): boolean {
  * "deactivate", after which no xCAT runs here. A joining node never does: the attributes and policy are already in the shared data, and the
  * address may be in use elsewhere.
  */
-export function needsActivation({ mode, journal }: SetupContext): boolean {
+export function mustRunXcatHere({ mode, journal }: SetupContext): boolean {
   return mode === 'create' && journal.entry('deactivate') === undefined;
 }
 
@@ -34,13 +34,13 @@ export function nodesNotSetUp({ nodes, clusterNodes, records, node }: SetupConte
 
 /** The nodes that the group may run on after this run. The active node is one of them even if its record is lost. */
 export function allowedNodes(context: SetupContext): string[] {
-  if (waitsForOtherNodes(context)) return [];
+  if (isAwaitingNodes(context)) return [];
   const missing = nodesNotSetUp(context).filter((name) => name !== context.activeOn);
   return (context.nodes ?? context.clusterNodes).filter((name) => !missing.includes(name));
 }
 
 /** Whether the group may run on no node yet. */
-export function noNodeAllowed({ registered, banned, clusterNodes }: SetupContext): boolean {
+export function isNoNodeAllowed({ registered, banned, clusterNodes }: SetupContext): boolean {
   return !registered || clusterNodes.every((name) => banned.includes(name));
 }
 
@@ -48,10 +48,10 @@ export function noNodeAllowed({ registered, banned, clusterNodes }: SetupContext
  * Whether the group waits for the last node. With --device and --after, the administrator may move the storage to each node for its set-up,
  * and must not find it in use by the cluster.
  */
-export function waitsForOtherNodes(context: SetupContext): boolean {
+export function isAwaitingNodes(context: SetupContext): boolean {
   const { options, after, filesystem } = context;
   const mayBeMoved = options.drbd === undefined && (after ?? filesystem) !== undefined;
-  return mayBeMoved && !options.serveAtOnce && noNodeAllowed(context) && nodesNotSetUp(context).length > 0;
+  return mayBeMoved && !options.serveAtOnce && isNoNodeAllowed(context) && nodesNotSetUp(context).length > 0;
 }
 
 /**

@@ -1,8 +1,8 @@
 import { Deadline, waitUntil } from '../ocf/deadline';
-import { Failure, messageOf } from '../ocf/failure';
+import { errorText, Failure } from '../ocf/failure';
 import type { Log } from '../ocf/log';
 import { takeOwnership } from '../shared-data/claim';
-import { type Claimant, ownerIdOf, releaseOwnership, renewOwnership, requireOwnership } from '../shared-data/owner';
+import { nodeOwnerId, type OwnerId, releaseOwnership, renewOwnership, requireOwnership } from '../shared-data/owner';
 
 const renewEveryMs = 3000;
 const ownerTimeoutMs = 30_000;
@@ -23,14 +23,14 @@ export class OwnerLease {
   /** Why the last renewal failed. */
   private failure: unknown;
   private renewal: Promise<void> | undefined;
-  private readonly me: Claimant;
+  private readonly me: OwnerId;
 
   constructor(
     private readonly directory: string,
     node: string,
     private readonly log: Log,
   ) {
-    this.me = { ...ownerIdOf(node), bySetup: true };
+    this.me = { ...nodeOwnerId(node), bySetup: true };
   }
 
   /** Acquires the lease, unless it is already held. @throws Failure `owned`, `storage-*`. */
@@ -86,7 +86,7 @@ export class OwnerLease {
       this.failure = undefined;
     } catch (error) {
       this.failure = error;
-      this.log.warning(`no heartbeat was written: ${messageOf(error)}`);
+      this.log.warning(`no heartbeat was written: ${errorText(error)}`);
     }
   }
 }

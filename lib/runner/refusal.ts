@@ -1,4 +1,4 @@
-import { type Finding, findingText, isProblem, type Message, messageFor } from '../findings/finding';
+import { type Finding, findingText, isProblem, type Message, toMessage } from '../findings/finding';
 
 /** The set-up cannot begin: nothing was changed. Each problem says what is wrong and what to do. */
 export class Refusal extends Error {
@@ -15,8 +15,8 @@ export function refuseProblems(...findings: readonly (Finding | undefined | fals
 }
 
 /** The refusal for an error that was thrown before anything was changed. */
-export function refusalFor(error: unknown): Refusal {
-  return error instanceof Refusal ? error : new Refusal([messageFor(error)]);
+export function errorToRefusal(error: unknown): Refusal {
+  return error instanceof Refusal ? error : new Refusal([toMessage(error)]);
 }
 
 /** The only problem is that xCAT is not installed on this node. */

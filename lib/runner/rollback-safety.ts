@@ -7,8 +7,8 @@ import { shellWord } from '../host/programs/shell-word';
 import { bootId } from '../host/run-state';
 import type { Journal } from '../journal/journal';
 import { Deadline } from '../ocf/deadline';
-import { messageOf } from '../ocf/failure';
-import { queryCib, savedCib } from '../pacemaker/access';
+import { errorText } from '../ocf/failure';
+import { queryCib, readOnDiskCib } from '../pacemaker/access';
 import { startedState } from '../services/started-services';
 import { type OwnerRecord, readOwner } from '../shared-data/owner';
 import { type Manifest, manifestFile } from '../xcat/records/manifest';
@@ -42,14 +42,14 @@ async function isOwnClaim(owner: OwnerRecord | undefined, manifest: Manifest, jo
 }
 
 async function isRegistered(): Promise<boolean> {
-  const cib = await savedCib();
+  const cib = await readOnDiskCib();
   return cib !== undefined && registeredParameters(cib) !== undefined;
 }
 
 /** Whether the cluster has the group that this run was to register, or has let it onto the node that this run was to add. */
 export async function isManagedByCluster({ mode, node }: Journal): Promise<boolean> {
   // Pacemaker saves a change only a moment later.
-  const cib = await queryCib().catch(savedCib);
+  const cib = await queryCib().catch(readOnDiskCib);
   if (!cib || !registeredParameters(cib)) return false;
   return mode === 'create' || !bannedNodes(cib).includes(node);
 }
@@ -66,7 +66,7 @@ export async function rollbackProblem(journal: Journal): Promise<Message | undef
   } catch (error) {
     // The rollback has to start this node's own xCAT again even if the storage has failed.
     if (!journal.isDataUsed && !(await isRegistered())) return undefined;
-    return `a rollback could delete data that is in use, and ${directory} cannot be examined: ${messageOf(error)}`;
+    return `a rollback could delete data that is in use, and ${directory} cannot be examined: ${errorText(error)}`;
   }
   const again = restore ? `xcatha-setup restore ${shellWord(restore.path)}` : 'xcatha-setup';
   const advice = remedy`to finish, run ${{ command: again }}; or ${setAside(directory)}`;

@@ -1,18 +1,18 @@
-import { errorOf, followedBy, type Message, messageFor, reworded, toObservation } from '../findings/finding';
-import { waitingFor } from '../host/waiting';
+import { appendRemedy, type Message, reworded, toError, toMessage, toObservation } from '../findings/finding';
+import { trackWait } from '../host/waiting';
 import type { Journal } from '../journal/journal';
-import { messageOf } from '../ocf/failure';
-import { Interrupted, Refusal, refusalFor, SetupFailure } from './refusal';
+import { errorText } from '../ocf/failure';
+import { errorToRefusal, Interrupted, Refusal, SetupFailure } from './refusal';
 import type { Reporter } from './reporter';
 import { mayDataHaveChanged, rollbackProblem } from './rollback-safety';
 import {
-  detailOf,
   type RemovalContext,
   type RemovalStep,
   type SetupContext,
   type Step,
   type StepIo,
   type StepPlan,
+  skipReason,
 } from './step';
 
 /** A step and the result of its check. */
@@ -41,7 +41,7 @@ export async function runStage<T>(reporter: Reporter, stage: Stage, work: () => 
     return result;
   } catch (error) {
     if (stage.stop?.aborted) reporter.end('stopped', '');
-    else reporter.end('failed', stage.showsError ? toObservation(messageFor(error)).evidence : '');
+    else reporter.end('failed', stage.showsError ? toObservation(toMessage(error)).evidence : '');
     throw error;
   }
 }
@@ -55,9 +55,9 @@ export async function checkPlan<
   const checked: CheckedStep<AStep>[] = [];
   try {
     for (const step of applying)
-      checked.push({ step, finding: await waitingFor(`the plan of step ${step.id}`, () => step.check(context)) });
+      checked.push({ step, finding: await trackWait(`the plan of step ${step.id}`, () => step.check(context)) });
   } catch (error) {
-    throw refusalFor(error);
+    throw errorToRefusal(error);
   }
   const problems = checked.flatMap(({ finding }) => (finding.state === 'impossible' ? finding.problems : []));
   if (problems.length > 0) throw new Refusal(problems);
@@ -89,7 +89,7 @@ export async function performPlan(
   await context.journal.complete().catch((error: unknown) => {
     // No rollback for that: the set-up itself is complete.
     throw new Error(
-      `all steps finished, but the journal cannot be written: ${messageOf(error)}; fix that and run the same command again`,
+      `all steps finished, but the journal cannot be written: ${errorText(error)}; fix that and run the same command again`,
     );
   });
 }
@@ -120,14 +120,14 @@ export async function performSteps<
   if (await mayDataHaveChanged(journal)) await journal.noteDataUsed();
   await runInOrder(checked, context, reporter, stop, perform, async (step, error) => {
     if (!step) return interrupted();
-    const failure = reworded(messageFor(error), (text) => `failed at ${step.title(context)}: ${text}`);
-    if (!mayUndo) return errorOf(followedBy(failure, 'fix that and run the same command again'));
+    const failure = reworded(toMessage(error), (text) => `failed at ${step.title(context)}: ${text}`);
+    if (!mayUndo) return toError(appendRemedy(failure, 'fix that and run the same command again'));
     await hold.pause();
     const obstacle = await rollbackProblem(journal);
     if (obstacle !== undefined) {
       const { evidence, remedy = '' } = toObservation(obstacle);
       const both = reworded(failure, (text) => `${text}; not rolled back: ${evidence}`);
-      return errorOf(followedBy(both, remedy));
+      return toError(appendRemedy(both, remedy));
     }
     // An interrupted step without an undo of its own is resumed by the next run.
     const undone = stop.aborted ? [step].filter(({ undo }) => undo) : steps;
@@ -160,8 +160,8 @@ export async function performRemoval(
   const perform = (step: RemovalStep, running: StepIo) => step.run({ ...running, context });
   await runInOrder(checked, context, reporter, stop, perform, async (step, error) => {
     if (!step || stop.aborted) return new Error('interrupted: run the command again to continue');
-    const failure = reworded(messageFor(error), (text) => `failed at: ${step.title(context)}: ${text}`);
-    return errorOf(followedBy(failure, 'fix the cause and run the command again to continue from this step'));
+    const failure = reworded(toMessage(error), (text) => `failed at: ${step.title(context)}: ${text}`);
+    return toError(appendRemedy(failure, 'fix the cause and run the command again to continue from this step'));
   });
 }
 
@@ -190,7 +190,7 @@ async function runInOrder<
       const stage = { number, total, title: step.title(context), stop, showsError: true };
       if (finding.state !== 'todo') {
         reporter.begin(stage.number, stage.total, stage.title);
-        reporter.end(finding.state === 'done' ? 'already' : 'unneeded', detailOf(finding));
+        reporter.end(finding.state === 'done' ? 'already' : 'unneeded', skipReason(finding));
         continue;
       }
       for (const warning of finding.warnings ?? []) reporter.warn(warning);
@@ -224,7 +224,7 @@ export async function undoSteps(
       if (memo !== undefined) await step.undo?.({ ...outputOf(reporter), memo });
       await journal.drop(step.id);
     } catch (error) {
-      leftovers.push(reworded(messageFor(error), (text) => `not rolled back: ${step.name}: ${text}`));
+      leftovers.push(reworded(toMessage(error), (text) => `not rolled back: ${step.name}: ${text}`));
     }
   }
   return leftovers;

@@ -1,4 +1,4 @@
-import type { CustomUnit } from '../cluster/configuration/colocated';
+import type { SiteUnit } from '../cluster/configuration/colocated';
 import type { PeerMount } from '../cluster/state/storage';
 import type { Message } from '../findings/finding';
 import type { Accounts } from '../host/accounts';
@@ -14,7 +14,7 @@ import type { OwnerRecord } from '../shared-data/owner';
 import type { DatabaseEngine } from '../xcat/layout';
 import type { DataSetOrigin } from '../xcat/records/data-set-origin';
 import type { Manifest } from '../xcat/records/manifest';
-import type { NodeRecord, OwnAddress } from '../xcat/records/node-record';
+import type { NodeAddress, NodeRecord } from '../xcat/records/node-record';
 import type { OwnerLease } from './owner-lease';
 import type { Refusal } from './refusal';
 import type { SharedDirectoryInfo } from './relay/protocol';
@@ -47,7 +47,7 @@ export const StepPlan = {
 };
 
 /** Returns the explanation of a step that is done or unneeded, and otherwise an empty string. */
-export function detailOf(finding: StepPlan): string {
+export function skipReason(finding: StepPlan): string {
   if (finding.state === 'done') return finding.found;
   return finding.state === 'unneeded' ? finding.why : '';
 }
@@ -76,17 +76,17 @@ interface NodeContext {
 }
 
 /** The site's own paths and units (--share, --unit). */
-export interface SiteAdditions {
+export interface SharesAndUnits {
   /** The paths other than xCAT's standard ones that are shared when this run ends. */
   readonly shares: readonly string[];
   /** Those of them that this run copies from this node. */
   readonly newShares: readonly string[];
   /** The units that run with the management node when this run ends, in start order. */
-  readonly units: readonly CustomUnit[];
+  readonly units: readonly SiteUnit[];
 }
 
 /** The context of the set-up's steps: the completed options, and the facts gathered before anything was changed. */
-export interface SetupContext extends NodeContext, ResolvedOptions, SiteAdditions {
+export interface SetupContext extends NodeContext, ResolvedOptions, SharesAndUnits {
   readonly options: SetupOptions;
   /** The free space of the shared directory, if a step has yet to make its file system. */
   readonly expectedSpace?: FreeSpace | undefined;
@@ -144,7 +144,7 @@ export interface SetupContext extends NodeContext, ResolvedOptions, SiteAddition
   readonly versions: Versions;
   /** This node's local accounts and its non-virtual addresses. */
   readonly accounts: Accounts;
-  readonly ownAddresses: readonly OwnAddress[];
+  readonly ownAddresses: readonly NodeAddress[];
 }
 
 /** The context of the removal's steps. */

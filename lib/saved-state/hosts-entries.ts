@@ -1,11 +1,11 @@
 import { rmSync, statSync } from 'node:fs';
-import { readRecord, removeTemporaryFile, resolveLinks, writeRecord } from '../host/files/atomic-file';
+import { readJsonFile, removeTemporaryFile, resolveLinks, writeJsonFile } from '../host/files/atomic-file';
 import { ifValid } from '../host/files/json';
 import { checkSizeLimit } from '../host/files/local-file';
 import { hostsFile, namesInLine, parseHostsLine } from '../host/names/hosts-file';
-import { lineMatcher, reinsertLines, withLinesAppended, withoutLines } from '../host/names/line-edits';
-import { editLatin1, isMarker, readLatin1, withBlockFirst, withoutBlock } from '../host/names/text-block';
-import { writersOf } from '../host/programs/writers';
+import { appendLines, lineMatcher, reinsertLines, removeLines } from '../host/names/line-edits';
+import { editLatin1, isMarker, prependBlock, readLatin1, revertBlock } from '../host/names/text-block';
+import { findWriters } from '../host/programs/writers';
 import { type Deadline, waitUntil } from '../ocf/deadline';
 import { looksGenerated, mayBeGenerated, nodeLineMatcher } from './makehosts-lines';
 
@@ -48,20 +48,20 @@ export async function readHostsWhenIdle(deadline: Deadline): Promise<string> {
   let text = '';
   const isFinished = () => {
     text = readHostsFile();
-    return writersOf([resolveLinks(hostsFile)]).length === 0 && text === readHostsFile();
+    return findWriters([resolveLinks(hostsFile)]).length === 0 && text === readHostsFile();
   };
   await waitUntil(isFinished, deadline.within(writingMs));
   return text;
 }
 
 /** Returns the text of /etc/hosts without the restored lines. */
-export function hostsText(record = recordedHosts()): string {
+export function hostsMinusRestored(record = recordedHosts()): string {
   return withoutRestored(readHostsFile(), record) ?? '';
 }
 
 function withoutRestored(text: string | undefined, { restored }: Partial<HostsRecord> = {}): string | undefined {
   const isRestored = restored && lineMatcher(restored);
-  return withoutBlock(text, blockOwner, isRestored && ((line) => !isRestored(line)));
+  return revertBlock(text, blockOwner, isRestored && ((line) => !isRestored(line)));
 }
 
 /**
@@ -73,36 +73,36 @@ export async function installSavedLines({
   restored = [],
 }: Pick<HostsRecord, 'hidden' | 'restored'>): Promise<void> {
   const earlier = recordedHosts();
-  const now = hostsText(earlier);
-  const size = restored.reduce((bytes, line) => bytes + line.length + 1, withoutLines(now, hidden).length);
+  const now = hostsMinusRestored(earlier);
+  const size = restored.reduce((bytes, line) => bytes + line.length + 1, removeLines(now, hidden).length);
   checkSizeLimit(`${hostsFile} with the saved entries`, size, sizeLimitMiB);
   const record = earlier ? afterMakehosts(earlier) : { lines: now.split('\n'), nodes: [], hidden: [] };
-  await writeRecord(hostsRecord, {
+  await writeJsonFile(hostsRecord, {
     ...record,
     hidden: record.hidden && union(record.hidden, hidden),
     restored: union(earlier?.restored ?? [], restored),
   });
   await editLatin1(hostsFile, (text) => {
     const own = withoutRestored(text, earlier);
-    const rest = own && withoutLines(own, hidden);
-    return restored.length > 0 ? withBlockFirst(rest, blockOwner, restored) : rest;
+    const rest = own && removeLines(own, hidden);
+    return restored.length > 0 ? prependBlock(rest, blockOwner, restored) : rest;
   });
 }
 
 /** Runs makehosts after `installSavedLines`, and records which lines it writes and replaces, for the stop. Also throws what `makehosts` throws. */
 export async function runMakehostsRecorded(nodes: readonly string[], makehosts: () => Promise<void>): Promise<void> {
-  const making = hostsText().split('\n');
+  const making = hostsMinusRestored().split('\n');
   const earlier = recordedHosts() ?? { lines: making, nodes: [] };
   const record = { ...earlier, nodes: union(earlier.nodes, nodes), making };
-  await writeRecord(hostsRecord, record);
+  await writeJsonFile(hostsRecord, record);
   await makehosts();
-  await writeRecord(hostsRecord, afterMakehosts(record));
+  await writeJsonFile(hostsRecord, afterMakehosts(record));
 }
 
 /** Returns the record updated with the changes that makehosts has made since the `making` snapshot. */
 function afterMakehosts({ making, ...record }: HostsRecord): HostsRecord {
   if (!making) return record;
-  const now = hostsText(record).split('\n');
+  const now = hostsMinusRestored(record).split('\n');
   const [wasThere, isThere] = [lineMatcher(making), lineMatcher(now)];
   const written = now.filter((line) => !wasThere(line) && addressOf(line) !== '');
   const replaced = making.filter((line) => !isThere(line));
@@ -114,7 +114,7 @@ function afterMakehosts({ making, ...record }: HostsRecord): HostsRecord {
 export async function saveNodeNames(nodes: readonly string[]): Promise<void> {
   const record = recordedHosts();
   const all = union(record?.nodes ?? [], nodes);
-  if (record && all.length > record.nodes.length) await writeRecord(hostsRecord, { ...record, nodes: all });
+  if (record && all.length > record.nodes.length) await writeJsonFile(hostsRecord, { ...record, nodes: all });
 }
 
 export function savedNodeNames(): readonly string[] {
@@ -122,11 +122,11 @@ export function savedNodeNames(): readonly string[] {
 }
 
 /** Whether /etc/hosts has gained lines since the start that may belong to nodes, which only xCAT can tell. */
-export function hasNewLines(): boolean {
+export function hasUnknownLines(): boolean {
   const record = recordedHosts();
   if (!record) return false;
   const isExplained = lineMatcher(record.lines.concat(afterMakehosts(record).made ?? []));
-  const lines = hostsText(record)
+  const lines = hostsMinusRestored(record)
     .split('\n')
     .filter((line) => !isExplained(line) && !looksGenerated(line));
   const namesNode = nodeLineMatcher(record.nodes);
@@ -135,7 +135,7 @@ export function hasNewLines(): boolean {
 
 /** Removes and appends lines, without a record. */
 export function editHostsPermanently(removed: readonly string[], added: readonly string[]): Promise<void> {
-  return editLatin1(hostsFile, (text = '') => withLinesAppended(withoutLines(text, removed), added));
+  return editLatin1(hostsFile, (text = '') => appendLines(removeLines(text, removed), added));
 }
 
 /**
@@ -147,7 +147,7 @@ export async function removeSavedLines(saved?: readonly string[]): Promise<void>
   const recorded = recordedHosts();
   if (recorded === undefined) return editLatin1(hostsFile, withoutRestored);
   const record = afterMakehosts(recorded);
-  const text = repairedText(recorded) ?? hostsText(recorded);
+  const text = repairedText(recorded) ?? hostsMinusRestored(recorded);
   await editLatin1(hostsFile, () => withoutNodeLines(text, record, safeToRemove(saved, record.nodes)));
   rmSync(hostsRecord, { force: true });
 }
@@ -166,7 +166,7 @@ function repairedText({ lines, restored = [], made = [] }: HostsRecord): string 
   if (!isCut) return undefined;
   const isKnown = lineMatcher(known);
   const survivors = left.filter((line) => !isKnown(line) && !isMarker(line));
-  return withLinesAppended(lines.join('\n'), survivors);
+  return appendLines(lines.join('\n'), survivors);
 }
 
 function safeToRemove(saved: readonly string[] | undefined, nodes: readonly string[]): (line: string) => boolean {
@@ -176,7 +176,7 @@ function safeToRemove(saved: readonly string[] | undefined, nodes: readonly stri
 
 function recordedHosts(): HostsRecord | undefined {
   const whole = (value: unknown) => ifValid<HostsRecord>(value, { lines: 'list', nodes: 'list' });
-  return readRecord(hostsRecord, whole, `take the lines of xCAT's nodes out of ${hostsFile} by hand, then delete it`);
+  return readJsonFile(hostsRecord, whole, `take the lines of xCAT's nodes out of ${hostsFile} by hand, then delete it`);
 }
 
 /**
@@ -195,7 +195,7 @@ export function withoutNodeLines(
   const taken = new Set(going.flatMap((line) => [addressOf(line), ...namesInLine(line)]));
   const wasReplaced = (line: string) =>
     isHidden(line) || [addressOf(line), ...namesInLine(line)].some((word) => taken.has(word));
-  return reinsertLines(withoutLines(text, going), before, wasReplaced);
+  return reinsertLines(removeLines(text, going), before, wasReplaced);
 }
 
 function addressOf(line: string): string {

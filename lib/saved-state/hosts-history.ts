@@ -1,9 +1,9 @@
 import { hostname } from 'node:os';
 import { ifValid } from '../host/files/json';
 import { sortedUnique } from '../host/lists';
-import { familyOfEntry, type HostsLine, parseHostsLine } from '../host/names/hosts-file';
+import { entryIpFamily, type HostsLine, parseHostsLine } from '../host/names/hosts-file';
 import { staticHostname } from '../host/names/static-hostname';
-import { ownAddresses } from '../host/network/own-addresses';
+import { localIps } from '../host/network/local-ips';
 import { definedNodes, type SiteTable } from '../xcat/client';
 import { looksGenerated, mayBeGenerated, nodeLineMatcher } from './makehosts-lines';
 import type { SavedState } from './saved-state';
@@ -23,7 +23,7 @@ interface History {
   readonly hosts: Readonly<Record<string, KnownHost>>;
 }
 
-interface KnownHost extends OwnNames {
+interface KnownHost extends HostIdentity {
   /** A start on this host has already added the lines of its /etc/hosts that predate the history. */
   readonly isChecked: boolean;
 }
@@ -40,7 +40,7 @@ interface Change {
 export async function extendHistory(
   { before, after, outdated }: Change,
   nodes: readonly string[],
-  own: OwnNames,
+  own: HostIdentity,
   savedState: SavedState,
 ): Promise<void> {
   const history = await readHistory(savedState);
@@ -110,7 +110,7 @@ async function linesOfMovedNodes(
 /** Each name of a line with its address. */
 function pairsIn(line: string): { readonly family: number; readonly name: string; readonly key: string }[] {
   const entry = parseHostsLine(line.toLowerCase());
-  return entry?.names.map((name) => ({ family: familyOfEntry(entry), name, key: `${entry.address} ${name}` })) ?? [];
+  return entry?.names.map((name) => ({ family: entryIpFamily(entry), name, key: `${entry.address} ${name}` })) ?? [];
 }
 
 /** The keys of the pairs that `before` has and `after` lacks. */
@@ -135,14 +135,14 @@ function thisHost(): string {
 }
 
 /** A host's addresses and lower-case names, including those of the management node while it holds that role. */
-export interface OwnNames {
+export interface HostIdentity {
   readonly addresses: readonly string[];
   readonly names: readonly string[];
 }
 
 /** The addresses on this node's interfaces, its own name, and the management node's, with the domain and without. */
-export function ownNames({ master, domain }: SiteTable): OwnNames {
-  const addresses = sortedUnique([...ownAddresses(), master]);
+export function hostIdentity({ master, domain }: SiteTable): HostIdentity {
+  const addresses = sortedUnique([...localIps(), master]);
   const hostNames = [hostname(), staticHostname() ?? ''].filter(Boolean);
   const names = hostNames.flatMap((name) => {
     const short = name.split('.')[0] ?? name;
@@ -159,7 +159,7 @@ const fromMac = /^fe80::[\da-f]+:[\da-f]*ff:fe[\da-f]{2}:[\da-f]+$/i;
 const hostName = /^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$/i;
 
 /** Whether an entry stays behind when the management node moves: it is about this host, is common to all hosts, or has an invalid name. */
-export function isHostOnly({ address, names }: HostsLine, own: OwnNames): boolean {
+export function isHostOnly({ address, names }: HostsLine, own: HostIdentity): boolean {
   if ((everyHosts.test(address) && !fromMac.test(address)) || own.addresses.includes(address)) return true;
   return names.some((name) => !hostName.test(name) || own.names.includes(name.toLowerCase()));
 }

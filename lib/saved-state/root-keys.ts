@@ -21,10 +21,10 @@ const authorizedKeys = 'postscripts/_ssh/authorized_keys';
 const savedName = 'root-keys';
 /** Keys that compute nodes do not accept yet. */
 const pendingName = 'root-keys-coming';
-export const rootKeyRecords = [savedName, pendingName];
+export const rootKeyRecordNames = [savedName, pendingName];
 const overrideName = 'ssh-before';
 /** Records which of this node's own keys are set aside while the management node's keys replace them. */
-export const originalKeysRecord = overridesRecordPath(overrideName);
+export const keyOverridesPath = overridesRecordPath(overrideName);
 
 /** Has ssh offer this node's own keys too while they are set aside, because the other host and the site's servers may accept only those. */
 const clientConfiguration = '/etc/ssh/ssh_config.d/xcatha.conf';
@@ -91,7 +91,7 @@ export async function savePendingRootKeys(savedState: SavedState): Promise<void>
 }
 
 /** Restores this node's own keys, byte for byte. Throws system errors. */
-export async function restoreOwnRootKeys(log: Log): Promise<void> {
+export async function revertRootKeys(log: Log): Promise<void> {
   for (const path of await restoreOriginals(overrideName)) {
     log.warning(
       `root's ssh key was changed while this node was the management node and is kept; the node's original key is ${path}`,

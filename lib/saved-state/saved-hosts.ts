@@ -1,27 +1,34 @@
 import { replaceFile, resolveLinks } from '../host/files/atomic-file';
 import { unusedPath } from '../host/files/paths';
 import { textLines } from '../host/files/text-file';
-import { entriesOf, familyOfEntry, type HostsLine, hostsFile, parseHostsLine } from '../host/names/hosts-file';
-import { lineMatcher, withoutLines } from '../host/names/line-edits';
+import { entryIpFamily, type HostsLine, hostsFile, parseHosts, parseHostsLine } from '../host/names/hosts-file';
+import { lineMatcher, removeLines } from '../host/names/line-edits';
 import type { Deadline } from '../ocf/deadline';
 import { definedNodes, runMakeCommand, type SiteTable } from '../xcat/client';
 import {
   editHostsPermanently,
-  hostsText,
+  hostsMinusRestored,
   installSavedLines,
   readHostsFile,
   runMakehostsRecorded,
   savedNodeNames,
   saveNodeNames,
 } from './hosts-entries';
-import { extendHistory, historyFileName, isHostOnly, type OwnNames, outdatedLines, ownNames } from './hosts-history';
+import {
+  extendHistory,
+  type HostIdentity,
+  historyFileName,
+  hostIdentity,
+  isHostOnly,
+  outdatedLines,
+} from './hosts-history';
 import { nodeLineMatcher } from './makehosts-lines';
 import type { SavedState } from './saved-state';
 
 const savedName = 'hosts';
 /** The entries that the set-up saves for the first start. */
 const firstName = 'names';
-export const hostsRecords = [savedName, firstName, historyFileName];
+export const hostsRecordNames = [savedName, firstName, historyFileName];
 
 interface InitialHostsEntries {
   readonly lines: readonly string[];
@@ -42,18 +49,18 @@ export async function restoreHostsEntries(
   savedState: SavedState | undefined,
   deadline: Deadline,
 ): Promise<void> {
-  const own = ownNames(site);
+  const own = hostIdentity(site);
   const { lines, isComplete, nodes } = await readSavedEntries(savedState);
   const saved = isRestored ? linesToSave(readHostsFile(), own) : lines;
-  const text = hostsText();
+  const text = hostsMinusRestored();
   const outdated =
     savedState && isComplete && !isRestored ? await outdatedLines(linesToSave(text, own), saved, savedState) : [];
   if (makehosts === 'always' || (makehosts === 'auto' && !isComplete)) {
     await installSavedLines({ hidden: outdated });
     await runMakehostsRecorded(nodes ?? (await definedNodes(deadline)), () => runMakeCommand(['makehosts'], deadline));
-    await installSavedLines({ restored: linesToAdd(hostsText(), saved, own) });
+    await installSavedLines({ restored: linesToAdd(hostsMinusRestored(), saved, own) });
   } else {
-    await installSavedLines({ hidden: outdated, restored: linesToAdd(withoutLines(text, outdated), saved, own) });
+    await installSavedLines({ hidden: outdated, restored: linesToAdd(removeLines(text, outdated), saved, own) });
     if (nodes) await saveNodeNames(nodes);
   }
   if (savedState) await saveHostsEntries(site, savedState, readHostsFile(), isRestored ? undefined : outdated);
@@ -84,7 +91,7 @@ export async function saveHostsEntries(
 ): Promise<string[]> {
   // A makehosts that was killed has emptied the file.
   if (text === '') return [];
-  const own = ownNames(site);
+  const own = hostIdentity(site);
   const before = asLines(await savedState.read(savedName));
   // Restored lines come first in the file, so sort to get the same list on each node.
   const after = linesToSave(text, own).sort();
@@ -101,7 +108,7 @@ export async function saveInitialHostsEntries(
   savedState: SavedState,
   fitTables = false,
 ): Promise<void> {
-  const own = ownNames(site);
+  const own = hostIdentity(site);
   // The other host may start first, and must know which lines are this one's.
   await extendHistory({ before: [], after: [] }, [], own, savedState);
   await savedState.write(firstName, {
@@ -115,14 +122,14 @@ export async function saveInitialHostsEntries(
  * returns the path of a copy of the previous file. @throws as restoreHostsEntries.
  */
 export async function makeHostsEntriesPermanent(site: SiteTable, savedState: SavedState): Promise<string | undefined> {
-  const own = ownNames(site);
+  const own = hostIdentity(site);
   const { lines, isComplete } = await readSavedEntries(savedState);
   const text = readHostsFile();
   const outdated = isComplete ? await outdatedLines(linesToSave(text, own), lines, savedState) : [];
   const copy = outdated.length > 0 ? unusedPath(`${resolveLinks(hostsFile)}.xcatha-before`) : undefined;
   if (copy) await replaceFile(copy, Buffer.from(text, 'latin1'));
   if (!isComplete) await runMakeCommand(['makehosts'], savedState.deadline);
-  await editHostsPermanently(outdated, linesToAdd(withoutLines(readHostsFile(), outdated), lines, own));
+  await editHostsPermanently(outdated, linesToAdd(removeLines(readHostsFile(), outdated), lines, own));
   return copy;
 }
 
@@ -131,7 +138,7 @@ function asLines(value: unknown): string[] | undefined {
 }
 
 /** Returns the lines that move with the management node: all entries except this host's own and those common to all hosts. */
-export function linesToSave(text: string, own: OwnNames): string[] {
+export function linesToSave(text: string, own: HostIdentity): string[] {
   return textLines(text).filter((line) => {
     const entry = parseHostsLine(line);
     return entry !== undefined && !isHostOnly(entry, own);
@@ -139,11 +146,11 @@ export function linesToSave(text: string, own: OwnNames): string[] {
 }
 
 /** Returns the saved lines that are missing from a hosts text. A name that already has a local entry keeps it. */
-export function linesToAdd(text: string, saved: readonly string[], own: OwnNames): string[] {
+export function linesToAdd(text: string, saved: readonly string[], own: HostIdentity): string[] {
   const here = text.split('\n');
   const [isHere, isSaved] = [lineMatcher(here), lineMatcher(saved)];
-  const keyOf = (entry: HostsLine, name: string) => `${familyOfEntry(entry)} ${name.toLowerCase()}`;
-  const ownEntries = entriesOf(here.filter((line) => !isSaved(line)));
+  const keyOf = (entry: HostsLine, name: string) => `${entryIpFamily(entry)} ${name.toLowerCase()}`;
+  const ownEntries = parseHosts(here.filter((line) => !isSaved(line)));
   const known = new Set(ownEntries.flatMap((entry) => entry.names.map((name) => keyOf(entry, name))));
   return saved.flatMap((line) => {
     const entry = isHere(line) ? undefined : parseHostsLine(line);

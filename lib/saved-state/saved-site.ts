@@ -6,7 +6,7 @@ import type { SavedState } from './saved-state';
 // A copy of the site table's settings on the shared directory. DNS, DHCP and the web server start before the database does, and a passive
 // node never reads the tables. The set-up saves the first copy, and the active node keeps it current.
 
-export const siteRecord = 'site';
+export const siteRecordName = 'site';
 /** The run-time record of the settings that this node has saved since it became active. */
 const memory = 'xcat-site-saved';
 
@@ -14,18 +14,18 @@ const memory = 'xcat-site-saved';
 export async function readSavedSite(savedState: SavedState | undefined): Promise<SiteTable> {
   // Loaded on demand, because every monitor of xcat-services loads this file.
   const { unknownSite } = await import('../xcat/client.js');
-  return { ...unknownSite, ...((await savedState?.read(siteRecord)) as Partial<SiteTable> | undefined) };
+  return { ...unknownSite, ...((await savedState?.read(siteRecordName)) as Partial<SiteTable> | undefined) };
 }
 
 /** @throws Failure `storage-*`; system errors. */
 export async function saveSite(site: SiteTable, savedState: SavedState): Promise<void> {
-  await savedState.write(siteRecord, site);
+  await savedState.write(siteRecordName, site);
   storeState(memory, site);
 }
 
 /** Saves the settings for the set-up, without leaving run-time state on the node. @throws Failure `storage-*`. */
 export function saveInitialSite(site: SiteTable, savedState: SavedState): Promise<void> {
-  return savedState.write(siteRecord, site);
+  return savedState.write(siteRecordName, site);
 }
 
 /** The settings that this node has saved last, if any. Does not access the storage. */

@@ -1,9 +1,9 @@
 import { join } from 'node:path';
-import { jsonValue } from '../host/files/json';
+import { tryParseJson } from '../host/files/json';
 import { checkSizeLimit } from '../host/files/local-file';
 import { type SharedStorage, sharedStorage, storageTimeoutMs } from '../host/storage/storage';
 import type { Deadline } from '../ocf/deadline';
-import { Failure, messageOf } from '../ocf/failure';
+import { errorText, Failure } from '../ocf/failure';
 import { actionOwnerId, ownsData } from '../shared-data/owner';
 import { dataSetInUse } from '../xcat/attached-data';
 import { recordsDirectory } from '../xcat/layout';
@@ -54,7 +54,7 @@ export function savedStateIn(directory: string, deadline: Deadline): SavedState 
     directory,
     deadline,
     storage,
-    read: async (name) => jsonValue(await storage.read(pathOf(name))) ?? undefined,
+    read: async (name) => tryParseJson(await storage.read(pathOf(name))) ?? undefined,
     async write(name, value) {
       const text = `${JSON.stringify(value)}\n`;
       if (text === (await storage.read(pathOf(name)))) return;
@@ -78,7 +78,7 @@ export async function restoreOrWarn(what: string, work: Promise<void>, warnings:
     return true;
   } catch (error) {
     if (error instanceof Failure) throw error;
-    warnings.push(`${what}: ${messageOf(error)}`);
+    warnings.push(`${what}: ${errorText(error)}`);
     return false;
   }
 }

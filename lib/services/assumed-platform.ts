@@ -1,6 +1,6 @@
 import { loadState, storeState } from '../host/run-state';
 import type { Log } from '../ocf/log';
-import { databaseServers, serverEngines, serverPathsOf } from '../xcat/database-servers';
+import { databaseServers, dbServerPaths, serverEngines } from '../xcat/database-servers';
 import { thisDistribution } from '../xcat/distribution';
 import { catalogue, type ServiceName, serviceNames, unitsOf } from './catalogue';
 
@@ -14,7 +14,7 @@ export function assumedPlatformText(): string | undefined {
   const missing = serviceNames.filter(isMissing);
   const looked = missing.map((service) => `${service} (no ${catalogue[service].candidates().join(', ')})`);
   const databases = serverEngines.map(
-    (engine) => `${databaseServers[engine].title} would be in ${serverPathsOf(engine).shared.join(' and ')}`,
+    (engine) => `${databaseServers[engine].title} would be in ${dbServerPaths(engine).shared.join(' and ')}`,
   );
   return [
     `distribution ${name} is unknown to xcatha, which assumes: ${found.join(', ') || 'no service'}`,

@@ -1,13 +1,13 @@
 import { join } from 'node:path';
 import { readLocalFile } from '../host/files/local-file';
-import { parentsOf } from '../host/files/paths';
+import { parentDirs } from '../host/files/paths';
 import { procText } from '../host/programs/processes';
 import { shellWord } from '../host/programs/shell-word';
 import { unitProcesses } from '../host/programs/unit-processes';
 import { readMounts, resolveMount, resolveSymlinks } from '../host/storage/mounts';
 import { sharedStorage, storageTimeoutMs } from '../host/storage/storage';
 import type { Deadline } from '../ocf/deadline';
-import { commandMark, type Problem } from '../ocf/failure';
+import { type Problem, repairCommandPrefix } from '../ocf/failure';
 import type { SiteTable } from '../xcat/client';
 import { configurationDirectory } from '../xcat/layout';
 import type { ServiceInstance } from './selection';
@@ -37,7 +37,7 @@ export async function unreadableFiles(service: ServiceInstance, site: SiteTable,
   if (name === 'http') served.unshift(...sharedIn(installDirectory, inInstall));
   if (served.length === 0) return undefined;
   if (deadline.remaining() < storageTimeoutMs) return unchecked(name, 'no time was left');
-  const paths = new Set(served.flatMap((path) => [...parentsOf(path), path]));
+  const paths = new Set(served.flatMap((path) => [...parentDirs(path), path]));
   const asUser = ['setpriv', `--reuid=${user}`, `--regid=${group}`, '--init-groups', '--'];
   // A link may lead to another file system. It comes before the paths below it, and ends the search.
   const untilLink = ['-maxdepth', '0', '-type', 'l', '-quit', '-o'];
@@ -50,9 +50,9 @@ export async function unreadableFiles(service: ServiceInstance, site: SiteTable,
   // The exit code does not tell, because find also fails for a path that does not exist.
   if (found.stderr.startsWith('setpriv:')) return unchecked(name, found.stderr.trim());
   // in.tftpd enters its directory as root.
-  const aboveRoot = name === 'tftp' ? parentsOf(resolveSymlinks(mounts, tftpDirectory)) : [];
+  const aboveRoot = name === 'tftp' ? parentDirs(resolveSymlinks(mounts, tftpDirectory)) : [];
   const closed = (found.stdout.match(/.+/g) ?? []).filter((path) => !aboveRoot.includes(path));
-  const message = `${name} may not read ${closed.join(', ')}, so nodes cannot boot${commandMark}chmod a+rX ${closed.map(shellWord).join(' ')}`;
+  const message = `${name} may not read ${closed.join(', ')}, so nodes cannot boot${repairCommandPrefix}chmod a+rX ${closed.map(shellWord).join(' ')}`;
   return closed.length > 0 ? ({ id: 'files-unreadable', message } satisfies Problem) : undefined;
 }
 

@@ -44,11 +44,11 @@ const software: Readonly<Record<string, Software>> = {
 };
 
 /** The daemon that a unit runs; undefined where that is not known. */
-export function programOf(unit: string): string | undefined {
+export function unitProgram(unit: string): string | undefined {
   return software[unit]?.program;
 }
 
 /** The package to install for a unit. */
-export function packageOf(unit: string): string {
+export function unitPackage(unit: string): string {
   return packageName(software[unit] ?? unit);
 }

@@ -1,6 +1,6 @@
 import type { ActionContext } from '../ocf/agent';
 import type { Deadline } from '../ocf/deadline';
-import { attempt, Failure } from '../ocf/failure';
+import { Failure, tryCall } from '../ocf/failure';
 import type { Log } from '../ocf/log';
 import { wordsOf } from '../ocf/parameters';
 import type { SavedState } from '../saved-state/saved-state';
@@ -17,7 +17,7 @@ import {
 import { consoleServerInUse, isConsoleServer } from './consoles';
 import { chooseDhcp, dhcpUnits } from './dhcp/dhcpd';
 import { exportsSharedPaths, xcatUsesNfs } from './nfs/service';
-import { packageOf } from './packages';
+import { unitPackage } from './packages';
 
 /** The services that a resource is to run. */
 export interface RequestedServices {
@@ -98,7 +98,7 @@ export interface ServiceInstance {
   readonly outdated?: string;
 }
 
-export function serviceNamesOf(services: readonly ServiceInstance[]): ServiceName[] {
+export function toServiceNames(services: readonly ServiceInstance[]): ServiceName[] {
   return services.map(({ name }) => name);
 }
 
@@ -121,7 +121,7 @@ export async function chooseServices(
     const units = unitsOf(name);
     if (units.length > 0) return { name, units };
     const candidates = catalogue[name].candidates();
-    const advice = `install the package ${packageOf(candidates[0] ?? name)}`;
+    const advice = `install the package ${unitPackage(candidates[0] ?? name)}`;
     const text = `service ${name} is not installed on this node (no unit ${candidates.join(' or ')}): ${advice}`;
     throw new Failure('service-absent', text);
   });
@@ -133,7 +133,7 @@ function isPresent(name: ServiceName): boolean {
 }
 
 /** The same services with the DHCP server that xCAT's site table names. */
-export function withChosenDhcp(services: readonly ServiceInstance[], site: SiteTable, log: Log): ServiceInstance[] {
+export function applyDhcpChoice(services: readonly ServiceInstance[], site: SiteTable, log: Log): ServiceInstance[] {
   return services.map((service) => {
     if (service.name !== 'dhcpd') return service;
     const { backend, note } = chooseDhcp(site.dhcpBackend);
@@ -151,7 +151,7 @@ export function servicesToStop(
   others: readonly ServiceInstance[],
 ): ServiceInstance[] {
   // Exports that cannot be read must not fail a stop.
-  const meant = asked.areRequired ? asked.names : asked.names.filter((name) => attempt(() => isPresent(name)));
+  const meant = asked.areRequired ? asked.names : asked.names.filter((name) => tryCall(() => isPresent(name)));
   const names = new Set([...started.map(({ name }) => name), ...meant]);
   return [...names].flatMap((name) => {
     if (others.some((other) => other.name === name)) return [];
@@ -169,6 +169,6 @@ export function controlledUnits(services: readonly ServiceInstance[]): string[] 
 }
 
 /** Returns the names of the units that must be disabled at boot. */
-export function ownedUnitNames(services: readonly ServiceInstance[]): string[] {
+export function unitsToDisable(services: readonly ServiceInstance[]): string[] {
   return controlledUnits(services.filter(({ name }) => isClusterManaged(name)));
 }

@@ -6,11 +6,11 @@ import type { UnitDefinition } from '../host/programs/unit-definition';
 import { hasUnitFile, installedUnit } from '../host/programs/unit-files';
 import type { Deadline } from '../ocf/deadline';
 import type { ReasonId } from '../ocf/exit-reasons';
-import { Failure, messageOf } from '../ocf/failure';
+import { errorText, Failure } from '../ocf/failure';
 import type { SiteTable } from '../xcat/client';
 import { type Distribution, type UnitNames, unitNames } from '../xcat/distribution';
 import type { MainConfig } from './data/checkers';
-import { programOf } from './packages';
+import { unitProgram } from './packages';
 
 /**
  * Describes one service of the management node, listed by name in the catalogue. The code that chooses, starts, monitors and stops services
@@ -139,7 +139,7 @@ export function installedUnits(names: readonly UnitNames[]): string[] {
 
 /** A removed Debian package can leave a mask behind, or its System V script, from which systemd generates a unit. */
 function hasSoftware(unit: string): boolean {
-  const program = programOf(unit);
+  const program = unitProgram(unit);
   return program === undefined || hasUnitFile(`${unit}.service`) || isInstalled(program);
 }
 
@@ -162,5 +162,5 @@ export function isGeneratedByXcat(text = ''): boolean {
 
 /** An error of our own, such as a lack of file descriptors, says nothing about the service. */
 export function uncheckedService(name: string, error: unknown): Failure {
-  return new Failure('service-unchecked', `${name} runs, but could not be sent a request: ${messageOf(error)}`);
+  return new Failure('service-unchecked', `${name} runs, but could not be sent a request: ${errorText(error)}`);
 }

@@ -3,7 +3,7 @@ import { dirname, join } from 'node:path';
 import { replaceFile } from '../host/files/atomic-file';
 import { ifValid } from '../host/files/json';
 import { listDir, readLocalFile } from '../host/files/local-file';
-import { familyOf } from '../host/network/ip-address';
+import { ipFamily } from '../host/network/ip-address';
 import { isInstalled, run, runOk } from '../host/programs/run';
 import { type SshdSettings, sshdRuns, sshdSettings, sshPortsAt } from '../host/sshd';
 import { Deadline } from '../ocf/deadline';
@@ -35,7 +35,7 @@ export interface HostKeys {
 type Files = Readonly<Record<string, string>>;
 
 /** The keys that this host's sshd presents. @throws Failure as sshdSettings. */
-export async function ownHostKeys(deadline: Deadline): Promise<HostKeys> {
+export async function localHostKeys(deadline: Deadline): Promise<HostKeys> {
   const { hostKeys, certificates } = await sshdSettings([], deadline);
   const texts = (paths: readonly string[]) => paths.flatMap((path) => readLocalFile(path) ?? []);
   return { keys: texts(hostKeys), certificates: texts(certificates) };
@@ -127,7 +127,7 @@ function keyOptions({ hostKeys, certificates }: SshdSettings): string[] {
 /** The table for nftables, which replaces an earlier one. It opens no address or port that the host's sshd does not listen on. */
 export function sshNftRules(addresses: readonly string[], sshd: SshdSettings): string {
   const rules = addresses.flatMap((address) => {
-    const [family, loopback] = familyOf(address) === 6 ? ['ip6', '[::1]'] : ['ip', '127.0.0.1'];
+    const [family, loopback] = ipFamily(address) === 6 ? ['ip6', '[::1]'] : ['ip', '127.0.0.1'];
     // A passive node may be routing the packet to the active one.
     const action = `fib daddr type local tproxy ${family} to ${loopback}:${socketPort}`;
     return sshPortsAt(address, sshd).map((port) => `${family} daddr ${address} tcp dport ${port} ${action}`);

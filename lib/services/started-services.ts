@@ -147,7 +147,7 @@ export function forgetSite(): void {
 }
 
 /** Returns the state of a resource, updated with the cached site settings. */
-export function readStartedServices(resource: string): StartedState | undefined {
+export function readStartedState(resource: string): StartedState | undefined {
   const known = startedState.recall(resource);
   return known && { ...known, ...cachedSite() };
 }
@@ -166,7 +166,7 @@ export function isAnyStartRunning(): boolean {
  * Merges `change` into the stored state of a resource, if it has one, and returns the result. A start never stores a copy of its own,
  * because another resource's start may have generated its configurations meanwhile (actions/pending-config.ts). Throws system errors.
  */
-export function updateStarted(
+export function updateStartedState(
   resource: string,
   change: (known: StartedState) => Partial<StartedState>,
 ): StartedState | undefined {
@@ -182,7 +182,7 @@ export function updateStarted(
 /** Records directories that are about to be attached. Throws system errors. */
 export function recordServicePaths(resource: string, places: readonly SharedPath[]): void {
   const isOther = ({ path }: SharedPath) => !places.some((place) => place.path === path);
-  updateStarted(resource, ({ attachedDirectories = [] }) => ({
+  updateStartedState(resource, ({ attachedDirectories = [] }) => ({
     attachedDirectories: [...attachedDirectories.filter(isOther), ...places],
   }));
 }
@@ -192,7 +192,7 @@ export function recordServicePaths(resource: string, places: readonly SharedPath
  * errors.
  */
 export function recordStarted(resource: string, name: ServiceName, started: ServiceInstance | undefined): void {
-  updateStarted(resource, ({ services, pendingConfig = [], idle = [] }) => {
+  updateStartedState(resource, ({ services, pendingConfig = [], idle = [] }) => {
     const listed = services.flatMap((one) => (one.name === name ? (started ?? []) : one));
     const now = started && !listed.includes(started) ? [...listed, started] : listed;
     const pids = now.flatMap(({ units }) => units.flatMap(unitProcesses));

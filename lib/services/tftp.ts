@@ -7,10 +7,10 @@ import { killProcess, programName } from '../host/programs/processes';
 import { hasUnitFile } from '../host/programs/unit-files';
 import { unitProcesses } from '../host/programs/unit-processes';
 import { type Deadline, waitUntil } from '../ocf/deadline';
-import { attempt, Failure } from '../ocf/failure';
+import { Failure, tryCall } from '../ocf/failure';
 import type { SiteTable } from '../xcat/client';
 import type { Service } from './service';
-import { portOwnerText, runsTftp, tftpPort } from './xcatd/service';
+import { portOwnerText, tftpPort, xcatdRunsTftp } from './xcatd/service';
 
 // xcatd's own TFTP server starts seconds after DHCP and stops before it. This one replaces it, with the same options.
 
@@ -51,13 +51,13 @@ async function prepare(site: SiteTable, deadline: Deadline): Promise<string | un
   }
   const holder = listenerPid('udp', tftpPort);
   if (holder !== undefined) {
-    if (runsTftp()) return 'xcatd already runs its own in.tftpd';
+    if (xcatdRunsTftp()) return 'xcatd already runs its own in.tftpd';
     if (programName(holder) !== 'in.tftpd') return `udp port ${tftpPort} is held by ${portOwnerText('udp', tftpPort)}`;
     killProcess(holder);
     await waitUntil(() => !listeningPorts().has('udp', tftpPort), deadline.within(2000), 20);
   }
   mkdirSync(directory, { recursive: true, mode: 0o755 });
-  attempt(() => symlinkSync(program, link), 'EEXIST');
+  tryCall(() => symlinkSync(program, link), 'EEXIST');
   await configure(site);
   return undefined;
 }

@@ -5,7 +5,7 @@ import { modifiedOrUnownedFiles } from '../host/packages';
 import { failureText, isInstalled, run } from '../host/programs/run';
 import type { Deadline } from '../ocf/deadline';
 import { unitsOf } from './catalogue';
-import { programOf } from './packages';
+import { unitProgram } from './packages';
 
 // The web server's configuration is not shared: each host has its own.
 
@@ -16,8 +16,8 @@ const writtenByXcat = /^xcat(-ws|-ui)?\.conf$/;
 const generated = ['/etc/apache2/sysconfig.d'];
 
 /** The files that Apache reads on this host, and that the site has added or edited. @throws Error. */
-export async function ownWebConfiguration(deadline: Deadline): Promise<string[]> {
-  const program = programOf(unitsOf('http')[0] ?? '');
+export async function customApacheFiles(deadline: Deadline): Promise<string[]> {
+  const program = unitProgram(unitsOf('http')[0] ?? '');
   if (program === undefined || !isInstalled(program)) return [];
   const result = await run(program, ['-t', '-D', 'DUMP_INCLUDES'], { deadline, timeoutMs: 15_000 });
   // Apache lists its includes even if it then rejects a directive.

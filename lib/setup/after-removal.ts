@@ -1,6 +1,6 @@
 import { type Finding, itemList, warning } from '../findings/finding';
 import { shellWord } from '../host/programs/shell-word';
-import { jobFilesWith } from '../inspection/facts/host';
+import { findJobFiles } from '../inspection/facts/host';
 import { Deadline } from '../ocf/deadline';
 import type { RemovalContext } from '../runner/step';
 import { certificateFacts } from '../xcat/certificates';
@@ -10,7 +10,7 @@ const dumpJob = `echo '0 3 * * * root umask 077 && . /etc/profile.d/xcat.sh && d
 /** Warns of what was made for the pair, and that only the administrator can change for a single host. */
 export async function manualCleanupWarnings(context: RemovalContext): Promise<Finding[]> {
   const { takesData, others, manifest, directory } = context;
-  const jobs = jobFilesWith((text) => /^[^#\n]*(\bxcatha-setup\b.*\s(backup|check|status)\b|--is-active)/m.test(text));
+  const jobs = findJobFiles((text) => /^[^#\n]*(\bxcatha-setup\b.*\s(backup|check|status)\b|--is-active)/m.test(text));
   const advice = `delete them${takesData ? ', or take xcatha-failover --is-active out of those that you still need' : ''}`;
   const ofJobs = jobs.length > 0 ? [warning(itemList('jobs that work only on a pair', jobs), advice)] : [];
   if (!takesData) return ofJobs;

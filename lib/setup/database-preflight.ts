@@ -5,7 +5,7 @@ import { readSecretLine } from '../host/files/secret-file';
 import { unitProcesses } from '../host/programs/unit-processes';
 import { startUnit, stopUnit } from '../host/programs/units';
 import { Deadline } from '../ocf/deadline';
-import { messageOf } from '../ocf/failure';
+import { errorText } from '../ocf/failure';
 import { isActiveHere } from '../runner/membership';
 import { Refusal } from '../runner/refusal';
 import type { SetupContext, StepRun } from '../runner/step';
@@ -100,6 +100,6 @@ function firstLineOf(file: string): string {
   try {
     return readSecretLine(file).trim();
   } catch (error) {
-    throw new Refusal([`--database-password-file ${messageOf(error)}`]);
+    throw new Refusal([`--database-password-file ${errorText(error)}`]);
   }
 }

@@ -9,7 +9,7 @@ import type { Cluster } from '../inspection/facts/cluster';
 import type { FactQueries } from '../inspection/queries';
 import type { SetupOptions } from '../options';
 import { type ClusterAccess, queryCib, runToolOk, waitForIdleCluster } from '../pacemaker/access';
-import { type Cib, fencingState, primitives } from '../pacemaker/cib';
+import { type Cib, fencingSetting, primitives } from '../pacemaker/cib';
 import { fenceId, hasWatchdog } from '../pacemaker/fencing/devices';
 import { performUnjournaled } from '../runner/runner';
 import { type PreparationStep, StepPlan } from '../runner/step';
@@ -58,7 +58,7 @@ export async function storageAwaitsFencing(
 
 /** Whether Pacemaker starts no resource at all, because fencing is on and there is no device. */
 export function lacksFencingDevice(cib: Cib): boolean {
-  return fencingState(cib).enabled && !primitives(cib).some(({ attributes }) => attributes.class === 'stonith');
+  return fencingSetting(cib).enabled && !primitives(cib).some(({ attributes }) => attributes.class === 'stonith');
 }
 
 /**

@@ -1,7 +1,7 @@
 import { Deadline } from '../ocf/deadline';
 import { reportPath } from '../shared-data/flush-report';
 import { heartbeatPath } from '../shared-data/owner';
-import { removeInternalPath } from '../transfer/copy';
+import { removeFromStorage } from '../transfer/copy';
 import { type NodeRecord, nodeRecordFile } from '../xcat/records/node-record';
 
 // The per-node records in the shared directory. The node that has it mounted writes them, also on behalf of other nodes.
@@ -11,7 +11,7 @@ const limitMs = 30_000;
 /** Writes a node's record; undefined removes it. @throws Failure `storage-*`; Error. */
 export async function putNodeRecord(directory: string, node: string, record: NodeRecord | undefined): Promise<void> {
   const path = nodeRecordFile(directory, node).path;
-  if (!record) return removeInternalPath(path);
+  if (!record) return removeFromStorage(path);
   await nodeRecordFile(directory, record.node).write(record, Deadline.in(limitMs));
   if (!(await nodeRecordFile(directory, node).read(Deadline.in(limitMs))))
     throw new Error(`${path} cannot be read after it was written`);
@@ -21,6 +21,6 @@ export async function putNodeRecord(directory: string, node: string, record: Nod
 export async function forgetNodes(directory: string, nodes: readonly string[]): Promise<void> {
   for (const node of nodes) {
     const paths = [heartbeatPath(directory, node), reportPath(directory, node), nodeRecordFile(directory, node).path];
-    for (const path of paths) await removeInternalPath(path);
+    for (const path of paths) await removeFromStorage(path);
   }
 }

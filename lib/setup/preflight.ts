@@ -1,13 +1,13 @@
 import { randomUUID } from 'node:crypto';
 import { checkTemplates } from '../cluster/configuration/render';
 import { isBannedEverywhere } from '../cluster/state/group';
-import { mountedElsewhere } from '../cluster/state/storage';
+import { findPeerMount } from '../cluster/state/storage';
 import { examineExtraVips } from '../features/extra-vips/preflight';
 import type { ProvidedStorage } from '../features/feature';
 import { storageFeature } from '../features/features';
 import { resolveSharesAndUnits } from '../features/shares/preflight';
 import { type Finding, isProblem, type Message } from '../findings/finding';
-import { withHostRenamed } from '../host/names/hosts-file';
+import { renameHost } from '../host/names/hosts-file';
 import { resolveInterface } from '../host/network/add-address';
 import type { NicAddress } from '../host/network/addresses';
 import { isIPv4, sameNetwork } from '../host/network/ip-address';
@@ -21,7 +21,7 @@ import { quorumDeviceFinding } from '../inspection/rules/cluster';
 import { unsharedFindings } from '../inspection/rules/data';
 import { keaDdnsFinding } from '../inspection/rules/dhcp';
 import { selinuxFinding, toolFinding } from '../inspection/rules/host';
-import { engineProblem, moreLocalNodesProblem } from '../inspection/rules/local-xcat';
+import { engineProblem, joinDirectionProblem } from '../inspection/rules/local-xcat';
 import { absentDeviceProblems, mountProblems, peerMountProblem, secondMountProblem } from '../inspection/rules/mounts';
 import { resolverFinding } from '../inspection/rules/names';
 import {
@@ -41,7 +41,7 @@ import {
   notSetUpProblem,
   vipPlacementProblem,
 } from '../inspection/rules/prerequisites';
-import { exportsFinding, otherBindUnitFinding } from '../inspection/rules/services';
+import { bindConflictFinding, exportsFinding } from '../inspection/rules/services';
 import { accessFindings, directoryFinding, symlinkFinding } from '../inspection/rules/storage';
 import { bootAddressFinding } from '../inspection/rules/vip';
 import { Journal } from '../journal/journal';
@@ -51,13 +51,13 @@ import { directoryLocationProblem, type ResolvedOptions, type SetupOptions } fro
 import { firewallWarnings } from '../readiness/firewall';
 import { isNewHost } from '../runner/membership';
 import { OwnerLease } from '../runner/owner-lease';
-import { Refusal, refusalFor, refuseProblems, XcatMissing } from '../runner/refusal';
+import { errorToRefusal, Refusal, refuseProblems, XcatMissing } from '../runner/refusal';
 import { askForSharedDirectory } from '../runner/relay/active-node';
 import type { SharedDirectoryInfo } from '../runner/relay/protocol';
 import type { PreparationStep, SetupContext } from '../runner/step';
 import { notInstalledReason } from '../xcat/installation';
 import { configuredSharedPaths, standardPaths } from '../xcat/layout';
-import type { OwnAddress } from '../xcat/records/node-record';
+import type { NodeAddress } from '../xcat/records/node-record';
 import { examineCluster } from './cluster-preflight';
 import { databasePassword } from './database-preflight';
 import { preliminaryFencingStep, storageAwaitsFencing } from './early-fencing';
@@ -85,7 +85,7 @@ class Problems {
     try {
       return await check();
     } catch (error) {
-      this.add(...refusalFor(error).problems);
+      this.add(...errorToRefusal(error).problems);
       return undefined;
     }
   }
@@ -166,7 +166,7 @@ async function admit(host: Host, log: Log): Promise<SetupContext> {
   const { hosts: found } = valueOrSkip(await site.names());
   // As the step "hosts-entry" will leave it.
   const hosts = former
-    ? withHostRenamed(found, former, { ip: options.ip, hostname: options.hostname ?? former.hostname })
+    ? renameHost(found, former, { ip: options.ip, hostname: options.hostname ?? former.hostname })
     : found;
 
   const engines = await examineDatabase(host, hosts);
@@ -343,14 +343,14 @@ async function checkStorage(member: Member, { after, attach, filesystem }: Resol
   const { manifest } = storage;
   if (after && !manifest && storage.ownFileSystem && !activeOn) problems.add(notMountedProblem(directory, after));
   problems.add(
-    otherBindUnitFinding(valueIfKnown(await site.namedVariants()) ?? []),
+    bindConflictFinding(valueIfKnown(await site.namedVariants()) ?? []),
     symlinkFinding(directory, storage, registeredAttach ?? attach),
   );
   if (provided) problems.add(manifest ? undefined : provided.emptyProblem);
   else if (filesystem) {
     const mounts = await site.mounts();
     // A removal leaves fs-xcat in the cluster.
-    const peerMount = registered || mountAt(mounts, directory) ? undefined : mountedElsewhere(cluster, directory);
+    const peerMount = registered || mountAt(mounts, directory) ? undefined : findPeerMount(cluster, directory);
     if (peerMount) problems.add(peerMountProblem(directory, peerMount, cluster.node));
     else if (!registered || isBannedEverywhere(cluster.cib))
       problems.add(...mountProblems(filesystem, directory, mounts));
@@ -381,7 +381,7 @@ export async function localNodesWarnings(member: Member): Promise<string[]> {
       `the local xCAT does not answer, and may define more nodes than the data on ${options.directory} (${origin.nodes}): ${unused}`,
     ];
   const from = cluster.clusterNodes.includes(origin.node) ? origin.node : undefined;
-  refuseProblems(moreLocalNodesProblem(count, origin.nodes, options.directory, from));
+  refuseProblems(joinDirectionProblem(count, origin.nodes, options.directory, from));
   if (count <= origin.nodes) return [];
   return [`the local xCAT defines ${count} nodes, the data on ${options.directory} only ${origin.nodes}: ${unused}`];
 }
@@ -414,7 +414,7 @@ async function placeVip(site: Site, { ip, nic, netmask }: SetupOptions) {
 }
 
 /** This node's first address in each network. The kernel's primary one may be a former address of the host that becomes virtual. */
-function ownAddressesOf(held: readonly NicAddress[], virtual: readonly { readonly ip: string }[]): OwnAddress[] {
+function ownAddressesOf(held: readonly NicAddress[], virtual: readonly { readonly ip: string }[]): NodeAddress[] {
   const own = held.filter(({ ip, nic }) => nic !== 'lo' && isIPv4(ip) && !virtual.some((one) => one.ip === ip));
   const firstBeside = ({ nic, ip, prefix }: NicAddress) =>
     own.find((other) => other.nic === nic && other.prefix === prefix && sameNetwork(other.ip, ip, prefix));

@@ -17,7 +17,7 @@ import { Refusal } from '../runner/refusal';
 const rows = Object.entries(optionTable) as [OptionName, OptionRow][];
 
 /** Returns the rows of the option table that have a value in this column. */
-export function optionRowsWith(column: keyof OptionRow): [OptionName, OptionRow][] {
+export function optionRowsHaving(column: keyof OptionRow): [OptionName, OptionRow][] {
   return rows.filter(([, row]) => row[column] !== undefined);
 }
 
@@ -43,7 +43,7 @@ export function optionValues(texts: OptionTexts): Options {
 }
 
 /** Converts parsed options, such as those in a journal, back to their command-line form. */
-export function optionTextsOf(values: { readonly [Name in OptionName]?: unknown }): OptionTexts {
+export function toOptionTexts(values: { readonly [Name in OptionName]?: unknown }): OptionTexts {
   return Object.fromEntries(
     rows.flatMap(([name, { repeats }]) => {
       const value = values[name];
@@ -60,7 +60,7 @@ export function lacksRequiredOption(texts: OptionTexts): boolean {
 
 /** The defaults, except those that apply only once the records in the shared directory have been read. */
 export const optionDefaults: OptionTexts = Object.fromEntries(
-  optionRowsWith('default').flatMap(([name, row]) => (row.recorded && !row.remembered ? [] : [[name, row.default]])),
+  optionRowsHaving('default').flatMap(([name, row]) => (row.recorded && !row.remembered ? [] : [[name, row.default]])),
 );
 
 /** Parses and validates the set-up's options without examining the system. @throws Refusal naming every invalid one. */
@@ -92,7 +92,7 @@ export function canonicalCommandLine(options: SetupOptions): string {
     const words = [options[name] ?? []].flat().map((value) => `${flagsOf(name).split(',')[0]} ${value}`);
     return resumesWith === 'same in any order' ? words.sort() : words;
   };
-  const compared = optionRowsWith('resumesWith');
+  const compared = optionRowsHaving('resumesWith');
   return [
     ...(options.restore ? [`restore ${options.restore.path}`] : []),
     ...compared.filter(([, row]) => !row.repeats).flatMap(wordsOf),

@@ -2,7 +2,7 @@ import { shareddata } from '../cluster/configuration/resources';
 import { registeredExtraVips } from '../cluster/state/colocated';
 import { registeredParameters } from '../cluster/state/group';
 import { retireCommand, staleSharesByNode } from '../cluster/state/retired';
-import { mountedElsewhere } from '../cluster/state/storage';
+import { findPeerMount } from '../cluster/state/storage';
 import { recordedExtraVips } from '../features/extra-vips/preflight';
 import { problem } from '../findings/finding';
 import { remedy, rollbackCmd } from '../findings/remedy';
@@ -18,19 +18,19 @@ import {
   removalProblem,
 } from '../inspection/rules/removal';
 import { Journal } from '../journal/journal';
-import { savedProgress } from '../journal/removal-progress';
+import { lastCopyProgress } from '../journal/removal-progress';
 import { Deadline } from '../ocf/deadline';
 import { Failure } from '../ocf/failure';
 import type { Log } from '../ocf/log';
 import { wordsOf } from '../ocf/parameters';
 import { type Cib, nvpairValues, primitives } from '../pacemaker/cib';
 import { OwnerLease } from '../runner/owner-lease';
-import { Refusal, refusalFor } from '../runner/refusal';
+import { errorToRefusal, Refusal } from '../runner/refusal';
 import type { RemovalContext } from '../runner/step';
 import { sharedServiceDirectories } from '../services/data/directories';
 import { existsOnStorage } from '../transfer/copy';
 import { attachedPaths } from '../xcat/attached-data';
-import { sharedPathsOf, standardPaths } from '../xcat/layout';
+import { standardPaths, toSharedPaths } from '../xcat/layout';
 import type { Manifest } from '../xcat/records/manifest';
 
 const lookMs = 60_000;
@@ -43,13 +43,13 @@ export function prepareRemoval(log: Log, withoutStorage = false): Promise<Remova
   return contextOf(log, withoutStorage).catch((error: unknown) => {
     if (!(error instanceof Failure)) throw error;
     const isOfStorage = /^(storage-|bad-manifest$)/.test(error.id);
-    throw isOfStorage ? new Refusal([problem(error.message, lostStorageAdvice)]) : refusalFor(error);
+    throw isOfStorage ? new Refusal([problem(error.message, lostStorageAdvice)]) : errorToRefusal(error);
   });
 }
 
 /** Describes what a removal with --without-storage loses, and what this node is left with, one line each. */
 export function dataLossLines({ node, directory, set, journal }: RemovalContext): string[] {
-  const copied = savedProgress(set)?.paths ?? [];
+  const copied = lastCopyProgress(set)?.paths ?? [];
   const wasFirst = journal.pastMemo('data') !== undefined;
   const ownData = wasFirst
     ? 'the data that it had when the pair was set up'
@@ -92,7 +92,7 @@ async function contextOf(log: Log, withoutStorage: boolean): Promise<RemovalCont
       ...common,
       ...{ manifest: undefined, isElsewhere: false, replacedBy: undefined, claim: undefined, linked: [] },
       virtual: [main, ...registeredExtraVips(cib)],
-      attachments: sharedPathsOf(directory, outermostPaths(attachments)),
+      attachments: toSharedPaths(directory, outermostPaths(attachments)),
       takesData: false,
       withoutStorage,
     };
@@ -102,13 +102,13 @@ async function contextOf(log: Log, withoutStorage: boolean): Promise<RemovalCont
   const lastOwner = clusterNodes.find((name) => name === owner?.node);
   const active = registered ? situation.activeNode : undefined;
   const copiedBack = manifest?.set === set ? undefined : requiredValue(await site.copiedBack());
-  const noted = savedProgress(set);
+  const noted = lastCopyProgress(set);
   // Another node has used the data since and copied it back, so a removal begun on this node is obsolete.
   const isElsewhere = copiedBack === set && noted?.claim !== owner?.claim;
   const progress = isElsewhere ? undefined : noted;
   const paths = manifest ? await pathsOf(manifest, directory, cib) : standardPaths(database);
   const copied = progress?.paths;
-  const peerMount = mountedElsewhere({ cib, situation, node }, directory);
+  const peerMount = findPeerMount({ cib, situation, node }, directory);
   const place: RemovalState = {
     node,
     directory,
@@ -145,7 +145,7 @@ async function contextOf(log: Log, withoutStorage: boolean): Promise<RemovalCont
     isUnused: owner?.bySetup,
     // Once everything has been copied, the shared directory is no longer needed.
     takesData: own === undefined ? manifest === undefined && progress?.claim !== undefined : holder === node,
-    attachments: sharedPathsOf(directory, outermostPaths([...(own ? paths : standardPaths(database)), ...services])),
+    attachments: toSharedPaths(directory, outermostPaths([...(own ? paths : standardPaths(database)), ...services])),
     linked: own ? paths.filter((path) => !own.paths.includes(path)) : [],
   };
 }

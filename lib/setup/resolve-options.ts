@@ -1,4 +1,4 @@
-import { fileSystemOf, withDevicePath } from '../cluster/configuration/storage';
+import { parseFileSystem, resolveDeviceTag } from '../cluster/configuration/storage';
 import { registeredParameters } from '../cluster/state/group';
 import { type Finding, problem } from '../findings/finding';
 import { shortNameOfAddress } from '../host/names/name-service';
@@ -8,7 +8,7 @@ import type { OptionName, Options, ResolvedOptions, SetupOptions } from '../opti
 import { queryCib } from '../pacemaker/access';
 import { Refusal } from '../runner/refusal';
 import type { NodeRecord } from '../xcat/records/node-record';
-import { optionKey, optionRowsWith } from './read-options';
+import { optionKey, optionRowsHaving } from './read-options';
 
 // The options in the nodes' records: what a node stores, what a later one inherits, and what must agree.
 
@@ -18,7 +18,7 @@ type Values = { readonly [Name in OptionName]?: unknown };
 export function recordedOptions<T extends Values>(
   source: T,
 ): Pick<T, keyof T & Exclude<keyof ResolvedOptions, 'filesystem'>> {
-  return Object.fromEntries(optionRowsWith('recorded').map(([name]) => [name, source[name]])) as T;
+  return Object.fromEntries(optionRowsHaving('recorded').map(([name]) => [name, source[name]])) as T;
 }
 
 /**
@@ -29,16 +29,16 @@ export function resolveOptions(given: SetupOptions, records: readonly NodeRecord
   const first = records[0];
   const inherited: Values = first ?? {};
   const resolved: Options = Object.fromEntries(
-    optionRowsWith('recorded').map(([name, row]) => [name, given[name] ?? inherited[name] ?? row.default]),
+    optionRowsHaving('recorded').map(([name, row]) => [name, given[name] ?? inherited[name] ?? row.default]),
   );
-  const mounted = first?.filesystem && withDevicePath(first.filesystem);
+  const mounted = first?.filesystem && resolveDeviceTag(first.filesystem);
   return {
     ...(resolved as ResolvedOptions),
     hostname: resolved.hostname ?? nameFromHosts(given.ip, hosts),
     nodes: given.nodes ?? widestNodes(records),
     // --device registers the storage resource and --after names an existing one, so giving either overrides the other's recorded value.
     after: given.device ? given.after : resolved.after,
-    filesystem: fileSystemOf(given) ?? (given.after === undefined ? mounted : undefined),
+    filesystem: parseFileSystem(given) ?? (given.after === undefined ? mounted : undefined),
   };
 }
 
@@ -46,7 +46,7 @@ export function resolveOptions(given: SetupOptions, records: readonly NodeRecord
  * Adds the present address and name to the options if --change-address asks for others, or an interrupted run did. @throws Refusal;
  * Failure as queryCib.
  */
-export async function withFormerAddress(options: SetupOptions): Promise<SetupOptions> {
+export async function addFormerAddress(options: SetupOptions): Promise<SetupOptions> {
   if (!options.changeAddress) return options;
   const journal = Journal.read();
   if (journal?.unfinished) return { ...options, former: journal.options.former };
@@ -70,7 +70,7 @@ function nameFromHosts(ip: string, hosts: string): string {
 
 /** Returns a problem for each option that must agree, and differs from another node's. `prefix` is that of the virtual address here. */
 export function optionMismatches(resolved: ResolvedOptions, prefix: number, records: readonly NodeRecord[]): Finding[] {
-  return optionRowsWith('mustAgree').flatMap(([name, row]) => {
+  return optionRowsHaving('mustAgree').flatMap(([name, row]) => {
     const textIn = (source: Compared) => String(comparedValues(source)[name] ?? row.default ?? 'not given');
     const here = textIn({ ...resolved, prefix });
     const other = records.find((record) => textIn(record) !== here);
@@ -85,6 +85,6 @@ type Compared = Values & Pick<NodeRecord, 'prefix' | 'filesystem'>;
 
 /** Adds the two options that a record has in another form. */
 function comparedValues({ prefix, filesystem, ...values }: Compared): Values {
-  const device = filesystem && [withDevicePath(filesystem).device, filesystem.type, filesystem.options ?? ''];
+  const device = filesystem && [resolveDeviceTag(filesystem).device, filesystem.type, filesystem.options ?? ''];
   return { ...values, netmask: prefix, device: device?.join(' ').trim() };
 }

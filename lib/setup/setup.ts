@@ -6,9 +6,9 @@ import { readHosts } from '../host/names/hosts-file';
 import { addressesOfName, namesOfAddress } from '../host/names/name-service';
 import { shellWord } from '../host/programs/shell-word';
 import { fileSystemAdvice, fileSystemProblem, lacksAclSupport } from '../host/storage/mounts';
-import { waitingFor } from '../host/waiting';
+import { trackWait } from '../host/waiting';
 import { Journal, lockFile } from '../journal/journal';
-import { Failure, messageOf } from '../ocf/failure';
+import { errorText, Failure } from '../ocf/failure';
 import type { Log } from '../ocf/log';
 import type { SetupOptions } from '../options';
 import { comparisonForPlan, type WarningsAndNotes } from '../readiness/comparison/plan';
@@ -42,11 +42,11 @@ export interface PreparedSetup {
 /**
  * Runs `work` while holding the lock that excludes other set-ups and rollbacks on this node. @throws Refusal if the lock cannot be taken.
  */
-export function withExclusiveLock<T>(work: () => Promise<T>): Promise<T> {
+export function withSetupLock<T>(work: () => Promise<T>): Promise<T> {
   return withLock(lockFile, work, (error) => {
     const runs = error instanceof Failure && error.id === 'locked';
     if (runs) return new Refusal([`another xcatha-setup is running: ${error.message}; wait for it to finish`]);
-    return new Refusal([`cannot write ${lockFile}: ${messageOf(error)}; free some space there or make it writable`]);
+    return new Refusal([`cannot write ${lockFile}: ${errorText(error)}; free some space there or make it writable`]);
   });
 }
 
@@ -71,7 +71,7 @@ export async function installMissingXcat(
   await performUnjournaled(installTitle, reporter, stop, install).catch((error: unknown) => {
     if (error instanceof Interrupted) throw error;
     throw new Error(
-      `xCAT was not installed: ${messageOf(error)}; a partial installation may remain, nothing else was changed`,
+      `xCAT was not installed: ${errorText(error)}; a partial installation may remain, nothing else was changed`,
     );
   });
 }
@@ -102,7 +102,7 @@ export async function prepareSetup(
   if ('perform' in context) return context;
   const plan = planOf(options);
   const checked = await checkPlan(plan.steps, context);
-  const { warnings, notes } = await waitingFor("the listing of this host's files", () => hostRemarks(context));
+  const { warnings, notes } = await trackWait("the listing of this host's files", () => hostRemarks(context));
   return {
     context,
     checked,
@@ -130,7 +130,7 @@ function journalHere(planOf: PlanBuilder): Journal | undefined {
   try {
     journal = Journal.read();
   } catch (error) {
-    throw new Refusal([messageOf(error)]);
+    throw new Refusal([errorText(error)]);
   }
   if (!journal || !hasFormerSteps(journal, stepsOf(journal, planOf))) return journal;
   throw new Refusal(['a set-up by an earlier version of xcatha was interrupted: roll it back with that version']);

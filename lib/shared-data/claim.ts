@@ -6,16 +6,16 @@ import { hasStorageStalled } from '../host/storage/stuck-child';
 import { Deadline } from '../ocf/deadline';
 import { Failure } from '../ocf/failure';
 import type { Log } from '../ocf/log';
-import { confirmNodeCondition } from '../pacemaker/fencing/node-state';
+import { queryNodeGuarantee } from '../pacemaker/fencing/node-state';
 import { type DatabaseEngine, recordsDirectory } from '../xcat/layout';
-import { type Claimant, heartbeatPath, nextHeartbeat, type OwnerRecord, ownerRecordPath, readOwner } from './owner';
+import { heartbeatPath, nextHeartbeat, type OwnerId, type OwnerRecord, ownerRecordPath, readOwner } from './owner';
 import { type DiskSpace, measureSpace, releaseReserve } from './reserve';
-import { awaitOwnerStopped, evidenceOwnerStopped, requireOwnerStopped, type Takeover } from './takeover-proof';
+import { awaitOwnerStopped, proofOwnerStopped, requireOwnerStopped, type Takeover } from './takeover-proof';
 
 // How a node becomes the owner of a shared directory. What the owner does afterwards is in owner.ts.
 
 interface Claim extends Takeover {
-  readonly me: Claimant;
+  readonly me: OwnerId;
   readonly ownerTimeoutMs: number;
   readonly database: DatabaseEngine;
 }
@@ -27,7 +27,7 @@ interface Claim extends Takeover {
  */
 export async function takeOwnership(
   directory: string,
-  me: Claimant,
+  me: OwnerId,
   ownerTimeoutMs: number,
   deadline: Deadline,
   log: Log,
@@ -94,9 +94,9 @@ async function recallOwnerFiles({ directory, me, deadline }: Claim): Promise<voi
 async function awaitFormerOwner(owner: OwnerRecord, claim: Claim): Promise<OwnerRecord | undefined> {
   const { directory, me, ownerTimeoutMs, deadline, log } = claim;
   const areBothResources = (other: OwnerRecord) => other.byCluster === true && me.byCluster === true;
-  if (await confirmNodeCondition(owner.node, areBothResources(owner) ? 'clear' : 'dead', deadline)) {
+  if (await queryNodeGuarantee(owner.node, areBothResources(owner) ? 'clear' : 'dead', deadline)) {
     // A set-up never requests fencing.
-    const proof = await (me.byCluster ? awaitOwnerStopped(owner, claim) : evidenceOwnerStopped(owner, claim));
+    const proof = await (me.byCluster ? awaitOwnerStopped(owner, claim) : proofOwnerStopped(owner, claim));
     if (proof !== undefined) {
       log.info(`taking ${directory} over from ${owner.node}: the cluster reports that it has stopped, and ${proof}`);
       return owner;
@@ -112,7 +112,7 @@ async function awaitFormerOwner(owner: OwnerRecord, claim: Claim): Promise<Owner
 }
 
 /** Renames a former owner's heartbeat file to this node's, for a disk too full to create one. */
-async function reuseHeartbeatFile(storage: SharedStorage, me: Claimant): Promise<void> {
+async function reuseHeartbeatFile(storage: SharedStorage, me: OwnerId): Promise<void> {
   const { directory } = storage;
   const own = heartbeatPath(directory, me.node);
   const others = ['-maxdepth', '1', '-name', 'owner.alive.*', '!', '-path', own];
@@ -120,7 +120,7 @@ async function reuseHeartbeatFile(storage: SharedStorage, me: Claimant): Promise
   await storage.run(words);
 }
 
-function isFree(record: OwnerRecord, me: Claimant): boolean {
+function isFree(record: OwnerRecord, me: OwnerId): boolean {
   return record.state === 'released' || record.node === me.node;
 }
 

@@ -1,11 +1,11 @@
 import { resolve } from 'node:path';
 import { isBelow } from '../host/files/paths';
-import { exclusiveDisk } from '../host/storage/disk-holders';
+import { singleNodeMount } from '../host/storage/disk-holders';
 import { type Mount, readMounts, resolveSymlinks } from '../host/storage/mounts';
 import type { SharedPath } from '../host/storage/shared-path';
 import { removeDiskHolders } from '../host/storage/unmounting';
 import type { ActionContext } from '../ocf/agent';
-import { messageOf } from '../ocf/failure';
+import { errorText } from '../ocf/failure';
 import { queryCib } from '../pacemaker/access';
 import { type Cib, descendants, nvpairValues } from '../pacemaker/cib';
 import { simulate } from '../pacemaker/scheduler';
@@ -16,7 +16,7 @@ import { dataSetOfResource } from '../xcat/attached-data';
 /** Lets that unmount free a disk that only one node may mount. @throws Failure `path-busy` as removeDiskHolders. */
 export async function releaseDisk(directory: string, detached: SharedPath[], context: ActionContext): Promise<void> {
   const { deadline, instance, isTrial, log } = context;
-  const home = exclusiveDisk(directory);
+  const home = singleNodeMount(directory);
   if (!home) return;
   const hasResource = async () => mountersOf(home, await queryCib({ deadline: deadline.within(5000) })).length > 0;
   // Without the storage, the directory lies on a local file system such as /var. After a failed start, nothing is on record.
@@ -48,7 +48,7 @@ async function diskStays(disk: Mount, { node, instance, deadline, log }: ActionC
     const staysHere = (id?: string) => resources.some((one) => one.id === id && one.nodes.includes(node));
     return mounters.length > 0 ? mounters.every(staysHere) : staysHere(instance);
   } catch (error) {
-    log.warning(`cannot tell whether the disk stays on this node, so it is released: ${messageOf(error)}`);
+    log.warning(`cannot tell whether the disk stays on this node, so it is released: ${errorText(error)}`);
     return false;
   }
 }

@@ -7,7 +7,7 @@ import { bootId, loadState, storeState } from '../host/run-state';
 import { mountOf, readMounts } from '../host/storage/mounts';
 import { sharedStorage, storageTimeoutMs } from '../host/storage/storage';
 import { Deadline, waitUntil } from '../ocf/deadline';
-import { messageOf, succeeds } from '../ocf/failure';
+import { errorText, succeeds } from '../ocf/failure';
 import type { Log } from '../ocf/log';
 import { withdrawFencingRequest } from '../pacemaker/fencing/terminate';
 import { pacemakerRuns } from '../pacemaker/installation';
@@ -74,7 +74,7 @@ export async function publishOwnerRelease(directory: string, log: Log): Promise<
     storeState(nameFor('reported', directory), uptimeSeconds());
     await publishFlushReport(directory);
   } catch (error) {
-    log.warning(`the release of ${directory} could not be reported to the cluster: ${messageOf(error)}`);
+    log.warning(`the release of ${directory} could not be reported to the cluster: ${errorText(error)}`);
   }
 }
 
@@ -117,7 +117,7 @@ export async function notePendingWrites(
     storeState(nameFor('stopped', directory), stop);
     await startInBackground(['written', directory, node]);
   } catch (error) {
-    log.warning(`the flush could not be started, so this node will be fenced: ${messageOf(error)}`);
+    log.warning(`the flush could not be started, so this node will be fenced: ${errorText(error)}`);
   }
 }
 
@@ -166,7 +166,7 @@ export async function publishFlushReport(directory: string): Promise<void> {
 }
 
 /** What another node has reported: `current` through the cluster, in its present boot; `stored` in any boot. @throws Failure `storage-*`. */
-export async function flushReportsOf(
+export async function readFlushReports(
   node: string,
   directory: string,
   deadline: Deadline,

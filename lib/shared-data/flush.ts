@@ -2,7 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { runChild } from '../host/programs/child';
 import { errorLine } from '../host/programs/error-line';
 import { readMounts, resolveMount } from '../host/storage/mounts';
-import { messageOf } from '../ocf/failure';
+import { errorText } from '../ocf/failure';
 import { attachedDataSets } from '../xcat/attached-data';
 
 // Linux keeps written data in memory for half a minute, and xCAT flushes none of its files. After a power cut they would be missing or
@@ -39,10 +39,10 @@ export async function flushSharedData(): Promise<void> {
 }
 
 /** The program of xcatha-flush.service. It ends when the data is detached. */
-export async function keepFlushing(say: (line: string) => void): Promise<void> {
+export async function runFlushLoop(say: (line: string) => void): Promise<void> {
   let lastProblem: string | undefined;
   while (attachedDataSets().length > 0) {
-    const problem = await flushSharedData().then(() => undefined, messageOf);
+    const problem = await flushSharedData().then(() => undefined, errorText);
     if (problem !== lastProblem)
       say(problem ? `the shared data cannot be flushed: ${problem}` : 'flushing works again');
     lastProblem = problem;

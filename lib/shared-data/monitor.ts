@@ -91,7 +91,7 @@ export async function checkPathsAttached({ directory, attachments }: AttachedDat
 }
 
 /** "Degraded" where a configured path is still local. */
-export function stillLocalPathOutcome(
+export function unsharedPathOutcome(
   { attachments, leftOut = [] }: AttachedData,
   shares: readonly string[] = [],
 ): Outcome | undefined {

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { uptimeSeconds } from '../host/clock';
-import { jsonValue } from '../host/files/json';
+import { tryParseJson } from '../host/files/json';
 import { staticHostname } from '../host/names/static-hostname';
 import { bootId } from '../host/run-state';
 import { isNetworkMount, mountOf, readMounts } from '../host/storage/mounts';
@@ -38,9 +38,9 @@ export function heartbeatPath(directory: string, node: string): string {
   return join(recordsDirectory(directory), `owner.alive.${node}`);
 }
 
-export type Claimant = Pick<OwnerRecord, 'node' | 'boot' | 'byCluster' | 'bySetup'>;
+export type OwnerId = Pick<OwnerRecord, 'node' | 'boot' | 'byCluster' | 'bySetup'>;
 
-export function ownerIdOf(node: string): Claimant {
+export function nodeOwnerId(node: string): OwnerId {
   return { node, boot: bootId() };
 }
 
@@ -48,20 +48,20 @@ export function ownerIdOf(node: string): Claimant {
  * The identity under which an action claims the data: the cluster's node name. When run by hand, it is the name under which the data is
  * attached, or else the static host name: the kernel's may already be the virtual one.
  */
-export function actionOwnerId(node: string | undefined): Claimant {
-  if (node !== undefined) return { ...ownerIdOf(node), byCluster: true };
-  return ownerIdOf(dataSetInUse()?.node ?? staticHostname() ?? 'localhost');
+export function actionOwnerId(node: string | undefined): OwnerId {
+  if (node !== undefined) return { ...nodeOwnerId(node), byCluster: true };
+  return nodeOwnerId(dataSetInUse()?.node ?? staticHostname() ?? 'localhost');
 }
 
 /** Whether this node owns the data now. @throws Failure `storage-*`. */
-export async function ownsData(directory: string, me: Claimant, deadline: Deadline): Promise<boolean> {
+export async function ownsData(directory: string, me: OwnerId, deadline: Deadline): Promise<boolean> {
   return isHeldBy(await readOwner(directory, deadline), me);
 }
 
 /** The current record, or undefined when there is none (or none that can be read as one). @throws Failure `storage-*`. */
 export async function readOwner(directory: string, deadline: Deadline): Promise<OwnerRecord | undefined> {
   const text = await sharedStorage(directory, deadline).read(ownerRecordPath(directory));
-  const record = jsonValue(text) as OwnerRecord | undefined;
+  const record = tryParseJson(text) as OwnerRecord | undefined;
   return typeof record?.node === 'string' ? record : undefined; // writes are atomic, so a malformed record names no owner
 }
 
@@ -69,7 +69,7 @@ export async function readOwner(directory: string, deadline: Deadline): Promise<
  * Advances this node's heartbeat.
  * @throws Failure `owner-lost` if this node does not own the data; `storage-*`.
  */
-export async function renewOwnership(directory: string, me: Claimant, deadline: Deadline): Promise<void> {
+export async function renewOwnership(directory: string, me: OwnerId, deadline: Deadline): Promise<void> {
   // On network storage, closing the file waits until the server has written it, which may queue behind a copy or backup.
   const isFar = isNetworkMount(mountOf(readMounts(), directory));
   const storage = sharedStorage(directory, deadline, isFar ? 3 * storageTimeoutMs : storageTimeoutMs);
@@ -81,16 +81,16 @@ export async function renewOwnership(directory: string, me: Claimant, deadline: 
  * Verifies ownership by reading the record itself. Normally it changes only after the owner's heartbeat file is removed.
  * @throws Failure `owner-lost` if this node does not own the data; `storage-*`.
  */
-export async function requireOwnership(directory: string, me: Claimant, deadline: Deadline): Promise<void> {
+export async function requireOwnership(directory: string, me: OwnerId, deadline: Deadline): Promise<void> {
   const record = await readOwner(directory, deadline);
   if (!isHeldBy(record, me)) throw ownerLostFailure(directory, me, record);
 }
 
-function isHeldBy(record: OwnerRecord | undefined, me: Claimant): boolean {
+function isHeldBy(record: OwnerRecord | undefined, me: OwnerId): boolean {
   return record?.node === me.node && record.boot === me.boot && record.state === 'held';
 }
 
-function ownerLostFailure(directory: string, me: Claimant, record: OwnerRecord | undefined): Failure {
+function ownerLostFailure(directory: string, me: OwnerId, record: OwnerRecord | undefined): Failure {
   const found = record ? `${record.state} by node ${record.node}` : 'gone';
   const sign = isHeldBy(record, me) ? ', but its heartbeat file was removed' : `, expected held by ${me.node}`;
   return new Failure('owner-lost', `the owner record of ${directory} is ${found}${sign}`);
@@ -102,7 +102,7 @@ export function nextHeartbeat(): string {
 }
 
 /** Releases the data. Returns false where this node does not hold it, as on storage that is not mounted. @throws Failure `storage-*`. */
-export async function releaseOwnership(directory: string, me: Claimant, deadline: Deadline): Promise<boolean> {
+export async function releaseOwnership(directory: string, me: OwnerId, deadline: Deadline): Promise<boolean> {
   const record = await readOwner(directory, deadline);
   if (record?.node !== me.node || record.state === 'released') return false;
   const path = ownerRecordPath(directory);

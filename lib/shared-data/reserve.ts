@@ -81,7 +81,7 @@ export function spaceForTakeover({ sizeBytes }: DiskSpace, database: DatabaseEng
 }
 
 /** The target size of the reserve. It leaves free what one takeover needs, and at least half of the available space. */
-export function wantedReserve(room: DiskSpace, database: DatabaseEngine): BytesAndInodes {
+export function reserveTarget(room: DiskSpace, database: DatabaseEngine): BytesAndInodes {
   const needs = spaceForTakeover(room, database);
   const share = (all: number, needed: number) => Math.max(0, Math.min(takeovers * needed, all / 2, all - needed));
   const bytes = room.freeUserBytes + room.reserveBytes;
@@ -133,7 +133,7 @@ export async function maintainReserve(
   database: DatabaseEngine,
   deadline: Deadline,
 ): Promise<void> {
-  const wanted = wantedReserve(room, database);
+  const wanted = reserveTarget(room, database);
   const { work, path } = toolsFor(directory, deadline);
   const missingBytes = wanted.bytes - room.reserveBytes;
   const present = new Set(room.reserveFiles);

@@ -1,13 +1,13 @@
 import { uptimeSeconds } from '../host/clock';
 import { isBelow } from '../host/files/paths';
 import { reopenLogs } from '../host/programs/loggers';
-import { attachPath, detachPath, withMountDetails } from '../host/storage/attach-detach';
+import { addMountDetails, attachPath, detachPath } from '../host/storage/attach-detach';
 import { finishInterruptedCopies } from '../host/storage/copy-to-shared';
 import { type AttachMode, detachedPaths, type SharedPath } from '../host/storage/shared-path';
 import { sharedStorage } from '../host/storage/storage';
 import type { ActionContext } from '../ocf/agent';
 import type { Deadline } from '../ocf/deadline';
-import { Failure, messageOf } from '../ocf/failure';
+import { errorText, Failure } from '../ocf/failure';
 import { dataSetOfResource, recordAttachedDataSet } from '../xcat/attached-data';
 import { configurationDirectory, type DatabaseEngine, standardPaths } from '../xcat/layout';
 import { localSetId } from '../xcat/records/local-data-set';
@@ -103,7 +103,7 @@ export async function recordAddedPaths(
     .map(({ path }) => path)
     .filter((path) => ![...standardPaths(database), ...paths].includes(path));
   await addToManifest(directory, added, deadline).catch((error: unknown) => {
-    log.warning(`${added.join(', ')} could not be entered in the manifest: ${messageOf(error)}`);
+    log.warning(`${added.join(', ')} could not be entered in the manifest: ${errorText(error)}`);
   });
 }
 
@@ -132,7 +132,7 @@ export async function attachPaths(
   context: ActionContext,
 ): Promise<void> {
   const { deadline, log } = context;
-  const noted = withMountDetails(attachments, mode, dataSetOfResource(context.instance)?.attachments);
+  const noted = addMountDetails(attachments, mode, dataSetOfResource(context.instance)?.attachments);
   // Where all is attached already, nothing is changed under the running services.
   const since = detachedPaths(attachments).length === 0 ? dataSetOfResource(context.instance)?.since : undefined;
   const set = { node: actionOwnerId(context.node).node, directory, attachments: noted, leftOut };
@@ -164,7 +164,7 @@ export async function attachCustomPath(resource: string, attachment: SharedPath,
     return set;
   };
   if (started().attachments.some(({ path }) => path === attachment.path)) return;
-  const [adding = attachment] = withMountDetails([attachment], 'bind');
+  const [adding = attachment] = addMountDetails([attachment], 'bind');
   recordAttachedDataSet(resource, { ...started(), adding });
   await attachPath(adding, 'bind', deadline);
   try {

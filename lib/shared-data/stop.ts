@@ -5,7 +5,7 @@ import { linkReplacementAt } from '../host/storage/replaced-link';
 import { type SharedPath, sharedPathState } from '../host/storage/shared-path';
 import type { ActionContext } from '../ocf/agent';
 import type { Deadline } from '../ocf/deadline';
-import { Failure, messageOf } from '../ocf/failure';
+import { errorText, Failure } from '../ocf/failure';
 import type { Log } from '../ocf/log';
 import { pacemakerRuns } from '../pacemaker/installation';
 import { type AttachedData, dataSetOfResource, recordAttachedDataSet } from '../xcat/attached-data';
@@ -17,7 +17,7 @@ import { releaseReserve } from './reserve';
 // The steps of xcat-shareddata's stop.
 
 /** Copies content that has replaced links into the shared data, for the next node. The stop goes on where that fails. */
-export async function importNewerContent(
+export async function saveReplacedLinks(
   { directory, attachments }: AttachedData,
   context: ActionContext,
 ): Promise<void> {
@@ -29,7 +29,7 @@ export async function importNewerContent(
       await copyReplacedLink(attachment, directory, deadline.within(deadline.remaining() / 2));
       log.warning(`${attachment.path} had newer content than the shared data; it has been copied there`);
     } catch (error) {
-      const problem = `could not be copied into the shared data: ${messageOf(error)}`;
+      const problem = `could not be copied into the shared data: ${errorText(error)}`;
       log.warning(`the newer content of ${attachment.path} ${problem}`);
     }
   }
@@ -40,7 +40,7 @@ export async function detachPaths(attachments: readonly SharedPath[], deadline: 
   const failures: unknown[] = [];
   const attached = attachments.filter((attachment) => sharedPathState(attachment) === 'attached');
   const places = attached.flatMap(({ path, source }) => [path, source]);
-  const warn = (error: unknown) => log.warning(`system logger: ${messageOf(error)}`);
+  const warn = (error: unknown) => log.warning(`system logger: ${errorText(error)}`);
   await pauseLoggers(places, deadline).catch(warn);
   for (const attachment of [...attachments].reverse()) {
     await detachPath(attachment, deadline, log.warning).catch((error: unknown) => failures.push(error));
@@ -98,7 +98,7 @@ export async function releaseStorage(
       if (isReleased || !known) return;
     }
   } catch (error) {
-    log.warning(`the owner record could not be released: ${messageOf(error)}`);
+    log.warning(`the owner record could not be released: ${errorText(error)}`);
     hangs = error instanceof Failure && error.id === 'storage-hung';
   }
   if (node === undefined || !isInCluster()) return;

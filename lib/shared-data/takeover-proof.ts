@@ -1,15 +1,15 @@
 import { loadState, storeState } from '../host/run-state';
 import { sharedStorage } from '../host/storage/storage';
 import type { Deadline } from '../ocf/deadline';
-import { attempt, Failure } from '../ocf/failure';
+import { Failure, tryCall } from '../ocf/failure';
 import type { Log } from '../ocf/log';
-import { lastFenced } from '../pacemaker/fencing/history';
+import { lastFencingTime } from '../pacemaker/fencing/history';
 import { fenceIfStateIsLost } from '../pacemaker/fencing/lost-node-state';
 import { isFencingAllowed, tryClusterState } from '../pacemaker/fencing/node-state';
 import { requestFencing, withdrawFencingRequest } from '../pacemaker/fencing/terminate';
 import { pacemakerRuns } from '../pacemaker/installation';
 import { recordsDirectory } from '../xcat/layout';
-import { flushReportsOf, reportsIoHang } from './flush-report';
+import { readFlushReports, reportsIoHang } from './flush-report';
 import { heartbeatPath, type OwnerRecord, ownerRecordPath } from './owner';
 
 // Taking the data over from an owner that has not released it, and may still have writes in its kernel (flush-report.ts). This needs proof
@@ -33,11 +33,11 @@ export interface Takeover {
 }
 
 /** Why the owner can no longer write; undefined where that is not known. @throws Failure `storage-*`. */
-export async function evidenceOwnerStopped(owner: OwnerRecord, takeover: Takeover): Promise<string | undefined> {
+export async function proofOwnerStopped(owner: OwnerRecord, takeover: Takeover): Promise<string | undefined> {
   const { directory, deadline } = takeover;
   const [{ current, stored }, fencedAt] = await Promise.all([
-    flushReportsOf(owner.node, directory, deadline),
-    lastFenced(owner.node, deadline),
+    readFlushReports(owner.node, directory, deadline),
+    lastFencingTime(owner.node, deadline),
   ]);
   // The record may be a stale copy, which does not show a claim since the reboot.
   if (current && current.boot !== owner.boot && !(await reportsIoHang(owner.node, deadline))) return 'it has rebooted';
@@ -63,7 +63,7 @@ async function tracesOf(directory: string, { node, boot, claim }: OwnerRecord, d
 /** On a full /run, the fencing history remains as proof. @throws Failure `storage-*`. */
 async function rememberFencing(directory: string, owner: OwnerRecord, deadline: Deadline): Promise<void> {
   const traces = await tracesOf(directory, owner, deadline);
-  attempt(() => storeState(fencedName(directory), traces));
+  tryCall(() => storeState(fencedName(directory), traces));
 }
 
 /**
@@ -109,7 +109,7 @@ export async function awaitOwnerStopped(owner: OwnerRecord, takeover: Takeover):
   let wasAway = false;
   let hasAskedFencer = false;
   do {
-    const proof = await evidenceOwnerStopped(owner, takeover);
+    const proof = await proofOwnerStopped(owner, takeover);
     if (proof !== undefined) {
       await withdrawFencingRequest();
       return proof;

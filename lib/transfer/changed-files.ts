@@ -2,7 +2,7 @@ import { existsSync, renameSync, rmSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { pruneArguments } from '../host/files/find';
 import { failureText, run, runOk } from '../host/programs/run';
-import { pseudoPathsIn } from '../host/storage/submounts';
+import { pseudoMountSubpaths } from '../host/storage/submounts';
 import { Failure } from '../ocf/failure';
 
 // rsync skips a file that has kept its size and modification time. To find such changes without reading all data, each copy has a listing
@@ -44,7 +44,7 @@ export async function listChanges(original: string, copy: string, isLast: boolea
 
 function findArguments(directory: string): string[] {
   const now = Date.now();
-  const pseudo = pruneArguments(pseudoPathsIn(directory).map((path) => directory + path));
+  const pseudo = pruneArguments(pseudoMountSubpaths(directory).map((path) => directory + path));
   // The entry of a recent file matches no later one. Without the slash, rsync would take a name such as #old for a comment.
   const recent = ['-newerct', `@${Math.floor(now / 1000) - recentSeconds}`, '-printf', `recent ${now} /%P\\0`];
   const entry = ['(', ...recent, '-o', '-printf', '%i %C@ /%P\\0', ')'];

@@ -1,7 +1,7 @@
 import { readdirSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { Readable } from 'node:stream';
-import { parentsOf } from '../host/files/paths';
+import { parentDirs } from '../host/files/paths';
 import { findProcesses, killProcess } from '../host/programs/processes';
 import { type CommandResult, failureText, type RunOptions, run, runOk } from '../host/programs/run';
 import { bytesText, type TreeSize, treeSize } from '../host/storage/directory';
@@ -10,12 +10,12 @@ import { lacksAclSupport, type Mount, mountOf, readMounts, resolveSymlinks } fro
 import type { SharedPath } from '../host/storage/shared-path';
 import { sharedStorage } from '../host/storage/storage';
 import {
-  literalPattern,
+  escapeGlob,
   mountsBelow,
   mountText,
   outermostMounts,
+  pseudoMountSubpaths,
   pseudoMountsBelow,
-  pseudoPathsIn,
 } from '../host/storage/submounts';
 import { Deadline, waitUntil } from '../ocf/deadline';
 import { Failure } from '../ocf/failure';
@@ -26,7 +26,7 @@ import { commitListing, dropListing, hasListing, listChanges } from './changed-f
 type CopyIo = Pick<StepIo, 'progress' | 'stop'>;
 
 /** A directory or file, and the place where its copy is staged. */
-export interface Copy {
+export interface CopyJob {
   readonly from: string;
   readonly to: string;
 }
@@ -49,7 +49,7 @@ const attributeFlags = ['-AX', '--filter=-x security.selinux', '--filter=-x syst
  * Returns the rsync flags for copying to or from `place` in the shared directory. Extended attributes are skipped where the file system
  * lacks them, because rsync would fail on the file capabilities in compute node images.
  */
-export function rsyncFlagsFor(place: string, mounts = readMounts()): string[] {
+export function rsyncCopyFlags(place: string, mounts = readMounts()): string[] {
   return lacksAclSupport(mountOf(mounts, place)?.type) ? rsyncFlags : [...rsyncFlags, ...attributeFlags];
 }
 
@@ -59,8 +59,8 @@ export function rsyncFlagsFor(place: string, mounts = readMounts()): string[] {
  */
 export function mountFilters(from: string, to: string, mounts: readonly Mount[] = readMounts()): string[] {
   const rules = [
-    ...pseudoPathsIn(to, mounts).flatMap(untouchedRules),
-    ...pseudoPathsIn(from, mounts).map((path) => `hide ${literalPattern(path)}/*`),
+    ...pseudoMountSubpaths(to, mounts).flatMap(untouchedRules),
+    ...pseudoMountSubpaths(from, mounts).map((path) => `hide ${escapeGlob(path)}/*`),
   ];
   return rules.map((rule) => `--filter=${rule}`);
 }
@@ -68,8 +68,8 @@ export function mountFilters(from: string, to: string, mounts: readonly Mount[] 
 /** The rules by which rsync neither writes nor deletes at a path in its target. */
 function untouchedRules(path: string): string[] {
   // rsync honours backslashes only in a pattern that has a wildcard.
-  const exactly = (name: string) => (/[*?[]/.test(name) ? literalPattern(name) : name);
-  return [`exclude ${exactly(path)}`, ...parentsOf(path).map((parent) => `protect ${exactly(parent)}`)];
+  const exactly = (name: string) => (/[*?[]/.test(name) ? escapeGlob(name) : name);
+  return [`exclude ${exactly(path)}`, ...parentDirs(path).map((parent) => `protect ${exactly(parent)}`)];
 }
 
 /** Returns the lines of a plan that say what a copy does with the mounts inside `tree`. */
@@ -101,7 +101,7 @@ export function incomingDirectory(directory: string, node: string): string {
 }
 
 /** The copy of a local path in a node's staging directory. */
-export function stagedCopy(path: string, directory: string, node: string): Copy {
+export function incomingCopy(path: string, directory: string, node: string): CopyJob {
   return { from: path, to: join(incomingDirectory(directory, node), path) };
 }
 
@@ -120,7 +120,7 @@ export async function killOrphanCopies(place: string): Promise<void> {
  * Copies directories while they are in use, and repeats that for as long as it leaves much less for `finishCopy` to do. Resumes an
  * interrupted copy. @throws Failure `command-failed`; system errors.
  */
-export async function preCopy(copies: readonly Copy[], { progress, stop }: CopyIo): Promise<void> {
+export async function preCopy(copies: readonly CopyJob[], { progress, stop }: CopyIo): Promise<void> {
   const trees = copies.filter(({ from }) => isDirectory(from));
   const flush = (paths: string[]) => runOk('sync', ['--file-system', ...paths], { timeoutMs: copyMs, stop });
   for (let beforeMs = Number.POSITIVE_INFINITY; trees.length > 0; ) {
@@ -141,7 +141,7 @@ export async function preCopy(copies: readonly Copy[], { progress, stop }: CopyI
 
 /** Makes the first copy of local paths, in this node's staging directory. @throws as preCopy. */
 export function preCopyToStaging(local: readonly SharedPath[], work: StepRun): Promise<void> {
-  const copies = local.map(({ path }) => stagedCopy(path, work.context.directory, work.context.node));
+  const copies = local.map(({ path }) => incomingCopy(path, work.context.directory, work.context.node));
   return preCopy(copies, work);
 }
 
@@ -156,7 +156,7 @@ interface LastPass {
  * Makes the copy exact, once nothing writes to the original. The caller must call
  * `dropListing` before the copy is used. @throws Failure `command-failed`; Error if the copy differs; system errors.
  */
-export async function finishCopy(copy: Copy, io: CopyIo, { checksum, mayChange }: LastPass = {}): Promise<void> {
+export async function finishCopy(copy: CopyJob, io: CopyIo, { checksum, mayChange }: LastPass = {}): Promise<void> {
   const { from, to } = copy;
   await runOk('mkdir', ['-p', dirname(to)], { timeoutMs: smallMs });
   if (isFile(from)) {
@@ -171,7 +171,7 @@ export async function finishCopy(copy: Copy, io: CopyIo, { checksum, mayChange }
 }
 
 /** Updates the files of a copy whose originals have changed, whatever their size and time. Adding and deleting is left to the caller. */
-async function refreshChanged(copy: Copy, io: CopyIo, isLast: boolean): Promise<void> {
+async function refreshChanged(copy: CopyJob, io: CopyIo, isLast: boolean): Promise<void> {
   const { from, to } = copy;
   await killOrphanCopies(to);
   await runOk('mkdir', ['-p', '-m', '0700', to], { timeoutMs: smallMs });
@@ -196,11 +196,11 @@ function requireCopied(result: CommandResult, isLast: boolean): void {
     throw new Failure('command-failed', failureText(result));
 }
 
-function treeArguments({ from, to }: Copy): string[] {
+function treeArguments({ from, to }: CopyJob): string[] {
   return [...flagsBetween(from, to), ...mountFilters(from, to), `${from}/`, `${to}/`];
 }
 
-function mirrorArguments(copy: Copy): string[] {
+function mirrorArguments(copy: CopyJob): string[] {
   return ['--delete', ...treeArguments(copy)];
 }
 
@@ -236,7 +236,7 @@ export async function copyEntries(from: FileTree, names: readonly string[], to: 
 
 /** Returns the rsync flags that both file systems support. Either path may be the one in the shared directory. */
 function flagsBetween(from: string, to: string): string[] {
-  return rsyncFlagsFor(from).length < rsyncFlagsFor(to).length ? rsyncFlagsFor(from) : rsyncFlagsFor(to);
+  return rsyncCopyFlags(from).length < rsyncCopyFlags(to).length ? rsyncCopyFlags(from) : rsyncCopyFlags(to);
 }
 
 export function isFile(path: string): boolean {
@@ -259,7 +259,7 @@ function copyOptions({ progress, stop }: CopyIo): RunOptions {
 }
 
 /** A copy onto a directory that has older content. */
-export interface Mirror extends Copy {
+export interface MirrorJob extends CopyJob {
   /** Mount points in `to` that are left alone, each with a leading slash. */
   readonly untouched: readonly string[];
 }
@@ -268,7 +268,7 @@ export interface Mirror extends Copy {
  * Makes `to` an exact copy of `from` in one pass. Resumes an interrupted copy. `keepIn` names a directory in `to` that receives the files
  * that are replaced or deleted. @throws Failure `command-failed`, `command-timeout`; Error if the copy differs.
  */
-export async function mirrorTree(mirror: Mirror, keepIn: string, io: CopyIo): Promise<void> {
+export async function mirrorTree(mirror: MirrorJob, keepIn: string, io: CopyIo): Promise<void> {
   const args = ['--backup', `--backup-dir=${keepIn}`, ...inPlaceArguments(mirror)];
   await runOk('rsync', [...progressFlags, '--delete-before', ...args], copyOptions(io));
   // `to` is visible meanwhile, and what a job has added there stays.
@@ -276,7 +276,7 @@ export async function mirrorTree(mirror: Mirror, keepIn: string, io: CopyIo): Pr
 }
 
 /** Asks rsync how much `mirrorTree` would write into `tree`. @throws Failure `command-failed`. */
-export async function mirrorSize(mirror: Mirror, tree: FileTree): Promise<TreeSize> {
+export async function mirrorSize(mirror: MirrorJob, tree: FileTree): Promise<TreeSize> {
   const result = await runInTree(tree, 'rsync', ['--dry-run', '--stats', ...inPlaceArguments(mirror)], {
     timeoutMs: copyMs,
   });
@@ -289,7 +289,7 @@ export async function mirrorSize(mirror: Mirror, tree: FileTree): Promise<TreeSi
   return { bytes: Math.min(bytes, figure(/transferred file size: (\d+)/) + inodes * 4096), inodes };
 }
 
-function inPlaceArguments(mirror: Mirror): string[] {
+function inPlaceArguments(mirror: MirrorJob): string[] {
   const rules = ['exclude /*.xcatha-before*', ...mirror.untouched.flatMap(untouchedRules)];
   return [...rules.map((rule) => `--filter=${rule}`), ...treeArguments(mirror)];
 }
@@ -304,7 +304,7 @@ export function copyProgress(piece: string): string | undefined {
 
 /** Creates the parent directories of `path` below `directory`, with the modes of the local ones. */
 export async function makeParents(path: string, directory: string): Promise<void> {
-  for (const parent of parentsOf(path)) {
+  for (const parent of parentDirs(path)) {
     const mode = (statSync(parent, { throwIfNoEntry: false })?.mode ?? 0o755) & 0o7777;
     await runOk('mkdir', ['-p', '-m', mode.toString(8), join(directory, parent)], { timeoutMs: smallMs });
   }
@@ -312,7 +312,7 @@ export async function makeParents(path: string, directory: string): Promise<void
 
 /** Removes the parent directories of `path` below `directory`, if they are empty. */
 export async function removeEmptyParents(path: string, directory: string): Promise<void> {
-  for (const parent of parentsOf(path).toReversed())
+  for (const parent of parentDirs(path).toReversed())
     await run('rmdir', [join(directory, parent)], { timeoutMs: smallMs });
 }
 
@@ -343,6 +343,6 @@ export async function flushStorage(directory: string): Promise<void> {
 }
 
 /** Removes one of xcatha's own files or directories from the shared directory, if it exists. @throws Failure as runOk. */
-export async function removeInternalPath(path: string): Promise<void> {
+export async function removeFromStorage(path: string): Promise<void> {
   await runOk('rm', ['-rf', path], { timeoutMs: smallMs });
 }

@@ -4,15 +4,15 @@ import { syncDirectory } from '../host/files/atomic-file';
 import { unusedPath } from '../host/files/paths';
 import { type FileTree, fileTreeAt, localSubmounts, type Submount } from '../host/storage/local-tree';
 import { readMounts } from '../host/storage/mounts';
-import { hasOwnFileSystem, type SharedPath } from '../host/storage/shared-path';
+import { hasLocalMount, type SharedPath } from '../host/storage/shared-path';
 import { isPseudo } from '../host/storage/submounts';
 import type { StepIo } from '../runner/step';
 import { databaseEngines, isDatabaseServerPath } from '../xcat/layout';
 import { forgetListings, hasListing } from '../xcat/records/listings';
 import { dropListing } from './changed-files';
-import { type Copy, flushStorage, isFile, type Mirror, mirrorTree } from './copy';
+import { type CopyJob, flushStorage, isFile, type MirrorJob, mirrorTree } from './copy';
 import { localTarget, mergeNewChanges } from './switch/merge-changes';
-import { awaitWriters, listWriters, requireNoWriters, waitLimitMs, writersText } from './switch/writers';
+import { awaitWriters, listWriters, requireNoWriters, writersText, writerWaitMs } from './switch/writers';
 
 // Brings shared data back to this node's own disk, for a removal and the retirement of a share.
 
@@ -20,12 +20,12 @@ import { awaitWriters, listWriters, requireNoWriters, waitLimitMs, writersText }
 export const stagingPath = (path: string) => `${path}.xcatha-incoming`;
 export const backupPath = (path: string) => `${path}.xcatha-before`;
 
-export function stagedCopy({ path, source }: SharedPath): Copy {
+export function stagedCopy({ path, source }: SharedPath): CopyJob {
   return { from: source, to: stagingPath(path) };
 }
 
 /** The copies of those paths that are not updated in place. */
-export function stagedCopies(attachments: readonly SharedPath[]): Copy[] {
+export function stagedCopies(attachments: readonly SharedPath[]): CopyJob[] {
   return attachments.filter((one) => !isUpdatedInPlace(one)).map(stagedCopy);
 }
 
@@ -53,7 +53,7 @@ export async function swapIntoPlace(path: string, source: string | undefined, io
   if (source !== undefined) await mergeNewChanges(source, fileTreeAt(source), localTarget(path, io.warn));
   if (former !== undefined && !isFile(former) && hasListing(path)) {
     // The old content has been visible since the path was detached.
-    const staying = await awaitWriters(() => listWriters([former]), waitLimitMs.outage, io);
+    const staying = await awaitWriters(() => listWriters([former]), writerWaitMs.outage, io);
     await mergeNewChanges(path, fileTreeAt(former), { ...localTarget(path, io.warn), isOutdated: true });
     if (staying.length > 0) io.warn(`${writersText(staying)}: after it exits, copy what it wrote to ${path}`);
   }
@@ -62,7 +62,7 @@ export async function swapIntoPlace(path: string, source: string | undefined, io
 
 /** A mount point cannot be renamed, and a directory would take the mounts inside it along. */
 export function isUpdatedInPlace(attachment: SharedPath, mounts = readMounts()): boolean {
-  return hasOwnFileSystem(attachment, mounts) || localSubmounts(attachment, mounts).some((mount) => !isPseudo(mount));
+  return hasLocalMount(attachment, mounts) || localSubmounts(attachment, mounts).some((mount) => !isPseudo(mount));
 }
 
 /**
@@ -74,7 +74,7 @@ function isWritten(mount: Submount, path: string): boolean {
 }
 
 /** The copies that update a path's local `tree`: one for each file system that is written to. */
-export function inPlaceCopies({ path, source }: SharedPath, tree: FileTree): Mirror[] {
+export function inPlaceCopies({ path, source }: SharedPath, tree: FileTree): MirrorJob[] {
   const disks = tree.mounts.filter((mount) => isWritten(mount, path) && existsSync(source + mount.name));
   return ['', ...disks.map(({ name }) => name)].map((top) => ({
     from: source + top,
@@ -98,7 +98,7 @@ export function skippedMountWarnings(attachment: SharedPath, keptIn = attachment
 export async function updateInPlace(attachment: SharedPath, set: string, io: StepIo): Promise<void> {
   const { path, source } = attachment;
   if (hasListing(path))
-    await requireNoWriters(() => listWriters([path]).filter(({ link }) => link !== 'cwd'), waitLimitMs.outage, io);
+    await requireNoWriters(() => listWriters([path]).filter(({ link }) => link !== 'cwd'), writerWaitMs.outage, io);
   await mergeNewChanges(path, fileTreeAt(path), {
     ...localTarget(path, io.warn),
     target: source,

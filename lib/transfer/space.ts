@@ -2,7 +2,7 @@ import { existsSync, statfsSync, statSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { entryExists } from '../host/files/paths';
 import { bytesText, freeSpace, type TreeSize, treeSize } from '../host/storage/directory';
-import { reachablePath, withLocalTree } from '../host/storage/local-tree';
+import { reachablePath, runWithLocalTree } from '../host/storage/local-tree';
 import { originalPath, type SharedPath } from '../host/storage/shared-path';
 import { Deadline } from '../ocf/deadline';
 import type { SetupContext } from '../runner/step';
@@ -100,7 +100,7 @@ async function stagingDemand({ path, source }: SharedPath): Promise<Demand> {
 function inPlaceDemands(attachment: SharedPath): Promise<Demand[]> {
   const advice =
     ' beside the old files, which are kept: enlarge it, or delete old files there while this node is passive';
-  return withLocalTree(attachment, async (tree) => {
+  return runWithLocalTree(attachment, async (tree) => {
     const demands: Demand[] = [];
     for (const copy of inPlaceCopies(attachment, tree)) {
       const disk = diskAt(reachablePath({ ...tree, path: copy.to }));

@@ -7,7 +7,7 @@ import type { ActionContext, Outcome } from '../ocf/agent';
 import type { ReasonId } from '../ocf/exit-reasons';
 import { Failure } from '../ocf/failure';
 import { ReturnCode } from '../ocf/return-codes';
-import { hostnamesOf, nameSettingsOf, type VipState, vipState } from './state';
+import { type VipState, vipHostnames, vipNameSettings, vipState } from './state';
 
 /** Where the address should be; undefined where any interface or prefix will do. */
 interface ExpectedAddress {
@@ -70,21 +70,21 @@ export async function addressConflict(
   // Skip the check right after the start's own: the first monitors follow at once, and under load the cluster starts nothing else until
   // they end.
   if (state?.askedAt !== undefined && uptimeSeconds() - state.askedAt < 1) return undefined;
-  const { otherHostAnswering } = await import('../host/network/neighbours.js');
+  const { findDuplicateHost: otherHostAnswering } = await import('../host/network/neighbours.js');
   const other = await otherHostAnswering(ip, nic, deadline, true);
   const reason = `the host with hardware address ${other} also answers for ${ip} on ${nic}; find it and remove the address`;
   return other === undefined ? undefined : { code: ReturnCode.degraded, id: 'vip-duplicate', reason };
 }
 
 /** Changes of the name files or of the host name: reported as degraded, not as a failure. */
-export function changedNamesOutcome(state: VipState, { instance }: ActionContext): Outcome | undefined {
+export function namesDriftOutcome(state: VipState, { instance }: ActionContext): Outcome | undefined {
   const code = ReturnCode.degraded;
   const current = currentHostname();
-  const isAccepted = () => hostnamesOf(vipState.all(instance)).includes(current) || isHostnamePinned();
+  const isAccepted = () => vipHostnames(vipState.all(instance)).includes(current) || isHostnamePinned();
   if (state.hostname !== undefined && current !== state.hostname && !isAccepted()) {
     return { code, id: 'names-drift', reason: `the host name is ${current}, expected ${state.hostname}` };
   }
-  const lost = nameSettingsOf(state).find((setting) => !isApplied(setting));
+  const lost = vipNameSettings(state).find((setting) => !isApplied(setting));
   if (!lost) return undefined;
   if (lost.keeper === undefined) return { code, id: 'names-drift', reason: missingSettingText(lost) };
   return { code, id: 'resolver-foreign', reason: missingSettingText(lost) };

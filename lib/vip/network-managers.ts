@@ -3,7 +3,7 @@ import { protectFromNetworkManager } from '../host/network/network-manager';
 import { protectFromNetworkd } from '../host/network/networkd';
 import type { ActionContext } from '../ocf/agent';
 import { asWarning } from '../ocf/log';
-import { hostnamesOf, nameSettingsOf, type VipState } from './state';
+import { type VipState, vipHostnames, vipNameSettings } from './state';
 
 /**
  * Keeps systemd-networkd and NetworkManager from undoing what these addresses have set; `states` are all that stay on this node.
@@ -14,10 +14,10 @@ export async function protectFromNetworkManagers(
   { deadline, log }: ActionContext,
 ): Promise<void> {
   const warn = (program: string) => asWarning(log, `${program} was not reconfigured`);
-  const settings = states.flatMap(nameSettingsOf);
+  const settings = states.flatMap(vipNameSettings);
   const addresses = states.map(({ address }) => address);
   await protectFromNetworkd(addresses).catch(warn('systemd-networkd'));
   const resolvConf = settings.some(({ where, keeper }) => where === resolvFile && keeper === undefined);
-  const hostname = hostnamesOf(states).length > 0;
+  const hostname = vipHostnames(states).length > 0;
   await protectFromNetworkManager({ resolvConf, hostname }, deadline).catch(warn('NetworkManager'));
 }

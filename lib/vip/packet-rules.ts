@@ -1,4 +1,4 @@
-import { familyOf, ipAsHex } from '../host/network/ip-address';
+import { ipAsHex, ipFamily } from '../host/network/ip-address';
 import { removeTable, replaceTable } from '../host/network/nftables';
 import type { ActionContext } from '../ocf/agent';
 import { asWarning } from '../ocf/log';
@@ -10,7 +10,7 @@ import type { VipState } from './state';
 // A failure here is only logged; clients are then refused.
 
 /** For the next hold_time, makes clients of these addresses wait instead of being refused when a service does not listen. */
-export async function dropPortRefusals(states: readonly VipState[], context: ActionContext): Promise<void> {
+export async function suppressPortRefusals(states: readonly VipState[], context: ActionContext): Promise<void> {
   await Promise.all(states.map((state) => suppressRefusals(state, context)));
 }
 
@@ -27,7 +27,7 @@ const firstDynamicPort = 32_768;
 /** Drops the refusals that the address sends to other hosts, for `holdMs` from now. Does nothing without nft. */
 async function suppressRefusals({ address: { ip }, holdMs }: VipState, { deadline, log }: ActionContext) {
   if (!holdMs) return;
-  const [header, type, icmp] = familyOf(ip) === 6 ? ['ip6', 'ipv6_addr', 'icmpv6'] : ['ip', 'ipv4_addr', 'icmp'];
+  const [header, type, icmp] = ipFamily(ip) === 6 ? ['ip6', 'ipv6_addr', 'icmpv6'] : ['ip', 'ipv4_addr', 'icmp'];
   const fromAddress = `oifname != "lo" ${header} saddr @address`;
   // A reset that answers a SYN has the sequence number 0; those that end a connection still pass.
   const body = `
@@ -54,8 +54,8 @@ const maxClients = 250_000;
 const exemptPorts = '{ 53, 123 }';
 
 /** Makes UDP services reply from `ip` to requests that were sent to it. Does nothing without nft; a failure is only logged. */
-export async function correctUdpReplies(ip: string, { deadline, log }: ActionContext): Promise<void> {
-  const [header, type] = familyOf(ip) === 6 ? ['ip6', 'ipv6_addr'] : ['ip', 'ipv4_addr'];
+export async function fixUdpReplySource(ip: string, { deadline, log }: ActionContext): Promise<void> {
+  const [header, type] = ipFamily(ip) === 6 ? ['ip6', 'ipv6_addr'] : ['ip', 'ipv4_addr'];
   const request = `udp dport < ${firstDynamicPort} udp dport != ${exemptPorts} udp sport != ${exemptPorts}`;
   const client = `@clients { ${header} saddr . udp sport . udp dport }`;
   // Requests are noted after the host's firewall, and replies are changed before its connection tracking.
@@ -87,6 +87,6 @@ export async function removeRules(ip: string, { deadline, log }: ActionContext):
 }
 
 function tablesOf(ip: string): Record<'refusals' | 'replies', string> {
-  const prefix = `${familyOf(ip) === 6 ? 'ip6' : 'ip'} xcatha`;
+  const prefix = `${ipFamily(ip) === 6 ? 'ip6' : 'ip'} xcatha`;
   return { refusals: `${prefix}_${ipAsHex(ip)}`, replies: `${prefix}_udp_${ipAsHex(ip)}` };
 }

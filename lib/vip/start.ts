@@ -1,6 +1,6 @@
 import { uptimeSeconds } from '../host/clock';
 import { currentHostname, setTemporaryHostname, whatPinsHostname, withNamesLock } from '../host/names/hostname';
-import { applyNameSettings, hostnameOf } from '../host/names/name-service';
+import { applyNameSettings, requireHostname } from '../host/names/name-service';
 import { addResolvedDropIn } from '../host/names/resolved';
 import { claimAddress, resolveInterface } from '../host/network/add-address';
 import { type NicAddress, nicAddresses } from '../host/network/addresses';
@@ -11,7 +11,7 @@ import { waitUntil } from '../ocf/deadline';
 import { Failure } from '../ocf/failure';
 import { asWarning } from '../ocf/log';
 import { protectFromNetworkManagers } from './network-managers';
-import { hostnamesOf, isNameserver, nameSettingsOf, type VipState, vipState } from './state';
+import { isNameserver, type VipState, vipHostnames, vipNameSettings, vipState } from './state';
 
 /** The parameters of xcat-vip that a start needs. */
 interface Options {
@@ -34,12 +34,12 @@ interface AddressPlan {
   readonly held: readonly NicAddress[];
 }
 
-/** Chooses the interface, prefix and host name, and records them. @throws Failure `link-down`, or as resolveInterface and hostnameOf. */
+/** Chooses and records the interface, prefix and host name. @throws Failure `link-down`, or as resolveInterface and requireHostname. */
 export async function planAddress(ip: string, options: Options, context: ActionContext): Promise<AddressPlan> {
   const nic = options.nic === undefined ? undefined : await kernelNicName(options.nic, context.deadline);
   let held = await nicAddresses(context.deadline);
   const address = resolveInterface(ip, nic, options.cidr_netmask, held);
-  const hostname = options.set_hostname ? hostnameOf(ip, options.hostname) : undefined;
+  const hostname = options.set_hostname ? requireHostname(ip, options.hostname) : undefined;
   if (options.check_link && linkState(address.nic) !== 'up') {
     await awaitLink(address.nic, context);
     held = await nicAddresses(context.deadline);
@@ -89,11 +89,11 @@ export function applyVipNames(state: VipState, context: ActionContext): Promise<
       const virtual = [...others, state].map(({ address }) => address.ip);
       await addResolvedDropIn(virtual, deadline).catch(asWarning(log, 'systemd-resolved was not reconfigured'));
     }
-    const names = await applyNameSettings(nameSettingsOf(state), others.flatMap(nameSettingsOf));
+    const names = await applyNameSettings(vipNameSettings(state), others.flatMap(vipNameSettings));
     for (const text of names.done) log.info(text);
     for (const text of names.left) log.warning(text);
     // The node keeps the name that another address has given it.
-    if (state.hostname === undefined || hostnamesOf(others).includes(currentHostname())) return;
+    if (state.hostname === undefined || vipHostnames(others).includes(currentHostname())) return;
     const needed = whatPinsHostname();
     if (needed) log.info(`the host name stays ${currentHostname()}: ${needed} needs it`);
     else await setTemporaryHostname(state.hostname, deadline);

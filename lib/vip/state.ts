@@ -2,7 +2,7 @@ import { shortName } from '../host/names/hosts-file';
 import { type NameSetting, nameSettings } from '../host/names/name-service';
 import { resolvFile } from '../host/names/resolver';
 import type { NicAddress } from '../host/network/addresses';
-import { familyOf } from '../host/network/ip-address';
+import { ipFamily } from '../host/network/ip-address';
 import { PerResourceState } from '../host/run-state';
 
 /** What the start of a virtual address chose and did, for later actions until the next boot. */
@@ -27,22 +27,22 @@ export const vipState = new PerResourceState<VipState>('vip', 'xcat-vip', { addr
  * Returns the name resolution settings of an address. Earlier addresses of the same family, above all the main one, take precedence: their
  * name would otherwise resolve to this address, and the resolver asks only three name servers.
  */
-export function nameSettingsOf({ address, hostname, entry, nameserver = true }: VipState): NameSetting[] {
-  const family = vipState.all().filter((other) => familyOf(other.address.ip) === familyOf(address.ip));
+export function vipNameSettings({ address, hostname, entry, nameserver = true }: VipState): NameSetting[] {
+  const family = vipState.all().filter((other) => ipFamily(other.address.ip) === ipFamily(address.ip));
   const position = family.findIndex((other) => other.address.ip === address.ip);
   const before = family.slice(0, Math.max(position, 0));
   const name = hostname ?? entry;
-  const isTaken = name !== undefined && hostnamesOf(before).map(shortName).includes(shortName(name));
+  const isTaken = name !== undefined && vipHostnames(before).map(shortName).includes(shortName(name));
   const isFirstServer = before.every((other) => other.nameserver === false);
   return nameSettings(address.ip, isTaken ? undefined : name, nameserver && isFirstServer);
 }
 
 /** Whether /etc/resolv.conf is to list the address. */
 export function isNameserver(state: VipState): boolean {
-  return nameSettingsOf(state).some(({ where }) => where === resolvFile);
+  return vipNameSettings(state).some(({ where }) => where === resolvFile);
 }
 
-export function hostnamesOf(states: readonly VipState[]): string[] {
+export function vipHostnames(states: readonly VipState[]): string[] {
   return states.flatMap(({ hostname }) => hostname ?? []);
 }
 

@@ -7,17 +7,17 @@ import type { ActionContext } from '../ocf/agent';
 import { Failure } from '../ocf/failure';
 import { asWarning } from '../ocf/log';
 import { protectFromNetworkManagers } from './network-managers';
-import { hostnamesOf, isNameserver, nameSettingsOf, vipState } from './state';
+import { isNameserver, vipHostnames, vipNameSettings, vipState } from './state';
 
 /** Restores the node's own names, except for the entries of its other virtual addresses. A failure is only logged. */
-export function restoreOwnNames(ip: string, hostname: string | undefined, context: ActionContext): Promise<void> {
+export function revertVipNames(ip: string, hostname: string | undefined, context: ActionContext): Promise<void> {
   const { instance, deadline, log } = context;
   const warn = asWarning(log, "this node's name settings were not restored");
   return withNamesLock(deadline, async () => {
     const others = vipState.all(instance);
-    await restoreHostname(hostname, deadline, hostnamesOf(others)).catch(warn);
+    await restoreHostname(hostname, deadline, vipHostnames(others)).catch(warn);
     await removeResolvedServer(ip, deadline).catch(warn);
-    await undoNameEdits(others.flatMap(nameSettingsOf)).catch(warn);
+    await undoNameEdits(others.flatMap(vipNameSettings)).catch(warn);
     if (!others.some(isNameserver)) await removeResolvedDropIn(deadline).catch(warn);
     await protectFromNetworkManagers(others, context);
   });

@@ -9,7 +9,7 @@ import {
   voluntarySwitches,
 } from '../host/programs/processes';
 import { busyProcessDetector, type DaemonActivity } from './await-answer';
-import { engineOf } from './cfgloc';
+import { parseEngine } from './cfgloc';
 import { databaseServers, serverEngines } from './database-servers';
 
 // What xcatd does while a request waits for it. Every request passes two processes that do one thing at a time: the main one, and
@@ -18,7 +18,7 @@ import { databaseServers, serverEngines } from './database-servers';
 const mainTitle = 'xcatd: SSL listener';
 
 /** The main process of each xcatd. Its children have the same title until their handshake is complete. */
-export function mainProcesses(): number[] {
+export function xcatdMainPids(): number[] {
   return topLevelPids(findProcesses((words) => words.startsWith(mainTitle)));
 }
 
@@ -32,7 +32,7 @@ export function xcatdActivity(command: string): () => DaemonActivity {
   ];
   let requests: number[] = [];
   return () => {
-    const [main, workers] = [mainProcesses(), findProcesses((words) => words.startsWith('xcatd: DB Access'))];
+    const [main, workers] = [xcatdMainPids(), findProcesses((words) => words.startsWith('xcatd: DB Access'))];
     const before = requests;
     requests = findProcesses((words) => words.startsWith('xcatd SSL: '));
     const [pids, backlog] = [[...main, ...workers].join(), `requests: ${requests.length}`];
@@ -54,7 +54,7 @@ export function xcatdActivity(command: string): () => DaemonActivity {
 /** The servers for which the database process has loaded a driver, or all if it shows none. Others, such as Slurm's, explain no wait. */
 function serverProcesses(workers: readonly number[]): number[] {
   const drivers = workers.flatMap(mappedFiles).flatMap((path) => /\/auto\/DBD\/(\w+)\//.exec(path)?.[1] ?? []);
-  const engines = serverEngines.filter((engine) => drivers.length === 0 || drivers.map(engineOf).includes(engine));
+  const engines = serverEngines.filter((engine) => drivers.length === 0 || drivers.map(parseEngine).includes(engine));
   const programs: readonly string[] = engines.flatMap((engine) => databaseServers[engine].programs);
   return allProcesses().filter((pid) => programs.includes(programName(pid)));
 }

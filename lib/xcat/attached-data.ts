@@ -112,7 +112,7 @@ export function attachedPathsAndSources(): string[] {
 }
 
 /** Whether a request of any action still waits for the shared storage. That explains a daemon's standstill, and xcat-shareddata times it. */
-export function hasPendingStorageRequest(): boolean {
+export function hasStuckStorageRequest(): boolean {
   return attachedDataSets().some(({ directory }) => stuckChild(directory) !== undefined);
 }
 

@@ -1,9 +1,9 @@
 import { anyThreadIs } from '../host/programs/processes';
-import { clearStall, measuredLoad, recordStall, runningAction } from '../host/stall';
+import { clearStall, hostLoadText, recordStall, runningAction } from '../host/stall';
 import { Deadline, raceTimeout } from '../ocf/deadline';
 import type { ReasonId } from '../ocf/exit-reasons';
 import { Failure } from '../ocf/failure';
-import { hasPendingStorageRequest } from './attached-data';
+import { hasStuckStorageRequest } from './attached-data';
 
 // How xcatd and every other service is waited for (docs/design.md, rule 28).
 
@@ -51,14 +51,14 @@ export async function awaitAnswer<T>(
     // A late sample means that this process has stalled too. The daemon then gets some more in which to answer, or to be seen at work.
     quietSamples = inTime.passed() ? 0 : quietSamples + 1;
     const { progress, isWorking, backlog } = sample();
-    if (isWorking || hasPendingStorageRequest()) clearStall(name);
+    if (isWorking || hasStuckStorageRequest()) clearStall(name);
     const { seconds, isTooLong } = recordStall(name, progress);
     const isQuiet = quietSamples > sustainedSamples + 1;
     const isHung = isQuiet && isTooLong;
     const isPointless = isQuiet && !runningAction() && seconds >= commandSeconds;
     if (!isHung && !isPointless && deadline.remaining() >= 1) continue;
     over.abort();
-    const measured = [backlog ?? [], measuredLoad()].flat().join('; ');
+    const measured = [backlog ?? [], hostLoadText()].flat().join('; ');
     if (isHung)
       throw new Failure(reasons.hung, `${name} hangs: no answer and no progress for ${seconds} s (${measured})`);
     const waited = Math.round((performance.now() - began) / 1000);

@@ -34,24 +34,24 @@ export async function certificateFacts(
   const storage = sharedStorage(directory ?? configurationDirectory, deadline);
   const found: { readonly file: string; readonly certificate: X509Certificate }[] = [];
   for (const file of [join(configDirectory, 'cert/server-cert.pem'), ...tlsFiles(configDirectory).flat()]) {
-    const certificate = certificateIn(file, await storage.read(join(directory ?? '/', file)));
+    const certificate = parseCertificate(file, await storage.read(join(directory ?? '/', file)));
     if (certificate) found.push({ file, certificate });
   }
   const signer = found.find(({ file }) => file === join(configDirectory, 'cert/ca.pem'))?.certificate;
   return found.map(({ file, certificate }) => ({
     file,
     names: namesIn(certificate),
-    ...validityOf(certificate),
+    ...validityPeriod(certificate),
     trusted: signer && certificate.verify(signer.publicKey),
   }));
 }
 
 /** The certificate that counts in the text of a file, if it has any. @throws Error for a malformed one. */
-export function certificateIn(file: string, text: string | null): X509Certificate | undefined {
+export function parseCertificate(file: string, text: string | null): X509Certificate | undefined {
   const pems = text?.match(/-----BEGIN CERTIFICATE-----[^-]*-----END CERTIFICATE-----/g) ?? [];
   const all = pems.map((pem) => new X509Certificate(pem));
   // A renewed CA certificate may have been appended to the old one.
-  const current = file.endsWith('/ca.pem') ? all.find((one) => isValidAt(validityOf(one), new Date())) : undefined;
+  const current = file.endsWith('/ca.pem') ? all.find((one) => isValidAt(validityPeriod(one), new Date())) : undefined;
   return current ?? all[0];
 }
 
@@ -61,7 +61,7 @@ export function isValidAt({ begins, expires }: ValidityPeriod, time: Date): bool
   return begins <= time && time <= expires;
 }
 
-export function validityOf({ validFrom, validTo }: X509Certificate): ValidityPeriod {
+export function validityPeriod({ validFrom, validTo }: X509Certificate): ValidityPeriod {
   return { begins: new Date(validFrom), expires: new Date(validTo) };
 }
 

@@ -35,7 +35,7 @@ export function parseCfgloc(text: string | null): DatabaseLocation {
   if (source === '') return { engine: 'sqlite', host: undefined, word: 'SQLite', ...(flaw && { flaw }) };
   const word = source.split(':')[0] ?? '';
   const host = settingOf(source, 'host') ?? settingOf(source, 'hostname');
-  return { engine: engineOf(word), host, word, ...(flaw && { flaw }) };
+  return { engine: parseEngine(word), host, word, ...(flaw && { flaw }) };
 }
 
 /** @throws Failure `bad-cfgloc` when xCAT cannot use the file. */
@@ -60,7 +60,7 @@ function flawOf(text: string): string | undefined {
   if (first.replace(/\n$/, '') !== line)
     return `${cfglocFile} has blanks around its line, which xCAT takes literally: remove them`;
   const [word = ''] = line.split(':');
-  const driver = drivers.includes(word) ? undefined : drivers.find((name) => engineOf(name) === engineOf(word));
+  const driver = drivers.includes(word) ? undefined : drivers.find((name) => parseEngine(name) === parseEngine(word));
   return driver && `${cfglocFile} begins with ${word}, a driver that xCAT does not know: write ${driver}`;
 }
 
@@ -80,7 +80,7 @@ export function parseConnection(text: string): DatabaseConnection {
 }
 
 /** The text of a cfgloc that reaches the same database at another host. */
-export function withHost(text: string, host: string): string {
+export function replaceCfglocHost(text: string, host: string): string {
   const [source = '', ...secrets] = text.split('|');
   const there = /([:;])(host|hostname)=[^;]+/i;
   const moved = there.test(source) ? source.replace(there, `$1$2=${host}`) : `${source};host=${host}`;
@@ -104,7 +104,7 @@ function settingOf(source: string, name: string): string | undefined {
 }
 
 /** The engine for a name used in cfgloc, in the output of `lsxcatd -d` or by users. Case is ignored. */
-export function engineOf(word: string): DatabaseLocation['engine'] {
+export function parseEngine(word: string): DatabaseLocation['engine'] {
   const name = word.toLowerCase();
   const isMeant = (engine: ServerEngine) => [engine, ...databaseServers[engine].aliases].some((one) => one === name);
   return name === 'sqlite' ? name : (serverEngines.find(isMeant) ?? 'other');

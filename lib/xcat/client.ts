@@ -6,7 +6,7 @@ import { rememberStuckChild } from '../host/storage/stuck-child';
 import { Deadline } from '../ocf/deadline';
 import { Failure } from '../ocf/failure';
 import { exemptFromMasking } from '../ocf/secrets';
-import { mainProcesses, xcatdActivity } from './activity';
+import { xcatdActivity, xcatdMainPids } from './activity';
 import { dataSetInUse } from './attached-data';
 import { awaitAnswer } from './await-answer';
 
@@ -251,6 +251,6 @@ export async function serviceNodes(deadline: Deadline): Promise<string[]> {
 
 /** The environment with which xCAT's clients reach the xcatd of this node. Its port is taken from /proc: only xcatd can read the table. */
 export function clientEnvironment(): Record<string, string> {
-  const ports = listenersOfPids(mainProcesses()).flatMap(({ protocol, port }) => (protocol === 'tcp' ? [port] : []));
+  const ports = listenersOfPids(xcatdMainPids()).flatMap(({ protocol, port }) => (protocol === 'tcp' ? [port] : []));
   return ports.length === 0 || ports.includes(defaultXcatdPort) ? {} : { XCATHOST: `localhost:${ports[0]}` };
 }

@@ -3,7 +3,7 @@ import { readLocalFile } from '../host/files/local-file';
 import { type Distribution, type DistributionFamily, thisDistribution } from './distribution';
 
 /** Where a distribution keeps a database server. */
-export interface ServerPaths {
+export interface DbServerPaths {
   /** The data directory, where the server's unit names no other; empty where several servers stand side by side, each with its own. */
   readonly data: string;
   /** The paths that belong on the shared directory. */
@@ -20,31 +20,31 @@ interface DatabaseServer {
   /** The names of its processes. */
   readonly programs: readonly string[];
   /** The paths for each distribution family. On an unknown one they are detected. */
-  readonly places: Readonly<Record<Exclude<DistributionFamily, 'unknown'>, ServerPaths>> & {
-    readonly unknown: () => ServerPaths;
+  readonly places: Readonly<Record<Exclude<DistributionFamily, 'unknown'>, DbServerPaths>> & {
+    readonly unknown: () => DbServerPaths;
   };
 }
 
 /** Debian's postgresql-common: several servers, each with the unit postgresql@VERSION-NAME and its configuration outside of the data. */
-const clusters: ServerPaths = { data: '', shared: ['/var/lib/postgresql', '/etc/postgresql'] };
+const clusters: DbServerPaths = { data: '', shared: ['/var/lib/postgresql', '/etc/postgresql'] };
 
-const postgresqlBelow = (home: string): ServerPaths => ({ data: `${home}/data`, shared: [home] });
+const postgresqlBelow = (home: string): DbServerPaths => ({ data: `${home}/data`, shared: [home] });
 const singlePostgresql = postgresqlBelow('/var/lib/pgsql');
 
 /** In every distribution the data is below the home of the account postgres. */
 export function findPostgresql(
   hasClusters = existsSync('/usr/bin/pg_ctlcluster'),
   accounts = readLocalFile('/etc/passwd') ?? '',
-): ServerPaths {
+): DbServerPaths {
   const home = /^postgres:.*$/m.exec(accounts)?.[0].split(':')[5];
   if (hasClusters) return clusters;
   return home ? postgresqlBelow(home.replace(/\/data\/?$/, '')) : singlePostgresql;
 }
 
-const mariadbDataOnly: ServerPaths = { data: '/var/lib/mysql', shared: ['/var/lib/mysql'] };
+const mariadbDataOnly: DbServerPaths = { data: '/var/lib/mysql', shared: ['/var/lib/mysql'] };
 /** Debian's MariaDB listens on localhost until its configuration says otherwise, so that belongs to the data. */
-const mariadbWithConfig: ServerPaths = { data: '/var/lib/mysql', shared: ['/var/lib/mysql', '/etc/mysql'] };
-export function findMariadb(isConfigured = existsSync('/etc/mysql')): ServerPaths {
+const mariadbWithConfig: DbServerPaths = { data: '/var/lib/mysql', shared: ['/var/lib/mysql', '/etc/mysql'] };
+export function findMariadb(isConfigured = existsSync('/etc/mysql')): DbServerPaths {
   return isConfigured ? mariadbWithConfig : mariadbDataOnly;
 }
 
@@ -76,12 +76,12 @@ export type ServerEngine = keyof typeof databaseServers;
 export const serverEngines = Object.keys(databaseServers) as readonly ServerEngine[];
 
 /** Where a distribution, this node's unless given, keeps a server. */
-export function serverPathsOf(engine: ServerEngine, { family }: Distribution = thisDistribution()): ServerPaths {
+export function dbServerPaths(engine: ServerEngine, { family }: Distribution = thisDistribution()): DbServerPaths {
   const { places } = databaseServers[engine];
   return family === 'unknown' ? places.unknown() : places[family];
 }
 
 /** The shared directories that hold a server's configuration apart from its data. */
-export function sharedConfigurationOf(engine: ServerEngine): string[] {
-  return serverPathsOf(engine).shared.filter((path) => path.startsWith('/etc/'));
+export function dbConfigDirectories(engine: ServerEngine): string[] {
+  return dbServerPaths(engine).shared.filter((path) => path.startsWith('/etc/'));
 }

@@ -72,12 +72,12 @@ let here: Distribution | undefined;
 
 /** The distribution of this node, looked up once. */
 export function thisDistribution(): Distribution {
-  here ??= distributionOf(osRelease());
+  here ??= parseDistribution(osRelease());
   return here;
 }
 
 /** Identifies a distribution from its os-release fields. */
-export function distributionOf({ id, like, version }: OsRelease): Distribution {
+export function parseDistribution({ id, like, version }: OsRelease): Distribution {
   const own = rowOf(id);
   const relative = [own, ...like.map(rowOf)].find((row) => row !== undefined);
   return {

@@ -8,7 +8,7 @@ import { unitProcesses } from '../host/programs/unit-processes';
 import { detachedPaths, originalPath } from '../host/storage/shared-path';
 import type { Deadline } from '../ocf/deadline';
 import { runXcat } from './client';
-import { configurationDirectory, installedVersion, sharedPathsOf, xcatdUnit } from './layout';
+import { configurationDirectory, installedVersion, toSharedPaths, xcatdUnit } from './layout';
 
 /** Returns why xCAT counts as not installed on this node, or undefined if it is installed. */
 export function notInstalledReason(): string | undefined {
@@ -25,7 +25,7 @@ export function xcatInstallationProblems(sharedDirectory: string): Finding[] {
     const advice = remedy`install it first: ${{ command: installCommand().join(' ') }}; or let the set-up do it, with --xcat-install auto`;
     return [problem(missing, advice)];
   }
-  const isAttached = detachedPaths(sharedPathsOf(sharedDirectory, [configurationDirectory])).length === 0;
+  const isAttached = detachedPaths(toSharedPaths(sharedDirectory, [configurationDirectory])).length === 0;
   // Do not look into an attached directory: the manifest lists its contents, and the storage may be dead.
   if (isAttached || hasTables(configurationDirectory)) return [];
   // An attach was killed after it had moved the directory aside and before it created the link.

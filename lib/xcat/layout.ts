@@ -2,13 +2,13 @@ import { join } from 'node:path';
 import { readLocalFile } from '../host/files/local-file';
 import { trimSlash } from '../host/files/paths';
 import type { SharedPath } from '../host/storage/shared-path';
-import { type ServerEngine, serverEngines, serverPathsOf } from './database-servers';
+import { dbServerPaths, type ServerEngine, serverEngines } from './database-servers';
 import type { Distribution } from './distribution';
 
 export type DatabaseEngine = 'sqlite' | ServerEngine;
 
 /** The engine that an option names before it has been validated; the default if it names none. */
-export function engineOf(text: string | undefined): DatabaseEngine {
+export function toEngine(text: string | undefined): DatabaseEngine {
   return databaseEngines.find((engine) => engine === text) ?? 'sqlite';
 }
 
@@ -21,11 +21,11 @@ export const versionFile = '/opt/xcat/lib/perl/xCAT/Version.pm';
 
 /** The version of this node's xCAT, if its files state one. Throws system errors. */
 export function installedVersion(): string | undefined {
-  return versionIn(readLocalFile(versionFile) ?? '');
+  return parseXcatVersion(readLocalFile(versionFile) ?? '');
 }
 
 /** Extracts the version from the text of `versionFile`. */
-export function versionIn(text: string): string | undefined {
+export function parseXcatVersion(text: string): string | undefined {
   return /'Version '\s*\.\s*'(\d[^'\s]*)'/.exec(text)?.[1];
 }
 
@@ -41,7 +41,7 @@ export const bootFileDirs: readonly string[] = ['/install', '/tftpboot'];
 /** The local paths of xCAT that belong on the shared directory (docs/xcat.md, sections 6 and 10). */
 export function standardPaths(engine: DatabaseEngine, distribution?: Distribution): readonly string[] {
   if (engine === 'sqlite') return commonPaths;
-  return [...commonPaths, ...serverPathsOf(engine, distribution).shared];
+  return [...commonPaths, ...dbServerPaths(engine, distribution).shared];
 }
 
 /** Whether a path belongs to the database server. */
@@ -53,13 +53,13 @@ export function isDatabaseServerPath(path: string, engine: DatabaseEngine): bool
 export const listingsDirectory = '/var/lib/xcatha/listings';
 
 /** Where each path's data is on the shared directory: below it, under the same name, such as /etc/xcat -> /shared/etc/xcat. */
-export function sharedPathsOf(directory: string, paths: readonly string[]): SharedPath[] {
+export function toSharedPaths(directory: string, paths: readonly string[]): SharedPath[] {
   return paths.map(trimSlash).map((path) => ({ path, source: join(directory, path) }));
 }
 
-/** Like sharedPathsOf, for a site's own paths. They are always bind mounts: programs that replace a file would silently replace a link. */
+/** Like toSharedPaths, for a site's own paths. They are always bind mounts: programs that replace a file would silently replace a link. */
 export function customSharedPaths(directory: string, paths: readonly string[]): SharedPath[] {
-  return sharedPathsOf(directory, paths).map((attachment) => ({ ...attachment, by: 'bind' }));
+  return toSharedPaths(directory, paths).map((attachment) => ({ ...attachment, by: 'bind' }));
 }
 
 /** All that xcat-shareddata attaches by its parameters `links` and `shares`. */
@@ -69,7 +69,7 @@ export function configuredSharedPaths(
   shares: readonly string[] = [],
 ): SharedPath[] {
   const own = customSharedPaths(directory, shares);
-  return [...sharedPathsOf(directory, links).filter(({ path }) => !own.some((one) => one.path === path)), ...own];
+  return [...toSharedPaths(directory, links).filter(({ path }) => !own.some((one) => one.path === path)), ...own];
 }
 
 /** Where xcatha keeps its own records on the shared directory. */

@@ -1,7 +1,7 @@
 import { statSync } from 'node:fs';
 import { join } from 'node:path';
-import { filesIn, readLocalFile } from '../host/files/local-file';
-import { type LoadedModules, loadModules } from '../host/programs/perl';
+import { listPaths, readLocalFile } from '../host/files/local-file';
+import { type LoadedModules, loadPerlModules } from '../host/programs/perl';
 import type { Deadline } from '../ocf/deadline';
 import type { DatabaseEngine } from './layout';
 
@@ -24,18 +24,18 @@ const drivers: Readonly<Record<DatabaseEngine, readonly [string, ...string[]]>> 
  */
 export async function modulesInUse(database: DatabaseEngine, deadline: Deadline): Promise<string[]> {
   const places = ['xCAT', 'xCAT_plugin', 'xCAT_monitoring'];
-  const sources = places.flatMap((place) => filesIn(join(directory, place), /\.pm$/));
+  const sources = places.flatMap((place) => listPaths(join(directory, place), /\.pm$/));
   const ofDaemon = modulesIn(daemon).filter((name) => !name.startsWith('xCAT_'));
   const ofOthers = sources.flatMap(modulesIn).filter((name) => !name.startsWith('xCAT'));
   const named = [...new Set([...drivers[database], ...ofDaemon, ...ofOthers])];
-  const { loaded } = await loadModules(named, { directory, all: true }, deadline);
+  const { loaded } = await loadPerlModules(named, { directory, all: true }, deadline);
   const driver = drivers[database].find((name) => loaded.includes(name)) ?? drivers[database][0];
   return [...new Set([...essential, driver, ...loaded.filter((name) => !name.startsWith('DBD::'))])];
 }
 
 /** Loads modules as xcatd would, up to the first failure. @throws Error if Perl does not run. */
 export function loadXcatdModules(names: readonly string[], deadline: Deadline): Promise<LoadedModules> {
-  return loadModules(names, { directory, all: false }, deadline);
+  return loadPerlModules(names, { directory, all: false }, deadline);
 }
 
 function modulesIn(file: string): string[] {

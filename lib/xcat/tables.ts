@@ -37,7 +37,7 @@ export function meansDhcpServer(tftpserver: string): boolean {
  * site.externaldns, or with service nodes that serve DNS, only `ownAddresses` are replaced. dhcpinterfaces must name the interface and not
  * the virtual address's alias (eth0:0), on which makedhcp finds no network.
  */
-export function wrongSiteAttributes(
+export function siteAttributeFixes(
   site: readonly Row[],
   noderes: readonly Row[],
   vip: string,
@@ -75,7 +75,7 @@ export function networkContains({ net, mask = '' }: Row, address: string): boole
  * Returns the networks whose tftpserver must change. No network may name this node's own address, which does not move in a failover. The
  * network of the virtual address must name that address, unless it is one of `ofServiceNodes`, whose DHCP servers use the value too.
  */
-export function wrongTftpServers(
+export function tftpServerFixes(
   networks: readonly Row[],
   vip: string,
   ownAddresses: readonly string[],
@@ -92,7 +92,7 @@ export function wrongTftpServers(
  * Returns the other server attributes of networks that name this node's own address, which does not move in a failover. In a list, only
  * that address is replaced. Networks without the virtual address do not get it, because their nodes may not reach it.
  */
-export function wrongServers(
+export function networkServerFixes(
   networks: readonly Row[],
   vip: string,
   ownAddresses: readonly string[],
@@ -118,7 +118,7 @@ export function wrongServers(
  * install files. No change is made if service nodes or other xcatmasters are already configured, or if nodes (`hosts` has their addresses)
  * are in another network of this host, from which they may not reach the virtual address.
  */
-export function missingMaster(
+export function xcatmasterFixes(
   networks: readonly Row[],
   noderes: readonly Row[],
   hosts: readonly Row[],

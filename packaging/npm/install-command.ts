@@ -1,6 +1,6 @@
 import { resolve } from 'node:path';
 import { ExitCode, newProgram, runProgram } from '../../lib/cli/command';
-import { messageOf } from '../../lib/ocf/failure';
+import { errorText } from '../../lib/ocf/failure';
 import { release } from '../../lib/release';
 import { Installation, Refusal } from './installation';
 import { chooseInterpreter } from './interpreter';
@@ -27,7 +27,7 @@ export function runInstall(source: string, args: readonly string[]): Promise<num
       try {
         process.stdout.write(`${await apply(source, flags)}\n`);
       } catch (error) {
-        process.stderr.write(`xcatha-install: ${messageOf(error)}\n`);
+        process.stderr.write(`xcatha-install: ${errorText(error)}\n`);
         process.exitCode = error instanceof Refusal ? ExitCode.refused : ExitCode.failed;
       }
     });

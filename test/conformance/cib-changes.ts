@@ -1,10 +1,10 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { setTimeout as setFileTimeout, test } from 'tap';
-import { setMainAddress, withGroupPinnedTo } from '../../lib/cluster/change/main-address';
+import { setMainAddress, withPreferredNode } from '../../lib/cluster/change/main-address';
 import { pinStorage, unpinStorage } from '../../lib/cluster/change/storage-pin';
 import { unregister } from '../../lib/cluster/change/unregister';
 import { readClusterStatus } from '../../lib/cluster/state/status';
-import { mountedElsewhere } from '../../lib/cluster/state/storage';
+import { findPeerMount } from '../../lib/cluster/state/storage';
 import { queryCib } from '../../lib/pacemaker/access';
 import { readFencing } from '../../lib/pacemaker/fencing/topology';
 import { usual } from '../unit/cluster/sources';
@@ -67,9 +67,9 @@ test('a pair whose removal was killed before the stop still fails over', async (
 test('storage that the cluster has mounted on the peer is found, with the resource to move', async (t) => {
   settled(all(withoutDrbd, inOwnGroup)(pair));
   const cluster = { cib: await queryCib(access), situation: await readClusterStatus(access) };
-  t.same(mountedElsewhere({ ...cluster, node: 'mn2' }, usual.directory), { resource: 'disks', node: 'mn1' });
-  t.equal(mountedElsewhere({ ...cluster, node: 'mn1' }, usual.directory), undefined);
-  t.equal(mountedElsewhere({ ...cluster, node: 'mn2' }, '/elsewhere'), undefined);
+  t.same(findPeerMount({ ...cluster, node: 'mn2' }, usual.directory), { resource: 'disks', node: 'mn1' });
+  t.equal(findPeerMount({ ...cluster, node: 'mn1' }, usual.directory), undefined);
+  t.equal(findPeerMount({ ...cluster, node: 'mn2' }, '/elsewhere'), undefined);
 });
 
 test('every arbiter changes its address with the group, also in a rollback', async (t) => {
@@ -98,6 +98,6 @@ test('a group that has stopped for an address change starts on the same node aga
   const running = current();
   t.equal(restarted(), 'mn2', 'on its own, it would move');
   writeFileSync(cibFile, running);
-  await withGroupPinnedTo('mn1', async () => void t.equal(restarted(), 'mn1'), access);
+  await withPreferredNode('mn1', async () => void t.equal(restarted(), 'mn1'), access);
   t.notMatch(current(), 'restarts-here');
 });

@@ -4,8 +4,8 @@ import { test } from 'tap';
 import { Deadline } from '../../lib/ocf/deadline';
 import { noLog } from '../../lib/ocf/log';
 import { checkConfiguration, checkNewConfig } from '../../lib/services/data/checkers';
-import { readdressIfAccepted } from '../../lib/services/data/peer-addresses';
-import { readdressUnit } from '../../lib/services/data/site-configuration';
+import { readdressDaemon } from '../../lib/services/data/daemon-configs';
+import { readdressIfValid } from '../../lib/services/data/peer-addresses';
 import { unknownSite } from '../../lib/xcat/client';
 import { rewritten, servers, spellings } from '../unit/services/data/rewrite-samples';
 
@@ -43,10 +43,10 @@ test('a rewrite that Kea rejects is installed neither by the set-up nor by a mov
   ];
   const wrong = new Map([['10.0.0.1', 'fd00::100']]);
   writeFileSync(path, text);
-  await t.rejects(readdressUnit('kea-dhcp4-server', unknownSite, wrong, deadline), /kea-dhcp4 would reject/);
+  await t.rejects(readdressDaemon('kea-dhcp4-server', unknownSite, wrong, deadline), /kea-dhcp4 would reject/);
   t.equal(readFileSync(path, 'latin1'), text);
   const hosts = { servers: wrong, listeners: wrong };
-  t.equal(await readdressIfAccepted({ path, text }, hosts, 'dhcpd', { deadline, log: noLog }), text);
+  t.equal(await readdressIfValid({ path, text }, hosts, 'dhcpd', { deadline, log: noLog }), text);
 });
 
 test('Kea may be told to listen on a virtual address that has not started yet', async (t) => {

@@ -1,4 +1,4 @@
-import { xmlContent } from '../../lib/ocf/xml';
+import { escapeXmlText } from '../../lib/ocf/xml';
 
 /** A line of the demo, and when it was printed (seconds from the beginning). */
 export interface PrintedLine {
@@ -28,7 +28,7 @@ export function recording(printed: readonly PrintedLine[]): string {
   const texts = lines.map(({ at, text }, index) => {
     const look = text.startsWith('== ') ? ' class="title"' : text.includes('   -   ') ? ' class="outage"' : '';
     const hidden = `<set attributeName="visibility" to="hidden" begin="film.begin" dur="${seconds(at)}s"/>`;
-    return `<text y="${(index + 1) * screen.line}"${look}>${xmlContent(text)}${hidden}</text>`;
+    return `<text y="${(index + 1) * screen.line}"${look}>${escapeXmlText(text)}${hidden}</text>`;
   });
   const steps = lines.map(({ at }) => (at / length).toFixed(4));
   const width = Math.round(screen.columns * screen.advance + 2 * screen.margin);

@@ -139,7 +139,7 @@ function loadedWith(agent: string): string[] {
   const loaded = new Set(['xcatha.ts', agent]);
   for (const file of loaded) {
     if (!shipped.includes(file)) continue;
-    const text = withoutComments(file).replace(/\bimport\([^)]*\)/g, '');
+    const text = stripComments(file).replace(/\bimport\([^)]*\)/g, '');
     const names = preProcessFile(text, true, true).importedFiles.map(({ fileName }) => fileName);
     for (const name of [...projectFilesAmong(file, names), ...names.filter((one) => !one.startsWith('.'))])
       loaded.add(name);
@@ -202,7 +202,7 @@ test('there is no import cycle, not even of types', async (t) => {
 });
 
 /** Without the imports of types, which are gone when the program runs. */
-function withoutComments(file: string): string {
+function stripComments(file: string): string {
   return sourceOf(file).replace(/^import type [^;]*;/gm, '');
 }
 

@@ -1,6 +1,6 @@
 import fs from 'node:fs';
 import type { Test } from 'tap';
-import { withStallTimeout } from '../../lib/host/stall';
+import { trackActions } from '../../lib/host/stall';
 import { Deadline } from '../../lib/ocf/deadline';
 import { noLog } from '../../lib/ocf/log';
 
@@ -10,7 +10,7 @@ export function inAction<T>(
   work: () => Promise<T>,
   { stallMs = 120_000, log = noLog, deadline = Deadline.in(300_000) } = {},
 ): Promise<T> {
-  return withStallTimeout({ [name]: () => work() })[name](
+  return trackActions({ [name]: () => work() })[name](
     { stall_timeout: stallMs },
     { instance: 'xcat-db', log, deadline },
   );

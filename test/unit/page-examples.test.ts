@@ -40,7 +40,7 @@ test('each sample of status in the manual consists of whole entries of one trans
   const labels =
     'management node|degraded|failed|note|compute nodes|nodes|readiness|resources|services|data|replication|last move|fencing';
   const samples = new RegExp(`(?<=^\\$ xcatha-setup status\\n)[^$\`]+|^ {4}(${labels}) {2,}.*\\n( {5,}.*\\n)*`, 'gm');
-  const entriesOf = (text: string) =>
+  const parseHosts = (text: string) =>
     text
       .trimEnd()
       .split(/\n(?=\S)/)
@@ -51,10 +51,10 @@ test('each sample of status in the manual consists of whole entries of one trans
   const found = pages.flatMap((page) => readFileSync(join(sourceTree, 'docs', page), 'utf8').match(samples) ?? []);
   t.ok(found.length > 5, 'the samples are recognised');
   for (const sample of found) {
-    const entries = entriesOf(sample.startsWith(' ') ? sample.replace(/^ {4}/gm, '') : sample);
+    const entries = parseHosts(sample.startsWith(' ') ? sample.replace(/^ {4}/gm, '') : sample);
     const isFrom = (transcript: string) =>
       isDeepStrictEqual(
-        entriesOf(transcript).filter((entry) => entries.includes(entry)),
+        parseHosts(transcript).filter((entry) => entries.includes(entry)),
         entries,
       );
     t.ok(transcripts.some(isFrom), sample);

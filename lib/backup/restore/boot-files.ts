@@ -6,7 +6,7 @@ import { tarTimeoutMs, unpack, unpackMatching, withScratchDirectory } from '../.
 import { isBelow } from '../../host/files/paths';
 import { readSmallFile } from '../../host/files/text-file';
 import { type CommandResult, failureText, run } from '../../host/programs/run';
-import { literalPattern } from '../../host/storage/submounts';
+import { escapeGlob } from '../../host/storage/submounts';
 import { Deadline } from '../../ocf/deadline';
 import type { StepIo } from '../../runner/step';
 import { readSavedSite } from '../../saved-state/saved-site';
@@ -74,7 +74,7 @@ export function plannedReinstallWarning(restore: RestoreDetails, directory: stri
     const archives = [...trees.map(([name]) => name), ...(backup?.files.filter((name) => name === 'boot.tar') ?? [])];
     // A hard link can only be extracted together with the name under which the archive has its content.
     const patterns = [...nodesetDirs, '[0-9A-F]'.repeat(8), 'yaboot.conf*'].map(
-      (place) => `${literalPattern(tftpDirectory)}/${place}`,
+      (place) => `${escapeGlob(tftpDirectory)}/${place}`,
     );
     for (const name of archives) await unpackMatching(join(path, name), top, patterns);
     return reinstallWarning(top + tftpDirectory);

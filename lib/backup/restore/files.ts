@@ -4,10 +4,10 @@ import { killExtraction, tarTimeoutMs, unpack } from '../../host/files/archive';
 import { isBelow } from '../../host/files/paths';
 import { runOk } from '../../host/programs/run';
 import { Deadline } from '../../ocf/deadline';
-import { messageOf } from '../../ocf/failure';
+import { errorText } from '../../ocf/failure';
 import { type SetupContext, type Step, StepPlan, type StepRun } from '../../runner/step';
 import { savedStateDirectory } from '../../saved-state/saved-state';
-import { copyDataStep, type DataUndo, isDataCreatedHere, manifestOf } from '../../setup/steps/data';
+import { copyDataStep, type DataUndo, isDataCreatedHere, newManifest } from '../../setup/steps/data';
 import { readOwner } from '../../shared-data/owner';
 import {
   existsOnStorage,
@@ -16,7 +16,7 @@ import {
   makeParents,
   moveTree,
   removeEmptyParents,
-  removeInternalPath,
+  removeFromStorage,
   removeStagingDirectory,
 } from '../../transfer/copy';
 import { localSize, spaceProblem } from '../../transfer/space';
@@ -37,7 +37,7 @@ export function restoreDetails({ options }: SetupContext): RestoreDetails {
 }
 
 /** Returns the context restricted to the paths that are copied from this node. */
-export function withOnlyLocalPaths(context: SetupContext): SetupContext {
+export function localPathsContext(context: SetupContext): SetupContext {
   const restore = restoreDetails(context);
   const isOwn = (path: string) => !isBelow(path, [...restoredPaths(restore), ...restore.kept]);
   const attachments = context.attachments.filter(({ path }) => isOwn(path));
@@ -52,7 +52,7 @@ export const copyLocalDataStep: Step<DataUndo> = {
   title: ({ node, directory }) => `paths not in the backup are copied from ${node} to ${directory}`,
 
   async check(context) {
-    const own = withOnlyLocalPaths(context);
+    const own = localPathsContext(context);
     const found = await copyDataStep.check(own);
     if (found.state !== 'todo') return found;
     const { directory } = context;
@@ -74,7 +74,7 @@ export const copyLocalDataStep: Step<DataUndo> = {
       await moveTree(savedStateDirectory(directory), kept);
       say(`the remaining old records are kept in ${kept}`);
     }
-    await copyDataStep.run?.({ ...work, context: withOnlyLocalPaths(context) });
+    await copyDataStep.run?.({ ...work, context: localPathsContext(context) });
   },
 };
 
@@ -95,7 +95,7 @@ export const restoreFilesStep: Step<FilesMemo> = {
     const { directory, journal, node } = context;
     const restore = restoreDetails(context);
     const reinstall = await plannedReinstallWarning(restore, directory).catch(
-      (error: unknown) => `cannot tell yet whether nodes are set to install: ${messageOf(error)}`,
+      (error: unknown) => `cannot tell yet whether nodes are set to install: ${errorText(error)}`,
     );
     const warnings = reinstall === undefined ? [] : [reinstall];
     if (journal.isDone('restore-files')) return { ...StepPlan.done('done by an earlier run'), warnings };
@@ -134,20 +134,20 @@ export const restoreFilesStep: Step<FilesMemo> = {
       await makeParents(path, directory);
       await moveTree(staging + path, directory + path);
     }
-    const copied = withOnlyLocalPaths(context).attachments.map(({ path }) => path);
+    const copied = localPathsContext(context).attachments.map(({ path }) => path);
     await renewBootFiles(restore, { directory, copied, xcatVersion: context.versions.xcatVersion }, work);
     await removeStaging(staging);
     for (const record of restore.records)
       await nodeRecordFile(directory, record.node).write(record, Deadline.in(smallMs));
     await flushStorage(directory);
-    await manifestFile(directory).write({ ...manifestOf(context), unfinishedOn: node }, Deadline.in(smallMs));
+    await manifestFile(directory).write({ ...newManifest(context), unfinishedOn: node }, Deadline.in(smallMs));
   },
 
   /** Keeps the files if xCAT may have used them. Otherwise deleting is safe: the backup still has them. */
   async undo({ memo: { directory, node, placed }, warn }) {
     if (!(await isDataCreatedHere({ directory, node, moved: placed }))) return;
     // Remove the manifest first, so that nothing starts on the partial data that a killed rollback leaves.
-    await removeInternalPath(manifestFile(directory).path);
+    await removeFromStorage(manifestFile(directory).path);
     const wasAttached = (await readOwner(directory, Deadline.in(smallMs)))?.byCluster;
     if (dataSetInUse()) throw new Error(`${directory} is still attached`);
     if (wasAttached) await setAside(directory, placed, warn);
@@ -175,7 +175,7 @@ async function problemsOf(context: SetupContext): Promise<string[]> {
   for (const place of restoredPaths(restore).map((path) => directory + path))
     if (place !== savedStateDirectory(directory) && (await existsOnStorage(directory, place)))
       problems.push(inTheWay(place));
-  const own = await localSize(context.journal.isDone('data') ? [] : withOnlyLocalPaths(context).attachments);
+  const own = await localSize(context.journal.isDone('data') ? [] : localPathsContext(context).attachments);
   const sizes = (restore.backup?.files ?? []).map((name) => statSync(join(restore.path, name)).size);
   const shortage = await spaceProblem(context, { ...own, bytes: sizes.reduce((sum, size) => sum + size, own.bytes) });
   return shortage === undefined ? problems : [...problems, shortage];

@@ -4,15 +4,15 @@ import { groupId } from '../../cluster/configuration/model';
 import { network } from '../../cluster/configuration/resources';
 import { disabledResourceIds } from '../../cluster/state/group';
 import { readClusterStatus } from '../../cluster/state/status';
-import { errorOf, problem, warning } from '../../findings/finding';
+import { problem, toError, warning } from '../../findings/finding';
 import { crmMonCommand, remedy } from '../../findings/remedy';
 import { readLocalFile } from '../../host/files/local-file';
 import { localOnlyFs, readMounts } from '../../host/storage/mounts';
 import { Deadline, waitUntil } from '../../ocf/deadline';
-import { messageOf } from '../../ocf/failure';
+import { errorText } from '../../ocf/failure';
 import { queryCib, runToolOk, waitForIdleCluster } from '../../pacemaker/access';
 import { findResource, parseCib, primitives } from '../../pacemaker/cib';
-import { needsActivation } from '../../runner/membership';
+import { mustRunXcatHere } from '../../runner/membership';
 import { type SetupContext, type Step, StepPlan } from '../../runner/step';
 import { dataSetInUse } from '../../xcat/attached-data';
 
@@ -31,7 +31,7 @@ export const stopGroupStep: Step<{ readonly wasStopped: boolean }> = {
   applies: ({ registered }) => registered,
 
   async check(context) {
-    return needsActivation(context) ? StepPlan.todo(`stop ${groupId}`) : StepPlan.done('stopped by an earlier run');
+    return mustRunXcatHere(context) ? StepPlan.todo(`stop ${groupId}`) : StepPlan.done('stopped by an earlier run');
   },
 
   async run({ context: { directory }, memo, note, stop }) {
@@ -41,10 +41,10 @@ export const stopGroupStep: Step<{ readonly wasStopped: boolean }> = {
     const isStopped = async () => (await readClusterStatus()).resources.every(({ nodes }) => nodes.length === 0);
     await waitUntil(async () => stop.aborted || (await isStopped()), deadline, 1000);
     await waitForIdleCluster(deadline.remaining(), stop);
-    if (!(await isStopped())) throw errorOf(problem(`${groupId} has not stopped`, crmMonCommand));
+    if (!(await isStopped())) throw toError(problem(`${groupId} has not stopped`, crmMonCommand));
     if (localOnlyFs(readMounts(), directory) === undefined) return;
     const advice = remedy`run ${{ stop: groupId }}, and restore on the node that has it mounted then`;
-    throw errorOf(problem(`the cluster has unmounted ${directory} here meanwhile`, advice));
+    throw toError(problem(`the cluster has unmounted ${directory} here meanwhile`, advice));
   },
 
   async undo({ memo: { wasStopped } }) {
@@ -68,7 +68,7 @@ export const startGroupStep: Step = {
       await writeTargetRole(groupId, false);
     } catch (error) {
       const commands = [{ cleanup: groupId }, { start: groupId }];
-      warn(warning(`the data is restored, but ${groupId} is not started: ${messageOf(error)}`, commands));
+      warn(warning(`the data is restored, but ${groupId} is not started: ${errorText(error)}`, commands));
     }
   },
 };
@@ -77,7 +77,7 @@ export const startGroupStep: Step = {
  * On a new cluster, returns a warning for each of the site's own resources, which the backup has only for reference. Fencing devices are
  * skipped, since the set-up already requires fencing.
  */
-export async function unrestoredResources({ options: { restore } }: SetupContext): Promise<string[]> {
+export async function lostResourceWarnings({ options: { restore } }: SetupContext): Promise<string[]> {
   const file = join(restore?.path ?? '', 'cib.xml');
   const saved = restore?.backup && readLocalFile(file);
   if (!saved) return [];

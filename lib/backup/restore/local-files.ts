@@ -10,10 +10,10 @@ import { runOk } from '../../host/programs/run';
 import { shellWord } from '../../host/programs/shell-word';
 import { bytesText, freeSpace } from '../../host/storage/directory';
 import { Deadline } from '../../ocf/deadline';
-import { messageOf } from '../../ocf/failure';
+import { errorText } from '../../ocf/failure';
 import { type SetupContext, type Step, type StepIo, StepPlan } from '../../runner/step';
 import { webDirectories } from '../../services/web-configuration';
-import { outsideMounts } from '../../xcat/files/table-files';
+import { foreignMounts } from '../../xcat/files/table-files';
 import { homesOf } from '../../xcat/files/users';
 import { systemPaths } from '../selection';
 import { restoreDetails } from './files';
@@ -56,7 +56,7 @@ export const restoreLocalFilesStep: Step<LocalMemo> = {
     const warnings: Message[] = [];
     const io = { stop: new AbortController().signal, warn: (text: Message) => void warnings.push(text) };
     await withScratchDirectory((top) => extractAndCompare(top, context, io)).catch((error: unknown) =>
-      io.warn(`cannot tell yet which files local.tar replaces: ${messageOf(error)}`),
+      io.warn(`cannot tell yet which files local.tar replaces: ${errorText(error)}`),
     );
     return { ...plan, warnings };
   },
@@ -116,7 +116,7 @@ function limitsOf(context: SetupContext): ProtectedPaths {
   const isSameXcat = restoreDetails(context).backup?.versions.xcatVersion === versions.xcatVersion;
   return {
     fixed: [...systemPaths.filter((path) => path !== '/opt/xcat' || !isSameXcat), '/usr/share', ...webDirectories],
-    skipped: [...outsideMounts(directory), ...attachments.map(({ path }) => path)],
+    skipped: [...foreignMounts(directory), ...attachments.map(({ path }) => path)],
   };
 }
 

@@ -2,16 +2,16 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { isBelow } from '../../host/files/paths';
 import { Deadline } from '../../ocf/deadline';
-import { messageOf } from '../../ocf/failure';
-import { needsActivation } from '../../runner/membership';
+import { errorText } from '../../ocf/failure';
+import { mustRunXcatHere } from '../../runner/membership';
 import { type SetupContext, type Step, StepPlan } from '../../runner/step';
 import { readTable } from '../../xcat/client';
-import { type MissingFile, missingAdvice, missingFileLines, missingFiles, neededFiles } from '../../xcat/files/missing';
+import { missingAdvice, missingFileLines, missingFiles, type NeededFile, neededFiles } from '../../xcat/files/missing';
 import { readFileTables } from '../../xcat/files/table-files';
 import { excludedPathTexts } from '../format';
 import { restoreDetails } from './files';
 import { type RestoreDetails, restoredPaths } from './source';
-import { dumpReader } from './tables';
+import { dumpTableReader } from './tables';
 
 // What a restore cannot bring back.
 
@@ -47,7 +47,7 @@ export const listMissingFilesStep: Step = {
   title: () => 'missing files are listed',
 
   async check(context) {
-    if (!needsActivation(context)) return StepPlan.done('listed by an earlier run; see xcatha-setup check');
+    if (!mustRunXcatHere(context)) return StepPlan.done('listed by an earlier run; see xcatha-setup check');
     const willExist = willExistAfter(context);
     const needed = (await neededBy(context).catch(() => undefined))?.filter(({ path }) => !willExist(path));
     const unknown = 'the plan cannot tell which files will be missing: the run lists them';
@@ -64,16 +64,16 @@ export const listMissingFilesStep: Step = {
       const tables = await readFileTables((table) => readTable(table, deadline));
       for (const text of missingWarnings(await missingFiles(tables, context.directory, deadline))) warn(text);
     } catch (error) {
-      warn(`cannot look for missing files: ${messageOf(error)}; afterwards, run xcatha-setup check on the active node`);
+      warn(`cannot look for missing files: ${errorText(error)}; afterwards, run xcatha-setup check on the active node`);
     }
   },
 };
 
 /** The files that xCAT will need and that the restore does not bring. Undefined for a backup of an earlier release. @throws Error. */
-async function neededBy(context: SetupContext): Promise<readonly MissingFile[] | undefined> {
+async function neededBy(context: SetupContext): Promise<readonly NeededFile[] | undefined> {
   const { backup } = restoreDetails(context);
   if (backup) return backup.siteFiles?.needed;
-  const [read, deadline] = [dumpReader(context), Deadline.in(lookMs)];
+  const [read, deadline] = [dumpTableReader(context), Deadline.in(lookMs)];
   return neededFiles(await readFileTables((table) => read(table, deadline)), context.directory, deadline);
 }
 
@@ -95,6 +95,6 @@ function remakeWarnings(context: SetupContext, exists: (path: string) => boolean
   return excludedPathTexts(absent).map((text) => `make this again: ${text}`);
 }
 
-function missingWarnings(files: readonly MissingFile[]): string[] {
+function missingWarnings(files: readonly NeededFile[]): string[] {
   return files.length === 0 ? [] : [...missingFileLines(files), missingAdvice];
 }

@@ -2,7 +2,7 @@ import { features } from '../../features/features';
 import { type Message, warning } from '../../findings/finding';
 import { remedy } from '../../findings/remedy';
 import type { StepId } from '../../journal/journal';
-import { needsActivation } from '../../runner/membership';
+import { mustRunXcatHere } from '../../runner/membership';
 import { mayDataHaveChanged, overwriteProblem } from '../../runner/rollback-safety';
 import { type SetupContext, type Step, StepPlan } from '../../runner/step';
 import { setupPlan } from '../../setup/plan';
@@ -10,11 +10,11 @@ import type { PlanBuilder } from '../../setup/setup';
 import { addressChangePlan } from '../../setup/steps/address-change';
 import { planAttributes } from '../../setup/steps/attributes';
 import { isDatabaseServerPath } from '../../xcat/layout';
-import { copyLocalDataStep, restoreDetails, restoreFilesStep, withOnlyLocalPaths } from './files';
-import { startGroupStep, stopGroupStep, unrestoredResources } from './group';
+import { copyLocalDataStep, localPathsContext, restoreDetails, restoreFilesStep } from './files';
+import { lostResourceWarnings, startGroupStep, stopGroupStep } from './group';
 import { restoreLocalFilesStep } from './local-files';
 import { listMissingFilesStep, missingDataWarnings } from './missing-data';
-import { dumpReader, loadCsvStep, loadDumpStep, matchesBackupVersions } from './tables';
+import { dumpTableReader, loadCsvStep, loadDumpStep, matchesBackupVersions } from './tables';
 
 // A server's dump is loaded into a copy of the node's own data directory, which fits the installed version. A registered pair keeps its
 // data set id and its cluster configuration.
@@ -50,7 +50,7 @@ const variants: Partial<Record<StepId, (step: Step) => readonly Step[]>> = {
   links: (step) => [amended(loadDumpStep, unlessUsed), step, amended(loadCsvStep, unlessUsed), listMissingFilesStep],
   // A backup's tables name the virtual addresses already, and come back unchanged.
   attributes: (step) => [
-    { ...onlyIf(isFromDump, step), check: (context) => planAttributes(context, dumpReader(context)) },
+    { ...onlyIf(isFromDump, step), check: (context) => planAttributes(context, dumpTableReader(context)) },
   ],
   database: (step) => [amended(step, withAccess)],
   ssh: withSavedKeys,
@@ -72,13 +72,13 @@ export const setupOrRestorePlan: PlanBuilder = ({ restore, former }) =>
  * which only xcatd knows.
  */
 function withAccess(found: StepPlan, context: SetupContext): StepPlan {
-  const isPending = context.database !== 'sqlite' && needsActivation(context) && !context.journal.isDone('database');
+  const isPending = context.database !== 'sqlite' && mustRunXcatHere(context) && !context.journal.isDone('database');
   if (!isPending || found.state === 'impossible' || isFromDump(context)) return found;
   return StepPlan.todo(`grant the nodes and service nodes access to ${context.database}`);
 }
 
 async function withUnrestoredResources(found: StepPlan, context: SetupContext): Promise<StepPlan> {
-  return { ...found, warnings: [...(found.warnings ?? []), ...(await unrestoredResources(context))] };
+  return { ...found, warnings: [...(found.warnings ?? []), ...(await lostResourceWarnings(context))] };
 }
 
 /** Makes the step use the host keys in the shared directory, as on a joining node. */
@@ -91,7 +91,7 @@ function withSavedKeys(step: Step): Step[] {
 export function restoreWarnings(context: SetupContext): Message[] {
   const { node, database, versions } = context;
   const { backup } = restoreDetails(context);
-  const own = withOnlyLocalPaths(context)
+  const own = localPathsContext(context)
     .attachments.map(({ path }) => path)
     .filter((path) => !isDatabaseServerPath(path, database));
   const warnings: Message[] = missingDataWarnings(restoreDetails(context), own, node);

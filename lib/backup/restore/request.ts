@@ -1,7 +1,7 @@
 import { groupId } from '../../cluster/configuration/model';
 import { shareddata } from '../../cluster/configuration/resources';
 import { registeredParameters } from '../../cluster/state/group';
-import { serverDumps } from '../../database/server-dumps';
+import { dumpTools } from '../../database/server-dumps';
 import { filterInstalledUnits } from '../../features/units/preflight';
 import { type Finding, type Message, toObservation, warning } from '../../findings/finding';
 import { remedy } from '../../findings/remedy';
@@ -14,10 +14,10 @@ import { Journal } from '../../journal/journal';
 import { Deadline, waitUntil } from '../../ocf/deadline';
 import { wordsOf } from '../../ocf/parameters';
 import type { OptionTexts, SetupOptions } from '../../options';
-import { Refusal, refusalFor } from '../../runner/refusal';
+import { errorToRefusal, Refusal } from '../../runner/refusal';
 import { sharedServiceDirectories } from '../../services/data/directories';
-import { completeOptions, inheritedOptionsText, type KnownOptions } from '../../setup/known-options';
-import { optionKey, optionRowsWith, readOptions } from '../../setup/read-options';
+import { completeOptions, type InheritedOptions, inheritedOptionsText } from '../../setup/inherited-options';
+import { optionKey, optionRowsHaving, readOptions } from '../../setup/read-options';
 import { closeFinishedRun } from '../../setup/setup';
 import { existsOnStorage } from '../../transfer/copy';
 import { dataSetInUse } from '../../xcat/attached-data';
@@ -49,7 +49,7 @@ export async function restoreOptions(
     const restore = journal?.unfinished ? await resume(source, options, journal) : await examine(source, options);
     return { ...options, restore };
   } catch (error) {
-    throw refusalFor(error);
+    throw errorToRefusal(error);
   }
 }
 
@@ -73,7 +73,7 @@ async function otherOptions(
   { backup }: RestoreSource,
   given: OptionTexts,
   { cib }: Cluster,
-): Promise<KnownOptions | undefined> {
+): Promise<InheritedOptions | undefined> {
   const registered = registeredParameters(cib)?.[shareddata.name];
   // The node records in a backup supply the remaining options.
   if (registered)
@@ -149,13 +149,13 @@ export async function dumpVersionProblems(
   const saved = backup?.versions.databaseVersion;
   if (!backup || backup.database === 'sqlite' || saved === undefined) return [];
   const { databaseVersion: installed } = requiredValue(await versions());
-  const problem = installed && (await serverDumps[backup.database].problem(path, saved, installed));
+  const problem = installed && (await dumpTools[backup.database].problem(path, saved, installed));
   return problem ? [`the database dump in ${path} cannot be loaded: ${problem}`] : [];
 }
 
 /** Refuses changes to the options that the backup's data depends on. */
 function differences({ options: saved }: BackupIndex, options: SetupOptions): string[] {
-  return optionRowsWith('inData')
+  return optionRowsHaving('inData')
     .map(([name]) => name)
     .filter((name) => options[name] !== undefined && options[name] !== saved[name])
     .map(

@@ -2,7 +2,7 @@ import { groupId } from '../../cluster/configuration/model';
 import { shareddata } from '../../cluster/configuration/resources';
 import { disabledResourceIds, registeredParameters } from '../../cluster/state/group';
 import { isStarted } from '../../cluster/state/status';
-import { filesystemsOf } from '../../cluster/state/storage';
+import { filesystemIdChains } from '../../cluster/state/storage';
 import { readDrbdRecord } from '../../features/drbd/record';
 import { type Finding, problem } from '../../findings/finding';
 import { remedy } from '../../findings/remedy';
@@ -68,7 +68,7 @@ function unmountedProblem({ options, cluster, storage, hadDrbd }: RestoreTarget)
   // With --drbd or --after, the set-up mounts the storage first.
   if (storage.ownFileSystem === undefined || (!isRegistered && (drbd ?? after) !== undefined)) return undefined;
   const evidence = `${directory} is on ${storage.ownFileSystem}`;
-  const [resource] = isRegistered ? filesystemsOf(cib, directory).flat() : [];
+  const [resource] = isRegistered ? filesystemIdChains(cib, directory).flat() : [];
   if (resource === undefined) {
     const otherwise = hadDrbd && !isRegistered ? ', or name a blank disk with --drbd, since the pair used DRBD' : '';
     return problem(evidence, `mount the new storage there${otherwise}`);

@@ -1,9 +1,9 @@
 import { createReadStream, readdirSync, statSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import { attempt, messageOf } from '../../ocf/failure';
+import { errorText, tryCall } from '../../ocf/failure';
 import type { RestoreRequest } from '../../options';
 import { Refusal } from '../../runner/refusal';
-import { type BackupIndex, backupsIn, isBackup, readIndex, verifyBackup } from '../format';
+import { type BackupIndex, isBackup, listBackups, readIndex, verifyBackup } from '../format';
 
 /** What a restore reads. */
 export interface RestoreSource {
@@ -24,7 +24,7 @@ export function restoredPaths({ backup }: RestoreSource): string[] {
 export async function openSource(given: string, stop: AbortSignal): Promise<RestoreSource> {
   if (!statSync(given, { throwIfNoEntry: false })?.isDirectory())
     throw new Refusal([`${given} is not a directory: give a backup, or a directory that dumpxCATdb has written`]);
-  const backups = isBackup(given) ? [given] : backupsIn(given);
+  const backups = isBackup(given) ? [given] : listBackups(given);
   const [path, previous] = backups;
   if (path === undefined) return openDump(given);
   refuseSeveralPairs(given, backups);
@@ -33,7 +33,7 @@ export async function openSource(given: string, stop: AbortSignal): Promise<Rest
   } catch (error) {
     if (stop.aborted) throw new Refusal(['interrupted: nothing was changed']);
     const other = previous === undefined ? '' : `; the one before it is ${previous}`;
-    throw new Refusal([`the backup ${path} cannot be used: ${messageOf(error)}${other}`]);
+    throw new Refusal([`the backup ${path} cannot be used: ${errorText(error)}${other}`]);
   }
 }
 
@@ -41,7 +41,7 @@ export async function openSource(given: string, stop: AbortSignal): Promise<Rest
 function refuseSeveralPairs(directory: string, backups: readonly string[]): void {
   const newest = new Map<string, string>();
   for (const path of backups) {
-    const ip = attempt(() => readIndex(path).options.ip);
+    const ip = tryCall(() => readIndex(path).options.ip);
     if (ip !== undefined && !newest.has(ip)) newest.set(ip, path);
   }
   if (newest.size < 2) return;
@@ -63,7 +63,7 @@ async function openDump(path: string): Promise<RestoreSource> {
   if (tables.size === 0) throw new Refusal([`${path} holds neither a backup of xcatha-setup nor a dump of dumpxCATdb`]);
   const problems = requiredTables.filter((table) => !tables.has(table)).map((table) => `${table}.csv is missing`);
   for (const [table, file] of tables) {
-    const problem = csvProblem(await CsvScan.ofFile(file), table);
+    const problem = csvProblem(await CsvScanner.ofFile(file), table);
     if (problem !== undefined) problems.push(`${table}.csv ${problem}`);
   }
   if (problems.length > 0) throw new Refusal(problems.map((problem) => `the dump ${path} cannot be used: ${problem}`));
@@ -71,7 +71,7 @@ async function openDump(path: string): Promise<RestoreSource> {
 }
 
 /** Returns the problem with a dumped table. A dump has no checksums, so this only detects files that tabdump cannot have written. */
-function csvProblem({ head, hasNul, isCut, rows }: CsvScan, table: string): string | undefined {
+function csvProblem({ head, hasNul, isCut, rows }: CsvScanner, table: string): string | undefined {
   if (head === '') return 'is empty: the dump may have failed';
   if (!/^#/.test(head) || hasNul || /^.*\r[^\n]/.test(head))
     return 'does not begin with the # line of tabdump: if it was edited, save it as plain text without a byte order mark';
@@ -86,7 +86,7 @@ function csvProblem({ head, hasNul, isCut, rows }: CsvScan, table: string): stri
 const headLength = 65_536;
 
 /** Scans the output of tabdump as a stream. Parsing a table of 100,000 nodes would take twenty times its size in memory. */
-export class CsvScan {
+export class CsvScanner {
   /** The beginning of the text. */
   head = '';
   hasNul = false;
@@ -96,8 +96,8 @@ export class CsvScan {
   private commas = 0;
   private headerCommas: number | undefined;
 
-  static async ofFile(path: string): Promise<CsvScan> {
-    const scan = new CsvScan();
+  static async ofFile(path: string): Promise<CsvScanner> {
+    const scan = new CsvScanner();
     for await (const piece of createReadStream(path, 'utf8')) scan.add(piece);
     return scan;
   }

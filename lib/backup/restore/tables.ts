@@ -3,14 +3,14 @@ import { join } from 'node:path';
 import { type AgentEnvironment, runAgent } from '../../cluster/change/agent-run';
 import { shareddata } from '../../cluster/configuration/resources';
 import { provisionerFor } from '../../database/provisioners';
-import { serverDumps } from '../../database/server-dumps';
+import { dumpTools } from '../../database/server-dumps';
 import { unpack } from '../../host/files/archive';
 import { failureCause } from '../../host/programs/run';
 import { unitProcesses } from '../../host/programs/unit-processes';
 import { readLocalTable } from '../../inspection/facts/local-xcat';
 import { stopServices } from '../../local-services';
 import { Deadline } from '../../ocf/deadline';
-import { messageOf } from '../../ocf/failure';
+import { errorText } from '../../ocf/failure';
 import { type SetupContext, type Step, StepPlan } from '../../runner/step';
 import { attachStep, trialAgentEnvironment } from '../../setup/steps/activation';
 import { clientAddresses, xcatAccountAccess } from '../../setup/steps/database';
@@ -19,7 +19,7 @@ import { type DatabaseEngine, xcatdUnit } from '../../xcat/layout';
 import type { TableReader } from '../../xcat/references/corrections';
 import { logTables, tableNames } from '../../xcat/tables';
 import { restoreDetails } from './files';
-import { CsvScan, dumpedTables, requiredTables } from './source';
+import { CsvScanner, dumpedTables, requiredTables } from './source';
 
 const lookMs = 60_000;
 const serverMs = 1_800_000;
@@ -65,7 +65,7 @@ export const loadDumpStep: Step<{ readonly database: DatabaseEngine; readonly se
     await runAgent(shareddata, 'start', setting);
     const server = await provision.before(Deadline.in(serverMs));
     await provision.start(server, Deadline.in(serverMs));
-    for (const omission of await serverDumps[database].load(path, stop)) warn(omission);
+    for (const omission of await dumpTools[database].load(path, stop)) warn(omission);
 
     const deadline = Deadline.in(serverMs);
     if (backup?.files.includes('server.tar') && matchesBackupVersions(context)) {
@@ -99,7 +99,7 @@ export const loadCsvStep: Step = {
       `tabrestore ${dumpedTables(restoreDetails(context).path).size} tables, and count their rows`,
     );
     const warnings = await tableDifferences(context).catch((error: unknown) => [
-      `cannot tell yet which tables the dump lacks: ${messageOf(error)}`,
+      `cannot tell yet which tables the dump lacks: ${errorText(error)}`,
     ]);
     return { ...plan, warnings };
   },
@@ -108,7 +108,7 @@ export const loadCsvStep: Step = {
     for (const difference of await tableDifferences(context)) warn(difference);
     for (const [table, file] of dumpedTables(restoreDetails(context).path)) {
       await restoreTable(table, file, stop).catch((error: unknown) => {
-        const text = `table ${table} was not restored: ${messageOf(error)}`;
+        const text = `table ${table} was not restored: ${errorText(error)}`;
         if (stop.aborted || requiredTables.includes(table)) throw new Error(text);
         warn(text);
       });
@@ -129,7 +129,7 @@ async function tableDifferences(context: SetupContext): Promise<string[]> {
 }
 
 /** Returns a reader of the tables as they will be: from the dump, or else from this node's xCAT. */
-export function dumpReader(context: SetupContext): TableReader {
+export function dumpTableReader(context: SetupContext): TableReader {
   const dumped = dumpedTables(restoreDetails(context).path);
   return async (table, deadline) => {
     const file = dumped.get(table);
@@ -142,9 +142,9 @@ async function restoreTable(table: string, file: string, stop: AbortSignal): Pro
   const limits = { deadline: Deadline.in(tableMs), timeoutMs: tableMs, stop };
   const result = await runXcat('tabrestore', [file], limits);
   if (result.code !== 0) throw new Error(failureCause(result));
-  const { rows } = await CsvScan.ofFile(file);
+  const { rows } = await CsvScanner.ofFile(file);
   if (rows === 0) return;
-  const arrived = new CsvScan();
+  const arrived = new CsvScanner();
   const dump = await runXcat('tabdump', [table], { ...limits, onOutput: (piece) => arrived.add(piece) });
   if (dump.code !== 0) throw new Error(`its rows cannot be counted: ${failureCause(dump)}`);
   if (arrived.rows < rows) throw new Error(`it has ${arrived.rows} of ${rows} rows`);

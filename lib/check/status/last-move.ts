@@ -1,4 +1,4 @@
-import { endedOperations, groupStarts, latestOperation, type OperationRecord } from '../../cluster/state/history';
+import { endedOperations, groupStartRecords, latestOperation, type OperationRecord } from '../../cluster/state/history';
 import { type ClusterLog, clusterLog, type LogEvent, logDelaySeconds, mergeHistory } from '../../cluster/state/log';
 import type { FencingEvent } from '../../cluster/state/status';
 import { fields, flag, listOf, number, optional, safeName, textLine } from '../../host/files/validator';
@@ -7,8 +7,8 @@ import type { Deadline } from '../../ocf/deadline';
 import { publishRecord, readRecords } from '../../pacemaker/attribute-records';
 import { distinctEvents, isManualFence } from '../../pacemaker/fencing/history';
 import { nodeAttributes } from '../../pacemaker/node-attributes';
-import { epochSecondsOf, localTime, localTimeOf } from '../../pacemaker/time';
-import { withFullExitReasons } from '../whole-reasons';
+import { crmTimeText, localTimeText, parseCrmTime } from '../../pacemaker/time';
+import { withFullExitReasons } from '../full-exit-reasons';
 
 /** One event in the timeline of a move. */
 export interface MoveEvent {
@@ -100,7 +100,7 @@ export function lastMove(
   members: readonly string[] = [],
   logNode = 'this node',
 ): LastMove | undefined {
-  const start = groupStarts(history, active)[0];
+  const start = groupStartRecords(history, active)[0];
   if (start?.code !== 0) return undefined;
   const { since: at, exact = false } = start;
   const own = history.filter(
@@ -145,7 +145,7 @@ export function lastMove(
     return own.some((one) => is(one, 'stop', first) && one.since > previous.since && one.since <= at);
   };
   const fenced = [...fencing, ...loggedFencing(notices)].find(({ target, status, at: text }) => {
-    const ended = epochSecondsOf(text);
+    const ended = parseCrmTime(text);
     // If the target has run an operation since it was fenced, it had rejoined, and this start was not a takeover from it.
     const isBack = history.some((one) => one.node === target && one.since > ended && one.since <= at);
     return (
@@ -178,7 +178,7 @@ export function lastMove(
   if (registered) return withoutDnsEvent(move(undefined, 'first start after the set-up', []));
   const logStart = rejoin ?? began;
   const gap = logStart
-    ? `before Pacemaker started on ${logNode} (${localTime(logStart.at)})`
+    ? `before Pacemaker started on ${logNode} (${localTimeText(logStart.at)})`
     : 'that led to this start';
   return move(undefined, `cause unknown: nothing is on record ${gap}`, []);
 }
@@ -218,7 +218,7 @@ function loggedFencing(notices: readonly LogEvent[]): FencingEvent[] {
     .toReversed()
     .flatMap(({ what, subject: target, at, details: [action = '', by = '', client = ''] = [] }) =>
       what === 'fenced' && action !== 'on'
-        ? [{ target, action, status: 'success', by, client, at: localTime(at) }]
+        ? [{ target, action, status: 'success', by, client, at: localTimeText(at) }]
         : [],
     );
 }
@@ -246,7 +246,7 @@ function explainFencing(
   notices: readonly LogEvent[],
 ): [from: string | undefined, why: string, beginning: readonly MoveEvent[]] {
   const { target, action, by, client } = event;
-  const whole = epochSecondsOf(event.at);
+  const whole = parseCrmTime(event.at);
   const logged = notices.find((one) => one.what === 'fenced' && one.subject === target && Math.abs(one.at - whole) < 2);
   const at = logged?.at ?? whole;
   const ofTarget = notices.filter((one) => one.subject === target && one.at <= at);
@@ -264,8 +264,8 @@ function explainFencing(
   const isRequested = !(controller.test(client) || relay.test(client) || isManualFence(event));
   const why = isRequested ? `${client} asked for it` : ownReason;
   const what = isManualFence(event)
-    ? `was confirmed to be off by an administrator (${localTimeOf(event.at)})`
-    : `was fenced (${action}${by === '' ? '' : ` by ${by}`}, ${localTimeOf(event.at)})`;
+    ? `was confirmed to be off by an administrator (${crmTimeText(event.at)})`
+    : `was fenced (${action}${by === '' ? '' : ` by ${by}`}, ${crmTimeText(event.at)})`;
   const beginning = failure ? [failed(failure)] : lost ? [{ event: 'lost', at: lost.at, exact: lost.exact }] : [];
   const course = [...beginning, { event: 'fenced', at, exact: logged?.exact ?? false }];
   if (reason === unseenReason) return [undefined, `the cluster started without ${target}, which ${what}`, course];

@@ -2,24 +2,24 @@ import { isUngroupedCoreId } from '../../cluster/configuration/colocated';
 import { type FencingGap, fencingGap } from '../../cluster/fencing/gaps';
 import { storageIds } from '../../cluster/state/dependencies';
 import { groupFailures } from '../../cluster/state/failures';
-import { type MoveConstraint, movesInEffect, retriedResources } from '../../cluster/state/group';
-import { endedOperations, groupStarts, latestOperation, type OperationRecord } from '../../cluster/state/history';
+import { type MoveConstraint, movesInEffect, retryableIds } from '../../cluster/state/group';
+import { endedOperations, groupStartRecords, latestOperation, type OperationRecord } from '../../cluster/state/history';
 import { clusterLog, emptyLog, mergeHistory } from '../../cluster/state/log';
 import { failedActionText, isInTransition, type NodeStatus, whyStateUnknown } from '../../cluster/state/status';
 import { unitFindings } from '../../features/units/checks';
 import { unitStates } from '../../features/units/resources';
-import { type Finding, mergeFindings, withHeading } from '../../findings/finding';
+import { addHeading, type Finding, mergeFindings } from '../../findings/finding';
 import { remedy } from '../../findings/remedy';
 import { run } from '../../host/programs/run';
 import { nfsLeaseWaitTexts } from '../../host/storage/delays';
 import { fact, NotApplicable, once, runQueries, valueIfKnown, valueOrSkip } from '../../inspection/fact';
 import type { Cluster } from '../../inspection/facts/cluster';
-import { siteSettings } from '../../inspection/facts/local-xcat';
+import { savedOrLocalSite } from '../../inspection/facts/local-xcat';
 import { requireXcatd } from '../../inspection/facts/xcat';
 import { factQueries, isGroupInTransition, isMountedElsewhere, settingsOrSkip } from '../../inspection/queries';
 import { notInCorosyncFinding, unlistedNodes } from '../../inspection/rules/cluster';
 import { failedDeviceFindings } from '../../inspection/rules/failed-devices';
-import { groupCleanup } from '../../inspection/rules/group-state';
+import { groupCleanupAdvice } from '../../inspection/rules/group-state';
 import { type SetupRunFacts, setupRunFinding } from '../../inspection/rules/host';
 import { probeFinding } from '../../inspection/rules/placement-causes';
 import { onlineReplicaFindings, outdatedReplicaFinding, replicationReport } from '../../inspection/rules/replication';
@@ -29,20 +29,20 @@ import {
   shutdownLockFinding,
   takeoverObstacles,
 } from '../../inspection/rules/takeover-obstacles';
-import { startObstacles, unfinishedSetupFinding } from '../../inspection/rules/unfinished-setup';
+import { groupStartObstacles, unfinishedSetupFinding } from '../../inspection/rules/unfinished-setup';
 import { Deadline } from '../../ocf/deadline';
 import { ReturnCode } from '../../ocf/return-codes';
-import { fencingState } from '../../pacemaker/cib';
+import { fencingSetting } from '../../pacemaker/cib';
 import { distinctEvents, isManualFence } from '../../pacemaker/fencing/history';
 import { readFencing } from '../../pacemaker/fencing/topology';
-import { localTime, localTimeOf } from '../../pacemaker/time';
+import { crmTimeText, localTimeText } from '../../pacemaker/time';
 import { verdictFactQueries } from '../../readiness/check';
 import { currentRetryText } from '../../services/actions/with-retries';
 import { packagesText } from '../../services/required/required-services';
 import { unbootedNodes } from '../../xcat/client';
 import { lastBackupFile } from '../../xcat/records/last-backup';
+import { withFullExitReasons } from '../full-exit-reasons';
 import { findStuckBoots, stuckBootReport } from '../stuck-boots';
-import { withFullExitReasons } from '../whole-reasons';
 import { publishedMoves, recordedMove, withoutDnsEvent } from './last-move';
 
 /** The overall timeout for gathering the status. */
@@ -111,7 +111,7 @@ export async function statusFacts({ withBoots = false } = {}) {
         async site() {
           // Start no second child on storage that hangs.
           valueOrSkip(await storage());
-          return siteSettings(settingsOrSkip({ settings: await registered() }).directory, deadline);
+          return savedOrLocalSite(settingsOrSkip({ settings: await registered() }).directory, deadline);
         },
         nodelist() {
           requireXcatd();
@@ -193,7 +193,7 @@ export function buildStatusReport(found: StatusFacts) {
     degraded: degraded.map(({ resource, node, reason }) => `${resource} on ${node}: ${reason}`),
     /** Actions that have failed since the last cleanup. */
     failures: [
-      ...failed.map((one) => `${localTimeOf(one.at)}: ${failedActionText(one)}`),
+      ...failed.map((one) => `${crmTimeText(one.at)}: ${failedActionText(one)}`),
       ...(facts ? overwrittenFailures(facts, history) : []),
     ],
     /** What blocks the cluster, such as an agent that is retrying or an administrator's setting. */
@@ -209,7 +209,7 @@ export function buildStatusReport(found: StatusFacts) {
 
 /** Whether xcatha-retry.timer clears transient failures. `inactive`: not turned off, but not running here. Undefined: systemd does not say. */
 function retryState({ cib }: Cluster, { isRetryTimerActive }: StatusFacts): 'on' | 'off' | 'inactive' | undefined {
-  if (retriedResources(cib).length === 0) return 'off';
+  if (retryableIds(cib).length === 0) return 'off';
   const isActive = valueIfKnown(isRetryTimerActive);
   if (isActive === undefined) return undefined;
   return isActive ? 'on' : 'inactive';
@@ -218,7 +218,7 @@ function retryState({ cib }: Cluster, { isRetryTimerActive }: StatusFacts): 'on'
 /** Whether the group's node is gone, or a resource is stopping, or has stopped since the group came to that node. */
 function isLeaving({ situation }: Cluster, node: string, history: readonly OperationRecord[]): boolean {
   if (whyStateUnknown(situation) || situation.absentNode) return true;
-  const arrival = groupStarts(history, node)[0]?.since ?? 0;
+  const arrival = groupStartRecords(history, node)[0]?.since ?? 0;
   const stops = history.filter((one) => one.node === node && one.task === 'stop' && one.since > arrival);
   const hasStopped = (id: string) => stops.some(({ resource }) => resource === id);
   return situation.resources.some(({ id, role }) => role === 'Stopping' || (role === 'Stopped' && hasStopped(id)));
@@ -229,7 +229,7 @@ function overwrittenFailures(cluster: Cluster, history: readonly OperationRecord
   const failures = history.filter(({ reason, code }) => reason !== '' && code !== ReturnCode.degraded);
   const lines = groupFailures(cluster).counts.flatMap(({ resource, node }) => {
     const last = latestOperation(failures.filter((one) => one.resource === resource && one.node === node));
-    return last ? [`${localTime(last.since)}: ${last.task} of ${resource} on ${node}: ${last.reason}`] : [];
+    return last ? [`${localTimeText(last.since)}: ${last.task} of ${resource} on ${node}: ${last.reason}`] : [];
   });
   return [...new Set(lines)];
 }
@@ -244,7 +244,7 @@ function interruptedRun(runs: SetupRunFacts): Note[] {
 function startOf(history: readonly OperationRecord[], resource: string, node: string): number | undefined {
   const isOwnStart = (one: OperationRecord) => one.resource === resource && one.node === node && one.task === 'start';
   const start = isUngroupedCoreId(resource) ? latestOperation(history.filter(isOwnStart)) : undefined;
-  return (start ?? groupStarts(history, node).find((one) => one.resource === resource))?.ended;
+  return (start ?? groupStartRecords(history, node).find((one) => one.resource === resource))?.ended;
 }
 
 function groupStateOf(cluster: Cluster | undefined): GroupState {
@@ -272,10 +272,10 @@ function notesOf(cluster: Cluster, found: StatusFacts): Note[] {
     !outdatedReplicaFinding(cluster);
   const givenUp = {
     evidence: 'not all resources are started, after failures',
-    remedy: remedy`repair the cause; then, to let the cluster try again, clear the fail counts: ${groupCleanup(cluster)}`,
+    remedy: remedy`repair the cause; then, to let the cluster try again, clear the fail counts: ${groupCleanupAdvice(cluster)}`,
   };
   const general = [
-    ...startObstacles(cluster, found),
+    ...groupStartObstacles(cluster, found),
     ...unlistedNodes(cluster, found.corosync ?? '').map(notInCorosyncFinding),
     ...fencingGaps(cluster, found),
     ...failedDeviceFindings(cluster),
@@ -306,7 +306,7 @@ function whyNoSuccessor(cluster: Cluster, { forecast }: StatusFacts, said: reado
   );
   if (fit.length > 0) return undefined;
   const verdict = why.severity === 'unknown' ? 'may be unable to fail over' : 'cannot fail over';
-  return withHeading(`the management node ${verdict}`, why);
+  return addHeading(`the management node ${verdict}`, why);
 }
 
 /**
@@ -340,13 +340,13 @@ function confirmationNotes({ situation: { resources, fencing } }: Cluster): Note
 /** A node that cannot be fenced blocks the failover when it is lost. */
 function fencingGaps({ cib, clusterNodes }: Cluster, { corosync = '', fenceTraits }: StatusFacts): FencingGap[] {
   const fencing = readFencing(cib, valueIfKnown(fenceTraits));
-  return fencingState(cib).enabled ? clusterNodes.flatMap((node) => fencingGap(fencing, node, corosync) ?? []) : [];
+  return fencingSetting(cib).enabled ? clusterNodes.flatMap((node) => fencingGap(fencing, node, corosync) ?? []) : [];
 }
 
 /** Describes a move constraint. A ban does not show whether a move or an administrator has set it. */
 function moveNote({ id, resource, way, node, ends }: MoveConstraint, cluster: Cluster): Note {
   const effect = way === 'to' ? `holds ${resource} on ${node}` : `bans ${resource} from ${node}`;
-  const evidence = `${id} ${effect}${ends === undefined ? '' : ` until ${localTime(ends)}`}`;
+  const evidence = `${id} ${effect}${ends === undefined ? '' : ` until ${localTimeText(ends)}`}`;
   if (isGroupInTransition(cluster))
     return { evidence: way === 'to' ? `a move to ${node} is under way (${id})` : evidence };
   return { evidence, remedy: remedy`to let it run anywhere again, ${{ clear: resource }}` };

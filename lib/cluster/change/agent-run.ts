@@ -1,7 +1,7 @@
 import { dirname, join } from 'node:path';
 import { findProcesses } from '../../host/programs/processes';
 import { failureText, run } from '../../host/programs/run';
-import { programFile } from '../../host/programs/self';
+import { selfPath } from '../../host/programs/self';
 import { Deadline, waitUntil } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
 import { ReturnCode } from '../../ocf/return-codes';
@@ -22,7 +22,7 @@ export interface AgentEnvironment {
 
 /** Returns the agent's path in this installation: under PREFIX/lib/ocf/resource.d/xcat if the program is PREFIX/lib/xcatha/xcatha. */
 function agentFile({ type }: ResourceDefinition): string {
-  return join(dirname(programFile()), '..', 'ocf', 'resource.d', 'xcat', type);
+  return join(dirname(selfPath()), '..', 'ocf', 'resource.d', 'xcat', type);
 }
 
 /** The command that runs an action of a resource's agent, as a person would type it, without the parameters. */

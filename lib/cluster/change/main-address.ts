@@ -1,5 +1,5 @@
 import type { NicAddress } from '../../host/network/addresses';
-import { xmlAttribute } from '../../ocf/xml';
+import { escapeXmlAttr } from '../../ocf/xml';
 import { type ClusterAccess, queryCib, runToolOk } from '../../pacemaker/access';
 import { constraints, findResource, primitives } from '../../pacemaker/cib';
 import { readFencing } from '../../pacemaker/fencing/topology';
@@ -56,12 +56,12 @@ export async function setMainAddress(
  * transition is aborted halfway. The score is above that of --prefer and below the stickiness, so one that a killed run leaves behind moves
  * nothing. @throws Failure `cluster-*`; as `restart`.
  */
-export async function withGroupPinnedTo(
+export async function withPreferredNode(
   node: string,
   restart: () => Promise<void>,
   access: ClusterAccess = {},
 ): Promise<void> {
-  const location = `<rsc_location id="${groupId}-restarts-here" rsc="${groupId}" node="${xmlAttribute(node)}" score="75"/>`;
+  const location = `<rsc_location id="${groupId}-restarts-here" rsc="${groupId}" node="${escapeXmlAttr(node)}" score="75"/>`;
   await runToolOk('cibadmin', ['--modify', '--xml-text', `<constraints>${location}</constraints>`], access);
   try {
     await restart();

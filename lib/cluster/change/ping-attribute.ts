@@ -5,7 +5,7 @@ import { type PingClone, pingId } from '../configuration/model';
 const formerName = 'pingd';
 
 /** Adapts the ping resource to this cluster, in which an administrator may have renamed its clone. */
-export function withPingCloneId(wanted: PingClone, cib: Cib): PingClone {
+export function adaptedPingClone(wanted: PingClone, cib: Cib): PingClone {
   const around = findResource(cib, pingId)?.parent;
   return {
     ...withSiteAttribute(wanted, cib),

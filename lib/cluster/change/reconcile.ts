@@ -11,7 +11,7 @@ import {
   nvpairsOf,
   nvpairValues,
   nvsetsWithoutRules,
-  propertyEntry,
+  propertyNvpair,
   type XmlElement,
 } from '../../pacemaker/cib';
 import { anyTarget, arbiterId } from '../../pacemaker/fencing/devices';
@@ -20,6 +20,7 @@ import {
   type Arbiter,
   banInfix,
   type ClusterModel,
+  type ConstrainedResource,
   type Constraint,
   type FenceDevice,
   failureMeta,
@@ -29,7 +30,6 @@ import {
   nvpairSet,
   type Operation,
   ocfProvider,
-  type Registration,
   type Resource,
   sortedByName,
   type UngroupedResource,
@@ -38,7 +38,7 @@ import {
 import { services, shareddata } from '../configuration/resources';
 import { arbiterResources, type CibEdits, editDevices, editFailureTimeouts, editLevels } from '../fencing/edits';
 import { isPromoted } from '../state/drbd';
-import { withPingCloneId } from './ping-attribute';
+import { adaptedPingClone } from './ping-attribute';
 
 /** The differences collected while the model is compared with the CIB. */
 interface Notes extends CibEdits {
@@ -49,14 +49,14 @@ interface Notes extends CibEdits {
 }
 
 /** The model to load into this cluster, and how it differs from the current CIB. `isNew`: the group is not registered yet. */
-export type MergedModel = ReturnType<typeof reconcile>;
+export type MergedModel = ReturnType<typeof mergeModel>;
 
 /**
  * Merges the administrator's settings on our objects into the model. Once registered, meta attributes and the times and attributes of
  * operations belong to the administrator, so only missing ones are added. Parameters that were given are set; all others are kept. @throws
  * Failure `id-taken` when one of our ids belongs to something else, `partly-registered`.
  */
-export function reconcile(model: ClusterModel, cib: Cib) {
+export function mergeModel(model: ClusterModel, cib: Cib) {
   const notes: Notes = { changes: [], kept: [], outdated: [], merges: [], formerTimeouts: formerTimeouts(cib) };
   const group = findResource(cib, model.id);
   requireWholeGroup(model, cib, group);
@@ -81,7 +81,7 @@ export function reconcile(model: ClusterModel, cib: Cib) {
       `the fencing topology, without ${arbiterId}: nothing keeps a node that is cut off from fencing the other one`,
     );
   }
-  const connectivity = model.connectivity && mergeRegistration(withPingCloneId(model.connectivity, cib), cib, notes);
+  const connectivity = model.connectivity && mergeRegistration(adaptedPingClone(model.connectivity, cib), cib, notes);
   const properties = mergeProperties(model.properties, cib, notes);
   const merged: ClusterModel = { ...model, ...parts, meta, fences, arbiter, connectivity, properties };
   const { formerTimeouts: _, ...differences } = notes;
@@ -146,7 +146,7 @@ function mergeResource(resource: Resource, live: XmlElement, notes: Notes): Reso
 }
 
 /** Merges a resource outside the group, with its constraints and meta attributes. */
-function mergeRegistration<Wanted extends Registration>(wanted: Wanted, cib: Cib, notes: Notes): Wanted {
+function mergeRegistration<Wanted extends ConstrainedResource>(wanted: Wanted, cib: Cib, notes: Notes): Wanted {
   const { resource, promotable, turnsOn } = wanted;
   const live = wanted.hasOwnAgent ? ownResource(resource, cib) : stockResource(resource, cib);
   const outer = promotable ? findResource(cib, promotable) : live;
@@ -291,7 +291,7 @@ function isNewFence({ device, node }: FenceDevice, cib: Cib, notes: Notes): bool
  */
 function formerDelay(cib: Cib): XmlElement | undefined {
   const group = findResource(cib, groupId);
-  const delay = propertyEntry(cib, 'priority-fencing-delay');
+  const delay = propertyNvpair(cib, 'priority-fencing-delay');
   const isOurs = group !== undefined && nvpairValues(group, 'meta_attributes').priority === '10';
   return isOurs && delay?.attributes.value === '15s' ? delay : undefined;
 }
@@ -338,7 +338,7 @@ function stockResource({ id, type }: Resource, cib: Cib): XmlElement | undefined
 function mergeProperties(wanted: NvpairSet, cib: Cib, notes: Notes): NvpairSet {
   // If both are set, Pacemaker 3.0.2 uses the new name.
   const fencing = ['fencing-enabled', 'stonith-enabled'];
-  const there = fencing.flatMap((name) => propertyEntry(cib, name) ?? [])[0]?.attributes;
+  const there = fencing.flatMap((name) => propertyNvpair(cib, name) ?? [])[0]?.attributes;
   const named = wanted.settings.map((one) =>
     fencing.includes(one.name) ? { ...one, ...there, value: one.value } : one,
   );

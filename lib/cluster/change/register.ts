@@ -1,4 +1,4 @@
-import { failureOf } from '../../findings/finding';
+import { toFailure } from '../../findings/finding';
 import { readLocalFile } from '../../host/files/local-file';
 import { Failure } from '../../ocf/failure';
 import { type ClusterAccess, queryCib, runTool, runToolOk } from '../../pacemaker/access';
@@ -13,7 +13,7 @@ import { examineFencing, type FencingRequest, verifyStoredDevices } from '../fen
 import { optInProblem, registeredParameters } from '../state/group';
 import { resolveStorage, usesMasterRole } from '../state/storage';
 import { applyPatch, backUpCib, type Draft, deleteElements, draftPatch, mergeXml, verifyDraft } from './draft';
-import { type MergedModel, reconcile } from './reconcile';
+import { type MergedModel, mergeModel } from './reconcile';
 
 /** What is to be registered. */
 export interface RegistrationRequest
@@ -76,7 +76,7 @@ export async function planRegistration(
   const notOn = allowed && allNodes(cib).filter((node) => ![...allowed, ...unlisted].includes(node));
   const further = request.further?.(cib) ?? [];
   const model = buildModel(request.options, { ...request, storage, further, notOn, existing, fences });
-  const carried = reconcile(model, cib);
+  const carried = mergeModel(model, cib);
   const { changes, kept } = carried;
   if (changes.length === 0) return { changes, kept, shell: undefined, before: cib.text, patch: '' };
   let shell: CibTool = 'cibadmin';
@@ -137,7 +137,7 @@ function configurationIn(cib: string): string {
 /** Refuses an opt-in cluster, in which new resources, including fencing devices, would start nowhere. @throws Failure `opt-in`. */
 export function requireSymmetricCluster(cib: Cib): void {
   const found = optInProblem(cib);
-  if (found) throw failureOf('opt-in', found);
+  if (found) throw toFailure('opt-in', found);
 }
 
 /**

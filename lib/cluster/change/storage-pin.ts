@@ -1,4 +1,4 @@
-import { xmlAttribute } from '../../ocf/xml';
+import { escapeXmlAttr } from '../../ocf/xml';
 import { type ClusterAccess, queryCib, runToolOk } from '../../pacemaker/access';
 import { type Cib, constraints, type XmlElement } from '../../pacemaker/cib';
 import { groupId } from '../configuration/model';
@@ -26,7 +26,7 @@ export async function pinStorage(node: string, access: ClusterAccess = {}): Prom
   const pins = (await storageRunningHere(cib, node, access)).map((resource) => {
     const { id } = resource.attributes;
     const role = isPromotable(resource) ? ` role="${usesMasterRole(cib) ? 'Master' : 'Promoted'}"` : '';
-    return `<rsc_location id="${idPrefix}${id}" rsc="${id}"${role} node="${xmlAttribute(node)}" score="INFINITY"/>`;
+    return `<rsc_location id="${idPrefix}${id}" rsc="${id}"${role} node="${escapeXmlAttr(node)}" score="INFINITY"/>`;
   });
   if (pins.length === 0) return;
   await runToolOk('cibadmin', ['--modify', '--xml-text', `<constraints>${pins.join('')}</constraints>`], access);

@@ -1,4 +1,4 @@
-import { type Finding, failureOf, problem } from '../../findings/finding';
+import { type Finding, problem, toFailure } from '../../findings/finding';
 import { remedy } from '../../findings/remedy';
 import { type Deadline, waitUntil } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
@@ -9,14 +9,14 @@ import {
   descendants,
   elementById,
   findResource,
-  propertyEntry,
+  propertyNvpair,
   type XmlElement,
 } from '../../pacemaker/cib';
 import { isArbiterId } from '../../pacemaker/fencing/devices';
 import { type Level, levelElements, readFencing } from '../../pacemaker/fencing/topology';
 import { colocationId, groupId, locationPrefix, orderId, pingId, tuningProperties } from '../configuration/model';
 import { groupResources, network, resourceDefinitions } from '../configuration/resources';
-import { addedParameters, arbiterResources, levelXml } from '../fencing/edits';
+import { addedDeviceNvpairs, arbiterResources, levelXml } from '../fencing/edits';
 import { isArbitrated, isGeneratedLevel } from '../fencing/plan';
 import { addressResourceIds, colocatedIds } from '../state/colocated';
 import { retiredSharesId } from '../state/retired';
@@ -42,7 +42,7 @@ export async function unregister(request: UnregistrationRequest = {}, access: Cl
   if (findGroup(before)) await ensureStopped(request.stopBy, access);
   const cib = await queryCib(access);
   requireNoForeignResources(cib);
-  const objects = ownedObjects(cib);
+  const objects = objectsToUnregister(cib);
   if (objects.length === 0) return { removed: [] };
   const remove = async (draft: Draft): Promise<void> => {
     for (const level of levelsWithoutArbiter(cib)) await mergeXml(draft, levelXml(level));
@@ -53,7 +53,7 @@ export async function unregister(request: UnregistrationRequest = {}, access: Cl
 }
 
 /** Returns what unregister would remove. Constraints come first, so that none refers to a deleted resource. @throws Failure `id-taken`. */
-export function ownedObjects(cib: Cib): XmlElement[] {
+export function objectsToUnregister(cib: Cib): XmlElement[] {
   const group = findGroup(cib);
   const beside = findResource(cib, network.name);
   const ping = pingResource(cib);
@@ -67,7 +67,7 @@ export function ownedObjects(cib: Cib): XmlElement[] {
   const levels = levelElements(cib).filter(({ attributes: { id = '' } }) => !staying.includes(id));
   const resources = [
     ...levels,
-    ...addedParameters(cib),
+    ...addedDeviceNvpairs(cib),
     ...arbiterResources(cib),
     ...following.map((id) => findResource(cib, id)),
     ping,
@@ -78,7 +78,7 @@ export function ownedObjects(cib: Cib): XmlElement[] {
   if (about.length + resources.length === 0) return [];
   // A property belongs to the administrator if it has another value, or if nothing else of ours is registered.
   const properties = Object.entries(tuningProperties).flatMap(([name, value]) => {
-    const entry = propertyEntry(cib, name);
+    const entry = propertyNvpair(cib, name);
     return entry?.attributes.value === value ? [entry] : [];
   });
   return [...about, ...resources, ...properties];
@@ -99,7 +99,7 @@ export function foreignResourcesProblem(cib: Cib): Finding | undefined {
 
 function requireNoForeignResources(cib: Cib): void {
   const found = foreignResourcesProblem(cib);
-  if (found) throw failureOf('group-shared', found);
+  if (found) throw toFailure('group-shared', found);
 }
 
 /** Returns the topology without the arbiter. It is empty if the levels existed only for the arbiter, and define no order of devices. */
@@ -150,7 +150,7 @@ async function ensureStopped(stopBy: Deadline | undefined, access: ClusterAccess
   if (!active) return;
   if (!stopBy) {
     const advice = remedy`stop it first: ${{ stop: groupId }}`;
-    throw failureOf('group-running', problem(`${groupId} runs on ${active.nodes.join(', ')}`, advice));
+    throw toFailure('group-running', problem(`${groupId} runs on ${active.nodes.join(', ')}`, advice));
   }
   await writeTargetRole(groupId, true, access);
   const hasStopped = async () => (await running({ ...access, deadline: stopBy })).length === 0;

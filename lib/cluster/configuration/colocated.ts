@@ -1,4 +1,4 @@
-import { familyOf } from '../../host/network/ip-address';
+import { ipFamily } from '../../host/network/ip-address';
 import { network, vip } from './resources';
 
 // Resources outside the group that follow the management node are recognised by their ids. A further address is a part of the management
@@ -10,11 +10,11 @@ export function addressResourceId(ip: string): string {
 }
 
 export function isAddressId(id: string): boolean {
-  return id.startsWith(`${vip.name}-`) && familyOf(id.slice(vip.name.length + 1).replaceAll('-', ':')) !== undefined;
+  return id.startsWith(`${vip.name}-`) && ipFamily(id.slice(vip.name.length + 1).replaceAll('-', ':')) !== undefined;
 }
 
 /** A systemd service of the site that runs with the management node. */
-export interface CustomUnit {
+export interface SiteUnit {
   /** Without `.service`. */
   readonly name: string;
   /** Whether the management node moves if this unit cannot run on the active node. */
@@ -22,10 +22,10 @@ export interface CustomUnit {
 }
 
 /** The prefix of the units' resource ids. */
-export const unitPrefix = 'xcat-unit-';
+export const unitIdPrefix = 'xcat-unit-';
 
 export function unitResourceId(name: string): string {
-  return `${unitPrefix}${name.replaceAll('@', '_')}`;
+  return `${unitIdPrefix}${name.replaceAll('@', '_')}`;
 }
 
 /** Whether a resource is a part of the management node that is registered outside the group. */
@@ -35,5 +35,5 @@ export function isUngroupedCoreId(id: string): boolean {
 
 /** Whether a resource with this id follows the management node. */
 export function isColocatedId(id: string): boolean {
-  return isUngroupedCoreId(id) || id.startsWith(unitPrefix);
+  return isUngroupedCoreId(id) || id.startsWith(unitIdPrefix);
 }

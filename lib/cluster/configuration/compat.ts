@@ -1,11 +1,11 @@
 import { Failure } from '../../ocf/failure';
-import type { quoting } from './quoting';
+import type { quoteByFormat } from './quoting';
 
 // A site's copy of the templates may be older than parts of the configuration. Without those parts nothing would run DNS or DHCP, so they
 // are taken from xcatha's own template.
 
 /** For each format, the line before which a block is inserted. A block that occurs twice has two such lines. */
-type Places = { readonly [format in keyof typeof quoting]?: readonly string[] };
+type Places = { readonly [format in keyof typeof quoteByFormat]?: readonly string[] };
 
 const locations = '{{#each locations}}';
 const members = '{{#each members}}';

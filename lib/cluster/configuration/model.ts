@@ -89,7 +89,7 @@ export interface Constraint {
 }
 
 /** A resource outside the group, with its meta attributes and constraints. */
-export interface Registration {
+export interface ConstrainedResource {
   readonly resource: Resource;
   /** Whether its agent is of the provider "xcat". */
   readonly hasOwnAgent?: boolean;
@@ -106,7 +106,7 @@ export interface Registration {
 }
 
 /** A registration, and how the templates write it. */
-export interface UngroupedResource extends Registration {
+export interface UngroupedResource extends ConstrainedResource {
   /** The list of the templates that it appears in. */
   readonly list: 'network' | 'addresses' | 'units' | 'drbds' | 'filesystems';
   /** Its template variables, beyond those of every resource. */
@@ -308,7 +308,7 @@ export function nvpairSet(id: string, values: Readonly<Record<string, string>>):
  * Pacemaker starts a failed fencing device again when the failure has expired. Each failing start holds up other transitions until it times
  * out, so they should not be frequent.
  */
-export const deviceMeta = { 'failure-timeout': '5min' };
+export const fenceDeviceMeta = { 'failure-timeout': '5min' };
 
 export type FenceDevice = ReturnType<typeof buildFence>;
 
@@ -324,7 +324,7 @@ function buildFence({ node, agent, secrets = [] }: FenceDeviceSpec, fencing: Fen
     device,
     secrets: device.params.settings.filter(({ name }) => secrets.includes(name)),
     meta: nvpairSet(`${id}-meta_attributes`, {
-      ...deviceMeta,
+      ...fenceDeviceMeta,
       ...(providesUnfencing && { provides: 'unfencing' }),
       ...(defersPowerOn && { [powerOnAttribute]: 'true' }),
     }),
@@ -349,7 +349,7 @@ function buildArbiter(
   const { pcmk_host_list: _, ...own } = deviceOf(existing, arbiterId)?.params ?? {};
   const build = ({ id, agent }: Device) => ({
     ...buildResource(id, agent, id === arbiterId ? params : { ...own, ...params }, [['monitor', '60s', '60s']]),
-    meta: nvpairSet(`${id}-meta_attributes`, deviceOf(existing, id) ? {} : deviceMeta),
+    meta: nvpairSet(`${id}-meta_attributes`, deviceOf(existing, id) ? {} : fenceDeviceMeta),
   });
   return {
     /** The arbiter, then its copies for further levels. */
@@ -361,7 +361,7 @@ function buildArbiter(
   };
 }
 
-export interface PingClone extends Registration {
+export interface PingClone extends ConstrainedResource {
   readonly clone: string;
   readonly constraints: readonly [rule: Constraint];
 }

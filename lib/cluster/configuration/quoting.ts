@@ -1,11 +1,11 @@
-import { xmlAttribute } from '../../ocf/xml';
+import { escapeXmlAttr } from '../../ocf/xml';
 // How a value is written in each format, and which values do not arrive in the CIB unchanged.
 
 /** For each format, the function that quotes a value. */
-export const quoting = {
+export const quoteByFormat = {
   crm: (value: string): string => (isPlain(value) ? value : `"${value.replace(/[\\"]/g, '\\$&')}"`),
   pcs: (value: string): string => (isPlain(value) ? value : `'${value.replace(/'/g, "'\\''")}'`),
-  cib: xmlAttribute,
+  cib: escapeXmlAttr,
 } as const;
 
 /**

@@ -1,9 +1,9 @@
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { decodeText, readSmallFile, textLines } from '../../host/files/text-file';
-import { programFile } from '../../host/programs/self';
-import { Failure, messageOf } from '../../ocf/failure';
-import { xmlAttribute } from '../../ocf/xml';
+import { selfPath } from '../../host/programs/self';
+import { errorText, Failure } from '../../ocf/failure';
+import { escapeXmlAttr } from '../../ocf/xml';
 import { powerOnAttribute } from '../../pacemaker/fencing/devices';
 import { upgradeTemplate } from './compat';
 import {
@@ -16,7 +16,7 @@ import {
   type UngroupedResource,
   ungroupedResources,
 } from './model';
-import { quoting, whyCibCannotStore, whyCrmshChangesValue } from './quoting';
+import { quoteByFormat, whyCibCannotStore, whyCrmshChangesValue } from './quoting';
 import { db } from './resources';
 
 // The template engine is our own, because Handlebars would change or reject shell text that sites have in their copies, such as
@@ -42,7 +42,7 @@ export function render(model: ClusterModel, format: Format, templates?: string):
   if (problem) throw new Failure('bad-option', problem);
   const file = join(templates || templateDirectory(), templateFiles[format]);
   const current = (): string => readTemplate(join(templateDirectory(), templateFiles[format]));
-  const fill = (text: string): string => fillTemplate(text, templateScope(model, format), quoting[format], file);
+  const fill = (text: string): string => fillTemplate(text, templateScope(model, format), quoteByFormat[format], file);
   const template = readTemplate(file);
   // Fill the template before upgrading it, so that an error reports the file's real line number.
   fill(template);
@@ -120,7 +120,7 @@ export function checkTemplates(templates?: string, further: readonly UngroupedRe
  * @throws Failure `no-templates` (5).
  */
 export function templateDirectory(): string {
-  const top = join(dirname(programFile()), '..', '..');
+  const top = join(dirname(selfPath()), '..', '..');
   const places = [join(top, 'share', 'xcatha', 'crm-templates'), join(top, 'crm-templates')];
   const found = places.find((place) => existsSync(place));
   if (found) return found;
@@ -135,7 +135,7 @@ function readTemplate(file: string): string {
     if (!existsSync(file)) throw new Error('there is no such file');
     return textLines(decodeText(readSmallFile(file).bytes)).join('\n');
   } catch (error) {
-    throw new Failure('bad-template', `cannot read the template ${file}: ${messageOf(error)}`);
+    throw new Failure('bad-template', `cannot read the template ${file}: ${errorText(error)}`);
   }
 }
 
@@ -205,7 +205,7 @@ export function templateScope(model: ClusterModel, format: Format): Scope {
     ],
     secrets: model.fences
       .flatMap(({ secrets }) => secrets)
-      .map(({ id, name, value }) => ({ xml: `<nvpair id="${id}" name="${name}" value="${xmlAttribute(value)}"/>` })),
+      .map(({ id, name, value }) => ({ xml: `<nvpair id="${id}" name="${name}" value="${escapeXmlAttr(value)}"/>` })),
     levels: (arbiter?.levels ?? []).map((level) => ({
       ...level,
       index: String(level.index),

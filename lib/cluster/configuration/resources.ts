@@ -2,8 +2,8 @@ import { definition as dbAgent } from '../../../agents/xcat-db';
 import { definition as servicesAgent } from '../../../agents/xcat-services';
 import { definition as shareddataAgent } from '../../../agents/xcat-shareddata';
 import { definition as vipAgent } from '../../../agents/xcat-vip';
-import { familyOf, netmaskProblem } from '../../host/network/ip-address';
-import { stallTimeout } from '../../host/stall';
+import { ipFamily, netmaskProblem } from '../../host/network/ip-address';
+import { stallTimeoutParameter } from '../../host/stall';
 import type { AgentDefinition } from '../../ocf/agent';
 import { type Parameter, parameterProblem } from '../../ocf/parameters';
 
@@ -21,7 +21,7 @@ function defineResource(
   name = agent.name,
 ): ResourceDefinition {
   // The default is written, so that an administrator finds the limit in the CIB.
-  return { ...agent, name, type: agent.name, preset: { ...preset, stall_timeout: stallTimeout.default } };
+  return { ...agent, name, type: agent.name, preset: { ...preset, stall_timeout: stallTimeoutParameter.default } };
 }
 
 export const vip = defineResource(vipAgent);
@@ -110,5 +110,5 @@ function problemOf(option: keyof GroupOptions, text: string | undefined, ip = ''
   if (text === '') return 'must not be empty';
   if (text === undefined) return rows.some((row) => row.required) ? 'is required' : undefined;
   const problem = rows.map((row) => parameterProblem(row, text)).find((found) => found !== undefined);
-  return problem ?? (option === 'netmask' ? netmaskProblem(text, familyOf(ip)) : undefined);
+  return problem ?? (option === 'netmask' ? netmaskProblem(text, ipFamily(ip)) : undefined);
 }

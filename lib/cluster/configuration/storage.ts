@@ -14,7 +14,7 @@ export interface Storage {
 }
 
 /** Parses `--after`, RESOURCE or RESOURCE:promoted, without consulting the cluster. @throws Failure `bad-option` (2). */
-export function readStorage(text: string): Storage {
+export function parseStorage(text: string): Storage {
   const refuse = (problem: string) => new Failure('bad-option', `--after ${text}: ${problem}`);
   const [, id, role] = /^([A-Za-z_][\w.-]*)(:promoted)?$/.exec(text) ?? [];
   if (id === undefined) throw refuse('must be the id of a resource, or id:promoted for a promotable clone');
@@ -69,13 +69,13 @@ function isDevice(text: string): boolean {
 }
 
 /** Returns the file system that the options describe, if any. Call fileSystemProblems first. */
-export function fileSystemOf({ device, fstype, mountOptions }: FileSystemTexts): FileSystemRequest | undefined {
+export function parseFileSystem({ device, fstype, mountOptions }: FileSystemTexts): FileSystemRequest | undefined {
   if (device === undefined || fstype === undefined) return undefined;
-  return withDevicePath({ device, type: fstype, ...(mountOptions === undefined ? {} : { options: mountOptions }) });
+  return resolveDeviceTag({ device, type: fstype, ...(mountOptions === undefined ? {} : { options: mountOptions }) });
 }
 
 /** Replaces a tag, as it is typed or as earlier releases have recorded it, by the path that the Filesystem agent needs. */
-export function withDevicePath(filesystem: FileSystemRequest): FileSystemRequest {
+export function resolveDeviceTag(filesystem: FileSystemRequest): FileSystemRequest {
   return { ...filesystem, device: devicePathOfTag(filesystem.device) ?? filesystem.device };
 }
 

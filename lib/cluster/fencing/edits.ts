@@ -1,4 +1,4 @@
-import { xmlAttribute } from '../../ocf/xml';
+import { escapeXmlAttr } from '../../ocf/xml';
 import {
   type Cib,
   childrenOf,
@@ -13,7 +13,7 @@ import {
 } from '../../pacemaker/cib';
 import { anyTarget, type Device, fenceId, isArbiterId, powerOnAttribute } from '../../pacemaker/fencing/devices';
 import { type Level, levelElements, readFencing } from '../../pacemaker/fencing/topology';
-import { banInfix, deviceMeta } from '../configuration/model';
+import { banInfix, fenceDeviceMeta } from '../configuration/model';
 import { noPowerOnParams } from './plan';
 
 // Changes to existing fencing levels and devices. These cannot be loaded from a template, which would replace the whole object.
@@ -50,7 +50,7 @@ export function editLevels(wanted: readonly Level[], cib: Cib, edits: CibEdits):
 }
 
 export function levelXml({ id, devices }: Level): string {
-  return `<fencing-level id="${id}" devices="${xmlAttribute(devices.join(','))}"/>`;
+  return `<fencing-level id="${id}" devices="${escapeXmlAttr(devices.join(','))}"/>`;
 }
 
 /** Adds to `edits` the settings that the cluster's devices need in order to work behind the arbiter. Existing settings are not changed. */
@@ -81,8 +81,8 @@ export function editFailureTimeouts(cib: Cib, edits: CibEdits): void {
   for (const device of primitives(cib).filter((one) => isOwnDevice(one, cib))) {
     if (hasOne(device) || edits.outdated.includes(device)) continue;
     const { id } = device.attributes;
-    edits.changes.push(`set ${id} ${name}=${deviceMeta[name]}, so that it is started again after a failure`);
-    edits.merges.push(pairXml(device, 'meta_attributes', `${id}-meta_attributes-${name}`, name, deviceMeta[name]));
+    edits.changes.push(`set ${id} ${name}=${fenceDeviceMeta[name]}, so that it is started again after a failure`);
+    edits.merges.push(pairXml(device, 'meta_attributes', `${id}-meta_attributes-${name}`, name, fenceDeviceMeta[name]));
   }
 }
 
@@ -100,7 +100,7 @@ export function arbiterResources(cib: Cib): XmlElement[] {
 }
 
 /** Returns the settings that are removed together with the arbiter: those of editDevices, and those that leave the "on" to it. */
-export function addedParameters(cib: Cib): XmlElement[] {
+export function addedDeviceNvpairs(cib: Cib): XmlElement[] {
   return primitives(cib).flatMap((device) => {
     const marks = nvpairsOf(device, 'meta_attributes').filter(({ attributes }) => attributes.name === powerOnAttribute);
     const isAdded = ({ attributes: { id, name = '', value } }: XmlElement): boolean =>
@@ -116,6 +116,6 @@ function addedId(device: string, name: string): string {
 
 function pairXml(device: XmlElement, setName: string, id: string, name: string, value: string): string {
   const setId = nvsetsWithoutRules(device, setName)[0]?.attributes.id ?? `${device.attributes.id}-${setName}`;
-  const pair = `<nvpair id="${id}" name="${name}" value="${xmlAttribute(value)}"/>`;
+  const pair = `<nvpair id="${id}" name="${name}" value="${escapeXmlAttr(value)}"/>`;
   return `<primitive id="${device.attributes.id}"><${setName} id="${setId}">${pair}</${setName}></primitive>`;
 }

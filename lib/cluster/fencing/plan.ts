@@ -1,6 +1,7 @@
 import { definition as fenceAgent } from '../../../agents/fence_xcatha';
 import { durationMs } from '../../ocf/duration';
 import {
+  actsOnTarget,
   anyTarget,
   arbiterId,
   type Device,
@@ -13,7 +14,6 @@ import {
   mayFence,
   newDevice,
   nthArbiterId,
-  reallyFences,
   watchdogId,
 } from '../../pacemaker/fencing/devices';
 import {
@@ -47,7 +47,7 @@ export function plannedFencing(existing: Fencing, fences: readonly FenceDeviceSp
   const requested = fences.map(({ node }) => node);
   const hasArbiter = deviceOf(existing, arbiterId) !== undefined;
   if (!hasArbiter && (fences.length === 0 || !existing.levels.every(isGeneratedLevel))) return fencing;
-  const planned = hasArbiter ? arbitrated(fencing, requested) : withNewArbiter(fencing, requested);
+  const planned = hasArbiter ? arbitrated(fencing, requested) : insertArbiter(fencing, requested);
   const fresh = arbitratedDevices(planned).filter(({ id }) => !deviceOf(existing, id));
   return { ...planned, devices: planned.devices.map((one) => (fresh.includes(one) ? deferPowerOn(one) : one)) };
 }
@@ -65,7 +65,7 @@ function deferPowerOn(device: Device): Device {
 }
 
 /** Adds the arbiter: in front of each level that can harm a healthy node, and in new levels for those of these nodes that have none. */
-export function withNewArbiter(fencing: Fencing, nodes: readonly string[]): Fencing {
+export function insertArbiter(fencing: Fencing, nodes: readonly string[]): Fencing {
   const guarded = (level: Level): Level => {
     const devices = level.devices.filter((id) => !isArbiterId(id));
     return levelNeedsArbiter(fencing, level) ? { ...level, devices: [arbiterId, ...devices] } : level;
@@ -243,7 +243,7 @@ function devicesFor({ devices }: Fencing, node: string, requested: readonly stri
   const isOthers = (device: Device): boolean => isRequested(device, requested) && !preferred.includes(device.id);
   const rank = ({ id }: Device): number => (preferred.includes(id) ? preferred.indexOf(id) : preferred.length);
   return devices
-    .filter((device) => (device.isEnabled || isRequested(device, requested)) && reallyFences(device))
+    .filter((device) => (device.isEnabled || isRequested(device, requested)) && actsOnTarget(device))
     .filter((device) => fits(device) && !isOthers(device))
     .sort((one, other) => kindOrder.indexOf(one.kind) - kindOrder.indexOf(other.kind) || rank(one) - rank(other));
 }
@@ -304,7 +304,7 @@ function repair(fencing: Fencing, level: Level): Level[] {
 }
 
 function hasDevice(fencing: Fencing, { devices }: Level): boolean {
-  return fencing.devices.some((device) => devices.includes(device.id) && reallyFences(device));
+  return fencing.devices.some((device) => devices.includes(device.id) && actsOnTarget(device));
 }
 
 /** Returns the nodes for the arbiter's pcmk_host_list, or undefined if it must apply to all nodes. */

@@ -1,8 +1,8 @@
-import { failureOf, problem } from '../../findings/finding';
+import { problem, toFailure } from '../../findings/finding';
 import { remedy } from '../../findings/remedy';
 import { readSecretLine } from '../../host/files/secret-file';
 import { readTextFile } from '../../host/files/text-file';
-import { Failure, messageOf } from '../../ocf/failure';
+import { errorText, Failure } from '../../ocf/failure';
 import { printable } from '../../ocf/parameters';
 import { anyTarget, type DeviceProperties } from '../../pacemaker/fencing/devices';
 import { whyCibCannotStore } from '../configuration/quoting';
@@ -132,7 +132,7 @@ function secretFrom(file: string): string {
   try {
     return readSecretLine(file);
   } catch (error) {
-    throw new Failure('bad-option', `--fence: ${messageOf(error)}`);
+    throw new Failure('bad-option', `--fence: ${errorText(error)}`);
   }
 }
 
@@ -144,11 +144,11 @@ export function sbdDeviceSpec(read: (file: string) => string | undefined = readT
   const file = sbdFiles.find((candidate) => read(candidate) !== undefined);
   const way = remedy`configure SBD with a disk on both nodes first: ${{ enableSbd: true }}`;
   if (file === undefined)
-    throw failureOf('fence-unknown', problem(`--sbd: there is no ${sbdFiles.join(' and no ')}`, way));
+    throw toFailure('fence-unknown', problem(`--sbd: there is no ${sbdFiles.join(' and no ')}`, way));
   const devices = sbdDisks(read);
   if (devices.length > 0) return { node: anyTarget, agent: 'fence_sbd', params: { devices: devices.join(',') } };
   const diskless = 'diskless SBD is off (it needs stonith-watchdog-timeout, and on two nodes a quorum device)';
-  throw failureOf('fence-unknown', problem(`--sbd: ${file} names no disk (SBD_DEVICE), and ${diskless}`, way));
+  throw toFailure('fence-unknown', problem(`--sbd: ${file} names no disk (SBD_DEVICE), and ${diskless}`, way));
 }
 
 /**

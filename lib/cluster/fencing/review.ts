@@ -1,10 +1,10 @@
-import { failureOf, type Message, problem, warning } from '../../findings/finding';
+import { type Message, problem, toFailure, warning } from '../../findings/finding';
 import { type Remedy, remedy } from '../../findings/remedy';
 import { readLocalFile } from '../../host/files/local-file';
 import type { Deadline } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
 import { type ClusterAccess, queryCib, runToolOk } from '../../pacemaker/access';
-import { type Cib, clusterNodes, fencingState, findResource } from '../../pacemaker/cib';
+import { type Cib, clusterNodes, fencingSetting, findResource } from '../../pacemaker/cib';
 import { corosyncConf } from '../../pacemaker/corosync';
 import { fenceId, lacksUnfencing, readDevices } from '../../pacemaker/fencing/devices';
 import { deviceOf, type Fencing, levelsFor, readFencing } from '../../pacemaker/fencing/topology';
@@ -71,7 +71,7 @@ export async function examineFencing(cib: Cib, request: FencingRequest) {
  */
 async function withTraits(fence: FenceDeviceSpec): Promise<FenceDeviceSpec> {
   const { node, agent, params } = fence;
-  const unusable = (evidence: string, advice: Remedy) => failureOf('fence-unknown', problem(evidence, advice));
+  const unusable = (evidence: string, advice: Remedy) => toFailure('fence-unknown', problem(evidence, advice));
   const traits = await inspectDevice(fence);
   if (traits === undefined) {
     const advice = remedy`install it (fence-agents), or correct its name; this lists them: ${{ command: 'stonith_admin --list-installed' }}`;
@@ -86,7 +86,7 @@ async function withTraits(fence: FenceDeviceSpec): Promise<FenceDeviceSpec> {
 
 /** Requires that every node can be fenced, because otherwise two nodes could write to the shared storage. @throws Failure `no-fencing`. */
 export function requireFencing(cib: Cib, planned: Fencing, nodes: readonly string[], corosync: string): void {
-  const { enabled, offBy } = fencingState(cib);
+  const { enabled, offBy } = fencingSetting(cib);
   if (!enabled) throw withoutFencing(`fencing is turned off in the cluster (${offBy}=false)`, 'turn it on');
   if (!planned.devices.some(({ isEnabled, kind }) => isEnabled && kind !== 'arbiter')) {
     const advice = remedy`give one for each node with --fence, or configure them: ${{ createDevice: 'any' }}`;
@@ -97,13 +97,13 @@ export function requireFencing(cib: Cib, planned: Fencing, nodes: readonly strin
   const gap = nodes
     .flatMap((node) => fencingGap(planned, node, corosync) ?? [])
     .find(({ isStorageOnly }) => !(isStorageOnly && isRegistered));
-  if (gap) throw failureOf('no-fencing', gap);
+  if (gap) throw toFailure('no-fencing', gap);
 }
 
 function withoutFencing(seen: string, advice: Remedy): Failure {
   const evidence = `${seen}, and without fencing a node that is cut off may still write to the shared data`;
   const waiver = 'or accept the risk with --no-fencing, which sets stonith-enabled=false';
-  return failureOf('no-fencing', problem(evidence, [advice, waiver]));
+  return toFailure('no-fencing', problem(evidence, [advice, waiver]));
 }
 
 /** Returns warnings about devices that will not have the effect that the administrator expects. */

@@ -37,11 +37,11 @@ export async function parseMetadata(metadata: string): Promise<DeviceProperties>
 async function msgwaitOf({ devices, sbd_device: disk }: Device['params']): Promise<number | undefined> {
   const disks = (devices ?? disk)?.split(/[,;]/).map((one) => one.trim()) ?? sbdDisks();
   const args = disks.filter((one) => one !== '').flatMap((one) => ['-d', one]);
-  return args.length === 0 ? undefined : msgwaitIn((await run('sbd', [...args, 'dump'], { timeoutMs })).stdout);
+  return args.length === 0 ? undefined : parseMsgwaitMs((await run('sbd', [...args, 'dump'], { timeoutMs })).stdout);
 }
 
 /** The longest msgwait in the output of `sbd dump`, ms. */
-export function msgwaitIn(dump: string): number | undefined {
+export function parseMsgwaitMs(dump: string): number | undefined {
   const seconds = [...dump.matchAll(/^Timeout \(msgwait\)\s*:\s*(\d+)/gm)].map(([, value]) => Number(value));
   return seconds.length > 0 ? Math.max(...seconds) * 1000 : undefined;
 }

@@ -2,7 +2,7 @@ import { splitAlias } from '../../host/network/interfaces';
 import { canonicalIp, prefixLength } from '../../host/network/ip-address';
 import type { VirtualAddress } from '../../host/network/virtual-address';
 import { type Cib, isFalse, metaOf, nvpairValues, primitives, type XmlElement } from '../../pacemaker/cib';
-import { type CustomUnit, isAddressId, unitPrefix } from '../configuration/colocated';
+import { isAddressId, type SiteUnit, unitIdPrefix } from '../configuration/colocated';
 import { groupId, ocfProvider } from '../configuration/model';
 import { vip } from '../configuration/resources';
 
@@ -36,10 +36,10 @@ export function registeredExtraVips(cib: Cib): (VirtualAddress & { readonly id: 
 }
 
 /** The site's units that are registered, in start order, each with the id of its resource. */
-export function registeredUnits(cib: Cib): (CustomUnit & { readonly id: string })[] {
+export function registeredUnits(cib: Cib): (SiteUnit & { readonly id: string })[] {
   return primitives(cib).flatMap((resource) => {
     const { id = '', class: standard, type = '' } = resource.attributes;
-    if (!id.startsWith(unitPrefix) || standard !== 'systemd') return [];
+    if (!id.startsWith(unitIdPrefix) || standard !== 'systemd') return [];
     return [{ id, name: type, critical: !isFalse(metaOf(resource).critical) }];
   });
 }

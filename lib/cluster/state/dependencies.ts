@@ -32,12 +32,12 @@ export function parentResources({ parent }: XmlElement): XmlElement[] {
 
 const topLevel = (resource: XmlElement | undefined) => resource && (parentResources(resource).at(-1) ?? resource);
 
-export const primitivesOf = (resource: XmlElement) =>
+export const memberPrimitives = (resource: XmlElement) =>
   resource.name === 'primitive' ? [resource] : descendants(resource, 'primitive');
 
 /** The primitives without which the group, or another resource, does not start, its own included. */
 export function neededPrimitives(cib: Cib, id = groupId): XmlElement[] {
-  return neededResources(cib, id).flatMap(primitivesOf);
+  return neededResources(cib, id).flatMap(memberPrimitives);
 }
 
 /** The Filesystem and DRBD primitives that the group, or another resource, needs. */
@@ -50,6 +50,6 @@ export function storageIds(cib: Cib): string[] {
 }
 
 /** The ids of the storage primitives and of their enclosing groups and clones, which a constraint may also name. */
-export function storageAndParents(cib: Cib): string[] {
+export function storageAndParentIds(cib: Cib): string[] {
   return storagePrimitives(cib).flatMap((one) => [one, topLevel(one)].flatMap((each) => each?.attributes.id ?? []));
 }

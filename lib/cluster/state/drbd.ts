@@ -40,7 +40,7 @@ export function isPromoted(role: string | undefined): boolean {
  * The id of the constraint by which DRBD's fence-peer handler keeps a node from being promoted. Its rule bans every node but those that
  * it names, which had the current data when the replication broke.
  */
-export function fenceConstraint(cib: Cib, { id, resource }: DrbdClone, node: string): string | undefined {
+export function fencePeerBanId(cib: Cib, { id, resource }: DrbdClone, node: string): string | undefined {
   const constraint =
     findConstraint(cib, `drbd-fence-by-handler-${resource}-${id}`) ??
     // The handler's option --id-prefix can change the beginning of the id.

@@ -15,7 +15,7 @@ import {
   nvpairValues,
   type XmlElement,
 } from '../../pacemaker/cib';
-import { epochSecondsOf, localTime } from '../../pacemaker/time';
+import { localTimeText, parseCrmTime } from '../../pacemaker/time';
 import { isUngroupedCoreId } from '../configuration/colocated';
 import { filesystemId, groupId, locationPrefix, retryAttribute } from '../configuration/model';
 import { resourceDefinitions } from '../configuration/resources';
@@ -52,7 +52,7 @@ export function disabledResourceIds(cib: Cib): string[] {
 }
 
 /** The resources whose fail counts xcatha-retry.timer may clear, in start order. None where it is turned off. */
-export function retriedResources(cib: Cib): string[] {
+export function retryableIds(cib: Cib): string[] {
   const setting = (id: string) => metaOf(findResource(cib, id))[retryAttribute];
   if (isFalse(setting(groupId))) return [];
   return [
@@ -92,7 +92,7 @@ function readConstraint(constraint: XmlElement): MoveConstraint {
   const { id = '', rsc: resource = '', node } = constraint.attributes;
   const expression = descendants(constraint, 'expression').find(({ attributes }) => attributes.attribute === '#uname');
   const end = descendants(constraint, 'date_expression').find(({ attributes }) => attributes.operation === 'lt');
-  const ends = epochSecondsOf(end?.attributes.end ?? '');
+  const ends = parseCrmTime(end?.attributes.end ?? '');
   return {
     id,
     resource,
@@ -116,10 +116,10 @@ export function isSameMove(one: Pick<MoveConstraint, 'resource' | 'way' | 'node'
 }
 
 /** Describes another move that is in the way, and what to do about it. */
-export function otherMoveFinding({ id, resource, way, node, ends }: MoveConstraint): Finding {
+export function moveConflictProblem({ id, resource, way, node, ends }: MoveConstraint): Finding {
   const move = way === 'to' ? `another move of ${resource} to` : `a ban or another move of ${resource} away from`;
   const [end, wait] =
-    ends === undefined ? ['does not expire', ''] : [`expires at ${localTime(ends)}`, 'wait for the move, or, '];
+    ends === undefined ? ['does not expire', ''] : [`expires at ${localTimeText(ends)}`, 'wait for the move, or, '];
   const advice = remedy`${wait}if it is no longer wanted, clear it with ${{ clear: resource }}`;
   return problem(`${move} ${node} has set the constraint ${id}, which ${end}`, advice);
 }

@@ -101,7 +101,7 @@ export function latestOperation(operations: readonly OperationRecord[]): Operati
  * that is later than that of the next resource was a reload, and an earlier start is used if one is known. For the last resource, the two
  * cannot be told apart.
  */
-export function groupStarts(history: readonly OperationRecord[], node: string): OperationRecord[] {
+export function groupStartRecords(history: readonly OperationRecord[], node: string): OperationRecord[] {
   const found: OperationRecord[] = [];
   // A node that was fenced has no stop on record, but the group has started elsewhere since.
   const isStartElsewhere = (one: OperationRecord) => one.node !== node && one.task === 'start' && one.code === 0;
@@ -111,12 +111,12 @@ export function groupStarts(history: readonly OperationRecord[], node: string): 
     const own = history.filter((one) => one.resource === name && one.node === node);
     const next = found[0]?.since ?? Number.POSITIVE_INFINITY;
     const start = latestOperation(own.filter(({ task, since }) => task === 'start' && since >= left && since <= next));
-    if (start && !own.some((one) => showsStopped(one) && one.since > start.since)) found.unshift(start);
+    if (start && !own.some((one) => isStoppedAfter(one) && one.since > start.since)) found.unshift(start);
   }
   return found;
 }
 
 /** A node that has lost power has no stop on record, but its probe after the boot finds the resource stopped. */
-export function showsStopped(last: OperationRecord | undefined): boolean {
+export function isStoppedAfter(last: OperationRecord | undefined): boolean {
   return !last || last.task === 'stop' || (isProbe(last) && last.code === 7);
 }

@@ -1,8 +1,8 @@
 import { statSync } from 'node:fs';
-import { filesIn } from '../../host/files/local-file';
+import { listPaths } from '../../host/files/local-file';
 import { run } from '../../host/programs/run';
 import type { Deadline } from '../../ocf/deadline';
-import { attempt, ellipsis } from '../../ocf/failure';
+import { ellipsis, tryCall } from '../../ocf/failure';
 import { type Cib, nodeElements } from '../../pacemaker/cib';
 import { type OperationRecord, parseOperation, pendingCode } from './history';
 
@@ -89,13 +89,13 @@ type Result = Pick<OperationRecord, 'node' | 'resource' | 'reason'>;
 
 /** Searches the present file and the one before it, which may be compressed. */
 async function searchLog(pattern: string, deadline?: Deadline): Promise<string> {
-  const files = attempt(latestFiles) ?? [];
+  const files = tryCall(latestFiles) ?? [];
   if (files.length === 0) return '';
   return (await run('zgrep', ['-h', '-a', '-E', '--', pattern, ...files], { timeoutMs: 10_000, deadline })).stdout;
 }
 
 function latestFiles(): string[] {
-  const files = filesIn(directory, /^pacemaker\.log([-.]\d+)?(\.gz)?$/);
+  const files = listPaths(directory, /^pacemaker\.log([-.]\d+)?(\.gz)?$/);
   const newestFirst = files.sort((one, other) => statSync(other).mtimeMs - statSync(one).mtimeMs);
   return newestFirst.slice(0, 2).reverse();
 }

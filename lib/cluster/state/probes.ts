@@ -21,7 +21,7 @@ export function requiredPrimitiveIds(cib: Cib): string[] {
 }
 
 /** The essential primitives, and all others that serve the management node. */
-export function allOwnPrimitiveIds(cib: Cib): string[] {
+export function relatedPrimitiveIds(cib: Cib): string[] {
   const helpers = primitives(cib).flatMap(({ attributes: { id = '', class: kind } }) =>
     kind === 'stonith' || id === pingId ? [id] : [],
   );
@@ -29,7 +29,7 @@ export function allOwnPrimitiveIds(cib: Cib): string[] {
 }
 
 /** Those of `ids` that their last probe has banned from a node. An invalid parameter has the same effect. */
-export function bannedByProbe(cib: Cib, node: string, ids: readonly string[]): string[] {
+export function idsBannedByProbe(cib: Cib, node: string, ids: readonly string[]): string[] {
   const bans: readonly number[] = [ReturnCode.installed, ReturnCode.arguments];
   const probes = endedOperations(cib).filter((one) => one.node === node && isProbe(one) && bans.includes(one.code));
   return ids.filter((id) => probes.some(({ resource }) => withoutCloneSuffix(resource) === id));

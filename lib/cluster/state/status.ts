@@ -3,11 +3,11 @@ import { type ClusterAccess, queryCib } from '../../pacemaker/access';
 import { type Cib, primitives } from '../../pacemaker/cib';
 import type { ClusterState, FailedAction, ResourceStatus } from '../../pacemaker/crm-mon';
 import { clusterState, resourceStatus } from '../../pacemaker/crm-mon';
-import { isAddressId, unitPrefix } from '../configuration/colocated';
+import { isAddressId, unitIdPrefix } from '../configuration/colocated';
 import { groupId } from '../configuration/model';
 import { network, shareddata, vip } from '../configuration/resources';
 import { registeredParameters } from './group';
-import { allOperations, latestOperation, pendingCode, showsStopped } from './history';
+import { allOperations, isStoppedAfter, latestOperation, pendingCode } from './history';
 
 export type { FailedAction, FencingEvent, NodeStatus, ResourceStatus } from '../../pacemaker/crm-mon';
 
@@ -57,7 +57,7 @@ function correctedResources(state: ClusterState, cib: Cib): ResourceStatus[] {
     .filter(({ id }) => !state.resources.some((one) => one.id === id))
     .map((one) => ({
       ...one,
-      nodes: absent.filter((node) => !showsStopped(latestOperation(historyOf(one.id, node)))),
+      nodes: absent.filter((node) => !isStoppedAfter(latestOperation(historyOf(one.id, node)))),
     }));
   return [...state.resources, ...omitted].map((resource) => {
     const { id, managed, nodes } = resource;
@@ -76,7 +76,7 @@ export function toClusterStatus(state: ClusterState): ClusterStatus {
   resources.splice(1, 0, ...beside.filter(({ id }) => isAddressId(id)));
   const afterData = resources.findIndex(({ id }) => id === shareddata.name) + 1;
   resources.splice(afterData, 0, ...beside.filter(({ id }) => id === network.name));
-  const units = state.resources.filter(({ id }) => id.startsWith(unitPrefix));
+  const units = state.resources.filter(({ id }) => id.startsWith(unitIdPrefix));
   const absentNode = resources[0]?.role === 'Unknown' ? resources[0].nodes[0] : undefined;
   return { ...state, resources, allResources: state.resources, units, activeNode: activeNodeOf(resources), absentNode };
 }

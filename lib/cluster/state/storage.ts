@@ -1,7 +1,7 @@
 import { Failure } from '../../ocf/failure';
 import { type Cib, filesystemResources, findResource, isTrue, metaOf, type XmlElement } from '../../pacemaker/cib';
-import { readStorage, type Storage } from '../configuration/storage';
-import { parentResources, primitivesOf } from './dependencies';
+import { parseStorage, type Storage } from '../configuration/storage';
+import { memberPrimitives, parentResources } from './dependencies';
 import type { ClusterStatus } from './status';
 
 /**
@@ -11,7 +11,7 @@ import type { ClusterStatus } from './status';
  * when another resource mounts `directory`.
  */
 export function resolveStorage(text: string, cib: Cib, directory?: string): Storage {
-  const wanted = readStorage(text);
+  const wanted = parseStorage(text);
   const named = findResource(cib, wanted.id);
   if (!named || !['primitive', 'group', 'clone', 'master', 'bundle'].includes(named.name)) {
     throw new Failure('after-unknown', `--after ${wanted.id}: the cluster has no resource of that name`);
@@ -30,7 +30,7 @@ export function resolveStorage(text: string, cib: Cib, directory?: string): Stor
       `--after ${text}: ${wanted.id} is no promotable clone; write --after ${wanted.id}`,
     );
   }
-  const mounts = directory === undefined ? [] : filesystemsOf(cib, directory);
+  const mounts = directory === undefined ? [] : filesystemIdChains(cib, directory);
   if (mounts.length > 0 && !mounts.some((ids) => ids.includes(resource.attributes.id ?? ''))) {
     throw new Failure(
       'after-below',
@@ -42,7 +42,7 @@ export function resolveStorage(text: string, cib: Cib, directory?: string): Stor
 
 /** Whether the element is a fencing device, or a group or clone of fencing devices. */
 function isFencing(element: XmlElement): boolean {
-  const primitives = primitivesOf(element);
+  const primitives = memberPrimitives(element);
   return primitives.length > 0 && primitives.every((primitive) => primitive.attributes.class === 'stonith');
 }
 
@@ -64,7 +64,7 @@ export function usesMasterRole({ schema }: Cib): boolean {
 /**
  * For each Filesystem resource that mounts the directory or a parent of it, returns its id and those of its enclosing groups and clones.
  */
-export function filesystemsOf(cib: Cib, directory: string): string[][] {
+export function filesystemIdChains(cib: Cib, directory: string): string[][] {
   return filesystemResources(cib, directory).map((primitive) =>
     [primitive, ...parentResources(primitive)].map(({ attributes: { id = '' } }) => id),
   );
@@ -72,7 +72,7 @@ export function filesystemsOf(cib: Cib, directory: string): string[][] {
 
 /** The nodes on which any part of a resource is active or, for a promotable clone, promoted. */
 export function nodesRunning(resource: XmlElement, { allResources }: ClusterStatus): string[] {
-  const ids = primitivesOf(resource).map(({ attributes }) => attributes.id);
+  const ids = memberPrimitives(resource).map(({ attributes }) => attributes.id);
   const counts = (role: string) => !isPromotable(resource) || role === 'Promoted' || role === 'Master';
   const instances = allResources.filter(({ id, role }) => ids.includes(id) && counts(role));
   return [...new Set(instances.flatMap(({ nodes }) => nodes))];
@@ -85,7 +85,7 @@ export interface PeerMount {
 }
 
 /** Finds the other node that has the directory, if the cluster mounts it on one node at a time. */
-export function mountedElsewhere(
+export function findPeerMount(
   { cib, situation, node: self }: { readonly cib: Cib; readonly situation: ClusterStatus; readonly node: string },
   directory: string,
 ): PeerMount | undefined {

@@ -2,7 +2,7 @@ import { resolve } from 'node:path';
 import { failureText, run } from '../../host/programs/run';
 import type { Deadline } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
-import { serverPathsOf } from '../../xcat/database-servers';
+import { dbServerPaths } from '../../xcat/database-servers';
 import type { FileLocation } from '../provision';
 
 /** Settings that name a file or directory which the server needs to start or to recover. Relative paths start at datadir. */
@@ -26,10 +26,10 @@ const systemTablespace = 'innodb_data_file_path';
 
 const quotedNames = [...pathSettings, systemTablespace].map((name) => `'${name}'`);
 
-/** Asks a running server for these settings; locationsInVariables reads the answer. */
+/** Asks a running server for these settings; parseVariablePaths reads the answer. */
 export const locationsQuery = `SHOW GLOBAL VARIABLES WHERE variable_name IN (${quotedNames.join(', ')})`;
 
-export function locationsInVariables(answer: string): FileLocation[] {
+export function parseVariablePaths(answer: string): FileLocation[] {
   const rows = [...answer.matchAll(/^(\w+)\t(.+)$/gm)];
   return locationsOf(new Map(rows.map(([, name = '', value = '']) => [name, value])));
 }
@@ -37,12 +37,12 @@ export function locationsInVariables(answer: string): FileLocation[] {
 /** Where the option files of this node will put the files at the server's next start. @throws Failure `db-provision`. */
 export async function configuredLocations(deadline: Deadline): Promise<FileLocation[]> {
   const result = await run('my_print_defaults', ['--mysqld'], { deadline, timeoutMs: 15_000 });
-  if (result.code === 0 || result.missing) return locationsInOptions(result.stdout);
+  if (result.code === 0 || result.missing) return parseOptionPaths(result.stdout);
   throw new Failure('db-provision', `cannot read the option files of MariaDB: ${failureText(result)}`);
 }
 
 /** Reads the output of my_print_defaults: one option per line, and the last one of a name wins. */
-export function locationsInOptions(options: string): FileLocation[] {
+export function parseOptionPaths(options: string): FileLocation[] {
   const settings = new Map<string, string>();
   for (const [, negation, name = '', value = ''] of options.matchAll(
     /^--(?:loose[-_])?(skip[-_]|disable[-_])?([\w-]+)=?(.*)$/gm,
@@ -53,7 +53,7 @@ export function locationsInOptions(options: string): FileLocation[] {
 }
 
 function locationsOf(settings: ReadonlyMap<string, string>): FileLocation[] {
-  const datadir = resolve('/', settings.get('datadir') || serverPathsOf('mariadb').data);
+  const datadir = resolve('/', settings.get('datadir') || dbServerPaths('mariadb').data);
   const named = pathSettings.flatMap((what) => {
     const value = what === 'datadir' ? datadir : settings.get(what);
     return value ? [{ what, path: resolve(datadir, value) }] : [];

@@ -3,22 +3,22 @@ import { dirname, join } from 'node:path';
 import { problem } from '../../findings/finding';
 import { remedy } from '../../findings/remedy';
 import { removeFile, replaceFile } from '../../host/files/atomic-file';
-import { filesIn, readLocalFile } from '../../host/files/local-file';
+import { listPaths, readLocalFile } from '../../host/files/local-file';
 import { isBelow } from '../../host/files/paths';
-import { familyOf, prefixLength, sameNetwork } from '../../host/network/ip-address';
+import { ipFamily, prefixLength, sameNetwork } from '../../host/network/ip-address';
 import { failureCause, run } from '../../host/programs/run';
 import { installedUnit } from '../../host/programs/unit-files';
 import { unitProcesses } from '../../host/programs/unit-processes';
 import { restartUnit, startUnit } from '../../host/programs/units';
 import type { Deadline } from '../../ocf/deadline';
-import { Failure, messageOf } from '../../ocf/failure';
+import { errorText, Failure } from '../../ocf/failure';
 import { wordsOf } from '../../ocf/parameters';
-import { serverPathsOf } from '../../xcat/database-servers';
-import { addedAddresses, listensOn, virtualListenAddresses } from '../listeners';
-import { databaseName, runStatements, type ServerProvisioner, type WantedDatabase } from '../provision';
+import { dbServerPaths } from '../../xcat/database-servers';
+import { addedListenIps, listensOn, virtualListenAddresses } from '../listeners';
+import { type DatabaseSpec, databaseName, runStatements, type ServerProvisioner } from '../provision';
 import { fillTables } from '../sqlite-migration';
 import { likePattern, missingPrivileges } from './grants';
-import { configuredLocations, locationsInVariables, locationsQuery } from './locations';
+import { configuredLocations, locationsQuery, parseVariablePaths } from './locations';
 import { mariadbUnit, mariadbUnits, runMariadb, sqlString } from './server';
 
 const account = 'xcatadmin';
@@ -38,7 +38,7 @@ export const mariadbProvisioner: ServerProvisioner = {
     if (installedUnit(mariadbUnits()) === undefined) {
       return [`MariaDB is not installed (no unit ${mariadbUnits().join(' or ')}): install the package mariadb-server`];
     }
-    const { data } = serverPathsOf('mariadb');
+    const { data } = dbServerPaths('mariadb');
     if (holdsData(newDefaultData) && !holdsData(data)) {
       const advice = remedy`on both nodes, stop MariaDB, write [mysqld] and datadir=${data} into ${join(dirname(settingsFile()), 'zz-site.cnf')}, and run: ${{ command: `systemctl is-active mariadb || mv -T ${newDefaultData} ${data}` }}`;
       return [problem(`MariaDB's data is in ${newDefaultData}, but xcatha shares ${data}`, advice)];
@@ -46,7 +46,7 @@ export const mariadbProvisioner: ServerProvisioner = {
     const address = settingsAreShared() ? undefined : configuredAddress();
     const listeners = listenersIn(address ?? '');
     // A host name may stand for the virtual address.
-    const hasName = listeners.some((one) => one !== 'localhost' && familyOf(one) === undefined);
+    const hasName = listeners.some((one) => one !== 'localhost' && ipFamily(one) === undefined);
     if (hasName || listensOn(listeners, virtualIp)) return [];
     return [`MariaDB of this node listens at ${address} only: ${listenEverywhere}`];
   },
@@ -57,7 +57,7 @@ export const mariadbProvisioner: ServerProvisioner = {
   ],
   location: ({ address, password }) => `mysql:dbname=${databaseName};host=${address}|${account}|${password}`,
   before: async () => ({ unit: mariadbUnit() }),
-  isInitialized: async () => holdsData(serverPathsOf('mariadb').data),
+  isInitialized: async () => holdsData(dbServerPaths('mariadb').data),
   locallyConfiguredFiles: async (deadline) => (settingsAreShared() ? [] : configuredLocations(deadline)),
   start: ({ unit }, deadline) => startUnit(unit, deadline),
   manualListenSetting: () => (settingsAreShared() ? undefined : listenEverywhere),
@@ -85,10 +85,10 @@ export const mariadbProvisioner: ServerProvisioner = {
     try {
       answer = await runSql('SELECT CURRENT_USER(); SHOW GRANTS', deadline);
     } catch (error) {
-      const advice = /access denied/i.test(messageOf(error))
+      const advice = /access denied/i.test(errorText(error))
         ? 'write its password into /root/.my.cnf, as password=… below [client], on both nodes'
         : 'check that the command mariadb works for root';
-      return `root cannot log in to mariadb (${messageOf(error)}): ${advice}`;
+      return `root cannot log in to mariadb (${errorText(error)}): ${advice}`;
     }
     const missing = missingPrivileges(answer);
     if (missing.length === 0) return undefined;
@@ -98,13 +98,13 @@ export const mariadbProvisioner: ServerProvisioner = {
 
   async fileLocations(deadline) {
     const isRunning = unitProcesses(mariadbUnit()).length > 0;
-    const inUse = isRunning ? locationsInVariables(await runSql(locationsQuery, deadline)) : [];
+    const inUse = isRunning ? parseVariablePaths(await runSql(locationsQuery, deadline)) : [];
     return [...inUse, ...(await configuredLocations(deadline))];
   },
 
   async missingListeners(virtual, deadline) {
     const now = await nextListeners(deadline);
-    return addedAddresses(now, await virtualListenAddresses(now, virtual, deadline), virtual);
+    return addedListenIps(now, await virtualListenAddresses(now, virtual, deadline), virtual);
   },
 
   /**
@@ -114,7 +114,7 @@ export const mariadbProvisioner: ServerProvisioner = {
   async listen(_virtual, deadline) {
     if (!settingsAreShared()) return;
     const hasIpv6 = (await nextListeners(deadline)).some(
-      (one) => one === '*' || (familyOf(one) === 6 && one !== '::1'),
+      (one) => one === '*' || (ipFamily(one) === 6 && one !== '::1'),
     );
     await replaceFile(
       settingsFile(),
@@ -164,12 +164,12 @@ function settingsFile(): string {
  * make the server listen on all addresses (see `missing`).
  */
 function settingsAreShared(): boolean {
-  return isBelow(settingsFile(), serverPathsOf('mariadb').shared);
+  return isBelow(settingsFile(), dbServerPaths('mariadb').shared);
 }
 
 /** Returns the bind-address from /etc/my.cnf and /etc/my.cnf.d. On SUSE the directory is read last. */
 function configuredAddress(): string | undefined {
-  const files = ['/etc/my.cnf', ...filesIn('/etc/my.cnf.d', /\.cnf$/)];
+  const files = ['/etc/my.cnf', ...listPaths('/etc/my.cnf.d', /\.cnf$/)];
   const text = files.map((file) => readLocalFile(file) ?? '').join('\n');
   return [...text.matchAll(/^\s*bind[-_]address\s*=\s*(\S+)/gm)].at(-1)?.[1];
 }
@@ -190,7 +190,7 @@ async function nextListeners(deadline: Deadline): Promise<string[]> {
  * Returns the character set that Perl's driver uses for xCAT's connection (docs/xcat.md, section 3). xCAT sends UTF-8 regardless, so text
  * written with another character set would be read back corrupted. @throws Failure `db-provision`.
  */
-async function driverCharacterSet(wanted: WantedDatabase, deadline: Deadline): Promise<string> {
+async function driverCharacterSet(wanted: DatabaseSpec, deadline: Deadline): Promise<string> {
   const script =
     'use DBI; chomp(my @login = <STDIN>); print DBI->connect(@login, {RaiseError => 1})->selectrow_array(q(SELECT @@character_set_client))';
   const login = `dbi:${mariadbProvisioner.location(wanted).replaceAll('|', '\n')}\n`;
@@ -202,7 +202,7 @@ async function driverCharacterSet(wanted: WantedDatabase, deadline: Deadline): P
   );
 }
 
-async function admit({ address, clients, password }: WantedDatabase, deadline: Deadline): Promise<void> {
+async function admit({ address, clients, password }: DatabaseSpec, deadline: Deadline): Promise<void> {
   await grantAccess(addressesWithoutAccess(await accounts(deadline), [address, ...clients]), password, deadline);
 }
 

@@ -6,7 +6,7 @@ import { runningUnits } from '../../host/programs/unit-processes';
 import { sharedStorage } from '../../host/storage/storage';
 import { Failure } from '../../ocf/failure';
 import { ReturnCode } from '../../ocf/return-codes';
-import { databaseServers, serverPathsOf, sharedConfigurationOf } from '../../xcat/database-servers';
+import { databaseServers, dbConfigDirectories, dbServerPaths } from '../../xcat/database-servers';
 import { type UnitNames, unitNames } from '../../xcat/distribution';
 import type { DatabaseContext } from '../database';
 import { isOlderVersion, type ServerKind } from '../server-kind';
@@ -42,8 +42,8 @@ export const mariadb: ServerKind = {
   listenSetting: 'bind-address in its configuration on this node',
   bootUnits: (unit) => [unit ?? installedUnit(mariadbUnits()) ?? 'mariadb'],
   runningUnits: () => runningUnits((unit) => mariadbUnits().includes(unit)),
-  find: async (_port, _deadline, unit) => ({ unit: unit ?? mariadbUnit(), data: serverPathsOf('mariadb').data }),
-  dataBelow: async (directory) => [{ unit: 'mariadb', data: `${directory}${serverPathsOf('mariadb').data}` }],
+  find: async (_port, _deadline, unit) => ({ unit: unit ?? mariadbUnit(), data: dbServerPaths('mariadb').data }),
+  dataBelow: async (directory) => [{ unit: 'mariadb', data: `${directory}${dbServerPaths('mariadb').data}` }],
   version: installedVersion,
   ownLog: async (_server, deadline) =>
     (await run('tail', ['--lines=20', '/var/log/mariadb/mariadb.log'], { deadline, timeoutMs: 2000 })).stdout,
@@ -86,7 +86,7 @@ export const mariadb: ServerKind = {
   /** The server reads its options before it prints its help. The other arguments keep it away from the files of the one that runs. */
   async checkConfig(_server, deadline) {
     // Enterprise Linux keeps the option files on each host.
-    if (sharedConfigurationOf('mariadb').length === 0) return '';
+    if (dbConfigDirectories('mariadb').length === 0) return '';
     const words = ['--help', '--verbose', '--datadir=/proc', '--skip-log-bin'];
     return (await run(mariadbProgram('server'), words, { deadline, timeoutMs: 5000 })).stderr;
   },

@@ -7,7 +7,7 @@ import { unitProcesses } from '../../host/programs/unit-processes';
 import { sharedStorage } from '../../host/storage/storage';
 import type { Deadline } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
-import { databaseServers, serverPathsOf } from '../../xcat/database-servers';
+import { databaseServers, dbServerPaths } from '../../xcat/database-servers';
 import type { Server } from '../server-kind';
 
 // PostgreSQL on distributions with RPM: the distribution's own package, and those of the PostgreSQL project (PGDG). Several versions of
@@ -48,7 +48,7 @@ export function psqlProgram(): string {
 export async function serverOfUnit(unit: string, deadline: Deadline): Promise<Server> {
   const words = ['show', '--property=Environment', `${unit}.service`];
   const { stdout } = await run('systemctl', words, { deadline, timeoutMs: 5000 });
-  const { data, shared } = serverPathsOf('postgresql');
+  const { data, shared } = dbServerPaths('postgresql');
   const version = pgdgVersionOf(unit);
   const usual = version === undefined ? data : join(shared[0] ?? '', version, 'data');
   return { unit, data: trimSlash(/(?:^|[= ])PGDATA=(\S+)/.exec(stdout)?.[1] ?? usual) };
@@ -97,7 +97,7 @@ function lastUsed([last, ...older]: readonly Initialized[]): Initialized | undef
 
 /** The PGDG units whose usual data directory exists, installed on this node or not. */
 async function unitsWithData(directory: string, deadline: Deadline): Promise<string[]> {
-  const home = `${directory}${serverPathsOf('postgresql').shared[0]}`;
+  const home = `${directory}${dbServerPaths('postgresql').shared[0]}`;
   const { stdout } = await sharedStorage(home, deadline).run(['/bin/ls', '-1', '--', `${home}/`]);
   return stdout.split('\n').flatMap((name) => (/^\d[\d.]*$/.test(name) ? [`${distributionUnit}-${name}`] : []));
 }

@@ -5,16 +5,16 @@ import { type CommandResult, failureCause, failureText, type RunOptions, run } f
 import { unitProcesses } from '../../host/programs/unit-processes';
 import { restartUnit, startUnit } from '../../host/programs/units';
 import type { Deadline } from '../../ocf/deadline';
-import { Failure, messageOf, shortened } from '../../ocf/failure';
+import { errorText, Failure, truncateText } from '../../ocf/failure';
 import { wordsOf } from '../../ocf/parameters';
 import { type DatabaseConnection, parseCfgloc, parseConnection, readCfgloc } from '../../xcat/cfgloc';
-import { addedAddresses, listensOn, type VirtualAddresses, virtualListenAddresses } from '../listeners';
+import { addedListenIps, listensOn, type VirtualAddresses, virtualListenAddresses } from '../listeners';
 import {
+  type DatabaseSpec,
   databaseName,
   type OriginalServerState,
   runStatements,
   type ServerProvisioner,
-  type WantedDatabase,
 } from '../provision';
 import type { Server } from '../server-kind';
 import { fillTables } from '../sqlite-migration';
@@ -71,7 +71,7 @@ export const postgresqlProvisioner: ServerProvisioner = {
       return 'the role postgres is not a superuser of PostgreSQL: make it one (ALTER ROLE postgres SUPERUSER)';
     } catch (error) {
       const advice = 'allow login without a password, with "local all postgres peer" as the first rule of pg_hba.conf';
-      return `the user postgres cannot log in to PostgreSQL (${messageOf(error)}): ${advice}`;
+      return `the user postgres cannot log in to PostgreSQL (${errorText(error)}): ${advice}`;
     }
   },
 
@@ -92,7 +92,7 @@ export const postgresqlProvisioner: ServerProvisioner = {
   },
 
   async missingListeners(virtual, deadline) {
-    return addedAddresses(await nextListeners(deadline), await wantedListeners(virtual, deadline), virtual);
+    return addedListenIps(await nextListeners(deadline), await wantedListeners(virtual, deadline), virtual);
   },
 
   async listen(virtual, deadline) {
@@ -194,7 +194,7 @@ async function start({ unit }: OriginalServerState, deadline: Deadline): Promise
 }
 
 /** Adds pg_hba.conf rules for these addresses, and keeps the existing ones. */
-async function admit({ address, clients }: WantedDatabase, deadline: Deadline): Promise<void> {
+async function admit({ address, clients }: DatabaseSpec, deadline: Deadline): Promise<void> {
   const lines = await hbaRules([address, ...clients], mark, deadline);
   await editHbaRules(lines, lines, deadline);
   await sql('SELECT pg_reload_conf()', deadline);
@@ -206,7 +206,7 @@ async function wantedListeners(virtual: VirtualAddresses, deadline: Deadline): P
   const hidden = now.join() === `localhost,${virtual[0]?.ip}` ? await listenersInFile(deadline) : [];
   const lost = hidden.includes('*')
     ? []
-    : addedAddresses(now, await virtualListenAddresses(hidden, virtual, deadline), virtual);
+    : addedListenIps(now, await virtualListenAddresses(hidden, virtual, deadline), virtual);
   // After a removal, xCAT connects to localhost.
   const local = listensOn(now, '127.0.0.1') ? [] : ['localhost'];
   return virtualListenAddresses([...local, ...now, ...lost], virtual, deadline);
@@ -240,7 +240,7 @@ async function hbaRules(addresses: readonly string[], ours: string, deadline: De
   const stored = `SELECT 'md5' FROM pg_authid WHERE rolname = '${account}' AND rolpassword LIKE 'md5%'`;
   const method = (await sql(stored, deadline)) || (await sql('SHOW password_encryption', deadline));
   if (!['md5', 'scram-sha-256'].includes(method)) {
-    throw new Failure('db-provision', `PostgreSQL uses an unknown password encryption: ${shortened(method, 40)}`);
+    throw new Failure('db-provision', `PostgreSQL uses an unknown password encryption: ${truncateText(method, 40)}`);
   }
   return addresses.map((address) => hbaRule(account, address, method, ours));
 }
@@ -249,7 +249,7 @@ async function editHbaRules(dropped: readonly string[], added: readonly string[]
   // Edit the file as postgres: the server supplies the path, so root must not trust it.
   const file = await sql('SHOW hba_file', deadline);
   const next = `${file}.xcatha-next`;
-  const input = withHbaRules(`${await outputAsPostgres(['cat', file], deadline)}\n`, dropped, added);
+  const input = replaceHbaRules(`${await outputAsPostgres(['cat', file], deadline)}\n`, dropped, added);
   await outputAsPostgres(['dd', `of=${next}`, 'status=none', 'conv=fsync'], deadline, input);
   await outputAsPostgres(['chmod', '600', next], deadline);
   await outputAsPostgres(['mv', next, file], deadline);
@@ -257,7 +257,7 @@ async function editHbaRules(dropped: readonly string[], added: readonly string[]
 
 /** Runs a command as postgres, and returns its output without the final newline. @throws Failure `db-provision`. */
 async function outputAsPostgres(words: readonly string[], deadline: Deadline, input = ''): Promise<string> {
-  const result = await asPostgres(words, { deadline, timeoutMs: 15_000, input });
+  const result = await runAsPostgres(words, { deadline, timeoutMs: 15_000, input });
   if (result.code === 0) return result.stdout;
   throw new Failure('db-provision', `the account postgres cannot do this: ${failureText(result)}`);
 }
@@ -277,7 +277,7 @@ function sourceOf(from: string): string {
  * Returns pg_hba.conf without the lines that end with a `dropped` mark, and with the `added` lines at the top, because the first matching
  * rule applies.
  */
-export function withHbaRules(text: string, dropped: readonly string[], added: readonly string[]): string {
+export function replaceHbaRules(text: string, dropped: readonly string[], added: readonly string[]): string {
   const kept = text.split('\n').filter((line) => !dropped.some((mark) => line.endsWith(mark)));
   return [...new Set(added), ...kept].join('\n');
 }
@@ -298,7 +298,7 @@ function initdb({ unit, data }: Server, options: RunOptions): Promise<CommandRes
   const script = version === undefined ? '/usr/bin/postgresql-setup' : pgdgProgram(version, `${unit}-setup`);
   if (existsSync(script)) return run(script, [version === undefined ? '--initdb' : 'initdb'], options);
   const program = version === undefined ? 'initdb' : pgdgProgram(version, 'initdb');
-  return asPostgres([program, '--auth=ident', '-D', data], options);
+  return runAsPostgres([program, '--auth=ident', '-D', data], options);
 }
 
 /** Drops the database and the account. Open sessions, such as those left by a killed run, would prevent that and are terminated first. */
@@ -320,9 +320,9 @@ async function sql(statements: string, deadline: Deadline, database = 'postgres'
   const { port } = await xcatConnection(deadline);
   const flags = ['-X', '-w', '-q', '-A', '-t', '-v', 'ON_ERROR_STOP=1'];
   const words = [psqlProgram(), ...flags, '-p', String(port), '-d', database];
-  return runStatements('PostgreSQL', (options) => asPostgres(words, options), statements, deadline, stop);
+  return runStatements('PostgreSQL', (options) => runAsPostgres(words, options), statements, deadline, stop);
 }
 
-export function asPostgres(words: readonly string[], options: RunOptions): Promise<CommandResult> {
+export function runAsPostgres(words: readonly string[], options: RunOptions): Promise<CommandResult> {
   return run('runuser', ['-u', 'postgres', '--', ...words], options);
 }

@@ -11,7 +11,7 @@ import type { Deadline } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
 import { ReturnCode } from '../../ocf/return-codes';
 import { cfglocFile, parseConnection } from '../../xcat/cfgloc';
-import { databaseServers, serverPathsOf } from '../../xcat/database-servers';
+import { databaseServers, dbServerPaths } from '../../xcat/database-servers';
 import { sharedConfigError } from '../config-errors';
 import type { DatabaseContext } from '../database';
 import type { Server, ServerKind } from '../server-kind';
@@ -81,7 +81,7 @@ export const postgresql: ServerKind = {
       const { unit, data } = await chooseServer(parseConnection(cfgloc ?? '').port, deadline, directory);
       return [{ unit, data: `${directory}${data}` }];
     }
-    const top = `${directory}${serverPathsOf('postgresql').shared[0]}`;
+    const top = `${directory}${dbServerPaths('postgresql').shared[0]}`;
     const words = ['/usr/bin/find', top, '-mindepth', '3', '-maxdepth', '3', '-name', 'PG_VERSION'];
     const found = await sharedStorage(directory, deadline).run(words);
     return found.stdout.split('\n').flatMap((file) => {
@@ -172,7 +172,7 @@ export const postgresql: ServerKind = {
 
 /** Whether the distribution manages PostgreSQL as several "clusters", as Debian does. */
 export function usesDebianClusters(): boolean {
-  return serverPathsOf('postgresql').data === '';
+  return dbServerPaths('postgresql').data === '';
 }
 
 function find(port: number, deadline: Deadline, unit?: string): Promise<Server> {

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { errorLine } from '../../host/programs/error-line';
-import { measuredLoad } from '../../host/stall';
+import { hostLoadText } from '../../host/stall';
 import { sharedStorage } from '../../host/storage/storage';
 import { pollUntil } from '../../ocf/deadline';
 import { Failure, type Problem } from '../../ocf/failure';
@@ -78,7 +78,7 @@ async function checkIntegrity(
         if (!isLate || access !== 'readOnly') throw error;
       });
     if (!result || (result.code === null && access === 'readOnly'))
-      return { id: 'db-waits', message: `the check of ${file} has not finished; ${measuredLoad()}` };
+      return { id: 'db-waits', message: `the check of ${file} has not finished; ${hostLoadText()}` };
     if (result.code === 0 && result.stdout.trim() === 'ok') return undefined;
     const said = errorLine(result.stderr, result.stdout);
     if (/database is locked|database is busy/i.test(said)) {

@@ -2,7 +2,7 @@ import { basename } from 'node:path';
 import { readLocalFile } from '../../host/files/local-file';
 import { isBelow } from '../../host/files/paths';
 import { commandLine, openFiles, programName } from '../../host/programs/processes';
-import { attempt, commandMark, type Problem } from '../../ocf/failure';
+import { type Problem, repairCommandPrefix, tryCall } from '../../ocf/failure';
 import { pathAliases } from '../../xcat/attached-data';
 import { configurationDirectory } from '../../xcat/layout';
 
@@ -10,7 +10,7 @@ import { configurationDirectory } from '../../xcat/layout';
 export function lockHolder(): Problem | undefined {
   const pids = (readLocalFile('/proc/locks') ?? '').match(/(?<=^\d+: POSIX +\w+ +\w+ +)\d+/gm) ?? [];
   for (const pid of new Set(pids.map(Number))) {
-    const isLocked = (fd: string) => attempt(() => readLocalFile(`/proc/${pid}/fdinfo/${fd}`))?.includes('lock:');
+    const isLocked = (fd: string) => tryCall(() => readLocalFile(`/proc/${pid}/fdinfo/${fd}`))?.includes('lock:');
     const isTable = (path: string) => path.endsWith('.sqlite') && isBelow(path, pathAliases(configurationDirectory));
     const table = openFiles(pid).find(({ fd, target }) => isTable(target) && isLocked(fd));
     if (!table || commandLine(pid).startsWith('xcatd')) continue;
@@ -18,7 +18,7 @@ export function lockHolder(): Problem | undefined {
     const command = `grep -qs ^lock: /proc/${pid}/fdinfo/${table.fd} && kill ${pid}`;
     return {
       id: 'db-locked',
-      message: `${programName(pid)} holds a lock on ${basename(table.target)}${commandMark}${command}`,
+      message: `${programName(pid)} holds a lock on ${basename(table.target)}${repairCommandPrefix}${command}`,
     };
   }
   return undefined;

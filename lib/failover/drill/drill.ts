@@ -1,21 +1,21 @@
-import { unitPrefix } from '../../cluster/configuration/colocated';
+import { unitIdPrefix } from '../../cluster/configuration/colocated';
 import { groupId } from '../../cluster/configuration/model';
 import { type ClusterStatus, isStarted, readClusterStatus } from '../../cluster/state/status';
-import { errorOf, type Finding, listText, type Message, mergeFindings, messageFor } from '../../findings/finding';
+import { type Finding, listText, type Message, mergeFindings, toError, toMessage } from '../../findings/finding';
 import { queryCluster } from '../../inspection/facts/cluster';
-import { siteSettings } from '../../inspection/facts/local-xcat';
+import { savedOrLocalSite } from '../../inspection/facts/local-xcat';
 import { simulateMove } from '../../inspection/facts/simulation';
 import { takeoverObstacles } from '../../inspection/rules/takeover-obstacles';
 import { Deadline, waitUntil } from '../../ocf/deadline';
-import { Failure, messageOf } from '../../ocf/failure';
+import { errorText, Failure } from '../../ocf/failure';
 import { clearFailedDrill, noteFailedDrill } from '../../readiness/failed-drill';
 import { runStage } from '../../runner/runner';
 import type { ServiceName } from '../../services/catalogue';
 import { type SiteTable, unknownSite } from '../../xcat/client';
-import { clearConstraint, clearMove, type OwnConstraint, requestMove, requireNoConcurrentMove } from '../constraint';
+import { clearConstraint, clearMove, type RequestedMove, requestMove, requireNoConcurrentMove } from '../constraint';
 import { requireNoFailedStop } from '../incidents';
 import type { FailoverIo } from '../plan';
-import { waitForRequests } from '../requests';
+import { waitForRequests } from '../running-requests';
 import { moveFailure, waitUntilSettled, waitWithProgress } from '../with-pacemaker';
 import { startCleanupUnit } from './cleanup-unit';
 import { servicesToTest, type UntestedService } from './coverage';
@@ -123,13 +123,13 @@ export class Drill {
     const stage = { number: stepIds.indexOf(id) + 1, total: stepIds.length, title, stop };
     const { result, detail } = await runStage(show, stage, act).then(
       () => ({ result: 'passed', detail: '' }) as const,
-      (error: unknown) => ({ result: stop.aborted ? 'stopped' : 'failed', detail: messageFor(error) }) as const,
+      (error: unknown) => ({ result: stop.aborted ? 'stopped' : 'failed', detail: toMessage(error) }) as const,
     );
     this.steps.push({ id, title, result, detail, seconds: Math.round((performance.now() - began) / 100) / 10 });
     return result === 'passed';
   }
 
-  private async arrive(own: OwnConstraint, before: ClusterStatus): Promise<void> {
+  private async arrive(own: RequestedMove, before: ClusterStatus): Promise<void> {
     await requireNoConcurrentMove(own);
     const now = await waitWithProgress(this.work);
     if (now.activeNode !== own.node) {
@@ -158,7 +158,7 @@ export class Drill {
     };
     await waitUntil(isFit, Deadline.in(recoveryMs), 2000);
     if (stop.aborted) throw new Error('interrupted');
-    if (obstacles.length > 0) throw errorOf(mergeFindings(...obstacles));
+    if (obstacles.length > 0) throw toError(mergeFindings(...obstacles));
     const back = moveTo(home);
     const before = await readClusterStatus();
     await requestMove(back);
@@ -203,7 +203,7 @@ export class Drill {
     if (stop.aborted) return;
     await noteFailedDrill(node, why).then(
       () => show.say(`${node} is not ready until a drill passes there: see xcatha-setup status`),
-      (error: unknown) => show.warn(`status will not show this failure: ${messageOf(error)}`),
+      (error: unknown) => show.warn(`status will not show this failure: ${errorText(error)}`),
     );
   }
 
@@ -212,11 +212,11 @@ export class Drill {
    */
   private async readSite(): Promise<void> {
     if (this.site.master !== '') return;
-    this.site = await siteSettings(this.plan.directory, Deadline.in(lookMs)).catch(() => unknownSite);
+    this.site = await savedOrLocalSite(this.plan.directory, Deadline.in(lookMs)).catch(() => unknownSite);
   }
 }
 
-function moveTo(node: string): OwnConstraint {
+function moveTo(node: string): RequestedMove {
   return { resource: groupId, way: 'to', node };
 }
 
@@ -230,9 +230,9 @@ async function activeNodeAtRest(): Promise<string | null> {
 function unitProof(id: string, { units }: ClusterStatus): TestResult {
   const runs = units.some((unit) => unit.id === id && isStarted(unit));
   const detail = `resource ${id}: ${runs ? 'started' : 'not started'}`;
-  return { service: id.slice(unitPrefix.length), result: runs ? 'passed' : 'failed', detail };
+  return { service: id.slice(unitIdPrefix.length), result: runs ? 'passed' : 'failed', detail };
 }
 
 function stoppedUnit(id: string): UntestedService {
-  return { service: id.slice(unitPrefix.length), detail: `resource ${id} was not started before the drill` };
+  return { service: id.slice(unitIdPrefix.length), detail: `resource ${id} was not started before the drill` };
 }

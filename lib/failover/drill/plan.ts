@@ -1,15 +1,15 @@
 import { groupId } from '../../cluster/configuration/model';
 import { isStarted } from '../../cluster/state/status';
-import { failureOf, listText, mergeFindings, withHeading } from '../../findings/finding';
+import { addHeading, listText, mergeFindings, toFailure } from '../../findings/finding';
 import { isIPv4 } from '../../host/network/ip-address';
 import { isInstalled } from '../../host/programs/run';
-import { waitingFor } from '../../host/waiting';
+import { trackWait } from '../../host/waiting';
 import { configuredSettings, type Settings } from '../../inspection/facts/settings';
 import { simulateMove } from '../../inspection/facts/simulation';
 import { Deadline } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
 import { pacemakerRuns } from '../../pacemaker/installation';
-import { freshReadiness, readReadiness } from '../../readiness/exchange';
+import { readReadiness, retestReadiness } from '../../readiness/exchange';
 import { readVerdicts } from '../../readiness/messages';
 import { readRequirements } from '../../readiness/requirements';
 import { readinessText, withoutFailedDrill } from '../../readiness/verdict';
@@ -35,8 +35,8 @@ export async function planDrill({ force, dryRun }: FailoverOptions, isTested: bo
   const before = await readFailoverState(deadline);
   // Fail at once if no move is possible, without waiting for the readiness test.
   const tested = listText((await nodesOf(before, force, deadline)).candidates);
-  const ask = dryRun || force || isTested ? readReadiness : freshReadiness;
-  const verdicts = await waitingFor(`the readiness test of ${tested} (about a minute)`, () => ask(before, deadline));
+  const ask = dryRun || force || isTested ? readReadiness : retestReadiness;
+  const verdicts = await trackWait(`the readiness test of ${tested} (about a minute)`, () => ask(before, deadline));
   const found = await readFailoverState(deadline);
   const { home, candidates } = await nodesOf(found, force, deadline);
   const ofCandidates = verdicts.filter(({ node }) => candidates.includes(node)).map(withoutFailedDrill);
@@ -47,7 +47,7 @@ export async function planDrill({ force, dryRun }: FailoverOptions, isTested: bo
   if (!isReady && !force) {
     const refusal = `nothing was moved: ${readiness}`;
     if (verdict?.reasons.length)
-      throw failureOf('standby-not-ready', withHeading(refusal, mergeFindings(...verdict.reasons)));
+      throw toFailure('standby-not-ready', addHeading(refusal, mergeFindings(...verdict.reasons)));
     throw new Failure('standby-not-ready', [refusal, ...(verdict?.remarks ?? [])].join('; '));
   }
   const { node, cib, parameters, situation } = found;

@@ -2,7 +2,7 @@ import { askDhcpServer, askTftpServer, askTimeServer } from '../../host/network/
 import { acceptsConnections, askNameServer, askWebServer, probeSocket } from '../../host/network/service-requests';
 import { askServiceNode, type ServiceNode } from '../../inspection/facts/service-nodes';
 import { Deadline, pollUntil } from '../../ocf/deadline';
-import { messageOf } from '../../ocf/failure';
+import { errorText } from '../../ocf/failure';
 import type { WebRequirements } from '../../readiness/web-server';
 import type { ServiceName } from '../../services/catalogue';
 import { probeControlPorts } from '../../services/dhcp/dhcpd';
@@ -93,7 +93,7 @@ async function retried(
 ): Promise<TestResult> {
   // Each attempt has its own deadline, so that the last one is not cut short with a misleading error.
   const askOnce = () =>
-    ask(Deadline.in(patienceMs)).catch((error: unknown): Answer => ({ result: 'failed', detail: messageOf(error) }));
+    ask(Deadline.in(patienceMs)).catch((error: unknown): Answer => ({ result: 'failed', detail: errorText(error) }));
   const last = await pollUntil(askOnce, ({ result }) => result !== 'failed' || stop.aborted, deadline, 1000);
   return { service, ...last };
 }

@@ -1,6 +1,6 @@
 import { storagePrimitives } from '../../cluster/state/dependencies';
 import { type DrbdClone, isPromoted } from '../../cluster/state/drbd';
-import { type Finding, listText, mergeFindings, ok, problem, warning, withHeading } from '../../findings/finding';
+import { addHeading, type Finding, listText, mergeFindings, ok, problem, warning } from '../../findings/finding';
 import { type Remedy, remedy } from '../../findings/remedy';
 import { isEnabledAtBoot } from '../../host/programs/units';
 import {
@@ -42,7 +42,7 @@ export const drbdChecks: readonly Check<Known>[] = [
     const finding = mergeFindings(...states, ...replicaNodes(cluster).map((node) => replicaFinding(cluster, node)));
     const isStuck = replicaNodes(cluster).every((node) => node === activeNode || replicaFinding(cluster, node));
     if (finding.severity !== 'problem' || activeNode === undefined || !isStuck) return finding;
-    return withHeading('the management node cannot fail over', finding);
+    return addHeading('the management node cannot fail over', finding);
   }),
   check('drbd-settings', 'DRBD is configured so that a failover loses no write', (facts) => {
     const cluster = replicatedCluster(facts);

@@ -31,7 +31,7 @@ export function readDeviceUuid(path: string, bytes: number): string | undefined 
   return offset === undefined ? undefined : block.toString('hex', offset, offset + 8);
 }
 
-export function deviceUuidOf(set: string): string {
+export function dataSetDeviceUuid(set: string): string {
   return set.replaceAll('-', '').slice(0, 16);
 }
 
@@ -42,7 +42,7 @@ const limitMs = 600_000;
 export async function createMetadata(disk: string, minor: number, major: number, set: string): Promise<void> {
   // Without --force, drbdadm asks about any disk that is not all zeros.
   await runOk('drbdadm', ['create-md', '--force', drbdResource], { timeoutMs: limitMs });
-  await drbdmeta(disk, minor, major, 'write-dev-uuid', deviceUuidOf(set));
+  await drbdmeta(disk, minor, major, 'write-dev-uuid', dataSetDeviceUuid(set));
 }
 
 /** Erases the meta-data and the signature of the file system on the backing disk. @throws Failure as runOk. */

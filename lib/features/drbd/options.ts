@@ -4,7 +4,7 @@ import { ipProblem } from '../../host/network/ip-address';
 import type { Options } from '../../options';
 import { queryCib } from '../../pacemaker/access';
 import { type Feature, valueProblems } from '../feature';
-import { type DrbdRecord, readDrbdAddress, readDrbdRecord } from './record';
+import { type DrbdRecord, parseDrbdAddress, readDrbdRecord } from './record';
 import { drbdClone } from './resources';
 
 /** A disk that DRBD replicates for the shared directory (--drbd). */
@@ -45,7 +45,7 @@ function drbdProblems({ drbd, drbdAddresses = [], fstype, device, after }: Optio
   if (fstype !== undefined && !drbdFileSystems.some((type) => type === fstype)) {
     problems.push(`--fstype must be ${drbdFileSystems.join(' or ')} with --drbd`);
   }
-  const given = drbdAddresses.map(readDrbdAddress);
+  const given = drbdAddresses.map(parseDrbdAddress);
   given.forEach(({ node, ip }, index) => {
     const isRepeated = given.slice(0, index).some((other) => other.node === node || other.ip === ip);
     const problem = node === '' ? 'must be NODE=ADDRESS' : ipProblem(ip);

@@ -4,7 +4,7 @@ import { existsSync, realpathSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { filesystemId } from '../../cluster/configuration/model';
-import { type FileSystemRequest, readStorage } from '../../cluster/configuration/storage';
+import { type FileSystemRequest, parseStorage } from '../../cluster/configuration/storage';
 import { registeredParameters } from '../../cluster/state/group';
 import { type Finding, problem } from '../../findings/finding';
 import { remedy, rollbackCmd } from '../../findings/remedy';
@@ -13,9 +13,9 @@ import { currentHostname } from '../../host/names/hostname';
 import { nicAddresses } from '../../host/network/addresses';
 import { listeningPorts } from '../../host/network/ports';
 import { isEnabledAtBoot } from '../../host/programs/units';
-import { type BlockDevice, blockDevice, deviceUse, isSameDevice, signaturesOn } from '../../host/storage/block-device';
+import { type BlockDevice, blockDevice, inUseText, isSameDevice, signaturesOn } from '../../host/storage/block-device';
 import { drbdState, moduleVersion } from '../../host/storage/drbd';
-import { crmHandlerOf, fenceHandlers } from '../../host/storage/drbd-configuration';
+import { fenceHandlers, readCrmHandler } from '../../host/storage/drbd-configuration';
 import { mountAt, readMounts } from '../../host/storage/mounts';
 import type { Cluster } from '../../inspection/facts/cluster';
 import { crmHandlers, replicationFacts } from '../../inspection/facts/replication';
@@ -30,22 +30,22 @@ import type { SetupContext } from '../../runner/step';
 import { localSetId } from '../../xcat/records/local-data-set';
 import type { FenceHandlerReview, StorageInputs } from '../feature';
 import { type ConfiguredResource, configuredResources, missingPrograms } from './installation';
-import { deviceUuidOf, readDeviceUuid } from './metadata';
+import { dataSetDeviceUuid, readDeviceUuid } from './metadata';
 import { drbdFileSystem } from './options';
 import {
   type DrbdSetupMode,
+  diskNotBlankProblem,
   diskSizeProblem,
   drbdSetupMode,
   kernelHostnameProblem,
   type NewHost,
+  replaceDrbdHost,
   replicationAddressProblem,
   resourceConflictProblem,
   setupModeProblem,
-  signatureProblem,
   thirdNodeProblem,
-  withReplacementHost,
 } from './prerequisites';
-import { type DrbdRecord, readDrbdAddress, readDrbdRecord } from './record';
+import { type DrbdRecord, parseDrbdAddress, readDrbdRecord } from './record';
 import { type DrbdHost, type DrbdLayout, drbdResource, isWrittenForDataSet, resourceFile } from './resource-file';
 import { drbdCloneId } from './resources';
 
@@ -181,10 +181,10 @@ export async function examineFenceHandlers(
   const isConfigured = isRegistered && existsSync(resourceFile);
   if (drbd !== undefined && !isConfigured) {
     const [program] = fenceHandlers(Number.parseInt((await moduleVersion(deadline)) ?? '8', 10));
-    const handler = crmHandlerOf(program);
+    const handler = readCrmHandler(program);
     return { handlers: handler ? [handler] : [], findings: [handler && peerTimeoutFinding(cib, handler)] };
   }
-  const planned = { after: after && readStorage(after).id, device };
+  const planned = { after: after && parseStorage(after).id, device };
   const replications = isRegistered ? cluster.replications : await replicationFacts(cib, deadline, planned);
   const handlers = crmHandlers(replications);
   const obstacles = promotionObstacles({ cib, node, replications }, node);
@@ -210,14 +210,14 @@ export async function examineDisk(
   set: string,
   begun?: string,
 ): Promise<{ readonly isBlank: boolean; readonly problem?: Finding | undefined }> {
-  const use = deviceUse(disk);
+  const use = inUseText(disk);
   if (use !== undefined)
     return { isBlank: false, problem: problem(`--drbd ${given} ${use}`, 'give a blank device that nothing uses') };
   const uuid = readDeviceUuid(disk.real, disk.bytes);
-  if (uuid === deviceUuidOf(set)) return { isBlank: false };
+  if (uuid === dataSetDeviceUuid(set)) return { isBlank: false };
   const types = (await signaturesOn(disk.real)).map(({ type }) => type);
   if (begun === disk.path && types.every((type) => type === 'drbd')) return { isBlank: true };
-  const found = signatureProblem(given, disk, types, uuid !== undefined);
+  const found = diskNotBlankProblem(given, disk, types, uuid !== undefined);
   return { isBlank: found === undefined, problem: found };
 }
 
@@ -247,7 +247,7 @@ async function newRecord(
   while (others.some(({ minors }) => minors.includes(minor)) || isMinorUp(minor)) minor++;
   while (others.some(({ ports }) => ports.includes(port)) || listeningPorts().has('tcp', port)) port++;
   const hosts =
-    options.drbdAddresses?.map(readDrbdAddress) ??
+    options.drbdAddresses?.map(parseDrbdAddress) ??
     (await Promise.all((options.nodes ?? clusterNodes).map(corosyncHost)));
   const { type: fstype, options: mountOptions } = drbdFileSystem(minor, options);
   return { set, first: node, device: options.drbd, hosts, port, minor, bytes, fstype, mountOptions, isReady: false };
@@ -264,9 +264,9 @@ async function recordWithThisHost(
   { node, clusterNodes }: Cluster,
   held: NewHost['held'],
 ): Promise<DrbdRecord> {
-  const given = drbdAddresses.map(readDrbdAddress).find((host) => host.node === node)?.ip;
+  const given = drbdAddresses.map(parseDrbdAddress).find((host) => host.node === node)?.ip;
   const host = { node, given, held, ofCorosync: (await corosyncHost(node)).ip };
-  return { ...record, hosts: withReplacementHost(record.hosts, host, clusterNodes) };
+  return { ...record, hosts: replaceDrbdHost(record.hosts, host, clusterNodes) };
 }
 
 function isMinorUp(minor: number): boolean {

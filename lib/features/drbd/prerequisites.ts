@@ -111,7 +111,7 @@ export interface NewHost {
  * Returns the two DRBD hosts after a new host has replaced the one with its name, or the one that has left the cluster. The new host keeps
  * the old address if it holds it, and otherwise uses its own address in the other node's network. Unchanged if it replaces neither.
  */
-export function withReplacementHost(
+export function replaceDrbdHost(
   hosts: DrbdLayout['hosts'],
   { node, given, held, ofCorosync }: NewHost,
   clusterNodes: readonly string[],
@@ -134,7 +134,7 @@ export function thirdNodeProblem(hosts: DrbdLayout['hosts'], node: string): Find
 }
 
 /** Refuses a disk that is not blank. `hasMetadata`: it has DRBD metadata, which wipefs may overlook. */
-export function signatureProblem(
+export function diskNotBlankProblem(
   given: string,
   { bytes }: BlockDevice,
   types: readonly string[],

@@ -40,7 +40,7 @@ export function readDrbdRecord(cib: Cib): DrbdRecord | undefined {
     set: values.set ?? '',
     first: values.first ?? '',
     ...(values.device && { device: values.device }),
-    hosts: (values.addresses ?? '').split(' ').map(readDrbdAddress),
+    hosts: (values.addresses ?? '').split(' ').map(parseDrbdAddress),
     port: Number(values.port),
     minor: Number(values.minor),
     bytes: Number(values.bytes),
@@ -69,7 +69,7 @@ export async function updateDrbdRecord(record: DrbdRecord): Promise<void> {
 }
 
 /** Reads NODE=ADDRESS. */
-export function readDrbdAddress(text: string): DrbdHost {
+export function parseDrbdAddress(text: string): DrbdHost {
   const [, node = '', ip = ''] = /^([\w.-]+)=(.*)$/.exec(text) ?? [];
   return { node, ip };
 }

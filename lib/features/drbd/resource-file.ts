@@ -68,17 +68,17 @@ export function resourceText(set: string, { hosts, port, minor }: DrbdLayout, di
 }
 
 /** The disk that the text of a resource file names. */
-export function diskIn(text: string | undefined): string | undefined {
+export function parseDiskPath(text: string | undefined): string | undefined {
   return /^\s*disk\s+"?(\/[^";]*)/m.exec(text ?? '')?.[1];
 }
 
 /** Replaces the disk in a resource file, keeping the administrator's other changes. */
-export function withDisk(text: string, disk: string): string {
+export function replaceDisk(text: string, disk: string): string {
   return text.replace(/^(\s*disk\s+)"?\/[^;]*;/m, (_line, start: string) => `${start}"${disk}";`);
 }
 
 /** Replaces the peer of `survivor` in a resource file. @throws Error unless the file names `survivor` and exactly one peer. */
-export function withPeer(text: string, survivor: string, { node, ip }: DrbdHost): string {
+export function replacePeer(text: string, survivor: string, { node, ip }: DrbdHost): string {
   const section = /^([ \t]*on\s+)"?([^\s"{]+)"?(\s*\{[^}]*?)\baddress\s[^;]*:(\d+)\s*;/gm;
   const names = [...text.matchAll(section)].map(([, , name]) => name);
   if (names.length !== 2 || !names.includes(survivor))

@@ -1,7 +1,7 @@
 import { mkdirSync } from 'node:fs';
 import { filesystemId } from '../../cluster/configuration/model';
 import { type FileSystemRequest, mountArguments, mountCommand } from '../../cluster/configuration/storage';
-import { deleteSetOfDataSet } from '../../cluster/property-set';
+import { deleteDataSetProperties } from '../../cluster/property-set';
 import { findingText } from '../../findings/finding';
 import { removeFile, replaceFile } from '../../host/files/atomic-file';
 import { readLocalFile } from '../../host/files/local-file';
@@ -13,7 +13,7 @@ import { fenceHandlers } from '../../host/storage/drbd-configuration';
 import { mountAt, readMounts } from '../../host/storage/mounts';
 import { Journal } from '../../journal/journal';
 import { Deadline, waitUntil } from '../../ocf/deadline';
-import { messageOf } from '../../ocf/failure';
+import { errorText } from '../../ocf/failure';
 import type { Log } from '../../ocf/log';
 import { queryCib, runToolOk, thisNode } from '../../pacemaker/access';
 import { findResource } from '../../pacemaker/cib';
@@ -27,17 +27,17 @@ import { leaveSharedDirectory } from '../../transfer/leaving';
 import { localSetId } from '../../xcat/records/local-data-set';
 import type { StorageInputs } from '../feature';
 import { demote, drbdadm, forcePrimary, localDrbdState, takeDrbdDown } from './control';
-import { createMetadata, deviceUuidOf, eraseMetadata, readDeviceUuid } from './metadata';
+import { createMetadata, dataSetDeviceUuid, eraseMetadata, readDeviceUuid } from './metadata';
 import { type DrbdContext, type DrbdSetup, type DrbdUndo, drbdNodes, examineDisk, isMounted } from './preflight';
 import { createDrbdRecord, drbdRecordId, readDrbdRecord, updateDrbdRecord } from './record';
 import {
   type DrbdHost,
   drbdResource,
   isWrittenForDataSet,
+  replaceDisk,
+  replacePeer,
   resourceFile,
   resourceText,
-  withDisk,
-  withPeer,
 } from './resource-file';
 import { drbdCloneId, drbdId, drbdObjects, unregisterDrbd } from './resources';
 
@@ -127,7 +127,7 @@ export const drbdStep: Step<DrbdUndo, DiskContext> = {
     if (isOurs) await takeDrbdDown();
     if (blankDisk !== undefined && (await hasOwnMetadata(blankDisk, set))) await eraseMetadata(blankDisk, minor, major);
     if (isOurs && (blankDisk !== undefined || part === 'first')) removeFile(resourceFile);
-    if (part === 'first') await deleteSetOfDataSet(drbdRecordId, set);
+    if (part === 'first') await deleteDataSetProperties(drbdRecordId, set);
   },
 };
 
@@ -163,7 +163,7 @@ function ownResourceText(context: DiskContext): string {
   const text = readLocalFile(resourceFile) ?? (fits ? activeFile : undefined);
   if (!text) return resourceText(record.set, record, disk.path, major);
   const { survivor, peer } = survivorAndPeer(context);
-  return withDisk(changesPeer ? withPeer(text, survivor, peer) : text, disk.path);
+  return replaceDisk(changesPeer ? replacePeer(text, survivor, peer) : text, disk.path);
 }
 
 /** Returns the other node as `survivor` and this one as `peer`. */
@@ -185,7 +185,7 @@ async function announceHost({ context }: DrbdWork): Promise<void> {
 export async function addReplacementPeer(node: string, { survivor, peer }: RelayRequests['replicate']): Promise<void> {
   if (peer.node !== node || survivor === node || survivor !== (await thisNode()))
     throw new Error(`${node} can only make itself the DRBD peer of the active node`);
-  await replaceFile(resourceFile, withPeer(readLocalFile(resourceFile) ?? '', survivor, peer));
+  await replaceFile(resourceFile, replacePeer(readLocalFile(resourceFile) ?? '', survivor, peer));
   await drbdadm('adjust');
 }
 
@@ -244,7 +244,7 @@ async function hasOwnMetadata(path: string, set: string): Promise<boolean> {
   const disk = blockDevice(path);
   const uuid = disk && readDeviceUuid(disk.real, disk.bytes);
   if (uuid === undefined) return false;
-  return uuid === deviceUuidOf(set) || (await signaturesOn(path)).every(({ type }) => type === 'drbd');
+  return uuid === dataSetDeviceUuid(set) || (await signaturesOn(path)).every(({ type }) => type === 'drbd');
 }
 
 /** Hands the disk over to Pacemaker. */
@@ -286,7 +286,7 @@ export const handOverDrbdStep: Step<
       if (major !== undefined) await forcePrimary(major, false);
       await mount(filesystem, directory);
     } catch (error) {
-      warn(`${directory}: ${messageOf(error)}`);
+      warn(`${directory}: ${errorText(error)}`);
     }
   },
 };
@@ -320,7 +320,7 @@ export const removeDrbdStep: RemovalStep = {
     const { set, directory, journal } = context;
     await leaveSharedDirectory(context);
     if (await isManagedByCluster(set)) await unregisterDrbd(Deadline.in(stopMs));
-    await deleteSetOfDataSet(drbdRecordId, set);
+    await deleteDataSetProperties(drbdRecordId, set);
     await unmount(journal.pastMemo<DrbdUndo>('drbd')?.minor ?? 0, directory);
     await takeDrbdDown();
     removeFile(resourceFile);

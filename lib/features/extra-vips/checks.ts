@@ -13,8 +13,8 @@ import {
   check,
   type FactQueries,
   type Facts,
+  factWrappers,
   isNodeActive,
-  queryBuilders,
   settingsOrSkip,
 } from '../../inspection/queries';
 import { isColocated } from '../../inspection/rules/registration';
@@ -24,7 +24,7 @@ import type { Deadline } from '../../ocf/deadline';
 /** The facts that these checks need beyond the site's. */
 export function extraVipFactQueries(site: FactQueries, deadline: Deadline) {
   return {
-    extraVips: queryBuilders(site).ofSetup(({ extraVips }) => extraVipFacts(extraVips, deadline)),
+    extraVips: factWrappers(site).ofSetup(({ extraVips }) => extraVipFacts(extraVips, deadline)),
   };
 }
 

@@ -3,8 +3,8 @@ import { warning } from '../../findings/finding';
 import { remedy } from '../../findings/remedy';
 import { hostNameProblem } from '../../host/names/hostname';
 import { interfaceProblem } from '../../host/network/interfaces';
-import { canonicalIp, familyOf, ipProblem, netmaskProblem } from '../../host/network/ip-address';
-import { addressFields, readVirtualAddress, virtualAddressSyntax } from '../../host/network/virtual-address';
+import { canonicalIp, ipFamily, ipProblem, netmaskProblem } from '../../host/network/ip-address';
+import { parseVirtualAddress, splitVipFields, virtualAddressSyntax } from '../../host/network/virtual-address';
 import type { Options } from '../../options';
 import { type Feature, valueProblems } from '../feature';
 import { addressesToRegister, extraVipResources } from './resources';
@@ -13,7 +13,7 @@ import { addressesToRegister, extraVipResources } from './resources';
 export const extraVipsFeature: Feature = {
   optionProblems: extraVipProblems,
   generated: async ({ extraVips = [], database }) => ({
-    further: extraVipResources(extraVips.map(readVirtualAddress), database),
+    further: extraVipResources(extraVips.map(parseVirtualAddress), database),
   }),
   resources: (context) => extraVipResources(addressesToRegister(context), context.database),
   optionsOfPair: ({ extraVips }, record) => ({
@@ -23,7 +23,7 @@ export const extraVipsFeature: Feature = {
   }),
   notRestored: ({ options }, { extraVips }) =>
     (options.extraVips ?? [])
-      .map((text) => readVirtualAddress(text).ip)
+      .map((text) => parseVirtualAddress(text).ip)
       .filter((ip) => !extraVips.some((one) => one.ip === ip))
       .map((ip) =>
         warning(
@@ -35,7 +35,7 @@ export const extraVipsFeature: Feature = {
 
 /** Validates the values of --extra-vip, individually and against the other options. */
 export function extraVipProblems({ extraVips = [], ip: main, ping = [] }: Options): string[] {
-  const addresses = extraVips.map((text) => readVirtualAddress(text).ip);
+  const addresses = extraVips.map((text) => parseVirtualAddress(text).ip);
   const conflict = (ip: string, index: number): string | undefined => {
     if (ip === main) return 'is the address of --vip: give another one';
     if (addresses.indexOf(ip) < index) return `repeats ${ip}: give each address once`;
@@ -47,12 +47,12 @@ export function extraVipProblems({ extraVips = [], ip: main, ping = [] }: Option
 }
 
 function syntaxProblem(text: string): string | undefined {
-  const { ip, netmask, nic, hostname, hasSurplus } = addressFields(text);
+  const { ip, netmask, nic, hostname, hasSurplus } = splitVipFields(text);
   if (!nic || hasSurplus) return `must be ${virtualAddressSyntax}, such as 10.1.0.100/24,eth1`;
   const [field, problem] =
     Object.entries({
       address: ipProblem(ip),
-      prefix: netmask === undefined ? undefined : netmaskProblem(netmask, familyOf(ip)),
+      prefix: netmask === undefined ? undefined : netmaskProblem(netmask, ipFamily(ip)),
       interface: interfaceProblem(nic),
       name: hostname === undefined ? undefined : hostNameProblem(hostname),
     }).find(([, found]) => found !== undefined) ?? [];

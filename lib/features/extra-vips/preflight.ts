@@ -1,10 +1,10 @@
 import { registeredExtraVips } from '../../cluster/state/colocated';
 import { registeredParameters } from '../../cluster/state/group';
 import { type Finding, isProblem, problem } from '../../findings/finding';
-import { namesOfAddress, otherAddressOfName } from '../../host/names/name-service';
+import { conflictingAddress, namesOfAddress } from '../../host/names/name-service';
 import type { NicAddress } from '../../host/network/addresses';
-import { familyOf, hostPartProblem, isIPv4 } from '../../host/network/ip-address';
-import { hostIpInSubnet, readVirtualAddress, type VirtualAddress } from '../../host/network/virtual-address';
+import { hostPartProblem, ipFamily, isIPv4 } from '../../host/network/ip-address';
+import { hostIpInSubnet, parseVirtualAddress, type VirtualAddress } from '../../host/network/virtual-address';
 import { filesWithAddress } from '../../inspection/facts/host';
 import { netmaskWarning } from '../../inspection/rules/prerequisites';
 import { bootAddressFinding, interfaceFinding } from '../../inspection/rules/vip';
@@ -64,7 +64,7 @@ export async function examineExtraVips(
  */
 export async function resolveExtraVips(texts: readonly string[], surroundings: ExtraVipFacts) {
   const { main, cib, records, own, link } = surroundings;
-  const given = texts.map(readVirtualAddress);
+  const given = texts.map(parseVirtualAddress);
   const registered = registeredExtraVips(cib);
   // The interface may have another name on this node.
   const inherited = (registeredParameters(cib) ? registered : recordedExtraVips(records)).map((one) => ({
@@ -107,14 +107,14 @@ export function networkFinding(address: VirtualAddress, own: readonly NicAddress
   // A secondary address is taken over, as with --vip.
   if (there && !(there.secondary && there.nic === nic && there.prefix === (prefix ?? network?.prefix)))
     return problem(`${ip} is this node's own address, on ${there.nic}`, 'give --extra-vip an unused address');
-  const others = own.filter((other) => other.nic === nic && familyOf(other.ip) === familyOf(ip));
+  const others = own.filter((other) => other.nic === nic && ipFamily(other.ip) === ipFamily(ip));
   if (!network && others.length > 0) {
     const has = others.map((other) => `${other.ip}/${other.prefix}`).join(', ');
     return problem(`${ip} is outside every network of ${nic} (it has ${has})`, 'correct --extra-vip');
   }
   const length = prefix ?? network?.prefix;
   if (length === undefined) {
-    const evidence = `${nic} has no IPv${familyOf(ip)} address from which to take the prefix length of ${ip}`;
+    const evidence = `${nic} has no IPv${ipFamily(ip)} address from which to take the prefix length of ${ip}`;
     return problem(evidence, `give it: --extra-vip ${ip}/PREFIX,${nic}`);
   }
   const unusable = hostPartProblem(ip, length) ?? (network && hostPartProblem(ip, network.prefix));
@@ -136,8 +136,8 @@ export function addressInUseFinding(
   if (hostname === undefined) return undefined;
   const owner =
     ['localhost', ...clusterNodes].find((name) => isSame(name, hostname)) ??
-    others.find((other) => familyOf(other.ip) === familyOf(ip) && isSame(hostname, other.hostname))?.ip ??
-    otherAddressOfName(hosts, hostname, ip);
+    others.find((other) => ipFamily(other.ip) === ipFamily(ip) && isSame(hostname, other.hostname))?.ip ??
+    conflictingAddress(hosts, hostname, ip);
   if (owner === undefined) return undefined;
   return problem(`the name ${hostname} of ${ip} already belongs to ${owner}`, 'give --extra-vip another name, or none');
 }

@@ -7,7 +7,7 @@ import {
 } from '../../cluster/configuration/model';
 import { db, network, type ResourceDefinition, vip } from '../../cluster/configuration/resources';
 import { addressResources } from '../../cluster/state/colocated';
-import { readVirtualAddress, type VirtualAddress, virtualAddressIn } from '../../host/network/virtual-address';
+import { findVipInNetwork, parseVirtualAddress, type VirtualAddress } from '../../host/network/virtual-address';
 import { type Cib, nvpairValues } from '../../pacemaker/cib';
 import type { ExtraVip, SetupContext } from '../../runner/step';
 import type { NodeRecord } from '../../xcat/records/node-record';
@@ -70,7 +70,7 @@ export function extraVipResources(addresses: readonly VirtualAddress[], engine?:
  */
 export function addressesToRegister({ extraVips, options, records, node }: SetupContext): VirtualAddress[] {
   const others = records.filter((record) => record.node !== node);
-  const given = (options.extraVips ?? []).map((text) => readVirtualAddress(text).ip);
+  const given = (options.extraVips ?? []).map((text) => parseVirtualAddress(text).ip);
   return extraVips.flatMap((address) => {
     const { ip, registeredAs } = address;
     if (registeredAs !== undefined && registeredAs !== addressResourceId(ip)) return [];
@@ -81,6 +81,6 @@ export function addressesToRegister({ extraVips, options, records, node }: Setup
 /** Returns the interface to register for an address, or undefined if its name differs between nodes. The agent then finds it by network. */
 function commonNic(address: ExtraVip, others: readonly NodeRecord[]): string | undefined {
   const nicOn = ({ extraVips = [], addresses = [] }: NodeRecord) =>
-    (extraVips.find(({ ip }) => ip === address.ip) ?? addresses.find((own) => virtualAddressIn(own, [address])))?.nic;
+    (extraVips.find(({ ip }) => ip === address.ip) ?? addresses.find((own) => findVipInNetwork(own, [address])))?.nic;
   return others.every((record) => (nicOn(record) ?? address.nic) === address.nic) ? address.nic : undefined;
 }

@@ -3,40 +3,40 @@ import { isAddressId } from '../../cluster/configuration/colocated';
 import { groupId } from '../../cluster/configuration/model';
 import { registeredExtraVips } from '../../cluster/state/colocated';
 import { provisionerFor } from '../../database/provisioners';
-import { errorOf, itemList, type Message, problem } from '../../findings/finding';
+import { itemList, type Message, problem, toError } from '../../findings/finding';
 import { crmMonCommand } from '../../findings/remedy';
 import { nicAddresses } from '../../host/network/addresses';
 import { isIPv4 } from '../../host/network/ip-address';
-import { readVirtualAddress } from '../../host/network/virtual-address';
+import { parseVirtualAddress } from '../../host/network/virtual-address';
 import { clusterAddresses, readAddressing, readPairNetwork } from '../../inspection/facts/host-addresses';
-import { virtualAddressesOf } from '../../inspection/facts/settings';
+import { allVirtualAddresses } from '../../inspection/facts/settings';
 import { Deadline } from '../../ocf/deadline';
-import { messageOf } from '../../ocf/failure';
+import { errorText } from '../../ocf/failure';
 import {
-  hostMentionLines,
+  hostMentionPlan,
   readdressDnsAndDhcp,
   readdressProblems,
-  runningConfigurations,
+  runningServiceConfigs,
 } from '../../readdressing/service-files';
 import {
   type CorrectionsUndo,
   correctionPlan,
-  correctLivePair,
+  correctWithUndo,
   type StaleReferences,
   undoCorrections,
 } from '../../readdressing/tables';
 import { type Step, StepPlan } from '../../runner/step';
 import { changedSettings } from '../../services/data/settings';
 import { correctDnsConfiguration } from '../../services/dns/addresses';
-import { recordsNamingHosts } from '../../services/dns/host-records';
-import { firstLabel, removeOwnRecords } from '../../services/dns/own-records';
+import { findRecordsToHosts } from '../../services/dns/host-records';
+import { firstLabel, removeVipRecords } from '../../services/dns/vip-records';
 import { setSshAddresses, sshAddresses, sshDirectory, sshSocket } from '../../services/ssh';
 import { dataSetInUse } from '../../xcat/attached-data';
 import { readSite, readTable, type SiteTable, siteOf } from '../../xcat/client';
 import { bootFilePaths, findBootFiles } from '../../xcat/references/boot-files';
 import { manualFixLines, readServerTables } from '../../xcat/references/corrections';
 import { replacementsForRetired, retirementChanges } from '../../xcat/references/retired-addresses';
-import { type TableRows, withChanges } from '../../xcat/references/rows';
+import { changedTables, type TableRows } from '../../xcat/references/rows';
 import type { RetirableOption, RetireFacts } from '../feature';
 
 /** Sized for 10,000 nodes. */
@@ -45,7 +45,7 @@ const limitMs = 120_000;
 
 export const retirableAddresses: RetirableOption = {
   option: 'extraVips',
-  nameOf: (text) => readVirtualAddress(text).ip,
+  nameOf: (text) => parseVirtualAddress(text).ip,
   registered: (cib) => registeredExtraVips(cib).map(({ ip }) => ip),
   leftOver: ({ addresses }) => addresses.map(({ ip }) => ip),
 };
@@ -66,7 +66,7 @@ export const retireReferencesStep: Step<CorrectionsUndo, RetireFacts> = {
   },
 
   async run(work) {
-    await correctLivePair(async () => (await referencesTo(work.context)).references, work);
+    await correctWithUndo(async () => (await referencesTo(work.context)).references, work);
   },
 
   async undo(work) {
@@ -93,7 +93,7 @@ async function referencesTo(context: RetireFacts): Promise<{ references: StaleRe
   const changes = retirementChanges(tables, addressing, succession);
   const shared = settings.attachments.map(({ path }) => path);
   const files = await findBootFiles(bootFilePaths(tables, shared), exchange, deadline);
-  const left = succession.stranded.length > 0 ? manualFixLines(withChanges(tables, changes), addressing) : [];
+  const left = succession.stranded.length > 0 ? manualFixLines(changedTables(tables, changes), addressing) : [];
   return {
     references: { addressing: { ...addressing, exchange }, tables, changes, files, shared },
     warnings: [
@@ -106,7 +106,7 @@ async function referencesTo(context: RetireFacts): Promise<{ references: StaleRe
 }
 
 function remainingAddresses({ settings, request }: RetireFacts) {
-  const [main, ...further] = virtualAddressesOf(settings);
+  const [main, ...further] = allVirtualAddresses(settings);
   return [main, ...further.filter(({ ip }) => !request.extraVips.includes(ip))] as const;
 }
 
@@ -146,7 +146,7 @@ export const retireServicesStep: Step<ServicesMemo, RetireFacts> = {
       );
     }
     const { site, exchange } = await siteAndSuccession(context);
-    const running = runningConfigurations(site);
+    const running = runningServiceConfigs(site);
     const problems = await readdressProblems(running, exchange);
     if (problems.length > 0) return StepPlan.impossible(...problems);
     const edits = running
@@ -159,7 +159,7 @@ export const retireServicesStep: Step<ServicesMemo, RetireFacts> = {
     const plan = StepPlan.todo(
       ...registered.extraVips.map(({ id }) => `stop ${id}`),
       ...edits,
-      ...running.flatMap((one) => hostMentionLines(one, exchange)),
+      ...running.flatMap((one) => hostMentionPlan(one, exchange)),
       'have named listen on the remaining addresses, and send from them',
       ...addresses.flatMap(({ ip, hostname }) => (hostname ? `delete the DNS records of ${hostname} for ${ip}` : [])),
     );
@@ -178,12 +178,12 @@ export const retireServicesStep: Step<ServicesMemo, RetireFacts> = {
     await setTargetRoleAndWait(ids, true);
     const deadline = Deadline.in(limitMs);
     const left = (await nicAddresses(deadline)).find(({ ip }) => addresses.some((one) => one.ip === ip));
-    if (left) throw errorOf(problem(`${left.ip} is still on ${left.nic}`, crmMonCommand));
+    if (left) throw toError(problem(`${left.ip} is still on ${left.nic}`, crmMonCommand));
     // What only xcatha's own lines name needs no restart of named.
     if (namedConfiguration(site)) await correctDnsConfiguration(site, deadline);
     await readdressDnsAndDhcp(site, exchange, warn);
     if (!namedConfiguration(site)) return;
-    for (const failure of await removeOwnRecords(site, addresses, deadline)) warn(`DNS was not updated: ${failure}`);
+    for (const failure of await removeVipRecords(site, addresses, deadline)) warn(`DNS was not updated: ${failure}`);
   },
 
   async undo({ memo: { stopped, reverse }, warn }) {
@@ -199,7 +199,7 @@ async function siteAndSuccession(context: RetireFacts) {
 }
 
 function namedConfiguration(site: SiteTable) {
-  return runningConfigurations(site).find(({ service }) => service.name === 'named')?.files;
+  return runningServiceConfigs(site).find(({ service }) => service.name === 'named')?.files;
 }
 
 /** Only the site knows what its own records stand for. */
@@ -208,7 +208,7 @@ async function recordWarnings({ addresses }: RetireFacts, site: SiteTable): Prom
   if (!configuration) return [];
   const own = addresses.flatMap(({ ip, hostname }) => [ip, ...(hostname ? [firstLabel(hostname)] : [])]);
   const hosts = new Map(own.map((word) => [word, '']));
-  const { records } = await recordsNamingHosts(configuration, hosts, Deadline.in(limitMs));
+  const { records } = await findRecordsToHosts(configuration, hosts, Deadline.in(limitMs));
   return records.length > 0 ? [itemList('change or delete these DNS records of your own', records)] : [];
 }
 
@@ -224,7 +224,7 @@ export const retireListenersStep: Step<never, RetireFacts> = {
     for (const { ip } of addresses) {
       await provisionerFor('postgresql')
         .dropAddress(ip, Deadline.in(limitMs))
-        .catch((error: unknown) => warn(`listen_addresses may still have ${ip}: ${messageOf(error)}`));
+        .catch((error: unknown) => warn(`listen_addresses may still have ${ip}: ${errorText(error)}`));
     }
   },
 };
@@ -239,6 +239,6 @@ export const retireSshStep: Step<never, RetireFacts> = {
 
   async run({ context: { request }, warn }) {
     const remaining = sshAddresses().filter((ip) => !request.extraVips.includes(ip));
-    await setSshAddresses(remaining, Deadline.in(limitMs)).catch((error: unknown) => warn(messageOf(error)));
+    await setSshAddresses(remaining, Deadline.in(limitMs)).catch((error: unknown) => warn(errorText(error)));
   },
 };

@@ -3,12 +3,12 @@ import { addressResourceId } from '../../cluster/configuration/colocated';
 import { vip } from '../../cluster/configuration/resources';
 import { listText } from '../../findings/finding';
 import { addAddress, type NicAddress, nicAddresses } from '../../host/network/addresses';
-import { otherHostAnswering } from '../../host/network/neighbours';
+import { findDuplicateHost } from '../../host/network/neighbours';
 import { Deadline } from '../../ocf/deadline';
-import { queryCib, savedCib } from '../../pacemaker/access';
+import { queryCib, readOnDiskCib } from '../../pacemaker/access';
 import { findResource } from '../../pacemaker/cib';
 import { readdressDnsAndDhcp } from '../../readdressing/service-files';
-import { isActiveHere, needsActivation, outdatedNodesText } from '../../runner/membership';
+import { isActiveHere, mustRunXcatHere, outdatedNodesText } from '../../runner/membership';
 import { type ExtraVip, type SetupContext, type Step, StepPlan } from '../../runner/step';
 import { replacementsBySubnet } from '../../services/data/peer-addresses';
 import { vipState } from '../../vip/state';
@@ -48,7 +48,7 @@ export const extraVipsStep: Step<Memo> = {
     const added = newAddresses(context);
     const conflicts = (await Promise.all(added.map(conflictOf))).filter((one) => one !== undefined);
     if (conflicts.length > 0) return StepPlan.impossible(...conflicts);
-    if (!needsActivation(context) && !isActiveHere(context)) return StepPlan.unneeded('the cluster starts them');
+    if (!mustRunXcatHere(context) && !isActiveHere(context)) return StepPlan.unneeded('the cluster starts them');
     // An address that is started but not registered would stay behind in a failover.
     const obstacle = context.registered && added.length > 0 ? outdatedNodesText(context) : undefined;
     if (obstacle) return StepPlan.impossible(`--extra-vip cannot be added yet: ${obstacle}`);
@@ -81,7 +81,7 @@ export const extraVipsStep: Step<Memo> = {
   },
 
   async undo({ memo: { node, ids, addresses = [], before, networks }, warn }) {
-    const cib = await queryCib().catch(savedCib);
+    const cib = await queryCib().catch(readOnDiskCib);
     if (cib && ids.some((id) => findResource(cib, id))) return; // they belong to the cluster by now
     await stopExtraVips(node, ids);
     const held = await nicAddresses(Deadline.in(lookMs));
@@ -125,7 +125,7 @@ function newAddresses({ extraVips: all }: SetupContext): ExtraVip[] {
 async function conflictOf({ ip, nic }: ExtraVip): Promise<string | undefined> {
   const deadline = Deadline.in(lookMs);
   const isHere = (await nicAddresses(deadline)).some((held) => held.ip === ip);
-  const other = await otherHostAnswering(ip, nic, deadline, isHere);
+  const other = await findDuplicateHost(ip, nic, deadline, isHere);
   if (other === undefined) return undefined;
   const who = other === 'unknown' ? 'another host' : `the host with hardware address ${other}`;
   return `${ip} is in use: ${who} answers for it on ${nic}; choose another --extra-vip, or stop that host`;

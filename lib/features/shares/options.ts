@@ -1,7 +1,7 @@
 import { trimSlash } from '../../host/files/paths';
 import type { LocalPath } from '../../inspection/facts/local-path';
 import { sharePathProblem } from '../../inspection/rules/shareable-paths';
-import { engineOf } from '../../xcat/layout';
+import { toEngine } from '../../xcat/layout';
 import { type Feature, valueProblems } from '../feature';
 
 /** The site's own paths on the shared directory (--share). They are a parameter of xcat-shareddata, and have no resources. */
@@ -10,7 +10,7 @@ export const sharesFeature: Feature = {
     // Without the shared directory, which is required, overlaps cannot be judged.
     const paths = directory === '' ? [] : [...new Set(shares.map(trimSlash))];
     return paths.flatMap((path, at) => {
-      const places = { directory, database: engineOf(database), shares: paths.slice(0, at) };
+      const places = { directory, database: toEngine(database), shares: paths.slice(0, at) };
       return valueProblems('share', path, sharePathProblem(path, places));
     });
   },

@@ -13,7 +13,7 @@ import type { Deadline } from '../../ocf/deadline';
 import { wordsOf } from '../../ocf/parameters';
 import type { SetupOptions } from '../../options';
 import { Refusal } from '../../runner/refusal';
-import type { SiteAdditions } from '../../runner/step';
+import type { SharesAndUnits } from '../../runner/step';
 import { customSharedPaths, standardPaths } from '../../xcat/layout';
 import type { Manifest } from '../../xcat/records/manifest';
 import type { NodeRecord } from '../../xcat/records/node-record';
@@ -38,7 +38,7 @@ interface ShareFacts {
 export async function resolveSharesAndUnits(
   found: ShareFacts,
   deadline: Deadline,
-): Promise<SiteAdditions & { warnings: string[] }> {
+): Promise<SharesAndUnits & { warnings: string[] }> {
   const { options, cluster } = found;
   const { present, linked } = presentShares(found);
   const asked = [...new Set([...registeredShares(cluster.cib), ...(options.shares ?? [])].map(trimSlash))].filter(

@@ -5,7 +5,7 @@ import { shareddata } from '../../cluster/configuration/resources';
 import { createPropertySet, deletePropertySet } from '../../cluster/property-set';
 import { registeredUnits } from '../../cluster/state/colocated';
 import { registeredShares, retiredSharesId, staleSharesByNode } from '../../cluster/state/retired';
-import { errorOf, type Finding, listText, problem } from '../../findings/finding';
+import { type Finding, listText, problem, toError } from '../../findings/finding';
 import { remedy } from '../../findings/remedy';
 import { currentExports } from '../../host/exports';
 import { isBelow, trimSlash, unusedPath } from '../../host/files/paths';
@@ -16,7 +16,7 @@ import { readMounts } from '../../host/storage/mounts';
 import { type SharedPath, sharedPathState } from '../../host/storage/shared-path';
 import { mountsBelow, mountText, outermostMounts } from '../../host/storage/submounts';
 import { processNamesText } from '../../host/storage/unmounting';
-import { pathsInUse } from '../../inspection/facts/unshared-paths';
+import { xcatPaths } from '../../inspection/facts/unshared-paths';
 import { Deadline, waitUntil } from '../../ocf/deadline';
 import { queryCib } from '../../pacemaker/access';
 import type { Cib } from '../../pacemaker/cib';
@@ -45,7 +45,7 @@ import {
 import { localSpaceProblem, sizeText, totalSize } from '../../transfer/space';
 import { recordLocalListing } from '../../transfer/switch/hidden-writes';
 import { recordListing } from '../../transfer/switch/listing';
-import { listWriters, requireNoWriters, waitLimitMs, writerProblems } from '../../transfer/switch/writers';
+import { listWriters, requireNoWriters, writerProblems, writerWaitMs } from '../../transfer/switch/writers';
 import { readTable } from '../../xcat/client';
 import { recordsDirectory } from '../../xcat/layout';
 import { forgetListings } from '../../xcat/records/listings';
@@ -105,7 +105,7 @@ export const preCopyStep: Step<{ readonly staged: readonly string[] }, RetireFac
     const copies = stagedCopies(await sourcesOf(work.context));
     await work.note({ staged: copies.map(({ to }) => to) });
     await preCopy(copies, work);
-    await requireNoWriters(writersIn(work.context), waitLimitMs.afterCopy, work);
+    await requireNoWriters(writersIn(work.context), writerWaitMs.afterCopy, work);
   },
 
   async undo({ memo: { staged } }) {
@@ -133,7 +133,7 @@ function missingProblems({ paths, directory, storage, node }: RetireFacts, sourc
 async function useProblems(context: RetireFacts): Promise<string[]> {
   const { paths, registered } = context;
   const read = (table: string) => readTable(table, Deadline.in(limitMs));
-  const places = registered.shares.length > 0 ? await pathsInUse(read) : [];
+  const places = registered.shares.length > 0 ? await xcatPaths(read) : [];
   const needed = places.filter(({ path, kind }) => kind !== 'input' && isBelow(path, registered.shares));
   const exported = new Set(currentExports().flatMap(({ path }) => (isBelow(path, paths) ? path : [])));
   const mounts = outermostMounts(paths.flatMap((path) => mountsBelow(readMounts(), path)));
@@ -172,7 +172,7 @@ export const finalCopyStep: Step<LastCopyMemo, RetireFacts> = {
     const { context, note } = work;
     const sources = await sourcesOf(context);
     const [missing] = missingProblems(context, sources);
-    if (missing) throw errorOf(missing);
+    if (missing) throw toError(missing);
     // Detaching a path would end the processes that still read there.
     const attached = sources.filter((one) => sharedPathState(one) === 'attached').map(({ path }) => path);
     if (!(await waitUntil(() => processesUsing(attached).length === 0, Deadline.in(10_000))))
@@ -189,7 +189,7 @@ export const finalCopyStep: Step<LastCopyMemo, RetireFacts> = {
   undo: async ({ memo }) => forgetListings(memo.listed ?? []),
 };
 
-export const localPathsStep: Step<never, RetireFacts> = {
+export const unsharePathsStep: Step<never, RetireFacts> = {
   id: 'retire-paths',
   name: 'the local paths',
   title: ({ paths: all, node }) => `${node} has the current data in its own ${all.join(', ')}`,
@@ -223,7 +223,7 @@ export const localPathsStep: Step<never, RetireFacts> = {
 async function putInPlace(path: string, source: string | undefined, work: StepRun<never, RetireFacts>): Promise<void> {
   const { directory, journal } = work.context;
   const isInPlace = isUpdatedInPlace({ path, source: directory + path });
-  await requireNoWriters(() => listWriters([path]), waitLimitMs.outage, work);
+  await requireNoWriters(() => listWriters([path]), writerWaitMs.outage, work);
   await detachCustomPath(shareddata.name, path, Deadline.in(limitMs), work.warn);
   if (!isInPlace) return swapIntoPlace(path, source, work);
   if (source === undefined) throw new Error(`${directory} is not mounted here: make this node active`);

@@ -20,13 +20,13 @@ import {
   existsOnStorage,
   finishCopy,
   flushStorage,
+  incomingCopy,
   incomingDirectory,
   killOrphanCopies,
   makeParents,
   moveTree,
   preCopyToStaging,
   removeStagingDirectory,
-  stagedCopy,
 } from '../../transfer/copy';
 import { localSize, outageEstimateText, sizeText, spaceProblem } from '../../transfer/space';
 import { mergeHiddenWrites, mergeIntoShared, recordLocalListing } from '../../transfer/switch/hidden-writes';
@@ -36,7 +36,7 @@ import {
   requireNoWriters,
   type UnitsAndDatabase,
   unmanagedWriters,
-  waitLimitMs,
+  writerWaitMs,
 } from '../../transfer/switch/writers';
 import { dataSetOfResource } from '../../xcat/attached-data';
 import { customSharedPaths } from '../../xcat/layout';
@@ -125,7 +125,7 @@ export const sharesStep: Step<SharesMemo> = {
     const local = detachedPaths(customSharedPaths(directory, context.newShares));
     await preCopyToStaging(local, work);
     const paths = local.map(({ path }) => path);
-    await requireNoWriters(() => unpausedWriters(paths, context), waitLimitMs.afterCopy, work);
+    await requireNoWriters(() => unpausedWriters(paths, context), writerWaitMs.afterCopy, work);
     const memo: SharesMemo = { directory, node, moved: context.newShares, ...(await servicesToPause(context, paths)) };
     await note(memo);
     await stopServicesForCopy(memo, paths, progress);
@@ -170,21 +170,21 @@ export async function stopServicesForCopy(
   await stopUnits(units);
   await setTargetRoleAndWait(resources, true);
   await pauseLoggers(paths, Deadline.in(limitMs));
-  await requireNoWriters(() => listWriters(paths), waitLimitMs.outage, { progress });
+  await requireNoWriters(() => listWriters(paths), writerWaitMs.outage, { progress });
 }
 
 /** Copies a path for the last time, and attaches the copy. */
 async function switchOver(attachment: SharedPath, work: StepRun<SharesMemo>): Promise<void> {
   const { directory, node, options } = work.context;
   const { path, source } = attachment;
-  const copy = stagedCopy(path, directory, node);
+  const copy = incomingCopy(path, directory, node);
   await recordLocalListing(attachment);
   await finishCopy(copy, work, { checksum: options.checksum, mayChange: true });
   await makeParents(path, directory);
   await moveTree(copy.to, source);
   dropListing(copy.to);
   await flushStorage(directory);
-  await requireNoWriters(() => listWriters([path]), waitLimitMs.outage, work);
+  await requireNoWriters(() => listWriters([path]), writerWaitMs.outage, work);
   await attachCustomPath(shareddata.name, attachment, Deadline.in(limitMs));
   await mergeIntoShared(attachment, directory, work.warn);
 }
@@ -295,7 +295,7 @@ async function writerProblems(context: SetupContext): Promise<Message[]> {
   const paths = local.map(({ path }) => path);
   // The first set-up stops all of xCAT.
   const find = dataSetOfResource(shareddata.name) ? unpausedWriters : unmanagedWriters;
-  const writers = await awaitWriters(() => find(paths, context), waitLimitMs.plan);
+  const writers = await awaitWriters(() => find(paths, context), writerWaitMs.plan);
   return writers.map(({ program, pid, unit, place }) => {
     const advice =
       unit === undefined ? 'end it, or leave that directory' : `add --unit ${unit}, or stop that service first`;

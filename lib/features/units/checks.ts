@@ -21,14 +21,14 @@ import { missingConstraints } from '../../inspection/rules/registration';
 import { activatorFindings } from '../../inspection/rules/unit-activators';
 import type { Deadline } from '../../ocf/deadline';
 import type { Cib } from '../../pacemaker/cib';
-import { type UnitState, unitStates, withLocalState } from './resources';
+import { localUnitStates, type UnitState, unitStates } from './resources';
 
 /** The facts that these checks need beyond the site's. */
 export function unitFactQueries(site: FactQueries, deadline: Deadline) {
   return {
     siteUnits: fact(async (): Promise<LocalUnit[]> => {
       const cib = valueIfKnown(await site.cluster())?.cib;
-      return cib ? withLocalState(registeredUnits(cib), deadline) : [];
+      return cib ? localUnitStates(registeredUnits(cib), deadline) : [];
     }),
   };
 }

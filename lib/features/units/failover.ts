@@ -1,9 +1,9 @@
-import type { CustomUnit } from '../../cluster/configuration/colocated';
+import type { SiteUnit } from '../../cluster/configuration/colocated';
 import { startUnit, stopUnit } from '../../host/programs/units';
 import { Deadline } from '../../ocf/deadline';
-import { messageOf } from '../../ocf/failure';
+import { errorText } from '../../ocf/failure';
 import type { Reporter } from '../../runner/reporter';
-import { unitTimeouts, withLocalState } from './resources';
+import { localUnitStates, unitTimeouts } from './resources';
 
 // The site's own units in a failover without Pacemaker: they start after the management node, and stop before it.
 
@@ -13,17 +13,17 @@ import { unitTimeouts, withLocalState } from './resources';
  */
 export async function unitsToChange(
   action: 'start' | 'stop',
-  units: readonly CustomUnit[],
+  units: readonly SiteUnit[],
   deadline: Deadline,
-): Promise<CustomUnit[]> {
+): Promise<SiteUnit[]> {
   const assumed = units.map((unit) => ({ ...unit, installed: true, running: false }));
-  const local = await withLocalState(units, deadline).catch(() => assumed);
+  const local = await localUnitStates(units, deadline).catch(() => assumed);
   if (action === 'start') return local.filter(({ running }) => !running);
   return local.filter(({ installed, running }) => installed || running).toReversed();
 }
 
 /** Starts all of them. @throws Failure `unit-start` for the first critical one that failed; the management node stays up. */
-export async function startSiteUnits(units: readonly CustomUnit[], show: Reporter): Promise<void> {
+export async function startSiteUnits(units: readonly SiteUnit[], show: Reporter): Promise<void> {
   const failures: unknown[] = [];
   for (const { name, critical } of units) {
     try {
@@ -31,14 +31,14 @@ export async function startSiteUnits(units: readonly CustomUnit[], show: Reporte
       show.say(`started ${name}`);
     } catch (error) {
       if (critical) failures.push(error);
-      else show.warn(messageOf(error));
+      else show.warn(errorText(error));
     }
   }
   if (failures.length > 0) throw failures[0];
 }
 
 /** @throws Failure `unit-stop`. */
-export async function stopSiteUnits(units: readonly CustomUnit[], show: Reporter): Promise<void> {
+export async function stopSiteUnits(units: readonly SiteUnit[], show: Reporter): Promise<void> {
   for (const { name } of units) {
     await stopUnit(name, Deadline.in(1000 * unitTimeouts.stop), 500 * unitTimeouts.stop);
     show.say(`stopped ${name}`);

@@ -1,9 +1,9 @@
-import { type CustomUnit, unitResourceId } from '../../cluster/configuration/colocated';
+import { type SiteUnit, unitResourceId } from '../../cluster/configuration/colocated';
 import { registeredUnits } from '../../cluster/state/colocated';
 import { loggerUnits } from '../../host/programs/loggers';
 import { type Cib, primitives } from '../../pacemaker/cib';
 import { catalogue, serviceNames, unitsOf } from '../../services/catalogue';
-import { type DatabaseEngine, engineOf } from '../../xcat/layout';
+import { type DatabaseEngine, toEngine } from '../../xcat/layout';
 import { type Feature, valueProblems } from '../feature';
 import { unitResources } from './resources';
 
@@ -11,7 +11,7 @@ import { unitResources } from './resources';
 export const unitsFeature: Feature = {
   optionProblems: ({ units = [], database }) =>
     units.flatMap((text) =>
-      valueProblems('unit', text, unitTextProblem(text) ?? whyUnitIsRefused(parseUnit(text).name, engineOf(database))),
+      valueProblems('unit', text, unitTextProblem(text) ?? whyUnitIsRefused(parseUnit(text).name, toEngine(database))),
     ),
   generated: async ({ units = [] }) => ({ further: unitResources(mergeUnits(units.map(parseUnit))) }),
   resources: ({ units }) => unitResources(units),
@@ -25,7 +25,7 @@ export const unitsFeature: Feature = {
 };
 
 /** Reads NAME[.service][:critical]. */
-export function parseUnit(text: string): CustomUnit {
+export function parseUnit(text: string): SiteUnit {
   return { name: text.replace(/(\.service)?(:critical)?$/, ''), critical: text.endsWith(':critical') };
 }
 
@@ -39,7 +39,7 @@ function unitTextProblem(text: string): string | undefined {
 }
 
 /** Removes duplicates, keeping each unit's first position. A unit is critical if any of its entries is. */
-export function mergeUnits(units: readonly CustomUnit[]): CustomUnit[] {
+export function mergeUnits(units: readonly SiteUnit[]): SiteUnit[] {
   return [...new Set(units.map(({ name }) => name))].map((name) => ({
     name,
     critical: units.some((unit) => unit.name === name && unit.critical),

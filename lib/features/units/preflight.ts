@@ -6,7 +6,7 @@ import type { SetupOptions } from '../../options';
 import type { NodeRecord } from '../../xcat/records/node-record';
 import { valueProblems } from '../feature';
 import { mergeUnits, parseUnit, whyUnitIsRefused } from './options';
-import { withLocalState } from './resources';
+import { localUnitStates } from './resources';
 
 /**
  * Merges --unit, by systemd's canonical names, with the pair's existing units. A unit that is new to the pair must be installed on this
@@ -20,7 +20,7 @@ export async function resolveUnits(
   const { options, cluster, records } = found;
   const { cib } = cluster;
   const known = registeredParameters(cib) ? registeredUnits(cib) : records.flatMap(({ units = [] }) => units);
-  const given = await withLocalState((options.units ?? []).map(parseUnit), deadline);
+  const given = await localUnitStates((options.units ?? []).map(parseUnit), deadline);
   const problems = given.flatMap(({ name, realName, installed }) => {
     if (known.some((unit) => unit.name === realName)) return [];
     const absent = installed ? undefined : 'is not installed on this node, or is masked';
@@ -28,7 +28,7 @@ export async function resolveUnits(
   });
   const added = given.map(({ realName, critical }) => ({ name: realName, critical }));
   const units = mergeUnits([...known, ...(postponesNew ? [] : added)]);
-  const missing = (await withLocalState(units, deadline)).filter(({ installed }) => !installed);
+  const missing = (await localUnitStates(units, deadline)).filter(({ installed }) => !installed);
   return {
     units,
     problems,
@@ -41,6 +41,6 @@ export async function resolveUnits(
 
 /** Those values of --unit whose service is installed on this node. */
 export async function filterInstalledUnits(texts: readonly string[], deadline: Deadline): Promise<string[]> {
-  const local = await withLocalState(texts.map(parseUnit), deadline);
+  const local = await localUnitStates(texts.map(parseUnit), deadline);
   return texts.filter((_text, at) => local[at]?.installed);
 }

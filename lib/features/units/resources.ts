@@ -1,4 +1,4 @@
-import { type CustomUnit, unitResourceId } from '../../cluster/configuration/colocated';
+import { type SiteUnit, unitResourceId } from '../../cluster/configuration/colocated';
 import { buildResource, colocatedMeta, groupId, type UngroupedResource } from '../../cluster/configuration/model';
 import { vip } from '../../cluster/configuration/resources';
 import { registeredUnits } from '../../cluster/state/colocated';
@@ -24,7 +24,7 @@ export function unitStates(cib: Cib, { units, failures }: ClusterStatus) {
 }
 
 /** Adds to each unit its state on this node. */
-export async function withLocalState<Unit extends CustomUnit>(units: readonly Unit[], deadline: Deadline) {
+export async function localUnitStates<Unit extends SiteUnit>(units: readonly Unit[], deadline: Deadline) {
   const names = units.map(({ name }) => name);
   return (await localUnits(names, deadline)).map((local, at) => ({ ...(units[at] as Unit), ...local }));
 }
@@ -37,7 +37,7 @@ export const unitTimeouts = { monitor: 100, start: 100, stop: 200 } as const;
  * failures in placing the resource that it is colocated with, but only while that resource is active. So it is colocated with the
  * address, which stays active when other members restart.
  */
-export function unitResources(units: readonly CustomUnit[]): UngroupedResource[] {
+export function unitResources(units: readonly SiteUnit[]): UngroupedResource[] {
   const operations = Object.entries(unitTimeouts).map(
     ([action, timeout]) => [action, action === 'monitor' ? '30s' : '0s', `${timeout}s`] as const,
   );

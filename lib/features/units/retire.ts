@@ -8,7 +8,7 @@ import { localUnits } from '../../host/programs/local-units';
 import { serviceName, unitName } from '../../host/programs/unit-files';
 import type { Symlink } from '../../host/programs/unit-links';
 import { enableAtBoot } from '../../host/programs/units';
-import { writersOf } from '../../host/programs/writers';
+import { findWriters } from '../../host/programs/writers';
 import type { Journal } from '../../journal/journal';
 import { Deadline } from '../../ocf/deadline';
 import type { Cib } from '../../pacemaker/cib';
@@ -17,7 +17,7 @@ import { attachedPaths } from '../../xcat/attached-data';
 import type { RetirableOption, RetireFacts } from '../feature';
 import { parseUnit } from './options';
 import { unitResources } from './resources';
-import { journaledUnitChanges, restoreActivators, startUnits, type UnitsUndo, wasSocketActivated } from './steps';
+import { journaledUnitChanges, restoreSocketsAndLinks, startUnits, type UnitsUndo, wasSocketActivated } from './steps';
 
 const limitMs = 60_000;
 
@@ -67,7 +67,7 @@ export const retireUnitsStep: Step<never, RetireFacts> = {
     const { request, journal } = context;
     const kept = runningUnits(context);
     const { links, ties } = changesOf(kept, journal);
-    await restoreActivators(changesOf(request.units, journal).ties, links);
+    await restoreSocketsAndLinks(changesOf(request.units, journal).ties, links);
     const atBoot = kept.filter((name) => !wasSocketActivated(name, journal));
     await enableAtBoot(atBoot, Deadline.in(limitMs));
     // A socket cannot start after its service.
@@ -91,7 +91,7 @@ export function remainingOrderConstraints({ request }: RetireFacts, cib: Cib) {
 /** Nothing would stop such a unit before a failover takes its files away. */
 function writerProblems({ request }: RetireFacts, kept: readonly string[]): Finding[] {
   const staying = attachedPaths().filter(({ path }) => !request.shares.includes(path));
-  const writers = writersOf(staying.map(({ path }) => path));
+  const writers = findWriters(staying.map(({ path }) => path));
   return kept.flatMap((name) => {
     const place = writers.find(({ unit }) => unit === name)?.place;
     const advice = remedy`retire that path too, or stop the unit first: ${{ stop: unitResourceId(name) }}`;

@@ -7,15 +7,15 @@ import {
   unbindSocket,
 } from '../../host/programs/bound-sockets';
 import { reloadUnits } from '../../host/programs/owned-units';
-import { activatorsOf, readLocalUnits, type UnitActivators } from '../../host/programs/unit-activators';
+import { findActivators, readLocalUnitGraph, type UnitActivators } from '../../host/programs/unit-activators';
 import { isTrigger, serviceName, unitName } from '../../host/programs/unit-files';
 import { restoreLinks, type Symlink } from '../../host/programs/unit-links';
 import { disableUnits, enableAtBoot, startUnit, stopUnit } from '../../host/programs/units';
 import { activatorFindings } from '../../inspection/rules/unit-activators';
 import type { Journal } from '../../journal/journal';
-import { savedProgress } from '../../journal/removal-progress';
+import { lastCopyProgress } from '../../journal/removal-progress';
 import { Deadline } from '../../ocf/deadline';
-import { messageOf } from '../../ocf/failure';
+import { errorText } from '../../ocf/failure';
 import { isActiveHere, isFormerXcatHost } from '../../runner/membership';
 import { type RemovalContext, type RemovalStep, type SetupContext, type Step, StepPlan } from '../../runner/step';
 
@@ -91,7 +91,7 @@ export const unitsStep: Step<UnitsUndo> = {
   },
 
   async undo({ memo, warn }) {
-    await restoreActivators(memo.ties ?? [], memo.links ?? []);
+    await restoreSocketsAndLinks(memo.ties ?? [], memo.links ?? []);
     await enableAtBoot(memo.enabled, Deadline.in(lookMs));
     const stopped = memo.running.filter((unit) => !memo.stoppedForCopy?.includes(unit));
     await startUnits(stopped, warn);
@@ -99,7 +99,7 @@ export const unitsStep: Step<UnitsUndo> = {
 };
 
 /** Unties these sockets from their services, and puts back these links. */
-export async function restoreActivators(ties: readonly SocketBinding[], links: readonly Symlink[]): Promise<void> {
+export async function restoreSocketsAndLinks(ties: readonly SocketBinding[], links: readonly Symlink[]): Promise<void> {
   for (const tie of ties) unbindSocket(tie);
   restoreLinks(links);
   await reloadUnits(Deadline.in(lookMs));
@@ -110,8 +110,8 @@ async function survey(
   context: Pick<SetupContext, 'units'>,
 ): Promise<{ starters: UnitActivators[]; running: string[] }> {
   const names = context.units.map(({ name }) => name);
-  const local = await readLocalUnits(names, Deadline.in(lookMs));
-  const starters = activatorsOf(local, names);
+  const local = await readLocalUnitGraph(names, Deadline.in(lookMs));
+  const starters = findActivators(local, names);
   const running = names.flatMap((name) => [
     ...(starters.find((one) => one.name === name)?.activeTriggers ?? []),
     ...(local.units.get(unitName(name))?.isActive ? [name] : []),
@@ -165,7 +165,7 @@ export async function stopUnits(names: readonly string[]): Promise<void> {
 /** Starts units in order. One that fails is reported, and does not hold back the others. */
 export async function startUnits(names: readonly string[], warn: (text: string) => void): Promise<void> {
   for (const unit of names)
-    await startUnit(unit, Deadline.in(unitMs)).catch((error: unknown) => warn(messageOf(error)));
+    await startUnit(unit, Deadline.in(unitMs)).catch((error: unknown) => warn(errorText(error)));
 }
 
 /** Restores the links and sockets of the site's units. The step "own-units" then starts the services. */
@@ -188,7 +188,7 @@ export const restoreUnitLinksStep: RemovalStep = {
 
   async run({ context, warn }) {
     const { links, ties, running } = journaledUnitChanges(context.journal);
-    await restoreActivators(ties, isFormerXcatHost(context) ? [] : links);
+    await restoreSocketsAndLinks(ties, isFormerXcatHost(context) ? [] : links);
     if (isFormerXcatHost(context)) return;
     // A socket cannot start after its service.
     const sockets = ties.map(({ socket }) => socket).filter((one) => context.takesData || running.includes(one));
@@ -202,7 +202,7 @@ export function siteUnitsToRestore({
   set,
   takesData,
 }: RemovalContext): Pick<UnitsUndo, 'enabled' | 'running'> {
-  const kept = takesData ? (savedProgress(set)?.units ?? []) : [];
+  const kept = takesData ? (lastCopyProgress(set)?.units ?? []) : [];
   const atBoot = kept.filter((unit) => !wasSocketActivated(unit, journal));
   const { enabled, running } = journaledUnitChanges(journal);
   return { enabled: [...atBoot, ...enabled], running: [...kept, ...running] };

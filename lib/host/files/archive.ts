@@ -3,7 +3,7 @@ import { errorLine } from '../programs/error-line';
 import { findProcesses, killProcess } from '../programs/processes';
 import { failureCause, run } from '../programs/run';
 import { lacksAclSupport, mountOf, readMounts } from '../storage/mounts';
-import { literalPattern, pseudoPathsIn } from '../storage/submounts';
+import { escapeGlob, pseudoMountSubpaths } from '../storage/submounts';
 
 // Archives of GNU tar, and their checksums.
 
@@ -41,7 +41,7 @@ export async function pack(file: string, trees: ArchiveContents, stop: AbortSign
   const { top, paths, excluded = [], entries = [] } = trees;
   const mounts = readMounts();
   const pseudo = paths.flatMap((path) =>
-    pseudoPathsIn(top + path, mounts).map((below) => `${literalPattern(path + below)}/*`),
+    pseudoMountSubpaths(top + path, mounts).map((below) => `${escapeGlob(path + below)}/*`),
   );
   const args = [
     ...['--create', `--file=${file}`, '--format=posix', '--sparse', '--warning=no-file-ignored'],

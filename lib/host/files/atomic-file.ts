@@ -17,9 +17,9 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
-import { attempt, withPathInErrors } from '../../ocf/failure';
+import { tryCall, withPathInErrors } from '../../ocf/failure';
 import { run } from '../programs/run';
-import { jsonValue } from './json';
+import { tryParseJson } from './json';
 import { readLocalFile } from './local-file';
 import { encodeLossless } from './lossless-text';
 import { linkTarget } from './paths';
@@ -87,12 +87,12 @@ export function removeFile(path: string): void {
 /** Like removeFile, but also removes the file's directory if that is empty now. */
 export function removeDropIn(path: string): void {
   removeFile(path);
-  attempt(() => rmdirSync(dirname(path)), 'ENOTEMPTY', 'ENOENT');
+  tryCall(() => rmdirSync(dirname(path)), 'ENOTEMPTY', 'ENOENT');
 }
 
 /** Resolves symbolic links, even if the target does not exist. Throws system errors, including ELOOP. */
 export function resolveLinks(path: string): string {
-  const real = attempt(() => realpathSync(path), 'ENOENT');
+  const real = tryCall(() => realpathSync(path), 'ENOENT');
   if (real !== undefined) return real;
   const target = linkTarget(path);
   return target === undefined ? path : resolveLinks(resolve(dirname(path), target));
@@ -134,15 +134,15 @@ export function syncDirectory(path: string): void {
  * Reads a local JSON record and validates it with `whole`. Returns undefined if the file does not exist. A damaged record does not count as
  * missing, because it is needed to restore something. @throws Error with `advice`; system errors.
  */
-export function readRecord<T>(path: string, whole: (value: unknown) => T | undefined, advice: string): T | undefined {
+export function readJsonFile<T>(path: string, whole: (value: unknown) => T | undefined, advice: string): T | undefined {
   const text = readLocalFile(path);
   if (text === undefined) return undefined;
-  const record = whole(jsonValue(text));
+  const record = whole(tryParseJson(text));
   if (record === undefined) throw new Error(`${path} is damaged: ${advice}`);
   return record;
 }
 
 /** Writes a JSON record atomically and durably, readable only by root. Throws system errors. */
-export async function writeRecord(path: string, record: unknown): Promise<void> {
+export async function writeJsonFile(path: string, record: unknown): Promise<void> {
   await installFile(path, JSON.stringify(record), 0o600);
 }

@@ -1,9 +1,9 @@
 import { writeFileSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
-import { attempt, errnoOf } from '../../ocf/failure';
+import { errnoName, tryCall } from '../../ocf/failure';
 import { replaceFile } from './atomic-file';
 import { parseStatements, type Statement } from './config-statements';
-import { type Edit, isQuoted, type Token, tokensIn, unquoted, withEdits } from './config-tokens';
+import { applyEdits, type Edit, isQuoted, type Token, tokenize, unquoted } from './config-tokens';
 import { readLocalFile } from './local-file';
 import { expandGlob, filterByGlob } from './path-lookup';
 
@@ -40,7 +40,7 @@ export function readConfigFiles(...paths: readonly string[]): ConfigFiles {
 
 /** One file; undefined if it is missing or a directory. Throws as readLocalFile. */
 function readConfigFile(path: string): string | undefined {
-  return attempt(() => readLocalFile(path, 'latin1'), 'EISDIR');
+  return tryCall(() => readLocalFile(path, 'latin1'), 'EISDIR');
 }
 
 /** Like readConfigFiles, for another syntax. `includesOf` returns the paths that a text includes. */
@@ -64,7 +64,7 @@ export function checkIncludeDepth(path: string, depth: number): void {
 }
 
 /** The tokens of all files as the server reads them, with those of an included file in the place of its include. */
-export function* tokensOf(files: ConfigFiles): Generator<Token> {
+export function* configTokens(files: ConfigFiles): Generator<Token> {
   const unread = new Set(files.keys());
   const read = (path: string) => {
     unread.delete(path);
@@ -75,7 +75,7 @@ export function* tokensOf(files: ConfigFiles): Generator<Token> {
 }
 
 export function statementsOf(files: ConfigFiles): Statement[] {
-  return [...parseStatements(tokensOf(files))];
+  return [...parseStatements(configTokens(files))];
 }
 
 /** An include statement stays in front of the included tokens. Kea's directive stays only if its file is missing. */
@@ -94,7 +94,7 @@ function followIncludes(main: string, { read, expand }: FileSource): Generator<T
     checkIncludeDepth(path, outer.length);
     if (++count > includeLimit) throw new Error(`${main} has more than the limit of ${includeLimit} includes`);
     let words: Token[] = [];
-    for (const token of tokensIn(read(path) ?? '', path)) {
+    for (const token of tokenize(read(path) ?? '', path)) {
       const keyword = token.text === ';' && isQuoted(words[1]) ? words[0]?.text.toLowerCase() : undefined;
       if (keyword === 'directory') directory = resolve('/', utf8Path(unquoted(words[1])));
       if (token.text.startsWith('<?')) {
@@ -118,7 +118,7 @@ export function utf8Path(text: string): string {
 export function editedFiles(files: ConfigFiles, edits: Iterable<Edit>): ConfigFiles {
   const byPath = new Map([...files.keys()].map((path): [string, Edit[]] => [path, []]));
   for (const edit of edits) byPath.get(edit.path)?.push(edit);
-  return new Map([...files].map(([path, text]) => [path, withEdits(text, byPath.get(path) ?? [])]));
+  return new Map([...files].map(([path, text]) => [path, applyEdits(text, byPath.get(path) ?? [])]));
 }
 
 /** The files of `after` whose texts have changed. */
@@ -132,7 +132,7 @@ export async function writeConfigFiles(files: ConfigFiles): Promise<void> {
     const bytes = Buffer.from(text, 'latin1');
     await replaceFile(path, bytes).catch((error: unknown) => {
       // A single shared file is a mount point, which cannot be replaced.
-      if (errnoOf(error) !== 'EBUSY') throw error;
+      if (errnoName(error) !== 'EBUSY') throw error;
       writeFileSync(path, bytes, { flush: true });
     });
   }

@@ -44,11 +44,11 @@ export function* parseStatements(tokens: Iterable<Token>): Generator<Statement> 
 }
 
 /** The first statement with this keyword directly inside a block. */
-export function childOf(block: Statement | undefined, keyword: string): Statement | undefined {
+export function findChild(block: Statement | undefined, keyword: string): Statement | undefined {
   return block?.body.find((statement) => statement.keyword === keyword);
 }
 
-export function blocksOf(statements: readonly Statement[], keyword: string): Statement[] {
+export function findBlocks(statements: readonly Statement[], keyword: string): Statement[] {
   return statements.filter((statement) => statement.keyword === keyword && statement.open);
 }
 

@@ -19,7 +19,7 @@ const word = /(?:::|[\w.*-])[\w.:*-]*(?:\/\w[\w.-]*)*/;
 const commonSyntax = new RegExp(`${comment.source}|(${quoted.source}|${directive.source}|${word.source}|\\S)`, 'g');
 
 /** The tokens of one file, without its comments. The first group of `syntax` matches a token. */
-export function* tokensIn(content: string, path = '', syntax = commonSyntax): Generator<Token> {
+export function* tokenize(content: string, path = '', syntax = commonSyntax): Generator<Token> {
   for (const { 1: text, index } of content.matchAll(syntax))
     if (text !== undefined) yield { text, path, start: index, end: index + text.length };
 }
@@ -51,28 +51,28 @@ export function unquoted(token: Token | undefined): string {
 }
 
 /** Returns no edit if the token has that text already. */
-export function replacement(token: Token, text: string): Edit[] {
+export function replaceToken(token: Token, text: string): Edit[] {
   return text === token.text ? [] : [{ ...token, text }];
 }
 
 /** Replaces what is between the quotes of a string. */
-export function requoted(token: Token, text: string): Edit[] {
-  return text === unquoted(token) ? [] : replacement(token, `"${text}"`);
+export function replaceQuoted(token: Token, text: string): Edit[] {
+  return text === unquoted(token) ? [] : replaceToken(token, `"${text}"`);
 }
 
-export function insertionAfter({ path, end }: Token, text: string): Edit {
+export function insertAfter({ path, end }: Token, text: string): Edit {
   return { text, path, start: end, end };
 }
 
 /** Removes a token with the blanks before it. A line end stays, because it may end a comment. */
-export function removal(token: Token, content: string): Edit {
+export function removeToken(token: Token, content: string): Edit {
   let { start } = token;
   while (content[start - 1] === ' ' || content[start - 1] === '\t') start--;
   return { ...token, start, text: '' };
 }
 
 /** Applies edits to one file. Those of a file that is included several times are repeated, and count once. */
-export function withEdits(content: string, edits: readonly Edit[]): string {
+export function applyEdits(content: string, edits: readonly Edit[]): string {
   const pieces: string[] = [];
   let last: Edit | undefined;
   for (const edit of edits.toSorted((one, other) => one.start - other.start || one.end - other.end)) {

@@ -1,7 +1,7 @@
 import { linkSync, lstatSync, mkdirSync, renameSync, rmdirSync, rmSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
-import { attempt } from '../../ocf/failure';
-import { readRecord, removeFile, syncDirectory, writeDurably, writeRecord } from './atomic-file';
+import { tryCall } from '../../ocf/failure';
+import { readJsonFile, removeFile, syncDirectory, writeDurably, writeJsonFile } from './atomic-file';
 import { ifValid } from './json';
 import { readLocalFile } from './local-file';
 import { entryExists, unusedPath } from './paths';
@@ -52,7 +52,7 @@ export async function overrideFiles(name: string, files: readonly FileOverride[]
     };
     puts.set(path, { path, digests: [...digests, await digestOf(text)], wasAbsent, directoryWasAbsent });
   }
-  await writeRecord(record, [...puts.values()]);
+  await writeJsonFile(record, [...puts.values()]);
   for (const file of files) overrideFile(file, puts.get(file.path)?.wasAbsent ?? false);
   return [];
 }
@@ -60,7 +60,7 @@ export async function overrideFiles(name: string, files: readonly FileOverride[]
 function overrideFile({ path, text, mode }: FileOverride, wasAbsent: boolean): void {
   mkdirSync(dirname(path), { recursive: true, mode: 0o700 });
   // Save the original as a hard link, so that the path never disappears. A killed run may already have made the link.
-  if (!wasAbsent) attempt(() => linkSync(path, asideOf(path)), 'EEXIST');
+  if (!wasAbsent) tryCall(() => linkSync(path, asideOf(path)), 'EEXIST');
   const temporary = join(dirname(path), temporaryName);
   rmSync(temporary, { force: true });
   writeDurably(temporary, text, mode);
@@ -113,7 +113,7 @@ async function restoreOwnFile({ path, digests, wasAbsent, directoryWasAbsent }: 
     rmSync(aside, { force: true });
   } else if (wasAbsent) {
     rmSync(path, { force: true });
-    if (directoryWasAbsent) attempt(() => rmdirSync(dirname(path)), 'ENOTEMPTY', 'ENOENT');
+    if (directoryWasAbsent) tryCall(() => rmdirSync(dirname(path)), 'ENOTEMPTY', 'ENOENT');
   }
   if (entryExists(dirname(path))) syncDirectory(dirname(path));
   return true;
@@ -146,5 +146,5 @@ function readOverrides(record: string): readonly OverrideEntry[] {
   const whole = (value: unknown) =>
     Array.isArray(value) && value.every(isPut) ? (value as OverrideEntry[]) : undefined;
   const advice = `the original files are kept as .NAME${asideSuffix}: move them back, then delete it`;
-  return readRecord(record, whole, advice) ?? [];
+  return readJsonFile(record, whole, advice) ?? [];
 }

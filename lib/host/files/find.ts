@@ -1,5 +1,5 @@
 import { failureCause, run } from '../programs/run';
-import { literalPattern } from '../storage/submounts';
+import { escapeGlob } from '../storage/submounts';
 import { tarTimeoutMs } from './archive';
 
 /** Few enough for the kernel's limit on arguments. */
@@ -7,7 +7,7 @@ const treesPerCall = 250;
 
 /** The arguments with which find leaves out these paths and all below them. Its tests follow. */
 export function pruneArguments(paths: readonly string[]): string[] {
-  return paths.flatMap((path) => ['-path', literalPattern(path), '-prune', '-o']);
+  return paths.flatMap((path) => ['-path', escapeGlob(path), '-prune', '-o']);
 }
 
 /**

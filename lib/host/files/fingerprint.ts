@@ -1,7 +1,7 @@
 import { createHmac } from 'node:crypto';
 import { lstatSync, readdirSync, readFileSync, readlinkSync, type Stats } from 'node:fs';
 import type { Deadline } from '../../ocf/deadline';
-import { attempt, errnoOf } from '../../ocf/failure';
+import { errnoName, tryCall } from '../../ocf/failure';
 import { decodeLossless, encodeLossless } from './lossless-text';
 import { expandGlob, realPath } from './path-lookup';
 import { isBelow } from './paths';
@@ -23,7 +23,7 @@ export interface Fingerprints {
 }
 
 /** The digests of an earlier run, each with the stamp that its file had, and the matches of `FingerprintLimits.words` in it. */
-export type KnownDigests = Readonly<Record<string, readonly [stamp: string, digest: string, ...words: string[]]>>;
+export type DigestCache = Readonly<Record<string, readonly [stamp: string, digest: string, ...words: string[]]>>;
 
 export interface FileSelection {
   /** Files and directories, with wildcards. */
@@ -61,7 +61,7 @@ export function changeStamp({ ino, size, ctimeMs }: Stats): string {
 /** Lists trees of files with their digests, and reads only those that have changed since an earlier run. Blocks on hung storage. */
 export class Fingerprinter {
   /** For the next run. */
-  readonly digests: Record<string, KnownDigests[string]> = {};
+  readonly digests: Record<string, DigestCache[string]> = {};
   /** By name, the words that were found in a file. */
   readonly words = new Map<string, readonly string[]>();
   /** Whether any content has been read. */
@@ -72,7 +72,7 @@ export class Fingerprinter {
 
   constructor(
     private readonly key: Buffer,
-    private readonly known: KnownDigests,
+    private readonly known: DigestCache,
     private readonly limits: FingerprintLimits,
   ) {}
 
@@ -100,7 +100,7 @@ export class Fingerprinter {
         return;
       }
       if (stats.isSymbolicLink() && !keepsLink?.(name)) {
-        const real = attempt(() => realPath(path, '/', [...skipped, ...volatile]), 'ENOTDIR');
+        const real = tryCall(() => realPath(path, '/', [...skipped, ...volatile]), 'ENOTDIR');
         if (real !== undefined && !isBelow(real, above.slice(0, 1)) && lstatSync(real, { throwIfNoEntry: false })) {
           add(name, real, above, real);
           return;
@@ -126,7 +126,7 @@ export class Fingerprinter {
       try {
         work(name);
       } catch (error) {
-        const errno = errnoOf(error);
+        const errno = errnoName(error);
         if (errno === undefined) throw error;
         if (errno !== 'ENOENT' && errno !== 'ENOTDIR') gap ??= `${name} cannot be read (${errno})`;
       }

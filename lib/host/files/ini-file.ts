@@ -1,12 +1,12 @@
 import { basename } from 'node:path';
-import { filesIn } from './local-file';
+import { listPaths } from './local-file';
 import { readTextFile, textLines } from './text-file';
 
 // Configuration in the form that systemd and NetworkManager share: sections, KEY=VALUE lines, and directories of drop-ins.
 
 /** The `*.conf` files of these directories, in the order in which they are read. Of files with the same name, the first one found counts. */
 export function dropInFiles(directories: readonly string[]): string[] {
-  const files = directories.flatMap((directory) => filesIn(directory, /^[^.].*\.conf$/));
+  const files = directories.flatMap((directory) => listPaths(directory, /^[^.].*\.conf$/));
   const byName = new Map(files.reverse().map((file) => [basename(file), file]));
   return [...byName.keys()].sort().flatMap((name) => byName.get(name) ?? []);
 }

@@ -1,6 +1,6 @@
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { attempt } from '../../ocf/failure';
+import { tryCall } from '../../ocf/failure';
 import { decodeLossless } from './lossless-text';
 
 /** The most that is read into memory at once: half of the longest string that Node can hold. */
@@ -23,7 +23,7 @@ export function readLocalBytes(path: string): Buffer | undefined {
     checkSizeLimit(path, stats.size);
     return readFileSync(path);
   };
-  return attempt(read, 'ENOENT', 'ENOTDIR');
+  return tryCall(read, 'ENOENT', 'ENOTDIR');
 }
 
 /** The same as text, which `replaceFile` writes back byte for byte. As latin1, each character is one byte. */
@@ -38,7 +38,7 @@ export function listDir(directory: string): string[] {
 }
 
 /** The paths in a local directory whose names match, sorted. By default, those that are not hidden. */
-export function filesIn(directory: string, names = /^[^.]/): string[] {
+export function listPaths(directory: string, names = /^[^.]/): string[] {
   const matching = listDir(directory).filter((name) => names.test(name));
   return matching.sort().map((name) => join(directory, name));
 }

@@ -1,7 +1,7 @@
 import { existsSync, lstatSync, mkdirSync, readFileSync, readlinkSync, renameSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { runOk } from '../programs/run';
-import { readRecord, syncDirectory, writeRecord } from './atomic-file';
+import { readJsonFile, syncDirectory, writeJsonFile } from './atomic-file';
 import { ifValid } from './json';
 import { entryExists } from './paths';
 
@@ -33,7 +33,7 @@ export async function saveOriginalFiles(paths: readonly string[], directory = ke
   mkdirSync(directory, { recursive: true, mode: 0o700 });
   await runOk('sync', ['--file-system', directory], { timeoutMs: limitMs });
   const index: Index = { kept, absent: paths.filter((path) => !kept.includes(path)) };
-  await writeRecord(join(directory, indexName), index);
+  await writeJsonFile(join(directory, indexName), index);
 }
 
 export function hasOriginalFiles(directory = keptDirectory): boolean {
@@ -90,5 +90,5 @@ function isSame(one: string, other: string): boolean {
 function readIndex(directory: string): Index {
   const whole = (value: unknown) => ifValid<Index>(value, { kept: 'list', absent: 'list' });
   const advice = 'the backup copies are in the same directory, under their paths: copy them back, then delete it';
-  return readRecord(join(directory, indexName), whole, advice) ?? { kept: [], absent: [] };
+  return readJsonFile(join(directory, indexName), whole, advice) ?? { kept: [], absent: [] };
 }

@@ -1,5 +1,5 @@
 import { writeSync } from 'node:fs';
-import { errnoOf } from '../../ocf/failure';
+import { errnoName } from '../../ocf/failure';
 
 /** The delay before retrying a write to a full pipe. */
 const pauseMs = 5;
@@ -13,7 +13,7 @@ export function writeFully(descriptor: number, text: string): void {
     try {
       rest = rest.subarray(writeSync(descriptor, rest));
     } catch (error) {
-      if (errnoOf(error) !== 'EAGAIN') throw error;
+      if (errnoName(error) !== 'EAGAIN') throw error;
       Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, pauseMs);
     }
   }

@@ -1,6 +1,6 @@
 import { readdirSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
-import { attempt } from '../../ocf/failure';
+import { tryCall } from '../../ocf/failure';
 import { isBelow, linkTarget } from './paths';
 
 // Wildcards and symbolic links, resolved without touching the `skipped` directories, which may be on storage that hangs.
@@ -15,7 +15,7 @@ export function expandGlob(pattern: string, skipped: readonly string[]): string[
     const wildcard = wildcardOf(part);
     paths = paths.flatMap((parent) => {
       if (!wildcard) return [join(parent, part)];
-      const names = attempt(() => readdirSync(realPath(parent, '/', skipped) ?? '')) ?? [];
+      const names = tryCall(() => readdirSync(realPath(parent, '/', skipped) ?? '')) ?? [];
       return names.filter((name) => wildcard.test(name)).map((name) => join(parent, name));
     });
   }
@@ -38,7 +38,7 @@ function wildcardOf(part: string): RegExp | undefined {
     if (members !== undefined) return `[${negated ? '^' : ''}${members.replaceAll('\\', '\\\\')}]`;
     return { '*': '.*', '?': '.' }[text] ?? text.replace(/\W/, '\\$&');
   });
-  return attempt(() => new RegExp(`^${part.startsWith('.') ? '' : '(?!\\.)'}${source}$`, 's'));
+  return tryCall(() => new RegExp(`^${part.startsWith('.') ? '' : '(?!\\.)'}${source}$`, 's'));
 }
 
 /**
@@ -68,5 +68,5 @@ export function realPath(
 /** Whether a path leads into `skipped`. */
 export function leadsIntoAny(path: string, skipped: readonly string[]): boolean {
   const links: string[] = [];
-  return (attempt(() => realPath(path, '/', skipped, links) === undefined) ?? false) && links.length <= linkLimit;
+  return (tryCall(() => realPath(path, '/', skipped, links) === undefined) ?? false) && links.length <= linkLimit;
 }

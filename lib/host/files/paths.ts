@@ -64,11 +64,11 @@ export function stagingPath(source: string): string {
 /** The paths that are not inside another one, each once and in their order. */
 export function outermostPaths(paths: Iterable<string>): string[] {
   const all = new Set(paths);
-  return [...all].filter((path) => !parentsOf(path).some((parent) => all.has(parent)));
+  return [...all].filter((path) => !parentDirs(path).some((parent) => all.has(parent)));
 }
 
 /** The directories above a path, the outermost first, without the root: /root for /root/.xcat. */
-export function parentsOf(path: string): string[] {
+export function parentDirs(path: string): string[] {
   return [...path.matchAll(/(?!^)\//g)].map(({ index }) => path.slice(0, index));
 }
 

@@ -1,6 +1,6 @@
 import { closeSync, fstatSync, ftruncateSync, mkdirSync, openSync, readSync, unlinkSync, writeSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { attempt, errnoOf } from '../../ocf/failure';
+import { errnoName, tryCall } from '../../ocf/failure';
 import { runStateDirectory } from '../run-state';
 import { checkSizeLimit } from './local-file';
 import { decodeLossless } from './lossless-text';
@@ -9,8 +9,8 @@ import { decodeLossless } from './lossless-text';
  * Opens an unlinked file in memory that contains `text`, for reading and writing. The caller closes it. It falls back to /dev/shm, so that
  * a full /run does not fail a monitor. Throws system errors.
  */
-export function scratchFile(text = ''): number {
-  const file = attempt(() => filledFile(join(runStateDirectory(), `.scratch.${process.pid}`), text), 'ENOSPC');
+export function openScratchFile(text = ''): number {
+  const file = tryCall(() => filledFile(join(runStateDirectory(), `.scratch.${process.pid}`), text), 'ENOSPC');
   return file ?? filledFile(join('/dev/shm', `.xcatha.${crypto.randomUUID()}`), text);
 }
 
@@ -35,8 +35,8 @@ function openNew(path: string): number {
   try {
     return openSync(path, 'wx+', 0o600);
   } catch (error) {
-    if (errnoOf(error) === 'ENOENT') mkdirSync(dirname(path), { recursive: true, mode: 0o700 });
-    else if (errnoOf(error) === 'EEXIST')
+    if (errnoName(error) === 'ENOENT') mkdirSync(dirname(path), { recursive: true, mode: 0o700 });
+    else if (errnoName(error) === 'EEXIST')
       unlinkSync(path); // left by a killed process that had the same PID
     else throw error;
     return openSync(path, 'wx+', 0o600);

@@ -1,7 +1,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { withPathInErrors } from '../../ocf/failure';
-import { withPrivateDirectory } from '../run-state';
+import { runWithTempDirectory } from '../run-state';
 import { hasInvalidBytes, readSmallFile, textLines } from './text-file';
 
 /**
@@ -9,7 +9,7 @@ import { hasInvalidBytes, readSmallFile, textLines } from './text-file';
  * is removed by the next call or by the agent's stop. Throws system errors and what `work` throws.
  */
 export function withSecretFile<T>(text: string, work: (path: string) => Promise<T>): Promise<T> {
-  return withPrivateDirectory((directory) => {
+  return runWithTempDirectory((directory) => {
     const path = join(directory, 'secret');
     withPathInErrors(path, () => writeFileSync(path, text, { mode: 0o600 }));
     return work(path);

@@ -1,5 +1,5 @@
 import { closeSync, constants, openSync, readSync, type Stats, statSync } from 'node:fs';
-import { errnoOf, messageOf } from '../../ocf/failure';
+import { errnoName, errorText } from '../../ocf/failure';
 import { readLocalBytes } from './local-file';
 
 // The one reader for text files that people edit, with any editor on any system. The parser of each format builds on it.
@@ -26,7 +26,7 @@ export function readSmallFile(path: string): { readonly bytes: Buffer; readonly 
     if (bytes.length <= sizeLimit.bytes) return { bytes, stats };
     throw new Error(`${path} is larger than the limit of ${sizeLimit.text}: check that it is the right file`);
   } catch (error) {
-    throw errnoOf(error) === undefined ? error : new Error(`${path} cannot be read: ${messageOf(error)}`);
+    throw errnoName(error) === undefined ? error : new Error(`${path} cannot be read: ${errorText(error)}`);
   }
 }
 

@@ -1,4 +1,4 @@
-import { familyOf } from '../network/ip-address';
+import { ipFamily } from '../network/ip-address';
 import { absolutePathProblem } from './paths';
 
 // Checks JSON that comes from another node, field by field. Unknown fields pass, since a later release may add some.
@@ -45,7 +45,7 @@ export const textLine = matching(/^[\t\P{Cc}]*$/u);
 /** A name that no program takes for an option or a path. */
 export const safeName = matching(/^\w[\w.@:+-]*$/);
 export const hostName = matching(/^\w[\w.-]{0,252}$/);
-export const ipAddress = textThat((text) => familyOf(text) !== undefined);
+export const ipAddress = textThat((text) => ipFamily(text) !== undefined);
 export const absolutePath = textThat((text) => absolutePathProblem(text) === undefined);
 
 export function optional<T>(shape: Validator<T>): Validator<T | undefined> {

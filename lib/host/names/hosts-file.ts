@@ -20,7 +20,7 @@ export function parseHostsLine(line: string): HostsLine | undefined {
   return /^[\da-f.:]+(%.+)?$/i.test(address) && names.length > 0 ? { address, names } : undefined;
 }
 
-export function entriesOf(lines: readonly string[]): HostsLine[] {
+export function parseHosts(lines: readonly string[]): HostsLine[] {
   return lines.flatMap((line) => parseHostsLine(line) ?? []);
 }
 
@@ -30,14 +30,14 @@ export function namesInLine(line: string): string[] {
 }
 
 /** The resolver looks a name up in each family on its own. */
-export function familyOfEntry({ address }: HostsLine): 4 | 6 {
+export function entryIpFamily({ address }: HostsLine): 4 | 6 {
   return address.includes(':') ? 6 : 4;
 }
 
 type Host = { readonly ip: string; readonly hostname: string };
 
 /** Gives the entries of a host another address and name. Its aliases, domains and comments stay. */
-export function withHostRenamed(text: string, from: Host, to: Host): string {
+export function renameHost(text: string, from: Host, to: Host): string {
   const [oldName = '', newName = ''] = [from, to].map(({ hostname }) => hostname.split('.')[0]);
   const renamed = (word: string) => {
     if (word === from.ip) return to.ip;

@@ -11,7 +11,7 @@ export function lineMatcher(lines: readonly string[]): (line: string) => boolean
   return (line) => set.has(withoutCr(line));
 }
 
-export function withoutLines(text: string, lines: readonly string[]): string {
+export function removeLines(text: string, lines: readonly string[]): string {
   if (lines.length === 0) return text;
   const goes = lineMatcher(lines);
   return text
@@ -20,7 +20,7 @@ export function withoutLines(text: string, lines: readonly string[]): string {
     .join('\n');
 }
 
-export function withLinesAppended(text: string, lines: readonly string[]): string {
+export function appendLines(text: string, lines: readonly string[]): string {
   if (lines.length === 0) return text;
   return `${text}${text === '' || text.endsWith('\n') ? '' : '\n'}${lines.join('\n')}\n`;
 }

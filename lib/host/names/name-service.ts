@@ -1,17 +1,17 @@
-import { attempt, Failure, messageOf } from '../../ocf/failure';
+import { errorText, Failure, tryCall } from '../../ocf/failure';
 import { encodingProblem, lineWords, textLines } from '../files/text-file';
-import { familyOf, sameIp } from '../network/ip-address';
-import { entriesOf, hostsFile, namesInLine, readHosts } from './hosts-file';
+import { ipFamily, sameIp } from '../network/ip-address';
+import { hostsFile, namesInLine, parseHosts, readHosts } from './hosts-file';
 import {
   isResolvedUpstream,
-  nameserversOf,
+  parseNameservers,
   replaceResolvedLink,
   resolvConfManager,
   resolvedUnit,
   resolvFile,
   restoreResolvedLink,
 } from './resolver';
-import { editLatin1, linesInBlock, readLatin1, withBlockFirst, withLineReplaced, withoutBlock } from './text-block';
+import { editLatin1, linesInBlock, prependBlock, readLatin1, replaceWithBlock, revertBlock } from './text-block';
 
 /**
  * An edit of a name service file that makes this node resolve names as the management node, and that can be detected and undone. The edits
@@ -32,19 +32,19 @@ const nsswitchFile = '/etc/nsswitch.conf';
 
 /** Returns the name resolution settings for an address, in the order in which they are applied. Throws system errors. */
 export function nameSettings(ip: string, hostname: string | undefined, setNameserver: boolean): NameSetting[] {
-  const hosts = hostname === undefined ? [] : [hostsEntry(ip, hostname)];
+  const hosts = hostname === undefined ? [] : [hostsSetting(ip, hostname)];
   if (!setNameserver) return hosts;
   const keeper = resolvConfManager();
-  const first = firstNameserver(ip);
+  const first = resolvSetting(ip);
   const server =
     keeper === resolvedUnit
       ? { ...first, present: (text: string) => first.present(text) || isResolvedUpstream(ip) }
       : { ...first, keeper };
-  return [...hosts, server, filesBeforeDns()];
+  return [...hosts, server, nsswitchSetting()];
 }
 
 /** The address's entry in /etc/hosts. It goes at the top, because the first matching entry wins. */
-export function hostsEntry(ip: string, hostname: string, path = hostsFile): NameSetting {
+export function hostsSetting(ip: string, hostname: string, path = hostsFile): NameSetting {
   const short = hostname.split('.')[0] ?? hostname;
   const line = short === hostname ? `${ip} ${hostname}` : `${ip} ${hostname} ${short}`;
   const present = (text: string) => namesAddress(text, ip, hostname);
@@ -52,26 +52,26 @@ export function hostsEntry(ip: string, hostname: string, path = hostsFile): Name
 }
 
 /** Makes the address the first name server. Only other virtual addresses may precede it. */
-export function firstNameserver(ip: string, path = resolvFile): NameSetting {
+export function resolvSetting(ip: string, path = resolvFile): NameSetting {
   const line = `nameserver ${ip}`;
   const present = (text: string) => {
-    const servers = nameserversOf(text);
+    const servers = parseNameservers(text);
     const at = servers.findIndex((server) => sameIp(server, ip));
-    const ours = nameserversOf(linesInBlock(text, owner).join('\n'));
+    const ours = parseNameservers(linesInBlock(text, owner).join('\n'));
     return at >= 0 && servers.slice(0, at).every((server) => ours.includes(server));
   };
   return { where: path, what: line, edited: addingLine(line, present), present };
 }
 
 /** Host names are looked up in files before DNS, and not through systemd-resolved, which does not know the virtual address. */
-export function filesBeforeDns(): NameSetting {
+export function nsswitchSetting(): NameSetting {
   const usual = 'hosts: files dns';
   const edited = (text: string | undefined) => {
     if (text !== undefined && filesComeFirst(text)) return text;
     const own = text?.split('\n').findLast((line) => hostsLine.test(line)) ?? '';
     // Puts dns in the place of resolve, and keeps the other sources.
     const line = own.trimEnd().replace(/\bresolve\b(?:\s*\[.*?\])?(.*?)(?:\s+dns\b|$)/, 'dns$1');
-    return withLineReplaced(text, owner, hostsLine, filesComeFirst(line) ? line : usual);
+    return replaceWithBlock(text, owner, hostsLine, filesComeFirst(line) ? line : usual);
   };
   return { where: nsswitchFile, what: usual, edited, present: filesComeFirst };
 }
@@ -80,20 +80,20 @@ export function filesBeforeDns(): NameSetting {
 function addingLine(line: string, present: NameSetting['present']): NameSetting['edited'] {
   return (text) => {
     if (text !== undefined && present(text)) return text;
-    return withBlockFirst(text, owner, [...linesInBlock(text ?? '', owner), line]);
+    return prependBlock(text, owner, [...linesInBlock(text ?? '', owner), line]);
   };
 }
 
 /** Whether a setting is in place; one that cannot be read is not. */
 export function isApplied(setting: NameSetting): boolean {
-  const text = attempt(() => readLatin1(setting.where));
+  const text = tryCall(() => readLatin1(setting.where));
   return text !== undefined && setting.present(text);
 }
 
 /** Describes a missing setting. */
 export function missingSettingText({ where, what, keeper }: NameSetting): string {
   if (keeper === undefined) {
-    const form = encodingProblem(attempt(() => readLatin1(where)) ?? '');
+    const form = encodingProblem(tryCall(() => readLatin1(where)) ?? '');
     return `${where} has lost ${what}${form === undefined ? '' : `; the file ${form}`}`;
   }
   return `${where}, managed by ${keeper}, must begin with ${what}; or set set_nameserver=false`;
@@ -117,7 +117,7 @@ export async function applyNameSettings(
       continue;
     }
     // Files are edited even if the setting is present, because a crash may have left the lines of another address in them.
-    const problem = await applySetting(setting, others).catch(messageOf);
+    const problem = await applySetting(setting, others).catch(errorText);
     if (problem !== undefined) left.push(`${where} was not given ${what}: ${problem}`);
     else if (!isThere) done.push(`${where}: ${what}`);
   }
@@ -133,25 +133,25 @@ export async function applySetting(edit: NameSetting, others: readonly NameSetti
 async function applyOnly(settings: readonly NameSetting[], path: string): Promise<void> {
   const edits = settings.filter(({ where, keeper }) => where === path && keeper === undefined);
   if (path === resolvFile) (edits.length > 0 ? replaceResolvedLink : restoreResolvedLink)();
-  await editLatin1(path, (text) => edits.reduce((made, edit) => edit.edited(made), withoutBlock(text, owner)));
+  await editLatin1(path, (text) => edits.reduce((made, edit) => edit.edited(made), revertBlock(text, owner)));
 }
 
 /** The text of a name service file without the edits. */
 export function withoutNameEdits(text: string): string {
-  return withoutBlock(text, owner) ?? '';
+  return revertBlock(text, owner) ?? '';
 }
 
 /** Undoes all edits except `kept`, whichever resource made them. @throws Error that names the files that could not be changed. */
 export async function undoNameEdits(kept: readonly NameSetting[] = []): Promise<void> {
   const problems: string[] = [];
   for (const path of [nsswitchFile, resolvFile, hostsFile]) {
-    await applyOnly(kept, path).catch((error: unknown) => problems.push(`${path}: ${messageOf(error)}`));
+    await applyOnly(kept, path).catch((error: unknown) => problems.push(`${path}: ${errorText(error)}`));
   }
   if (problems.length > 0) throw new Error(problems.join('; '));
 }
 
 /** The host name of an address: the given one, else the first in /etc/hosts, in its short form. @throws Failure `no-hostname` (2). */
-export function hostnameOf(ip: string, given: string | undefined): string {
+export function requireHostname(ip: string, given: string | undefined): string {
   const name = given ?? shortNameOfAddress(ip);
   if (name) return name;
   const advice = 'add it there, set the parameter hostname, or set set_hostname=false';
@@ -165,7 +165,7 @@ export function shortNameOfAddress(ip: string, hosts = readHosts()): string | un
 
 /** The names that a hosts file gives an address, in its order. */
 export function namesOfAddress(text: string, ip: string): string[] {
-  return entriesOf(textLines(text)).flatMap(({ address, names }) => (sameIp(address, ip) ? names : []));
+  return parseHosts(textLines(text)).flatMap(({ address, names }) => (sameIp(address, ip) ? names : []));
 }
 
 /** The addresses that a hosts file gives a name, in its order. */
@@ -174,13 +174,13 @@ export function addressesOfName(text: string, name: string): string[] {
 }
 
 /** Returns another address of the same family that a hosts file gives the name. The resolver would return it too. */
-export function otherAddressOfName(text: string, name: string, ip: string): string | undefined {
-  return addressesOfName(text, name).find((address) => familyOf(address) === familyOf(ip) && !sameIp(address, ip));
+export function conflictingAddress(text: string, name: string, ip: string): string | undefined {
+  return addressesOfName(text, name).find((address) => ipFamily(address) === ipFamily(ip) && !sameIp(address, ip));
 }
 
 /** Whether the address is the first of its family that glibc finds for the name. For glibc only LF ends a line. */
 function namesAddress(text: string, ip: string, hostname: string): boolean {
-  const first = addressesInLines(text.split('\n'), hostname).find((address) => familyOf(address) === familyOf(ip));
+  const first = addressesInLines(text.split('\n'), hostname).find((address) => ipFamily(address) === ipFamily(ip));
   return first !== undefined && sameIp(first, ip);
 }
 
@@ -188,7 +188,7 @@ function namesAddress(text: string, ip: string, hostname: string): boolean {
 function addressesInLines(lines: readonly string[], hostname: string): string[] {
   const name = hostname.toLowerCase();
   const naming = lines.filter((line) => line.toLowerCase().includes(name) && namesInLine(line).includes(name));
-  return entriesOf(naming).map(({ address }) => address);
+  return parseHosts(naming).map(({ address }) => address);
 }
 
 /** Describes an encoding or line end of /etc/hosts that makes glibc miss entries. CRLF is harmless there. Throws system errors. */

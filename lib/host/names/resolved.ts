@@ -5,7 +5,7 @@ import { dropInFiles, iniSetting } from '../files/ini-file';
 import { sameIp } from '../network/ip-address';
 import { runOk } from '../programs/run';
 import { unitProcesses } from '../programs/unit-processes';
-import { isManagedByResolved, isResolvedUpstream, nameserversOf, resolvedUnit, resolvFile } from './resolver';
+import { isManagedByResolved, isResolvedUpstream, parseNameservers, resolvedUnit, resolvFile } from './resolver';
 import { readLatin1 } from './text-block';
 
 // systemd-resolved must not learn the virtual address. xcatconfig makes its stub the forwarder of named, so every query would circle between
@@ -19,7 +19,7 @@ const directories = ['/etc/systemd', '/run/systemd', '/usr/local/lib/systemd', '
 export async function addResolvedDropIn(virtual: readonly string[], deadline: Deadline): Promise<void> {
   const isRunning = unitProcesses(resolvedUnit).length > 0;
   if (!(isRunning || isManagedByResolved()) || hasOwnServers()) return;
-  const listed = isManagedByResolved() ? [] : nameserversOf(readLatin1(resolvFile) ?? '');
+  const listed = isManagedByResolved() ? [] : parseNameservers(readLatin1(resolvFile) ?? '');
   const servers = listed.filter((server) => !virtual.some((ip) => sameIp(ip, server)));
   await installFile(dropIn, `[Resolve]\nDNS=${servers.join(' ')}\n`);
   if (isRunning) await restartResolved([], deadline);

@@ -1,11 +1,11 @@
 import { readlinkSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import type { Deadline } from '../../ocf/deadline';
-import { attempt } from '../../ocf/failure';
+import { tryCall } from '../../ocf/failure';
 import { swapFileOrLink } from '../files/atomic-file';
 import { readTextFile, textLines } from '../files/text-file';
 import { run } from '../programs/run';
-import { linesInBlock, readLatin1, withBlockFirst } from './text-block';
+import { linesInBlock, prependBlock, readLatin1 } from './text-block';
 
 /** A program that writes resolv.conf, recognised by the target of the link or by the comment at the top of the file. */
 interface Writer {
@@ -37,17 +37,17 @@ const writers: readonly Writer[] = [
  * Returns the program that manages resolv.conf and would overwrite our edits, if any. It is recognised by the link target or the comments.
  */
 export function resolvConfManager(path = resolvFile): string | undefined {
-  const target = attempt(() => resolve(dirname(path), readlinkSync(path))); // fails if the path is missing or not a link
+  const target = tryCall(() => resolve(dirname(path), readlinkSync(path))); // fails if the path is missing or not a link
   const byLink = target && writers.find((writer) => writer.target?.test(target));
   if (byLink) return byLink.program;
-  const lines = textLines(attempt(() => readTextFile(path)) ?? ''); // may fail, for example on a link loop
+  const lines = textLines(tryCall(() => readTextFile(path)) ?? ''); // may fail, for example on a link loop
   const head = lines.filter((line) => /^\s*[#;]/.test(line));
   const byHead = writers.find((writer) => head.some((line) => writer.head?.test(line)));
   return byHead?.program ?? (target && `the program that linked it to ${target}`);
 }
 
 /** The name servers that glibc takes from a resolv.conf, in its order. It skips a line that is indented or has a CR after the address. */
-export function nameserversOf(text: string): string[] {
+export function parseNameservers(text: string): string[] {
   return text.split('\n').flatMap((line) => /^nameserver[ \t]+([^\s#;]+)(?:[ \t]|$)/.exec(line)?.[1] ?? []);
 }
 
@@ -60,7 +60,7 @@ export function replaceResolvedLink(): void {
   if (resolvConfManager() !== resolvedUnit) return;
   // The file is missing until resolved has started. Its comments would be wrong in the copy.
   const settings = (readLatin1(resolvFile) ?? 'nameserver 127.0.0.53\n').replace(/^(#.*)?\n/gm, '');
-  const text = withBlockFirst(settings, linkOwner, [linkNote + readlinkSync(resolvFile)]);
+  const text = prependBlock(settings, linkOwner, [linkNote + readlinkSync(resolvFile)]);
   swapFileOrLink(resolvFile, { text: Buffer.from(text, 'latin1') });
 }
 
@@ -71,7 +71,7 @@ export function restoreResolvedLink(): void {
 }
 
 function replacedLink(): string | undefined {
-  const lines = linesInBlock(attempt(() => readLatin1(resolvFile)) ?? '', linkOwner);
+  const lines = linesInBlock(tryCall(() => readLatin1(resolvFile)) ?? '', linkOwner);
   return lines.find((line) => line.startsWith(linkNote))?.slice(linkNote.length);
 }
 
@@ -83,7 +83,7 @@ export function isManagedByResolved(): boolean {
 /** Whether an earlier release has left the link in place, and made the address a server of systemd-resolved. Throws system errors. */
 export function isResolvedUpstream(ip: string): boolean {
   if (resolvConfManager() !== resolvedUnit) return false;
-  return nameserversOf(readTextFile('/run/systemd/resolve/resolv.conf') ?? '').includes(ip);
+  return parseNameservers(readTextFile('/run/systemd/resolve/resolv.conf') ?? '').includes(ip);
 }
 
 /** Resolves host names to IPv4 addresses with this node's resolver. Unknown names are skipped. */

@@ -15,17 +15,17 @@ const replaced = '# instead of: ';
 const madeFile = '# this file was not there before';
 
 /** Puts `lines` in a block at the file's start (undefined: there is no such file). An older block of the same owner is replaced. */
-export function withBlockFirst(text: string | undefined, owner: string, lines: readonly string[]): string {
-  const rest = withoutBlock(text, owner);
+export function prependBlock(text: string | undefined, owner: string, lines: readonly string[]): string {
+  const rest = revertBlock(text, owner);
   const notes = rest === undefined ? [madeFile] : [];
   return [begin(owner), ...notes, ...lines, end(owner), ''].join('\n') + (rest ?? '');
 }
 
 /** Puts `line` in a block in the place of each line that `matches`; at the file's start when none does. */
-export function withLineReplaced(text: string | undefined, owner: string, matches: RegExp, line: string): string {
-  const rest = withoutBlock(text, owner);
+export function replaceWithBlock(text: string | undefined, owner: string, matches: RegExp, line: string): string {
+  const rest = revertBlock(text, owner);
   const lines = rest?.split('\n') ?? [];
-  if (!lines.some((candidate) => matches.test(candidate))) return withBlockFirst(rest, owner, [line]);
+  if (!lines.some((candidate) => matches.test(candidate))) return prependBlock(rest, owner, [line]);
   const block = (original: string) => [begin(owner), `${replaced}${original}`, line, end(owner)];
   return lines.flatMap((candidate) => (matches.test(candidate) ? block(candidate) : candidate)).join('\n');
 }
@@ -34,7 +34,7 @@ export function withLineReplaced(text: string | undefined, owner: string, matche
  * Returns the text with the owner's edits undone, or undefined if we created the file and it holds nothing else. Lines in a block that pass
  * `foreign` are kept.
  */
-export function withoutBlock(
+export function revertBlock(
   text: string | undefined,
   owner: string,
   foreign?: (line: string) => boolean,

@@ -2,8 +2,8 @@ import { type Deadline, waitUntil } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
 import { addAddress, findLocalIpv6, ipListText, type NicAddress, removeAddress } from './addresses';
 import { interfaceSysctl, linkState, splitAlias, withSysctlEnabled } from './interfaces';
-import { familyOf, hostPartProblem, prefixLength } from './ip-address';
-import { otherHostAnswering } from './neighbours';
+import { hostPartProblem, ipFamily, prefixLength } from './ip-address';
+import { findDuplicateHost } from './neighbours';
 import { hostIpInSubnet } from './virtual-address';
 
 /**
@@ -33,7 +33,7 @@ export function resolveInterface(
   if (problem) throw new Failure('no-host-address', `${problem}; choose another address`);
   // Old tools need a label to see the address (xCAT's HA documentation uses eth0:0). The kernel limits labels to 15 characters.
   const label = `${nic}:${asked?.label ?? '0'}`;
-  return { nic, ip, prefix, label: familyOf(ip) === 6 || label.length > 15 ? undefined : label };
+  return { nic, ip, prefix, label: ipFamily(ip) === 6 || label.length > 15 ? undefined : label };
 }
 
 /**
@@ -53,7 +53,7 @@ export async function claimAddress(
     return false;
   }
   if (there) await removeAddress(address, deadline);
-  if (familyOf(address.ip) === 6) await claimIpv6(address, conflictCheck, deadline);
+  if (ipFamily(address.ip) === 6) await claimIpv6(address, conflictCheck, deadline);
   else {
     if (conflictCheck) await refuseTaken(address, deadline);
     await addAddress(address, deadline);
@@ -89,18 +89,18 @@ function detectsDuplicates(nic: string): boolean {
 /** Waits until an IPv6 address has passed duplicate address detection, and removes it if it does not pass. */
 async function settle(address: NicAddress, deadline: Deadline): Promise<void> {
   const { ip, nic } = address;
-  if (familyOf(ip) === 4 || linkState(nic) !== 'up') return;
+  if (ipFamily(ip) === 4 || linkState(nic) !== 'up') return;
   const detection = () => findLocalIpv6(ip).find((place) => place.nic === nic)?.detection;
   await waitUntil(() => detection() !== 'tentative', deadline.reserving(3000), 50);
   const end = detection();
   if (end === undefined) return;
   await removeAddress(address, deadline);
-  if (end === 'failed') throw taken(address, await otherHostAnswering(ip, nic, deadline));
+  if (end === 'failed') throw taken(address, await findDuplicateHost(ip, nic, deadline));
   throw new Failure('vip-tentative', `${ip} stays tentative on ${nic}: duplicate address detection does not end`);
 }
 
 async function refuseTaken(address: NicAddress, deadline: Deadline): Promise<void> {
-  const other = await otherHostAnswering(address.ip, address.nic, deadline);
+  const other = await findDuplicateHost(address.ip, address.nic, deadline);
   if (other !== undefined) throw taken(address, other);
 }
 

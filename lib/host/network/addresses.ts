@@ -4,7 +4,7 @@ import { Failure } from '../../ocf/failure';
 import { readLocalFile } from '../files/local-file';
 import { failureCause, failureText, run, runOk } from '../programs/run';
 import { interfaceSysctl, linkState, splitAlias, withSysctlEnabled } from './interfaces';
-import { familyOf, ipAsHex } from './ip-address';
+import { ipAsHex, ipFamily } from './ip-address';
 
 /** An address that an interface of this node holds. */
 export interface NicAddress {
@@ -77,7 +77,7 @@ export function ipListText(places: readonly NicAddress[]): string {
  * absence, because networkInterfaces() omits interfaces without link; use nicAddresses for that.
  */
 export function isOnActiveInterface(ip: string, nic: string | undefined, prefix: number | undefined): boolean {
-  const [place, ...others] = familyOf(ip) === 6 ? upPlaces6(ip) : upPlaces4(ip);
+  const [place, ...others] = ipFamily(ip) === 6 ? upPlaces6(ip) : upPlaces4(ip);
   if (!place || others.length > 0) return false;
   return (nic === undefined || place.nic === nic) && (prefix === undefined || place.prefix === prefix);
 }
@@ -102,7 +102,7 @@ function upPlaces6(ip: string): NicAddress[] {
  */
 export async function addAddress(address: NicAddress, deadline: Deadline, detect = true): Promise<void> {
   const { nic, ip, prefix, label } = address;
-  const isIpv6 = familyOf(ip) === 6;
+  const isIpv6 = ipFamily(ip) === 6;
   const words = isIpv6
     ? ['dev', nic, 'preferred_lft', '0', ...(detect ? [] : ['nodad'])]
     : ['broadcast', '+', 'dev', nic, ...(label ? ['label', label] : [])];
@@ -122,7 +122,7 @@ export async function removeAddress(address: NicAddress, deadline: Deadline): Pr
   const { nic, ip, prefix, secondary } = address;
   const words = ['address', 'delete', `${ip}/${prefix}`, 'dev', nic];
   const remove = () => run('ip', words, { deadline, timeoutMs: 5000 });
-  const result = await (secondary || familyOf(ip) === 6
+  const result = await (secondary || ipFamily(ip) === 6
     ? remove()
     : withSysctlEnabled(4, nic, 'promote_secondaries', remove));
   return result.code === 0 ? undefined : failureCause(result);

@@ -1,8 +1,8 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { procText } from '../programs/processes';
 import { failureText, run } from '../programs/run';
-import { canonicalIp, familyOf } from './ip-address';
-import { ownAddresses } from './own-addresses';
+import { canonicalIp, ipFamily } from './ip-address';
+import { localIps } from './local-ips';
 
 /** A TCP connection as tickle_tcp reads it: `LOCAL:PORT REMOTE:PORT`, IPv6 without brackets. */
 export type TcpConnection = string;
@@ -11,8 +11,8 @@ export type TcpConnection = string;
 const finishedStates = ['05', '06', '07', '0A'];
 
 /** The open connections with other hosts. They include closed sockets whose last data the peer has not received yet. */
-export function openConnections(): TcpConnection[] {
-  const own = ownAddresses();
+export function remoteConnections(): TcpConnection[] {
+  const own = localIps();
   // A local client of a virtual address has another of the node's addresses.
   return ['tcp', 'tcp6']
     .flatMap((table) => parseConnections(procText(`net/${table}`)))
@@ -48,11 +48,11 @@ export function acceptedConnectionCount(): number {
 }
 
 /** The well-formed connections whose local address this node holds now. */
-export function localConnections(connections: readonly TcpConnection[]): TcpConnection[] {
-  const own = ownAddresses();
+export function filterByLocalIp(connections: readonly TcpConnection[]): TcpConnection[] {
+  const own = localIps();
   return connections.filter((connection) => {
     const [, local = '', remote = ''] = /^(\S+):\d{1,5} (\S+):\d{1,5}$/.exec(connection) ?? [];
-    return own.includes(local) && familyOf(remote) === familyOf(local);
+    return own.includes(local) && ipFamily(remote) === ipFamily(local);
   });
 }
 

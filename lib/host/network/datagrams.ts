@@ -2,8 +2,8 @@ import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { Deadline, raceTimeout } from '../../ocf/deadline';
 import { sameNetwork } from './ip-address';
+import { localIpDetails, localIps } from './local-ips';
 import { removeTable, replaceTable } from './nftables';
-import { ownAddressDetails, ownAddresses } from './own-addresses';
 
 // One request each to servers that speak UDP, over IPv4. None of them changes anything on the server.
 
@@ -56,7 +56,7 @@ export function askBmc(server: Endpoint, limitMs: number): Promise<boolean> {
 
 /** Whether a DHCP server on another host answers a DHCPINFORM (RFC 2131), which asks for no lease. Throws if the client port is taken. */
 export function askDhcpServer(server: Endpoint, limitMs: number): Promise<boolean> {
-  const own = ownAddressDetails().find(({ family, address, cidr }) => {
+  const own = localIpDetails().find(({ family, address, cidr }) => {
     return family === 'IPv4' && sameNetwork(address, server.address, Number(cidr?.split('/')[1]));
   });
   const { address = '0.0.0.0', mac = '' } = own ?? {};
@@ -89,7 +89,7 @@ async function exchange(
   { from = { address: '0.0.0.0', port: 0 }, repliesFromElsewhere }: ExchangeOptions = {},
 ): Promise<boolean> {
   const socket = createSocket({ type: 'udp4', reuseAddr: from.port !== 0 });
-  const needsRule = repliesFromElsewhere && !ownAddresses().includes(server.address);
+  const needsRule = repliesFromElsewhere && !localIps().includes(server.address);
   const table = `ip xcatha_reply_${server.port}`;
   try {
     await once(socket.bind(from.port, from.address), 'listening');

@@ -1,5 +1,5 @@
 import type { Deadline } from '../../ocf/deadline';
-import { jsonValue } from '../files/json';
+import { tryParseJson } from '../files/json';
 import { failureCause, run, runOk } from '../programs/run';
 import { removeTable, replaceTable } from './nftables';
 import type { Port } from './sockets';
@@ -82,7 +82,7 @@ interface Listing {
 
 /** Like blockedPorts, from nft's JSON listing of the table. */
 export function parseBlockedPorts<P extends Port>(json: string, ports: readonly P[]): P[] {
-  const listing = jsonValue(json) as Listing | undefined;
+  const listing = tryParseJson(json) as Listing | undefined;
   if (!listing) throw new Error('nft prints no JSON');
   const hasArrived = (kind: keyof typeof ttls, { protocol, port }: Port) =>
     listing.nftables.some(({ set }) => set?.name === `${kind}_${protocol}` && set.elem?.includes(port));

@@ -2,7 +2,7 @@ import type { Deadline } from '../../ocf/deadline';
 import { run, runOk } from '../programs/run';
 import { shellWord } from '../programs/shell-word';
 import type { NicAddress } from './addresses';
-import { familyOf, prefixLength, sameNetwork } from './ip-address';
+import { ipFamily, prefixLength, sameNetwork } from './ip-address';
 import type { Port } from './sockets';
 
 // Asks firewalld which ports it lets in. Unlike firewall-probe.ts this needs no second host and changes nothing, but it sees only the zones,
@@ -83,7 +83,7 @@ function acceptingRules(zone: string, network: Network): string[] {
 function mayMatch(source: string, { ip, prefix }: Network): boolean {
   const range = rangeOf(source);
   if (!range) return source.startsWith('ipset:');
-  return range.prefix < (familyOf(ip) === 4 ? 32 : 128) && sameNetwork(range.ip, ip, Math.min(range.prefix, prefix));
+  return range.prefix < (ipFamily(ip) === 4 ? 32 : 128) && sameNetwork(range.ip, ip, Math.min(range.prefix, prefix));
 }
 
 function covers(source: string, { ip, prefix }: Network): boolean {

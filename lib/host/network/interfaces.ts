@@ -1,6 +1,6 @@
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import type { Deadline } from '../../ocf/deadline';
-import { attempt, errnoOf } from '../../ocf/failure';
+import { errnoName, tryCall } from '../../ocf/failure';
 import { readLocalFile } from '../files/local-file';
 import { run } from '../programs/run';
 import type { IpFamily } from './ip-address';
@@ -45,7 +45,7 @@ export function linkState(nic: string): 'up' | 'down' | 'absent' {
     if (state !== 'up' && state !== 'unknown') return 'down';
     return read('carrier') === '0' ? 'down' : 'up';
   } catch (error) {
-    return errnoOf(error) === 'EINVAL' ? 'down' : 'absent'; // reading `carrier` fails if the interface was just set down
+    return errnoName(error) === 'EINVAL' ? 'down' : 'absent'; // reading `carrier` fails if the interface was just set down
   }
 }
 
@@ -55,7 +55,7 @@ export function interfaceNames(): string[] {
 }
 
 /** The hardware addresses of this node's interfaces. */
-export function ownHardwareAddresses(): string[] {
+export function localMacAddresses(): string[] {
   return interfaceNames().flatMap((nic) => readLocalFile(`${directoryOf(nic)}/address`)?.trim() ?? []);
 }
 
@@ -76,7 +76,7 @@ export async function withSysctlEnabled<T>(
   work: () => Promise<T>,
 ): Promise<T> {
   const before = interfaceSysctl(family, nic, name);
-  const change = (value: string) => attempt(() => writeFileSync(settingFile(family, nic, name), value));
+  const change = (value: string) => tryCall(() => writeFileSync(settingFile(family, nic, name), value));
   if (before === undefined || before === '1') return work();
   change('1');
   try {

@@ -9,7 +9,7 @@ export interface Network {
 }
 
 /** The family of an address, or undefined for a text that is none. */
-export function familyOf(text: string): IpFamily | undefined {
+export function ipFamily(text: string): IpFamily | undefined {
   const bytes = bytesOf(text);
   return bytes && (bytes.length === 4 ? 4 : 6);
 }
@@ -82,14 +82,14 @@ export function prefixLength(text: string): number | undefined {
 /** Whether two addresses are of one family and lie in one network of the given prefix length. */
 export function sameNetwork(one: string, other: string, prefix: number): boolean {
   const bits = ipAsBits(one);
-  return familyOf(one) === familyOf(other) && bits !== '' && bits.slice(0, prefix) === ipAsBits(other).slice(0, prefix);
+  return ipFamily(one) === ipFamily(other) && bits !== '' && bits.slice(0, prefix) === ipAsBits(other).slice(0, prefix);
 }
 
 /** Returns why an address cannot be a host's in a network of this prefix length, such as being the broadcast address. */
 export function hostPartProblem(ip: string, prefix: number): string | undefined {
   const host = ipAsBits(ip).slice(prefix);
   if (host.length < 2) return undefined;
-  if (familyOf(ip) === 6) {
+  if (ipFamily(ip) === 6) {
     return host.includes('1') ? undefined : `${ip} is the address of all routers of its network (/${prefix})`;
   }
   if (!host.includes('1')) return `${ip} is the address of the network itself (/${prefix})`;

@@ -3,8 +3,8 @@ import { succeeds } from '../../ocf/failure';
 import { type CommandResult, run } from '../programs/run';
 import { startInBackground } from '../programs/self';
 import { isOnActiveInterface, type NicAddress } from './addresses';
-import { ownHardwareAddresses } from './interfaces';
-import { familyOf } from './ip-address';
+import { localMacAddresses } from './interfaces';
+import { ipFamily } from './ip-address';
 
 /** A hardware address; `nobody`: no host has answered on the link; undefined: the link could not be probed. */
 type Answer = string | 'nobody' | undefined;
@@ -14,13 +14,13 @@ type Answer = string | 'nobody' | undefined;
  * undefined if nobody answers. If this node has the address too (`held`), it would answer the ping itself, so only ARP or neighbour
  * discovery is used; IPv6 then needs ndisc6.
  */
-export async function otherHostAnswering(
+export async function findDuplicateHost(
   ip: string,
   nic: string,
   deadline: Deadline,
   held = false,
 ): Promise<string | undefined> {
-  const answer = familyOf(ip) === 6 ? await solicit(ip, nic, deadline) : await probe(ip, nic, deadline, held);
+  const answer = ipFamily(ip) === 6 ? await solicit(ip, nic, deadline) : await probe(ip, nic, deadline, held);
   if (answer !== undefined) return answer === 'nobody' ? undefined : answer;
   return held ? undefined : pinged(ip, nic, deadline);
 }
@@ -50,7 +50,7 @@ async function solicit(ip: string, nic: string, deadline: Deadline): Promise<Ans
  */
 function hardwareAddress({ stdout }: CommandResult): string {
   const address = /\b([0-9a-f]{2}:){5,}[0-9a-f]{2}\b/i.exec(stdout)?.[0].toLowerCase();
-  return address === undefined || ownHardwareAddresses().includes(address) ? 'nobody' : address;
+  return address === undefined || localMacAddresses().includes(address) ? 'nobody' : address;
 }
 
 /**
@@ -105,7 +105,7 @@ export async function announcerMain([
     const form = sent % 2 === 0 ? '-U' : '-A';
     const arping = () => run('arping', [form, '-c', '1', '-w', '1', '-I', nic, ip], { timeoutMs: 2000 });
     // Do not wait for arping: it spends a second waiting for a reply that never comes.
-    senders.push(familyOf(ip) === 6 ? advertise(ip, prefix, nic) : arping());
+    senders.push(ipFamily(ip) === 6 ? advertise(ip, prefix, nic) : arping());
     await new Promise((resolve) => setTimeout(resolve, Number(intervalMs)));
   }
   await Promise.all(senders);
@@ -127,7 +127,7 @@ async function advertise(ip: string, prefix: string, nic: string): Promise<void>
  * kernel without CONFIG_INET_DIAG_DESTROY leaves all of them.
  */
 export async function resetTcpConnections(ip: string, deadline: Deadline): Promise<{ cut: number; left: number }> {
-  const source = familyOf(ip) === 6 ? `[${ip}]` : ip;
+  const source = ipFamily(ip) === 6 ? `[${ip}]` : ip;
   const count = async (...words: string[]) => {
     const { stdout } = await run('ss', ['-H', '-n', '-t', ...words, 'src', source], { deadline, timeoutMs: 5000 });
     return stdout.split('\n').filter((line) => line !== '').length;

@@ -1,7 +1,7 @@
 import { basename, join } from 'node:path';
 import { installFile, removeDropIn } from '../files/atomic-file';
 import { dropInFiles, iniSetting } from '../files/ini-file';
-import { filesIn, readLocalFile } from '../files/local-file';
+import { listPaths, readLocalFile } from '../files/local-file';
 
 // When systemd-networkd restarts or reconfigures an interface, it removes the addresses that it did not add. It reads its files at a restart
 // or reload, so a drop-in protects them without a reload of our own.
@@ -52,7 +52,7 @@ export async function protectFromNetworkd(addresses: readonly { readonly nic: st
     if (readLocalFile(dropIn) === text) continue;
     await installFile(dropIn, text);
   }
-  for (const directory of filesIn(runtimeDirectory, /\.network\.d$/)) {
+  for (const directory of listPaths(runtimeDirectory, /\.network\.d$/)) {
     const dropIn = join(directory, dropInName);
     if (!links.some((link) => link.dropIn === dropIn)) removeDropIn(dropIn);
   }

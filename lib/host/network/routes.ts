@@ -48,17 +48,17 @@ export function routeFinder<T extends Pick<Route, 'to'>>(routes: readonly T[]): 
 
 /** The key of a network begins with the keys of all networks that contain it. */
 function keyOf(network: string): string {
-  const bits = ipAsBits(withoutPrefix(network));
+  const bits = ipAsBits(addressPart(network));
   return `${bits.length}:${bits.slice(0, prefixOf(network))}`;
 }
 
 /** Whether a network contains another one, or an address. */
 export function networkContains(network: string, inner: string): boolean {
   const prefix = prefixOf(network);
-  return prefix <= prefixOf(inner) && sameNetwork(withoutPrefix(network), withoutPrefix(inner), prefix);
+  return prefix <= prefixOf(inner) && sameNetwork(addressPart(network), addressPart(inner), prefix);
 }
 
-export function withoutPrefix(network: string): string {
+export function addressPart(network: string): string {
   return network.replace(/\/.*/, '');
 }
 

@@ -1,6 +1,6 @@
 import type { NetConnectOpts } from 'node:net';
 import { type Deadline, raceTimeout } from '../../ocf/deadline';
-import { errnoOf } from '../../ocf/failure';
+import { errnoName } from '../../ocf/failure';
 
 const retryMs = 1000;
 
@@ -35,7 +35,7 @@ export async function probeSocket(
     socket.once('data', () => end('answers'));
     socket.once('error', (error) => {
       // EAGAIN: the queue of a Unix socket is full, because its server is not accepting connections.
-      if (errnoOf(error) !== 'EAGAIN') end(isConnected ? 'silent' : 'refused');
+      if (errnoName(error) !== 'EAGAIN') end(isConnected ? 'silent' : 'refused');
       else if (limitMs <= retryMs) end('silent');
       else setTimeout(() => resolve(probeSocket(where, text, limitMs - retryMs)), retryMs);
     });
@@ -71,12 +71,12 @@ export async function askNameServer(server: string, name: string, deadline: Dead
     const resolver = await resolverFor(server, deadline);
     return await raceTimeout(resolver.resolve4(`${name}.`), deadline.limit(2500), undefined);
   } catch (error) {
-    return ['ENOTFOUND', 'ENODATA', 'DNS_ENOTFOUND', 'DNS_ENODATA'].includes(errnoOf(error) ?? '') ? [] : undefined;
+    return ['ENOTFOUND', 'ENODATA', 'DNS_ENOTFOUND', 'DNS_ENODATA'].includes(errnoName(error) ?? '') ? [] : undefined;
   }
 }
 
 /** Asks a name server, or else those of /etc/resolv.conf, for the primary server in a zone's SOA record. Undefined if it gives none. */
-export async function primaryServerOf(
+export async function askZonePrimary(
   zone: string,
   server: string | undefined,
   deadline: Deadline,

@@ -1,5 +1,5 @@
 import type { Deadline } from '../../ocf/deadline';
-import { attempt } from '../../ocf/failure';
+import { tryCall } from '../../ocf/failure';
 import { readLocalFile } from '../files/local-file';
 import { isInstalled, run, runOk } from '../programs/run';
 import { ipAsHex, isIPv4, type Network, prefixLength } from './ip-address';
@@ -41,7 +41,7 @@ export async function sourceNatRules(deadline: Deadline): Promise<NatRule[]> {
 }
 
 /** Whether a rule that applies to hosts of the network translates their source address. Undefined if that is unknown. */
-export function masquerades(rules: readonly NatRule[], network: Network): boolean | undefined {
+export function isMasqueraded(rules: readonly NatRule[], network: Network): boolean | undefined {
   const understood = rules.filter(({ isUnderstood }) => isUnderstood);
   if (reachesTranslation(understood, network)) return true;
   return reachesTranslation(rules, network) ? undefined : false;
@@ -115,7 +115,7 @@ type NftAddress =
 
 /** Parses nft's JSON. What iptables-nft has added shows there as `xt`, and is left to parseIptablesRules. */
 export function parseNftRules(json: string): NatRule[] {
-  const items: Record<string, NftObject | undefined>[] = attempt(() => JSON.parse(json).nftables) ?? [];
+  const items: Record<string, NftObject | undefined>[] = tryCall(() => JSON.parse(json).nftables) ?? [];
   const all = (kind: string) =>
     items.flatMap((item) => item[kind] ?? []).filter(({ family }) => /^(ip|inet)$/.test(family));
   const idOf = ({ family, table }: NftObject, name: string | undefined) => `${family} ${table} ${name}`;

@@ -11,7 +11,7 @@ export interface VirtualAddress {
 }
 
 /** The first of the addresses that is in a network. */
-export function virtualAddressIn<Address extends VirtualAddress>(
+export function findVipInNetwork<Address extends VirtualAddress>(
   network: Network,
   addresses: readonly Address[],
 ): Address | undefined {
@@ -27,14 +27,14 @@ export function hostIpInSubnet({ ip, nic }: VirtualAddress, own: readonly NicAdd
 
 export const virtualAddressSyntax = 'ADDRESS[/PREFIX],INTERFACE[,NAME]';
 
-export function addressFields(text: string) {
+export function splitVipFields(text: string) {
   const [address = '', nic, hostname, ...surplus] = text.split(',').map((field) => field.trim());
   const [ip = '', netmask, ...slashes] = address.split('/');
   return { ip, netmask, nic, hostname, hasSurplus: surplus.length + slashes.length > 0 };
 }
 
 /** Reads a valid text in `virtualAddressSyntax`. */
-export function readVirtualAddress(text: string): VirtualAddress {
-  const { ip, netmask, nic, hostname } = addressFields(text);
+export function parseVirtualAddress(text: string): VirtualAddress {
+  const { ip, netmask, nic, hostname } = splitVipFields(text);
   return { ip: canonicalIp(ip), prefix: netmask === undefined ? undefined : prefixLength(netmask), nic, hostname };
 }

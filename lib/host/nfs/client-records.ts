@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Deadline, waitUntil } from '../../ocf/deadline';
-import { attempt } from '../../ocf/failure';
+import { tryCall } from '../../ocf/failure';
 import { listDir, readLocalFile } from '../files/local-file';
 import { linkTarget } from '../files/paths';
 import { isInstalled, runOk } from '../programs/run';
@@ -51,20 +51,20 @@ const writing = `${opening}
   $db->commit;`;
 
 /** The program that keeps the records on this host, if any. */
-export function clientTracker(): 'nfsdcld' | 'nfsdcltrack' | undefined {
+export function clientTrackingProgram(): 'nfsdcld' | 'nfsdcltrack' | undefined {
   const isMasked = linkTarget('/etc/systemd/system/nfsdcld.service') === '/dev/null';
   if (hasUnitFile('nfsdcld.service') && !isMasked) return 'nfsdcld';
   return isInstalled('nfsdcltrack') ? 'nfsdcltrack' : undefined;
 }
 
 export function clientRecordsFile(): string {
-  const tracker = clientTracker() ?? 'nfsdcld';
+  const tracker = clientTrackingProgram() ?? 'nfsdcld';
   return join(nfsSetting(tracker, 'storagedir') ?? `/var/lib/nfs/${tracker}`, 'main.sqlite');
 }
 
 /** The clients that should be able to reclaim after a restart now. @throws Failure as runOk. */
 export async function readClientRecords(deadline: Deadline): Promise<ClientRecord[]> {
-  const [tracker, file] = [clientTracker(), clientRecordsFile()];
+  const [tracker, file] = [clientTrackingProgram(), clientRecordsFile()];
   if (tracker === undefined || !existsSync(file)) return [];
   const { stdout } = await runOk('perl', ['-e', reading, tracker, file], { deadline, timeoutMs: limitMs });
   const records = stdout.split('\n').filter((record) => record !== '' && record !== placeholderClient);
@@ -79,7 +79,7 @@ export async function readClientRecords(deadline: Deadline): Promise<ClientRecor
 export function unrecordedClients(): ClientRecord[] {
   const directory = '/proc/fs/nfsd/clients';
   return listDir(directory).flatMap((entry) => {
-    const info = attempt(() => readLocalFile(join(directory, entry, 'info'), 'latin1')) ?? '';
+    const info = tryCall(() => readLocalFile(join(directory, entry, 'info'), 'latin1')) ?? '';
     const name = /^name: "(.*)"$/m.exec(info)?.[1];
     if (name === undefined || !/^minor version: 0$/m.test(info) || /^status: (?!confirmed)/m.test(info)) return [];
     const bytes = name.replace(/\\x([0-9a-f]{2})/g, (_whole, hex: string) =>
@@ -95,7 +95,7 @@ export async function writeClientRecords(
   mode: 'add' | 'replace',
   deadline: Deadline,
 ): Promise<void> {
-  const [tracker, file] = [clientTracker(), clientRecordsFile()];
+  const [tracker, file] = [clientTrackingProgram(), clientRecordsFile()];
   const isNew = !existsSync(file);
   if (tracker === undefined || (records.length === 0 && (isNew || mode === 'add'))) return;
   const input = records.map((record) => `${record}\n`).join('');

@@ -2,10 +2,10 @@ import { chownSync, existsSync, mkdirSync, rmSync, statSync, writeFileSync } fro
 import { endianness, hostname } from 'node:os';
 import { join } from 'node:path';
 import type { Deadline } from '../../ocf/deadline';
-import { attempt } from '../../ocf/failure';
+import { tryCall } from '../../ocf/failure';
 import { replaceFile } from '../files/atomic-file';
-import { filesIn, readLocalFile } from '../files/local-file';
-import { familyOf } from '../network/ip-address';
+import { listPaths, readLocalFile } from '../files/local-file';
+import { ipFamily } from '../network/ip-address';
 import { run, runOk } from '../programs/run';
 import { nfsSetting } from './settings';
 
@@ -43,22 +43,22 @@ function peersIn(file: string): string[] {
 export function lockHolders(): string[] {
   // statd lists these too. They would drop this host's locks if they were notified.
   const servers = mountedServers();
-  return filesIn(lockHoldersDirectory())
+  return listPaths(lockHoldersDirectory())
     .flatMap(peersIn)
     .filter((peer) => !servers.includes(peer));
 }
 
 /** Empties the list after the server and lockd have stopped. Throws system errors. */
 export function forgetLockHolders(): void {
-  for (const file of filesIn(lockHoldersDirectory())) rmSync(file, { force: true });
+  for (const file of listPaths(lockHoldersDirectory())) rmSync(file, { force: true });
 }
 
 /**
  * Called at boot before sm-notify runs, so that it announces the restart under this host's own name. Under the management node's name,
  * clients would try to reclaim from a server that has not restarted, be refused, and lose their locks. Throws system errors.
  */
-export async function notifyAsOwnHostname(): Promise<void> {
-  for (const file of ['sm', 'sm.bak'].flatMap((name) => filesIn(join(statdDirectory(), name)))) {
+export async function resetNotifyHostname(): Promise<void> {
+  for (const file of ['sm', 'sm.bak'].flatMap((name) => listPaths(join(statdDirectory(), name)))) {
     const text = readLocalFile(file) ?? '';
     const renamed = text.replace(/ \S+$/gm, ` ${hostname()}`);
     if (renamed !== text) await replaceFile(file, renamed);
@@ -67,12 +67,12 @@ export async function notifyAsOwnHostname(): Promise<void> {
 
 /** Whether clients can still reclaim locks. */
 export function isInGracePeriod(): boolean {
-  return [lockdGraceFile, '/proc/fs/nfsd/v4_end_grace'].some((file) => attempt(() => readLocalFile(file)) === 'N\n');
+  return [lockdGraceFile, '/proc/fs/nfsd/v4_end_grace'].some((file) => tryCall(() => readLocalFile(file)) === 'N\n');
 }
 
 /** Lets clients take new locks without waiting for NFSv3 clients to reclaim theirs. Never throws. */
 export function endLockdGracePeriod(): void {
-  attempt(() => writeFileSync(lockdGraceFile, 'Y', { flag: 'r+' }));
+  tryCall(() => writeFileSync(lockdGraceFile, 'Y', { flag: 'r+' }));
 }
 
 /** Ends what notifyLockHolders has started, and removes its lists. Throws system errors. */
@@ -87,8 +87,8 @@ export async function cancelNotifications(deadline: Deadline): Promise<void> {
  * minute. Call cancelNotifications first. @throws Failure as runOk; system errors.
  */
 export async function notifyLockHolders(holders: readonly string[], server: string, deadline: Deadline): Promise<void> {
-  const family = familyOf(server);
-  const reachable = holders.filter((holder) => family === undefined || (familyOf(holder) ?? family) === family);
+  const family = ipFamily(server);
+  const reachable = holders.filter((holder) => family === undefined || (ipFamily(holder) ?? family) === family);
   if (reachable.length === 0) return;
   const directory = join(listsDirectory(), server);
   writeList(directory, reachable, server);

@@ -1,5 +1,5 @@
 import type { Deadline } from '../../ocf/deadline';
-import { familyOf, ipAsHex } from '../network/ip-address';
+import { ipAsHex, ipFamily } from '../network/ip-address';
 import { removeTable, replaceTable } from '../network/nftables';
 import { run } from '../programs/run';
 import { mountedServers } from './lock-holders';
@@ -29,23 +29,23 @@ export async function lockdRuns(deadline: Deadline): Promise<boolean> {
 }
 
 /** Blocks other hosts from the NFS ports of an address. @throws Failure as runOk. */
-export async function blockNfs(ip: string, deadline: Deadline): Promise<void> {
-  const destination = `${familyOf(ip) === 6 ? 'ip6' : 'ip'} daddr ${ip}`;
+export async function blockNfsAddress(ip: string, deadline: Deadline): Promise<void> {
+  const destination = `${ipFamily(ip) === 6 ? 'ip6' : 'ip'} daddr ${ip}`;
   await replaceTable(tableOf(ip), await dropRules(destination, '', deadline), deadline);
 }
 
 /** @throws Failure as runOk. */
-export function unblockNfs(ip: string, deadline: Deadline): Promise<void> {
+export function unblockNfsAddress(ip: string, deadline: Deadline): Promise<void> {
   return removeTable(tableOf(ip), deadline);
 }
 
 /** Blocks the NFS ports of all addresses, for a restart of the server. @throws Failure as runOk. */
-export async function pauseNfs(deadline: Deadline): Promise<void> {
+export async function blockAllNfs(deadline: Deadline): Promise<void> {
   await replaceTable(pauseTable, await dropRules('', ` timeout ${pauseSeconds}s`, deadline), deadline);
 }
 
 /** @throws Failure as runOk. */
-export function resumeNfs(deadline: Deadline): Promise<void> {
+export function unblockAllNfs(deadline: Deadline): Promise<void> {
   return removeTable(pauseTable, deadline);
 }
 

@@ -1,9 +1,9 @@
-import { filesIn } from '../files/local-file';
+import { listPaths } from '../files/local-file';
 import { readTextFile, textLines } from '../files/text-file';
 
 /** A value of nfs.conf(5); undefined where it is not set. Throws system errors. */
 export function nfsSetting(section: string, key: string): string | undefined {
-  const files = ['/etc/nfs.conf', ...filesIn('/etc/nfs.conf.d', /\.conf$/)];
+  const files = ['/etc/nfs.conf', ...listPaths('/etc/nfs.conf.d', /\.conf$/)];
   let current: string | undefined;
   let found: string | undefined;
   for (const line of files.flatMap((file) => textLines(readTextFile(file) ?? ''))) {

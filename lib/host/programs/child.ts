@@ -1,7 +1,7 @@
 import { closeSync, openSync, rmSync } from 'node:fs';
 import { raceTimeout } from '../../ocf/deadline';
-import { attempt } from '../../ocf/failure';
-import { readOpenFile, scratchFile } from '../files/scratch-file';
+import { tryCall } from '../../ocf/failure';
+import { openScratchFile, readOpenFile } from '../files/scratch-file';
 import { usesSeparateProcessGroups } from './run';
 
 /** The exit code and output of a child that ended in time. */
@@ -62,9 +62,9 @@ export async function runChild(
   overtime?: (pid: number, exited: Promise<unknown>) => Promise<void>,
   errorFile?: string,
 ): Promise<ChildResult | { readonly late: number | undefined }> {
-  const stdin = input === undefined ? 'ignore' : scratchFile(input);
-  const stdout = scratchFile();
-  const stderr = (errorFile && attempt(() => openSync(errorFile, 'w+', 0o600))) || scratchFile();
+  const stdin = input === undefined ? 'ignore' : openScratchFile(input);
+  const stdout = openScratchFile();
+  const stderr = (errorFile && tryCall(() => openSync(errorFile, 'w+', 0o600))) || openScratchFile();
   try {
     const { pid, exited } = await startChild(words, [stdin, stdout, stderr]);
     let code = await raceTimeout(exited, limitMs, 'late');

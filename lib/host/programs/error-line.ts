@@ -1,4 +1,4 @@
-import { shortened } from '../../ocf/failure';
+import { truncateText } from '../../ocf/failure';
 import { redact } from '../../ocf/secrets';
 
 /** A line of a program's output or log. */
@@ -109,5 +109,5 @@ function rankOf({ text, isError = false }: OutputLine): number {
 function quote(line: string): string {
   const text = redact(line).replace(/\s+/g, ' ');
   if (text.length <= maxLineLength) return text;
-  return `${shortened(text, maxLineLength - 81)}${text.slice(-81).replace(/^\S*/, '')}`;
+  return `${truncateText(text, maxLineLength - 81)}${text.slice(-81).replace(/^\S*/, '')}`;
 }

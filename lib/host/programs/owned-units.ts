@@ -2,11 +2,11 @@ import { existsSync, readdirSync, rmdirSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Deadline } from '../../ocf/deadline';
 import { installFile, removeFile, replaceFile } from '../files/atomic-file';
-import { ifValid, jsonValue } from '../files/json';
+import { ifValid, tryParseJson } from '../files/json';
 import { listDir, readLocalFile } from '../files/local-file';
 import { stallTimeoutMs } from '../stall';
 import { run, runOk } from './run';
-import { ownDropIns } from './unit-definition';
+import { dropInNames } from './unit-definition';
 import { hasUnitFile } from './unit-files';
 
 const runtimeDirectory = '/run/systemd/system';
@@ -51,7 +51,7 @@ export async function takeOverUnits(units: readonly OwnedUnit[], deadline: Deadl
     if (hasPermanent(unit, obsolete)) removeFile(permanentFile(unit));
     await installFile(dropInFile(unit), text);
   }
-  const known = ifValid<Readonly<Record<string, string>>>(jsonValue(readLocalFile(loadedUnitsFile)), {}) ?? {};
+  const known = ifValid<Readonly<Record<string, string>>>(tryParseJson(readLocalFile(loadedUnitsFile)), {}) ?? {};
   const unread = wanted.filter(({ unit, text }) => known[unit] !== text);
   if (toWrite.length === 0 && unread.length === 0) return;
   const names = unread.map(({ unit }) => unit);
@@ -67,11 +67,11 @@ function isUpToDate({ unit, settings = [], obsolete }: OwnedUnit): boolean {
 /**
  * Updates the drop-ins that an earlier release has written. Units that are not in `known` keep their settings. @throws as takeOverUnits.
  */
-export function updateOwnedUnits(deadline: Deadline, known: readonly OwnedUnit[] = []): Promise<void> {
+export function updateDropIns(deadline: Deadline, known: readonly OwnedUnit[] = []): Promise<void> {
   return takeOverUnits(currentUnits(known), deadline);
 }
 
-/** Whether `updateOwnedUnits` would change a drop-in. */
+/** Whether `updateDropIns` would change a drop-in. */
 export function hasOutdatedDropIns(known: readonly OwnedUnit[]): boolean {
   return !currentUnits(known).every(isUpToDate);
 }
@@ -105,7 +105,7 @@ export function clusterManagedUnits(): string[] {
 }
 
 /** Adds permanent [Service] settings to a unit. Returns the path of the drop-in. @throws Failure as runOk; system errors. */
-export async function configureUnit(unit: string, settings: readonly string[], deadline: Deadline): Promise<string> {
+export async function installDropIn(unit: string, settings: readonly string[], deadline: Deadline): Promise<string> {
   const file = permanentFile(unit);
   await installFile(file, permanentText(settings));
   await reloadUnits(deadline);
@@ -117,7 +117,7 @@ function hasPermanent(unit: string, settings: readonly string[] | undefined): bo
 }
 
 function permanentFile(unit: string): string {
-  return `/etc/systemd/system/${unit}.service.d/${ownDropIns.permanent}`;
+  return `/etc/systemd/system/${unit}.service.d/${dropInNames.permanent}`;
 }
 
 function permanentText(settings: readonly string[]): string {
@@ -138,7 +138,7 @@ function dropInDirectory(unit: string): string {
 }
 
 function dropInFile(unit: string): string {
-  return join(dropInDirectory(unit), ownDropIns.runtime);
+  return join(dropInDirectory(unit), dropInNames.runtime);
 }
 
 /** @throws Failure as runOk. */

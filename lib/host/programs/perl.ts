@@ -25,7 +25,7 @@ const loader = String.raw`
   print "\n#done\n";`;
 
 /** Loads modules in one Perl process, up to the first failure or `all` of them. @throws Error if Perl itself does not run. */
-export async function loadModules(
+export async function loadPerlModules(
   names: readonly string[],
   { directory, all }: { readonly directory: string; readonly all: boolean },
   deadline: Deadline,

@@ -1,5 +1,5 @@
 import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
-import { attempt } from '../../ocf/failure';
+import { tryCall } from '../../ocf/failure';
 import { ifValid } from '../files/json';
 import { isBelow } from '../files/paths';
 
@@ -67,14 +67,14 @@ export function hasEnded(pid: number): boolean {
 }
 
 /** The pid of a process's parent, undefined when the process is gone. */
-export function parentOf(pid: number): number | undefined {
+export function parentPid(pid: number): number | undefined {
   const parent = statFields(pid)?.[1];
   return parent === undefined ? undefined : Number(parent);
 }
 
 /** Leaves out the processes whose parent is in the list too. */
 export function topLevelPids(pids: readonly number[]): number[] {
-  return pids.filter((pid) => !pids.includes(parentOf(pid) ?? 0));
+  return pids.filter((pid) => !pids.includes(parentPid(pid) ?? 0));
 }
 
 /** The fields of /proc/PID/stat (or PID/task/TID) behind the program's name (proc(5)): state, parent, ... */
@@ -85,16 +85,16 @@ function statFields(pid: number | string): string[] | undefined {
 
 /** Reads a file in /proc. Returns an empty string if it is missing, as when the process is gone. */
 export function procText(file: string): string {
-  return attempt(() => readFileSync(`/proc/${file}`, 'utf8')) ?? '';
+  return tryCall(() => readFileSync(`/proc/${file}`, 'utf8')) ?? '';
 }
 
 function namesIn(directory: string): string[] {
-  return attempt(() => readdirSync(`/proc/${directory}`)) ?? [];
+  return tryCall(() => readdirSync(`/proc/${directory}`)) ?? [];
 }
 
 /** Reads a link in /proc. Returns undefined if the process is gone or is a kernel thread. */
 export function procLink(link: string): string | undefined {
-  return attempt(() => readlinkSync(`/proc/${link}`));
+  return tryCall(() => readlinkSync(`/proc/${link}`));
 }
 
 /** USER_HZ, the unit of times in /proc. It is 100 on all current architectures. */
@@ -164,11 +164,11 @@ export function allProcesses(): number[] {
 /** This process, its parent, that one's parent and so on. */
 export function ancestors(): number[] {
   const line: number[] = [];
-  for (let pid: number | undefined = process.pid; pid; pid = parentOf(pid)) line.push(pid);
+  for (let pid: number | undefined = process.pid; pid; pid = parentPid(pid)) line.push(pid);
   return line;
 }
 
 /** Signals a process, or a process group if `pid` is negative. Ignores one that is gone. Throws other system errors. */
 export function killProcess(pid: number, signal: NodeJS.Signals = 'SIGKILL'): void {
-  attempt(() => process.kill(pid, signal), 'ESRCH');
+  tryCall(() => process.kill(pid, signal), 'ESRCH');
 }

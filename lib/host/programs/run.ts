@@ -2,10 +2,10 @@ import { closeSync, existsSync, openSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Readable } from 'node:stream';
 import { type Deadline, raceTimeout } from '../../ocf/deadline';
-import { errnoOf, Failure } from '../../ocf/failure';
+import { errnoName, Failure } from '../../ocf/failure';
 import { redact } from '../../ocf/secrets';
 import { clearStall, runningStartOrStop } from '../stall';
-import { waitingFor } from '../waiting';
+import { trackWait } from '../waiting';
 import { errorLine } from './error-line';
 import { identityOf, killProcess } from './processes';
 import { shellWord } from './shell-word';
@@ -123,7 +123,7 @@ export async function run(program: string, args: readonly string[], options: Run
   const drained = new Promise((resolve) => child.once('exit', () => setTimeout(resolve, drainMs).unref()));
   const command = [program, ...args].map(shellWord).join(' ');
   const ended = (ms = timeoutMs) => raceTimeout(Promise.race([child, drained]), ms, 'late');
-  const isLate = async (by = deadline) => (await waitingFor(command, () => ended(by?.limit(timeoutMs)))) === 'late';
+  const isLate = async (by = deadline) => (await trackWait(command, () => ended(by?.limit(timeoutMs)))) === 'late';
   let timedOut = await isLate();
   // A start or a stop does not give up on a program that the disk or the processor holds up.
   const action = runningStartOrStop();
@@ -141,7 +141,7 @@ export async function run(program: string, args: readonly string[], options: Run
   child.stderr.destroy();
   const result = await (timedOut ? raceTimeout(child, dyingMs, undefined) : child);
 
-  const refusal = errnoOf(result?.cause);
+  const refusal = errnoName(result?.cause);
   return {
     command,
     code: timedOut ? undefined : result?.exitCode,
@@ -166,11 +166,11 @@ export async function runOk(
 ): Promise<CommandResult> {
   const result = await run(program, args, options);
   if (result.code === 0) return result;
-  if (result.missing) throw missingProgram(program);
+  if (result.missing) throw notInstalledFailure(program);
   throw new Failure(result.timedOut ? 'command-timeout' : 'command-failed', failureText(result));
 }
 
-export function missingProgram(program: string): Failure {
+export function notInstalledFailure(program: string): Failure {
   return new Failure('missing-program', `${program} is not installed on this node`);
 }
 

@@ -11,7 +11,7 @@ export function selfCommand(args: readonly string[]): string[] {
 }
 
 /** The file of this program: the executable, or the script that Node runs. What is installed beside it is found from here. */
-export function programFile(): string {
+export function selfPath(): string {
   return command.at(-1) ?? process.execPath;
 }
 

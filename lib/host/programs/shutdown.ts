@@ -1,5 +1,5 @@
 import { Deadline } from '../../ocf/deadline';
-import { Failure, messageOf } from '../../ocf/failure';
+import { errorText, Failure } from '../../ocf/failure';
 import { agentDepsTarget, clusterManagedUnits } from './owned-units';
 import { run } from './run';
 
@@ -13,7 +13,7 @@ const usualStartMs = 5000;
  * never finish, nor could an xCAT command that it has called. The stop action that follows cleans up, as after a start that was killed.
  * @throws Failure `node-stopping`, or what `start` throws.
  */
-export async function unlessShuttingDown(start: Promise<void>, quietMs = usualStartMs): Promise<void> {
+export async function abortOnShutdown(start: Promise<void>, quietMs = usualStartMs): Promise<void> {
   const reason = 'start aborted: the node or Pacemaker is shutting down, and systemd starts no more units';
   const quiet = Deadline.in(quietMs);
   let timer: NodeJS.Timeout | undefined;
@@ -23,7 +23,7 @@ export async function unlessShuttingDown(start: Promise<void>, quietMs = usualSt
     }, pollMs);
   });
   const explained = start.catch(async (error: unknown) => {
-    throw (await unitsWaitForPacemaker()) ? new Failure('node-stopping', `${reason} (${messageOf(error)})`) : error;
+    throw (await unitsWaitForPacemaker()) ? new Failure('node-stopping', `${reason} (${errorText(error)})`) : error;
   });
   await Promise.race([explained, shutdown]).finally(() => clearInterval(timer));
 }

@@ -9,18 +9,18 @@ import { type UnitLink, unitLinks } from './unit-links';
 export type UnitActivators = Readonly<ReturnType<typeof startersOfService>>;
 
 /** The units of this node. */
-export interface LocalUnits extends UnitGraph {
+export interface LocalUnitGraph extends UnitGraph {
   readonly links: readonly UnitLink[];
 }
 
 /** Loads the unit graph, including these services, and the unit links. @throws Failure as runOk; system errors. */
-export async function readLocalUnits(services: readonly string[], deadline: Deadline): Promise<LocalUnits> {
+export async function readLocalUnitGraph(services: readonly string[], deadline: Deadline): Promise<LocalUnitGraph> {
   return { ...(await loadUnitGraph(services.map(unitName), deadline)), links: unitLinks() };
 }
 
 /** The starters of those `services` that are installed. They, and the `controlled` services, are left to the cluster. */
-export function activatorsOf(
-  local: LocalUnits,
+export function findActivators(
+  local: LocalUnitGraph,
   services: readonly string[],
   controlled: readonly string[] = [],
 ): UnitActivators[] {
@@ -31,7 +31,7 @@ export function activatorsOf(
   });
 }
 
-function startersOfService(name: string, local: LocalUnits, service: GraphUnit, members: readonly GraphUnit[]) {
+function startersOfService(name: string, local: LocalUnitGraph, service: GraphUnit, members: readonly GraphUnit[]) {
   const independent = independentUnits(local, service, members);
   const activates = ({ triggers, accepts }: GraphUnit) => triggers.includes(service.id) && !accepts;
   const sockets = [...independent.keys()].filter((unit) => unit.id.endsWith('.socket') && activates(unit));
@@ -91,7 +91,7 @@ function independentUnits(
 }
 
 /** How `unit` starts `target`, in words; undefined if it does not, or no longer once `target` is disabled. */
-function lastingDependency(unit: GraphUnit, target: GraphUnit, local: LocalUnits): string | undefined {
+function lastingDependency(unit: GraphUnit, target: GraphUnit, local: LocalUnitGraph): string | undefined {
   if (!unit.isLoaded) return undefined;
   const links = linksTo(target, local).filter(({ wantedBy = '' }) => unit.names.includes(wantedBy));
   const packaged = links.find((link) => !link.isConfigured && !isRunlevelLink(link, target));
@@ -102,7 +102,7 @@ function lastingDependency(unit: GraphUnit, target: GraphUnit, local: LocalUnits
 }
 
 /** Activation through an alias ends when the service is disabled. */
-function busActivation(service: GraphUnit, local: LocalUnits): string[] {
+function busActivation(service: GraphUnit, local: LocalUnitGraph): string[] {
   const aliases = linksTo(service, local).filter(({ wantedBy, isConfigured }) => isConfigured && !wantedBy);
   const lasting = service.names.filter((name) => !aliases.some((alias) => alias.name === name));
   return local.busServices
@@ -114,7 +114,7 @@ function busActivation(service: GraphUnit, local: LocalUnits): string[] {
  * Returns the links that enable or alias a unit. For a unit file outside systemd's directories, the link that makes it known to systemd is
  * omitted, and its aliases are found by their target, because systemd does not list them among its names.
  */
-function linksTo({ id, names }: GraphUnit, { links }: LocalUnits): UnitLink[] {
+function linksTo({ id, names }: GraphUnit, { links }: LocalUnitGraph): UnitLink[] {
   return links.filter(({ name, target, wantedBy }) =>
     name === id ? wantedBy !== undefined : names.includes(name) || basename(target) === id,
   );

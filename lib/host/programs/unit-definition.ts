@@ -5,7 +5,7 @@ import { readTextFile, textLines } from '../files/text-file';
 import { unitDirectories } from './unit-files';
 
 /** The names of xcatha's drop-ins: the one of a unit that the cluster controls, and the one that a removal leaves. */
-export const ownDropIns = { runtime: '50-xcatha.conf', permanent: 'xcat.conf' } as const;
+export const dropInNames = { runtime: '50-xcatha.conf', permanent: 'xcat.conf' } as const;
 
 /** A service unit as its package and the site have defined it. */
 export type UnitDefinition = Readonly<ReturnType<typeof unitDefinition>>;
@@ -17,9 +17,9 @@ export type UnitDefinition = Readonly<ReturnType<typeof unitDefinition>>;
 export function unitDefinition(name: string) {
   const paths = unitDirectories.map((directory) => join(directory, `${name}.service`));
   const main = paths.map(readTextFile).find((text) => text !== undefined) ?? generatedUnit(name);
-  const isOwn = (file: string) => Object.values<string>(ownDropIns).includes(basename(file));
+  const isOwn = (file: string) => Object.values<string>(dropInNames).includes(basename(file));
   const dropIns = dropInFiles(paths.map((path) => `${path}.d`)).filter((file) => !isOwn(file));
-  const earlier = dropIns.filter((file) => basename(file) < ownDropIns.runtime);
+  const earlier = dropIns.filter((file) => basename(file) < dropInNames.runtime);
   const values = (files: readonly string[], key: string) =>
     serviceValues([main, ...files.map((file) => readTextFile(file) ?? '')], key);
   return {

@@ -30,7 +30,7 @@ export function serviceName(unit: string): string {
 }
 
 /** What is wrong with a text as the name of a service unit. */
-export function unitProblem(text: string): string | undefined {
+export function unitNameProblem(text: string): string | undefined {
   if (/\.(service|socket|target|timer)$/.test(text)) return 'must be the name of a service unit without its suffix';
   return /^[\w.@:\\-]{1,200}$/.test(text) ? undefined : 'must be the name of a service unit';
 }

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import type { Deadline } from '../../ocf/deadline';
 import { iniSetting } from '../files/ini-file';
-import { filesIn, readLocalFile } from '../files/local-file';
+import { listPaths, readLocalFile } from '../files/local-file';
 import { runOk } from './run';
 
 // The dependencies between units, as systemd has loaded them. All names have their suffix.
@@ -110,7 +110,7 @@ export function templateName(id: string): string {
 }
 
 function readBusServices(): BusService[] {
-  const files = busDirectories.flatMap((directory) => filesIn(directory, /\.service$/));
+  const files = busDirectories.flatMap((directory) => listPaths(directory, /\.service$/));
   return files.map((file) => {
     const setting = (key: string) => iniSetting([file], 'D-BUS Service', key)?.value;
     // systemctl would fail on a name that no unit can have.

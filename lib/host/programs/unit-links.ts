@@ -1,6 +1,6 @@
 import { existsSync, mkdirSync, readlinkSync, symlinkSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
-import { attempt } from '../../ocf/failure';
+import { tryCall } from '../../ocf/failure';
 import { listDir } from '../files/local-file';
 import { unitDirectories } from './unit-files';
 
@@ -31,7 +31,7 @@ export function unitLinks(): UnitLink[] {
       const paths = wantedBy === undefined ? [place] : listDir(place).map((name) => join(place, name));
       const isConfigured = configuredDirectories.includes(directory);
       return paths.flatMap((path) => {
-        const target = attempt(() => readlinkSync(path), 'EINVAL', 'ENOENT');
+        const target = tryCall(() => readlinkSync(path), 'EINVAL', 'ENOENT');
         return target === undefined ? [] : [{ path, target, name: basename(path), wantedBy, isConfigured }];
       });
     }),
@@ -45,6 +45,6 @@ export function restoreLinks(links: readonly Symlink[]): void {
   for (const { path, target } of links) {
     if (!existsSync(resolve(dirname(path), target))) continue;
     mkdirSync(dirname(path), { recursive: true, mode: 0o755 });
-    attempt(() => symlinkSync(target, path), 'EEXIST');
+    tryCall(() => symlinkSync(target, path), 'EEXIST');
   }
 }

@@ -31,24 +31,24 @@ export interface JournalLine extends OutputLine {
  * epoch). `logFile` is the end of a log that the daemon writes instead of the journal.
  */
 export async function unitError(unit: string, since: number, deadline: Deadline, logFile = ''): Promise<string> {
-  return journalError(await recentLines(unit, deadline, since), logFile);
+  return journalError(await readUnitJournal(unit, deadline, since), logFile);
 }
 
 /** What a unit's processes have logged during its last run, without secrets. */
-export async function lastRunText(unit: string, deadline: Deadline, since = 0): Promise<string> {
-  const own = lastRun(await recentLines(unit, deadline, since)).filter(({ byManager }) => !byManager);
+export async function lastRunLog(unit: string, deadline: Deadline, since = 0): Promise<string> {
+  const own = lastRun(await readUnitJournal(unit, deadline, since)).filter(({ byManager }) => !byManager);
   return own.map(({ text }) => redact(text)).join('\n');
 }
 
 /** Whether a unit's last job was a stop, after `since` (ms since the epoch). systemd logs "Stopped" for no other end of a unit. */
 export async function wasStoppedOnRequest(unit: string, since: number, deadline: Deadline): Promise<boolean> {
-  const lines = await recentLines(unit, deadline, since);
+  const lines = await readUnitJournal(unit, deadline, since);
   const job = lines.findLast(({ text, byManager }) => byManager && /^(Starting|Started|Stopped) /.test(text));
   return job?.text.startsWith('Stopped') ?? false;
 }
 
 /** The latest lines in the journal of a unit, of earlier starts too; none when the journal cannot be asked. */
-export async function recentLines(unit: string, deadline: Deadline, since = 0): Promise<JournalLine[]> {
+export async function readUnitJournal(unit: string, deadline: Deadline, since = 0): Promise<JournalLine[]> {
   // systemctl returns before journald has stored the daemon's last lines.
   await run('journalctl', ['--sync'], { deadline, timeoutMs: 2000 });
   const format = ['-o', 'json', '--output-fields=_PID,PRIORITY,MESSAGE', '--no-pager'];

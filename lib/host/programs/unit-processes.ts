@@ -1,6 +1,6 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { attempt } from '../../ocf/failure';
+import { tryCall } from '../../ocf/failure';
 import { hasEnded } from './processes';
 
 /** Where the processes of units are listed: the unified hierarchy, or systemd's own in the older layouts. */
@@ -36,17 +36,17 @@ function sliceOf(template: string): string {
 }
 
 function groupProcesses(directory: string): number[] | undefined {
-  const own = attempt(() => readFileSync(join(directory, 'cgroup.procs'), 'utf8'));
+  const own = tryCall(() => readFileSync(join(directory, 'cgroup.procs'), 'utf8'));
   if (own === undefined) return undefined;
   const pids = own.split('\n').filter(Boolean).map(Number);
   // systemd removes the group as soon as its last process has ended.
-  const entries = attempt(() => readdirSync(directory, { withFileTypes: true }), 'ENOENT', 'ENODEV');
+  const entries = tryCall(() => readdirSync(directory, { withFileTypes: true }), 'ENOENT', 'ENODEV');
   if (!entries) return undefined;
   const below = entries.filter((entry) => entry.isDirectory());
   return [...pids, ...below.flatMap((entry) => groupProcesses(join(directory, entry.name)) ?? [])];
 }
 
 /** Whether all processes of a unit have ended. A process that is exiting but blocked on storage counts as ended. */
-export function unitEnded(unit: string): boolean {
+export function hasUnitEnded(unit: string): boolean {
   return unitProcesses(unit).every(hasEnded);
 }

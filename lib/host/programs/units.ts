@@ -1,14 +1,14 @@
 import { type Deadline, pollUntil, waitUntil } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
 import { uptimeSeconds } from '../clock';
-import { filesIn, listDir } from '../files/local-file';
+import { listDir, listPaths } from '../files/local-file';
 import { clearStall, runningStartOrStop, stallTimeoutMs } from '../stall';
 import { areWaitingForIoOrCpu, hasStorageStalled } from '../storage/stuck-child';
 import { hasEnded } from './processes';
 import { type CommandResult, failureCause, run, runOk } from './run';
 import { installedUnit, type Trigger, unitName } from './unit-files';
 import { unitError } from './unit-log';
-import { unitEnded, unitProcesses } from './unit-processes';
+import { hasUnitEnded, unitProcesses } from './unit-processes';
 
 /** A start or a stop waits for a slow systemd, unless dead storage may be blocking it. */
 function systemctl(words: readonly string[], deadline: Deadline, limitMs?: number): Promise<CommandResult> {
@@ -149,13 +149,13 @@ export async function stopUnit(unit: string, deadline: Deadline, politeMs: numbe
   const ask = () => askToStop([...sockets, unitName(unit)], deadline, politeMs);
   // A unit in auto-restart has no process but would be started again: so systemd is told to stop it even when nothing runs.
   const { code, timedOut } = await ask();
-  await waitWhileUnitIsBusy(unit, () => unitEnded(unit), politeMs, deadline.reserving(killingMs));
-  if (hurry && !unitEnded(unit)) {
+  await waitWhileUnitIsBusy(unit, () => hasUnitEnded(unit), politeMs, deadline.reserving(killingMs));
+  if (hurry && !hasUnitEnded(unit)) {
     const waitMs = Math.min(15_000, deadline.remaining() / 2);
     await systemctl(['kill', '-s', hurry, '--kill-who=main', `${unit}.service`], deadline);
-    await waitUntil(() => unitEnded(unit), deadline.within(waitMs));
+    await waitUntil(() => hasUnitEnded(unit), deadline.within(waitMs));
   }
-  if (!unitEnded(unit)) await killUnit(unit, deadline);
+  if (!hasUnitEnded(unit)) await killUnit(unit, deadline);
   // systemd considers a unit that we killed as failed, and may restart it.
   if (code !== 0 && code !== notLoaded && !timedOut) await ask();
   await clearFailure(unit, deadline.within(2000));
@@ -203,7 +203,7 @@ export async function killUnit(unit: string, deadline: Deadline): Promise<void> 
   // Send SIGSTOP first, so that no process reacts to the death of another by accessing its data.
   for (const signal of ['STOP', 'KILL']) await systemctl(['kill', '-s', signal, `${unit}.service`], deadline);
   // Reserve some time for reporting the remaining processes.
-  const [hasGone, patience] = [() => unitEnded(unit), deadline.reserving(500)];
+  const [hasGone, patience] = [() => hasUnitEnded(unit), deadline.reserving(500)];
   await waitUntil(hasGone, patience.within(lastWaitMs));
   if (await waitWhileUnitIsBusy(unit, hasGone, lastWaitMs, patience)) return;
   const pids = unitProcesses(unit)
@@ -237,7 +237,7 @@ async function findJobMode(deadline: Deadline): Promise<string[]> {
 }
 
 /** Disables those of the units that are enabled at boot, and returns them. */
-export async function disableAtBoot(units: readonly string[], deadline: Deadline): Promise<string[]> {
+export async function disableIfEnabled(units: readonly string[], deadline: Deadline): Promise<string[]> {
   const links = bootLinks();
   const wanted = units.filter((unit) => links.has(`${unit}.service`));
   const areEnabled = await Promise.all(wanted.map((unit) => isEnabledAtBoot(unit, deadline)));
@@ -256,7 +256,7 @@ export async function disableUnits(units: readonly string[], deadline: Deadline)
  */
 function bootLinks(): ReadonlySet<string> {
   const directories = ['/etc/systemd/system', '/run/systemd/system'];
-  const targets = directories.flatMap((directory) => filesIn(directory, /\.(wants|requires)$/));
+  const targets = directories.flatMap((directory) => listPaths(directory, /\.(wants|requires)$/));
   // The last two: SUSE.
   const runlevels = ['/etc/rcS.d', '/etc/rc3.d', '/etc/rc5.d', '/etc/init.d/rc3.d', '/etc/init.d/rc5.d'];
   const scripts = runlevels.flatMap(listDir).filter((name) => /^S\d\d/.test(name));

@@ -1,5 +1,5 @@
 import { lstatSync, statSync } from 'node:fs';
-import { attempt } from '../../ocf/failure';
+import { tryCall } from '../../ocf/failure';
 import { isBelow } from '../files/paths';
 import { allProcesses, ancestors, openFiles, openFileTarget, procLink, procText, programName } from './processes';
 
@@ -16,17 +16,17 @@ export interface Writer {
 }
 
 /** The processes that have a file in these paths open for writing, or their current directory there. No storage is touched. */
-export function writersOf(paths: readonly string[]): Writer[] {
+export function findWriters(paths: readonly string[]): Writer[] {
   return allProcesses().flatMap((pid) => {
     const file = openFiles(pid).find(({ fd, target }) => isBelow(target, paths) && isWritable(pid, fd));
     const place = file?.target ?? procLink(`${pid}/cwd`);
     if (place === undefined || !isBelow(place, paths)) return [];
-    return [{ pid, program: programName(pid), unit: unitOf(pid), place, link: file ? `fd/${file.fd}` : 'cwd' }];
+    return [{ pid, program: programName(pid), unit: processUnit(pid), place, link: file ? `fd/${file.fd}` : 'cwd' }];
   });
 }
 
 /** This process, those that have started it, and those that read their output from a pipe, such as tee. All end only after it. */
-export function callerPids(): Set<number> {
+export function pipelinePids(): Set<number> {
   const found = new Set(ancestors());
   const inputs = allProcesses().map((pid) => ({ pid, input: openFileTarget(pid, '0') }));
   for (const caller of found) {
@@ -38,17 +38,17 @@ export function callerPids(): Set<number> {
 
 /** Whether the name of a writer's place now leads elsewhere, because something was mounted over it. */
 export function isHiddenByMount({ pid, link, place }: Writer): boolean {
-  const [held, named] = [`/proc/${pid}/${link}`, place].map((path) => attempt(() => statSync(path)));
+  const [held, named] = [`/proc/${pid}/${link}`, place].map((path) => tryCall(() => statSync(path)));
   return held !== undefined && held.nlink > 0 && (held.dev !== named?.dev || held.ino !== named.ino);
 }
 
 /** The link of a file descriptor has the mode in which the file was opened. */
 function isWritable(pid: number, fd: string): boolean {
-  return ((attempt(() => lstatSync(`/proc/${pid}/fd/${fd}`).mode) ?? 0) & 0o200) !== 0;
+  return ((tryCall(() => lstatSync(`/proc/${pid}/fd/${fd}`).mode) ?? 0) & 0o200) !== 0;
 }
 
 /** The service unit of a process, without `.service`. */
-export function unitOf(pid: number): string | undefined {
+export function processUnit(pid: number): string | undefined {
   const groups = procText(`${pid}/cgroup`);
   return /:\/system\.slice\/(?:[^/\n]+\.slice\/)*([^/\n]+)\.service(?:\/|$)/m.exec(groups)?.[1];
 }

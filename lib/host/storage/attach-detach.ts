@@ -10,7 +10,7 @@ import {
 } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import type { Deadline } from '../../ocf/deadline';
-import { errnoOf, Failure } from '../../ocf/failure';
+import { errnoName, Failure } from '../../ocf/failure';
 import { entryExists, isBelow, linkTarget, unusedPath } from '../files/paths';
 import { processesUsing } from '../programs/processes';
 import { failureText } from '../programs/run';
@@ -27,7 +27,7 @@ import { recordChildStall, rememberStuckChild, stuckChild } from './stuck-child'
 import { isPseudo, mountsBelow, mountText, outermostMounts, pseudoMountsBelow } from './submounts';
 import {
   endProcessesUsing,
-  type Logger,
+  type LogFunction,
   loopBackingFile,
   makePrivate,
   processNamesText,
@@ -43,7 +43,7 @@ import {
  * Adds the details that later identify our own mounts and links. They must be recorded at the start: a bind mount outlives the mount of the
  * shared directory, and only the mode shows that a directory has replaced a link.
  */
-export function withMountDetails(
+export function addMountDetails(
   attachments: readonly SharedPath[],
   by: AttachMode,
   before: readonly SharedPath[] = [],
@@ -113,7 +113,7 @@ export async function attachPath(
   attachment: SharedPath,
   mode: AttachMode,
   deadline: Deadline,
-  say: Logger = () => undefined,
+  say: LogFunction = () => undefined,
 ): Promise<void> {
   if (sharedPathState(attachment) === 'attached') return;
   const { path, source, isFile, by = mode } = attachment;
@@ -143,7 +143,7 @@ async function leavePeerGroup(path: string, deadline: Deadline): Promise<void> {
  * If the local original is already set aside, anything at the path itself is newer, and is renamed to keep it. An empty directory, such as
  * a package upgrade leaves, is removed.
  */
-function clearPath(path: string, say: Logger): void {
+function clearPath(path: string, say: LogFunction): void {
   if (!entryExists(path) || !entryExists(originalPath(path))) return;
   if (linkTarget(path) !== undefined || mountAt(readMounts(), path)) return;
   if (lstatSync(path).isDirectory() && readdirSync(path).length === 0) {
@@ -160,7 +160,7 @@ function putAside(path: string): void {
     renameSync(path, originalPath(path));
   } catch (error) {
     // An overlay whose lower layer holds the directory, as on hosts that run from an image.
-    if (errnoOf(error) !== 'EXDEV') throw error;
+    if (errnoName(error) !== 'EXDEV') throw error;
     throw new Failure('path-fixed', `the file system of ${path} does not allow renaming it; use attach=bind`);
   }
 }
@@ -173,7 +173,7 @@ function putAside(path: string): void {
 export async function detachPath(
   attachment: SharedPath,
   deadline: Deadline,
-  say: Logger = () => undefined,
+  say: LogFunction = () => undefined,
 ): Promise<void> {
   const { path, source, by } = attachment;
   // After this wait, a child that is still stuck shows that the storage hangs, and does not merely pause.
@@ -191,7 +191,7 @@ export async function detachPath(
 }
 
 /** Unmounts stray mounts, which would keep the shared file system busy. Skipped while the storage hangs, because they cannot be reached. */
-async function unmountStrays(attachment: SharedPath, deadline: Deadline, say: Logger): Promise<void> {
+async function unmountStrays(attachment: SharedPath, deadline: Deadline, say: LogFunction): Promise<void> {
   const { path, source } = attachment;
   const mounts = readMounts();
   if (sharedPathState(attachment, mounts) !== 'attached' || stuckChild(path)) return;
@@ -205,7 +205,7 @@ async function unmountStrays(attachment: SharedPath, deadline: Deadline, say: Lo
  * Unmounts loop images in the shared data, such as an ISO that copycds is reading. They keep the file system busy without any process
  * showing it. Only needed if that file system has to be unmounted for a takeover. Never throws.
  */
-async function unmountImages({ path, source }: SharedPath, deadline: Deadline, say: Logger): Promise<void> {
+async function unmountImages({ path, source }: SharedPath, deadline: Deadline, say: LogFunction): Promise<void> {
   const mounts = readMounts();
   const home = mountOf(mounts, source);
   if (home === undefined || !isSingleNodeFileSystem(home)) return;
@@ -220,7 +220,7 @@ async function unmountImages({ path, source }: SharedPath, deadline: Deadline, s
   }
 }
 
-async function unmount(attachment: SharedPath, deadline: Deadline, say: Logger): Promise<void> {
+async function unmount(attachment: SharedPath, deadline: Deadline, say: LogFunction): Promise<void> {
   const { path } = attachment;
   const stillThere = () => isBindMounted(readMounts(), attachment);
   const tried = async (flag: '--recursive' | '--lazy'): Promise<string> => {

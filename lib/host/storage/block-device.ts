@@ -1,6 +1,6 @@
 import { closeSync, constants, existsSync, openSync, realpathSync, statSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import { attempt } from '../../ocf/failure';
+import { tryCall } from '../../ocf/failure';
 import { listDir, readLocalFile } from '../files/local-file';
 import { allProcesses, openFiles, programName } from '../programs/processes';
 import { runOk } from '../programs/run';
@@ -27,7 +27,7 @@ export function majorMinor(path: string): string | undefined {
 
 /** Undefined where the path does not lead to a block device. */
 export function blockDevice(given: string): BlockDevice | undefined {
-  const numbers = attempt(() => majorMinor(given));
+  const numbers = tryCall(() => majorMinor(given));
   if (numbers === undefined) return undefined;
   const real = realpathSync(given);
   const bytes = Number(readLocalFile(`/sys/dev/block/${numbers}/size`) ?? 0) * 512;
@@ -36,21 +36,21 @@ export function blockDevice(given: string): BlockDevice | undefined {
 
 /** Whether a path leads to the device. */
 export function isSameDevice(path: string, { numbers }: BlockDevice): boolean {
-  return attempt(() => majorMinor(path)) === numbers;
+  return tryCall(() => majorMinor(path)) === numbers;
 }
 
 /** Finds a persistent name in /dev/disk/by-id, because kernel names depend on the order in which disks are detected. */
 function persistentLink(real: string): string | undefined {
   const directory = '/dev/disk/by-id';
   const names = listDir(directory).filter(
-    (name) => /^[\w.:@+=,#-]+$/.test(name) && attempt(() => realpathSync(join(directory, name))) === real,
+    (name) => /^[\w.:@+=,#-]+$/.test(name) && tryCall(() => realpathSync(join(directory, name))) === real,
   );
   const name = names.find((one) => /^(wwn-|nvme-eui\.)/.test(one)) ?? names.sort()[0];
   return name && join(directory, name);
 }
 
 /** Describes how the device is in use, as a phrase to follow its name. Returns undefined if it is free. Throws system errors. */
-export function deviceUse(device: BlockDevice): string | undefined {
+export function inUseText(device: BlockDevice): string | undefined {
   const { real, numbers } = device;
   const sysfs = `/sys/dev/block/${numbers}`;
   const mount = readMounts().find((one) => one.device === numbers);
@@ -75,7 +75,7 @@ export function deviceUse(device: BlockDevice): string | undefined {
 }
 
 function isClaimed(path: string): boolean {
-  const file = attempt(() => openSync(path, constants.O_RDONLY | constants.O_EXCL), 'EBUSY');
+  const file = tryCall(() => openSync(path, constants.O_RDONLY | constants.O_EXCL), 'EBUSY');
   if (file !== undefined) closeSync(file);
   return file === undefined;
 }

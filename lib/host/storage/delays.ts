@@ -1,9 +1,9 @@
 import { type Deadline, raceTimeout, waitUntil } from '../../ocf/deadline';
-import { attempt } from '../../ocf/failure';
+import { tryCall } from '../../ocf/failure';
 import { runChild } from '../programs/child';
 import { anyThreadIs, identityOf, isAlive, killProcess, type ProcessIdentity } from '../programs/processes';
 import { PerResourceState } from '../run-state';
-import { measuredLoad, type RunningAction, runningStartOrStop } from '../stall';
+import { hostLoadText, type RunningAction, runningStartOrStop } from '../stall';
 import { type Mount, readMounts } from './mounts';
 import { leaseSeconds } from './nfs-statistics';
 import { clearChildStall, recordChildStall } from './stuck-child';
@@ -61,7 +61,7 @@ export async function awaitChild(directory: string, child: ProcessIdentity, dead
   const action = runningStartOrStop();
   const isOver = () => !isAlive(child) || recordChildStall(directory, child.pid).isTooLong;
   if (action && !isOver()) {
-    const withdraw = announce(action, `waiting for the storage under ${directory} (${measuredLoad()})`);
+    const withdraw = announce(action, `waiting for the storage under ${directory} (${hostLoadText()})`);
     await waitUntil(isOver, patienceOf(action, deadline)).finally(withdraw);
   }
   return !isAlive(child);
@@ -130,10 +130,10 @@ function announce({ instance, log }: RunningAction, text: string): () => void {
   };
   log.warning(text);
   waits.push(text);
-  attempt(note);
+  tryCall(note);
   return () => {
     waits.splice(waits.indexOf(text), 1);
-    attempt(note);
+    tryCall(note);
   };
 }
 

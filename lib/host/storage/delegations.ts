@@ -1,6 +1,6 @@
 import type { Deadline } from '../../ocf/deadline';
 import { leaseSeconds } from './nfs-statistics';
-import { isStartingOnNfs4, nfs4MountOf, sharedStorage } from './storage';
+import { findNfs4Mount, isStartingOnNfs4, sharedStorage } from './storage';
 
 // A daemon that hits a dead node's delegation or lock (delays.ts) times out and appears broken. So the start action accesses the files
 // first and does the waiting. Both functions do nothing outside a start, or on storage other than NFSv4.
@@ -32,7 +32,7 @@ export async function recallDelegations(places: readonly string[], deadline: Dea
  * a live holder, and is left for the database to report. @throws Failure `storage-*`.
  */
 export async function recallDatabaseDelegations(directory: string, deadline: Deadline): Promise<void> {
-  const mount = isStartingOnNfs4(directory) && nfs4MountOf(directory);
+  const mount = isStartingOnNfs4(directory) && findNfs4Mount(directory);
   if (!mount) return;
   await recallDelegations([directory], deadline);
   const lock = ['/usr/bin/perl', '-e', lockEach, String(leaseSeconds(mount) + lockRetrySeconds)];

@@ -2,7 +2,7 @@ import type { Deadline } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
 import { type CommandResult, failureText, run, runOk } from '../programs/run';
 import { localOnlyFs, mountOf, readMounts } from './mounts';
-import { literalPattern, pseudoPathsIn } from './submounts';
+import { escapeGlob, pseudoMountSubpaths } from './submounts';
 
 /** Facts about a directory, shared or not, before anything is written there. */
 export interface DirectoryFacts {
@@ -64,7 +64,7 @@ export interface TreeSize {
 
 /** Measures a tree, hard links counted once, pseudo file systems not at all. @throws Failure `command-failed`. */
 export async function treeSize(path: string, deadline: Deadline): Promise<TreeSize> {
-  const excluded = pseudoPathsIn(path).map((below) => `--exclude=${literalPattern(path + below)}`);
+  const excluded = pseudoMountSubpaths(path).map((below) => `--exclude=${escapeGlob(path + below)}`);
   const measure = async (unit: string) => {
     const answer = await run('du', ['-s', unit, ...excluded, path], { deadline, timeoutMs: deadline.remaining() });
     // du also fails if a file vanishes meanwhile, but then prints its total.

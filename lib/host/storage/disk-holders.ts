@@ -1,14 +1,14 @@
 import { existsSync } from 'node:fs';
 import { isAbsolute, join, normalize, relative } from 'node:path';
-import { attempt } from '../../ocf/failure';
+import { tryCall } from '../../ocf/failure';
 import { printable } from '../../ocf/parameters';
 import { decodeOctalEscapes, isBelow } from '../files/paths';
 import { allProcesses, mappedFiles, processesUsing, procLink, programName } from '../programs/processes';
-import { ownDropIns } from '../programs/unit-definition';
-import { unitOf } from '../programs/writers';
+import { dropInNames } from '../programs/unit-definition';
+import { processUnit } from '../programs/writers';
 import { isSingleNodeFileSystem, localOnlyFs, type Mount, mountOf, readMounts, resolveSymlinks } from './mounts';
-import { type Namespace, otherNamespaces, procPathOf } from './namespaces';
-import { childrenOf, isCovered, parentOf } from './submounts';
+import { type Namespace, nonHostNamespaces, routeProcPath } from './namespaces';
+import { childrenOf, isCovered, parentMount } from './submounts';
 
 // Which mounts would keep a disk in use after the host has unmounted it: those in other mount namespaces, and overlays with a layer on it.
 //
@@ -25,7 +25,7 @@ export interface Holder extends Namespace {
 }
 
 /** The mount that a directory lies on, if it is of a shared disk that only one node may mount. */
-export function exclusiveDisk(directory: string): Mount | undefined {
+export function singleNodeMount(directory: string): Mount | undefined {
   const path = resolveSymlinks(readMounts(), directory);
   const home = mountOf(readMounts(), path);
   return home && isSingleNodeFileSystem(home) && !localOnlyFs(readMounts(), path) ? home : undefined;
@@ -36,7 +36,7 @@ export function exclusiveDisk(directory: string): Mount | undefined {
  * collects those that were found, for a later call after the mounts that gave them away are gone.
  */
 export async function diskHolders(disk: Mount, paths: string[] = [], overlays = new Set<string>()): Promise<Holder[]> {
-  const namespaces = await otherNamespaces();
+  const namespaces = await nonHostNamespaces();
   const ours = readMounts();
   const all = [...ours, ...namespaces.flatMap(({ mounts }) => mounts)];
   const isOfDisk = ({ device, root }: Mount) =>
@@ -61,8 +61,8 @@ export async function diskHolders(disk: Mount, paths: string[] = [], overlays = 
     // something stays mounted in it.
     const leftOf = (copy: Mount, unmounted: readonly Mount[]): Mount[] => {
       const original = unmounted.find((mount) => {
-        const group = parentOf(ours, mount)?.peerGroup;
-        return group && receives(parentOf(theirs, copy), group) && placeOf(theirs, copy) === placeOf(ours, mount);
+        const group = parentMount(ours, mount)?.peerGroup;
+        return group && receives(parentMount(theirs, copy), group) && placeOf(theirs, copy) === placeOf(ours, mount);
       });
       return original ? childrenOf(theirs, copy).flatMap((child) => leftOf(child, childrenOf(ours, original))) : [copy];
     };
@@ -72,18 +72,18 @@ export async function diskHolders(disk: Mount, paths: string[] = [], overlays = 
     const points = kept.map(({ mountPoint }) => mountPoint);
     const users = () => {
       const members =
-        namespace === host ? allProcesses().filter((pid) => sharesNamespace('mnt', pid)) : [...new Set(pids)];
+        namespace === host ? allProcesses().filter((pid) => isInOurNamespace('mnt', pid)) : [...new Set(pids)];
       const working = processesUsing(points);
       return members.filter((pid) => working.includes(pid) || mappedFiles(pid).some((file) => isBelow(file, points)));
     };
-    const isLocked = kept.some((mount) => isCovered(theirs, mount)) || !sharesNamespace('user', procPathOf(route));
+    const isLocked = kept.some((mount) => isCovered(theirs, mount)) || !isInOurNamespace('user', routeProcPath(route));
     return { ...namespace, kept, users, isLocked };
   });
 }
 
 /** The directory of its parent's file system that a mount is on. */
 function placeOf(mounts: readonly Mount[], mount: Mount): string | undefined {
-  const parent = parentOf(mounts, mount);
+  const parent = parentMount(mounts, mount);
   return parent && join(parent.root, relative(parent.mountPoint, mount.mountPoint));
 }
 
@@ -91,16 +91,16 @@ function placeOf(mounts: readonly Mount[], mount: Mount): string | undefined {
 function layersOf(options: string): string[] {
   const lists = options.match(/(?<=(?:lower|upper|data)dir\+?=)[^,]*/g) ?? [];
   const layers = lists.flatMap((list) => decodeOctalEscapes(list).split(':')).filter(isAbsolute);
-  return layers.flatMap((layer) => [layer, attempt(() => resolveSymlinks(readMounts(), layer)) ?? layer]);
+  return layers.flatMap((layer) => [layer, tryCall(() => resolveSymlinks(readMounts(), layer)) ?? layer]);
 }
 
-export function sharesNamespace(namespace: 'mnt' | 'user', process: number | string | undefined): boolean {
+export function isInOurNamespace(namespace: 'mnt' | 'user', process: number | string | undefined): boolean {
   return process !== undefined && procLink(`${process}/ns/${namespace}`) === procLink(`self/ns/${namespace}`);
 }
 
 /** Names the processes that may be ended when the disk of a directory leaves this node, because their mounts of it cannot be unmounted. */
 export async function processesToBeKilled(directory: string): Promise<string[]> {
-  const disk = exclusiveDisk(directory);
+  const disk = singleNodeMount(directory);
   const holders = disk ? await diskHolders(disk) : [];
   const pids = new Set(holders.flatMap(({ isLocked, pids, users }) => [...(isLocked ? pids : []), ...users()]));
   return [...pids].filter((pid) => !isStoppedFirst(pid)).map((pid) => `${printable(programName(pid))} (${pid})`);
@@ -108,6 +108,6 @@ export async function processesToBeKilled(directory: string): Promise<string[]> 
 
 /** Whether a process is of a service that the cluster stops. Our agents and Pacemaker each give those a drop-in. */
 function isStoppedFirst(pid: number): boolean {
-  const directory = `/run/systemd/system/${unitOf(pid)}.service.d`;
-  return [ownDropIns.runtime, '50-pacemaker.conf'].some((name) => existsSync(join(directory, name)));
+  const directory = `/run/systemd/system/${processUnit(pid)}.service.d`;
+  return [dropInNames.runtime, '50-pacemaker.conf'].some((name) => existsSync(join(directory, name)));
 }

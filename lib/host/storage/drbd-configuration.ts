@@ -60,7 +60,7 @@ export async function drbdConfiguration(
   return {
     options,
     missingHandlers: programs.filter((program) => !isInstalled(program)),
-    crmHandler: crmHandlerOf(options['fence-peer']?.[0] ?? ''),
+    crmHandler: readCrmHandler(options['fence-peer']?.[0] ?? ''),
     version: await moduleVersion(deadline),
     hostname: hostname(),
   };
@@ -83,7 +83,7 @@ export function callsFenceHandler({ fencing = [] }: DrbdOptions): boolean {
 }
 
 /** `command` is the value of the option fence-peer. */
-export function crmHandlerOf(
+export function readCrmHandler(
   command: string,
   read: (path: string) => string | undefined = readLocalFile,
 ): CrmHandler | undefined {

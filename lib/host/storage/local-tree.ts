@@ -60,7 +60,7 @@ export function localSubmounts(attachment: SharedPath, mounts = readMounts()): r
 const holdMs = 24 * 3600_000;
 
 /** Runs `work` with the local content of a path. No other process sees a change. @throws Failure as runOk; what `work` throws. */
-export async function withLocalTree<T>(attachment: SharedPath, work: (tree: FileTree) => Promise<T>): Promise<T> {
+export async function runWithLocalTree<T>(attachment: SharedPath, work: (tree: FileTree) => Promise<T>): Promise<T> {
   const tree = localTree(attachment, readMounts());
   if (!isBindMounted(readMounts(), attachment)) return work(tree);
   // cat prints its process id, and keeps the namespace until its input ends, as it does when we are killed. A slave namespace follows the

@@ -1,4 +1,4 @@
-import { attempt } from '../../ocf/failure';
+import { tryCall } from '../../ocf/failure';
 import { listDir, readLocalFile } from '../files/local-file';
 import { allProcesses, openFiles, procLink } from '../programs/processes';
 import { run } from '../programs/run';
@@ -8,26 +8,26 @@ import { type Mount, parseMounts, readMounts } from './mounts';
 // mounts, and a disk stays mounted as long as one copy does.
 
 /** The namespace files to enter one after the other; none for the host. A file after the first is mounted in the namespace before it. */
-export type NsPath = readonly string[];
+export type NsRoute = readonly string[];
 
 export interface Namespace {
-  readonly route: NsPath;
+  readonly route: NsRoute;
   /** The processes that keep it alive: by a thread in it, or by an open file. */
   readonly pids: number[];
   /** The bind mounts of its namespace file, which keep it alive too. */
-  readonly pins: { readonly route: NsPath; readonly mountPoint: string }[];
+  readonly pins: { readonly route: NsRoute; readonly mountPoint: string }[];
   mounts: readonly Mount[];
 }
 
-export async function otherNamespaces(): Promise<Namespace[]> {
+export async function nonHostNamespaces(): Promise<Namespace[]> {
   const found = new Map<string, Namespace>();
   const ours = procLink('self/ns/mnt');
-  const note = (id: string | undefined, route: NsPath) => {
+  const note = (id: string | undefined, route: NsRoute) => {
     if (!id || !/^mnt:\[\d+\]$/.test(id) || id === ours) return undefined;
     if (!found.has(id)) found.set(id, { route, pids: [], pins: [], mounts: [] });
     return found.get(id);
   };
-  const notePins = (route: NsPath, mounts: readonly Mount[], pids: readonly number[]) => {
+  const notePins = (route: NsRoute, mounts: readonly Mount[], pids: readonly number[]) => {
     for (const { root, mountPoint } of mounts) {
       const pinned = note(root, [...route, `.${mountPoint}`]);
       pinned?.pins.push({ route, mountPoint });
@@ -35,7 +35,7 @@ export async function otherNamespaces(): Promise<Namespace[]> {
     }
   };
   for (const pid of allProcesses()) {
-    const threads = attempt(() => listDir(`/proc/${pid}/task`)) ?? [];
+    const threads = tryCall(() => listDir(`/proc/${pid}/task`)) ?? [];
     for (const file of threads.map((thread) => `${pid}/task/${thread}/ns/mnt`))
       note(procLink(file), [`/proc/${file}`])?.pids.push(pid);
   }
@@ -44,14 +44,14 @@ export async function otherNamespaces(): Promise<Namespace[]> {
   notePins([], readMounts(), allProcesses());
   // This also visits the namespaces that it adds.
   for (const namespace of found.values()) {
-    namespace.mounts = await mountsIn(namespace.route);
+    namespace.mounts = await namespaceMounts(namespace.route);
     notePins(namespace.route, namespace.mounts, namespace.pids);
   }
   return [...found.values()];
 }
 
 /** The thread, as a path in /proc, by which a route enters its namespace; undefined if that has no process. */
-export function procPathOf(route: NsPath): string | undefined {
+export function routeProcPath(route: NsRoute): string | undefined {
   return /^\/proc\/(.*)\/ns\/mnt$/.exec(route.at(-1) ?? '/proc/self/ns/mnt')?.[1];
 }
 
@@ -59,10 +59,10 @@ export function procPathOf(route: NsPath): string | undefined {
 const printAllMounts = 'opendir P, "/proc/self" and chroot "." and chdir P and open M, "mountinfo" or die; print <M>';
 
 /** The mounts of a namespace at this moment; none once it has ended. */
-export async function mountsIn(route: NsPath): Promise<readonly Mount[]> {
+export async function namespaceMounts(route: NsRoute): Promise<readonly Mount[]> {
   if (route.length === 0) return readMounts();
-  const thread = procPathOf(route);
-  const seen = (thread && attempt(() => readLocalFile(`/proc/${thread}/mountinfo`))) || '';
+  const thread = routeProcPath(route);
+  const seen = (thread && tryCall(() => readLocalFile(`/proc/${thread}/mountinfo`))) || '';
   if (seen !== '' && procLink(`${thread}/root`) === '/') return parseMounts(seen);
   const { code, stdout } = await run(...nsenterCommand(route, ['perl', '-e', printAllMounts]));
   return parseMounts(code === 0 ? stdout : seen);
@@ -72,7 +72,7 @@ export async function mountsIn(route: NsPath): Promise<readonly Mount[]> {
  * The command that runs a program in a namespace, whose root is then the working directory: /a there is `./a`. The program keeps the host's
  * root, so nothing is run that a user or a container has put there. `--namespace` of mount and umount would need util-linux 2.33.
  */
-export function nsenterCommand(route: NsPath, words: readonly string[]): [string, string[]] {
+export function nsenterCommand(route: NsRoute, words: readonly string[]): [string, string[]] {
   const [program = '', ...args] = [...route.flatMap((file) => ['nsenter', `--mount=${file}`, '--root=/']), ...words];
   return [program, args];
 }

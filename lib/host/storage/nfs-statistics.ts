@@ -13,7 +13,7 @@ export function leaseSeconds(mount: Mount): number {
 }
 
 /** How many delegations this node has returned since the file system was mounted. */
-export function returnedDelegations(mount: Mount): number {
+export function delegationReturns(mount: Mount): number {
   return Number(/^\s*DELEGRETURN: (\d+)/m.exec(statisticsOf(mount))?.[1] ?? 0);
 }
 

@@ -9,7 +9,7 @@ export interface SharedPath {
   readonly source: string;
   /** The source is a single file. */
   readonly isFile?: boolean;
-  /** The attach mode, and the device of the source's file system at that time; see withMountDetails. */
+  /** The attach mode, and the device of the source's file system at that time; see addMountDetails. */
   readonly by?: AttachMode;
   readonly device?: string | undefined;
   /** The id of the local mount that the bind mount covers, and that is visible again after a detach. */
@@ -35,7 +35,7 @@ export function newerCopyPath(path: string): string {
 }
 
 /** Returns the PATH.xcatha-newer directories of a path. Throws system errors. */
-export function unsharedContentDirs(path: string): string[] {
+export function newerCopyDirs(path: string): string[] {
   const parent = dirname(path);
   const beside = entryExists(parent) ? readdirSync(parent).map((name) => join(parent, name)) : [];
   return beside.filter((each) => each.startsWith(newerCopyPath(path)));
@@ -59,7 +59,7 @@ export function sharedPathState(attachment: SharedPath, mounts = readMounts()): 
 }
 
 /** Whether a local file system is mounted at the path, even if the shared data covers it. */
-export function hasOwnFileSystem({ path, source }: SharedPath, mounts = readMounts()): boolean {
+export function hasLocalMount({ path, source }: SharedPath, mounts = readMounts()): boolean {
   const there = mounts.filter(({ mountPoint }) => mountPoint === path);
   return there.length > (isBindOf(mounts, path, source) ? 1 : 0);
 }

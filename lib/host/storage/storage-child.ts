@@ -16,7 +16,7 @@ import {
   writeSync,
 } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
-import { attempt, errnoOf, messageOf } from '../../ocf/failure';
+import { errnoName, errorText, tryCall } from '../../ocf/failure';
 import { uptimeSeconds } from '../clock';
 import { syncDirectory, writeDurably } from '../files/atomic-file';
 import { readLocalFile } from '../files/local-file';
@@ -57,7 +57,7 @@ export function serveStorageRequest(text: string): string {
     else probe(request.directory);
     return '{}';
   } catch (error) {
-    return JSON.stringify({ error: messageOf(error) });
+    return JSON.stringify({ error: errorText(error) });
   }
 }
 
@@ -83,7 +83,7 @@ function write({ directory = '/', path, text }: NewText, expired: () => boolean)
     renameSync(temporary, path);
   } catch (error) {
     rmSync(temporary, { force: true });
-    if (!old || !['ENOSPC', 'EDQUOT'].includes(errnoOf(error) ?? '')) throw error;
+    if (!old || !['ENOSPC', 'EDQUOT'].includes(errnoName(error) ?? '')) throw error;
     requireFresh(expired);
     overwrite(path, encodeLossless(text), error);
   }
@@ -147,18 +147,18 @@ function flagsFor(path: string): number {
 
 /** Errors are left to whoever uses the file. */
 function openAndClose(path: string, flags: number): void {
-  attempt(() => closeSync(openSync(path, constants.O_WRONLY | flags)));
+  tryCall(() => closeSync(openSync(path, constants.O_WRONLY | flags)));
 }
 
 /** Follows a link only at the top, and stays on one file system. */
 function recall(top: string): void {
-  const topStats = attempt(() => statSync(top));
+  const topStats = tryCall(() => statSync(top));
   if (!topStats) return;
   const flags = flagsFor(top);
-  const visit = (path: string, stats = attempt(() => lstatSync(path))) => {
+  const visit = (path: string, stats = tryCall(() => lstatSync(path))) => {
     if (stats?.dev !== topStats.dev) return;
     if (stats.isFile()) openAndClose(path, flags);
-    else if (stats.isDirectory()) for (const name of attempt(() => readdirSync(path)) ?? []) visit(join(path, name));
+    else if (stats.isDirectory()) for (const name of tryCall(() => readdirSync(path)) ?? []) visit(join(path, name));
   };
   visit(top, topStats);
 }

@@ -1,12 +1,12 @@
 import type { Deadline } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
 import { uptimeSeconds } from '../clock';
-import { ifValid, jsonValue } from '../files/json';
+import { ifValid, tryParseJson } from '../files/json';
 import { type ChildResult, runChild } from '../programs/child';
 import { killProcess } from '../programs/processes';
 import { selfCommand } from '../programs/self';
-import { measuredLoad, runningAction, runningStartOrStop } from '../stall';
-import { waitingFor } from '../waiting';
+import { hostLoadText, runningAction, runningStartOrStop } from '../stall';
+import { trackWait } from '../waiting';
 import type { DelayCause } from './delays';
 import { type Mount, readMounts, resolveMount } from './mounts';
 import type { ChildRequest } from './storage-child';
@@ -45,7 +45,7 @@ export class SharedStorage {
 
   /** The text of a file; null when there is none. */
   async read(path: string): Promise<string | null> {
-    const command = nfs4MountOf(path)
+    const command = findNfs4Mount(path)
       ? ['/bin/dd', `if=${path}`, 'iflag=direct', 'bs=1M', 'status=none']
       : ['/bin/cat', '--', path];
     const result = await this.child({ command, subject: path, mayOutlive: true });
@@ -75,7 +75,7 @@ export class SharedStorage {
 
   /** Overwrites the beginning of a file, and returns whether it exists. For frequent writes: not atomic, and durable only with `sync`. */
   async overwrite(path: string, text: string, { sync = false } = {}): Promise<boolean> {
-    const direct = nfs4MountOf(path) ? ['oflag=direct', 'bs=1M'] : [];
+    const direct = findNfs4Mount(path) ? ['oflag=direct', 'bs=1M'] : [];
     const command = ['/bin/dd', `of=${path}`, `conv=notrunc,nocreat${sync ? ',fsync' : ''}`, ...direct, 'status=none'];
     // A monitor overwrites only its own heartbeat, which does no harm when it is late.
     const isHeartbeat = runningAction()?.name === 'monitor';
@@ -106,7 +106,7 @@ export class SharedStorage {
       subject: 'path' in request ? request.path : 'paths' in request ? request.paths.join(', ') : directory,
       mayOutlive: request.op === 'probe',
     });
-    const answer = ifValid<{ readonly error?: string }>(jsonValue(stdout), {});
+    const answer = ifValid<{ readonly error?: string }>(tryParseJson(stdout), {});
     if (!answer) throw this.failure('the child process for the storage was killed');
     if (answer.error !== undefined) throw this.failure(answer.error);
   }
@@ -133,10 +133,10 @@ export function sharedStorage(directory: string, deadline: Deadline, limitMs = s
 
 /** Whether an agent's start is running, and the path is on NFSv4. */
 export function isStartingOnNfs4(path: string): boolean {
-  return runningAction()?.name === 'start' && nfs4MountOf(path) !== undefined;
+  return runningAction()?.name === 'start' && findNfs4Mount(path) !== undefined;
 }
 
-export function nfs4MountOf(path: string): Mount | undefined {
+export function findNfs4Mount(path: string): Mount | undefined {
   const mounts = readMounts();
   const mount = mounts.some(({ type }) => type === 'nfs4') ? resolveMount(mounts, path) : undefined;
   return mount?.type === 'nfs4' ? mount : undefined;
@@ -162,13 +162,13 @@ async function boundedChild(directory: string, job: Job, deadline: Deadline, lim
   const lateError = isHeartbeat || runningStartOrStop() ? takeChildError(directory) : undefined;
   if (isHeartbeat && lateError) return { code: 1, stdout: '', stderr: lateError };
   const ms = deadline.limit(limitMs);
-  const request = { directory, subject, mount: nfs4MountOf(directory), limit: deadline.within(ms), ms, deadline };
+  const request = { directory, subject, mount: findNfs4Mount(directory), limit: deadline.within(ms), ms, deadline };
   let delay = 'host' as DelayCause;
   const overtime = async (pid: number, exited: Promise<unknown>) => {
     delay = await (await import('./delays.js')).awaitSlowChild(request, pid, exited);
   };
   // On NFSv4, the second half of the limit is also used to test whether the server is responsive.
-  const answer = await waitingFor(`the storage under ${directory}`, () =>
+  const answer = await trackWait(`the storage under ${directory}`, () =>
     runChild(command, input, request.mount ? ms / 2 : ms, overtime, isHeartbeat ? childErrorLog(directory) : undefined),
   );
   if (!('late' in answer)) return answer;
@@ -189,9 +189,9 @@ function lateFailure(delay: DelayCause, directory: string, subject: string, pid:
     return new Failure('storage-delayed', text);
   }
   if (delay === 'host')
-    return new Failure('timeout', `this host did not finish a request to ${directory} in time (${measuredLoad()})`);
+    return new Failure('timeout', `this host did not finish a request to ${directory} in time (${hostLoadText()})`);
   const { seconds } = recordChildStall(directory, pid);
-  const text = `the storage under ${directory} has not answered for ${seconds} s (process ${pid}; ${measuredLoad()})`;
+  const text = `the storage under ${directory} has not answered for ${seconds} s (process ${pid}; ${hostLoadText()})`;
   return new Failure(runningAction()?.name === 'monitor' ? 'storage-waits' : 'storage-hung', text);
 }
 

@@ -19,7 +19,7 @@ export function mountsBelow(mounts: readonly Mount[], directory: string): Mount[
 }
 
 /** The mount that this one is mounted in. The root of a namespace may be listed as its own parent. */
-export function parentOf(mounts: readonly Mount[], mount: Mount): Mount | undefined {
+export function parentMount(mounts: readonly Mount[], mount: Mount): Mount | undefined {
   return mounts.find(({ id }) => id === mount.parentId && id !== mount.id);
 }
 
@@ -33,13 +33,13 @@ export function mountTree(mounts: readonly Mount[], mount: Mount): Mount[] {
 }
 
 /** Whether its mount point leads to it, and not to a mount on top of it. */
-export function isReachable(mounts: readonly Mount[], mount: Mount): boolean {
+export function isMountVisible(mounts: readonly Mount[], mount: Mount): boolean {
   return !isCovered(mounts, mount) && childrenOf(mounts, mount).every((child) => child.mountPoint !== mount.mountPoint);
 }
 
 /** Whether another mount above its mount point hides it. */
 export function isCovered(mounts: readonly Mount[], mount: Mount): boolean {
-  const parent = parentOf(mounts, mount);
+  const parent = parentMount(mounts, mount);
   const hides = ({ mountPoint }: Mount) => mount.mountPoint.startsWith(`${mountPoint}/`);
   return parent !== undefined && (childrenOf(mounts, parent).some(hides) || isCovered(mounts, parent));
 }
@@ -59,13 +59,13 @@ export function pseudoMountsBelow(directory: string, mounts: readonly Mount[] = 
 }
 
 /** Returns the mount points of those pseudo file systems relative to the directory, each with a leading slash. */
-export function pseudoPathsIn(directory: string, mounts: readonly Mount[] = readMounts()): string[] {
+export function pseudoMountSubpaths(directory: string, mounts: readonly Mount[] = readMounts()): string[] {
   const top = resolveSymlinks(mounts, directory);
   return pseudoMountsBelow(top, mounts).map(({ mountPoint }) => mountPoint.slice(top.length));
 }
 
 /** A path as a wildcard pattern of du, find or rsync that matches only itself. */
-export function literalPattern(path: string): string {
+export function escapeGlob(path: string): string {
   return path.replace(/[\\*?[]/g, '\\$&');
 }
 

@@ -4,11 +4,11 @@ import { readLocalFile } from '../files/local-file';
 import { ancestors, anyThreadIs, hasEnded, killProcess, processesUsing, programName } from '../programs/processes';
 import { type CommandResult, failureText, run } from '../programs/run';
 import { stallTimeoutMs } from '../stall';
-import { diskHolders, type Holder, sharesNamespace } from './disk-holders';
+import { diskHolders, type Holder, isInOurNamespace } from './disk-holders';
 import { isSingleNodeFileSystem, type Mount, mountAt, readMounts } from './mounts';
-import { mountsIn, type NsPath, nsenterCommand, otherNamespaces } from './namespaces';
+import { type NsRoute, namespaceMounts, nonHostNamespaces, nsenterCommand } from './namespaces';
 import { hasStorageStalled, rememberStuckChild } from './stuck-child';
-import { childrenOf, isReachable, mountText, mountTree, outermostMounts } from './submounts';
+import { childrenOf, isMountVisible, mountText, mountTree, outermostMounts } from './submounts';
 
 // Unmounting what others have mounted in the shared data, and what other mount namespaces have of it.
 //
@@ -17,10 +17,10 @@ import { childrenOf, isReachable, mountText, mountTree, outermostMounts } from '
 // they would keep the shared file system mounted unseen: those are unmounted one by one.
 
 /** Receives messages for the administrator. */
-export type Logger = (text: string) => void;
+export type LogFunction = (text: string) => void;
 
 /** What all unmounts of a stop have in common. `home` is the shared file system. */
-type Job = { readonly home: Mount; readonly deadline: Deadline; readonly say: Logger };
+type Job = { readonly home: Mount; readonly deadline: Deadline; readonly say: LogFunction };
 
 /** How long a step may take once the storage is known to hang, ms. */
 const hungLimitMs = 5000;
@@ -52,7 +52,7 @@ export async function waitOnStorage(isOver: () => boolean, deadline: Deadline): 
 export async function runMountCommand(
   words: readonly string[],
   deadline: Deadline,
-  route: NsPath = [],
+  route: NsRoute = [],
 ): Promise<CommandResult> {
   const result = await run(...nsenterCommand(route, words), {
     deadline: patience(deadline),
@@ -73,12 +73,12 @@ export async function unmountAll(mounts: readonly Mount[], job: Job): Promise<vo
 }
 
 /** Unmounts these mounts of a namespace with all that is mounted in them. Returns false if an unmount hangs. */
-async function unmountIn(route: NsPath, before: readonly Mount[], tops: readonly Mount[], job: Job): Promise<boolean> {
+async function unmountIn(route: NsRoute, before: readonly Mount[], tops: readonly Mount[], job: Job): Promise<boolean> {
   const { home, deadline, say } = job;
   const left = new Set(tops.flatMap((top) => mountTree(before, top)).map(({ id }) => id));
   while (left.size > 0 && !deadline.passed()) {
-    const mounts = await mountsIn(route);
-    const [top] = outermostMounts(mounts.filter((mount) => left.has(mount.id) && isReachable(mounts, mount)));
+    const mounts = await namespaceMounts(route);
+    const [top] = outermostMounts(mounts.filter((mount) => left.has(mount.id) && isMountVisible(mounts, mount)));
     if (!top) break;
     const [path, tree] = [`.${top.mountPoint}`, mountTree(mounts, top)];
     for (const { id } of tree) left.delete(id);
@@ -107,7 +107,7 @@ function mayUseDisk(tree: readonly Mount[], home: Mount): boolean {
 export async function unmountInNamespaces(originals: readonly Mount[], job: Job): Promise<void> {
   const isCopy = (mount: Mount) =>
     originals.some(({ mountPoint, device }) => mountPoint === mount.mountPoint && device === mount.device);
-  for (const { route, mounts } of await otherNamespaces()) {
+  for (const { route, mounts } of await nonHostNamespaces()) {
     if (mountAt(mounts, '/')?.device === mountAt(readMounts(), '/')?.device)
       await unmountIn(route, mounts, mounts.filter(isCopy), job);
   }
@@ -164,7 +164,7 @@ function holderText({ kept, pids, pins: [pin] }: Holder): string {
 }
 
 /** Keeps an unmount of anything in this tree from spreading to the mounts that it was bound from. */
-export function makePrivate(mountPoint: string, deadline: Deadline, route?: NsPath): Promise<CommandResult> {
+export function makePrivate(mountPoint: string, deadline: Deadline, route?: NsRoute): Promise<CommandResult> {
   return runMountCommand(['mount', ...plainly, '--make-rprivate', mountPoint], deadline, route);
 }
 
@@ -174,15 +174,15 @@ export function loopBackingFile(device: string): string | undefined {
   return loop === undefined ? undefined : readLocalFile(`/sys/block/${loop}/loop/backing_file`)?.trim();
 }
 
-export function endProcessesUsing(path: string, deadline: Deadline, say: Logger): Promise<void> {
+export function endProcessesUsing(path: string, deadline: Deadline, say: LogFunction): Promise<void> {
   return endProcesses(() => processesUsing([path]), path, deadline, say);
 }
 
 /** Ends processes with SIGTERM and then SIGKILL, as the Filesystem agent does. Spares init, our ancestors and the cluster's daemons. */
-async function endProcesses(find: () => number[], used: string, deadline: Deadline, say: Logger): Promise<void> {
+async function endProcesses(find: () => number[], used: string, deadline: Deadline, say: LogFunction): Promise<void> {
   const spared = [1, ...ancestors()];
   const isOfCluster = (pid: number) =>
-    /^(pacemaker|corosync|sbd$)/.test(programName(pid)) && sharesNamespace('user', pid);
+    /^(pacemaker|corosync|sbd$)/.test(programName(pid)) && isInOurNamespace('user', pid);
   const left = () => [...new Set(find())].filter((pid) => !spared.includes(pid) && !isOfCluster(pid));
   if (left().length === 0) return;
   say(`ending processes that still use ${used}: ${processNamesText(left())}`);

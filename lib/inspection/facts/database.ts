@@ -1,4 +1,4 @@
-import { liveConfigError } from '../../database/database-server';
+import { nextStartConfigError } from '../../database/database-server';
 import { databaseFor, serverKinds } from '../../database/engines';
 import type { FileLocation } from '../../database/provision';
 import { provisionerFor } from '../../database/provisioners';
@@ -8,7 +8,7 @@ import { resolveHosts } from '../../host/names/resolver';
 import { databaseContext } from '../../local-services';
 import type { Deadline } from '../../ocf/deadline';
 import type { ReasonId } from '../../ocf/exit-reasons';
-import { messageOf } from '../../ocf/failure';
+import { errorText } from '../../ocf/failure';
 import { corosyncNodes } from '../../pacemaker/corosync';
 import { parseCfgloc, parseConnection, readCfgloc } from '../../xcat/cfgloc';
 import { serviceNodes } from '../../xcat/client';
@@ -36,13 +36,13 @@ export async function queryDatabase(
 ): Promise<DatabaseAnswer> {
   const context = databaseContext(deadline);
   if (engine === 'sqlite') {
-    const problem = await databaseFor(engine).checkDeeply(context).catch(messageOf);
+    const problem = await databaseFor(engine).checkDeeply(context).catch(errorText);
     return { problem: typeof problem === 'string' ? problem : problem?.message, risks: [] };
   }
   const connection = parseConnection((await readCfgloc(deadline, directory)) ?? '');
   const kind = serverKinds[engine];
   const failed = await querySiteTable(kind, connection, context);
-  const mistake = failed?.id === 'db-waits' ? undefined : await liveConfigError(kind, connection, context);
+  const mistake = failed?.id === 'db-waits' ? undefined : await nextStartConfigError(kind, connection, context);
   if (mistake) return { problem: mistake, id: 'db-config', risks: [] };
   if (failed) return { problem: failed.message, id: failed.id, risks: [] };
   return { problem: undefined, risks: await riskySettings(kind, connection, context) };
@@ -71,7 +71,7 @@ export async function serverIncompatibility(
   const kind = serverKinds[engine];
   const context = databaseContext(deadline);
   for (const server of await kind.dataBelow(directory, deadline)) {
-    const problem = await kind.requireFittingVersion(server, context).then(() => undefined, messageOf);
+    const problem = await kind.requireFittingVersion(server, context).then(() => undefined, errorText);
     if (problem !== undefined) return problem;
   }
   return undefined;

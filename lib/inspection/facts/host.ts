@@ -9,7 +9,7 @@ import { isBelow } from '../../host/files/paths';
 import { currentHostname, isHostnamePinned } from '../../host/names/hostname';
 import { readHosts } from '../../host/names/hosts-file';
 import { hostsEncodingProblem, isApplied, missingSettingText, nameSettings } from '../../host/names/name-service';
-import { otherHostAnswering } from '../../host/network/neighbours';
+import { findDuplicateHost } from '../../host/network/neighbours';
 import { listeningPorts } from '../../host/network/ports';
 import { run } from '../../host/programs/run';
 import { unitProcesses } from '../../host/programs/unit-processes';
@@ -17,20 +17,20 @@ import { isEnabledAtBoot } from '../../host/programs/units';
 import { strayMountTexts } from '../../host/storage/attach-detach';
 import { freeSpace } from '../../host/storage/directory';
 import { localSubmounts } from '../../host/storage/local-tree';
-import { type SharedPath, sharedPathState, unsharedContentDirs } from '../../host/storage/shared-path';
+import { newerCopyDirs, type SharedPath, sharedPathState } from '../../host/storage/shared-path';
 import { sharedStorage } from '../../host/storage/storage';
 import { isPseudo } from '../../host/storage/submounts';
 import { bootUnits } from '../../local-services';
 import { Deadline } from '../../ocf/deadline';
-import { attempt } from '../../ocf/failure';
+import { tryCall } from '../../ocf/failure';
 import { corosyncConf, hasQuorumDevice } from '../../pacemaker/corosync';
-import { pendingConfigRejection } from '../../services/actions/review-config';
+import { nextStartProblem } from '../../services/actions/review-config';
 import { unreadableFiles } from '../../services/boot-access';
 import { catalogue } from '../../services/catalogue';
 import { diagnosesOf } from '../../services/faults/diagnosis-cache';
-import { currentServices, serviceProblem } from '../../services/monitor/processes';
+import { serviceProblem, watchedServices } from '../../services/monitor/processes';
 import { exportsSharedPaths } from '../../services/nfs/service';
-import { ownedUnitNames } from '../../services/selection';
+import { unitsToDisable } from '../../services/selection';
 import { latestSite, type StartedState, startedState } from '../../services/started-services';
 import { attachedPaths } from '../../xcat/attached-data';
 import type { DatabaseEngine } from '../../xcat/layout';
@@ -51,7 +51,7 @@ export async function unitFacts(database: DatabaseEngine, deadline: Deadline) {
   const atBoot = bootUnits(database);
   // On Debian an umbrella unit starts the database servers. Only that unit is enabled by hand; a generator enables the others.
   const names = [...new Set([...atBoot, ...databaseFor(database).runningUnits()])];
-  const maintained = ownedUnitNames(startedState.all().flatMap(({ services }) => services));
+  const maintained = unitsToDisable(startedState.all().flatMap(({ services }) => services));
   return Promise.all(
     names.map(async (unit) => ({
       unit,
@@ -98,7 +98,7 @@ export function localFreeSpace(deadline: Deadline) {
         freeBytes: bytes,
         /** Undefined where the file system has no fixed number. */
         freeInodes: inodes,
-        isReadOnly: !attempt(() => accessSync(path, constants.W_OK) ?? true, 'EROFS'),
+        isReadOnly: !tryCall(() => accessSync(path, constants.W_OK) ?? true, 'EROFS'),
       };
     }),
   );
@@ -118,13 +118,13 @@ const setsXcatPath =
 /** Local files that back xCAT up on a schedule. Without xCAT's PATH, dumpxCATdb dumps nothing. Throws system errors. */
 export function backupJobFiles(): string[] {
   const environment = readLocalFile('/etc/environment') ?? '';
-  return jobFilesWith((text) => {
+  return findJobFiles((text) => {
     if (/^[^#\n]*\bxcatha-setup\b[^#\n]*\sbackup\b/m.test(text)) return true;
     return /^[^#]*\bdumpxCATdb\b/m.test(text) && setsXcatPath.test(`${text}\n${environment}`);
   });
 }
 
-export function jobFilesWith(test: (text: string) => boolean): string[] {
+export function findJobFiles(test: (text: string) => boolean): string[] {
   return filesIn(schedulePlaces).filter((file) => test(readLocalFile(file) ?? ''));
 }
 
@@ -175,7 +175,7 @@ export function pathFacts({ attachments, attach }: Settings) {
       ...attachment,
       ...(uncollected !== undefined && { uncollected }),
       state: sharedPathState(attachment),
-      newer: unsharedContentDirs(path),
+      newer: newerCopyDirs(path),
       obstacle,
       mounts,
     };
@@ -212,14 +212,14 @@ export async function findDuplicateAddress(
   const isFree = situation?.resources.every(({ nodes }) => nodes.length === 0) ?? false;
   if (nic === undefined) throw new NotApplicable('the interface is not configured');
   if (!isActive && !isFree) throw new NotApplicable('the management node may run on another node, which then answers');
-  return otherHostAnswering(ip, nic, deadline, isActive);
+  return findDuplicateHost(ip, nic, deadline, isActive);
 }
 
 /**
  * This node's hosts file and host name. `lost`: the name resolution settings of the management node that are not in effect. Pass `settings`
  * only on the active node. Throws system errors.
  */
-export function nameFacts(settings: Settings | undefined) {
+export function hostnameFacts(settings: Settings | undefined) {
   const misread = hostsEncodingProblem();
   const names = {
     hosts: readHosts(),
@@ -241,11 +241,11 @@ export async function serviceFacts() {
   const deadline = Deadline.in(checkersMs);
   const factsOf = (resource: string, known: StartedState) => {
     const site = latestSite(known);
-    return currentServices(known).map(async (service) => {
+    return watchedServices(known).map(async (service) => {
       const { name, units } = service;
       const loss = serviceProblem(service, { ...known, site }, listening);
       const { down, unanswered, refusal, replaced } = diagnosesOf(resource)[name] ?? {};
-      const rejection = loss && down ? down : await pendingConfigRejection(service, site, deadline, refusal);
+      const rejection = loss && down ? down : await nextStartProblem(service, site, deadline, refusal);
       const found = loss ? undefined : (unanswered ?? (await unreadableFiles(service, site, deadline)));
       // A test that could not run is no problem of the service. The monitor reports it for the resource.
       const unserved = found?.id === 'service-unchecked' ? undefined : found;

@@ -3,7 +3,7 @@ import { isBelow } from '../../host/files/paths';
 import { checkPathCanBeShared } from '../../host/storage/attach-detach';
 import { isNetworkMount, mountOf, readMounts, resolveSymlinks } from '../../host/storage/mounts';
 import type { AttachMode, SharedPath } from '../../host/storage/shared-path';
-import { messageOf } from '../../ocf/failure';
+import { errorText } from '../../ocf/failure';
 
 /** A path of this node that is not attached. */
 export interface LocalPath {
@@ -35,6 +35,6 @@ export function whyPathCannotBeShared(attachment: SharedPath, mode: AttachMode):
     checkPathCanBeShared(attachment, mode);
     return undefined;
   } catch (error) {
-    return messageOf(error);
+    return errorText(error);
   }
 }

@@ -1,6 +1,6 @@
 import { statSync } from 'node:fs';
 import { databaseFor } from '../../database/engines';
-import { filesIn, readLocalFile } from '../../host/files/local-file';
+import { listPaths, readLocalFile } from '../../host/files/local-file';
 import { unitProcesses } from '../../host/programs/unit-processes';
 import { Deadline } from '../../ocf/deadline';
 import { readSavedSite } from '../../saved-state/saved-site';
@@ -48,7 +48,7 @@ export async function localInventory(
 }
 
 function lastChange(): Pick<Inventory, 'changed'> {
-  const times = filesIn(configurationDirectory, /\.sqlite$/).map((file) => statSync(file).mtimeMs);
+  const times = listPaths(configurationDirectory, /\.sqlite$/).map((file) => statSync(file).mtimeMs);
   return times.length === 0 ? {} : { changed: new Date(Math.max(...times)).toISOString() };
 }
 
@@ -82,7 +82,7 @@ export function localSiteTable(): Promise<SiteTable> {
 }
 
 /** The settings of the site table: as saved on the shared `directory`, or without one, those of this node's xCAT. @throws as above. */
-export async function siteSettings(directory: string | undefined, deadline: Deadline): Promise<SiteTable> {
+export async function savedOrLocalSite(directory: string | undefined, deadline: Deadline): Promise<SiteTable> {
   return directory === undefined
     ? siteOf(await readLocalTable('site', deadline))
     : readSavedSite(savedStateIn(directory, deadline));

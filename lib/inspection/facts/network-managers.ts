@@ -4,11 +4,11 @@ import type { NicAddress } from '../../host/network/addresses';
 import { sameIp } from '../../host/network/ip-address';
 import { resolvConfOverride } from '../../host/network/network-manager';
 import { type NetworkdLink, networkdLink } from '../../host/network/networkd';
-import { type Settings, virtualAddressesOf } from './settings';
+import { allVirtualAddresses, type Settings } from './settings';
 
 /** The interfaces of the virtual addresses that systemd-networkd manages. Throws system errors. */
 export function networkdLinks(settings: Settings, held: readonly NicAddress[]): NetworkdLink[] {
-  const nics = virtualAddressesOf(settings).flatMap(
+  const nics = allVirtualAddresses(settings).flatMap(
     ({ ip, nic }) => held.find((address) => sameIp(address.ip, ip))?.nic ?? nic ?? [],
   );
   return [...new Set(nics)].flatMap((nic) => networkdLink(nic) ?? []);

@@ -3,12 +3,12 @@ import type { Accounts } from '../../host/accounts';
 import { pruneArguments } from '../../host/files/find';
 import { sameNetwork } from '../../host/network/ip-address';
 import { shellWord } from '../../host/programs/shell-word';
-import { pseudoPathsIn } from '../../host/storage/submounts';
-import { type InterfaceEntry, nicOf, parseInterfaceEntries } from '../../services/dhcp/interfaces';
+import { pseudoMountSubpaths } from '../../host/storage/submounts';
+import { bareNicName, type InterfaceEntry, parseInterfaceEntries } from '../../services/dhcp/interfaces';
 import type { Row } from '../../xcat/client';
 import type { FileOwners, TableInterfaces } from '../../xcat/records/data-set-origin';
-import type { OwnAddress } from '../../xcat/records/node-record';
-import { type Host, hostNameTests } from '../../xcat/references/host-naming';
+import type { NodeAddress } from '../../xcat/records/node-record';
+import { type Host, hostMatchers } from '../../xcat/references/host-naming';
 
 export type AccountsOfNode = { readonly node: string; readonly accounts: Accounts };
 
@@ -27,7 +27,7 @@ export interface Difference {
 export function findOwnersCommand(paths: readonly string[], depth?: number): string[] {
   const down = depth === undefined ? [] : ['-maxdepth', String(depth)];
   const notRoots = ['(', '!', '-uid', '0', '-o', '!', '-gid', '0', ')'];
-  const pseudo = paths.flatMap((path) => pseudoPathsIn(path).map((below) => path + below));
+  const pseudo = paths.flatMap((path) => pseudoMountSubpaths(path).map((below) => path + below));
   const pruned = [...pruneArguments(pseudo), '-name', 'rootimg', '-prune', '-o'];
   return ['find', '-H', ...paths, ...down, ...pruned, ...notRoots, '-printf', '%U %G\\n'];
 }
@@ -124,7 +124,7 @@ export function interfaceDifferences(
   hostname: string | undefined,
   ip = '',
 ): Difference[] {
-  const { isVirtual, isHost } = hostNameTests({}, [{ ip, hostname }], new Map());
+  const { isVirtual, isHost } = hostMatchers({}, [{ ip, hostname }], new Map());
   const isFor = ({ whose }: InterfaceEntry, host: Host) =>
     whose === undefined || isVirtual(whose) || isHost(host, whose);
   const ofNetworks = [{ whose: undefined, names: networks }];
@@ -153,7 +153,7 @@ function missingInterfaces(
   const lacking = nodes.flatMap(({ node, addresses }) =>
     namesFor({ node, addresses })
       .filter((name) => !isRemote(name) && name !== 'lo' && !hasInterface(addresses, name))
-      .map((name) => ({ node, name: nicOf(name) })),
+      .map((name) => ({ node, name: bareNicName(name) })),
   );
   if (lacking.length === 0) return undefined;
   const forOthers = parts.filter((part) => !nodes.some((host) => isFor(part, host)));
@@ -173,13 +173,13 @@ function missingInterfaces(
   };
 }
 
-function hasInterface(addresses: readonly OwnAddress[], name: string): boolean {
-  return addresses.some(({ nic }) => nic === nicOf(name));
+function hasInterface(addresses: readonly NodeAddress[], name: string): boolean {
+  return addresses.some(({ nic }) => nic === bareNicName(name));
 }
 
 /** Returns this node's interface in the same network as the interface `name` of another node. */
-function counterpart(name: string, own: readonly OwnAddress[], nodes: readonly Host[]): string {
-  const theirs = nodes.flatMap(({ addresses }) => addresses.filter(({ nic }) => nic === nicOf(name)));
+function counterpart(name: string, own: readonly NodeAddress[], nodes: readonly Host[]): string {
+  const theirs = nodes.flatMap(({ addresses }) => addresses.filter(({ nic }) => nic === bareNicName(name)));
   const found = own.find(({ ip, prefix }) => theirs.some((other) => sameNetwork(other.ip, ip, prefix)));
-  return `${found?.nic ?? 'INTERFACE'}${name.slice(nicOf(name).length)}`;
+  return `${found?.nic ?? 'INTERFACE'}${name.slice(bareNicName(name).length)}`;
 }

@@ -2,16 +2,16 @@ import { readHosts, shortName } from '../../host/names/hosts-file';
 import { namesOfAddress } from '../../host/names/name-service';
 import type { NicAddress } from '../../host/network/addresses';
 import { isIPv4, sameNetwork } from '../../host/network/ip-address';
-import { otherHostAnswering } from '../../host/network/neighbours';
+import { findDuplicateHost } from '../../host/network/neighbours';
 import { failureText, run } from '../../host/programs/run';
 import type { Deadline } from '../../ocf/deadline';
-import { readdressedFiles, siteConfigurations } from '../../services/data/site-configuration';
+import { daemonConfigs, readdressedFiles } from '../../services/data/daemon-configs';
 import { siteOf } from '../../xcat/client';
 import type { NodeRecord } from '../../xcat/records/node-record';
 import type { Addressing } from '../../xcat/references/addressing';
 import { bootFilePaths, bootFilesText, findBootFiles } from '../../xcat/references/boot-files';
-import { cellTexts } from '../../xcat/references/change';
-import { xcatNodesOf } from '../../xcat/references/defaults';
+import { currentValueTexts } from '../../xcat/references/change';
+import { xcatNodes } from '../../xcat/references/noderes-defaults';
 import { attributesToReplace, enabledRows, type TableRows } from '../../xcat/references/rows';
 
 interface ActiveSite {
@@ -33,11 +33,11 @@ interface ActiveSite {
 export async function obsoleteAddresses(site: ActiveSite, deadline: Deadline) {
   const { tables, addressing, records, held, registered, shared } = site;
   const bootPlaces = bootFilePaths(tables, shared);
-  const configurations = siteConfigurations(siteOf(tables.site ?? [])).filter(({ state }) => state === 'serving');
+  const configurations = daemonConfigs(siteOf(tables.site ?? [])).filter(({ state }) => state === 'serving');
   const dhcpFiles = configurations.flatMap(({ service, files }) => (service.name === 'dhcpd' ? [...files.keys()] : []));
   const linkOf = (ip: string) => held.find((own) => own.nic !== 'lo' && sameNetwork(own.ip, ip, own.prefix))?.nic;
   const recorded = records.flatMap(({ extraVips = [] }) => extraVips);
-  const servers = await bootServers(tables, [...bootPlaces, ...dhcpFiles], addressing, deadline);
+  const servers = await bootServerAddresses(tables, [...bootPlaces, ...dhcpFiles], addressing, deadline);
   const known = [...held.map(({ ip }) => ip), ...registered, ...addressing.exchange.keys(), ...addressing.stranded];
   const suspects = new Set([...recorded.map(({ ip }) => ip), ...servers.filter(linkOf)]);
 
@@ -55,7 +55,7 @@ export async function obsoleteAddresses(site: ActiveSite, deadline: Deadline) {
     const namedBy = [
       ...configurations.flatMap((one) => [...readdressedFiles(one, exchange).keys()]),
       ...(files.length > 0 ? [bootFilesText(files, tables)] : []),
-      ...cellTexts(attributesToReplace(tables, exchange)),
+      ...currentValueTexts(attributesToReplace(tables, exchange)),
     ];
     return namedBy.length > 0 ? [{ ip, namedBy, ...(linkOf(ip) === undefined && { isUnprobed: true }) }] : [];
   };
@@ -65,7 +65,7 @@ export async function obsoleteAddresses(site: ActiveSite, deadline: Deadline) {
 /** The first probe is brief, and falls back to ping. The second gives a busy host more time. */
 async function answers(ip: string, nic: string | undefined, deadline: Deadline): Promise<boolean> {
   if (nic === undefined) return false;
-  const holder = (await otherHostAnswering(ip, nic, deadline)) ?? (await otherHostAnswering(ip, nic, deadline, true));
+  const holder = (await findDuplicateHost(ip, nic, deadline)) ?? (await findDuplicateHost(ip, nic, deadline, true));
   if (deadline.passed()) throw new Error(`there was no time to probe ${ip}`);
   return holder !== undefined;
 }
@@ -80,7 +80,7 @@ const inFiles = String.raw`^[^#]*?\b(xcatd=|XCAT=|MASTER=['"]?|(next-server|serv
  * Returns the addresses from which nodes boot, according to the tables and the files in `places`. Those of xCAT's nodes and service nodes
  * are left out.
  */
-export async function bootServers(
+export async function bootServerAddresses(
   tables: TableRows,
   places: readonly string[],
   addressing: Addressing,
@@ -108,7 +108,7 @@ async function addressesIn(places: readonly string[], deadline: Deadline): Promi
 
 /** The addresses of all interfaces of the defined nodes, and those by which nodes reach their service nodes. */
 function addressesOfNodes(tables: TableRows, addressing: Addressing): Set<string> {
-  const nodes = xcatNodesOf(tables, addressing);
+  const nodes = xcatNodes(tables, addressing);
   const names = new Set(nodes.map(({ name }) => shortName(name)));
   const lists = [
     ...enabledRows(tables, 'hosts').map(({ otherinterfaces }) => otherinterfaces),

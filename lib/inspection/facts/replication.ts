@@ -34,7 +34,7 @@ export async function replicationFacts(
   planned: PlannedStorage = {},
 ): Promise<Replication[]> {
   if (drbdClones(cib).length + drbdDevices(cib, planned).length === 0) return [];
-  const found = replicationsOf(cib, await fact(() => drbdStates(deadline))(), planned);
+  const found = groupReplications(cib, await fact(() => drbdStates(deadline))(), planned);
   return Promise.all(
     found.map(async (one) => ({
       ...one,
@@ -44,7 +44,7 @@ export async function replicationFacts(
 }
 
 /** The resources that constraints put below the group, or if there are none, those whose devices are mounted for it. */
-export function replicationsOf(
+export function groupReplications(
   cib: Cib,
   states: Fact<readonly DrbdState[]>,
   planned: PlannedStorage = {},

@@ -1,16 +1,16 @@
 import { randomUUID } from 'node:crypto';
 import { join } from 'node:path';
 import { listDir, readLocalFile } from '../../host/files/local-file';
-import { isResolvedUpstream, nameserversOf, resolvFile } from '../../host/names/resolver';
+import { isResolvedUpstream, parseNameservers, resolvFile } from '../../host/names/resolver';
 import type { NicAddress } from '../../host/network/addresses';
 import { sameIp } from '../../host/network/ip-address';
-import { askNameServer, primaryServerOf } from '../../host/network/service-requests';
+import { askNameServer, askZonePrimary } from '../../host/network/service-requests';
 import { listeningSockets } from '../../host/network/sockets';
 import { commandLine, programName } from '../../host/programs/processes';
 import type { Deadline } from '../../ocf/deadline';
-import { attempt, Failure } from '../../ocf/failure';
+import { Failure, tryCall } from '../../ocf/failure';
 import { wordsOf } from '../../ocf/parameters';
-import { forwardersIn, readNamedConf } from '../../services/dns/named-conf';
+import { parseForwarders, readNamedConf } from '../../services/dns/named-conf';
 import { startedState } from '../../services/started-services';
 import { isRowEnabled, type SiteTable } from '../../xcat/client';
 import { readLocalTable } from './local-xcat';
@@ -37,18 +37,18 @@ export async function dnsQueryFacts(
   deadline: Deadline,
 ): Promise<DnsQueryFacts | undefined> {
   const { domain } = site;
-  const primary = domain && (await primaryServerOf(domain, ip, deadline));
+  const primary = domain && (await askZonePrimary(domain, ip, deadline));
   const unfinished = new Failure('timeout', `the queries for ${domain} did not finish in time`);
   if (domain && !primary && deadline.passed()) throw unfinished;
   const isExpected = startedState.all().some(({ services }) => services.some(({ name }) => name === 'named'));
   if (domain && !primary && isExpected && !(await askNameServer(ip, domain, deadline)))
     throw new Error(`the name server at ${ip} gives no answer for ${domain}, see services-running`);
   if (!primary) return undefined;
-  const reachesNamed = async (server?: string) => (await primaryServerOf(domain, server, deadline)) === primary;
+  const reachesNamed = async (server?: string) => (await askZonePrimary(domain, server, deadline)) === primary;
   const isHere = (address: string) => /^(127\.|::1$)/.test(address) || held.some((one) => sameIp(one.ip, address));
-  const forwarders = forwardersIn(readNamedConf(site)).filter(isHere);
+  const forwarders = parseForwarders(readNamedConf(site)).filter(isHere);
   // dnsmasq prefers whichever of its servers has been the fastest, so a query shows this loop only now and then.
-  const isListed = nameserversOf(readLocalFile(resolvFile) ?? '').includes(ip);
+  const isListed = parseNameservers(readLocalFile(resolvFile) ?? '').includes(ip);
   const loops = isListed ? await resolvConfReaders(forwarders, deadline) : [];
   for (const forwarder of forwarders.filter((one) => !loops.includes(one))) {
     // A forwarder may send only the cluster's names back. Then it still answers for a name outside, which is new so that no cache has it.
@@ -69,7 +69,7 @@ export async function dnsLoopWarnings(site: SiteTable, keepsNamedConf: boolean, 
   if (site.externalDns) return [];
   const rows = keepsNamedConf ? [] : await readLocalTable('site', deadline).catch(() => []);
   const ofTable = wordsOf(rows.filter(isRowEnabled).find(({ key }) => key === 'forwarders')?.value);
-  return (await resolvConfReaders(keepsNamedConf ? forwardersIn(readNamedConf(site)) : ofTable, deadline)).map(
+  return (await resolvConfReaders(keepsNamedConf ? parseForwarders(readNamedConf(site)) : ofTable, deadline)).map(
     (forwarder) =>
       `named forwards to the dnsmasq at ${forwarder}, which will find the virtual address in ${resolvFile} and forward back, so queries for outside names can time out; ${dnsLoopRemedy}`,
   );
@@ -93,7 +93,7 @@ async function resolvConfReaders(forwarders: readonly string[], deadline: Deadli
 function readsResolvConf(pid: number): boolean {
   const files = ['/etc/dnsmasq.conf', ...listDir('/etc/dnsmasq.d').map((name) => join('/etc/dnsmasq.d', name))];
   const options = commandLine(pid).replaceAll(' -R', ' --no-resolv').replace(/ -r ?/g, ' --resolv-file=').split(' --');
-  const settings = [...options, ...files.map((file) => attempt(() => readLocalFile(file), 'EISDIR'))].join('\n');
+  const settings = [...options, ...files.map((file) => tryCall(() => readLocalFile(file), 'EISDIR'))].join('\n');
   const named = [...settings.matchAll(/^\s*resolv-file\s*[= ]\s*(\S+)/gm)].map(([, file]) => file);
   return !/^\s*no-resolv\b/m.test(settings) && (named.length === 0 || named.includes(resolvFile));
 }

@@ -1,9 +1,9 @@
 import { shortName } from '../../host/names/hosts-file';
 import { resolveHosts } from '../../host/names/resolver';
-import { familyOf, sameIp } from '../../host/network/ip-address';
+import { ipFamily, sameIp } from '../../host/network/ip-address';
 import { Deadline } from '../../ocf/deadline';
 import { corosyncNodes } from '../../pacemaker/corosync';
-import { engineOf } from '../../xcat/cfgloc';
+import { parseEngine } from '../../xcat/cfgloc';
 import { serviceNodes } from '../../xcat/client';
 import { askRemoteXcatd } from '../../xcat/remote-xcatd';
 
@@ -37,8 +37,8 @@ async function faultAt(ip: string, port: number, virtual: readonly string[]): Pr
       ? 'xcatd denies requests, as it does without its database'
       : answer.error;
   const { engine, host = '' } = answer;
-  if (engineOf(engine) === 'sqlite') return 'xcatd uses a local SQLite database';
-  const addresses = familyOf(host) ? [host] : await resolveHosts([host], deadline);
+  if (parseEngine(engine) === 'sqlite') return 'xcatd uses a local SQLite database';
+  const addresses = ipFamily(host) ? [host] : await resolveHosts([host], deadline);
   // A name may be known on the service node only.
   const follows = addresses.length === 0 || addresses.some((one) => virtual.some((other) => sameIp(one, other)));
   return follows ? undefined : `xcatd uses the database at ${host}, which is not a virtual address`;

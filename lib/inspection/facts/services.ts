@@ -1,7 +1,7 @@
 import { registeredParameters } from '../../cluster/state/group';
 import { configuredExports } from '../../host/exports';
 import { isBelow } from '../../host/files/paths';
-import { clientTracker } from '../../host/nfs/client-records';
+import { clientTrackingProgram } from '../../host/nfs/client-records';
 import { findProcesses } from '../../host/programs/processes';
 import { isInstalled } from '../../host/programs/run';
 import { installedUnit } from '../../host/programs/unit-files';
@@ -10,10 +10,10 @@ import { isEnabledAtBoot } from '../../host/programs/units';
 import type { SharedPath } from '../../host/storage/shared-path';
 import type { Deadline } from '../../ocf/deadline';
 import type { Cib } from '../../pacemaker/cib';
-import { dhcpUnits, wantedDhcp } from '../../services/dhcp/dhcpd';
+import { dhcpUnits, preferredDhcp } from '../../services/dhcp/dhcpd';
 import { kea } from '../../services/dhcp/kea';
 import { allSharedPaths, hasEditedExports, nfs } from '../../services/nfs/service';
-import { packageOf } from '../../services/packages';
+import { unitPackage } from '../../services/packages';
 import { configuredServices, managedServices } from '../../services/required/managed-services';
 import { installedServices, missingServices } from '../../services/required/required-services';
 import { isAnyStartRunning, startedState } from '../../services/started-services';
@@ -66,10 +66,10 @@ export async function missingKeaDdns(deadline: Deadline): Promise<string | undef
   const rows = await readLocalTable('site', deadline);
   const { dhcpBackend, externalDhcp } = siteOf(rows);
   const usesDdns = rows.filter(isRowEnabled).some(({ key, value }) => key === 'dnshandler' && value?.includes('ddns'));
-  if (wantedDhcp(dhcpBackend) !== 'kea' || externalDhcp || !usesDdns)
+  if (preferredDhcp(dhcpBackend) !== 'kea' || externalDhcp || !usesDdns)
     throw new NotApplicable('xCAT does not use Kea with DDNS');
   // From the same source as the server: the distribution's packages, or ISC's.
-  return packageOf(server.replace('dhcp4', 'dhcp-ddns'));
+  return unitPackage(server.replace('dhcp4', 'dhcp-ddns'));
 }
 
 /** Red Hat's other units for BIND. xCAT stops and starts only `named`, so the cluster does not run them either. */
@@ -104,7 +104,7 @@ export function nfsFacts(attachments: readonly SharedPath[]) {
     shared,
     own: paths.filter((path) => !shared.includes(path)),
     /** Programs that a failover of NFS needs and that are not installed. */
-    missing: [...(isInstalled('nft') ? [] : ['nft']), ...(clientTracker() ? [] : ['nfsdcld'])],
+    missing: [...(isInstalled('nft') ? [] : ['nft']), ...(clientTrackingProgram() ? [] : ['nfsdcld'])],
     isTracked: unitProcesses('xcatha-clients').length > 0,
   };
 }

@@ -4,10 +4,10 @@ import { registeredParameters } from '../../cluster/state/group';
 import { trimSlash } from '../../host/files/paths';
 import { splitAlias } from '../../host/network/interfaces';
 import { prefixLength } from '../../host/network/ip-address';
-import { readVirtualAddress, type VirtualAddress } from '../../host/network/virtual-address';
+import { parseVirtualAddress, type VirtualAddress } from '../../host/network/virtual-address';
 import type { AttachMode, SharedPath } from '../../host/storage/shared-path';
 import { Journal } from '../../journal/journal';
-import { attempt } from '../../ocf/failure';
+import { tryCall } from '../../ocf/failure';
 import { parseBoolean, wordsOf } from '../../ocf/parameters';
 import { exemptFromMasking } from '../../ocf/secrets';
 import type { SetupOptions } from '../../options';
@@ -32,7 +32,7 @@ export interface Settings {
 }
 
 /** All virtual addresses, the main one first. */
-export function virtualAddressesOf(settings: Settings): readonly [VirtualAddress, ...VirtualAddress[]] {
+export function allVirtualAddresses(settings: Settings): readonly [VirtualAddress, ...VirtualAddress[]] {
   return [settings, ...settings.extraVips];
 }
 
@@ -41,7 +41,7 @@ export function configuredSettings(cib: Cib | undefined): Settings | undefined {
   const registered = cib && registeredParameters(cib);
   if (registered) return { ...settingsOf(registered), extraVips: registeredExtraVips(cib) };
   // An unreadable journal is reported by the check setup-finished.
-  return attempt(() => {
+  return tryCall(() => {
     const options = Journal.read()?.options;
     return options && requestedSettings(options);
   });
@@ -51,7 +51,7 @@ export function requestedSettings(request: SetupOptions): Settings {
   const settings = settingsOf(
     parametersFor({ ...request, shareList: request.shares?.join(','), attach: request.attach ?? 'bind' }),
   );
-  return { ...settings, extraVips: (request.extraVips ?? []).map(readVirtualAddress) };
+  return { ...settings, extraVips: (request.extraVips ?? []).map(parseVirtualAddress) };
 }
 
 /** Derives the settings from the parameters of the resources. */

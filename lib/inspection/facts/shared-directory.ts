@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { directoryFacts, freeSpace } from '../../host/storage/directory';
-import { leaseSeconds, nfsVersion, returnedDelegations } from '../../host/storage/nfs-statistics';
-import { nfs4MountOf, sharedStorage } from '../../host/storage/storage';
+import { delegationReturns, leaseSeconds, nfsVersion } from '../../host/storage/nfs-statistics';
+import { findNfs4Mount, sharedStorage } from '../../host/storage/storage';
 import type { Deadline } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
 import { readOwner } from '../../shared-data/owner';
@@ -81,15 +81,15 @@ export async function fileOwners(
  * and then for writing, which returns it and changes nothing. @throws NotApplicable; Failure `storage-hung`.
  */
 export async function delegationFacts(directory: string, deadline: Deadline) {
-  const mount = nfs4MountOf(directory);
+  const mount = findNfs4Mount(directory);
   if (!mount) throw new NotApplicable('the shared directory is not on NFSv4');
   const ask = (...words: string[]) => sharedStorage(directory, deadline).run(words);
   const path = manifestFile(directory).path;
   const getsOne = async () => {
     await ask('/bin/cat', '--', path);
-    const before = returnedDelegations(mount);
+    const before = delegationReturns(mount);
     await ask('/bin/dd', 'if=/dev/null', `of=${path}`, 'conv=notrunc,nocreat');
-    return returnedDelegations(mount) > before;
+    return delegationReturns(mount) > before;
   };
   const areGranted = await getsOne().catch((error: unknown) => {
     // Another client holds a delegation.

@@ -7,7 +7,7 @@ import { isStarted, type ResourceStatus } from '../../cluster/state/status';
 import type { Finding } from '../../findings/finding';
 import { readLocalFile } from '../../host/files/local-file';
 import type { Deadline } from '../../ocf/deadline';
-import { attempt } from '../../ocf/failure';
+import { tryCall } from '../../ocf/failure';
 import { allNodes, findConstraint, findResource, isDisabled, type XmlElement } from '../../pacemaker/cib';
 import { corosyncConf } from '../../pacemaker/corosync';
 import type { PropertiesById } from '../../pacemaker/fencing/devices';
@@ -57,7 +57,7 @@ export async function simulateNodeLoss(
     outcomesWithout(cluster, node, { failedNode: node }, deadline),
     queryVotes(deadline),
   ]);
-  const corosync = attempt(() => readLocalFile(corosyncConf)) ?? '';
+  const corosync = tryCall(() => readLocalFile(corosyncConf)) ?? '';
   return { outcomeOn, loss: { node, votes, corosync, traits: valueIfKnown(await traits) ?? {} } };
 }
 

@@ -1,5 +1,5 @@
 import { databaseFor } from '../../database/engines';
-import { activatorsOf, readLocalUnits, type UnitActivators } from '../../host/programs/unit-activators';
+import { findActivators, readLocalUnitGraph, type UnitActivators } from '../../host/programs/unit-activators';
 import { bootUnits } from '../../local-services';
 import type { Deadline } from '../../ocf/deadline';
 import { unitsOf } from '../../services/catalogue';
@@ -23,6 +23,6 @@ export async function activatorFacts(
   const all = new Set([...bootUnits(database), ...databaseFor(database).runningUnits()]);
   // An NFS server may run on a passive node: the shared data is not exported there.
   const managed = [...all].filter((unit) => !unitsOf('nfs').includes(unit));
-  const local = await readLocalUnits([...managed, ...site], deadline);
-  return { managed: activatorsOf(local, managed, site), site: activatorsOf(local, site) };
+  const local = await readLocalUnitGraph([...managed, ...site], deadline);
+  return { managed: findActivators(local, managed, site), site: findActivators(local, site) };
 }

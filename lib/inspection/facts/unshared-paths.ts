@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
-import { filesystemsOf } from '../../cluster/state/storage';
+import { filesystemIdChains } from '../../cluster/state/storage';
 import { realPath } from '../../host/files/path-lookup';
 import { isBelow } from '../../host/files/paths';
 import { unitProcesses } from '../../host/programs/unit-processes';
@@ -14,18 +14,18 @@ import {
 } from '../../host/storage/mounts';
 import { sharedStorage } from '../../host/storage/storage';
 import { Deadline } from '../../ocf/deadline';
-import { attempt } from '../../ocf/failure';
+import { tryCall } from '../../ocf/failure';
 import type { Cib } from '../../pacemaker/cib';
 import { catalogue } from '../../services/catalogue';
+import { daemonConfigs, includedFiles } from '../../services/data/daemon-configs';
 import { savedFiles } from '../../services/data/saved-files';
-import { includedFiles, siteConfigurations } from '../../services/data/site-configuration';
-import { ownWebConfiguration } from '../../services/web-configuration';
+import { customApacheFiles } from '../../services/web-configuration';
 import { attachedDataSets } from '../../xcat/attached-data';
 import { type Row, type SiteTable, siteOf } from '../../xcat/client';
 import { type ConfiguredPath, configuredPaths, type TableWithPaths } from '../../xcat/data-paths';
 import { type HostMentions, hostMentions } from '../../xcat/files/host-mentions';
 import { referencedFiles } from '../../xcat/files/includes';
-import { outsideMounts } from '../../xcat/files/table-files';
+import { foreignMounts } from '../../xcat/files/table-files';
 import { credentialHomes, policyUsers } from '../../xcat/files/users';
 import { bootFileDirs, configurationDirectory } from '../../xcat/layout';
 import type { ServerReplacements } from '../../xcat/references/replace-servers';
@@ -44,7 +44,7 @@ export interface UnsharedPath {
 }
 
 /** The files that xCAT needs, that exist on this host's own disks, and that do not move with the management node. */
-export interface HostFiles {
+export interface HostOnlyFiles {
   /** What the tables name, and what that includes. */
   readonly named: readonly UnsharedPath[];
   /** Synclists and their sources. The nodes compare them, so a copy on each node is enough. */
@@ -72,11 +72,11 @@ const onEachHost = ['/usr/bin', '/usr/sbin', '/usr/lib', '/usr/lib64', '/usr/lib
 const generalDirectories = ['/home', '/media', '/mnt', '/srv'];
 
 /** The paths in xCAT's tables, and in the configuration of DNS and DHCP. Throws what `read` throws, and system errors. */
-export async function pathsInUse(read: (table: TableWithPaths) => Promise<readonly Row[]>): Promise<ConfiguredPath[]> {
+export async function xcatPaths(read: (table: TableWithPaths) => Promise<readonly Row[]>): Promise<ConfiguredPath[]> {
   const rows = await read('site');
   const site = siteOf(rows);
   const named = await configuredPaths(async (table) => (table === 'site' ? rows : read(table)));
-  const configured = includedFiles(siteConfigurations(site), site);
+  const configured = includedFiles(daemonConfigs(site), site);
   return [...named.filter(({ path }) => !configured.some((one) => one.path === path)), ...configured];
 }
 
@@ -96,7 +96,7 @@ export async function unsharedPaths(
     if (isBelow(real, inside)) return [];
     // Do not touch the path: unreachable network storage would hang.
     if (isOnOtherStorage(real, shared, mounts)) return [{ namedBy, path, isRemote: true }];
-    const local = attempt(() => localPath(path), 'ELOOP', 'ENAMETOOLONG');
+    const local = tryCall(() => localPath(path), 'ELOOP', 'ENAMETOOLONG');
     const isShareable =
       local?.kind === 'directory' ? kind !== 'input' : local?.kind === 'file' && kind === 'configuration';
     const isData = isShareable && local?.real === path && !generalDirectories.includes(path);
@@ -114,12 +114,12 @@ export async function unsharedPaths(
 }
 
 /** Missing files are left to `missingFiles`, and those below `alike` are left out. Throws system errors. */
-export function hostFiles(tables: TableRows, shared: SharedData, alike = packaged): HostFiles {
+export function hostOnlyFiles(tables: TableRows, shared: SharedData, alike = packaged): HostOnlyFiles {
   const enabled = Object.fromEntries(Object.keys(tables).map((table) => [table, enabledRows(tables, table)]));
   const onHost = hostPathFinder(shared, alike);
   const named = new Map<string, UnsharedPath>();
   const synced = new Set<string>();
-  for (const { path: name, namedBy, kind } of referencedFiles(enabled, outsideMounts(shared.directory)).files) {
+  for (const { path: name, namedBy, kind } of referencedFiles(enabled, foreignMounts(shared.directory)).files) {
     const path = onHost(name);
     if (path === undefined) continue;
     if (kind === 'synclist' || kind === 'source') synced.add(path);
@@ -130,7 +130,7 @@ export function hostFiles(tables: TableRows, shared: SharedData, alike = package
 
 /** The directories `~/.xcat` of xCAT's other users that are on this host's own disks. @throws Error, also if accounts cannot be looked up. */
 export async function hostCredentials(tables: TableRows, shared: SharedData): Promise<string[]> {
-  const homes = await credentialHomes(tables, outsideMounts(shared.directory), (text) => {
+  const homes = await credentialHomes(tables, foreignMounts(shared.directory), (text) => {
     throw new Error(text);
   });
   const onHost = hostPathFinder(shared);
@@ -139,10 +139,10 @@ export async function hostCredentials(tables: TableRows, shared: SharedData): Pr
   return [...new Set(used.flatMap(([, home]) => onHost(join(home, '.xcat')) ?? []))];
 }
 
-/** What DNS, DHCP and the console servers need in order to start, and have on this host's own disks. Throws as siteConfigurations. */
+/** What DNS, DHCP and the console servers need in order to start, and have on this host's own disks. Throws as daemonConfigs. */
 export function hostServicePaths(site: SiteTable, shared: SharedData): { unit: string; path: string }[] {
   const onHost = hostPathFinder(shared);
-  return siteConfigurations(site).flatMap((one) => {
+  return daemonConfigs(site).flatMap((one) => {
     const [unit = ''] = one.service.units;
     if (unitProcesses(unit).length === 0) return [];
     const paths = new Set([...includedFiles([one], site).map(({ path }) => path), ...(one.hostPaths ?? [])]);
@@ -153,7 +153,7 @@ export function hostServicePaths(site: SiteTable, shared: SharedData): { unit: s
 /** The site's own configuration of the web server, unless it is shared. @throws Failure as runOk; system errors. */
 export async function hostWebFiles(shared: SharedData): Promise<string[]> {
   const onHost = hostPathFinder(shared);
-  return (await ownWebConfiguration(Deadline.in(webServerMs))).flatMap((path) => onHost(path) ?? []);
+  return (await customApacheFiles(Deadline.in(webServerMs))).flatMap((path) => onHost(path) ?? []);
 }
 
 /** The site's files that name one of the `hosts`, other than those that the agents rewrite. @throws Failure as runOk; system errors. */
@@ -162,12 +162,12 @@ export function filesNamingHosts(
   hosts: ServerReplacements,
   directory: string,
 ): Promise<HostMentions> {
-  const skipped = [...outsideMounts(directory), ...packaged, ...onEachHost, ...agentFiles];
+  const skipped = [...foreignMounts(directory), ...packaged, ...onEachHost, ...agentFiles];
   return hostMentions(tables, hosts, skipped, Deadline.in(searchMs));
 }
 
 /** Adds the files that are not in one of the `places`. */
-export function addUnsharedFiles(places: readonly UnsharedPath[], files: readonly UnsharedPath[]): UnsharedPath[] {
+export function mergeUnsharedPaths(places: readonly UnsharedPath[], files: readonly UnsharedPath[]): UnsharedPath[] {
   const paths = places.map(({ path }) => path);
   return [...places, ...files.filter(({ path }) => !isBelow(path, paths))];
 }
@@ -175,8 +175,8 @@ export function addUnsharedFiles(places: readonly UnsharedPath[], files: readonl
 /** Returns a function that gives a path back if only this host has it; for a link that leads out of the shared data, its target. */
 function hostPathFinder(shared: SharedData, alike = packaged): (path: string) => string | undefined {
   const mounts = readMounts();
-  const foreign = outsideMounts(shared.directory, mounts);
-  const realOf = (path: string) => attempt(() => realPath(path, '/', foreign));
+  const foreign = foreignMounts(shared.directory, mounts);
+  const realOf = (path: string) => tryCall(() => realPath(path, '/', foreign));
   const everywhere = [shared.directory, ...shared.paths, ...pathsThatFailOver(), ...alike, ...onEachHost];
   const inside = everywhere.flatMap((path) => [path, realOf(path) ?? path]);
   return (path) => {
@@ -197,7 +197,7 @@ function isOnOtherStorage(path: string, { directory, cib }: SharedData, mounts: 
   const mount = mountOf(mounts, path);
   if (isNetworkMount(mount) || mount?.type === 'autofs') return true;
   const isBeside = mount?.device === mountOf(mounts, directory)?.device && localOnlyFs(mounts, path) === undefined;
-  return isBeside || (cib !== undefined && filesystemsOf(cib, path).length > 0);
+  return isBeside || (cib !== undefined && filesystemIdChains(cib, path).length > 0);
 }
 
 async function linksIn(

@@ -1,11 +1,11 @@
 import { type Finding, mergeFindings, ok, problem, warning } from '../../findings/finding';
-import { remedy, withBackupFirst } from '../../findings/remedy';
+import { commandAfterBackup, remedy } from '../../findings/remedy';
 import type { CertificateFacts } from '../../xcat/certificates';
 import { NotApplicable, valueOrSkip } from '../fact';
 import { type Check, check, type Facts, settingsOrSkip } from '../queries';
 
 const dayMs = 24 * 3600 * 1000;
-const renewal = withBackupFirst('/etc/xcat /root/.xcat', 'xcatconfig -c');
+const renewal = commandAfterBackup('/etc/xcat /root/.xcat', 'xcatconfig -c');
 /** xcatconfig also rewrites a policy rule. Service nodes have copies of the certificates, and goconserver reads them when it starts. */
 const regenerate = remedy`on the active node, save the present ones in /root, replace the CA and restart xcatd: ${renewal}; then run xcatha-setup again, and for conserver: ${{ command: 'makeconservercf' }}; for goconserver: ${{ command: 'systemctl restart goconserver' }}; for service nodes: ${{ command: 'updatenode SERVICENODES -k' }}`;
 /** How many days before its expiry a certificate causes a warning. */

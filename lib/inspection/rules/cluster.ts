@@ -4,10 +4,10 @@ import {
   type Finding,
   listText,
   mergeFindings,
-  messageFor,
   ok,
   problem,
   summaryOf,
+  toMessage,
   warning,
 } from '../../findings/finding';
 import { onlyIfNodeGone, remedy } from '../../findings/remedy';
@@ -18,17 +18,17 @@ import { isSameNode } from '../../pacemaker/fencing/devices';
 import { NotApplicable, valueIfKnown, valueOrSkip } from '../fact';
 import type { Cluster } from '../facts/cluster';
 import { crmHandlers } from '../facts/replication';
-import { type Check, check, clusterOrSkip, obstaclesOfCheck, settingsOrSkip } from '../queries';
+import { type Check, check, clusterOrSkip, obstaclesForCheck, settingsOrSkip } from '../queries';
 import { quorumFinding } from './node-loss';
 import { probeFinding } from './placement-causes';
 import { nodeFinding, shutdownLockFinding } from './takeover-obstacles';
-import { startObstacles } from './unfinished-setup';
+import { groupStartObstacles } from './unfinished-setup';
 
 /** Corosync and Pacemaker. */
 export const clusterChecks: readonly Check[] = [
   check('cluster-running', 'the cluster answers on this node', ({ cluster, localSet }) => {
     const judged = localSet === undefined ? warning : problem;
-    if (!('known' in cluster)) return judged(summaryOf(messageFor(cluster.failure ?? cluster.why)), startClusterAdvice);
+    if (!('known' in cluster)) return judged(summaryOf(toMessage(cluster.failure ?? cluster.why)), startClusterAdvice);
     if (!cluster.known) return judged('no cluster software here', 'install corosync, pacemaker and crmsh or pcs');
     const { node, situation } = cluster.known;
     return ok(`Pacemaker ${situation.release ?? ''}, this node is ${node}`);
@@ -65,14 +65,14 @@ export const clusterChecks: readonly Check[] = [
       unlisted.includes(name) ? notInCorosyncFinding(name) : nodeFinding(name, statusOf(name));
     return mergeFindings(
       ...clusterNodes.map((name) => stateOf(name) ?? probeFinding(cib, name) ?? ok(name)),
-      ...(unlisted.length > 0 ? [] : obstaclesOfCheck('cluster-nodes', facts)),
+      ...(unlisted.length > 0 ? [] : obstaclesForCheck('cluster-nodes', facts)),
     );
   }),
   check(
     'cluster-survivor',
     'one node keeps quorum when the other is lost',
     (facts) =>
-      obstaclesOfCheck('cluster-survivor', facts)[0] ??
+      obstaclesForCheck('cluster-survivor', facts)[0] ??
       quorumFinding(clusterOrSkip(facts).cib, facts.corosync ?? '', crmHandlers(clusterOrSkip(facts).replications)) ??
       quorumDeviceFinding(valueOrSkip(facts.clusterUnits)) ??
       ok(facts.forecast?.loss?.votes ? 'by votequorum and corosync.conf' : 'by corosync.conf'),
@@ -80,7 +80,7 @@ export const clusterChecks: readonly Check[] = [
   check('cluster-in-charge', 'the cluster has quorum, and may start and move the group', (facts) => {
     const cluster = clusterOrSkip(facts);
     const well = ok('quorate, and nothing is stopped or unmanaged');
-    return mergeFindings(well, ...startObstacles(cluster, facts), shutdownLockFinding(cluster.cib));
+    return mergeFindings(well, ...groupStartObstacles(cluster, facts), shutdownLockFinding(cluster.cib));
   }),
   check('cluster-conflicts', 'no cluster property or resource keeps the group from being registered', (facts) => {
     const { cib, clusterNodes } = clusterOrSkip(facts);

@@ -17,9 +17,9 @@ import type { HostMentions } from '../../xcat/files/host-mentions';
 import { missingAdvice, missingFileLines } from '../../xcat/files/missing';
 import { listingsDirectory } from '../../xcat/layout';
 import type { Manifest } from '../../xcat/records/manifest';
-import { groupedBy } from '../../xcat/references/change';
+import { groupBy } from '../../xcat/references/change';
 import { type Fact, valueIfKnown, valueOrSkip } from '../fact';
-import { addUnsharedFiles, type HostFiles, type UnsharedPath } from '../facts/unshared-paths';
+import { type HostOnlyFiles, mergeUnsharedPaths, type UnsharedPath } from '../facts/unshared-paths';
 import {
   type Check,
   check,
@@ -31,7 +31,7 @@ import {
   skipIfSetupUnfinished,
   skipWithoutTables,
   storageOrSkip,
-  wasRemovedElsewhere,
+  wasCopiedBackElsewhere,
 } from '../queries';
 import { lostStorageAdvice } from './removal';
 import { type SharedLayout, sharePathProblem } from './shareable-paths';
@@ -50,7 +50,7 @@ export const dataChecks: readonly Check[] = [
     }
     const { manifest } = storageOrSkip(facts);
     const { directory } = settingsOrSkip(facts);
-    if (wasRemovedElsewhere(facts)) {
+    if (wasCopiedBackElsewhere(facts)) {
       return problem(
         `a removal has copied the data set of this node from ${directory} back to another node`,
         remedy`on this node too, run ${{ command: 'xcatha-setup remove' }}`,
@@ -171,7 +171,7 @@ export const dataChecks: readonly Check[] = [
 /** What the first node's xCAT uses outside the standard paths. */
 export interface UnsharedFacts {
   readonly outside: Fact<readonly UnsharedPath[]>;
-  readonly hostFiles: Fact<HostFiles>;
+  readonly hostFiles: Fact<HostOnlyFiles>;
   readonly hostCredentials: Fact<readonly string[]>;
   readonly webFiles: Fact<readonly string[]>;
   readonly mentions: Fact<HostMentions>;
@@ -218,7 +218,7 @@ function xcatFileFindings({ outside, hostFiles, hostCredentials }: UnsharedFacts
     return [warning(`${what}: ${outside.why}`, later)];
   }
   const stays = (path: string) => !isBelow(path, shared.shares);
-  const places = addUnsharedFiles(outside.known, valueIfKnown(hostFiles)?.named ?? []).filter(({ path }) =>
+  const places = mergeUnsharedPaths(outside.known, valueIfKnown(hostFiles)?.named ?? []).filter(({ path }) =>
     stays(path),
   );
   const synced = valueIfKnown(hostFiles)?.synced.filter(stays) ?? [];
@@ -242,7 +242,7 @@ function xcatFileFindings({ outside, hostFiles, hostCredentials }: UnsharedFacts
 
 /** A wildcard in a synclist can match thousands of files: of more than three in one directory, only the first is named. */
 function pathsText(paths: readonly string[]): string {
-  const byDirectory = groupedBy(paths, dirname);
+  const byDirectory = groupBy(paths, dirname);
   return listText(
     [...byDirectory.values()].flatMap((files) =>
       files.length > 3 ? [`${files[0]} (and ${files.length - 1} more in that directory)`] : files,

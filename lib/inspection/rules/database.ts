@@ -4,7 +4,7 @@ import { reasonsPage, remedy } from '../../findings/remedy';
 import { sameIp } from '../../host/network/ip-address';
 import { NotApplicable, valueIfKnown, valueOrSkip } from '../fact';
 import { type Check, check, registeredCluster, settingsOrSkip, skipIfPassive, skipIfSetupUnfinished } from '../queries';
-import { startObstacle } from './takeover-obstacles';
+import { exitReasonObstacle } from './takeover-obstacles';
 
 const dayMs = 24 * 3600_000;
 /** A weekly backup is not overdue yet. */
@@ -40,7 +40,7 @@ export const databaseChecks: readonly Check[] = [
     const { problem: why, id } = valueOrSkip(facts.databaseAnswer);
     if (why === undefined)
       return ok(facts.role === 'active' ? 'the table site was read' : 'the table site was read at the virtual address');
-    const remedy = startObstacle(id, why)?.remedy;
+    const remedy = exitReasonObstacle(id, why)?.remedy;
     if (remedy) return problem(why, remedy);
     const advice = `let the server listen at the virtual address and accept both nodes; see xcat-db in ${reasonsPage}`;
     return (facts.role === 'active' ? problem : warning)(why, advice);

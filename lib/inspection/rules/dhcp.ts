@@ -1,6 +1,6 @@
 import { type Finding, mergeFindings, ok, warning } from '../../findings/finding';
 import type { Remedy } from '../../findings/remedy';
-import { wrongGateways, wrongInterfaces } from '../../services/dhcp/attributes';
+import { gatewayFixes, interfaceFixes } from '../../services/dhcp/attributes';
 import { commandText } from '../../xcat/references/change';
 import { enabledRows } from '../../xcat/references/rows';
 import { type AttributeChange, networkContains } from '../../xcat/tables';
@@ -32,7 +32,7 @@ function networkFindings(facts: Facts): Finding[] {
       `${setUpAgain} with --extra-vip ADDRESS,${own.nic}`,
     );
   });
-  const gateways = wrongGateways(tables, placement).map((wrong) =>
+  const gateways = gatewayFixes(tables, placement).map((wrong) =>
     warning(
       `network ${wrong.object} has gateway=${wrong.found}, which xCAT resolves to this host's own address for BMCs and static routes`,
       command(wrong),
@@ -45,7 +45,7 @@ function networkFindings(facts: Facts): Finding[] {
 export function interfaceFindings(facts: Facts, reported: readonly (string | undefined)[]): Finding[] {
   const placement = valueOrSkip(facts.placement);
   if (!placement) return [];
-  return wrongInterfaces(valueOrSkip(facts.tables), placement, valueIfKnown(facts.addressing)?.resolved)
+  return interfaceFixes(valueOrSkip(facts.tables), placement, valueIfKnown(facts.addressing)?.resolved)
     .filter(({ attribute }) => !reported.includes(`site.${attribute}`))
     .map((wrong) => {
       const value = `${wrong.table}.${wrong.attribute} is ${wrong.found || 'not set'}`;

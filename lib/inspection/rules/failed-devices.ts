@@ -1,7 +1,7 @@
 import { type FailedAction, failedActionText, isStarted } from '../../cluster/state/status';
 import { type Finding, listText, problem, warning } from '../../findings/finding';
 import { remedy } from '../../findings/remedy';
-import { attributesOfNode, fencingState } from '../../pacemaker/cib';
+import { attributesOfNode, fencingSetting } from '../../pacemaker/cib';
 import { type Device, mayFence, readDevices } from '../../pacemaker/fencing/devices';
 import { nodeAttributes } from '../../pacemaker/node-attributes';
 import type { Cluster } from '../facts/cluster';
@@ -11,7 +11,7 @@ import type { Cluster } from '../facts/cluster';
 /** One finding for each enabled fencing device that has failed, and has not been started on that node since; then powerOnFailureFindings. */
 export function failedDeviceFindings(cluster: Cluster): Finding[] {
   const { cib, situation } = cluster;
-  const devices = fencingState(cib).enabled ? readDevices(cib).filter(({ isEnabled }) => isEnabled) : [];
+  const devices = fencingSetting(cib).enabled ? readDevices(cib).filter(({ isEnabled }) => isEnabled) : [];
   const failed = devices.flatMap((device) => {
     const running = situation.allResources.filter((one) => one.id === device.id && isStarted(one));
     // A restart of the fencer fails the monitors of all devices, and says nothing about them.

@@ -5,7 +5,7 @@ import {
   type DrbdConfiguration,
   fenceHandlers,
 } from '../../host/storage/drbd-configuration';
-import { type Cib, fencingState, findResource, nodeStates } from '../../pacemaker/cib';
+import { type Cib, fencingSetting, findResource, nodeStates } from '../../pacemaker/cib';
 import type { Cluster } from '../facts/cluster';
 import type { Replication } from '../facts/replication';
 import { drbdPackages } from './drbd-packages';
@@ -98,7 +98,7 @@ const promotionMs = 10_000;
 export function peerTimeoutFinding(cib: Cib, handler: CrmHandler, promoteTimeoutMs?: number): Finding | undefined {
   const { program, readsTimeStamps, waitSeconds } = handler;
   const hasTimeStamps = nodeStates(cib).some(({ attributes }) => /^\d+$/.test(attributes.crmd ?? ''));
-  if (readsTimeStamps || !hasTimeStamps || !fencingState(cib).enabled) return undefined;
+  if (readsTimeStamps || !hasTimeStamps || !fencingSetting(cib).enabled) return undefined;
   const evidence = `${program} cannot read this Pacemaker's node states, and waits ${waitSeconds} s whenever a node is lost`;
   // 9.28 has the corrected handler, but until 9.30 a shutdown can take DRBD down before Pacemaker has stopped.
   const upgrade = `install ${drbdPackages().utilities} 9.31 or later on both nodes`;

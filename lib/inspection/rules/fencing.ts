@@ -3,15 +3,15 @@ import { fencingGap, skippedLevels, unusedDevices } from '../../cluster/fencing/
 import {
   arbiterTimingCorrections,
   arbitratedDevices,
+  insertArbiter,
   isArbitrated,
   levelNeedsArbiter,
   noPowerOnParams,
-  withNewArbiter,
 } from '../../cluster/fencing/plan';
 import { type Finding, listText, mergeFindings, ok, problem, unknown, warning } from '../../findings/finding';
 import { type Remedy, remedy } from '../../findings/remedy';
 import { canonicalIp } from '../../host/network/ip-address';
-import { type Cib, fencingState, findResource, nvpairValues } from '../../pacemaker/cib';
+import { type Cib, fencingSetting, findResource, nvpairValues } from '../../pacemaker/cib';
 import { hasQuorumDevice } from '../../pacemaker/corosync';
 import {
   arbiterId,
@@ -28,8 +28,8 @@ import { eventTimeText } from '../../pacemaker/fencing/history';
 import { longestDelayMs, missingParameters, secondsText } from '../../pacemaker/fencing/timing';
 import { deviceOf, type Fencing, hasArbiter, levelsFor, readFencing } from '../../pacemaker/fencing/topology';
 import { NotApplicable, valueIfKnown } from '../fact';
-import { virtualAddressesOf } from '../facts/settings';
-import { type Check, check, clusterOrSkip, type Facts, obstaclesOfCheck, settingsOrSkip } from '../queries';
+import { allVirtualAddresses } from '../facts/settings';
+import { type Check, check, clusterOrSkip, type Facts, obstaclesForCheck, settingsOrSkip } from '../queries';
 import { failedDeviceFinding, powerOnFailureFindings } from './failed-devices';
 import { startupFencingFinding } from './takeover-obstacles';
 
@@ -39,7 +39,7 @@ const risk = 'a node that is cut off may still write to the shared data';
 export const fencingChecks: readonly Check[] = [
   check('fencing-enabled', 'fencing is turned on', (facts) => {
     const { cib } = clusterOrSkip(facts);
-    const { enabled, offBy } = fencingState(cib);
+    const { enabled, offBy } = fencingSetting(cib);
     if (enabled) return startupFencingFinding(cib) ?? ok(`${offBy} is not false`);
     return problem({ evidence: `${offBy}=false`, effect: risk }, { setProperty: { name: offBy, value: 'true' } });
   }),
@@ -60,7 +60,7 @@ export const fencingChecks: readonly Check[] = [
       ...gaps.map((gap) =>
         problem({ evidence: gap.evidence, effect: 'a takeover from that node is blocked or unsafe' }, gap.remedy),
       ),
-      ...(gaps.length > 0 ? [] : obstaclesOfCheck('fencing-devices', facts)),
+      ...(gaps.length > 0 ? [] : obstaclesForCheck('fencing-devices', facts)),
     );
   }),
   check('fencing-levels', 'behind fence-xcatha, every device is still used, with its own timeouts', (facts) => {
@@ -110,7 +110,7 @@ export const fencingChecks: readonly Check[] = [
   check('fencing-tie', 'an isolated node does not fence the healthy one', (facts) => {
     const cluster = clusterOrSkip(facts);
     const fencing = fencingOrSkip(facts);
-    if (actingDevices(fencing).length === 0 || !fencingState(cluster.cib).enabled)
+    if (actingDevices(fencing).length === 0 || !fencingSetting(cluster.cib).enabled)
       throw new NotApplicable('there is no fencing');
     if (cluster.clusterNodes.length !== 2) throw new NotApplicable('quorum decides who may fence');
     if (hasQuorumDevice(facts.corosync ?? '')) return ok('a quorum device decides');
@@ -127,7 +127,7 @@ export const fencingChecks: readonly Check[] = [
   check('fencing-failures', 'no fencing device and no fencing action has failed', (facts) => {
     const cluster = clusterOrSkip(facts);
     const { cib, situation } = cluster;
-    const watched = fencingState(cib).enabled ? readFencing(cib).devices.filter(({ isEnabled }) => isEnabled) : [];
+    const watched = fencingSetting(cib).enabled ? readFencing(cib).devices.filter(({ isEnabled }) => isEnabled) : [];
     const failed = watched.flatMap((device) =>
       situation.failures
         .filter(({ resource }) => resource === device.id)
@@ -203,7 +203,7 @@ function isGuarded(fencing: Fencing, node: string): boolean {
 /** An arbiter recognises the active node by a virtual address. Up to release 0.3.0, --change-address left it the former one. */
 function staleAddressFinding({ devices }: Fencing, { settings }: Facts): Finding | undefined {
   if (!settings) return undefined;
-  const virtual = virtualAddressesOf(settings).map(({ ip }) => canonicalIp(ip));
+  const virtual = allVirtualAddresses(settings).map(({ ip }) => canonicalIp(ip));
   const stale = devices.filter(
     ({ kind, params: { ip } }) => kind === 'arbiter' && ip && !virtual.includes(canonicalIp(ip)),
   );
@@ -239,7 +239,7 @@ function headStartFinding(fencing: Fencing): Finding {
 
 /** The commands that put the arbiter in front of the site's devices and preserve their behaviour. */
 function arbiterCommands(fencing: Fencing, nodes: readonly string[], own: Device['params']): Remedy[] {
-  const wanted = withNewArbiter(fencing, nodes);
+  const wanted = insertArbiter(fencing, nodes);
   const added = wanted.devices.filter(({ id }) => !deviceOf(fencing, id));
   const creations = added.map(({ id, params }) => ({
     createDevice: { id, agent: 'fence_xcatha', parameters: pairsText({ ...own, ...params }) },

@@ -3,7 +3,7 @@ import { failedActionText, isStarted, whyStateUnknown } from '../../cluster/stat
 import { distinct, type Finding, mergeFindings, ok, problem, warning } from '../../findings/finding';
 import { crmMonCommand, type Remedy, reasonsPage, remedy } from '../../findings/remedy';
 import { shellWord } from '../../host/programs/shell-word';
-import { commandMark, ellipsis } from '../../ocf/failure';
+import { ellipsis, repairCommandPrefix } from '../../ocf/failure';
 import { NotApplicable } from '../fact';
 import type { Cluster } from '../facts/cluster';
 import {
@@ -12,14 +12,14 @@ import {
   clusterOrSkip,
   type Facts,
   isGroupInTransition,
-  obstaclesOfCheck,
+  obstaclesForCheck,
   registeredCluster,
   storageOrSkip,
 } from '../queries';
 import { cleanupCommands } from './placement-causes';
 import { outdatedReplicaFinding } from './replication';
 
-const commandInReason = new RegExp(`${commandMark}(.*?)(?=; |$)`, 'g');
+const commandInReason = new RegExp(`${repairCommandPrefix}(.*?)(?=; |$)`, 'g');
 
 /** Gives an agent's reason the next step, if it has one. Only the node that wrote the reason has the rest of a command that was cut. */
 export function exitReasonFinding(reason: string, host = 'the active node'): Finding {
@@ -43,7 +43,7 @@ export function exitReasonFinding(reason: string, host = 'the active node'): Fin
 
 /** What the monitors report as degraded. A fault that would keep the next start from succeeding comes alone. */
 export function degradedFindings(facts: Facts): Finding[] {
-  const obstacles = obstaclesOfCheck('group-degraded', facts);
+  const obstacles = obstaclesForCheck('group-degraded', facts);
   if (obstacles.length > 0) return obstacles;
   return groupFailures(clusterOrSkip(facts)).degraded.map(({ resource, node, reason }) => ({
     remedy: `${reasonsPage} explains the id in brackets`,
@@ -52,7 +52,7 @@ export function degradedFindings(facts: Facts): Finding[] {
 }
 
 /** The cleanup after which the cluster tries again to start whatever has failed or is not started. */
-export function groupCleanup(cluster: Cluster): Remedy {
+export function groupCleanupAdvice(cluster: Cluster): Remedy {
   const { failed, counts } = groupFailures(cluster);
   const missing = cluster.situation.resources.filter((resource) => !isStarted(resource)).map(({ id }) => id);
   return cleanupCommands(cluster.cib, [...missing, ...[...failed, ...counts].map(({ resource }) => resource)]);
@@ -76,7 +76,7 @@ export const groupStateChecks: readonly Check[] = [
         places.join(', '),
         'it is starting or stopping: check again in a minute; xcatha-setup status on that node shows what is being retried',
       );
-    const retry = remedy`see why: ${crmMonCommand}; to try again: ${groupCleanup(cluster)}`;
+    const retry = remedy`see why: ${crmMonCommand}; to try again: ${groupCleanupAdvice(cluster)}`;
     const advice = groupFailures(cluster).failed.length > 0 ? 'see group-failures' : retry;
     return problem({ evidence: places.join(', '), effect: 'the management node is incomplete' }, advice);
   }),
@@ -88,7 +88,7 @@ export const groupStateChecks: readonly Check[] = [
       ...failed.map(failedActionText),
       ...counts.map(({ resource, node, count }) => `${resource} has failed ${count} times on ${node}`),
     ];
-    const advice = remedy`repair the cause (${reasonsPage} explains the id in brackets), then ${groupCleanup(cluster)}`;
+    const advice = remedy`repair the cause (${reasonsPage} explains the id in brackets), then ${groupCleanupAdvice(cluster)}`;
     return mergeFindings(...evidence.map((one) => warning(one, advice)));
   }),
   check('group-degraded', 'no resource reports that it is degraded', (facts) => {

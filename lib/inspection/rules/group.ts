@@ -7,7 +7,7 @@ import {
   shareddata,
 } from '../../cluster/configuration/resources';
 import { groupBans, movesInEffect, registeredParameters } from '../../cluster/state/group';
-import { filesystemsOf } from '../../cluster/state/storage';
+import { filesystemIdChains } from '../../cluster/state/storage';
 import { type Finding, listText, mergeFindings, ok, problem, warning } from '../../findings/finding';
 import { remedy } from '../../findings/remedy';
 import { wordsOf } from '../../ocf/parameters';
@@ -20,11 +20,11 @@ import {
   check,
   clusterOrSkip,
   type Facts,
-  obstaclesOfCheck,
+  obstaclesForCheck,
   registeredCluster,
   settingsOrSkip,
   storageOrSkip,
-  wasRemovedElsewhere,
+  wasCopiedBackElsewhere,
 } from '../queries';
 import { deviceCheck } from './device';
 import { singleNodeWarning } from './nodes';
@@ -40,7 +40,7 @@ export const groupChecks: readonly Check[] = [
     if (registeredParameters(cib)) return ok(`${groupId}: ${membersOf(cib).join(', ')}`);
     if (facts.localSet === undefined) throw new NotApplicable('this node is not set up');
     if (valueOrSkip(facts.removing)) throw new NotApplicable('a removal has begun on this node');
-    if (wasRemovedElsewhere(facts)) throw new NotApplicable('a removal has copied the data back to another node');
+    if (wasCopiedBackElsewhere(facts)) throw new NotApplicable('a removal has copied the data back to another node');
     return problem(
       `this node is set up, and the cluster has no group ${groupId}`,
       'run xcatha-setup, which registers it, unless a removal has begun on another node',
@@ -94,7 +94,7 @@ export const groupChecks: readonly Check[] = [
     const told = valueIfKnown(facts.storage)
       ?.records.find((record) => record.after !== undefined)
       ?.after?.replace(/:promoted$/, '');
-    const mounted = filesystemsOf(cib, directory);
+    const mounted = filesystemIdChains(cib, directory);
     if (told === undefined && mounted.length === 0) throw new NotApplicable('the cluster does not mount the directory');
     if (mounted.some((ids) => ids.includes(groupId))) return ok('the resource is in the group');
     const missing = missingConstraints(cib, groupId);
@@ -106,7 +106,7 @@ export const groupChecks: readonly Check[] = [
   deviceCheck,
   check('group-nodes', 'the group may run on the nodes that are set up, at least two, and on no other', (facts) => {
     const { cib, clusterNodes } = registeredCluster(facts);
-    const obstacles = obstaclesOfCheck('group-nodes', facts);
+    const obstacles = obstaclesForCheck('group-nodes', facts);
     if (obstacles.length > 0) return mergeFindings(...obstacles);
     const { joined, banned, left } = bansOf(facts);
     const allowed = clusterNodes.filter((node) => !findConstraint(cib, `${locationPrefix}${node}`));

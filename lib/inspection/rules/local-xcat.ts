@@ -20,7 +20,7 @@ interface LocalHost {
  * Refuses a join if this node's xCAT defines far more nodes than the shared data, as when the first set-up ran on the wrong host. `own` and
  * `shared` are node counts; `from` is the node of this cluster that the shared data came from.
  */
-export function moreLocalNodesProblem(
+export function joinDirectionProblem(
   own: number,
   shared: number,
   directory: string,

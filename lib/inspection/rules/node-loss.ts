@@ -10,7 +10,7 @@ import {
   clusterProperty,
   constraints,
   elementById,
-  fencingState,
+  fencingSetting,
 } from '../../pacemaker/cib';
 import { corosyncConf, hasQuorumDevice, keepsQuorumAlone } from '../../pacemaker/corosync';
 import { type Device, mayFence } from '../../pacemaker/fencing/devices';
@@ -83,7 +83,7 @@ export function fencingFindings(
   after: readonly ResourceStatus[] | undefined,
 ): Finding[] {
   const { node, corosync, traits } = loss;
-  if (!fencingState(cluster.cib).enabled) return [];
+  if (!fencingSetting(cluster.cib).enabled) return [];
   const fencing = readFencing(cluster.cib, traits);
   const inLevels = levelsFor(fencing, node).flatMap(({ devices }) => devices);
   const faults = new Map(

@@ -1,6 +1,6 @@
 import { type Finding, problem, warning } from '../../findings/finding';
 import { remedy } from '../../findings/remedy';
-import { namesOfAddress, otherAddressOfName } from '../../host/names/name-service';
+import { conflictingAddress, namesOfAddress } from '../../host/names/name-service';
 import type { SetupOptions } from '../../options';
 import { standardPaths } from '../../xcat/layout';
 import type { DataSetOrigin } from '../../xcat/records/data-set-origin';
@@ -58,7 +58,7 @@ export function hostnameProblem(
     const whose = taken === 'localhost' ? 'of the loopback address' : `of the cluster node ${taken}`;
     return problem(`--hostname ${hostname} is the name ${whose}`, 'give the virtual address a name of its own');
   }
-  const other = otherAddressOfName(hosts, hostname, ip);
+  const other = conflictingAddress(hosts, hostname, ip);
   if (other !== undefined) {
     return problem(
       `/etc/hosts gives ${hostname} the address ${other}, not ${ip}`,

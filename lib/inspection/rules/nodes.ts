@@ -112,7 +112,7 @@ function setFinding(facts: Facts, { node, set }: NodeRecord): Finding {
   );
 }
 
-export function sameDataSetFinding(facts: Facts): Finding {
+export function dataSetMatchFinding(facts: Facts): Finding {
   const findings = recordsOf(facts).map((record) => setFinding(facts, record));
   return mergeFindings(ok(storageOrSkip(facts).manifest?.set ?? ''), ...findings);
 }

@@ -1,9 +1,9 @@
 import { cleanupRemedy, groupId, locationPrefix, pingId } from '../../cluster/configuration/model';
-import { storageAndParents, storageIds } from '../../cluster/state/dependencies';
+import { storageAndParentIds, storageIds } from '../../cluster/state/dependencies';
 import { drbdClones, promotionScore } from '../../cluster/state/drbd';
 import { moveConstraints } from '../../cluster/state/group';
 import { failCounts } from '../../cluster/state/history';
-import { bannedByProbe, requiredPrimitiveIds } from '../../cluster/state/probes';
+import { idsBannedByProbe, requiredPrimitiveIds } from '../../cluster/state/probes';
 import { type Finding, listText, problem, warning } from '../../findings/finding';
 import { crmMonCommand, type Remedy, remedy } from '../../findings/remedy';
 import { ReturnCode } from '../../ocf/return-codes';
@@ -17,7 +17,7 @@ import {
   isTrue,
   nodeStates,
   primitives,
-  propertyEntry,
+  propertyNvpair,
   type XmlElement,
 } from '../../pacemaker/cib';
 import { withoutCloneSuffix } from '../../pacemaker/crm-mon';
@@ -59,7 +59,7 @@ function failures({ cib, situation }: Cluster, node: string): PossibleCause[] {
     ...requiredPrimitiveIds(cib),
     ...primitives(cib).map(({ attributes: { id = '' } }) => id),
   ]);
-  const probed = bannedByProbe(cib, node, [...essentialFirst]);
+  const probed = idsBannedByProbe(cib, node, [...essentialFirst]);
   const suspect = (ids: readonly string[], finding: Finding | undefined): PossibleCause[] =>
     finding ? [{ elements: ids.flatMap(recordsOf), finding: { ...finding, id: 'cluster-nodes' } }] : [];
   return [
@@ -74,7 +74,7 @@ function failures({ cib, situation }: Cluster, node: string): PossibleCause[] {
 
 /** Whether a node is still banned by a probe that returned "not installed". */
 export function probeFinding(cib: Cib, name: string, resources = requiredPrimitiveIds(cib)): Finding | undefined {
-  const ids = bannedByProbe(cib, name, resources);
+  const ids = idsBannedByProbe(cib, name, resources);
   if (ids.length === 0) return undefined;
   const foreign = ids
     .filter((id) => !isOwn(cib, id))
@@ -93,7 +93,7 @@ export function cleanupCommands(cib: Cib, ids: readonly string[]): Remedy {
 }
 
 function isOwn(cib: Cib, id: string): boolean {
-  return [groupId, ...requiredPrimitiveIds(cib), ...storageAndParents(cib)].includes(id);
+  return [groupId, ...requiredPrimitiveIds(cib), ...storageAndParentIds(cib)].includes(id);
 }
 
 function metaAttributes(cib: Cib): PossibleCause[] {
@@ -136,7 +136,7 @@ function properties(cib: Cib, node: string): PossibleCause[] {
     'stop-all-resources': ['nothing starts', { setProperty: { name: 'stop-all-resources', value: 'false' } }],
   };
   return Object.entries(effects).flatMap(([name, [effect, advice]]) => {
-    const pair = propertyEntry(cib, name);
+    const pair = propertyNvpair(cib, name);
     const finding = problem(`with ${name}=${pair?.attributes.value}, ${effect}`, advice);
     return pair ? [{ elements: [pair], finding }] : [];
   });

@@ -1,4 +1,4 @@
-import { type DrbdClone, fenceConstraint, isPromoted, promotionScore } from '../../cluster/state/drbd';
+import { type DrbdClone, fencePeerBanId, isPromoted, promotionScore } from '../../cluster/state/drbd';
 import { groupBans } from '../../cluster/state/group';
 import type { ResourceStatus } from '../../cluster/state/status';
 import { type Finding, listText, mergeFindings, problem, unknown } from '../../findings/finding';
@@ -241,6 +241,6 @@ function copyOn(cluster: Cluster, replication: Replication, node: string) {
   const link = linkTo(cluster, replication, node);
   const view =
     node === cluster.node ? valueIfKnown(replication.state) : link?.connection === 'Connected' ? link : undefined;
-  const fencedBy = replication.clone && fenceConstraint(cluster.cib, replication.clone, node);
+  const fencedBy = replication.clone && fencePeerBanId(cluster.cib, replication.clone, node);
   return { node, role: view?.role, disk: view?.disk, fencedBy };
 }

@@ -1,6 +1,6 @@
 import { type Finding, mergeFindings, ok, shortListText, warning } from '../../findings/finding';
 import { remedy } from '../../findings/remedy';
-import { commandText, groupedBy } from '../../xcat/references/change';
+import { commandText, groupBy } from '../../xcat/references/change';
 import { networksBypassingServiceNodes } from '../../xcat/references/service-nodes';
 import { xcatmasterKeyword } from '../../xcat/tables';
 import { valueOrSkip } from '../fact';
@@ -21,7 +21,7 @@ function answersFinding(facts: Facts): Finding {
   if (answers.length === 0) return ok('none uses the database');
   const failed = answers.filter(({ fault }) => fault !== undefined);
   if (failed.length === 0) return ok(`xcatd answers on ${shortListText(namesOf(answers))}`);
-  const faults = [...groupedBy(failed, ({ fault = '' }) => fault)];
+  const faults = [...groupBy(failed, ({ fault = '' }) => fault)];
   const range = namesOf(failed).join(',');
   return warning(
     faults.map(([fault, nodes]) => `${shortListText(namesOf(nodes))}: ${fault}`).join('; '),

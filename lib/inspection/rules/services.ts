@@ -1,5 +1,5 @@
 import { type Finding, listText, mergeFindings, ok, problem, warning } from '../../findings/finding';
-import { reasonsPage, remedy, withBackupFirst } from '../../findings/remedy';
+import { commandAfterBackup, reasonsPage, remedy } from '../../findings/remedy';
 import { isNfs } from '../../host/storage/mounts';
 import { packagesText } from '../../services/required/required-services';
 import { flushHookFile } from '../../services/xcatd/flush-hook';
@@ -93,7 +93,7 @@ export const serviceSettingChecks: readonly Check[] = [
   check(
     'services-named',
     'BIND does not run as named-chroot or under another unit than named',
-    (facts) => otherBindUnitFinding(valueOrSkip(facts.namedVariants)) ?? ok('no such unit runs or starts at boot'),
+    (facts) => bindConflictFinding(valueOrSkip(facts.namedVariants)) ?? ok('no such unit runs or starts at boot'),
   ),
   check('exports-fsid', 'NFS exports of the shared data have a file system id', (facts) => {
     settingsOrSkip(facts);
@@ -146,7 +146,7 @@ export const serviceSettingChecks: readonly Check[] = [
 ];
 
 /** `units`: the other units of BIND that are in use. */
-export function otherBindUnitFinding(units: readonly string[]): Finding | undefined {
+export function bindConflictFinding(units: readonly string[]): Finding | undefined {
   if (units.length === 0) return undefined;
   return problem(
     `${listText(units)} is not supported: xCAT and the cluster run BIND as named.service, which needs the same port`,
@@ -154,7 +154,7 @@ export function otherBindUnitFinding(units: readonly string[]): Finding | undefi
       { command: `systemctl disable --now ${units.join(' ')}` },
       'only if site.bindconf, binddir or bindzones point into the chroot: remove them, and where xcatd runs, save the zones in /root and make them anew, without the records added by hand',
       // Before the first set-up no node is active.
-      withBackupFirst('/var/named', 'makedns -n', 'systemctl is-active xcatd >/dev/null'),
+      commandAfterBackup('/var/named', 'makedns -n', 'systemctl is-active xcatd >/dev/null'),
     ],
   );
 }

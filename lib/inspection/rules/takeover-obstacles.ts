@@ -2,10 +2,10 @@ import { cleanupRemedy, groupId, remedyForResources } from '../../cluster/config
 import { groupFailures } from '../../cluster/state/failures';
 import { disabledResourceIds } from '../../cluster/state/group';
 import type { ClusterStatus, NodeStatus, ResourceStatus } from '../../cluster/state/status';
-import { type Finding, listText, mergeFindings, problem, warning, withHeading } from '../../findings/finding';
+import { addHeading, type Finding, listText, mergeFindings, problem, warning } from '../../findings/finding';
 import { onlyIfNodeGone, reasonsPage, remedy } from '../../findings/remedy';
 import { exitReasons, idOfReason, type ReasonId } from '../../ocf/exit-reasons';
-import { type Cib, clusterNodes, clusterProperty, fencingState, isFalse, isTrue } from '../../pacemaker/cib';
+import { type Cib, clusterNodes, clusterProperty, fencingSetting, isFalse, isTrue } from '../../pacemaker/cib';
 import { corosyncValues } from '../../pacemaker/corosync';
 import { type Fact, valueIfKnown } from '../fact';
 import type { Cluster } from '../facts/cluster';
@@ -37,7 +37,7 @@ export function takeoverObstacles(cluster: Cluster, forecast: Simulation, node: 
     ...reportedBy('group-nodes', [notSetUp]),
   ];
   const unstartable = groupFailures(cluster).degraded.flatMap(
-    ({ reason }) => startObstacle(idOfReason(reason), reason) ?? [],
+    ({ reason }) => exitReasonObstacle(idOfReason(reason), reason) ?? [],
   );
   if (state || notSetUp) return general;
   // The scheduler does not know the state of a copy. What it makes of these causes would only repeat them.
@@ -62,7 +62,7 @@ const startRemedies: Partial<Record<ReasonId, string>> = {
 };
 
 /** The obstacle, if the running group has a problem with which it could not start again. */
-export function startObstacle(id: ReasonId | undefined, reason: string): Obstacle | undefined {
+export function exitReasonObstacle(id: ReasonId | undefined, reason: string): Obstacle | undefined {
   if (!id || !exitReasons[id].preventsStart) return undefined;
   const finding = problem(`no start can succeed: ${reason}`, startRemedies[id] ?? `see ${id} in ${reasonsPage}`);
   return { ...finding, id: 'group-degraded', isOverridable: true };
@@ -94,7 +94,7 @@ function placementObstacles(outcome: Fact<SimulationResult>, node: string): Obst
   );
   return (causes.length > 0 ? causes : [unexplained]).map((cause) =>
     leavesAgain
-      ? { id, ...withHeading('it would move away again at once', cause), isOverridable: true }
+      ? { id, ...addHeading('it would move away again at once', cause), isOverridable: true }
       : { id, ...cause },
   );
 }
@@ -156,7 +156,7 @@ function noQuorumFinding({ cib, situation }: GroupState, corosync: string | unde
   const command = isTwoNode
     ? 'corosync-cmapctl -s quorum.cancel_wait_for_all u8 1'
     : `corosync-quorumtool -e ${members.length - absent.length}`;
-  const effect = fencingState(cib).enabled
+  const effect = fencingSetting(cib).enabled
     ? `this fences ${names}, even if it is running`
     : `fencing is off, so first make sure that ${names} is switched off`;
   return problem(

@@ -38,7 +38,7 @@ export function awaitedNodesFinding({ cib, clusterNodes, node }: Cluster, facts:
 }
 
 /** The same as groupObstacles, without the advice to start a group that has no complete data. */
-export function startObstacles(cluster: Cluster, facts: SetupStateFacts): Finding[] {
+export function groupStartObstacles(cluster: Cluster, facts: SetupStateFacts): Finding[] {
   const unfinished = unfinishedSetupFinding(cluster, facts);
   const obstacles = groupObstacles(cluster, facts.corosync);
   const waiting = awaitedNodesFinding(cluster, facts);

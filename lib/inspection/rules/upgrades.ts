@@ -1,5 +1,5 @@
 import { itemList, listText, ok, warning } from '../../findings/finding';
-import { remedy, withBackupFirst } from '../../findings/remedy';
+import { commandAfterBackup, remedy } from '../../findings/remedy';
 import { NotApplicable, valueOrSkip } from '../fact';
 import { type Check, check, settingsOrSkip, skipIfPassive } from '../queries';
 
@@ -18,7 +18,7 @@ export const upgradeChecks: readonly Check[] = [
     if (outdated.length === 0) return ok(`${total} files are current, or were edited later`);
     const packages = [...new Set(outdated.map((file) => file.package))];
     const paths = outdated.map(({ path }) => path);
-    const reinstall = withBackupFirst('/install/postscripts', `${reinstallCommands[family]} ${packages.join(' ')}`);
+    const reinstall = commandAfterBackup('/install/postscripts', `${reinstallCommands[family]} ${packages.join(' ')}`);
     return warning(
       itemList(`older than the installed ${listText(packages)}`, paths),
       remedy`save any that you have edited outside /install/postscripts, then run on this node: ${reinstall}; if you use discovery, also ${{ command: 'mknb ARCH' }}`,

@@ -7,7 +7,7 @@ import type { VirtualAddress } from '../../host/network/virtual-address';
 import { shellWord } from '../../host/programs/shell-word';
 import { sshSocket } from '../../services/ssh';
 import { NotApplicable, valueOrSkip } from '../fact';
-import { virtualAddressesOf } from '../facts/settings';
+import { allVirtualAddresses } from '../facts/settings';
 import { type Check, check, isNodeActive, settingsOrSkip, skipIfSetupUnfinished } from '../queries';
 
 /** Checks that only the active node has the virtual address, that only the cluster adds or removes it, and that ssh to it works. */
@@ -60,7 +60,7 @@ export const networkChecks: readonly Check[] = [
     const ssh = valueOrSkip(facts.ssh);
     if (ssh.state === 'no-sshd') throw new NotApplicable('sshd does not run on this node');
     if (ssh.state === 'masked') throw new NotApplicable(`${sshSocket} is masked`);
-    const addresses = virtualAddressesOf(settings).map(({ ip }) => ip);
+    const addresses = allVirtualAddresses(settings).map(({ ip }) => ip);
     const ownKeyAt = (ips: readonly string[]) =>
       `when this node is active, ssh to ${listText(ips)} gets its own host key`;
     const setUp = 'run xcatha-setup again, on the active node first';

@@ -12,11 +12,11 @@ import {
 import { crmMonCommand, reasonsPage, remedy } from '../../findings/remedy';
 import { isIPv4 } from '../../host/network/ip-address';
 import { redact } from '../../ocf/secrets';
-import { engineOf } from '../../xcat/cfgloc';
+import { parseEngine } from '../../xcat/cfgloc';
 import { bootFilesText } from '../../xcat/references/boot-files';
 import { commandText } from '../../xcat/references/change';
 import { attributeFixes, manualFixLines } from '../../xcat/references/corrections';
-import { oneHostAdvice, oneHostSettings } from '../../xcat/references/single-host-settings';
+import { oneHostAdvice, oneHostWarnings } from '../../xcat/references/single-host-settings';
 import { type AttributeChange, untrustedNames } from '../../xcat/tables';
 import { valueIfKnown, valueOrSkip } from '../fact';
 import type { TableFacts } from '../facts/xcat';
@@ -43,7 +43,8 @@ export const xcatChecks: readonly Check[] = [
       );
     const { engine, host } = facts.xcatd.known;
     const { database } = settingsOrSkip(facts);
-    if (engineOf(engine) === database) return flowControlFinding(facts) ?? ok(`${engine}${host ? ` at ${host}` : ''}`);
+    if (parseEngine(engine) === database)
+      return flowControlFinding(facts) ?? ok(`${engine}${host ? ` at ${host}` : ''}`);
     return problem(
       `xcatd works on ${engine}, the group says ${database}`,
       'check /etc/xcat/cfgloc: this is not the right data',
@@ -135,7 +136,7 @@ function uncorrectableFinding(facts: Facts): Finding | undefined {
 function oneHostFinding(facts: Facts): Finding | undefined {
   const placement = valueIfKnown(facts.placement);
   if (!placement) return undefined;
-  const found = oneHostSettings(tablesOrSkip(facts), placement, valueOrSkip(facts.addressing).resolved);
+  const found = oneHostWarnings(tablesOrSkip(facts), placement, valueOrSkip(facts.addressing).resolved);
   return found.length === 0 ? undefined : warning(countedList('settings name a single host', found), oneHostAdvice);
 }
 

@@ -1,6 +1,6 @@
 import { dropState, loadState, storeState } from '../../host/run-state';
 import type { Cib } from '../cib';
-import { epochSecondsOf } from '../time';
+import { parseCrmTime } from '../time';
 import { longestDelayMs } from './timing';
 import { readFencing, whyArbiterMustRefuse } from './topology';
 
@@ -40,7 +40,7 @@ export function refusalCause(cib: Cib, { target, self, action, startedAt }: Fenc
   }
   if (loadState(memory) === undefined) return undefined;
   dropState(memory);
-  const changedAt = 1000 * epochSecondsOf(cib.configuration.parent?.attributes['cib-last-written'] ?? '');
+  const changedAt = 1000 * parseCrmTime(cib.configuration.parent?.attributes['cib-last-written'] ?? '');
   const isLater = changedAt > 0 && changedAt < startedAt - launchMs - longestDelayMs(fencing);
   return isLater ? undefined : outdated;
 }

@@ -149,7 +149,7 @@ export function hasWatchdog(cib: Cib): boolean {
 }
 
 /** Whether a device does anything to its target when it is asked for "off", as every device behind the arbiter is. */
-export function reallyFences({ kind, params }: Device): boolean {
+export function actsOnTarget({ kind, params }: Device): boolean {
   return kind !== 'arbiter' && !/^(monitor|metadata|status|list|on)$/i.test(params.pcmk_off_action ?? '');
 }
 

@@ -2,7 +2,7 @@ import { run } from '../../host/programs/run';
 import type { Deadline } from '../../ocf/deadline';
 import { parseXml } from '../cib';
 import { type FencingEvent, fencingEvents } from '../crm-mon';
-import { epochSecondsOf, localTimeOf } from '../time';
+import { crmTimeText, parseCrmTime } from '../time';
 
 const timeoutMs = 5000;
 /** Longer than any uptime, and earlier than any date. */
@@ -10,12 +10,12 @@ const earliestDate = 1e9;
 
 /** Pacemaker 2.1.2 stamps an event with the uptime of the node that recorded it, which reads as a date around 1970. */
 export function isUndated({ at }: FencingEvent): boolean {
-  return epochSecondsOf(at) < earliestDate;
+  return parseCrmTime(at) < earliestDate;
 }
 
 /** When an event ended, in this node's time zone. */
 export function eventTimeText(event: FencingEvent): string {
-  return isUndated(event) ? 'time unknown' : localTimeOf(event.at) || 'now';
+  return isUndated(event) ? 'time unknown' : crmTimeText(event.at) || 'now';
 }
 
 /** Whether an event comes from `stonith_admin --confirm`, and not from a device. */
@@ -28,7 +28,7 @@ export function isManualFence({ by }: FencingEvent): boolean {
  * controller's: that only reacts to the loss of the node which the other request has caused.
  */
 export function distinctEvents(events: readonly FencingEvent[]): FencingEvent[] {
-  const keyOf = ({ target, action, status, at }: FencingEvent) => [target, action, status, epochSecondsOf(at)].join();
+  const keyOf = ({ target, action, status, at }: FencingEvent) => [target, action, status, parseCrmTime(at)].join();
   const distinct = new Map<string, FencingEvent>();
   for (const event of events) {
     if (!distinct.has(keyOf(event)) || event.client !== 'pacemaker-controld') distinct.set(keyOf(event), event);
@@ -40,7 +40,7 @@ export function distinctEvents(events: readonly FencingEvent[]): FencingEvent[] 
  * When a node was last fenced, or confirmed to be off by an administrator, in seconds since 1970; undefined where none is on record.
  * Never throws.
  */
-export async function lastFenced(node: string, deadline: Deadline): Promise<number | undefined> {
+export async function lastFencingTime(node: string, deadline: Deadline): Promise<number | undefined> {
   const words = ['--history', node, '--verbose', '--output-as=xml'];
   const { code, stdout } = await run('stonith_admin', words, { deadline, timeoutMs, env: { TZ: 'UTC' } });
   if (code !== 0) return undefined;
@@ -48,7 +48,7 @@ export async function lastFenced(node: string, deadline: Deadline): Promise<numb
     ({ target, status, action }) => target === node && status === 'success' && action !== 'on',
   );
   const logged = events.some(isUndated) ? await loggedTimes(node, deadline) : [];
-  const times = [...events.map(({ at }) => epochSecondsOf(at)), ...logged].filter((time) => time >= earliestDate);
+  const times = [...events.map(({ at }) => parseCrmTime(at)), ...logged].filter((time) => time >= earliestDate);
   return times.length === 0 ? undefined : Math.max(...times);
 }
 

@@ -27,19 +27,19 @@ export async function isUnmanaged(resource: string, deadline: Deadline): Promise
 }
 
 /** What a cluster with fencing can guarantee about one of its nodes. */
-export type NodeCondition =
+export type NodeGuarantee =
   /** It is not online, and no fencing of it is pending. */
   | 'dead'
   /** It runs no part of the resource that is starting here: either the stop succeeded there, or the node was fenced. */
   | 'clear';
 
 /** Whether the cluster guarantees `that` for the node. Always false without fencing. */
-export async function confirmNodeCondition(node: string, that: NodeCondition, deadline: Deadline): Promise<boolean> {
+export async function queryNodeGuarantee(node: string, that: NodeGuarantee, deadline: Deadline): Promise<boolean> {
   const state = await tryClusterState(deadline);
-  return state !== undefined && isNodeInCondition(state, node, that);
+  return state !== undefined && hasNodeGuarantee(state, node, that);
 }
 
-export function isNodeInCondition({ fencingEnabled, nodes }: ClusterState, node: string, that: NodeCondition): boolean {
+export function hasNodeGuarantee({ fencingEnabled, nodes }: ClusterState, node: string, that: NodeGuarantee): boolean {
   return (
     fencingEnabled && nodes.some((one) => one.name === node && !one.unclean && (that === 'clear' || !one.isMember))
   );

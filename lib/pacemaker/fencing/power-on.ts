@@ -3,12 +3,12 @@ import { readLocalFile } from '../../host/files/local-file';
 import { findProcesses, killProcess } from '../../host/programs/processes';
 import { failureCause, run } from '../../host/programs/run';
 import { type Deadline, waitUntil } from '../../ocf/deadline';
-import { messageOf } from '../../ocf/failure';
+import { errorText } from '../../ocf/failure';
 import type { Log } from '../../ocf/log';
 import { redact } from '../../ocf/secrets';
 import { queryCib } from '../access';
 import { nodeAttributes, setAttribute } from '../node-attributes';
-import { localTime } from '../time';
+import { localTimeText } from '../time';
 import type { Device } from './devices';
 import { deviceOf, type Fencing, levelsFor, readFencing } from './topology';
 
@@ -28,8 +28,8 @@ const env = { PCMK_service: 'pacemaker-fenced' };
 export async function powerOn(target: string, log: Log): Promise<void> {
   const report = (text: string) => {
     log.error(text);
-    const note = `${localTime(Date.now() / 1000)}: ${redact(text)}`;
-    return setAttribute(nodeAttributes.leftOff(target), note).catch((error: unknown) => log.warning(messageOf(error)));
+    const note = `${localTimeText(Date.now() / 1000)}: ${redact(text)}`;
+    return setAttribute(nodeAttributes.leftOff(target), note).catch((error: unknown) => log.warning(errorText(error)));
   };
   try {
     for (const device of deferredDevices(readFencing(await queryCib()), target)) {
@@ -40,7 +40,7 @@ export async function powerOn(target: string, log: Log): Promise<void> {
       else await report(`${device.id} could not power ${target} on: ${failureCause(result)}`);
     }
   } catch (error) {
-    await report(`${target} was not powered on: ${messageOf(error)}`);
+    await report(`${target} was not powered on: ${errorText(error)}`);
   }
 }
 

@@ -1,5 +1,5 @@
 import { durationMs } from '../../ocf/duration';
-import { attempt } from '../../ocf/failure';
+import { tryCall } from '../../ocf/failure';
 import {
   allNodes,
   type Cib,
@@ -10,7 +10,7 @@ import {
   permanentAttributes,
   type XmlElement,
 } from '../cib';
-import { type Device, fencingProperty, isSameNode, type PropertiesById, readDevices, reallyFences } from './devices';
+import { actsOnTarget, type Device, fencingProperty, isSameNode, type PropertiesById, readDevices } from './devices';
 
 /** A fencing level: it succeeds when all its devices have succeeded, one after the other. If it fails, Pacemaker tries the next index. */
 export interface Level {
@@ -118,7 +118,7 @@ function posixPattern(pattern: string): RegExp | undefined {
     .replace(/\[:(\w+):\]/g, (_class, name: string) => posixClasses[name] ?? '\\s')
     .replace(/\\[<>]/g, '\\b')
     .replace(/\\([^\WwWsSbB])/g, '$1');
-  return attempt(() => new RegExp(translated));
+  return tryCall(() => new RegExp(translated));
 }
 
 /** Whether a level includes an arbiter. */
@@ -133,7 +133,7 @@ function behindArbiter(fencing: Fencing, { devices }: Level): string[] {
 
 /** Whether a level can succeed on the arbiter's consent alone. A device that does not exist makes its level fail. */
 export function succeedsWithoutFencing(fencing: Fencing, level: Level): boolean {
-  const isIdle = (device: Device | undefined): boolean => device !== undefined && !reallyFences(device);
+  const isIdle = (device: Device | undefined): boolean => device !== undefined && !actsOnTarget(device);
   return hasArbiter(fencing, level) && behindArbiter(fencing, level).every((id) => isIdle(deviceOf(fencing, id)));
 }
 
@@ -146,7 +146,7 @@ export function whyArbiterMustRefuse(fencing: Fencing, node: string, self: strin
   if (isSameNode(node, self)) return 'a node does not fence itself; another node must do it';
   const levels = levelsFor(fencing, node).filter((level) => hasArbiter(fencing, level));
   if (levels.length === 0) return `${node} has no fencing level in which a device follows the arbiter`;
-  const isReal = (device: Device | undefined): boolean => device?.isEnabled === true && reallyFences(device);
+  const isReal = (device: Device | undefined): boolean => device?.isEnabled === true && actsOnTarget(device);
   const hasDevice = (level: Level): boolean =>
     behindArbiter(fencing, level).some((id) => isReal(deviceOf(fencing, id)));
   const empty =

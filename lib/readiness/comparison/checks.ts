@@ -7,7 +7,7 @@ import { globMatcher } from './compared-paths';
 import { comparisons, type HostComparison, runComparisons } from './comparisons';
 import { type ComparisonFacts, type NodeListings, type Peer, staleSeconds } from './facts';
 import type { DetailedFinding } from './file-findings';
-import { pairOf } from './pair';
+import { makePair } from './pair';
 import { compareTimer } from './refresh';
 import { keyAdvice } from './report';
 import { passiveJobFindings } from './state-findings';
@@ -44,7 +44,7 @@ export function whyComparisonPending({ own, others }: NodeListings, node: string
   const peer = others.find((one) => one.node === activeNode);
   if (!own || (peer && 'obstacle' in peer)) return [];
   if (!peer) return [`${activeNode} has not listed its files`];
-  const pair = pairOf({ ...own, node }, { ...peer.listing, node: activeNode }, activeNode, true);
+  const pair = makePair({ ...own, node }, { ...peer.listing, node: activeNode }, activeNode, true);
   if (!pair.scope.tables && !pair.other.isActive) return [`${activeNode} has not read xCAT's tables`];
   return [...new Set(runComparisons(forTakeover, pair).flatMap(({ pending = [] }) => pending))];
 }
@@ -89,7 +89,7 @@ function compareWithEach(
   }
   const findings = peers.map((peer): DetailedFinding => {
     const finding = judge(
-      pairOf({ ...own, node }, { ...peer.listing, node: peer.node }, situation.activeNode, isForTakeover),
+      makePair({ ...own, node }, { ...peer.listing, node: peer.node }, situation.activeNode, isForTakeover),
     );
     const past = facts.now.getTime() / 1000 - peer.at;
     const age = Math.abs(past);

@@ -25,12 +25,12 @@ const serviceDirectories = `httpd/conf.d httpd/conf.modules.d apache2/*-enabled 
   syslog-ng syslog-ng/conf.d ssh/sshd_config.d nfs.conf.d ${serviceUnits.replace(/\S+/g, 'systemd/system/$&.service.d')}`;
 
 /** Where the services at the virtual address have their configuration on each host. All have comment lines that begin with `#`. */
-export const serviceConfiguration = inEtc(
+export const serviceConfigPaths = inEtc(
   `${serviceFiles} ${serviceDirectories} httpd/conf apache2/*.conf profile.d/xcat.*`,
 );
 
 /** What they load of it. They load any other file only if one of these includes it. */
-export const serviceConfigPatterns =
+export const loadedConfigPatterns =
   inEtc(`${serviceFiles} ${serviceDirectories.replace(/\S+/g, '$&/*.conf')} httpd/conf/httpd.conf
   apache2/apache2.conf apache2/httpd.conf apache2/ports.conf apache2/mods-enabled/*.load profile.d/xcat.sh profile.d/xcat.csh`);
 
@@ -74,7 +74,7 @@ const ofOneHost = [
 const leftover =
   /(~|\.(bak|old|orig|save|sw[op]|pyc|rpm(new|save|orig)|(dpkg|ucf|xcatha)-[\w-]+|xcatbak|xcatsave|XCATORIG))$/;
 
-export const isLoadedByService = globMatcher(serviceConfigPatterns);
+export const isLoadedByService = globMatcher(loadedConfigPatterns);
 export const isOnHostOnlyList = globMatcher(ofOneHost);
 
 /** A copy of these would replace the other host's system accounts, whose ids differ. */

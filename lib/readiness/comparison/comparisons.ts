@@ -2,7 +2,7 @@ import { NotApplicable } from '../../inspection/fact';
 import {
   credentialFinding,
   type DetailedFinding,
-  otherFileFinding,
+  minorFileFinding,
   pluginFinding,
   synclistFinding,
   takeoverFileFinding,
@@ -44,7 +44,7 @@ export const comparisons: readonly HostComparison[] = [
     "nothing has been written to a passive node's local copy of a shared path",
     passiveWritesFinding,
   ),
-  note('nodes-other-files', 'the other local files and the packages have been compared', otherFileFinding),
+  note('nodes-other-files', 'the other local files and the packages have been compared', minorFileFinding),
 ];
 
 /** The findings of those comparisons that apply. */

@@ -1,19 +1,19 @@
 import { randomUUID } from 'node:crypto';
-import { jsonValue } from '../../host/files/json';
+import { tryParseJson } from '../../host/files/json';
 import { failureCause, run } from '../../host/programs/run';
 import { selfCommand } from '../../host/programs/self';
 import { isActive } from '../../host/programs/units';
 import { NotApplicable, type Results, valueIfKnown, valueOrSkip } from '../../inspection/fact';
 import type { Cluster } from '../../inspection/facts/cluster';
-import { virtualAddressesOf } from '../../inspection/facts/settings';
-import { type FactQueries, type Facts, queryBuilders } from '../../inspection/queries';
+import { allVirtualAddresses } from '../../inspection/facts/settings';
+import { type FactQueries, type Facts, factWrappers } from '../../inspection/queries';
 import { Deadline, waitUntil } from '../../ocf/deadline';
 import { nodeAttributes, setAttribute } from '../../pacemaker/node-attributes';
 import { isSetUp } from '../../xcat/records/local-data-set';
 import { comparisons, runComparisons } from './comparisons';
 import type { Listing } from './listing';
-import { pairOf } from './pair';
-import { compareTimer, type Refresh, refreshReport, reportKey } from './refresh';
+import { makePair } from './pair';
+import { compareTimer, type RefreshRequest, refreshReport, reportKey } from './refresh';
 import { nodesWithLegacyReports, type ReadError, readHeaders, readListing } from './report';
 import { readScope, type TableScope } from './scope';
 
@@ -38,11 +38,11 @@ export interface NodeListings {
 export type ComparisonFacts = Facts & Results<ReturnType<typeof comparisonFactQueries>>;
 
 export function comparisonFactQueries(site: FactQueries, deadline: Deadline) {
-  const { ofSetup, ofXcat } = queryBuilders(site);
+  const { ofSetup, ofXcat } = factWrappers(site);
   const tables = ofXcat(async (_, directory) => {
     const settings = await site.settings();
     if (!settings || directory === undefined || (await site.role()) !== 'active') return undefined;
-    const virtual = virtualAddressesOf(settings).map(({ ip }) => ip);
+    const virtual = allVirtualAddresses(settings).map(({ ip }) => ip);
     return readScope(valueOrSkip(await site.tables()), { directory, virtual, isFromCheck: true }, deadline);
   });
   return {
@@ -85,7 +85,7 @@ async function freshComparison(cluster: Cluster | undefined, tables: TableScope 
 function isWorthAsking({ node, situation }: Cluster, own: Listing | undefined, peer: Peer): boolean {
   if ('obstacle' in peer) return peer.obstacle === 'damaged';
   if (!own || Math.abs(Date.now() / 1000 - peer.at) >= staleSeconds) return false;
-  const pair = pairOf({ ...own, node }, { ...peer.listing, node: peer.node }, situation.activeNode);
+  const pair = makePair({ ...own, node }, { ...peer.listing, node: peer.node }, situation.activeNode);
   return runComparisons(comparisons, pair).some(
     ({ severity, pending = [] }) => pending.length > 0 || severity === 'warning' || severity === 'unknown',
   );
@@ -126,9 +126,9 @@ export async function readPeers(
 }
 
 /** Measures in a child process, because a file may be on hung storage. */
-async function ownListing(demand: Refresh, deadline: Deadline): Promise<Listing | undefined> {
+async function ownListing(demand: RefreshRequest, deadline: Deadline): Promise<Listing | undefined> {
   const [program = '', ...args] = selfCommand(['compare', '--now']);
   const result = await run(program, args, { input: JSON.stringify(demand), deadline });
   if (result.code !== 0) throw new Error(`the local files could not be read: ${failureCause(result)}`);
-  return (jsonValue(result.stdout) as Listing | null) ?? undefined;
+  return (tryParseJson(result.stdout) as Listing | null) ?? undefined;
 }

@@ -4,7 +4,7 @@ import { remedy } from '../../findings/remedy';
 import { hashLimitMiB } from '../../host/files/fingerprint';
 import { NotApplicable } from '../../inspection/fact';
 import { versionFile } from '../../xcat/layout';
-import { groupedBy } from '../../xcat/references/change';
+import { groupBy } from '../../xcat/references/change';
 import { globMatcher, ignoreFile, isLoadedByService, xcatRoot } from './compared-paths';
 import { directoryRemedies, fileRemedies, nonCopyRemedy } from './file-remedies';
 import { type SectionName, sharedStorageMarker } from './listing';
@@ -197,7 +197,7 @@ function differenceText(pair: Pair, difference: Difference): string {
 }
 
 /** A note on the other files, the packages, and useless lines of the ignore file. It is never a warning. */
-export function otherFileFinding(pair: Pair): DetailedFinding {
+export function minorFileFinding(pair: Pair): DetailedFinding {
   const { own, other } = pair;
   const rest = compareSection(pair, 'other');
   const local = compareSection(pair, 'local');
@@ -247,6 +247,6 @@ function differenceNotes({ own, other }: Pair, all: readonly Difference[], what:
 
 /** Several files below one directory, such as /etc/slurm, become that directory, with their number. */
 function byDirectory(names: readonly string[]): string[] {
-  const groups = groupedBy(names, (name) => /^(\/usr\/local|\/opt\/xcat|\/\w+)\/[^/]+\//.exec(name)?.[0] ?? name);
+  const groups = groupBy(names, (name) => /^(\/usr\/local|\/opt\/xcat|\/\w+)\/[^/]+\//.exec(name)?.[0] ?? name);
   return [...groups].flatMap(([top, some]) => (some.length > 2 ? `${top} (${some.length} files)` : some));
 }

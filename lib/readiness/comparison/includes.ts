@@ -2,7 +2,7 @@ import { dirname, join } from 'node:path';
 import { expandGlob } from '../../host/files/path-lookup';
 import { isBelow } from '../../host/files/paths';
 import { textLines } from '../../host/files/text-file';
-import { isHostSpecific, isLoadedByService, serviceConfigPatterns } from './compared-paths';
+import { isHostSpecific, isLoadedByService, loadedConfigPatterns } from './compared-paths';
 import type { TrackedFiles } from './tracked-files';
 
 /** The directives with which Apache, chronyd, rsyslog and sshd read further configuration, certificates and accounts. */
@@ -36,6 +36,6 @@ export function includedFiles(inputs: TrackedFiles, skipped: readonly string[]):
     if (/[*?[]/.test(pattern)) inputs.watch(dirname(pattern.replace(/[*?[].*/, 'x')));
     for (const path of expandGlob(pattern, skipped)) read(path, root);
   };
-  for (const pattern of serviceConfigPatterns) readAll(pattern, /^\/etc(\/[^/]+(?=\/))?/.exec(pattern)?.[0] ?? '/');
+  for (const pattern of loadedConfigPatterns) readAll(pattern, /^\/etc(\/[^/]+(?=\/))?/.exec(pattern)?.[0] ?? '/');
   return [...found].sort();
 }

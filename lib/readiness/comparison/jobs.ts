@@ -2,7 +2,7 @@ import { basename, join, resolve } from 'node:path';
 import { isBelow } from '../../host/files/paths';
 import { textLines } from '../../host/files/text-file';
 import { xcatRoot } from './compared-paths';
-import { isActiveFlag, readSchedules, type ScheduleEdit, type ScheduleEntry, withoutComments } from './schedules';
+import { isActiveFlag, readSchedules, type ScheduleEdit, type ScheduleEntry, stripComments } from './schedules';
 import type { TrackedFiles } from './tracked-files';
 
 /** What a scheduled job does, as a host reports it. */
@@ -82,7 +82,7 @@ function withScripts(command: string, job: ScheduleEntry, inputs: TrackedFiles):
       const isScript =
         (stats.mode & 0o111) !== 0 || /\.(sh|pl|py)$/.test(path) || interpreter.test(words[at - 1] ?? '');
       const script = isScript ? inputs.text(path) : undefined;
-      if (script !== undefined && !script.includes('\0')) texts.push(withoutComments(script));
+      if (script !== undefined && !script.includes('\0')) texts.push(stripComments(script));
     }
   }
   return texts.join('\n');

@@ -1,5 +1,5 @@
 import type { Fingerprint, Fingerprints } from '../../host/files/fingerprint';
-import { parentsOf } from '../../host/files/paths';
+import { parentDirs } from '../../host/files/paths';
 import { globMatcher, ignoreFile, isAccountFile, isOnHostOnlyList } from './compared-paths';
 import type { HostListing, Sections } from './listing';
 import type { Scope } from './scope';
@@ -19,7 +19,7 @@ export interface Pair {
 
 export const ignoreAdvice = `if the difference is intended, list it in ${ignoreFile}`;
 
-export function pairOf(
+export function makePair(
   own: HostListing,
   other: HostListing,
   activeNode: string | undefined,
@@ -68,7 +68,7 @@ export function compareSection(
       ({ here, there }) => (here || isComplete(mine)) && (there || isComplete(theirs)) && !isLinkToOwnFile(here, there),
     );
   const [ownModes = {}, otherModes = {}] = [mine.directories, theirs.directories];
-  const withDifferences = new Set(differences.flatMap(({ name }) => [name, ...parentsOf(name)]));
+  const withDifferences = new Set(differences.flatMap(({ name }) => [name, ...parentDirs(name)]));
   // Only a synclist distributes an empty directory.
   const isLackReported = (name: string) =>
     section === 'synclists' && isComplete(mine) && isComplete(theirs) && !withDifferences.has(name);

@@ -4,7 +4,7 @@ import { shellWord } from '../../host/programs/shell-word';
 import { NotApplicable } from '../../inspection/fact';
 import type { PassiveWrites } from './listing';
 import type { Pair } from './pair';
-import { writtenFiles } from './passive-writes';
+import { passiveWritesFile } from './passive-writes';
 
 export function passiveWritesFinding({ own, other, activeNode }: Pair): Finding {
   const findings = [own, other].flatMap(({ node, ownCopy }): Finding[] => {
@@ -28,7 +28,7 @@ export function passiveWritesFinding({ own, other, activeNode }: Pair): Finding 
  */
 function transferCommand(from: string, to: string, { files, count }: PassiveWrites): Command {
   const areNamed = count === files.length && !/\p{Cc}/u.test(files.join());
-  const sources = areNamed ? files.map(shellWord).join(' ') : `--from0 --files-from=${writtenFiles} /`;
+  const sources = areNamed ? files.map(shellWord).join(' ') : `--from0 --files-from=${passiveWritesFile} /`;
   const options =
     '-acR --no-implied-dirs --ignore-missing-args --update --backup --suffix=.$(date +%s)~ --remove-source-files';
   return onlyIf(

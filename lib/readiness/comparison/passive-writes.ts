@@ -1,7 +1,7 @@
 import { lstatSync, readdirSync, rmSync, type Stats } from 'node:fs';
 import { join } from 'node:path';
 import { replaceFile } from '../../host/files/atomic-file';
-import { jsonValue } from '../../host/files/json';
+import { tryParseJson } from '../../host/files/json';
 import { readLocalFile } from '../../host/files/local-file';
 import { isBelow } from '../../host/files/paths';
 import { packageDatabases } from '../../host/packages';
@@ -9,7 +9,7 @@ import { fileTreeAt } from '../../host/storage/local-tree';
 import { readMounts } from '../../host/storage/mounts';
 import { xcatPackageFiles } from '../../inspection/facts/packaged-files';
 import type { Deadline } from '../../ocf/deadline';
-import { attempt, errnoOf } from '../../ocf/failure';
+import { errnoName, tryCall } from '../../ocf/failure';
 import { dataSetInUse } from '../../xcat/attached-data';
 import { loadCached, saveCached, stateDirectory } from '../cache';
 import { globMatcher } from './compared-paths';
@@ -20,7 +20,7 @@ import { type CachedResult, cacheResult } from './tracked-files';
 // millions of files, so each run searches for a moment, and the next one continues.
 
 /** The files that were found, for rsync. */
-export const writtenFiles = join(stateDirectory, 'written');
+export const passiveWritesFile = join(stateDirectory, 'written');
 /** Exists while there are findings, so that a later set-up and a reboot do not hide them. */
 const sinceFile = '/var/lib/xcatha/own-copy-since.json';
 const foundLimit = 20_000;
@@ -58,7 +58,7 @@ export async function findPassiveWrites(
   deadline: Deadline,
 ): Promise<PassiveWrites | undefined> {
   if (dataSetInUse()) return undefined;
-  const kept = (jsonValue(readLocalFile(sinceFile)) ?? {}) as PassiveWritesSearch['since'];
+  const kept = (tryParseJson(readLocalFile(sinceFile)) ?? {}) as PassiveWritesSearch['since'];
   const since = Object.fromEntries(Object.entries(given.since).map(([path, time]) => [path, kept[path] ?? time]));
   const search = { ...given, since };
   const tops = Object.keys(search.since);
@@ -71,7 +71,7 @@ export async function findPassiveWrites(
     : searchSome(tops.filter(isCurrent), { ...search, slice: deadline.within(topMs) }, 'shift').written;
   const { written: inPass, gap } = searchSome(queue, search, 'pop');
   const written = [...nearTop, ...inPass];
-  const found = new Set(former.found.filter((path) => isCurrent(path) && attempt(() => lstatSync(path))));
+  const found = new Set(former.found.filter((path) => isCurrent(path) && tryCall(() => lstatSync(path))));
   const packaged = new Set(written.length + found.size > 0 ? await packagedPaths(deadline) : []);
   // A takeover has begun, and the search may have seen the shared data.
   if (dataSetInUse()) return undefined;
@@ -87,7 +87,8 @@ export async function findPassiveWrites(
         : (gap ?? (isNewPass ? undefined : former.gap)),
   };
   await saveCached('own-copy', progress);
-  if (progress.found.join() !== former.found.join()) await replaceFile(writtenFiles, progress.found.join('\0'), 0o600);
+  if (progress.found.join() !== former.found.join())
+    await replaceFile(passiveWritesFile, progress.found.join('\0'), 0o600);
   const { found: files, isSearched } = progress;
   const isKept = Object.keys(kept).length > 0;
   if (files.length > 0 && !isKept) await replaceFile(sinceFile, JSON.stringify(since), 0o600);
@@ -133,7 +134,7 @@ function searchSome(queue: string[], { since, isIgnored, slice }: PassiveWritesS
         if (isMeant && !isIgnored(file) && !isGenerated(file)) (stats.isDirectory() ? queue : written).push(file);
       }
     } catch (error) {
-      if (errnoOf(error) !== 'ENOENT') gap ??= `${place} cannot be read (${errnoOf(error)})`;
+      if (errnoName(error) !== 'ENOENT') gap ??= `${place} cannot be read (${errnoName(error)})`;
     }
   }
   return { written, gap };

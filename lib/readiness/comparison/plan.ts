@@ -1,12 +1,12 @@
 import type { Message } from '../../findings/finding';
 import { remedyText } from '../../findings/remedy';
 import { Deadline } from '../../ocf/deadline';
-import { messageOf } from '../../ocf/failure';
+import { errorText } from '../../ocf/failure';
 import { obstacleFindings } from './checks';
 import { comparisons, runComparisons } from './comparisons';
 import { readPeers } from './facts';
-import { pairOf } from './pair';
-import { clusterKey, sharedDataKey } from './report';
+import { makePair } from './pair';
+import { keyFromCorosync, keyFromXcatCa } from './report';
 import { localJobs, scanHost } from './scan';
 import { passiveJobFindings } from './state-findings';
 
@@ -34,7 +34,7 @@ export async function comparisonForPlan(host: Newcomer): Promise<WarningsAndNote
   const later = 'run xcatha-setup check after the set-up';
   try {
     const deadline = Deadline.in(limitMs);
-    const key = clusterKey() ?? (await sharedDataKey(host.directory, deadline));
+    const key = keyFromCorosync() ?? (await keyFromXcatCa(host.directory, deadline));
     const others = await readPeers(host, key, deadline);
     const peers = others.filter((one) => 'listing' in one);
     const peer = peers.find(({ listing }) => listing.isActive) ?? peers[0];
@@ -44,7 +44,7 @@ export async function comparisonForPlan(host: Newcomer): Promise<WarningsAndNote
     }
     const { scope, ignored: ignoredByOthers } = peer.listing;
     const { listing } = await scanHost({ isActive: false, scope, ignoredByOthers }, key, {}, deadline);
-    const pair = pairOf({ ...listing, node: host.node }, { ...peer.listing, node: peer.node }, peer.node);
+    const pair = makePair({ ...listing, node: host.node }, { ...peer.listing, node: peer.node }, peer.node);
     const findings = runComparisons(comparisons, pair).filter(
       ({ remedy = '', pending = [] }) => pending.length > 0 || remedyText(remedy) !== '',
     );
@@ -54,6 +54,6 @@ export async function comparisonForPlan(host: Newcomer): Promise<WarningsAndNote
       notes: [...findings.filter(({ severity }) => severity !== 'warning'), ...unread],
     };
   } catch (error) {
-    return alone(`the hosts could not be compared (${messageOf(error)}): ${later}`);
+    return alone(`the hosts could not be compared (${errorText(error)}): ${later}`);
   }
 }

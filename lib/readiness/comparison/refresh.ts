@@ -9,7 +9,7 @@ import { bootId } from '../../host/run-state';
 import { detachedPaths } from '../../host/storage/shared-path';
 import { Journal, journalFile } from '../../journal/journal';
 import { Deadline } from '../../ocf/deadline';
-import { attempt } from '../../ocf/failure';
+import { tryCall } from '../../ocf/failure';
 import { queryCib } from '../../pacemaker/access';
 import { nodeAttributes, readAttribute } from '../../pacemaker/node-attributes';
 import { startedState } from '../../services/started-services';
@@ -17,7 +17,7 @@ import { virtualAddressesHere } from '../../vip/state';
 import { attachedPaths, dataSetInUse, isStorageResponsive } from '../../xcat/attached-data';
 import { readTable } from '../../xcat/client';
 import { readFileTables } from '../../xcat/files/table-files';
-import { bootFileDirs, databaseEngines, sharedPathsOf, standardPaths, xcatdUnit } from '../../xcat/layout';
+import { bootFileDirs, databaseEngines, standardPaths, toSharedPaths, xcatdUnit } from '../../xcat/layout';
 import { hasListing } from '../../xcat/records/listings';
 import { isSetUp } from '../../xcat/records/local-data-set';
 import { loadCached, saveCached, stateDirectory } from '../cache';
@@ -26,16 +26,16 @@ import { globMatcher } from './compared-paths';
 import { hasUnreadFiles, type Listing, type PassiveWrites } from './listing';
 import { findPassiveWrites, resetPassiveWrites } from './passive-writes';
 import {
-  clusterKey,
   deleteReportPages,
   type Header,
   keyedDigest,
+  keyFromCorosync,
+  keyFromXcatCa,
   publishHeader,
   publishListing,
-  publishMissingKey,
+  publishNoKeyHeader,
   readHeaders,
   readListing,
-  sharedDataKey,
   withdrawReport,
 } from './report';
 import { type ScanCache, type ScanRequest, scanHost } from './scan';
@@ -67,7 +67,7 @@ interface State {
 }
 
 /** A request to measure now. On the active node, `check` has read the tables itself. */
-export interface Refresh {
+export interface RefreshRequest {
   readonly isFromCheck?: boolean;
   readonly tables?: TableScope | undefined;
 }
@@ -76,7 +76,10 @@ export interface Refresh {
  * Measures this host if that is due or demanded, publishes what has changed, and returns the listing. Undefined if nothing was measured, as
  * without a key. @throws Failure as runOk; system errors.
  */
-export async function refreshReport(demand?: Refresh, latest = Deadline.in(limitMs)): Promise<Listing | undefined> {
+export async function refreshReport(
+  demand?: RefreshRequest,
+  latest = Deadline.in(limitMs),
+): Promise<Listing | undefined> {
   if (!isSetUp()) return undefined;
   mkdirSync(stateDirectory, { recursive: true, mode: 0o700 });
   const deadline = latest.within(limitMs);
@@ -86,13 +89,13 @@ export async function refreshReport(demand?: Refresh, latest = Deadline.in(limit
 /** The key of this node's report, once `refreshReport` has run. */
 export function reportKey(): Buffer | undefined {
   const saved = loadCached<string>('key');
-  return clusterKey() ?? (saved ? Buffer.from(saved, 'base64') : undefined);
+  return keyFromCorosync() ?? (saved ? Buffer.from(saved, 'base64') : undefined);
 }
 
-async function refresh(demand: Refresh | undefined, deadline: Deadline): Promise<Listing | undefined> {
+async function refresh(demand: RefreshRequest | undefined, deadline: Deadline): Promise<Listing | undefined> {
   const { key, heads } = await keyAndHeads(deadline);
   const [node = '', published] = [...heads].find(([, { boot }]) => boot === bootId()) ?? [];
-  if (!key) return publishMissingKey(deadline).then(() => undefined);
+  if (!key) return publishNoKeyHeader(deadline).then(() => undefined);
   const demands = [...(await readAttribute(nodeAttributes.listingDemand, deadline)).values()].sort();
   const former = loadCached<State>('comparison') ?? firstState();
   const isActive = isServing();
@@ -143,9 +146,9 @@ async function refresh(demand: Refresh | undefined, deadline: Deadline): Promise
 async function keyAndHeads(deadline: Deadline): Promise<{ key: Buffer | undefined; heads: Map<string, Header> }> {
   let key = reportKey();
   let heads = await readHeaders(key, deadline);
-  if (!clusterKey() && (!key || [...heads.values()].includes('other-key'))) {
+  if (!keyFromCorosync() && (!key || [...heads.values()].includes('other-key'))) {
     const directory = dataSetInUse()?.directory ?? Journal.read()?.options.directory;
-    key = (directory === undefined ? undefined : await sharedDataKey(directory, deadline)) ?? key;
+    key = (directory === undefined ? undefined : await keyFromXcatCa(directory, deadline)) ?? key;
     if (key) await saveCached('key', key.toString('base64'));
     heads = await readHeaders(key, deadline);
   }
@@ -156,7 +159,7 @@ async function keyAndHeads(deadline: Deadline): Promise<{ key: Buffer | undefine
 }
 
 function firstState(): State {
-  const { database = 'sqlite', directory } = attempt(() => Journal.read())?.options ?? {};
+  const { database = 'sqlite', directory } = tryCall(() => Journal.read())?.options ?? {};
   const shared = standardPaths(database);
   const scope = { directory, shared, following: shared, setUpAt: 0 };
   return { scope, scopeDue: 0, allTablesDue: 0, measurementDue: 0, ignored: [] };
@@ -173,7 +176,7 @@ function lastSetUp(): number {
 }
 
 /** While xcatd or the storage does not answer, the last results from the tables stay in force. */
-async function withOwnScope(state: State, demand: Refresh | undefined, deadline: Deadline): Promise<State> {
+async function withOwnScope(state: State, demand: RefreshRequest | undefined, deadline: Deadline): Promise<State> {
   const given = demand?.tables;
   const now = uptimeSeconds();
   const { scope } = state;
@@ -234,14 +237,14 @@ async function listHost(given: ScanRequest, key: Buffer, deadline: Deadline): Pr
 
 /** The shared paths whose files could be brought over: not xCAT's tables and keys, nor logs, which a passive node has of its own. */
 function watchedPaths({ shared, setUpAt }: Scope): Record<string, number> {
-  const journal = attempt(() => Journal.read());
+  const journal = tryCall(() => Journal.read());
   if (!journal || journal.unfinished) return {};
   const standard = databaseEngines.flatMap((engine) => standardPaths(engine));
   const shares = shared.filter((path) => !standard.includes(path) && !isBelow(path, ['/var/log']));
   const here = lastSetUp();
   // The set-up collects what is written to a path that it still has a listing of. A crash leaves links to the shared data.
   const paths = [...bootFileDirs, ...shares].filter((path) => !hasListing(path));
-  const own = detachedPaths(sharedPathsOf(journal.options.directory, paths));
+  const own = detachedPaths(toSharedPaths(journal.options.directory, paths));
   return Object.fromEntries(own.map(({ path }) => [path, shares.includes(path) ? Math.max(here, setUpAt) : here]));
 }
 

@@ -4,7 +4,7 @@ import { readLocalBytes } from '../../host/files/local-file';
 import { bootId } from '../../host/run-state';
 import { sharedStorage } from '../../host/storage/storage';
 import type { Deadline } from '../../ocf/deadline';
-import { attempt, succeeds } from '../../ocf/failure';
+import { succeeds, tryCall } from '../../ocf/failure';
 import { corosyncConf, corosyncValues } from '../../pacemaker/corosync';
 import { attributeOf, nodeAttributes, noValue, readAttribute, setAttribute } from '../../pacemaker/node-attributes';
 import { configurationDirectory } from '../../xcat/layout';
@@ -53,7 +53,7 @@ function seal(value: object, key: Buffer): string {
 
 /** Undefined unless the text was sealed with this key, and is whole. */
 function unseal<T>(text: string, key: Buffer): T | undefined {
-  return attempt(() => {
+  return tryCall(() => {
     const bytes = Buffer.from(text, 'base64url');
     const stream = createDecipheriv(cipher, key, bytes.subarray(0, nonceBytes), { authTagLength: tagBytes });
     stream.setAuthTag(bytes.subarray(nonceBytes, nonceBytes + tagBytes));
@@ -120,7 +120,7 @@ export function publishHeader(head: Omit<Header, 'format'>, key: Buffer, deadlin
 }
 
 /** Tells the other nodes that this one has no key. @throws Failure as runOk. */
-export function publishMissingKey(deadline: Deadline): Promise<void> {
+export function publishNoKeyHeader(deadline: Deadline): Promise<void> {
   return replaceHead('no-key', deadline);
 }
 
@@ -153,15 +153,15 @@ export const keyAdvice =
   'give both hosts the same /etc/corosync/authkey, readable by root only; corosync-keygen creates one';
 
 /** From corosync's key. Undefined in a cluster without one. */
-export function clusterKey(): Buffer | undefined {
-  const conf = attempt(() => readLocalBytes(corosyncConf))?.toString() ?? '';
+export function keyFromCorosync(): Buffer | undefined {
+  const conf = tryCall(() => readLocalBytes(corosyncConf))?.toString() ?? '';
   const [file = '/etc/corosync/authkey'] = corosyncValues(conf, 'totem.keyfile');
-  const secret = attempt(() => readLocalBytes(file));
+  const secret = tryCall(() => readLocalBytes(file));
   return secret?.length ? keyFrom(secret) : undefined;
 }
 
 /** From the key of xCAT's certificate authority. Undefined if this host cannot read the shared directory. */
-export async function sharedDataKey(directory: string, deadline: Deadline): Promise<Buffer | undefined> {
+export async function keyFromXcatCa(directory: string, deadline: Deadline): Promise<Buffer | undefined> {
   const file = `${directory}${configurationDirectory}/ca/private/ca-key.pem`;
   const read = await sharedStorage(directory, deadline.within(5000))
     .run(['/bin/cat', '--', file])

@@ -1,13 +1,13 @@
 import { uptimeSeconds } from '../../host/clock';
-import { exportFiles, exportsDirectory, type NfsExport, parseExports } from '../../host/exports';
-import { Fingerprinter, type Fingerprints, type KnownDigests } from '../../host/files/fingerprint';
+import { exportsDirectory, listExportsFiles, type NfsExport, parseExports } from '../../host/exports';
+import { type DigestCache, Fingerprinter, type Fingerprints } from '../../host/files/fingerprint';
 import { leadsIntoAny } from '../../host/files/path-lookup';
 import { isBelow } from '../../host/files/paths';
 import { sortedUnique } from '../../host/lists';
 import { staticHostname } from '../../host/names/static-hostname';
 import { canonicalIp } from '../../host/network/ip-address';
-import { ownAddresses } from '../../host/network/own-addresses';
-import { readRoutes, withoutPrefix } from '../../host/network/routes';
+import { localIps } from '../../host/network/local-ips';
+import { addressPart, readRoutes } from '../../host/network/routes';
 import { installedPackages, packageDatabases } from '../../host/packages';
 import { processStartTime, procText } from '../../host/programs/processes';
 import { run } from '../../host/programs/run';
@@ -15,13 +15,13 @@ import { unitProcesses } from '../../host/programs/unit-processes';
 import { isNetworkMount, readMounts } from '../../host/storage/mounts';
 import { pathsThatFailOver } from '../../inspection/facts/unshared-paths';
 import type { Deadline } from '../../ocf/deadline';
-import { attempt, messageOf } from '../../ocf/failure';
+import { errorText, tryCall } from '../../ocf/failure';
 import { corosyncNodes } from '../../pacemaker/corosync';
 import { ntp } from '../../services/ntp/service';
 import { isFromMakentp, timeConfigFiles } from '../../services/ntp/time-config';
 import { virtualAddressesHere } from '../../vip/state';
 import { homeDirectories } from '../../xcat/files/users';
-import { versionFile, versionIn } from '../../xcat/layout';
+import { parseXcatVersion, versionFile } from '../../xcat/layout';
 import {
   adminFilePatterns,
   globMatcher,
@@ -29,7 +29,7 @@ import {
   ignoreFile,
   isHostSpecific,
   rootCrontabs,
-  serviceConfiguration,
+  serviceConfigPaths,
   stripCommentsAndSpace,
   xcatRoot,
 } from './compared-paths';
@@ -49,7 +49,7 @@ const synchronisingSeconds = 600;
 
 /** What one measurement keeps for the next, so that it reads only the files that have changed. */
 export interface ScanCache {
-  readonly digests?: KnownDigests;
+  readonly digests?: DigestCache;
   /** The expression that was searched for when those were made. */
   readonly words?: string;
   readonly settings?: CachedResult<Settings>;
@@ -87,7 +87,7 @@ export async function scanHost(given: ScanRequest, key: Buffer, kept: ScanCache,
   const skipped = [...new Set([...scope.following, ...(scope.mounted ?? []), ...own, ...unsafe])];
   const compared = [xcatRoot, '/etc', ...(scope.tables?.sources ?? []), ...configuredScopePaths(scope)];
   const listOwners = (inputs: TrackedFiles) => listPackages(inputs, globMatcher(compared), deadline);
-  const packages = await cacheResult(former.packages, [], listOwners, compared.join()).catch(messageOf);
+  const packages = await cacheResult(former.packages, [], listOwners, compared.join()).catch(errorText);
   const { owners, ...versions }: Packages =
     typeof packages === 'string' ? { files: {}, gap: packages } : packages.value;
   const reading = deadline.reserving(5000).within(readingMs);
@@ -145,10 +145,10 @@ export function localJobs({ directory, shared }: Pick<Scope, 'directory' | 'shar
 function readSettings(inputs: TrackedFiles): Settings {
   const timeFiles = Object.values(timeConfigFiles);
   inputs.watch(exportsDirectory);
-  const exportTexts = (attempt(exportFiles) ?? []).map((file) => inputs.text(file));
+  const exportTexts = (tryCall(listExportsFiles) ?? []).map((file) => inputs.text(file));
   return {
     ignored: ignoredPatterns(inputs.text(ignoreFile) ?? ''),
-    xcatVersion: versionIn(inputs.text(versionFile) ?? ''),
+    xcatVersion: parseXcatVersion(inputs.text(versionFile) ?? ''),
     fromMakentp: timeFiles.filter((path) => isFromMakentp(inputs.text(path) ?? '')),
     exports: exportTexts.flatMap((text) => parseExports(text ?? '')),
   };
@@ -166,7 +166,7 @@ async function listFiles(
   const isBelowSkipped = globMatcher(skipped);
   const isLeftOut = (path: string) => isIgnored(path) || isBelowSkipped(path);
   const isOwn = (path: string) => isLeftOut(path) || isHostSpecific(path);
-  const isOfService = globMatcher(serviceConfiguration);
+  const isOfService = globMatcher(serviceConfigPaths);
   const homes = await homeDirectories(tables?.users ?? [], deadline);
   // Such a path is not read, but the other host must have the same mount or link.
   const elsewhere = (paths: readonly string[], nameOf = (path: string) => path): Fingerprints => {
@@ -183,8 +183,8 @@ async function listFiles(
   const keepsLink = () => true;
   return {
     services: joined(
-      printer.list({ patterns: serviceConfiguration, isLeftOut: isOwn, essence: stripCommentsAndSpace }),
-      elsewhere(serviceConfiguration),
+      printer.list({ patterns: serviceConfigPaths, isLeftOut: isOwn, essence: stripCommentsAndSpace }),
+      elsewhere(serviceConfigPaths),
     ),
     credentials: joined({ files: {} }, ...[...homes].flatMap(credentialsOf)),
     xcat: printer.list({ patterns: [xcatRoot], isLeftOut: isOwn, keepsLink: (path) => isBelow(path, [genesisRoot]) }),
@@ -266,7 +266,7 @@ async function servesTime(networks: readonly string[], deadline: Deadline): Prom
   const [unit = ''] = ntp.units();
   const [pid] = unit.startsWith('chrony') ? unitProcesses(unit) : [];
   if (pid === undefined) return undefined;
-  const questions = ['tracking', ...networks.map((network) => `accheck ${withoutPrefix(network)}`)];
+  const questions = ['tracking', ...networks.map((network) => `accheck ${addressPart(network)}`)];
   const { stdout } = await run('chronyc', ['-n', '-m', ...questions], { deadline, timeoutMs: 5000 });
   const leap = /^Leap status\s*: (.*)$/m.exec(stdout)?.[1];
   const answers = stdout.match(/Access (allowed|denied)/g) ?? [];
@@ -280,7 +280,7 @@ function hostWords(): { readonly words: RegExp; readonly isOfHost: (word: string
   const nodes = [staticHostname(), ...corosyncNodes().flatMap(({ name, address }) => [name, address])];
   const names = sortedUnique(nodes.flatMap((name) => name?.toLowerCase().replace(/^([a-z][^.]*)\..*/, '$1') ?? []));
   const virtual = virtualAddressesHere().map(({ ip }) => canonicalIp(ip));
-  const own = [...names, ...ownAddresses().filter((ip) => !virtual.includes(ip) && !ip.startsWith('127.'))];
+  const own = [...names, ...localIps().filter((ip) => !virtual.includes(ip) && !ip.startsWith('127.'))];
   const forms = [
     '\\d+(?:\\.\\d+){3}',
     '[\\da-f]{4}:[\\da-f]*:[\\da-f:]*[\\da-f]',

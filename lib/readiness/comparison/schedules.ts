@@ -43,7 +43,7 @@ export function readSchedules(inputs: TrackedFiles): ScheduleEntry[] {
   return [...lines, ...periodicScripts(lines, inputs), ...timers(inputs)];
 }
 
-export function withoutComments(text: string): string {
+export function stripComments(text: string): string {
   return textLines(text)
     .map((line) => line.replace(/(^|\s)#.*/, '').trim())
     .filter(Boolean)
@@ -88,7 +88,7 @@ function linesOf({ file, owner, syntax }: Crontab, text: string): ScheduleEntry[
     if (times === undefined) return [];
     const user = owner ?? rest.replace(/\s.*/, '');
     const command = (owner ? rest : rest.slice(user.length)).trim();
-    const code = withoutComments(command.replace(/\$\{?(\w+)\}?/g, (word, name) => variables.get(name) ?? word));
+    const code = stripComments(command.replace(/\$\{?(\w+)\}?/g, (word, name) => variables.get(name) ?? word));
     const place = `${file} line ${at + 1}`;
     const shown = withoutPasswords(command);
     // Only root can ask whether the node is active.
@@ -142,7 +142,7 @@ function periodicScripts(lines: readonly ScheduleEntry[], inputs: TrackedFiles):
     const text = inputs.text(file);
     if (text === undefined || ((inputs.stats(file)?.mode ?? 0) & 0o111) === 0) return [];
     const guarding = { where: `begin ${file} with`, line: `${guard} || exit 0` };
-    return [{ file, place: file, name: basename(file), user: 'root', commands: [withoutComments(text)], guarding }];
+    return [{ file, place: file, name: basename(file), user: 'root', commands: [stripComments(text)], guarding }];
   });
 }
 

@@ -1,10 +1,10 @@
 import { join } from 'node:path';
 import { isBelow, outermostPaths, trimSlash } from '../../host/files/paths';
 import { sortedUnique } from '../../host/lists';
-import { familyOf, prefixLength } from '../../host/network/ip-address';
-import { networkContains, withoutPrefix } from '../../host/network/routes';
+import { ipFamily, prefixLength } from '../../host/network/ip-address';
+import { addressPart, networkContains } from '../../host/network/routes';
 import { sharedStorage } from '../../host/storage/storage';
-import { hostFiles, pathsThatFailOver } from '../../inspection/facts/unshared-paths';
+import { hostOnlyFiles, pathsThatFailOver } from '../../inspection/facts/unshared-paths';
 import type { Deadline } from '../../ocf/deadline';
 import { type Cib, nvpairValues, primitives } from '../../pacemaker/cib';
 import { attachedPaths } from '../../xcat/attached-data';
@@ -92,7 +92,7 @@ export function clusterMountPoints(cib: Cib): string[] {
 /** Throws system errors. */
 export function configuredLocalPaths(tables: TableRows, directory: string): string[] {
   const shared = { directory, paths: attachedPaths().map(({ path }) => path), isAttached: true };
-  return hostFiles(tables, shared, [])
+  return hostOnlyFiles(tables, shared, [])
     .named.map(({ path }) => path)
     .sort();
 }
@@ -108,7 +108,7 @@ export function networksToReach(tables: TableRows): string[] {
   const routes = enabledRows(tables, 'routes').filter(({ routename = '' }) => own.includes(routename));
   const networks = [...enabledRows(tables, 'networks'), ...routes].flatMap(({ net = '', mask = '' }) => {
     const prefix = prefixLength(net.split('/')[1] ?? mask.replace(/^\//, ''));
-    return familyOf(withoutPrefix(net)) && prefix && !net.startsWith('fe80:') ? `${withoutPrefix(net)}/${prefix}` : [];
+    return ipFamily(addressPart(net)) && prefix && !net.startsWith('fe80:') ? `${addressPart(net)}/${prefix}` : [];
   });
   return sortedUnique(networks);
 }

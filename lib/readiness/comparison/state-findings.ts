@@ -13,7 +13,7 @@ import { type Remedy, remedy } from '../../findings/remedy';
 import { type Route, routeFinder } from '../../host/network/routes';
 import { NotApplicable } from '../../inspection/fact';
 import { timeConfigFiles } from '../../services/ntp/time-config';
-import { groupedBy } from '../../xcat/references/change';
+import { groupBy } from '../../xcat/references/change';
 import { ignoreFile } from './compared-paths';
 import type { Job } from './jobs';
 import type { HostListing } from './listing';
@@ -86,7 +86,7 @@ export function routeFinding(pair: Pair): Finding {
   const ofAddresses = Object.entries((areListed && scope.tables?.managed) ?? {})
     .flatMap(([column, addresses]) => addresses.flatMap((ip) => (settled(ip) ? [] : difference(ip, column))))
     .filter(({ to }) => !isExempt(to));
-  const found = [...groupedBy([...ofNetworks, ...ofAddresses], ({ to }) => to).values()].flatMap((all) => all[0] ?? []);
+  const found = [...groupBy([...ofNetworks, ...ofAddresses], ({ to }) => to).values()].flatMap((all) => all[0] ?? []);
   const gap = areListed && scope.tables?.managed ? '' : "; the addresses in xCAT's other tables were not compared";
   if (found.length === 0) return ok(`${networks.length} networks beside those of the virtual addresses${gap}`);
   const steps = distinct(found.map(({ step }) => step)).slice(0, maxShownItems);

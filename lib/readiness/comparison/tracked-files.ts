@@ -3,7 +3,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { changeStamp } from '../../host/files/fingerprint';
 import { leadsIntoAny } from '../../host/files/path-lookup';
 import { decodeText, readSmallFile } from '../../host/files/text-file';
-import { attempt } from '../../ocf/failure';
+import { tryCall } from '../../ocf/failure';
 
 /** A result, with the stamps of the files that it was made from. */
 export interface CachedResult<T> {
@@ -21,7 +21,7 @@ export class TrackedFiles {
 
   /** Undefined if the path is missing or skipped. */
   stats(path: string): Stats | undefined {
-    return leadsIntoAny(path, this.skipped) ? undefined : attempt(() => statSync(path));
+    return leadsIntoAny(path, this.skipped) ? undefined : tryCall(() => statSync(path));
   }
 
   /** Returns whether the path can be read. */
@@ -33,11 +33,11 @@ export class TrackedFiles {
 
   /** Undefined unless the path is a small regular file. */
   text(path: string): string | undefined {
-    return this.watch(path) ? attempt(() => decodeText(readSmallFile(path).bytes)) : undefined;
+    return this.watch(path) ? tryCall(() => decodeText(readSmallFile(path).bytes)) : undefined;
   }
 
   names(directory: string): string[] {
-    return (this.watch(directory) && attempt(() => readdirSync(directory).sort())) || [];
+    return (this.watch(directory) && tryCall(() => readdirSync(directory).sort())) || [];
   }
 }
 

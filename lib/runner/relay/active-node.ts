@@ -1,16 +1,16 @@
 import { shareddata } from '../../cluster/configuration/resources';
 import { isStarted } from '../../cluster/state/status';
 import { requireValid } from '../../host/files/validator';
-import { waitingFor } from '../../host/waiting';
+import { trackWait } from '../../host/waiting';
 import { runQueries, valueIfKnown } from '../../inspection/fact';
 import { factQueries, isMountedElsewhere } from '../../inspection/queries';
 import { Deadline } from '../../ocf/deadline';
-import { messageOf } from '../../ocf/failure';
+import { errorText } from '../../ocf/failure';
 import type { SetupOptions } from '../../options';
 import { isSetUp } from '../../xcat/records/local-data-set';
 import { Refusal } from '../refusal';
 import { sendRequest } from './channel';
-import { type RelayRequests, type SharedDirectoryInfo, validDirectoryInfo } from './protocol';
+import { directoryInfoShape, type RelayRequests, type SharedDirectoryInfo } from './protocol';
 
 const lookMs = 60_000;
 
@@ -20,7 +20,7 @@ export function askActiveNode<Name extends keyof RelayRequests>(
   name: Name,
   details: RelayRequests[Name],
 ): Promise<unknown> {
-  return waitingFor('the answer of the active node', () => sendRequest(node, { name, details }));
+  return trackWait('the answer of the active node', () => sendRequest(node, { name, details }));
 }
 
 /**
@@ -36,10 +36,10 @@ export async function askForSharedDirectory(request: SetupOptions): Promise<Shar
   if (!valueIfKnown(facts.storage) || !isMountedElsewhere(facts)) return undefined;
   try {
     const view = await askActiveNode(here.node, 'look', {});
-    return requireValid(view, validDirectoryInfo, "the active node's answer");
+    return requireValid(view, directoryInfoShape, "the active node's answer");
   } catch (error) {
     // A DRBD disk can be replaced without the answer.
     if (request.drbd !== undefined && isSetUp()) return undefined;
-    throw new Refusal([`the shared directory is mounted on ${data.nodes[0]} only; ${messageOf(error)}`]);
+    throw new Refusal([`the shared directory is mounted on ${data.nodes[0]} only; ${errorText(error)}`]);
   }
 }

@@ -2,7 +2,7 @@ import { deletePropertySet, putPropertySet } from '../../cluster/property-set';
 import { anyText, anything, fields, optional, requireValid } from '../../host/files/validator';
 import { run } from '../../host/programs/run';
 import { Deadline } from '../../ocf/deadline';
-import { attempt, messageOf, succeeds } from '../../ocf/failure';
+import { errorText, succeeds, tryCall } from '../../ocf/failure';
 import { toolFailure } from '../../pacemaker/access';
 import { corosyncNodes } from '../../pacemaker/corosync';
 import { nodeAttributes, readAttribute, setAttribute } from '../../pacemaker/node-attributes';
@@ -39,7 +39,7 @@ export async function sendRequest(node: string, request: object): Promise<unknow
       // After a failed query, ask again: writing the request again could replace its answer.
       const found = await read(node).catch((error: unknown) => (deadline.passed() ? Promise.reject(error) : message));
       if (found === message) continue;
-      const answer = attempt(() => decrypt(keys, splitMessage(found, 'answer') ?? []));
+      const answer = tryCall(() => decrypt(keys, splitMessage(found, 'answer') ?? []));
       if (answer !== undefined) return valueIn(answer);
       // A late answer to a killed run, or the cleanup of such an answer, has replaced this request.
       await write(node, message);
@@ -83,12 +83,12 @@ export async function serveRequests(handle: Handler): Promise<void> {
 /** Returns the encrypted answer, or undefined if the message is not a request with a valid key. */
 async function answerTo(message: string, work: (request: Buffer) => Promise<unknown>): Promise<string | undefined> {
   const [key, request] = splitMessage(message, 'request') ?? [];
-  const encrypt = key && attempt(() => encrypterFor(key));
+  const encrypt = key && tryCall(() => encrypterFor(key));
   if (!encrypt || !request) return undefined;
   try {
     return messageText('answer', encrypt({ value: await work(request) }));
   } catch (error) {
-    return messageText('answer', encrypt({ error: messageOf(error) }));
+    return messageText('answer', encrypt({ error: errorText(error) }));
   }
 }
 

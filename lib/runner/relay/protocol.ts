@@ -70,7 +70,7 @@ const storageShape = fields<StorageFacts>({
  * The answer to `look`, the only request that returns a value. The keys and the resource file are whole files, so their content is not
  * validated.
  */
-export const validDirectoryInfo = fields({
+export const directoryInfoShape = fields({
   storage: storageShape,
   /** Whether each shared path is a file or a directory, keyed by its location in the shared directory. */
   kinds: mapOf<string | undefined>(textLine),
@@ -98,4 +98,4 @@ export const validDirectoryInfo = fields({
 });
 
 /** The shared directory as the active node describes it to a node that cannot mount it. */
-export interface SharedDirectoryInfo extends TypeOf<typeof validDirectoryInfo> {}
+export interface SharedDirectoryInfo extends TypeOf<typeof directoryInfoShape> {}

@@ -1,10 +1,10 @@
 import { takeOverUnits } from '../../host/programs/owned-units';
 import { identityOf } from '../../host/programs/processes';
 import { unitProcesses } from '../../host/programs/unit-processes';
-import { disableAtBoot } from '../../host/programs/units';
+import { disableIfEnabled } from '../../host/programs/units';
 import type { ActionContext } from '../../ocf/agent';
 import { raceTimeout } from '../../ocf/deadline';
-import { Failure, messageOf, type Problem } from '../../ocf/failure';
+import { errorText, Failure, type Problem } from '../../ocf/failure';
 import { asWarning } from '../../ocf/log';
 import { restoreRootKeys } from '../../saved-state/root-keys';
 import { restoreHostsEntries } from '../../saved-state/saved-hosts';
@@ -27,14 +27,14 @@ import { restoreTimeConfig } from '../ntp/time-config';
 import { saveAndReportServices } from '../required/reports';
 import { missingAtStart, missingServicesText, readServiceRecord } from '../required/required-services';
 import {
+  applyDhcpChoice,
   chooseServices,
   isNetworkService,
-  ownedUnitNames,
   type ServiceInstance,
   type ServiceOptions,
-  serviceNamesOf,
   servicesForAction,
-  withChosenDhcp,
+  toServiceNames,
+  unitsToDisable,
 } from '../selection';
 import {
   cachedSite,
@@ -42,18 +42,18 @@ import {
   recordStarted,
   type StartedState,
   startedState,
-  updateStarted,
+  updateStartedState,
 } from '../started-services';
 import { updateTftp } from '../tftp';
 import { ownedUnits } from '../unit-settings';
 import { installFlushHook } from '../xcatd/flush-hook';
-import { runsTftp, xcatdIsUp } from '../xcatd/service';
-import { cancelGeneration, correctDhcp, generateConfigurations } from './pending-config';
+import { isXcatdUp, xcatdRunsTftp } from '../xcatd/service';
+import { cancelGeneration, generateConfigurations, switchDhcpBackend } from './pending-config';
 import { saveSuccessfulStart } from './review-config';
 import { startOrFallBack, tolerateFailedStart } from './start-recovery';
 import { isNonXcatd, type NonXcatdService, startService, stopConflictingUnits } from './start-service';
 import { startXcatd } from './start-xcatd';
-import { serviceContext } from './with-retries';
+import { retryContext } from './with-retries';
 
 // The steps of a start of xcat-services. start-service.ts has the start of a single service.
 
@@ -87,9 +87,9 @@ export async function prepareStart(
   const chosen = await chooseServices({ ...asked, names }, savedState, deadline);
   // The resource that runs xcatd skips any service that another resource runs, whatever the parameters say, so that no service has two
   // owners.
-  const others = runsXcatd ? startedState.all(instance).flatMap((other) => serviceNamesOf(other.services)) : [];
+  const others = runsXcatd ? startedState.all(instance).flatMap((other) => toServiceNames(other.services)) : [];
   const own = chosen.filter(({ name }) => !others.includes(name));
-  const services = site.master === '' ? own : withChosenDhcp(own, site, log);
+  const services = site.master === '' ? own : applyDhcpChoice(own, site, log);
   const state: StartedState = {
     node: context.node,
     asked,
@@ -109,7 +109,7 @@ export async function prepareStart(
   startedState.remember(instance, state);
   if (!known) clearDiagnoses(instance);
   await takeOverUnits(ownedUnits(services), deadline);
-  const retry = serviceContext(options, context);
+  const retry = retryContext(options, context);
   return {
     options,
     whyDatabaseWaits,
@@ -154,7 +154,7 @@ export async function startServices(startup: Startup): Promise<boolean> {
 
 /** Last, because DNS and DHCP must not wait for a restart of the time service. The node keeps the time without it. */
 async function followTimeConfig({ state, savedState, context: { log } }: Startup): Promise<void> {
-  if (!savedState || !serviceNamesOf(state.services).includes('ntp')) return;
+  if (!savedState || !toServiceNames(state.services).includes('ntp')) return;
   await restoreTimeConfig(savedState, log).catch(asWarning(log, 'the configuration of makentp was not installed'));
 }
 
@@ -175,10 +175,10 @@ function startBootServers(services: readonly NonXcatdService[], startup: Startup
 export async function generateMissingConfig(startup: Startup, isConfigPending: boolean): Promise<void> {
   const { options, context, retry, savedState } = startup;
   const { deadline, log, instance } = context;
-  if (!hasXcatd(startup) && !(isConfigPending && xcatdIsUp(startup.site))) return;
+  if (!hasXcatd(startup) && !(isConfigPending && isXcatdUp(startup.site))) return;
   // Another resource may have just started xcatd, and not read its site table yet.
   const { site, hasWrongMaster } = cachedSite() ?? (await cacheSiteTable(await readSite(deadline), context));
-  correctDhcp(site, log);
+  switchDhcpBackend(site, log);
   if (options.regenerate === 'never' || hasWrongMaster) {
     await startAll(cancelGeneration(instance), [], {
       ...startup,
@@ -203,14 +203,14 @@ export async function generateMissingConfig(startup: Startup, isConfigPending: b
   }
   if (savedState) await saveConsoleServer(savedState);
   // Some of xCAT's commands enable what they start.
-  if (made.size > 0) await disableAtBoot(groupUnits(), deadline);
+  if (made.size > 0) await disableIfEnabled(groupUnits(), deadline);
 }
 
 /** @throws Failure `services-failed` if a critical service did not come up. */
 export async function finishStart({ context, asked, state, failures, failed, savedState }: Startup): Promise<void> {
   // An upgrade may have enabled them since, as some of xCAT's commands do.
-  await disableAtBoot(ownedUnitNames(state.services), context.deadline);
-  const started = updateStarted(context.instance, () => ({ tftp: runsTftp() }));
+  await disableIfEnabled(unitsToDisable(state.services), context.deadline);
+  const started = updateStartedState(context.instance, () => ({ tftp: xcatdRunsTftp() }));
   if (started && savedState) {
     const site = cachedSite()?.site ?? started.site;
     const working = started.services.filter(({ name }) => !failed.has(name) && !started.pendingConfig?.includes(name));
@@ -226,12 +226,12 @@ export async function finishStart({ context, asked, state, failures, failed, sav
 }
 
 function hasXcatd({ state }: Startup): boolean {
-  return serviceNamesOf(state.services).includes('xcatd');
+  return toServiceNames(state.services).includes('xcatd');
 }
 
 /** Reads the current site table if xcatd already runs. Returns undefined if it does not, as in a takeover. */
 async function currentSite(saved: SiteTable, context: ActionContext): Promise<SiteTable | undefined> {
-  if (!xcatdIsUp(saved)) return undefined;
+  if (!isXcatdUp(saved)) return undefined;
   const told = await readSite(context.deadline.within(otherServiceMs)).catch(() => undefined);
   return told && (await cacheSiteTable(told, context)).site;
 }
@@ -248,10 +248,10 @@ async function restoreAll(
   await Promise.all(services.map((service) => stopConflictingUnits(service, deadline)));
   const idle = services.filter(({ units }) => units.every((unit) => unitProcesses(unit).length === 0));
   const generated = (those: readonly NonXcatdService[]) =>
-    serviceNamesOf(those).filter((name) => catalogue[name].generator !== undefined);
+    toServiceNames(those).filter((name) => catalogue[name].generator !== undefined);
   const unfit = savedState ? await restoreServiceData(instance, idle, state.site, savedState, log) : generated(idle);
   const pendingConfig = { never: [], auto: unfit, always: generated(services) }[options.regenerate];
-  updateStarted(instance, () => ({ pendingConfig }));
+  updateStartedState(instance, () => ({ pendingConfig }));
   return pendingConfig;
 }
 
@@ -275,7 +275,7 @@ async function startAll(
     return service === dns ? named : startOne(service, startup);
   };
   const results = await Promise.all(ready.map(start));
-  return serviceNamesOf(ready.filter((_service, index) => results[index] === 'lost'));
+  return toServiceNames(ready.filter((_service, index) => results[index] === 'lost'));
 }
 
 /** Starts a service, and records the result. If it has no configuration or zone left to start on, xCAT is to generate one. */
@@ -294,7 +294,7 @@ async function startOne(service: NonXcatdService, startup: Startup): Promise<'lo
   } catch (error) {
     const current = await readConfiguration(service, site, deadline).catch(() => undefined);
     if ((current?.isLost || current?.lacksOwnZone) && options.regenerate !== 'never') {
-      updateStarted(instance, ({ pendingConfig = [] }) => ({ pendingConfig: [...pendingConfig, name] }));
+      updateStartedState(instance, ({ pendingConfig = [] }) => ({ pendingConfig: [...pendingConfig, name] }));
       return 'lost';
     }
     if (state.missing?.some((one) => one.name === name)) recordStarted(instance, name, undefined);
@@ -309,7 +309,7 @@ async function giveUp(service: ServiceInstance, error: unknown, startup: Startup
   failed.add(service.name);
   if (!options.critical.includes(service.name))
     context.log.warning(`${service.name} is not critical: continuing without it`);
-  else if (!(await tolerateFailedStart(service, error, startup))) failures.push(messageOf(error));
+  else if (!(await tolerateFailedStart(service, error, startup))) failures.push(errorText(error));
 }
 
 /** Whether xcatd may keep running although it refuses root's requests. It still serves the compute nodes then. */
@@ -346,13 +346,13 @@ async function startXcatdAndConsoles(pending: Promise<readonly ServiceName[]>, s
     keys,
   ]);
   const { site, hasWrongMaster } = await cacheSiteTable(told, context);
-  updateStarted(instance, () => ({ databaseHost }));
+  updateStartedState(instance, () => ({ databaseHost }));
   if (savedState) await saveSite(site, savedState);
   await updateTftp(site, deadline).catch(asWarning(log));
   const makehosts = hasWrongMaster || startup.failed.has('xcatd') ? 'never' : options.regenerate;
   const names = restoreHostsEntries(site, makehosts, state.hostsRestored === true, savedState, deadline);
   const [hostsRestored] = await Promise.all([restoreOrWarn('names in /etc/hosts', names, warnings), consoles]);
-  updateStarted(instance, ({ restoreWarnings = [] }) => ({
+  updateStartedState(instance, ({ restoreWarnings = [] }) => ({
     hostsRestored,
     restoreWarnings: [...warnings, ...restoreWarnings],
   }));

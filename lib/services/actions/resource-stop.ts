@@ -2,11 +2,11 @@ import { releaseUnits } from '../../host/programs/owned-units';
 import { unitProcesses } from '../../host/programs/unit-processes';
 import { stopTrigger } from '../../host/programs/units';
 import type { ActionContext } from '../../ocf/agent';
-import { Failure, messageOf } from '../../ocf/failure';
+import { errorText, Failure } from '../../ocf/failure';
 import { asWarning, type Log } from '../../ocf/log';
 import { saveHostsEntries } from '../../saved-state/saved-hosts';
 import { openSavedState, type SavedState } from '../../saved-state/saved-state';
-import { dropPortRefusals } from '../../vip/packet-rules';
+import { suppressPortRefusals } from '../../vip/packet-rules';
 import { vipState } from '../../vip/state';
 import { dataSetInUse, isStorageResponsive } from '../../xcat/attached-data';
 import { isSetUp } from '../../xcat/records/local-data-set';
@@ -22,14 +22,14 @@ import { lastServiceReport } from '../required/reports';
 import {
   type ServiceInstance,
   type ServiceOptions,
-  serviceNamesOf,
   servicesForAction,
   servicesToStop,
+  toServiceNames,
 } from '../selection';
-import { forgetSite, readStartedServices, type StartedState, startedState, updateStarted } from '../started-services';
+import { forgetSite, readStartedState, type StartedState, startedState, updateStartedState } from '../started-services';
 import { requestsText, runningRequests } from '../xcatd/requests';
-import { servicesRunningAgain, stopService } from './stop-service';
-import { runWithRetries, serviceContext } from './with-retries';
+import { restartedServices, stopService } from './stop-service';
+import { retryContext, runWithRetries } from './with-retries';
 
 // The steps of a stop of xcat-services. stop-service.ts has the stop of a single service.
 
@@ -39,10 +39,10 @@ type Shutdown = Awaited<ReturnType<typeof prepareStop>>;
 export async function prepareStop(options: ServiceOptions, context: ActionContext) {
   const { deadline, log, instance } = context;
   // A process that waits for dead storage does not end by itself.
-  const [storageAnswers] = await Promise.all([isStorageResponsive(), dropPortRefusals(vipState.all(), context)]);
-  const retry = { ...serviceContext(options, context), hurried: !storageAnswers };
-  const state = readStartedServices(instance);
-  if (serviceNamesOf(state?.services ?? []).includes('xcatd')) await stopTrigger(savePathUnit, deadline);
+  const [storageAnswers] = await Promise.all([isStorageResponsive(), suppressPortRefusals(vipState.all(), context)]);
+  const retry = { ...retryContext(options, context), hurried: !storageAnswers };
+  const state = readStartedState(instance);
+  if (toServiceNames(state?.services ?? []).includes('xcatd')) await stopTrigger(savePathUnit, deadline);
   // On slow storage, saving must leave time for stopping.
   const saving = deadline.reserving(Math.min(90_000, deadline.remaining() / 3));
   const savedState = storageAnswers ? await openSavedState(context.node, saving).catch(() => undefined) : undefined;
@@ -56,7 +56,7 @@ export async function prepareStop(options: ServiceOptions, context: ActionContex
   // The services to stop that this resource started and that still have processes.
   const active = started.filter(
     ({ name, units }) =>
-      serviceNamesOf(services).includes(name) && units.some((unit) => unitProcesses(unit).length > 0),
+      toServiceNames(services).includes(name) && units.some((unit) => unitProcesses(unit).length > 0),
   );
   const xcatd = services.filter(({ name }) => name === 'xcatd');
   const others = services.filter(({ name }) => name !== 'xcatd');
@@ -71,9 +71,9 @@ async function saveBeforeStop(
 ): Promise<void> {
   try {
     if (!savedState) throw new Error('the shared directory does not respond, or this node no longer owns it');
-    await saveStateFiles('stopping', { site, services: serviceNamesOf(services), savedState });
+    await saveStateFiles('stopping', { site, services: toServiceNames(services), savedState });
   } catch (error) {
-    log.warning(`the state of the management node was not saved for the next node: ${messageOf(error)}`);
+    log.warning(`the state of the management node was not saved for the next node: ${errorText(error)}`);
   }
 }
 
@@ -86,7 +86,7 @@ export async function stopServices(shutdown: Shutdown, isDatabaseLost: () => Pro
         ? runWithRetries('stop', 'nfs', () => handOverNfs(one, state, savedState, context), how)
         : stopService(one, how);
     const results = await Promise.allSettled(services.map(stopOne));
-    return results.flatMap((result) => (result.status === 'rejected' ? [messageOf(result.reason)] : []));
+    return results.flatMap((result) => (result.status === 'rejected' ? [errorText(result.reason)] : []));
   };
   const stopOthers = async () => {
     // DHCP first, so that no node gets an offer for a boot file that is no longer served. Dead storage serves none anyway.
@@ -104,7 +104,7 @@ export async function stopServices(shutdown: Shutdown, isDatabaseLost: () => Pro
     return stopAll(xcatd, { ...retry, hurried });
   };
   const failures = (await Promise.all([stopOthers(), stopXcatd()])).flat();
-  if (failures.length === 0) failures.push(...(await stopAll(await servicesRunningAgain(others, retry.deadline))));
+  if (failures.length === 0) failures.push(...(await stopAll(await restartedServices(others, retry.deadline))));
   // A failed stop makes the cluster fence the node.
   if (failures.length > 0) throw new Failure('services-stay', failures.join('; '));
 }
@@ -115,7 +115,7 @@ export async function finishStop(shutdown: Shutdown): Promise<void> {
   const { deadline, log, instance } = context;
   const warn = asWarning(log, 'not everything was cleaned up');
   const { attachedDirectories: attached = [], idle = [] } = state ?? {};
-  const servesTime = ({ services }: StartedState) => serviceNamesOf(services).includes('ntp');
+  const servesTime = ({ services }: StartedState) => toServiceNames(services).includes('ntp');
   const restoreOwnFiles = async (service: ServiceName, savedHosts?: readonly string[]) => {
     for (const { restoreOwn } of savedFiles)
       if (restoreOwn?.after === service) await restoreOwn.run({ deadline, log, savedHosts }).catch(warn);
@@ -125,7 +125,7 @@ export async function finishStop(shutdown: Shutdown): Promise<void> {
     savedState && state?.hostsRestored ? await saveHostsEntries(state.site, savedState).catch(warn) : undefined;
   if (savedState && state) {
     // The time service is never stopped, so it is not among the active ones.
-    const services = [...serviceNamesOf(active), ...idle, ...(servesTime(state) ? (['ntp'] as const) : [])];
+    const services = [...toServiceNames(active), ...idle, ...(servesTime(state) ? (['ntp'] as const) : [])];
     await saveStateFiles('stopped', { site: state.site, services, savedState }).catch(warn);
     await saveServiceDirectories(active, attached, savedState).catch(warn);
   }
@@ -152,6 +152,6 @@ export async function finishStop(shutdown: Shutdown): Promise<void> {
 
 /** A stop that is repeated must not save the node's own names and keys, which are about to return. Throws system errors. */
 async function endSaving(instance: string): Promise<void> {
-  updateStarted(instance, () => ({ hostsRestored: false }));
+  updateStartedState(instance, () => ({ hostsRestored: false }));
   startedState.leave(instance);
 }

@@ -7,7 +7,7 @@ import { unitName } from '../../host/programs/unit-files';
 import { unitProcesses } from '../../host/programs/unit-processes';
 import type { ActionContext } from '../../ocf/agent';
 import { Deadline, waitUntil } from '../../ocf/deadline';
-import { messageOf, type Problem } from '../../ocf/failure';
+import { errorText, type Problem } from '../../ocf/failure';
 import { openSavedState, type SavedState } from '../../saved-state/saved-state';
 import type { SiteTable } from '../../xcat/client';
 import { catalogue, sendHealthRequest } from '../catalogue';
@@ -17,7 +17,7 @@ import {
   type ConfigReview,
   type Configuration,
   checkFiles,
-  isBeingConfigured,
+  isGeneratorRunning,
   readConfiguration,
   zoneError,
 } from '../faults/configuration';
@@ -25,7 +25,7 @@ import { type CachedDiagnosis, diagnosesOf } from '../faults/diagnosis-cache';
 import { clearFailedStarts, rejectedZone } from '../faults/shared-fault';
 import { portProblem } from '../monitor/processes';
 import type { ServiceInstance } from '../selection';
-import { latestSite, readStartedServices, startedState } from '../started-services';
+import { latestSite, readStartedState, startedState } from '../started-services';
 
 // Looks at the configuration of a service that works: a good one is saved for a takeover, and a bad edit is reported before a start
 // meets it.
@@ -57,7 +57,7 @@ export async function saveSuccessfulStart(
 /** The ExecStartPost of a service's unit, for a start by an administrator or by xCAT. @throws Failure `storage-*`. */
 export async function execStartPostHook(unit: string): Promise<void> {
   const deadline = Deadline.in(hookLimitMs);
-  for (const state of startedState.resources().flatMap((resource) => readStartedServices(resource) ?? [])) {
+  for (const state of startedState.resources().flatMap((resource) => readStartedState(resource) ?? [])) {
     const service = state.services.find(({ units }) => units[0] === unit);
     // The resource's start does this last, when no client is waiting.
     if (!service || (state.starter && isAlive(state.starter))) continue;
@@ -79,7 +79,7 @@ export async function reviewConfiguration(
   try {
     const current = await readConfiguration(service, site, deadline);
     const { reviewed, refusal } = diagnosesOf(instance)[name] ?? {};
-    if (!current || reviewed === current.digest + current.zoneDigest || isBeingConfigured(name)) return {};
+    if (!current || reviewed === current.digest + current.zoneDigest || isGeneratorRunning(name)) return {};
     const { isSound, isLoaded, ...review } = await examine(service, current, deadline, refusal);
     // A checker that ran out of time has not accepted anything.
     if (review.objection?.id === 'config-invalid' || deadline.passed()) return review;
@@ -91,13 +91,13 @@ export async function reviewConfiguration(
       : isSound || isLoaded;
     return { ...review, accepted: isAccepted ? current : undefined };
   } catch (error) {
-    log.warning(`the configuration of ${name} was not checked: ${messageOf(error)}`);
+    log.warning(`the configuration of ${name} was not checked: ${errorText(error)}`);
     return undefined;
   }
 }
 
 /** For `status` and `check`: what the service would reject at its next start. Changes nothing, and never throws. */
-export async function pendingConfigRejection(
+export async function nextStartProblem(
   service: ServiceInstance,
   site: SiteTable,
   deadline: Deadline,
@@ -128,7 +128,7 @@ async function examine(
   const found = { isSound, isLoaded: load === 'loaded', refusal };
   if ((error ?? zone) === undefined && !current.isUnfinished) return found;
   // xCAT's commands leave the files incomplete while they run.
-  if (isBeingConfigured(name)) return { isSound: false, isLoaded: false };
+  if (isGeneratorRunning(name)) return { isSound: false, isLoaded: false };
   if (error !== undefined)
     return { ...found, objection: { id: 'config-invalid', message: `${name} would not start: ${error}` } };
   return { ...found, objection: zone === undefined || current.isUnfinished ? partialZones : rejectedZone(zone) };

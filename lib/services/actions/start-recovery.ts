@@ -2,7 +2,7 @@ import { endRestartLoop, stopAndResetUnits } from '../../host/programs/units';
 import { bootId } from '../../host/run-state';
 import type { ActionContext } from '../../ocf/agent';
 import { exitReasons } from '../../ocf/exit-reasons';
-import { Failure, messageOf, succeeds } from '../../ocf/failure';
+import { errorText, Failure, succeeds } from '../../ocf/failure';
 import type { SavedState } from '../../saved-state/saved-state';
 import type { SiteTable } from '../../xcat/client';
 import { catalogue } from '../catalogue';
@@ -21,13 +21,13 @@ import { failedNodes, failureOnAllNodes, mayFailOnBoth, recordFailedStart, share
 import type { ServiceInstance } from '../selection';
 import { recordStarted } from '../started-services';
 import { type NonXcatdService, startService } from './start-service';
-import type { ServiceContext } from './with-retries';
+import type { RetryContext } from './with-retries';
 
 // What a start does about a service that does not come up.
 
-export interface StartConditions {
+export interface StartContext {
   readonly context: ActionContext;
-  readonly retry: ServiceContext;
+  readonly retry: RetryContext;
   readonly savedState: SavedState | undefined;
   /** The latest site settings that were known at the beginning. */
   readonly site: SiteTable;
@@ -39,7 +39,7 @@ export interface StartConditions {
  */
 export async function startOrFallBack(
   service: NonXcatdService,
-  conditions: StartConditions,
+  conditions: StartContext,
 ): Promise<ServiceInstance | undefined> {
   const { retry, savedState, site, context } = conditions;
   let fault: Failure | undefined;
@@ -51,11 +51,11 @@ export async function startOrFallBack(
     return await startService(service, site, 'asItIs', { ...retry, isFutile });
   } catch (error) {
     try {
-      const started = await startOnAccepted(service, messageOf(fault ?? error), conditions);
+      const started = await startOnAccepted(service, errorText(fault ?? error), conditions);
       if (started) return started;
     } catch (again) {
       context.log.warning(
-        `${service.name} does not start on its last accepted configuration either: ${messageOf(again)}`,
+        `${service.name} does not start on its last accepted configuration either: ${errorText(again)}`,
       );
       // So the edit is not the cause. The zone data still may be, because it never falls back.
       if (fault?.id !== 'zone-rejected') throw error;
@@ -71,7 +71,7 @@ export async function startOrFallBack(
 async function startOnAccepted(
   service: NonXcatdService,
   cause: string,
-  { retry, savedState, site, context }: StartConditions,
+  { retry, savedState, site, context }: StartContext,
 ): Promise<ServiceInstance | undefined> {
   const { name, units } = service;
   const { deadline, log, node } = context;
@@ -107,7 +107,7 @@ async function startOnAccepted(
 export async function tolerateFailedStart(
   service: ServiceInstance,
   error: unknown,
-  { savedState, context }: StartConditions,
+  { savedState, context }: StartContext,
 ): Promise<boolean> {
   const { instance, node, deadline, log } = context;
   if (!(error instanceof Failure) || !savedState) return false;

@@ -4,7 +4,7 @@ import { restartUnit, startUnit, stopUnit, waitWhileUnitIsBusy } from '../../hos
 import { recallDelegations } from '../../host/storage/delegations';
 import { type Deadline, waitUntil } from '../../ocf/deadline';
 import { exitReasons } from '../../ocf/exit-reasons';
-import { Failure, messageOf } from '../../ocf/failure';
+import { errorText, Failure } from '../../ocf/failure';
 import { asWarning, type Log } from '../../ocf/log';
 import { startedBeforeAttach } from '../../xcat/attached-data';
 import { runMakeCommand, type SiteTable } from '../../xcat/client';
@@ -12,7 +12,7 @@ import { catalogue, conflictingUnits, isClusterManaged, type ServiceName, sendHe
 import { portProblem } from '../monitor/processes';
 import type { ServiceInstance } from '../selection';
 import type { ConfigGenerator, Service } from '../service';
-import { runWithRetries, type ServiceContext } from './with-retries';
+import { type RetryContext, runWithRetries } from './with-retries';
 
 /** How long a started service may take to bind its ports, and an already running one to answer, ms. */
 const visibleLimitMs = 10_000;
@@ -40,7 +40,7 @@ export async function startService(
   service: NonXcatdService,
   site: SiteTable,
   basis: ConfigSource,
-  context: ServiceContext,
+  context: RetryContext,
 ): Promise<ServiceInstance | undefined> {
   const work = async (deadline: Deadline) => {
     const began = Date.now();
@@ -93,7 +93,7 @@ async function addDaemonError(error: unknown, unit: string, since: number, deadl
 export async function generateAndStart(
   service: NonXcatdService,
   site: SiteTable,
-  context: ServiceContext,
+  context: RetryContext,
 ): Promise<ServiceInstance | undefined> {
   if (!catalogue[service.name].generator?.runsOnOldConfig) return startService(service, site, 'madeAnew', context);
   const { deadline, log } = context;
@@ -106,7 +106,7 @@ export async function generateAndStart(
     try {
       await bringUp(service, site, 'asItIs', deadline);
     } catch (again) {
-      log.warning(`${service.name} fails with its existing configuration too: ${messageOf(again)}`);
+      log.warning(`${service.name} fails with its existing configuration too: ${errorText(again)}`);
       throw error;
     }
     return { ...withRunningUnits(service), outdated: error.message };
@@ -151,7 +151,7 @@ async function configure(generator: ConfigGenerator, site: SiteTable, deadline: 
     for (const command of generator.before) await runMakeCommand(command, deadline);
     return undefined;
   } catch (error) {
-    if (generator.idleMessage?.test(messageOf(error))) return 'no node has a console';
+    if (generator.idleMessage?.test(errorText(error))) return 'no node has a console';
     throw error;
   }
 }

@@ -1,10 +1,10 @@
 import { listeningPorts } from '../../host/network/ports';
 import { killProcess } from '../../host/programs/processes';
-import { recentLines } from '../../host/programs/unit-log';
+import { readUnitJournal } from '../../host/programs/unit-log';
 import { startUnit, stopUnit } from '../../host/programs/units';
 import { clearStall, stallTimeoutMs } from '../../host/stall';
 import { type Deadline, waitUntil } from '../../ocf/deadline';
-import { attempt, Failure, type Problem } from '../../ocf/failure';
+import { Failure, type Problem, tryCall } from '../../ocf/failure';
 import { startedBeforeAttach } from '../../xcat/attached-data';
 import { parseCfgloc, readCfgloc } from '../../xcat/cfgloc';
 import { type DatabaseInUse, databaseInUse, readSite, readTableFile, type SiteTable, siteOf } from '../../xcat/client';
@@ -12,7 +12,7 @@ import { xcatdUnit } from '../../xcat/layout';
 import { databaseProblem } from '../xcatd/health-check';
 import { orphanedTftp, portOwnerText, xcatdProblem, xcatdProcesses, xcatdStopTimeoutMs } from '../xcatd/service';
 import { resumeProcesses } from './stop-service';
-import { runWithRetries, type ServiceContext } from './with-retries';
+import { type RetryContext, runWithRetries } from './with-retries';
 
 interface StartEvents {
   /** Called as soon as xcatd listens, before it is queried. */
@@ -30,7 +30,7 @@ interface StartEvents {
 export async function startXcatd(
   database: string,
   saved: SiteTable,
-  context: ServiceContext,
+  context: RetryContext,
   events: StartEvents,
 ): Promise<{ readonly site: SiteTable; readonly databaseHost: string | undefined }> {
   const work = () => tryStart(saved, context, events);
@@ -49,7 +49,7 @@ async function hostInCfgloc(deadline: Deadline): Promise<string | undefined> {
 
 async function tryStart(
   saved: SiteTable,
-  { deadline, log }: ServiceContext,
+  { deadline, log }: RetryContext,
   { onUp, isExcused, whyDatabaseWaits }: StartEvents,
 ): Promise<readonly [DatabaseInUse | undefined, SiteTable]> {
   const there = xcatdProcesses();
@@ -114,14 +114,14 @@ async function unblockXcatdStart(isStarted: Promise<void>): Promise<void> {
     for (const pid of orphanedTftp()) killProcess(pid);
     resumeProcesses(xcatdUnit);
   };
-  const look = setInterval(() => attempt(help), 1000);
+  const look = setInterval(() => tryCall(help), 1000);
   await isStarted.finally(() => clearInterval(look));
 }
 
 /** Without its database, xcatd retries for minutes, and `systemctl start` with it (docs/xcat.md, section 3). */
 async function databaseWaitFailure(deadline: Deadline): Promise<Failure | undefined> {
   // Lines of earlier tries count too: the last one may have been too short to log anything.
-  const lines = await recentLines(xcatdUnit, deadline);
+  const lines = await readUnitJournal(xcatdUnit, deadline);
   const isWaiting = /waiting the database|Failed to connect to site table/i;
   if (!lines.slice(-15).some(({ text }) => isWaiting.test(text))) return undefined;
   const databaseHost = await hostInCfgloc(deadline).catch(() => undefined);

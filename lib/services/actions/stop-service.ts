@@ -4,15 +4,15 @@ import { killUnit, notStoppedUnits, stopUnit } from '../../host/programs/units';
 import { clearStall, hasStalled } from '../../host/stall';
 import type { ActionContext } from '../../ocf/agent';
 import { type Deadline, waitUntil } from '../../ocf/deadline';
-import { attempt, Failure } from '../../ocf/failure';
+import { Failure, tryCall } from '../../ocf/failure';
 import { asWarning, type Log } from '../../ocf/log';
 import { dataSetInUse } from '../../xcat/attached-data';
 import { xcatdUnit } from '../../xcat/layout';
 import { localSetId } from '../../xcat/records/local-data-set';
 import { catalogue } from '../catalogue';
 import type { ServiceInstance } from '../selection';
-import { idleExitingXcatdPids, xcatdConsoleRequests, xcatdProcesses } from '../xcatd/service';
-import { runWithRetries, type ServiceContext } from './with-retries';
+import { lingeringXcatdPids, xcatdConsoleRequests, xcatdProcesses } from '../xcatd/service';
+import { type RetryContext, runWithRetries } from './with-retries';
 
 /** How long a unit may take to stop before it is killed, unless the disk or the processor holds it up, ms. */
 const usualMs = 20_000;
@@ -21,7 +21,7 @@ const hurriedMs = 5000;
 const killedMs = 1000;
 
 /** Stops a service and checks that no process of it is left. @throws Failure `unit-stop` or `xcatd-stays`. */
-export function stopService({ name, units }: ServiceInstance, context: ServiceContext): Promise<void> {
+export function stopService({ name, units }: ServiceInstance, context: RetryContext): Promise<void> {
   const { data, politeMs = usualMs } = catalogue[name];
   const worksOnSharedData = name === 'xcatd' || (data !== undefined && data.directories.length > 0);
   // A service that the monitor has found hung would not react to a signal either.
@@ -60,11 +60,11 @@ export function resumeProcesses(unit: string): boolean {
 async function speedUpXcatd(isStopped: Promise<void>): Promise<void> {
   const help = () => {
     for (const pid of xcatdConsoleRequests()) killProcess(pid);
-    for (const pid of idleExitingXcatdPids()) killProcess(pid, 'SIGTERM');
+    for (const pid of lingeringXcatdPids()) killProcess(pid, 'SIGTERM');
   };
   // Errors are ignored: the stop itself and the check after it deal with what is left.
-  attempt(help);
-  const again = setInterval(() => attempt(help), 50);
+  tryCall(help);
+  const again = setInterval(() => tryCall(help), 50);
   await isStopped.finally(() => clearInterval(again));
 }
 
@@ -72,7 +72,7 @@ async function speedUpXcatd(isStopped: Promise<void>): Promise<void> {
  * Returns the services that are running again. An xCAT command from a killed start or an administrator continues inside xcatd until xcatd
  * exits, and ends by restarting its service. NFS is excluded, because it keeps running if it ran before.
  */
-export async function servicesRunningAgain(
+export async function restartedServices(
   services: readonly ServiceInstance[],
   deadline: Deadline,
 ): Promise<ServiceInstance[]> {

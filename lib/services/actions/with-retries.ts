@@ -4,12 +4,12 @@ import { dropState, loadState, storeState } from '../../host/run-state';
 import { hasStalled } from '../../host/stall';
 import type { ActionContext } from '../../ocf/agent';
 import type { Deadline } from '../../ocf/deadline';
-import { attempt, messageOf } from '../../ocf/failure';
+import { errorText, tryCall } from '../../ocf/failure';
 import type { Log } from '../../ocf/log';
 import type { ServiceOptions } from '../selection';
 
 /** The deadline and retry settings for starting and stopping services. Times in ms. */
-export interface ServiceContext {
+export interface RetryContext {
   readonly deadline: Deadline;
   readonly log: Log;
   readonly retries: number;
@@ -22,7 +22,7 @@ export interface ServiceContext {
   readonly isFutile?: (error: unknown) => Promise<boolean>;
 }
 
-export function serviceContext(options: ServiceOptions, { deadline, log }: ActionContext): ServiceContext {
+export function retryContext(options: ServiceOptions, { deadline, log }: ActionContext): RetryContext {
   return { deadline, log, retries: options.retries, retryDelayMs: options.retry_delay };
 }
 
@@ -34,7 +34,7 @@ export async function runWithRetries<T>(
   verb: 'start' | 'stop',
   service: string,
   work: (deadline: Deadline) => Promise<T>,
-  { deadline, log, retries, retryDelayMs, hurried, onRetry, isFutile }: ServiceContext,
+  { deadline, log, retries, retryDelayMs, hurried, onRetry, isFutile }: RetryContext,
 ): Promise<T> {
   const what = `${verb} ${service}`;
   for (let tries = 1; ; tries++) {
@@ -47,11 +47,11 @@ export async function runWithRetries<T>(
       // After a standstill each further try would take another `stall_timeout`, while the other node may do better.
       const isHopeless = (await isFutile?.(error)) || hasStalled(service);
       if (isHopeless || hurried || tries >= retries || deadline.remaining() <= retryDelayMs) {
-        log.error(`${what} [Failed]: ${messageOf(error)}`);
+        log.error(`${what} [Failed]: ${errorText(error)}`);
         if (tries > 1) recordRetry(undefined);
         throw error;
       }
-      const failed = `${what}: try ${tries} of ${retries} failed: ${messageOf(error)}`;
+      const failed = `${what}: try ${tries} of ${retries} failed: ${errorText(error)}`;
       log.warning(failed);
       recordRetry(failed);
       onRetry?.();
@@ -70,8 +70,8 @@ const name = 'retrying';
 /** Records what this process is retrying, for the status command; undefined clears it. Never throws, so that it cannot fail a start. */
 function recordRetry(text: string | undefined): void {
   // If /run is full, the message is in the system log anyway.
-  if (text === undefined) attempt(() => dropState(name));
-  else attempt(() => storeState(name, { process: identityOf(process.pid), text } satisfies Retry));
+  if (text === undefined) tryCall(() => dropState(name));
+  else tryCall(() => storeState(name, { process: identityOf(process.pid), text } satisfies Retry));
 }
 
 /** Describes what an agent on this node is retrying. Returns undefined if none is. */

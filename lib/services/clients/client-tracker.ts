@@ -2,15 +2,15 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import {
   acceptedConnectionCount,
-  localConnections,
-  openConnections,
+  filterByLocalIp,
+  remoteConnections,
   sendTickleAcks,
   type TcpConnection,
 } from '../../host/network/connections';
 import { processesToBeKilled } from '../../host/storage/disk-holders';
 import { sharedStorage, storageTimeoutMs } from '../../host/storage/storage';
 import { Deadline } from '../../ocf/deadline';
-import { messageOf, succeeds } from '../../ocf/failure';
+import { errorText, succeeds } from '../../ocf/failure';
 import { publishRecord } from '../../pacemaker/attribute-records';
 import { pacemakerRuns } from '../../pacemaker/installation';
 import { nodeAttributes } from '../../pacemaker/node-attributes';
@@ -48,17 +48,17 @@ export async function trackClients(stop: AbortSignal, say: LogLine): Promise<voi
 }
 
 async function resetConnections(connections: readonly TcpConnection[], stop: AbortSignal, say: LogLine): Promise<void> {
-  const count = localConnections(connections).length;
+  const count = filterByLocalIp(connections).length;
   if (count > 0) say(`resetting up to ${count} connections of the previous active node`);
   try {
     for (const pauseMs of ticklePausesMs) {
       // A further virtual address may arrive between two rounds.
-      const own = localConnections(connections);
+      const own = filterByLocalIp(connections);
       if (own.length > 0) await sendTickleAcks(own);
       if (!(await pause(pauseMs, stop))) return;
     }
   } catch (error) {
-    say(`connections were not reset, so their clients wait for a timeout: ${messageOf(error)}`);
+    say(`connections were not reset, so their clients wait for a timeout: ${errorText(error)}`);
   }
 }
 
@@ -76,7 +76,7 @@ async function trackConnections(
     let scanMs = 0;
     if (now !== seen || isLast) {
       const began = performance.now();
-      const connections = [...new Set([...inherited(), ...openConnections()])];
+      const connections = [...new Set([...inherited(), ...remoteConnections()])];
       scanMs = performance.now() - began;
       const text = [...connections, '', ''].join('\n');
       if (text !== saved && (await isSaved(writeConnections(directory, text)))) saved = text;
@@ -130,7 +130,7 @@ function saveReporter(what: string, say: LogLine): (save: Promise<void>) => Prom
       await save;
       isFailing = false;
     } catch (error) {
-      if (!isFailing) say(`${what} are not saved for the next active node: ${messageOf(error)}`);
+      if (!isFailing) say(`${what} are not saved for the next active node: ${errorText(error)}`);
       isFailing = true;
     }
     return !isFailing;
@@ -150,7 +150,7 @@ function connectionsFile(directory: string): string {
 async function readConnections(directory: string, say: LogLine): Promise<TcpConnection[]> {
   const text = await sharedStorage(directory, Deadline.in(storageTimeoutMs))
     .read(connectionsFile(directory))
-    .catch((error: unknown) => say(`the connections of the previous active node are unknown: ${messageOf(error)}`));
+    .catch((error: unknown) => say(`the connections of the previous active node are unknown: ${errorText(error)}`));
   const lines = `${text ?? ''}\n`.split('\n');
   return lines.slice(0, lines.indexOf(''));
 }

@@ -2,7 +2,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ConfigFiles } from '../../host/files/config-files';
 import { type CommandResult, failureCause, isInstalled, run } from '../../host/programs/run';
-import { withPrivateDirectory } from '../../host/run-state';
+import { runWithTempDirectory } from '../../host/run-state';
 import type { Deadline } from '../../ocf/deadline';
 
 // Asks a server's own checker whether it accepts a configuration. Zone data and leases are not checked.
@@ -40,7 +40,7 @@ export type ConfigCheckResult = 'accepted' | 'unknown' | ConfigRejection;
 const checkLimitMs = 20_000;
 
 /** The DHCP server that reads a file of this name as its configuration, if any. */
-export function dhcpServerFile(path: string): MainConfig | undefined {
+export function dhcpMainConfig(path: string): MainConfig | undefined {
   const server = (Object.keys(checkers) as CheckableServer[]).find((name) => path.endsWith(`/${name}.conf`));
   return server && { server, path };
 }
@@ -66,7 +66,7 @@ export async function checkNewConfig(
   rewritten: ConfigFiles,
   deadline: Deadline,
 ): Promise<ConfigRejection | undefined> {
-  const verdict = rewritten.size > 0 ? await checkRewrite(main, rewritten, deadline) : undefined;
+  const verdict = rewritten.size > 0 ? await runCheckerOnTexts(main, rewritten, deadline) : undefined;
   return typeof verdict === 'object' ? verdict : undefined;
 }
 
@@ -74,13 +74,13 @@ export async function checkNewConfig(
  * The checker sees the new texts at their real paths in a mount namespace of its own, so includes, line numbers and AppArmor's rules all
  * apply. The paths must exist. Throws system errors.
  */
-export async function checkRewrite(
+export async function runCheckerOnTexts(
   { server, path }: MainConfig,
   rewritten: ConfigFiles,
   deadline: Deadline,
 ): Promise<ConfigCheckResult> {
   if (!isInstalled(checkers[server][0])) return 'unknown';
-  const result = await withPrivateDirectory((directory) => {
+  const result = await runWithTempDirectory((directory) => {
     const pairs = [...rewritten].flatMap(([covered, text], index) => {
       const file = join(directory, String(index));
       writeFileSync(file, text, 'latin1');

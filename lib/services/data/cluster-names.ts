@@ -1,7 +1,7 @@
 import { readLocalFile } from '../../host/files/local-file';
 import { withNamesLock } from '../../host/names/hostname';
 import { hostsFile, namesInLine, parseHostsLine } from '../../host/names/hosts-file';
-import { withLinesAppended } from '../../host/names/line-edits';
+import { appendLines } from '../../host/names/line-edits';
 import { applySetting, isApplied, type NameSetting, withoutNameEdits } from '../../host/names/name-service';
 import { editLatin1, readLatin1 } from '../../host/names/text-block';
 import { isNetworkMount, readMounts } from '../../host/storage/mounts';
@@ -10,7 +10,7 @@ import { queryCib } from '../../pacemaker/access';
 import { nvpairValues, primitives } from '../../pacemaker/cib';
 import { corosyncConf } from '../../pacemaker/corosync';
 import { readHostsFile, readHostsWhenIdle } from '../../saved-state/hosts-entries';
-import { nameSettingsOf, vipState, virtualAddressesHere } from '../../vip/state';
+import { vipNameSettings, vipState, virtualAddressesHere } from '../../vip/state';
 
 // A pair needs entries in /etc/hosts that a single host does not, so whatever regenerates the file does not know them. makedns, for one,
 // stops the name server and then fails if the virtual host name does not resolve. Both functions throw system errors.
@@ -41,7 +41,7 @@ export async function restoreVirtualNames(quietMs: number, deadline: Deadline): 
 function virtualEntries(): NameSetting[] {
   return vipState
     .all()
-    .flatMap(nameSettingsOf)
+    .flatMap(vipNameSettings)
     .filter(({ where }) => where === hostsFile);
 }
 
@@ -59,7 +59,7 @@ export async function restoreClusterHostLines(deadline: Deadline): Promise<void>
   const needed = dropped.filter(
     (line) => virtual.includes(parseHostsLine(line)?.address ?? '') || namesInLine(line).some((name) => used.has(name)),
   );
-  await withNamesLock(deadline, () => editLatin1(hostsFile, (now = '') => withLinesAppended(now, needed)));
+  await withNamesLock(deadline, () => editLatin1(hostsFile, (now = '') => appendLines(now, needed)));
 }
 
 /** The entries of a hosts text, except those that xcat-vip has added. */

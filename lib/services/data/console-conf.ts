@@ -1,10 +1,10 @@
 import { resolve } from 'node:path';
 import { type ConfigFiles, changedFiles, readIncludes, utf8Path } from '../../host/files/config-files';
 import { parseStatements } from '../../host/files/config-statements';
-import { replacement, type Token, tokensIn } from '../../host/files/config-tokens';
+import { replaceToken, type Token, tokenize } from '../../host/files/config-tokens';
 import type { ServerReplacements } from '../../xcat/references/replace-servers';
 import { conserverFile } from '../consoles';
-import { replaceHosts, replacementAddress, type Setting } from './settings';
+import { replaceHosts, replacementAddress, type ServerSetting } from './settings';
 
 // The configurations of conserver and goconserver.
 
@@ -26,21 +26,21 @@ export function readdressedConserver(former: ServerReplacements): ConfigFiles {
 }
 
 /** A SettingsReader for the access lists, and the masters of consoles. */
-export function conserverSettings(files: ConfigFiles, hosts: ServerReplacements): Setting[] {
+export function conserverSettings(files: ConfigFiles, hosts: ServerReplacements): ServerSetting[] {
   return [...files]
-    .flatMap(([path, text]) => [...parseStatements(tokensIn(text, path, conserverSyntax))])
+    .flatMap(([path, text]) => [...parseStatements(tokenize(text, path, conserverSyntax))])
     .filter(({ keyword }) => ['trusted', 'allowed', 'master'].includes(keyword))
     .map(({ keyword, values }) => hostSetting(keyword, values, hosts));
 }
 
 /** A SettingsReader for the addresses that goconserver's YAML has under the key `host`. Names stay: they may be in a certificate. */
-export function goconserverSettings(files: ConfigFiles, hosts: ServerReplacements): Setting[] {
+export function goconserverSettings(files: ConfigFiles, hosts: ServerReplacements): ServerSetting[] {
   return [...files]
-    .flatMap(([path, text]) => [...tokensIn(text, path, /^([ \t]*host:[ \t]+["']?[\d.]+)(?![\w-])/gm)])
+    .flatMap(([path, text]) => [...tokenize(text, path, /^([ \t]*host:[ \t]+["']?[\d.]+)(?![\w-])/gm)])
     .map((token) => hostSetting('host', [token], hosts));
 }
 
-function hostSetting(name: string, values: readonly Token[], hosts: ServerReplacements): Setting {
+function hostSetting(name: string, values: readonly Token[], hosts: ServerReplacements): ServerSetting {
   const replaced = ({ text }: Token) => text.replace(/[^\s,"']+/g, (host) => replacementAddress(host, hosts) ?? host);
-  return { name, values, edits: values.flatMap((value) => replacement(value, replaced(value))) };
+  return { name, values, edits: values.flatMap((value) => replaceToken(value, replaced(value))) };
 }

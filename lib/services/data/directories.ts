@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { resolveLinks } from '../../host/files/atomic-file';
 import { isBelow } from '../../host/files/paths';
 import { errorLine } from '../../host/programs/error-line';
-import { detachPath, withMountDetails } from '../../host/storage/attach-detach';
+import { addMountDetails, detachPath } from '../../host/storage/attach-detach';
 import { copyToShared } from '../../host/storage/copy-to-shared';
 import { detachedPaths, type SharedPath, sharedPathState } from '../../host/storage/shared-path';
 import { type SharedStorage, sharedStorage } from '../../host/storage/storage';
@@ -11,7 +11,7 @@ import type { Deadline } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
 import type { Log } from '../../ocf/log';
 import type { SavedState } from '../../saved-state/saved-state';
-import { recordsDirectory, sharedPathsOf } from '../../xcat/layout';
+import { recordsDirectory, toSharedPaths } from '../../xcat/layout';
 import { catalogue } from '../catalogue';
 import type { ServiceInstance } from '../selection';
 import { existingPaths, markConfigured, serviceDataPaths } from './record';
@@ -28,7 +28,7 @@ export function serviceSharedPaths(
   directory: string,
   attached: readonly SharedPath[] = [],
 ): SharedPath[] {
-  return withMountDetails(
+  return addMountDetails(
     allServiceAttachments(services, directory, attached).filter(({ path }) => existsSync(path)),
     'bind',
   );
@@ -43,7 +43,7 @@ function allServiceAttachments(
   attached: readonly SharedPath[],
 ): SharedPath[] {
   const paths = services.flatMap(({ name }) => catalogue[name].data?.directories ?? []);
-  const others = sharedPathsOf(directory, paths).filter(({ source }) => !attached.some((one) => one.source === source));
+  const others = toSharedPaths(directory, paths).filter(({ source }) => !attached.some((one) => one.source === source));
   const places = others.map((one) =>
     sharedPathState(one) === 'attached' ? one : { ...one, path: resolveLinks(one.path) },
   );
@@ -64,7 +64,7 @@ export async function sharedServiceDirectories(directory: string, deadline: Dead
   const paths = Object.values(catalogue).flatMap(({ data }) => existingPaths(data?.directories));
   const places = await filterBySourceType(
     'directory',
-    sharedPathsOf(directory, paths),
+    toSharedPaths(directory, paths),
     sharedStorage(directory, deadline),
   );
   return places.map(({ path }) => path);

@@ -1,4 +1,4 @@
-import { childOf } from '../../host/files/config-statements';
+import { findChild } from '../../host/files/config-statements';
 import { encodeLossless } from '../../host/files/lossless-text';
 import { nicAddresses } from '../../host/network/addresses';
 import { type Network, sameNetwork } from '../../host/network/ip-address';
@@ -7,21 +7,21 @@ import { corosyncNodes } from '../../pacemaker/corosync';
 import { readSavedSite } from '../../saved-state/saved-site';
 import type { SavedState } from '../../saved-state/saved-state';
 import { virtualAddressesHere } from '../../vip/state';
-import { nodeRecordFile, type OwnAddress } from '../../xcat/records/node-record';
+import { type NodeAddress, nodeRecordFile } from '../../xcat/records/node-record';
 import type { ServerReplacements } from '../../xcat/references/replace-servers';
 import type { ServiceName } from '../catalogue';
 import { iscSettings } from '../dhcp/isc-conf';
 import { isKeaText, keaSettings } from '../dhcp/kea-conf';
 import { namedSettings } from '../dns/listen-on';
 import type { ServiceData } from '../service';
-import { checkNewConfig, dhcpServerFile, type MainConfig } from './checkers';
+import { checkNewConfig, dhcpMainConfig, type MainConfig } from './checkers';
 import { replaceHostsInText } from './settings';
 
 // Unless its tables say otherwise, xCAT uses the first address of its host as boot, log and time server and as gateway, never the virtual
 // address. After a failover those addresses belong to the other host, so they are replaced.
 
 /** The own addresses of other nodes, each with the address that takes its place here. */
-export interface FormerHosts {
+export interface PeerReplacements {
   /** The one that serves its network now: the management node's, where that is in it. */
   readonly servers: ServerReplacements;
   /** This host's own one in that network, if it has one. */
@@ -31,19 +31,19 @@ export interface FormerHosts {
 /** How long a takeover waits for a checker, ms. */
 const checkMs = 5000;
 
-export const noFormerHosts: FormerHosts = { servers: new Map(), listeners: new Map() };
+export const noPeerReplacements: PeerReplacements = { servers: new Map(), listeners: new Map() };
 
 /** The own addresses of all nodes, as their set-up has recorded them. @throws Failure `storage-*`. */
-export async function recordedAddresses({ directory, deadline }: SavedState): Promise<OwnAddress[]> {
+export async function allNodeAddresses({ directory, deadline }: SavedState): Promise<NodeAddress[]> {
   const nodes = corosyncNodes().flatMap(({ name }) => name ?? []);
   const records = await Promise.all(nodes.map((node) => nodeRecordFile(directory, node).read(deadline)));
   return records.flatMap((record) => record?.addresses ?? []);
 }
 
-export async function formerHostsFor(master: string, savedState: SavedState): Promise<FormerHosts> {
-  if (master === '') return noFormerHosts;
+export async function peerReplacements(master: string, savedState: SavedState): Promise<PeerReplacements> {
+  if (master === '') return noPeerReplacements;
   const all = (await nicAddresses(savedState.deadline)).map(({ ip }) => ip);
-  const others = (await recordedAddresses(savedState)).filter(({ ip }) => !all.includes(ip));
+  const others = (await allNodeAddresses(savedState)).filter(({ ip }) => !all.includes(ip));
 
   const virtual = [master, ...virtualAddressesHere().map(({ ip }) => ip)];
   const own = all.filter((ip) => !virtual.includes(ip));
@@ -97,13 +97,13 @@ export async function editSharedFile(
 }
 
 /** A configuration file of a service after a move to this host. */
-export function readdressConfig(text: string, { servers, listeners }: FormerHosts, service: ServiceName): string {
+export function readdressConfig(text: string, { servers, listeners }: PeerReplacements, service: ServiceName): string {
   if (service !== 'named') return replaceDhcpServers(text, servers);
   return replaceHostsInText(text, servers, (files) =>
     namedSettings(files, servers, (ip, list) => {
       const here = listeners.get(ip);
       // A list that has both hosts is right on each of them.
-      return here && childOf(list, here) ? undefined : here;
+      return here && findChild(list, here) ? undefined : here;
     }),
   );
 }
@@ -114,14 +114,14 @@ export function replaceDhcpServers(text: string, servers: ServerReplacements): s
 }
 
 /** Like readdressConfig, but keeps the text if the change alone would make the server reject it. Throws system errors. */
-export async function readdressIfAccepted(
+export async function readdressIfValid(
   { path, text }: { readonly path: string; readonly text: string },
-  hosts: FormerHosts,
+  hosts: PeerReplacements,
   service: ServiceName,
   { deadline, log }: Pick<ActionContext, 'deadline' | 'log'>,
 ): Promise<string> {
   const moved = readdressConfig(text, hosts, service);
-  const file: MainConfig | undefined = service === 'named' ? { server: service, path } : dhcpServerFile(path);
+  const file: MainConfig | undefined = service === 'named' ? { server: service, path } : dhcpMainConfig(path);
   if (moved === text || !file) return moved;
   const rejectionOf = (candidate: string) =>
     checkNewConfig(file, new Map([[path, encodeLossless(candidate).toString('latin1')]]), deadline.within(checkMs));

@@ -58,7 +58,7 @@ export async function configuredUnit(name: ServiceName, savedState: SavedState):
 export async function recordInitialOwners(savedState: SavedState): Promise<void> {
   for (const name of serviceNames) {
     const data = await serviceDataPaths(name, savedState);
-    if (data?.siteDirectories?.length) await writeDataRecord(savedState, name, { accounts: accountsOf(data) });
+    if (data?.siteDirectories?.length) await writeDataRecord(savedState, name, { accounts: serviceAccounts(data) });
   }
 }
 
@@ -77,7 +77,7 @@ export async function markConfigured(
   await writeDataRecord(savedState, service.name, {
     madeFor: configVariantId(service),
     ...interfaces,
-    accounts: accountsOf(data),
+    accounts: serviceAccounts(data),
     files,
   });
 }
@@ -110,7 +110,7 @@ async function interfacesIn(
   data: ServiceData,
   { storage }: SavedState,
 ): Promise<ConfiguredInterfaces> {
-  const shared = await Promise.all(existingPaths(sharedFiles(data)).map((path) => storage.read(path)));
+  const shared = await Promise.all(existingPaths(hostSpecificFiles(data)).map((path) => storage.read(path)));
   return configuredInterfaces([...Object.values(files), ...shared.map((text) => text ?? '')], localInterfaces());
 }
 
@@ -120,7 +120,7 @@ export function configVariantId({ name, units }: ServiceInstance): string {
 }
 
 /** Returns the host-specific files that are in shared directories. */
-export function sharedFiles({ namesNode = [], directories, siteDirectories = [] }: ServiceData): string[] {
+export function hostSpecificFiles({ namesNode = [], directories, siteDirectories = [] }: ServiceData): string[] {
   return namesNode.filter((path) => isBelow(path, [...directories, ...siteDirectories]));
 }
 
@@ -132,7 +132,7 @@ function filesOf({ files }: ServiceData): Record<string, string> {
   return Object.fromEntries(existingPaths(files).map((path) => [path, readLocalFile(path) ?? '']));
 }
 
-export function accountsOf({ accounts }: ServiceData): Accounts {
+export function serviceAccounts({ accounts }: ServiceData): Accounts {
   const { users, groups } = localAccounts();
   const among = (numbers: Readonly<Record<string, number>>) =>
     Object.fromEntries(Object.entries(numbers).filter(([name]) => accounts.includes(name)));

@@ -11,30 +11,30 @@ import { Failure } from '../../ocf/failure';
 import type { Log } from '../../ocf/log';
 import type { SavedState } from '../../saved-state/saved-state';
 import type { SiteTable } from '../../xcat/client';
-import { sharedPathsOf } from '../../xcat/layout';
+import { toSharedPaths } from '../../xcat/layout';
 import { replaceServersInText } from '../../xcat/references/replace-servers';
 import { catalogue, type ServiceName } from '../catalogue';
-import { interfacesAfterRenaming, localInterfaces, renamingFor, withRenamedInterfaces } from '../dhcp/interface-names';
-import { type ServiceInstance, serviceNamesOf } from '../selection';
+import { interfacesAfterRenaming, localInterfaces, nicRenaming, renameInterfaces } from '../dhcp/interface-names';
+import { type ServiceInstance, toServiceNames } from '../selection';
 import type { ServiceData } from '../service';
 import { recordServicePaths } from '../started-services';
 import { filterBySourceType, runOnStorage, serviceSharedPaths } from './directories';
 import {
   editSharedFile,
-  type FormerHosts,
-  formerHostsFor,
-  noFormerHosts,
-  readdressIfAccepted,
+  noPeerReplacements,
+  type PeerReplacements,
+  peerReplacements,
+  readdressIfValid,
   staleDiscoveryFiles,
 } from './peer-addresses';
 import {
-  accountsOf,
   configVariantId,
+  hostSpecificFiles,
   type OwnerChange,
   readDataRecord,
   type ServiceDataRecord,
+  serviceAccounts,
   serviceDataPaths,
-  sharedFiles,
   writeDataRecord,
 } from './record';
 
@@ -56,19 +56,19 @@ export async function restoreServiceData(
     if (missing !== undefined) mkdirSync(missing, { recursive: true, mode: 0o755 });
   }
   recordServicePaths(resource, serviceSharedPaths(services, savedState.directory));
-  let asked: Promise<FormerHosts> | undefined;
+  let asked: Promise<PeerReplacements> | undefined;
   const formerHosts = () => {
-    asked ??= formerHostsFor(master, savedState);
+    asked ??= peerReplacements(master, savedState);
     return asked;
   };
   const fits = await Promise.all(services.map((service) => restoreOne(service, master, formerHosts, savedState, log)));
-  return serviceNamesOf(services.filter((_service, index) => !fits[index]));
+  return toServiceNames(services.filter((_service, index) => !fits[index]));
 }
 
 async function restoreOne(
   service: ServiceInstance,
   master: string,
-  formerHosts: () => Promise<FormerHosts>,
+  formerHosts: () => Promise<PeerReplacements>,
   savedState: SavedState,
   log: Log,
 ): Promise<boolean> {
@@ -79,8 +79,8 @@ async function restoreOne(
   const places = serviceSharedPaths([service], directory).filter((place) => sharedPathState(place) !== 'attached');
   const absent = await filterBySourceType('absent', places, storage);
   for (const place of absent) await copyToShared(place, directory, deadline);
-  const accounts = accountsOf(data);
-  const named = sharedPathsOf(directory, data.siteDirectories ?? []);
+  const accounts = serviceAccounts(data);
+  const named = toSharedPaths(directory, data.siteDirectories ?? []);
   const ofSite = await filterBySourceType('directory', named, storage);
   const sources = [...places.filter((place) => !absent.includes(place)), ...ofSite].map(({ source }) => source);
   const saved = await remapOwners(service.name, accounts, sources, savedState, log);
@@ -98,12 +98,12 @@ async function restoreOne(
   const fitting = isForHere ? await withOwnInterfaces(service.name, saved, data, savedState) : undefined;
   const fits = fitting !== undefined;
   const { namesNode = [] } = data;
-  const hosts = namesNode.length > 0 ? await formerHosts() : noFormerHosts;
+  const hosts = namesNode.length > 0 ? await formerHosts() : noPeerReplacements;
   const { servers } = hosts;
-  const shared = sharedFiles(data);
+  const shared = hostSpecificFiles(data);
   const texts = Object.entries(fitting?.files ?? {});
   const moved = (path: string, text: string) =>
-    readdressIfAccepted({ path, text }, hosts, service.name, { deadline, log });
+    readdressIfValid({ path, text }, hosts, service.name, { deadline, log });
   for (const [path, former] of texts) {
     const text = await moved(path, former);
     if (shared.includes(path)) await storage.write(directory + path, text);
@@ -137,16 +137,16 @@ async function withOwnInterfaces(
   data: ServiceData,
   savedState: SavedState,
 ): Promise<ServiceDataRecord | undefined> {
-  const renaming = renamingFor(saved, localInterfaces());
+  const renaming = nicRenaming(saved, localInterfaces());
   if (!renaming) return undefined;
   if (renaming.names.size + renaming.added.length === 0) return saved;
   const { directory, storage } = savedState;
   const texts = new Map<string, string>();
-  for (const path of new Set([...Object.keys(saved.files ?? {}), ...sharedFiles(data)])) {
+  for (const path of new Set([...Object.keys(saved.files ?? {}), ...hostSpecificFiles(data)])) {
     const text = saved.files?.[path] ?? (await storage.read(directory + path));
     if (text !== null) texts.set(path, text);
   }
-  const files = Object.fromEntries([...texts].map(([path, text]) => [path, withRenamedInterfaces(text, renaming)]));
+  const files = Object.fromEntries([...texts].map(([path, text]) => [path, renameInterfaces(text, renaming)]));
   const renamed = { ...saved, ...interfacesAfterRenaming([...texts.values()], renaming), files };
   await writeDataRecord(savedState, name, renamed);
   return renamed;

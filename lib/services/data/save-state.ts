@@ -2,14 +2,14 @@ import { hostsFile } from '../../host/names/hosts-file';
 import { run, runOk } from '../../host/programs/run';
 import { startTrigger } from '../../host/programs/units';
 import { Deadline } from '../../ocf/deadline';
-import { messageOf, succeeds } from '../../ocf/failure';
+import { errorText, succeeds } from '../../ocf/failure';
 import { openSavedState } from '../../saved-state/saved-state';
 import { flushSharedData } from '../../shared-data/flush';
 import type { SiteTable } from '../../xcat/client';
 import type { ServiceName } from '../catalogue';
 import { unsharedBindConfig } from '../dns/named';
-import { serviceNamesOf } from '../selection';
-import { readStartedServices, type StartedState, startedState } from '../started-services';
+import { toServiceNames } from '../selection';
+import { readStartedState, type StartedState, startedState } from '../started-services';
 import { restoreClusterHostLines, restoreVirtualNames } from './cluster-names';
 import { saveStateFiles } from './saved-files';
 
@@ -63,7 +63,7 @@ export async function flushAfterCommand(say: (line: string) => void, command?: s
     await runOk('sync', [hostsFile], { deadline: savedState.deadline, timeoutMs: saveLimitMs });
     return 0;
   } catch (error) {
-    say(messageOf(error));
+    say(errorText(error));
     return 1;
   }
 }
@@ -71,9 +71,9 @@ export async function flushAfterCommand(say: (line: string) => void, command?: s
 /** The resource that has restored the saved state on this node. */
 function restoredResource(): StartedState | undefined {
   const own = startedState.resources().find((resource) => startedState.recall(resource)?.hostsRestored);
-  return own === undefined ? undefined : readStartedServices(own);
+  return own === undefined ? undefined : readStartedState(own);
 }
 
 function serviceNamesHere(): ServiceName[] {
-  return startedState.all().flatMap(({ services, idle = [] }) => [...serviceNamesOf(services), ...idle]);
+  return startedState.all().flatMap(({ services, idle = [] }) => [...toServiceNames(services), ...idle]);
 }

@@ -2,28 +2,28 @@ import { withLockOrTimeout } from '../../host/lock';
 import { hostsFile } from '../../host/names/hosts-file';
 import type { Deadline } from '../../ocf/deadline';
 import type { Log } from '../../ocf/log';
-import { hasNewLines, readHostsWhenIdle, removeSavedLines, saveNodeNames } from '../../saved-state/hosts-entries';
+import { hasUnknownLines, readHostsWhenIdle, removeSavedLines, saveNodeNames } from '../../saved-state/hosts-entries';
 import {
   makeRootKeysPermanent,
-  restoreOwnRootKeys,
+  revertRootKeys,
   rootKeyPaths,
-  rootKeyRecords,
+  rootKeyRecordNames,
   savePendingRootKeys,
   saveRootKeys,
 } from '../../saved-state/root-keys';
 import {
-  hostsRecords,
+  hostsRecordNames,
   makeHostsEntriesPermanent,
   saveHostsEntries,
   saveInitialHostsEntries,
 } from '../../saved-state/saved-hosts';
-import { saveInitialSite, saveSite, siteRecord } from '../../saved-state/saved-site';
+import { saveInitialSite, saveSite, siteRecordName } from '../../saved-state/saved-site';
 import type { SavedState } from '../../saved-state/saved-state';
 import { definedNodes, readSite, type SiteTable } from '../../xcat/client';
 import { catalogue, type ServiceName, serviceNames } from '../catalogue';
-import { correctLogRotation } from '../console-logs';
+import { fixLogrotateRule } from '../console-logs';
 import { reloadConserverIfChanged, saveConsoleServer } from '../consoles';
-import { makeTimeConfigPermanent, restoreOwnTimeConfig, saveTimeConfig, timeConfigFiles } from '../ntp/time-config';
+import { makeTimeConfigPermanent, revertTimeConfig, saveTimeConfig, timeConfigFiles } from '../ntp/time-config';
 import { flushHookFile, removeFlushHook } from '../xcatd/flush-hook';
 import { recordInitialOwners, saveServiceFiles } from './record';
 
@@ -87,7 +87,7 @@ export const savedFiles: readonly RoleFile[] = [
     what: 'names in /etc/hosts',
     paths: [hostsFile],
     saveInitial: saveInitialHostsEntries,
-    records: hostsRecords,
+    records: hostsRecordNames,
     // Once the services have stopped, finishStop saves them, because it needs the lines.
     save: {
       changed: saveFinishedHosts,
@@ -106,7 +106,7 @@ export const savedFiles: readonly RoleFile[] = [
   {
     what: 'the site table',
     saveInitial: saveInitialSite,
-    records: [siteRecord],
+    records: [siteRecordName],
     save: { changed: saveCurrentSite },
   },
   {
@@ -123,7 +123,7 @@ export const savedFiles: readonly RoleFile[] = [
     what: 'the configuration of makentp',
     paths: Object.values(timeConfigFiles),
     save: { changed: saveTime, stopped: saveTime },
-    restoreOwn: { after: 'ntp', run: ({ deadline, log }) => restoreOwnTimeConfig(deadline, log) },
+    restoreOwn: { after: 'ntp', run: ({ deadline, log }) => revertTimeConfig(deadline, log) },
     makePermanent: async (savedState, log) =>
       (await makeTimeConfigPermanent(savedState, log)).map(
         (path) => `the time service keeps the configuration of makentp; this node's previous one is saved as ${path}`,
@@ -136,13 +136,13 @@ export const savedFiles: readonly RoleFile[] = [
       stopping: ({ savedState }) => saveConsoleServer(savedState),
     },
   },
-  { what: 'the rotation of the console logs', restoreOwn: { after: 'xcatd', run: correctLogRotation } },
+  { what: 'the rotation of the console logs', restoreOwn: { after: 'xcatd', run: fixLogrotateRule } },
   {
     what: "the list of xCAT's nodes",
     save: {
       changed: async ({ savedState }) => saveNodeNames(await definedNodes(savedState.deadline)),
       async stopping({ savedState }) {
-        if (hasNewLines()) await saveNodeNames(await definedNodes(savedState.deadline.within(nodesLimitMs)));
+        if (hasUnknownLines()) await saveNodeNames(await definedNodes(savedState.deadline.within(nodesLimitMs)));
       },
     },
   },
@@ -152,12 +152,12 @@ export const savedFiles: readonly RoleFile[] = [
     paths: rootKeyPaths,
     watched: ['/root/.ssh/id_rsa.pub'],
     saveInitial: (_site, savedState) => saveRootKeys(savedState),
-    records: rootKeyRecords,
+    records: rootKeyRecordNames,
     save: {
       changed: ({ savedState }) => saveRootKeys(savedState).then(() => savePendingRootKeys(savedState)),
       stopping: ({ savedState }) => saveRootKeys(savedState),
     },
-    restoreOwn: { after: 'xcatd', run: ({ log }) => restoreOwnRootKeys(log) },
+    restoreOwn: { after: 'xcatd', run: ({ log }) => revertRootKeys(log) },
     makePermanent: async (savedState, log) =>
       (await makeRootKeysPermanent(savedState, log)).map(
         (path) => `root's ssh key is the one that compute nodes accept; this node's previous key is saved as ${path}`,

@@ -5,7 +5,7 @@ import type { ServerReplacements } from '../../xcat/references/replace-servers';
 
 // The reader of each format replaces hosts in the settings that it knows. Whatever else names a host is only reported.
 
-export interface Setting {
+export interface ServerSetting {
   /** For the plan: a keyword, or the name of an option. */
   readonly name: string;
   readonly values: readonly Token[];
@@ -13,7 +13,7 @@ export interface Setting {
 }
 
 /** Yields the settings that may name a server. Those that describe a host itself, such as its reservation, are left out. */
-export type SettingsReader = (files: ConfigFiles, hosts: ServerReplacements) => Iterable<Setting>;
+export type SettingsReader = (files: ConfigFiles, hosts: ServerReplacements) => Iterable<ServerSetting>;
 
 /** The address that replaces a host. A name may be in any letter case, and end in a dot. */
 export function replacementAddress(host: string, hosts: ServerReplacements): string | undefined {
@@ -49,7 +49,7 @@ export function replaceHostsInText(text: string, hosts: ServerReplacements, read
 }
 
 /** The settings that change, by file: "next-server (2), routers". */
-export function changedSettings(settings: Iterable<Setting>): Map<string, string> {
+export function changedSettings(settings: Iterable<ServerSetting>): Map<string, string> {
   const files = new Map<string, Map<string, number>>();
   for (const { name, edits } of settings) {
     if (!edits[0]) continue;
@@ -75,11 +75,11 @@ export function remainingHostMentions(
     const { path, start } = values[0];
     found.set(path, (found.get(path) ?? new Map<number, string>()).set(start, `${host} in ${name}`));
   }
-  return new Map([...found].map(([path, mentions]) => [path, withLineNumbers(files.get(path) ?? '', mentions)]));
+  return new Map([...found].map(([path, mentions]) => [path, appendLineNumbers(files.get(path) ?? '', mentions)]));
 }
 
 /** Adds the line to texts, which are given by their position in `content`, in ascending order. */
-export function withLineNumbers(content: string, texts: Iterable<readonly [number, string]>): string[] {
+export function appendLineNumbers(content: string, texts: Iterable<readonly [number, string]>): string[] {
   let line = 1;
   let lineEnd = content.indexOf('\n');
   return [...texts].map(([position, text]) => {

@@ -4,7 +4,7 @@ import type { SavedState } from '../../saved-state/saved-state';
 import { readTable } from '../../xcat/client';
 import { resolvedNames } from '../../xcat/references/addressing';
 import { applyChanges } from '../../xcat/references/change';
-import { hasPerHostEntries, wrongInterfaces } from './attributes';
+import { hasPerHostEntries, interfaceFixes } from './attributes';
 import { activeNodeNics } from './node-interfaces';
 
 /**
@@ -28,8 +28,8 @@ export async function storeNicsInTables(
   const read = (table: string) => readTable(table, deadline);
   const tables = { site: await read('site'), networks: await read('networks'), noderes: await read('noderes') };
   const changes = hasPerHostEntries(tables)
-    ? wrongInterfaces({ ...tables, nodelist: await read('nodelist') }, placement, resolvedNames(readHosts()))
-    : wrongInterfaces(tables, placement);
+    ? interfaceFixes({ ...tables, nodelist: await read('nodelist') }, placement, resolvedNames(readHosts()))
+    : interfaceFixes(tables, placement);
   // One at a time, to keep their order.
   for (const wrong of changes) {
     const edited = await applyChanges([wrong], { progress: (text) => log.info(text) }, deadline);

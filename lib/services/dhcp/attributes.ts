@@ -3,15 +3,15 @@ import { splitAlias } from '../../host/network/interfaces';
 import type { VirtualAddress } from '../../host/network/virtual-address';
 import { wordsOf } from '../../ocf/parameters';
 import { isPerlTrue, type Row } from '../../xcat/client';
-import { type Host, hostNameTests, type ResolvedNames } from '../../xcat/references/host-naming';
+import { type Host, hostMatchers, type ResolvedNames } from '../../xcat/references/host-naming';
 import { enabledRows, siteValue, type TableRows } from '../../xcat/references/rows';
 import { type AttributeChange, networkContains, xcatmasterKeyword } from '../../xcat/tables';
 import {
+  dhcpInterfacesValue,
+  dnsInterfacesValue,
   type InterfaceLayout,
   interfaceEntriesText,
   parseInterfaceEntries,
-  wantedDhcpInterfaces,
-  wantedDnsInterfaces,
 } from './interfaces';
 import type { NodeNics } from './node-interfaces';
 
@@ -26,7 +26,7 @@ const interfaceAttributes = ['dhcpinterfaces', 'dnsinterfaces'];
  * site.dhcpinterfaces and site.dnsinterfaces where the nodes would not serve the same networks, and networks.mgtifname where xcatprobe
  * would reject it. In that order: Kea needs the first as soon as the last is an alias.
  */
-export function wrongInterfaces(
+export function interfaceFixes(
   tables: TableRows,
   placement: NodeNics,
   resolved: ResolvedNames = new Map(),
@@ -44,11 +44,11 @@ export function wrongInterfaces(
   );
   // An extra virtual address may be in a public network, where DHCP is not wanted.
   const hasRange = ({ ip }: NicAddress) => networks.some((row) => networkContains(row, ip) && row.dynamicrange);
-  // wrongSiteAttributes reports aliases.
+  // siteAttributeFixes reports aliases.
   const value = (siteSetting(tables, 'dhcpinterfaces') || siteSetting(tables, 'dhcpinterface')).replace(/:\d+\b/g, '');
-  const naming = hostNameTests(tables, [{ ...main, hostname }, ...extra], resolved);
+  const naming = hostMatchers(tables, [{ ...main, hostname }, ...extra], resolved);
   const layout: InterfaceLayout = { hosts, ip: main.ip, naming, hasServiceNodes: hasServiceNodes(tables) };
-  const wanted = wantedDhcpInterfaces(value, {
+  const wanted = dhcpInterfacesValue(value, {
     ...layout,
     detected: [main, ...defined].map(({ nic }) => nic).filter(isDetected),
     required: [...new Set([main, ...extra.filter(hasRange)].map(({ nic }) => nic))],
@@ -56,7 +56,7 @@ export function wrongInterfaces(
   const isRight = wanted === value || isPerlTrue(siteSetting(tables, 'externaldhcpservers'));
   return [
     ...(isRight ? [] : changedInSite(tables, 'dhcpinterfaces', wanted)),
-    ...changedInSite(tables, 'dnsinterfaces', wantedDnsInterfaces(siteSetting(tables, 'dnsinterfaces'), layout)),
+    ...changedInSite(tables, 'dnsinterfaces', dnsInterfacesValue(siteSetting(tables, 'dnsinterfaces'), layout)),
     ...enabledRows(tables, 'networks')
       .filter(isHome)
       .flatMap((row) => changed(row, 'mgtifname', probed)),
@@ -76,7 +76,7 @@ export function hasPerHostEntries(tables: TableRows): boolean {
  * Gateways that xCAT resolves to the host's own address, also for BMCs and for nodes with static addresses. `<xcatmaster>` stays where it
  * may mean a service node, and on a host that does not forward, where it means no gateway.
  */
-export function wrongGateways(tables: TableRows, { virtual, forwards }: NodeNics): AttributeChange[] {
+export function gatewayFixes(tables: TableRows, { virtual, forwards }: NodeNics): AttributeChange[] {
   if (!forwards || hasServiceNodes(tables)) return [];
   return enabledRows(tables, 'networks').flatMap((row) => {
     const address = virtual.find(({ ip }) => networkContains(row, ip));
@@ -84,8 +84,8 @@ export function wrongGateways(tables: TableRows, { virtual, forwards }: NodeNics
   });
 }
 
-/** Reverses wrongInterfaces and wrongGateways, for the host that keeps xCAT. The interface names stay, since that host needs them too. */
-export function withoutVirtualAddresses(
+/** Reverses wrongInterfaces and gatewayFixes, for the host that keeps xCAT. The interface names stay, since that host needs them too. */
+export function singleHostFixes(
   tables: TableRows,
   virtual: readonly [VirtualAddress, ...VirtualAddress[]],
   { node, addresses }: Host,
@@ -95,7 +95,7 @@ export function withoutVirtualAddresses(
   const ownIn = (row: Row) => addresses.find(({ ip }) => networkContains(row, ip));
   const home = enabledRows(tables, 'networks').filter((row) => networkContains(row, virtual[0].ip));
   const self = home.map(ownIn)[0]?.ip ?? node;
-  const { isVirtual } = hostNameTests(tables, virtual, resolved);
+  const { isVirtual } = hostMatchers(tables, virtual, resolved);
   const forSelf = (attribute: string) => {
     const parts = parseInterfaceEntries(siteSetting(tables, attribute));
     if (!parts.some(({ whose = '' }) => wordsOf(whose).some(isVirtual))) return [];

@@ -7,7 +7,7 @@ import {
 } from '../../host/files/config-files';
 import { nicAddresses } from '../../host/network/addresses';
 import { isIPv4, type Network, sameNetwork } from '../../host/network/ip-address';
-import { virtualAddressIn } from '../../host/network/virtual-address';
+import { findVipInNetwork } from '../../host/network/virtual-address';
 import { unitProcesses } from '../../host/programs/unit-processes';
 import { sharedStorage } from '../../host/storage/storage';
 import { Deadline } from '../../ocf/deadline';
@@ -15,7 +15,7 @@ import { virtualAddressesHere } from '../../vip/state';
 import type { DhcpBackend } from '../../xcat/distribution';
 import { checkNewConfig } from '../data/checkers';
 import { replaceHosts } from '../data/settings';
-import { dhcpUnits, iscConfigurations } from './dhcpd';
+import { dhcpUnits, iscConfPaths } from './dhcpd';
 import { iscMissingIds, iscSettings } from './isc-conf';
 import { keaMissingIds, keaSettings } from './kea-conf';
 import type { ServerIdLookup } from './options';
@@ -25,12 +25,17 @@ import type { ServerIdLookup } from './options';
 // systemd runs this correction whenever the server is about to read its configuration (see dhcpd.ts).
 
 const backends = {
-  isc: { server: 'dhcpd', paths: iscConfigurations, settings: iscSettings, identifiers: iscMissingIds },
-  kea: { server: 'kea-dhcp4', paths: ['/etc/kea/kea-dhcp4.conf'], settings: keaSettings, identifiers: keaMissingIds },
+  isc: { server: 'dhcpd', paths: iscConfPaths, settings: iscSettings, identifiers: iscMissingIds },
+  kea: {
+    server: 'kea-dhcp4',
+    paths: ['/etc/kea/kea-dhcp4.conf'],
+    settings: keaSettings,
+    identifiers: keaMissingIds,
+  },
 } as const;
 
 /** The files that must change to name the virtual addresses, and what is wrong with the originals. */
-export interface Correction {
+export interface DhcpCorrection {
   readonly files: ConfigFiles;
   readonly faults: readonly string[];
   /** The faults that only the administrator can correct. */
@@ -38,12 +43,12 @@ export interface Correction {
 }
 
 /** `virtual`: the main address first. `held`: the addresses of this host, in the kernel's order. */
-export function withVirtualAddresses(
+export function dhcpConfigForVips(
   backend: DhcpBackend,
   found: ConfigFiles,
   virtual: readonly Network[],
   held: readonly Network[],
-): Correction {
+): DhcpCorrection {
   const { settings, identifiers } = backends[backend];
   const ipv4 = virtual.filter(({ ip }) => isIPv4(ip));
   const own = held.filter(({ ip }) => !ipv4.some((other) => other.ip === ip));
@@ -58,7 +63,7 @@ export function withVirtualAddresses(
   const identify: ServerIdLookup = (subnet) => {
     // Clients behind a relay reach the main address; those on a link without a virtual address may have no route to it.
     const isRelayed = !own.some(({ ip }) => sameNetwork(ip, subnet.ip, subnet.prefix));
-    return (virtualAddressIn(subnet, ipv4) ?? (isRelayed ? ipv4[0] : undefined))?.ip;
+    return (findVipInNetwork(subnet, ipv4) ?? (isRelayed ? ipv4[0] : undefined))?.ip;
   };
   const missing = identifiers(files, identify);
   const remaining: string[] = [];
@@ -81,7 +86,7 @@ export async function correctDhcpConfiguration(asked: string | undefined): Promi
   const { server, paths } = backends[backend];
   const correct = async (path: string): Promise<string[]> => {
     const found = readConfigFiles(path);
-    const { files, faults, remaining } = withVirtualAddresses(backend, found, virtual, held);
+    const { files, faults, remaining } = dhcpConfigForVips(backend, found, virtual, held);
     const lines = remaining.map((fault) => `${path} ${fault}`);
     if (files.size === 0) return lines;
     const rejection = await checkNewConfig({ server, path }, files, deadline);
@@ -114,7 +119,7 @@ export async function runningDhcp(directory: string, deadline: Deadline): Promis
     for (const path of backends[backend].paths) {
       // A child reads first, in case the storage hangs.
       if ((await sharedStorage(directory, deadline).read(path)) === null) continue;
-      const correction = withVirtualAddresses(backend, readConfigFiles(path), virtualAddressesHere(), held);
+      const correction = dhcpConfigForVips(backend, readConfigFiles(path), virtualAddressesHere(), held);
       faults.push(...correction.faults.map((fault) => `${path} ${fault}`));
     }
     return { unit, faults };

@@ -15,7 +15,7 @@ const iscUnit: UnitNames = {
   unknown: ['dhcp3-server', 'dhcpd', 'isc-dhcp-server'],
 };
 
-export const iscConfigurations = ['/etc/dhcp/dhcpd.conf', '/etc/dhcpd.conf'];
+export const iscConfPaths = ['/etc/dhcp/dhcpd.conf', '/etc/dhcpd.conf'];
 /** ISC dhcpd's files outside its directory. The last two list its interfaces. */
 const singleFiles = ['/etc/dhcpd.conf', '/etc/default/isc-dhcp-server', '/etc/sysconfig/dhcpd'];
 
@@ -35,13 +35,13 @@ export const dhcpd: Service = {
     unflushed: kea.directories,
     stateDirectories: kea.stateDirectories,
     files: singleFiles,
-    namesNode: [...iscConfigurations, ...kea.namesNode],
+    namesNode: [...iscConfPaths, ...kea.namesNode],
     discovery: ['xcat/xnba/nets', 'pxelinux.cfg', 'pxelinux.cfg/p', 'etc'].map((path) => `/tftpboot/${path}`),
     accounts: ['dhcpd', ...kea.accounts],
   },
   generator: {
     writes: ['/etc/dhcp/dhcpd.conf', '/etc/dhcp/dhcpd6.conf', ...singleFiles, ...kea.files],
-    mainFiles: (units) => (isIsc(units) ? firstExistingConfig('dhcpd', iscConfigurations) : kea.mainFiles(units)),
+    mainFiles: (units) => (isIsc(units) ? firstExistingConfig('dhcpd', iscConfPaths) : kea.mainFiles(units)),
     otherFiles: (units) => (isIsc(units) ? singleFiles : []),
     before: [['makedhcp', '-n']],
     after: [['makedhcp', '-a']],
@@ -109,7 +109,7 @@ async function hangProblem(_site: SiteTable, deadline: Deadline): Promise<Failur
 }
 
 /** Returns the DHCP server that site.dhcpbackend (`asked`: auto, isc, kea or unset) selects on this node. */
-export function wantedDhcp(asked: string | undefined): DhcpBackend {
+export function preferredDhcp(asked: string | undefined): DhcpBackend {
   if (!xcatKnowsKea()) return 'isc';
   const word = asked?.trim().toLowerCase();
   return word === 'isc' || word === 'kea' ? word : thisDistribution().dhcp;
@@ -121,9 +121,9 @@ function xcatKnowsKea(): boolean {
   return major > 2 || (major === 2 && minor >= 18);
 }
 
-/** Like wantedDhcp, but falls back to the other server if only that one is installed. `note` explains a fallback. */
+/** Like preferredDhcp, but falls back to the other server if only that one is installed. `note` explains a fallback. */
 export function chooseDhcp(asked: string | undefined): { readonly backend: DhcpBackend; readonly note?: string } {
-  const wanted = wantedDhcp(asked);
+  const wanted = preferredDhcp(asked);
   const other = wanted === 'isc' ? 'kea' : 'isc';
   if (dhcpUnits(wanted).length > 0 || dhcpUnits(other).length === 0) return { backend: wanted };
   const source =

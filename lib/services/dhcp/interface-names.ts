@@ -1,8 +1,8 @@
 import { networkInterfaces } from 'node:os';
-import { withEdits } from '../../host/files/config-tokens';
+import { applyEdits } from '../../host/files/config-tokens';
 import { interfaceNames, splitAlias } from '../../host/network/interfaces';
 import { sameNetwork } from '../../host/network/ip-address';
-import type { OwnAddress } from '../../xcat/records/node-record';
+import type { NodeAddress } from '../../xcat/records/node-record';
 import { type InterfaceSetting, interfaceSettings } from './interface-settings';
 
 // A DHCP configuration names the interfaces of the node that it was made on. The next node may call them differently, or lack one.
@@ -11,12 +11,12 @@ import { type InterfaceSetting, interfaceSettings } from './interface-settings';
 export interface ConfiguredInterfaces {
   readonly interfaces?: readonly string[];
   /** Their addresses on the node that made the configuration. On another node, the same name may be in another network. */
-  readonly addresses?: readonly OwnAddress[];
+  readonly addresses?: readonly NodeAddress[];
   /** The addresses of the interfaces that were removed because that node is not in their network. */
   readonly leftOut?: readonly LeftOut[];
 }
 
-interface LeftOut extends OwnAddress {
+interface LeftOut extends NodeAddress {
   /** Where the configuration had it. Missing in the records of earlier releases. */
   readonly uses?: readonly { readonly setting: string; readonly index: number; readonly entry: string }[];
 }
@@ -24,11 +24,11 @@ interface LeftOut extends OwnAddress {
 /** The interfaces of a node. */
 export interface Interfaces {
   readonly names: readonly string[];
-  readonly addresses: readonly OwnAddress[];
+  readonly addresses: readonly NodeAddress[];
 }
 
 /** How a configuration has to change for a node. */
-export interface Renaming {
+export interface NicRenaming {
   /** The new name of each interface that has one; empty for one that the node lacks. */
   readonly names: ReadonlyMap<string, string>;
   /** Interfaces that were left out on the former node, with their names on this one. */
@@ -56,11 +56,11 @@ function selectInterfaces({ names, addresses }: Interfaces, isNamed: (name: stri
 }
 
 /** Matches interfaces by their networks. Undefined where the network of a missing one is unknown, or none would be left. */
-export function renamingFor(
+export function nicRenaming(
   { interfaces = [], addresses = [], leftOut = [] }: ConfiguredInterfaces,
   node: Interfaces,
-): Renaming | undefined {
-  const facing = (networks: readonly OwnAddress[]) =>
+): NicRenaming | undefined {
+  const facing = (networks: readonly NodeAddress[]) =>
     node.addresses
       .filter((own) => networks.some(({ ip, prefix }) => sameNetwork(own.ip, ip, prefix)))
       .map(({ nic }) => nic);
@@ -88,7 +88,10 @@ export function renamingFor(
 }
 
 /** The result of a renaming, with the places in these texts from which it removes interfaces. */
-export function interfacesAfterRenaming(texts: readonly string[], { names, result }: Renaming): ConfiguredInterfaces {
+export function interfacesAfterRenaming(
+  texts: readonly string[],
+  { names, result }: NicRenaming,
+): ConfiguredInterfaces {
   const uses = texts
     .flatMap(interfaceSettings)
     .flatMap(({ id, entries }) => entries.map((entry, index) => ({ setting: id, index, entry })));
@@ -98,7 +101,7 @@ export function interfacesAfterRenaming(texts: readonly string[], { names, resul
   return { ...result, leftOut };
 }
 
-export function withRenamedInterfaces(text: string, { names, added }: Renaming): string {
+export function renameInterfaces(text: string, { names, added }: NicRenaming): string {
   // Two interfaces may become one. Any other word may be repeated, since DHCPDARGS also holds options.
   const newNames = new Set([...names.values(), ...added.map(({ nic }) => nic)].filter(Boolean));
   const edits = interfaceSettings(text).flatMap((setting) => {
@@ -111,7 +114,7 @@ export function withRenamedInterfaces(text: string, { names, added }: Renaming):
     if (entries.join() === setting.entries.join()) return [];
     return setting.edit(entries.filter((entry, at) => !newNames.has(nameIn(entry)) || entries.indexOf(entry) === at));
   });
-  return withEdits(text, edits);
+  return applyEdits(text, edits);
 }
 
 /** What a setting had of an interface before it was left out. Without a record of that, it returns to its subnet and the lists for IPv4. */

@@ -1,12 +1,12 @@
-import { childOf, parseStatements } from '../../host/files/config-statements';
+import { findChild, parseStatements } from '../../host/files/config-statements';
 import {
   type Edit,
-  insertionAfter,
+  insertAfter,
   isQuoted,
-  removal,
-  replacement,
-  requoted,
-  tokensIn,
+  removeToken,
+  replaceQuoted,
+  replaceToken,
+  tokenize,
   unquoted,
 } from '../../host/files/config-tokens';
 import type { Network } from '../../host/network/ip-address';
@@ -39,26 +39,26 @@ function shellVariables(content: string): InterfaceSetting[] {
       id,
       isList: true,
       entries: text.match(/[^\s"'\\]+/g) ?? [],
-      edit: (entries) => replacement(value, quote + entries.join(' ') + quote),
+      edit: (entries) => replaceToken(value, quote + entries.join(' ') + quote),
     };
   });
 }
 
 /** makedhcp names a shared network after its interface, and finds its end by a comment. To dhcpd the name is only a label. */
 function sharedNetworks(content: string): InterfaceSetting[] {
-  return [...parseStatements(tokensIn(content))].flatMap((network) => {
+  return [...parseStatements(tokenize(content))].flatMap((network) => {
     const { first, values, last } = network;
     const [keyword, label] = [first, ...values].slice(-2);
     if (keyword?.text.toLowerCase() !== 'shared-network' || !label || !last) return [];
     const mark = ` # ${label.text} nic_end`;
     const marks = content.startsWith(mark, last.end) ? [{ ...last, start: last.end, end: last.end + mark.length }] : [];
     return {
-      id: `shared-network ${unquoted(childOf(network, 'subnet')?.values[0] ?? label)}`,
+      id: `shared-network ${unquoted(findChild(network, 'subnet')?.values[0] ?? label)}`,
       isList: false,
       entries: [label.text],
       edit: ([text = label.text]) => [
-        ...replacement(label, text),
-        ...marks.flatMap((one) => replacement(one, ` # ${text} nic_end`)),
+        ...replaceToken(label, text),
+        ...marks.flatMap((one) => replaceToken(one, ` # ${text} nic_end`)),
       ],
     };
   });
@@ -75,24 +75,26 @@ function keaInterfaces(content: string): InterfaceSetting[] {
     const id = `interface ${memberText(parent, 'subnet') || memberText(parent, 'name')}`;
     const entries = [unquoted(token)].filter(Boolean);
     // Kea takes an empty name for none.
-    return [{ id, isList: false, subnet: keaSubnet(parent), entries, edit: ([name = '']) => requoted(token, name) }];
+    return [
+      { id, isList: false, subnet: keaSubnet(parent), entries, edit: ([name = '']) => replaceQuoted(token, name) },
+    ];
   });
 }
 
 /** Writes the entries into the places that the list has, so that its layout and comments stay. */
 function listEdits({ token: open, children }: KeaValue, entries: readonly string[], content: string): Edit[] {
   const wanted = entries.map((entry) => (entry.startsWith('<?') ? entry : `"${entry}"`));
-  if (children.length === 0) return [insertionAfter(open, wanted.join(', '))];
+  if (children.length === 0) return [insertAfter(open, wanted.join(', '))];
   return children.flatMap(({ token, comma }, at) => {
-    const { start } = removal(token, content);
+    const { start } = removeToken(token, content);
     const lineEnd = ['\r\n', '\n'].find((end) => content.endsWith(end, start)) ?? '';
-    const commas = comma && at >= wanted.length - 1 ? [removal(comma, content)] : [];
+    const commas = comma && at >= wanted.length - 1 ? [removeToken(comma, content)] : [];
     if (at >= wanted.length) {
       const isWholeLine = /[\r\n]/.test(content[(comma ?? token).end] ?? '');
       return [{ ...token, start: isWholeLine ? start - lineEnd.length : start, text: '' }, ...commas];
     }
     const separator = `,${lineEnd + content.slice(start, token.start) || ' '}`;
     const texts = wanted.slice(at, at === children.length - 1 ? undefined : at + 1);
-    return [...replacement(token, texts.join(separator)), ...commas];
+    return [...replaceToken(token, texts.join(separator)), ...commas];
   });
 }

@@ -1,8 +1,8 @@
 import { splitAlias } from '../../host/network/interfaces';
 import { sameNetwork } from '../../host/network/ip-address';
 import { wordsOf } from '../../ocf/parameters';
-import type { OwnAddress } from '../../xcat/records/node-record';
-import type { Host, HostNameTests } from '../../xcat/references/host-naming';
+import type { NodeAddress } from '../../xcat/records/node-record';
+import type { Host, HostMatchers } from '../../xcat/references/host-naming';
 
 // The values of site.dhcpinterfaces and site.dnsinterfaces with which xCAT serves the same networks on every node of the cluster.
 
@@ -31,7 +31,7 @@ export interface InterfaceLayout {
   readonly hosts: readonly [Host, ...Host[]];
   /** The main virtual address. */
   readonly ip: string;
-  readonly naming: HostNameTests;
+  readonly naming: HostMatchers;
   /** An entry without a host applies to service nodes too. */
   readonly hasServiceNodes: boolean;
 }
@@ -44,7 +44,7 @@ export interface DhcpLayout extends InterfaceLayout {
 }
 
 /** The value that site.dhcpinterfaces should have: `value` itself if that works on every node. */
-export function wantedDhcpInterfaces(value: string, layout: DhcpLayout): string {
+export function dhcpInterfacesValue(value: string, layout: DhcpLayout): string {
   const { hosts, ip, naming, hasServiceNodes } = layout;
   const { isVirtual, isHost, includesHost } = naming;
   const parts = parseInterfaceEntries(value);
@@ -76,10 +76,10 @@ export function wantedDhcpInterfaces(value: string, layout: DhcpLayout): string 
 }
 
 /**
- * Like wantedDhcpInterfaces, for site.dnsinterfaces. makedns uses only the first entry that applies to its host, and recognises neither
+ * Like dhcpInterfacesValue, for site.dnsinterfaces. makedns uses only the first entry that applies to its host, and recognises neither
  * lists nor groups. Without such an entry, named listens on all interfaces.
  */
-export function wantedDnsInterfaces(value: string, layout: InterfaceLayout): string {
+export function dnsInterfacesValue(value: string, layout: InterfaceLayout): string {
   const { hosts, ip, naming, hasServiceNodes } = layout;
   const parts = parseInterfaceEntries(value);
   const isNamed = (host: Host, part?: InterfaceEntry) => part?.whose !== undefined && naming.isHost(host, part.whose);
@@ -127,7 +127,7 @@ function entriesFor(
 
 /** How many of a host's networks these interfaces face. That of the virtual address `ip` outweighs all others. */
 function coverageOf({ addresses }: Host, names: readonly string[], ip: string): number {
-  const served = addresses.filter(({ nic }) => names.map(nicOf).includes(nic));
+  const served = addresses.filter(({ nic }) => names.map(bareNicName).includes(nic));
   return served.reduce((sum, own) => sum + (holds(own, ip) ? 1000 : 1), 0);
 }
 
@@ -145,7 +145,7 @@ function namesInstead(given: readonly string[], { hosts, detected, required }: D
 /** The interfaces of a host that face the same networks as the named ones of `model`. */
 function counterparts(names: readonly string[], model: Host, host: Host): string[] {
   return names.flatMap((name) => {
-    const nic = nicOf(name);
+    const nic = bareNicName(name);
     const networks = model.addresses.filter((own) => own.nic === nic);
     const facing = host.addresses.filter(({ ip }) => networks.some((network) => holds(network, ip)));
     const found = facing.find((own) => own.nic === nic) ?? facing[0];
@@ -156,11 +156,11 @@ function counterparts(names: readonly string[], model: Host, host: Host): string
 }
 
 /** Strips a suffix such as `:noboot`, which tells xCAT to send no discovery kernel on that interface. */
-export function nicOf(name: string): string {
+export function bareNicName(name: string): string {
   return splitAlias(name).nic;
 }
 
-function holds(network: OwnAddress, ip: string): boolean {
+function holds(network: NodeAddress, ip: string): boolean {
   return sameNetwork(network.ip, ip, network.prefix);
 }
 

@@ -1,18 +1,18 @@
-import { type ConfigFiles, statementsOf, tokensOf } from '../../host/files/config-files';
+import { type ConfigFiles, configTokens, statementsOf } from '../../host/files/config-files';
 import { parseStatements, type Statement } from '../../host/files/config-statements';
 import {
   type Edit,
-  insertionAfter,
+  insertAfter,
   isQuoted,
-  removal,
-  replacement,
-  requoted,
+  removeToken,
+  replaceQuoted,
+  replaceToken,
   type Token,
   unquoted,
 } from '../../host/files/config-tokens';
 import { ipAsHex, type Network, prefixLength } from '../../host/network/ip-address';
 import type { ServerReplacements } from '../../xcat/references/replace-servers';
-import { replacementAddress, type Setting } from '../data/settings';
+import { replacementAddress, type ServerSetting } from '../data/settings';
 import {
   isServerOption,
   type MissingServerId,
@@ -39,24 +39,24 @@ const serverParameters = [
 const clientSettings = ['host', 'lease', 'hardware', 'uid', 'fixed-address', 'range', 'host-name', 'ddns-hostname'];
 
 /** A SettingsReader. */
-export function* iscSettings(files: ConfigFiles, hosts: ServerReplacements): Generator<Setting> {
-  for (const statement of parseStatements(tokensOf(files))) {
+export function* iscSettings(files: ConfigFiles, hosts: ServerReplacements): Generator<ServerSetting> {
+  for (const statement of parseStatements(configTokens(files))) {
     const { name, values } = assignmentOf(statement);
     if (clientSettings.includes(name) || name === 'include' || statement.parent?.keyword === 'lease') continue;
     let edits: Edit[] = [];
     if (isServerOption(name) || serverParameters.includes(name))
       edits = isList(values)
         ? listEdits(values, hosts, files.get(statement.first.path) ?? '')
-        : values.flatMap((value) => replacement(value, serverInExpression(name, value, hosts)));
+        : values.flatMap((value) => replaceToken(value, serverInExpression(name, value, hosts)));
     else if (name === 'filename' || optionKeywords.includes(statement.keyword))
       edits = values
         .filter(isQuoted)
-        .flatMap((value) => requoted(value, replaceUrlServers(name, unquoted(value), hosts)));
+        .flatMap((value) => replaceQuoted(value, replaceUrlServers(name, unquoted(value), hosts)));
     yield { name, values, edits };
   }
 }
 
-function assignmentOf({ keyword, values }: Statement): Pick<Setting, 'name' | 'values'> {
+function assignmentOf({ keyword, values }: Statement): Pick<ServerSetting, 'name' | 'values'> {
   if (!optionKeywords.includes(keyword)) return { name: keyword, values };
   return {
     name: unquoted(values[0])
@@ -78,8 +78,8 @@ function listEdits(values: readonly Token[], hosts: ServerReplacements, content:
   return values.flatMap((token, at) => {
     // A comma belongs to the entry after it.
     const server = servers[Math.ceil(at / 2)];
-    if (server === undefined) return removal(token, content);
-    return token.text === ',' ? [] : replacement(token, server);
+    if (server === undefined) return removeToken(token, content);
+    return token.text === ',' ? [] : replaceToken(token, server);
   });
 }
 
@@ -118,7 +118,7 @@ export function iscMissingIds(files: ConfigFiles, identify: ServerIdLookup): Mis
     const subnet = identified.has(statement) ? undefined : iscSubnet(statement);
     const identifier = subnet && identify(subnet);
     if (!subnet || !identifier || !statement.open) return [];
-    return { subnet, edit: insertionAfter(statement.open, `\n    server-identifier ${identifier};`) };
+    return { subnet, edit: insertAfter(statement.open, `\n    server-identifier ${identifier};`) };
   });
 }
 

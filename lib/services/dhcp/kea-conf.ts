@@ -1,17 +1,17 @@
-import { type ConfigFiles, tokensOf } from '../../host/files/config-files';
+import { type ConfigFiles, configTokens } from '../../host/files/config-files';
 import {
   type Edit,
   endOfList,
-  insertionAfter,
+  insertAfter,
   isQuoted,
-  requoted,
+  replaceQuoted,
   type Token,
-  tokensIn,
+  tokenize,
   unquoted,
 } from '../../host/files/config-tokens';
 import type { Network } from '../../host/network/ip-address';
 import type { ServerReplacements } from '../../xcat/references/replace-servers';
-import { replacementAddress, type Setting } from '../data/settings';
+import { replacementAddress, type ServerSetting } from '../data/settings';
 import {
   isServerOption,
   type MissingServerId,
@@ -42,13 +42,13 @@ const serverKeys = ['next-server', 'server-hostname', 'server-ip', 'sender-ip', 
 const clientSettings = ['ip-address', 'hostname', 'host-name', 'hw-address', 'client-id', 'pool', 'subnet'];
 
 export function isKeaText(text: string): boolean {
-  const [first] = tokensIn(text);
+  const [first] = tokenize(text);
   return /^[{["<]/.test(first?.text ?? '');
 }
 
 /** The values at all depths, in the order of the text, without the site's notes. Syntax errors are left to Kea's checker. */
 export function keaValues(files: ConfigFiles): KeaValue[] {
-  return valuesIn(tokensOf(files));
+  return valuesIn(configTokens(files));
 }
 
 /** Like keaValues for one text, with the lists of reservations empty. They are nearly all of a large site's file. */
@@ -61,7 +61,7 @@ function* tokensOutsideReservations(text: string): Generator<Token> {
     const offset: number = from;
     from = undefined;
     let [key, colon] = ['', ''];
-    for (const token of tokensIn(text.slice(offset))) {
+    for (const token of tokenize(text.slice(offset))) {
       yield { ...token, start: offset + token.start, end: offset + token.end };
       if (token.text === '[' && colon === ':' && key === '"reservations"') {
         from = endOfList(text, offset + token.end);
@@ -112,12 +112,12 @@ export function memberText(object: KeaValue | undefined, key: string): string {
 }
 
 /** The member `key` of all objects that have, or are in a list that has, the key `owner`. */
-export function membersOf(values: readonly KeaValue[], owner: string, key: string): Token[] {
+export function memberTokens(values: readonly KeaValue[], owner: string, key: string): Token[] {
   return values.flatMap((value) => (value.key === key && value.parent?.key === owner ? value.token : []));
 }
 
 /** A SettingsReader. */
-export function* keaSettings(files: ConfigFiles, hosts: ServerReplacements): Generator<Setting> {
+export function* keaSettings(files: ConfigFiles, hosts: ServerReplacements): Generator<ServerSetting> {
   for (const { token, key, parent } of keaValues(files)) {
     if (!isQuoted(token)) continue;
     const name = key === 'data' ? nameOfOption(parent) : key;
@@ -127,7 +127,7 @@ export function* keaSettings(files: ConfigFiles, hosts: ServerReplacements): Gen
     if (isDnsServer || isServerOption(name) || serverKeys.includes(key)) text = replaceListedServers(text, hosts);
     if (key === 'data' || key === 'boot-file-name') text = replaceUrlServers(name, text, hosts);
     if (key === 'interfaces') text = text.replace(/(?<=\/).+/, (ip) => replacementAddress(ip, hosts) ?? ip);
-    yield { name, values: [token], edits: requoted(token, text) };
+    yield { name, values: [token], edits: replaceQuoted(token, text) };
   }
 }
 
@@ -163,9 +163,9 @@ export function keaMissingIds(files: ConfigFiles, identify: ServerIdLookup): Mis
   const addition = (scope: KeaValue, identifier: string): Edit | undefined => {
     const option = `{ "name": "${serverIdOption}", "data": "${identifier}" }`;
     const [list, network] = [memberOf(scope, 'option-data'), memberOf(scope, 'subnet')];
-    if (!list) return network && insertionAfter(network.token, `, "option-data": [ ${option} ]`);
+    if (!list) return network && insertAfter(network.token, `, "option-data": [ ${option} ]`);
     if (wanted.get(placeOf(list))?.size !== 1) return undefined;
-    return insertionAfter(list.token, ` ${option}${list.children.length > 0 ? ',' : ' '}`);
+    return insertAfter(list.token, ` ${option}${list.children.length > 0 ? ',' : ' '}`);
   };
   return values.flatMap((scope) => {
     const identifier = wantedBy(scope);

@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
-import { tokensIn } from '../../host/files/config-tokens';
-import { jsonValue } from '../../host/files/json';
+import { tokenize } from '../../host/files/config-tokens';
+import { tryParseJson } from '../../host/files/json';
 import { readLocalFile } from '../../host/files/local-file';
 import { probeSocket } from '../../host/network/service-requests';
 import { installedUnit } from '../../host/programs/unit-files';
@@ -41,8 +41,8 @@ export const kea = {
    */
   companionUnits(): string[] {
     const hasData = /"ddns-domains":\[\{|"subnet":"(?!2001:db8:)/;
-    const compact = (content: string) => Array.from(tokensIn(content), ({ text }) => text).join('');
-    const isConfigured = (text = '') => typeof jsonValue(text) === 'object' || hasData.test(compact(text));
+    const compact = (content: string) => Array.from(tokenize(content), ({ text }) => text).join('');
+    const isConfigured = (text = '') => typeof tryParseJson(text) === 'object' || hasData.test(compact(text));
     const configured = parts.slice(1).filter(({ path }) => isConfigured(readLocalFile(path)));
     return configured.flatMap(({ unit }) => installedUnit(unitNames(unit)) ?? []);
   },

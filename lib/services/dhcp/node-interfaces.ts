@@ -7,7 +7,7 @@ import { run } from '../../host/programs/run';
 import type { Deadline } from '../../ocf/deadline';
 import { corosyncNodes } from '../../pacemaker/corosync';
 import { actionOwnerId } from '../../shared-data/owner';
-import { hostnamesOf, vipState, virtualAddressesHere } from '../../vip/state';
+import { vipHostnames, vipState, virtualAddressesHere } from '../../vip/state';
 import type { DhcpBackend } from '../../xcat/distribution';
 import { nodeRecordFile } from '../../xcat/records/node-record';
 import type { PairAddresses } from '../../xcat/references/host-naming';
@@ -69,7 +69,7 @@ export async function activeNodeNics(
   deadline: Deadline,
 ): Promise<NodeNics | undefined> {
   const [main, ...extra] = virtualAddressesHere();
-  const [hostname] = hostnamesOf(vipState.all());
+  const [hostname] = vipHostnames(vipState.all());
   return main && readNodeNics({ node: actionOwnerId(node).node, directory, hostname }, [main, ...extra], deadline);
 }
 

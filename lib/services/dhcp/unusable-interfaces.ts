@@ -1,5 +1,5 @@
 import { parseStatements } from '../../host/files/config-statements';
-import { tokensIn } from '../../host/files/config-tokens';
+import { tokenize } from '../../host/files/config-tokens';
 import { parseShellVariables } from '../../host/files/shell-variables';
 import { splitAlias } from '../../host/network/interfaces';
 import { sameNetwork } from '../../host/network/ip-address';
@@ -18,7 +18,7 @@ export function unusableInterfaces(files: Readonly<Record<string, string>>, node
   const list = listVariables.map((name) => settings.get(name)).find(Boolean) ?? '';
   const listed = (list.match(/(?<!\S)[a-z]\S*/g) ?? []).map((name) => splitAlias(name).nic);
   const statements = Object.entries(files).flatMap(([path, text]) =>
-    settingsFiles.includes(path) ? [] : [...parseStatements(tokensIn(text))],
+    settingsFiles.includes(path) ? [] : [...parseStatements(tokenize(text))],
   );
   const subnets = statements.flatMap((statement) => iscSubnet(statement) ?? []);
   const isUsable = node.addresses

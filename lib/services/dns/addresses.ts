@@ -5,8 +5,8 @@ import {
   statementsOf,
   writeConfigFiles,
 } from '../../host/files/config-files';
-import { blocksOf, childOf, type Statement, statementText } from '../../host/files/config-statements';
-import { type Edit, insertionAfter, unquoted } from '../../host/files/config-tokens';
+import { findBlocks, findChild, type Statement, statementText } from '../../host/files/config-statements';
+import { type Edit, insertAfter, unquoted } from '../../host/files/config-tokens';
 import { lineWords } from '../../host/files/text-file';
 import { namesInLine, readHosts } from '../../host/names/hosts-file';
 import { nicAddresses } from '../../host/network/addresses';
@@ -19,7 +19,7 @@ import { checkNewConfig } from '../data/checkers';
 import { parseInterfaceEntries } from '../dhcp/interfaces';
 import { startedState } from '../started-services';
 import { dedupeListeners, missingListeners, sourceOptions } from './listen-on';
-import { networkOf, readNamedConf } from './named-conf';
+import { parseBindNetwork, readNamedConf } from './named-conf';
 
 // named sends from the host's own address, but secondaries, primaries and forwarders know the management node by a virtual one. xCAT has no
 // setting for that, and makedns -n discards every edit. So systemd runs this correction whenever named starts (see named.ts).
@@ -42,7 +42,7 @@ const mark = '/* xcatha */';
  * Returns the files that must change for named to listen on the virtual addresses and send from them. With no addresses, earlier additions
  * are removed. `chosen` are the virtual addresses on the interfaces of site.dnsinterfaces.
  */
-export function withVirtualAddresses(
+export function namedConfigForVips(
   found: ConfigFiles,
   virtual: readonly Network[],
   routes: readonly KernelRoute[],
@@ -51,18 +51,18 @@ export function withVirtualAddresses(
   const files = withoutAdditions(found);
   const ipv4 = virtual.filter(({ ip }) => isIPv4(ip));
   const statements = statementsOf(files);
-  const [options] = blocksOf(statements, 'options');
+  const [options] = findBlocks(statements, 'options');
   const sourceOf = ({ via }: KernelRoute) => ipv4.find(({ ip, prefix }) => sameNetwork(ip, via, prefix))?.ip;
   /** The options that the site has not set itself, globally or in `server`. */
   const sources = (address: string, server: Statement | undefined) =>
     sourceOptions
-      .filter((option) => !childOf(options, option) && !childOf(server, option))
+      .filter((option) => !findChild(options, option) && !findChild(server, option))
       .map((option) => `${option}${option === 'query-source' ? ' address' : ''} ${address};`);
 
   // named uses only the most specific server statement. So the site's own get the options too, and ours repeat those that they hide.
-  const servers = blocksOf(statements, 'server').map((block) => ({
+  const servers = findBlocks(statements, 'server').map((block) => ({
     block,
-    ...networkOf(block.values.map(unquoted).join('')),
+    ...parseBindNetwork(block.values.map(unquoted).join('')),
   }));
   const inServers = servers.flatMap((server) => {
     const route = mostSpecific(routes, server);
@@ -79,7 +79,7 @@ export function withVirtualAddresses(
       const repeated = hidden?.block.body.filter(({ keyword }) => keyword !== 'include').map(statementText) ?? [];
       return `server ${route.ip}/${route.prefix} { ${[...added, ...repeated].join(' ')} }; ${mark}\n`;
     });
-  const inLists = blocksOf(statements, 'listen-on').flatMap((list) => [
+  const inLists = findBlocks(statements, 'listen-on').flatMap((list) => [
     ...prepended(list, missingListeners(list, ipv4, chosen)),
     ...dedupeListeners(list, ipv4, files),
   ]);
@@ -91,7 +91,7 @@ export function withVirtualAddresses(
 
 /** Inserts marked entries at the beginning of a block. */
 function prepended({ open }: Statement, entries: readonly string[]): Edit[] {
-  return open ? [insertionAfter(open, entries.map((entry) => ` ${entry} ${mark}`).join(''))] : [];
+  return open ? [insertAfter(open, entries.map((entry) => ` ${entry} ${mark}`).join(''))] : [];
 }
 
 function withoutAdditions(files: ConfigFiles): ConfigFiles {
@@ -112,7 +112,7 @@ function withoutAdditions(files: ConfigFiles): ConfigFiles {
 }
 
 /** The interfaces that makedns would have named listen on, on a host with these addresses and this /etc/hosts. */
-export function dnsInterfacesOf(attribute: string, own: readonly string[], hosts: string): readonly string[] {
+export function makednsInterfaces(attribute: string, own: readonly string[], hosts: string): readonly string[] {
   const ownLines = hosts.split('\n').filter((line) => own.includes(lineWords(line)[0] ?? ''));
   const names = [...own, ...ownLines.flatMap(namesInLine)];
   const entries = parseInterfaceEntries(attribute);
@@ -133,7 +133,7 @@ export function parseIpRoutes(json: string): KernelRoute[] {
   return [...listed, { dst: '127.0.0.0/8' }]
     .filter(({ dst }, index, all) => all.findIndex((other) => other.dst === dst) === index)
     .map(({ dst, gateway, prefsrc }) => {
-      const network = networkOf(dst === 'default' ? '0/0' : dst);
+      const network = parseBindNetwork(dst === 'default' ? '0/0' : dst);
       return { ...network, via: prefsrc ?? gateway ?? network.ip };
     });
 }
@@ -145,10 +145,10 @@ export async function dnsCorrections(site: DnsSettings, deadline: Deadline): Pro
   let nics: readonly string[] = [];
   if (site.dnsInterfaces && virtual.length > 1) {
     const own = (await nicAddresses(deadline)).map(({ ip }) => ip);
-    nics = dnsInterfacesOf(site.dnsInterfaces, own, readHosts());
+    nics = makednsInterfaces(site.dnsInterfaces, own, readHosts());
   }
   const chosen = virtual.filter(({ nic }) => nics.includes(nic));
-  return withVirtualAddresses(readNamedConf(site), virtual, parseIpRoutes(stdout), chosen);
+  return namedConfigForVips(readNamedConf(site), virtual, parseIpRoutes(stdout), chosen);
 }
 
 /**

@@ -2,8 +2,8 @@ import type { ConfigFiles } from '../../host/files/config-files';
 import { run } from '../../host/programs/run';
 import type { Deadline } from '../../ocf/deadline';
 import type { ServerReplacements } from '../../xcat/references/replace-servers';
-import { stockZones, workingDirectory, type Zone, zonesIn } from './named-conf';
-import { type DnsRecord, firstLabel, recordsIn } from './own-records';
+import { parseZones, stockZones, workingDirectory, type Zone } from './named-conf';
+import { type DnsRecord, firstLabel, parseDnsRecords } from './vip-records';
 
 // The site's DNS records that point to a single host. They are reported, not changed: only the site knows what they stand for.
 
@@ -15,19 +15,19 @@ const serverTypes = ['CNAME', 'MX', 'NS', 'SRV'];
  * Finds such records in the primary zones of a configuration. BIND reads each zone, with its journal and includes. `unread` has the zones
  * that it could not read, or not before the deadline.
  */
-export async function recordsNamingHosts(
+export async function findRecordsToHosts(
   configuration: ConfigFiles,
   hosts: ServerReplacements,
   deadline: Deadline,
 ): Promise<{ readonly records: string[]; readonly unread: string[] }> {
   const options = ['-q', '-j', '-i', 'none', '-k', 'ignore', '-w', workingDirectory(configuration), '-D', '-o', '-'];
-  const zones = zonesIn(configuration).filter(({ name, isPrimary }) => isPrimary && !stockZones.test(name));
+  const zones = parseZones(configuration).filter(({ name, isPrimary }) => isPrimary && !stockZones.test(name));
   const records: DnsRecord[][] = [];
   const unread: string[] = [];
   for (const { name, file } of zones) {
     if (file === undefined) continue;
     const dump = deadline.passed() ? undefined : await run('named-checkzone', [...options, name, file], { deadline });
-    if (dump?.code === 0) records.push(recordsIn(dump.stdout));
+    if (dump?.code === 0) records.push(parseDnsRecords(dump.stdout));
     else unread.push(name);
   }
   return { records: recordsPointingToHosts(records.flat(), zones, hosts), unread };

@@ -1,10 +1,10 @@
 import { type ConfigFiles, statementsOf } from '../../host/files/config-files';
 import type { Statement } from '../../host/files/config-statements';
-import { type Edit, removal, replacement, unquoted } from '../../host/files/config-tokens';
+import { type Edit, removeToken, replaceToken, unquoted } from '../../host/files/config-tokens';
 import { isIPv4, type Network, sameNetwork } from '../../host/network/ip-address';
 import type { ServerReplacements } from '../../xcat/references/replace-servers';
-import type { Setting } from '../data/settings';
-import { networkOf } from './named-conf';
+import type { ServerSetting } from '../data/settings';
+import { parseBindNetwork } from './named-conf';
 
 // The addresses on which named listens and from which it sends. Other address lists belong to the administrator.
 
@@ -17,13 +17,13 @@ export function namedSettings(
   files: ConfigFiles,
   hosts: ServerReplacements,
   listener: (ip: string, list: Statement) => string | undefined,
-): Setting[] {
-  return statementsOf(files).flatMap(({ first, keyword, values, parent }): Setting[] => {
+): ServerSetting[] {
+  return statementsOf(files).flatMap(({ first, keyword, values, parent }): ServerSetting[] => {
     if (parent?.keyword === 'listen-on' && isIPv4(keyword))
-      return [{ name: parent.keyword, values: [], edits: replacement(first, listener(keyword, parent) ?? keyword) }];
+      return [{ name: parent.keyword, values: [], edits: replaceToken(first, listener(keyword, parent) ?? keyword) }];
     if (namingKeywords.includes(keyword)) return [];
     const sources = sourceOptions.includes(keyword) ? values : [];
-    const edits = sources.flatMap((value) => replacement(value, hosts.get(value.text) ?? value.text));
+    const edits = sources.flatMap((value) => replaceToken(value, hosts.get(value.text) ?? value.text));
     if (/^[a-z]/.test(keyword)) return [{ name: keyword, values, edits }];
     const list = [parent, parent?.parent].find((outer) => /^[a-z]/.test(outer?.keyword ?? ''));
     return [{ name: list?.keyword ?? 'a list', values: [first, ...values], edits }];
@@ -34,7 +34,9 @@ export function namedSettings(
 export function dedupeListeners({ body }: Statement, virtual: readonly Network[], files: ConfigFiles): Edit[] {
   return virtual
     .flatMap(({ ip }) => body.filter(({ keyword }) => keyword === ip).slice(1))
-    .flatMap(({ first, last = first }) => [first, last].map((token) => removal(token, files.get(token.path) ?? '')));
+    .flatMap(({ first, last = first }) =>
+      [first, last].map((token) => removeToken(token, files.get(token.path) ?? '')),
+    );
 }
 
 /** Returns the entries missing from a listen-on list: the main address, the chosen ones, and those in networks where named listens. */
@@ -52,7 +54,7 @@ function surelyAdmits({ body }: Statement, address: string): boolean {
   for (const { keyword, first, values } of body) {
     const isNegated = keyword === '!';
     const entry = unquoted(isNegated ? values[0] : first).toLowerCase();
-    const { ip, prefix } = networkOf(entry);
+    const { ip, prefix } = parseBindNetwork(entry);
     if (!isIPv4(ip)) return !isNegated && ['any', 'localhost', 'localnets'].includes(entry);
     if (sameNetwork(ip, address, prefix)) return !isNegated;
   }

@@ -6,6 +6,6 @@ import type { SiteTable } from '../../xcat/client';
 export const makednsMark = '/etc/xcat/.xcatha-makedns';
 
 /** The files that makedns may have written. */
-export function namedConfigurations({ bindConfig }: Pick<SiteTable, 'bindConfig'>): string[] {
+export function namedConfPaths({ bindConfig }: Pick<SiteTable, 'bindConfig'>): string[] {
   return bindConfig === undefined ? ['/etc/named.conf', '/etc/bind/named.conf'] : [bindConfig];
 }

@@ -1,14 +1,14 @@
 import { dirname, resolve } from 'node:path';
 import { type ConfigFiles, readConfigFiles, readIncludes, statementsOf, utf8Path } from '../../host/files/config-files';
-import { blocksOf, childOf, type Statement } from '../../host/files/config-statements';
+import { findBlocks, findChild, type Statement } from '../../host/files/config-statements';
 import { unquoted } from '../../host/files/config-tokens';
 import type { Network } from '../../host/network/ip-address';
 import type { SiteTable } from '../../xcat/client';
-import { namedConfigurations } from './main-files';
+import { namedConfPaths } from './main-files';
 
 // Parses the parts of named's configuration that xcatha needs.
 
-export type Zone = Readonly<ReturnType<typeof zonesIn>[number]>;
+export type Zone = Readonly<ReturnType<typeof parseZones>[number]>;
 
 /** The zones that distributions declare. */
 export const stockZones =
@@ -16,15 +16,15 @@ export const stockZones =
 
 /** Throws as readConfigFiles. */
 export function readNamedConf(site: Pick<SiteTable, 'bindConfig'>): ConfigFiles {
-  return readConfigFiles(...namedConfigurations(site));
+  return readConfigFiles(...namedConfPaths(site));
 }
 
-export function zonesIn(files: ConfigFiles) {
+export function parseZones(files: ConfigFiles) {
   const statements = statementsOf(files);
   const directory = workingDirectory(files, statements);
-  const [options] = blocksOf(statements, 'options');
-  const updaters = new Map(blocksOf(statements, 'allow-update').map(({ parent, body }) => [parent, body]));
-  return blocksOf(statements, 'zone').map((zone) => {
+  const [options] = findBlocks(statements, 'options');
+  const updaters = new Map(findBlocks(statements, 'allow-update').map(({ parent, body }) => [parent, body]));
+  return findBlocks(statements, 'zone').map((zone) => {
     const file = valueIn(zone, 'file');
     const isPrimary = /^(master|primary)$/i.test(valueIn(zone, 'type'));
     const inherited = isPrimary ? (updaters.get(zone.parent) ?? updaters.get(options)) : [];
@@ -37,7 +37,7 @@ export function zonesIn(files: ConfigFiles) {
       /** named writes the file and a journal: the zone is dynamic, or transferred from another server. */
       isWritten:
         allowed.some(({ first }) => unquoted(first).toLowerCase() !== 'none') ||
-        ['update-policy', 'masters', 'primaries', 'dnssec-policy'].some((keyword) => childOf(zone, keyword)),
+        ['update-policy', 'masters', 'primaries', 'dnssec-policy'].some((keyword) => findChild(zone, keyword)),
       /** The keys in its allow-update. */
       updateKeys: allowed
         .flatMap((entry) => (entry.keyword === '{' ? entry.body : entry))
@@ -77,13 +77,13 @@ export function nonZonePaths(files: ConfigFiles): Record<'places' | 'logs' | 'in
 
 export function workingDirectory(files: ConfigFiles, statements = statementsOf(files)): string {
   const [main = '/'] = files.keys();
-  return resolve('/', utf8Path(valueIn(blocksOf(statements, 'options')[0], 'directory')) || dirname(main));
+  return resolve('/', utf8Path(valueIn(findBlocks(statements, 'options')[0], 'directory')) || dirname(main));
 }
 
 /** The keys by name in lower case, each as nsupdate's command `key` takes it. */
-export function keysIn(files: ConfigFiles): Map<string, string> {
+export function parseTsigKeys(files: ConfigFiles): Map<string, string> {
   return new Map(
-    blocksOf(statementsOf(files), 'key').map((key) => {
+    findBlocks(statementsOf(files), 'key').map((key) => {
       const name = unquoted(key.values[0]).toLowerCase();
       return [name, `${valueIn(key, 'algorithm')}:${name} ${valueIn(key, 'secret').replace(/\s/g, '')}`];
     }),
@@ -91,8 +91,8 @@ export function keysIn(files: ConfigFiles): Map<string, string> {
 }
 
 /** The general forwarders, except those on another port. */
-export function forwardersIn(files: ConfigFiles): string[] {
-  const list = childOf(blocksOf(statementsOf(files), 'options')[0], 'forwarders');
+export function parseForwarders(files: ConfigFiles): string[] {
+  const list = findChild(findBlocks(statementsOf(files), 'options')[0], 'forwarders');
   return list?.values.length === 0 ? list.body.flatMap(({ first, values }) => (values[0] ? [] : first.text)) : [];
 }
 
@@ -101,12 +101,12 @@ export function absoluteName(name: string): string {
 }
 
 /** An address or a network, which may be abbreviated as in 10/8. */
-export function networkOf(text: string): Network {
+export function parseBindNetwork(text: string): Network {
   const [ip = '', prefix = 32] = text.split('/');
   return { ip: `${ip}.0.0.0`.split('.', 4).join('.'), prefix: Number(prefix) };
 }
 
 /** The value of a statement in a block; empty if there is none. */
 function valueIn(block: Statement | undefined, keyword: string): string {
-  return childOf(block, keyword)?.values.map(unquoted).join('') ?? '';
+  return findChild(block, keyword)?.values.map(unquoted).join('') ?? '';
 }

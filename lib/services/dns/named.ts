@@ -8,10 +8,10 @@ import { Failure } from '../../ocf/failure';
 import { attachedPaths } from '../../xcat/attached-data';
 import type { SiteTable } from '../../xcat/client';
 import { firstExistingConfig, hookCommand, type Service, uncheckedService, unitFields } from '../service';
-import { makednsMark, namedConfigurations } from './main-files';
+import { makednsMark, namedConfPaths } from './main-files';
 import type { ZoneAnswer } from './zone-query';
 
-const configurations = namedConfigurations({});
+const configurations = namedConfPaths({});
 /** Red Hat's manual tells sites to add their zones to the second file. */
 const files = ['/etc/named.conf', '/etc/named.rfc1912.zones'];
 /** Where Debian has sites put listen-on. */
@@ -42,11 +42,11 @@ export const named: Service = {
   dataAt: (site) => ({
     siteDirectories: site.zoneDirectories ?? [],
     files: [...files, ...unsharedBindConfig(site)],
-    namesNode: [...namedConfigurations(site), debianOptions],
+    namesNode: [...namedConfPaths(site), debianOptions],
   }),
   generator: {
     writes: configurations,
-    mainFiles: (_units, site) => firstExistingConfig('named', namedConfigurations(site)),
+    mainFiles: (_units, site) => firstExistingConfig('named', namedConfPaths(site)),
     before: [['makedns', '-n']],
     unfinishedMark: makednsMark,
     impossibleReason: ({ domain }) =>
@@ -70,7 +70,7 @@ async function afterLoading(deadline: Deadline, site: SiteTable): Promise<void> 
   if (site.master === '' || (await answerProblem(site, deadline.within(loadingMs)))) return;
   // Until named has loaded its zones it answers SERVFAIL, and it caches that answer for a second (servfail-ttl).
   await run('rndc', ['flush'], { deadline, timeoutMs: 1000 });
-  const { updateOwnRecords } = await import('./own-records.js');
+  const { updateVipRecords: updateOwnRecords } = await import('./vip-records.js');
   // named logs an update that it refuses, and serves without it.
   await updateOwnRecords(site, deadline).catch(() => undefined);
 }
@@ -80,7 +80,7 @@ async function answerProblem(
   { master, domain = 'localhost' }: SiteTable,
   deadline: Deadline,
 ): Promise<Failure | undefined> {
-  const { askForZone } = await import('./zone-query.js');
+  const { queryZoneSoa: askForZone } = await import('./zone-query.js');
   const settling = deadline.within(settlingMs);
   // On a slow host, loading the zones takes longer.
   const isLoading = () => named.units().some((unit) => unitProcesses(unit).some((pid) => anyThreadIs(pid, 'R')));

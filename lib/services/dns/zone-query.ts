@@ -1,6 +1,6 @@
 import { createSocket } from 'node:dgram';
 import { raceTimeout } from '../../ocf/deadline';
-import { errnoOf } from '../../ocf/failure';
+import { errnoName } from '../../ocf/failure';
 
 /** `closed`: nothing listens at the address. `foreign`: the server answers, but has no such zone. An Error: it could not be asked. */
 export type ZoneAnswer = 'served' | 'foreign' | 'SERVFAIL' | 'closed' | 'silent' | Error;
@@ -9,10 +9,10 @@ export type ZoneAnswer = 'served' | 'foreign' | 'SERVFAIL' | 'closed' | 'silent'
 const resendMs = 3000;
 
 /** Asks a name server about a domain without recursion, which Node's resolver cannot. The answer then depends on no forwarder. */
-export async function askForZone(server: string, domain: string, limitMs: number, port = 53): Promise<ZoneAnswer> {
+export async function queryZoneSoa(server: string, domain: string, limitMs: number, port = 53): Promise<ZoneAnswer> {
   const socket = createSocket(server.includes(':') ? 'udp6' : 'udp4');
   const answer = new Promise<ZoneAnswer>((resolve) => {
-    socket.on('error', (error) => resolve(errnoOf(error) === 'ECONNREFUSED' ? 'closed' : error));
+    socket.on('error', (error) => resolve(errnoName(error) === 'ECONNREFUSED' ? 'closed' : error));
     socket.on('message', (reply) => resolve(meaningOf(reply)));
     socket.connect(port, server);
   });

@@ -6,15 +6,15 @@ import type { SavedState } from '../../saved-state/saved-state';
 import type { SiteTable } from '../../xcat/client';
 import type { ServiceName } from '../catalogue';
 import { newArchiveDirectory, runOnStorage } from '../data/directories';
-import { formerHostsFor, readdressConfig } from '../data/peer-addresses';
-import { accountsOf, saveServiceFiles, serviceDataPaths } from '../data/record';
+import { peerReplacements, readdressConfig } from '../data/peer-addresses';
+import { saveServiceFiles, serviceAccounts, serviceDataPaths } from '../data/record';
 import { restoreFile } from '../data/restore';
 import {
   type ConfiguredInterfaces,
   configuredInterfaces,
   localInterfaces,
-  renamingFor,
-  withRenamedInterfaces,
+  nicRenaming,
+  renameInterfaces,
 } from '../dhcp/interface-names';
 import type { ServiceInstance } from '../selection';
 import type { Configuration, FileTexts } from './configuration';
@@ -62,11 +62,11 @@ export async function acceptedFilesForNode(
   savedState: SavedState,
 ): Promise<FileTexts> {
   const data = await serviceDataPaths(name, savedState);
-  const renaming = renamingFor(accepted, localInterfaces());
+  const renaming = nicRenaming(accepted, localInterfaces());
   if (!data || !renaming) return {};
-  const hosts = await formerHostsFor(master, savedState);
+  const hosts = await peerReplacements(master, savedState);
   const adapted = Object.entries(accepted.files).map(([path, former]) => {
-    const text = withRenamedInterfaces(former, renaming);
+    const text = renameInterfaces(former, renaming);
     return [path, data.namesNode?.includes(path) ? readdressConfig(text, hosts, name) : text];
   });
   return Object.fromEntries(adapted);
@@ -132,7 +132,7 @@ export async function installFiles({ name }: ServiceInstance, files: FileTexts, 
   const { storage } = savedState;
   const data = await serviceDataPaths(name, savedState);
   if (!data) return;
-  const accounts = accountsOf(data);
+  const accounts = serviceAccounts(data);
   const [group = 0] = Object.values(accounts.groups);
   for (const [path, text] of Object.entries(files)) {
     const found = await storage.read(path);

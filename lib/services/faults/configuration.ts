@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { existsSync, statSync } from 'node:fs';
 import { basename, dirname } from 'node:path';
 import { readConfigFiles } from '../../host/files/config-files';
-import { jsonValue } from '../../host/files/json';
+import { tryParseJson } from '../../host/files/json';
 import { readLocalFile } from '../../host/files/local-file';
 import { decodeLossless } from '../../host/files/lossless-text';
 import { isBelow } from '../../host/files/paths';
@@ -13,12 +13,12 @@ import { selfCommand } from '../../host/programs/self';
 import { detachedPaths } from '../../host/storage/shared-path';
 import { sharedStorage } from '../../host/storage/storage';
 import type { Deadline } from '../../ocf/deadline';
-import { attempt, type Problem } from '../../ocf/failure';
+import { type Problem, tryCall } from '../../ocf/failure';
 import { attachedPaths, dataSetInUse } from '../../xcat/attached-data';
 import type { SiteTable } from '../../xcat/client';
 import { catalogue, type ServiceName } from '../catalogue';
 import { checkConfiguration, type MainConfig } from '../data/checkers';
-import { absoluteName, readNamedConf, zoneIncludes, zonesIn } from '../dns/named-conf';
+import { absoluteName, parseZones, readNamedConf, zoneIncludes } from '../dns/named-conf';
 import type { ServiceInstance } from '../selection';
 import { isGeneratedByXcat } from '../service';
 import { startedState } from '../started-services';
@@ -53,7 +53,7 @@ export async function readConfiguration(
   if (directory === undefined || !catalogue[service.name].generator) return undefined;
   const command = selfCommand(['read-config', JSON.stringify([{ name: service.name, units: service.units }, site])]);
   const { stdout } = await sharedStorage(directory, deadline, limitMs).run(command);
-  const found = jsonValue(stdout) as Configuration | undefined;
+  const found = tryParseJson(stdout) as Configuration | undefined;
   return found && !isDetached(found, directory) ? found : undefined;
 }
 
@@ -87,10 +87,10 @@ function configurationOf(service: ServiceInstance, site: SiteTable) {
   const files: Record<string, string> = {};
   for (const [path, text] of texts)
     if (text !== undefined && isBelow(path, following)) files[path] = decodeLossless(Buffer.from(text, 'latin1'));
-  const zones = mainFiles[0]?.server === 'named' ? (attempt(() => zoneFiles(site)) ?? []) : [];
+  const zones = mainFiles[0]?.server === 'named' ? (tryCall(() => zoneFiles(site)) ?? []) : [];
   const sharedZones = zones.filter((path) => isBelow(path, following));
   const mainText = texts.get(mainFiles[0]?.path ?? others[0] ?? '');
-  const isUnfinished = !isBeingConfigured(service.name) && existsSync(generator?.unfinishedMark ?? '');
+  const isUnfinished = !isGeneratorRunning(service.name) && existsSync(generator?.unfinishedMark ?? '');
   return {
     files,
     digest: digestOf(files),
@@ -103,7 +103,7 @@ function configurationOf(service: ServiceInstance, site: SiteTable) {
     /** The command that generates it was interrupted. */
     isUnfinished,
     /** Changes whenever a zone file or `isUnfinished` does. */
-    zoneDigest: digestOf([isUnfinished, zones.map((path) => attempt(() => statSync(path).ctimeMs))]),
+    zoneDigest: digestOf([isUnfinished, zones.map((path) => tryCall(() => statSync(path).ctimeMs))]),
     /** A zone file outside the shared data is missing. The other host may have it. */
     lacksLocalZone: zones.some((path) => !isBelow(path, following) && !existsSync(path)),
     /** The file that makedns writes for site.domain is missing or empty, as after a `makedns -n` that was cut off. */
@@ -115,7 +115,7 @@ function configurationOf(service: ServiceInstance, site: SiteTable) {
 
 function zoneFiles(site: SiteTable): string[] {
   const files = readNamedConf(site);
-  const zones = zonesIn(files).filter(({ isPrimary }) => isPrimary);
+  const zones = parseZones(files).filter(({ isPrimary }) => isPrimary);
   return [...zones.flatMap(({ file }) => file ?? []), ...zoneIncludes(zones, files)];
 }
 
@@ -157,7 +157,7 @@ export async function checkFiles(
 }
 
 /** Whether xcatd is running the command that writes a service's configuration. */
-export function isBeingConfigured(name: ServiceName): boolean {
+export function isGeneratorRunning(name: ServiceName): boolean {
   const commands = catalogue[name].generator?.before.map(([command]) => command) ?? [];
   return commands.some((command) => findProcesses((words) => words.startsWith(`xcatd SSL: ${command}`)).length > 0);
 }

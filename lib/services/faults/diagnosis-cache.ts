@@ -1,5 +1,5 @@
 import { PerResourceState } from '../../host/run-state';
-import { attempt, type Problem } from '../../ocf/failure';
+import { type Problem, tryCall } from '../../ocf/failure';
 import type { ServiceName } from '../catalogue';
 
 // What a resource's actions have found out about its services, so that a monitor of depth 0 need not run a program to report it again.
@@ -39,14 +39,14 @@ export function cacheDiagnosis(resource: string, name: ServiceName, change: Cach
   const notes = diagnosesOf(resource);
   const changed = { ...notes[name], ...change };
   if (JSON.stringify(changed) !== JSON.stringify(notes[name] ?? {}))
-    attempt(() => memory.remember(resource, { ...notes, [name]: changed }));
+    tryCall(() => memory.remember(resource, { ...notes, [name]: changed }));
 }
 
 /** Records a monitor's reason, and returns whether its previous run gave the same. Never throws. */
 export function isSameReasonAsBefore(resource: string, depth: number, reason: string | undefined): boolean {
   const notes = diagnosesOf(resource);
   if (notes.reasons?.[depth] === reason) return true;
-  attempt(() => memory.remember(resource, { ...notes, reasons: { ...notes.reasons, [depth]: reason } }));
+  tryCall(() => memory.remember(resource, { ...notes, reasons: { ...notes.reasons, [depth]: reason } }));
   return false;
 }
 

@@ -1,20 +1,20 @@
 import { basename } from 'node:path';
-import { tokensIn } from '../../host/files/config-tokens';
+import { tokenize } from '../../host/files/config-tokens';
 import { encodeLossless } from '../../host/files/lossless-text';
 import { isBelow } from '../../host/files/paths';
-import { lastRunText } from '../../host/programs/unit-log';
+import { lastRunLog } from '../../host/programs/unit-log';
 import { exitReasons } from '../../ocf/exit-reasons';
 import { Failure, type Problem } from '../../ocf/failure';
 import type { SavedState } from '../../saved-state/saved-state';
 import type { SiteTable } from '../../xcat/client';
 import type { ServiceName } from '../catalogue';
-import { checkRewrite } from '../data/checkers';
-import { recordedAddresses } from '../data/peer-addresses';
+import { runCheckerOnTexts } from '../data/checkers';
+import { allNodeAddresses } from '../data/peer-addresses';
 import { isIsc } from '../dhcp/dhcpd';
 import { localInterfaces } from '../dhcp/interface-names';
 import { unusableInterfaces } from '../dhcp/unusable-interfaces';
 import type { ServiceInstance } from '../selection';
-import { xcatdFault } from '../xcatd/faults';
+import { xcatdDataFault } from '../xcatd/faults';
 import { acceptedFilesForNode, readAcceptedConfig } from './accepted-config';
 import {
   type ConfigError,
@@ -43,7 +43,7 @@ export async function sharedFault(
   if (!savedState) return undefined;
   const evidence =
     service.name === 'xcatd'
-      ? xcatdFault(problem, site, savedState)
+      ? xcatdDataFault(problem, site, savedState)
       : configurationFault(service, problem, site, savedState);
   // What cannot be read proves nothing.
   return (
@@ -77,7 +77,7 @@ async function configurationFault(
     return rejectedConfig(service, deafness);
   if (service.name !== 'named') return undefined;
   // A bad zone explains only a unit that has refused to start because of it, or a server that answers SERVFAIL for that very zone.
-  const isRefused = zoneCheck.test(`${problem.message}\n${await lastRunText(service.units[0] ?? '', deadline)}`);
+  const isRefused = zoneCheck.test(`${problem.message}\n${await lastRunLog(service.units[0] ?? '', deadline)}`);
   if (!isRefused && !problem.message.includes('SERVFAIL')) return undefined;
   const zone = await zoneError(current, deadline, isRefused ? undefined : (site.domain ?? 'localhost'));
   if (zone === undefined) return undefined;
@@ -111,14 +111,14 @@ async function isEditRejected(
   const texts = changed
     .filter(([path]) => !deleted.includes(path))
     .map(([path, was]) => [path, encodeLossless(was).toString('latin1')] as const);
-  return (await checkRewrite(main, new Map(texts), savedState.deadline)) === 'accepted';
+  return (await runCheckerOnTexts(main, new Map(texts), savedState.deadline)) === 'accepted';
 }
 
 /** Whether a message names an interface that this host lacks and another one has. */
 async function namesPeerInterface(message: string, savedState: SavedState): Promise<boolean> {
   const { names } = localInterfaces();
   const words = message.split(/[\s'",;()]+/).filter((word) => !names.includes(word));
-  return (await recordedAddresses(savedState)).some(({ nic }) => words.includes(nic));
+  return (await allNodeAddresses(savedState)).some(({ nic }) => words.includes(nic));
 }
 
 /** Returns the sign that an edit has named the wrong interfaces, which the checkers do not notice. named and Kea run all the same. */
@@ -139,7 +139,7 @@ function wrongInterfaces(
 
 /** The parts of a configuration that say where the server listens, without comments. */
 function listenSettings(files: FileTexts): string {
-  const words = Object.values(files).flatMap((content) => Array.from(tokensIn(content), ({ text }) => text));
+  const words = Object.values(files).flatMap((content) => Array.from(tokenize(content), ({ text }) => text));
   return String(words.join(' ').match(/(listen-on|"interfaces-config")[^}]*|port\W+\d+/g));
 }
 

@@ -9,7 +9,7 @@ import type { Problem } from '../../ocf/failure';
 import { openSavedState } from '../../saved-state/saved-state';
 import { xcatdUnit } from '../../xcat/layout';
 import { catalogue, type ServiceName, unitsOf } from '../catalogue';
-import { isBeingConfigured } from '../faults/configuration';
+import { isGeneratorRunning } from '../faults/configuration';
 import { cacheDiagnosis, diagnosesOf } from '../faults/diagnosis-cache';
 import { sharedFault } from '../faults/shared-fault';
 import type { ServiceInstance } from '../selection';
@@ -24,7 +24,7 @@ import { refreshSiteSettings } from './side-effects';
 const noRestart = { restart: 'none', fault: undefined } as const;
 
 /** The monitor began to look at `since`, in seconds after boot. A service that is being restarted may take the rest of its time. */
-export async function withCause(
+export async function investigateCause(
   symptoms: Observation,
   since: number,
   known: StartedState,
@@ -124,7 +124,7 @@ async function awaitRestart(
     const after = hasWaited || patience.passed() ? Number.POSITIVE_INFINITY : since;
     const { isChanging, isStopped, hasCrashed, restarts } = await unitStateSummary(units, after, deadline);
     // makedns -n keeps named stopped while it writes the zones.
-    const isUnderWay = isChanging || catalogue[name].isStarting?.(after) || (isStopped && isBeingConfigured(name));
+    const isUnderWay = isChanging || catalogue[name].isStarting?.(after) || (isStopped && isGeneratorRunning(name));
     if (!isUnderWay) return { restart: hasWaited ? 'over' : 'none' };
     const isRetried = isChanging && hasCrashed;
     if (isRetried && isCrashLoop(instance, name, restarts)) return { restart: 'looping' };

@@ -172,7 +172,7 @@ export function hasKnownCause(facts: ServiceFacts): boolean {
 }
 
 /** Returns the monitor's result. The weightiest reason comes first, because Pacemaker keeps only 128 characters. */
-export function outcomeOf(services: readonly ServiceFacts[], resource: ResourceFacts): Outcome {
+export function monitorOutcome(services: readonly ServiceFacts[], resource: ResourceFacts): Outcome {
   const rank = ({ row }: Diagnosis<ServiceRow>) => (row.result === 'failed' ? -1 : serviceDiagnoses.indexOf(row));
   const diagnoses = services
     .flatMap((facts) => diagnoseService(facts) ?? [])

@@ -3,16 +3,16 @@ import { listeningPorts } from '../../host/network/ports';
 import type { ActionContext, Outcome } from '../../ocf/agent';
 import { raceTimeout } from '../../ocf/deadline';
 import { exitReasons } from '../../ocf/exit-reasons';
-import { attempt, type Problem } from '../../ocf/failure';
-import { hasPendingStorageRequest } from '../../xcat/attached-data';
+import { type Problem, tryCall } from '../../ocf/failure';
+import { hasStuckStorageRequest } from '../../xcat/attached-data';
 import type { ServiceName } from '../catalogue';
 import { cacheDiagnosis, diagnosesOf, isSameReasonAsBefore } from '../faults/diagnosis-cache';
 import { recordStarted } from '../started-services';
-import { diagnoseService, hasKnownCause, outcomeOf, problemOf, type ResourceFacts } from './diagnosis';
+import { diagnoseService, hasKnownCause, monitorOutcome, problemOf, type ResourceFacts } from './diagnosis';
 import {
   evaluationMs,
-  type Monitored,
   type MonitoredState,
+  type MonitorTarget,
   type Observation,
   serviceProblem,
   shouldEndRestarts,
@@ -27,7 +27,7 @@ function ifInTime<T>(work: Promise<T>, otherwise: T, { deadline }: ActionContext
   return raceTimeout(work, deadline.reserving(evaluationMs / 8).remaining(), otherwise);
 }
 
-export async function monitorServices(watch: Monitored, context: ActionContext): Promise<Outcome> {
+export async function monitorServices(watch: MonitorTarget, context: ActionContext): Promise<Outcome> {
   const { instance, depth } = context;
   if (depth >= 10) await (await import('./side-effects.js')).startRepairedServices(watch.expected(), context);
   const seen = await observe(watch, context);
@@ -35,11 +35,11 @@ export async function monitorServices(watch: Monitored, context: ActionContext):
   if (depth >= 10 || seen.some(shouldEndRestarts))
     await ifInTime((await import('./side-effects.js')).remediate(seen, watch, context), undefined, context);
   const isHealthy = !seen.some(diagnoseService);
-  const outcome = outcomeOf(seen, await resourceFacts(watch, isHealthy, context));
+  const outcome = monitorOutcome(seen, await resourceFacts(watch, isHealthy, context));
   return { ...outcome, isLogged: isSameReasonAsBefore(instance, depth, outcome.reason) };
 }
 
-async function observe(watch: Monitored, action: ActionContext): Promise<Observation[]> {
+async function observe(watch: MonitorTarget, action: ActionContext): Promise<Observation[]> {
   const { expected, critical } = watch;
   const { instance, depth } = action;
   const context = { ...action, deadline: action.deadline.reserving(evaluationMs / 4) };
@@ -62,17 +62,17 @@ async function observe(watch: Monitored, action: ActionContext): Promise<Observa
     const remembered = loss && !ask ? diagnosesOf(instance)[name]?.down : undefined;
     const symptoms = { name, service, isCritical: critical.includes(name), loss, remembered, ...answer };
     if (!problemOf(symptoms) || (!ask && hasKnownCause(symptoms))) return [symptoms];
-    const { withCause } = await import('./causes.js');
+    const { investigateCause: withCause } = await import('./causes.js');
     const found = await ifInTime(withCause(symptoms, since, known, context), undefined, action);
     // If the search was cut short or could not read the shared data, the last diagnosis stands.
-    const isSearched = found !== undefined && (hasKnownCause(found) || !hasPendingStorageRequest());
+    const isSearched = found !== undefined && (hasKnownCause(found) || !hasStuckStorageRequest());
     const seen: Observation = isSearched
       ? found
       : { ...(found ?? symptoms), remembered: diagnosesOf(instance)[name]?.down };
     return seen.hasChanged && !(loss ? context.deadline : timeToAsk).passed() ? look(name, view()) : [seen];
   };
   const seen = (await Promise.all(first.known.services.map(({ name }) => look(name)))).flat();
-  return deep ? ifInTime(deep.withConfigReviews(seen, expected().site, context), seen, action) : seen;
+  return deep ? ifInTime(deep.addConfigReviews(seen, expected().site, context), seen, action) : seen;
 }
 
 /** Keeps what later monitors and `status` need to know of a service. Never throws. */
@@ -88,10 +88,10 @@ function remember(seen: Observation, { instance }: ActionContext): void {
   const unanswered = wasAsked ? (hasFailed ? reason : undefined) : before.unanswered;
   const restartingSince = loss || unanswered ? before.restartingSince : undefined;
   cacheDiagnosis(instance, name, { down, unanswered, restartingSince });
-  if (!loss && service.wasIdle) attempt(() => recordStarted(instance, name, { name, units: service.units }));
+  if (!loss && service.wasIdle) tryCall(() => recordStarted(instance, name, { name, units: service.units }));
 }
 
-async function resourceFacts(watch: Monitored, isHealthy: boolean, context: ActionContext): Promise<ResourceFacts> {
+async function resourceFacts(watch: MonitorTarget, isHealthy: boolean, context: ActionContext): Promise<ResourceFacts> {
   const { instance, depth, node, deadline } = context;
   const known = watch.expected();
   const { services, replaced = [], restoreWarnings = [] } = known;

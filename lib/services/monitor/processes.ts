@@ -6,9 +6,9 @@ import type { SiteTable } from '../../xcat/client';
 import { catalogue, type ServiceName, serviceNames, unitsOf } from '../catalogue';
 import { isConsoleServer } from '../consoles';
 import type { ConfigReview } from '../faults/configuration';
-import { type RequestedServices, type ServiceInstance, serviceNamesOf } from '../selection';
+import { type RequestedServices, type ServiceInstance, toServiceNames } from '../selection';
 import { isAnyStartRunning, latestSite, type StartedState } from '../started-services';
-import { portOwnerText, xcatdIsUp } from '../xcatd/service';
+import { isXcatdUp, portOwnerText } from '../xcatd/service';
 import { diagnoseService, type ServiceFacts } from './diagnosis';
 
 // What a monitor expects, and what /proc shows of it.
@@ -26,7 +26,7 @@ export interface MonitoredState extends StartedState {
 }
 
 /** What a monitor is to watch. `expected` may change while it runs. */
-export interface Monitored {
+export interface MonitorTarget {
   readonly expected: () => MonitoredState;
   readonly asked: RequestedServices;
   /** The services whose loss is a failure. */
@@ -59,8 +59,8 @@ export function shouldEndRestarts(seen: Observation): boolean {
 export function monitoredState(state: StartedState, asked: RequestedServices, database: string): MonitoredState {
   const { pendingConfig = [] } = state;
   const site = latestSite(state);
-  const arePending = pendingConfig.length > 0 && (isAnyStartRunning() || !xcatdIsUp(site));
-  const services = currentServices(state)
+  const arePending = pendingConfig.length > 0 && (isAnyStartRunning() || !isXcatdUp(site));
+  const services = watchedServices(state)
     .filter(({ name }) => asked.names.includes(name))
     .filter(({ name }) => !(arePending && pendingConfig.includes(name)));
   return { ...state, site, services, database };
@@ -70,12 +70,12 @@ export function monitoredState(state: StartedState, asked: RequestedServices, da
  * Returns the services that a resource has started, and those that were idle then and work now: xCAT starts a console server when the first
  * console is defined. Leaves out those that other hosts provide.
  */
-export function currentServices(state: StartedState): WatchedService[] {
+export function watchedServices(state: StartedState): WatchedService[] {
   const { services, idle = [], tftp } = state;
   const site = latestSite(state);
   const isIdle = (name: ServiceName) => idle.includes(name) || (isConsoleServer(name) && idle.some(isConsoleServer));
   const woken = serviceNames
-    .filter((name) => isIdle(name) && !serviceNamesOf(services).includes(name))
+    .filter((name) => isIdle(name) && !toServiceNames(services).includes(name))
     .map((name) => ({ name, units: unitsOf(name).filter((unit) => unitProcesses(unit).length > 0), wasIdle: true }))
     .filter(({ name, units }) => units.length > 0 && catalogue[name].idleReason?.() === undefined)
     .filter((service) => !serviceProblem(service, { site, tftp }, listeningPorts()));

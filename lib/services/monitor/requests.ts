@@ -7,11 +7,11 @@ import type { SiteTable } from '../../xcat/client';
 import { configurationDirectory } from '../../xcat/layout';
 import { reviewConfiguration } from '../actions/review-config';
 import { type ServiceName, sendHealthRequest } from '../catalogue';
-import { type ServiceInstance, serviceNamesOf } from '../selection';
+import { type ServiceInstance, toServiceNames } from '../selection';
 import { uncheckedService } from '../service';
-import { askXcatd } from '../xcatd/health-check';
+import { queryXcatdHealth } from '../xcatd/health-check';
 import { problemOf } from './diagnosis';
-import { evaluationMs, type Monitored, type MonitoredState, type Observation } from './processes';
+import { evaluationMs, type MonitoredState, type MonitorTarget, type Observation } from './processes';
 
 // What only the deep monitor observes: the answers of the services, and what their checkers say.
 
@@ -27,8 +27,8 @@ const briefMs = 10_000;
  * Returns a function that sends a service its request. Critical services are waited for as long as possible: a slow one may still answer,
  * and two monitors then span the default `stall_timeout`.
  */
-export function healthRequestSender({ expected, critical, whyDatabaseWaits }: Monitored, deadline: Deadline) {
-  const names = serviceNamesOf(expected().services);
+export function healthRequestSender({ expected, critical, whyDatabaseWaits }: MonitorTarget, deadline: Deadline) {
+  const names = toServiceNames(expected().services);
   const patience = deadline.reserving(Math.min(briefMs, deadline.remaining() / 4));
   // On hung storage the web server would block, perhaps unkillably, and the stop would fail.
   const storage = names.includes('http') ? storageProblem(deadline) : undefined;
@@ -37,7 +37,7 @@ export function healthRequestSender({ expected, critical, whyDatabaseWaits }: Mo
     if (stalled) return { request: name === (names.includes('xcatd') ? 'xcatd' : 'http') ? stalled : 'skipped' };
     const limit = critical.includes(name) ? patience : patience.within(briefMs);
     if (name !== 'xcatd') return { request: (await sendHealthRequest(name, known.site, limit)) ?? 'answered' };
-    const { problem, site } = await askXcatd(known, limit);
+    const { problem, site } = await queryXcatdHealth(known, limit);
     return { request: problem ?? 'answered', site };
   };
   return async ({ name }: ServiceInstance, known: MonitoredState): Promise<Answer> => {
@@ -69,7 +69,7 @@ async function storageProblem(deadline: Deadline): Promise<Failure | undefined> 
 }
 
 /** Adds a review of the configuration of each service that has answered, if time and the storage allow. */
-export async function withConfigReviews(
+export async function addConfigReviews(
   seen: Observation[],
   site: SiteTable,
   context: ActionContext,

@@ -1,31 +1,31 @@
-import { updateOwnedUnits } from '../../host/programs/owned-units';
+import { updateDropIns } from '../../host/programs/owned-units';
 import { run } from '../../host/programs/run';
 import { unitProcesses } from '../../host/programs/unit-processes';
-import { disableAtBoot, endRestartLoop, startUnit } from '../../host/programs/units';
+import { disableIfEnabled, endRestartLoop, startUnit } from '../../host/programs/units';
 import type { ActionContext } from '../../ocf/agent';
 import type { Deadline } from '../../ocf/deadline';
-import { messageOf, succeeds } from '../../ocf/failure';
+import { errorText, succeeds } from '../../ocf/failure';
 import { asWarning, type Log } from '../../ocf/log';
 import { differsFromSaved, lastSavedSite, saveSite } from '../../saved-state/saved-site';
 import { openSavedState } from '../../saved-state/saved-state';
 import { requireSharedData } from '../../xcat/attached-data';
 import { readSite } from '../../xcat/client';
-import { pendingConfigRejection } from '../actions/review-config';
+import { nextStartProblem } from '../actions/review-config';
 import { catalogue } from '../catalogue';
 import { markConfigured } from '../data/record';
 import { chooseDhcp, dhcpUnits } from '../dhcp/dhcpd';
 import { reportEditBackups, saveAcceptedConfig } from '../faults/accepted-config';
-import { isBeingConfigured } from '../faults/configuration';
+import { isGeneratorRunning } from '../faults/configuration';
 import { cacheDiagnosis, diagnosesOf } from '../faults/diagnosis-cache';
 import { clearFailedStarts } from '../faults/shared-fault';
 import { saveAndReportServices } from '../required/reports';
-import { ownedUnitNames, type ServiceInstance, serviceNamesOf } from '../selection';
-import { readStartedServices, recordStarted, type StartedState } from '../started-services';
+import { type ServiceInstance, toServiceNames, unitsToDisable } from '../selection';
+import { readStartedState, recordStarted, type StartedState } from '../started-services';
 import { updateTftp } from '../tftp';
 import { unitsToManage } from '../unit-settings';
-import { xcatdIsStarting, xcatdIsUp, xcatdProcesses } from '../xcatd/service';
+import { isXcatdStarting, isXcatdUp, xcatdProcesses } from '../xcatd/service';
 import { diagnoseService } from './diagnosis';
-import { type Monitored, type MonitoredState, type Observation, shouldEndRestarts } from './processes';
+import { type MonitoredState, type MonitorTarget, type Observation, shouldEndRestarts } from './processes';
 
 // All that a monitor changes besides its own notes. Rule 3 of docs/design.md lists the same.
 
@@ -41,16 +41,16 @@ export async function startRepairedServices(
   { instance, deadline, log }: ActionContext,
 ): Promise<void> {
   const limit = deadline.within(startLimitMs);
-  for (const service of services.filter(({ name }) => diagnosesOf(instance)[name]?.down && !isBeingConfigured(name))) {
+  for (const service of services.filter(({ name }) => diagnosesOf(instance)[name]?.down && !isGeneratorRunning(name))) {
     const stopped = service.units.filter((unit) => unitProcesses(unit).length === 0);
     // An NFS server must not start without the previous node's clients.
     if (stopped.length === 0 || catalogue[service.name].inKernel) continue;
-    if ((await pendingConfigRejection(service, site, limit))?.id === 'config-invalid') continue;
+    if ((await nextStartProblem(service, site, limit))?.id === 'config-invalid') continue;
     const { isUnmanaged } = await import('../../pacemaker/fencing/node-state.js');
     if (await isUnmanaged(instance, limit)) return;
     if (service.name === 'xcatd') {
       // A package upgrade may have started it outside its unit.
-      if (xcatdProcesses().length > 0 || xcatdIsStarting(Number.POSITIVE_INFINITY)) continue;
+      if (xcatdProcesses().length > 0 || isXcatdStarting(Number.POSITIVE_INFINITY)) continue;
       requireSharedData(log);
     }
     for (const unit of stopped.reverse())
@@ -59,11 +59,15 @@ export async function startRepairedServices(
 }
 
 /** Acts on the diagnoses. Depth 0 only ends restart loops. What fails is logged, and tried again by the next monitor. */
-export async function remediate(seen: readonly Observation[], watch: Monitored, context: ActionContext): Promise<void> {
+export async function remediate(
+  seen: readonly Observation[],
+  watch: MonitorTarget,
+  context: ActionContext,
+): Promise<void> {
   const { instance, depth, deadline, log } = context;
   const step = (what: string, work: Promise<unknown>) => work.catch(asWarning(log, what));
   await Promise.all(seen.filter(shouldEndRestarts).map(({ service }) => endRestartLoop(service.units, deadline)));
-  const state = readStartedServices(instance);
+  const state = readStartedState(instance);
   if (depth < 10 || !state) return;
   // The next node starts on the saved settings, and no watched file changes with a table.
   const { master } = watch.expected().site;
@@ -75,10 +79,10 @@ export async function remediate(seen: readonly Observation[], watch: Monitored, 
     const services = seen.map(({ service }) => service);
     await keepDisabled(services, deadline, log);
     // As on a single host, new TFTP options wait for a start of xcatd.
-    if (serviceNamesOf(services).includes('tftp')) await step('tftp was not updated', updateTftp(state.site, deadline));
+    if (toServiceNames(services).includes('tftp')) await step('tftp was not updated', updateTftp(state.site, deadline));
     // After an upgrade of xcatha, services that keep running have the drop-ins of the earlier release.
-    if (serviceNamesOf(services).includes('xcatd'))
-      await step("the drop-ins of the cluster's units were not updated", updateOwnedUnits(deadline, unitsToManage()));
+    if (toServiceNames(services).includes('xcatd'))
+      await step("the drop-ins of the cluster's units were not updated", updateDropIns(deadline, unitsToManage()));
   }
   if (!diagnoses.some(({ row }) => row.result === 'failed')) await saveAndReportServices(state, watch.asked, context);
 }
@@ -104,10 +108,10 @@ async function recordReview({ name, service, review }: Observation, context: Act
 /** Some of xCAT's commands enable what they start. At its next boot this node would serve beside the active one. Never throws. */
 export async function keepDisabled(services: readonly ServiceInstance[], deadline: Deadline, log: Log): Promise<void> {
   try {
-    const disabled = await disableAtBoot(ownedUnitNames(services), deadline);
+    const disabled = await disableIfEnabled(unitsToDisable(services), deadline);
     if (disabled.length > 0) log.info(`${disabled.join(', ')}: disabled at boot; the cluster manages them`);
   } catch (error) {
-    log.warning(`services may start at boot: ${messageOf(error)}`);
+    log.warning(`services may start at boot: ${errorText(error)}`);
   }
 }
 
@@ -119,7 +123,7 @@ export async function refreshSiteSettings(
   { site: known, services }: StartedState,
   { instance, node, deadline }: ActionContext,
 ): Promise<boolean> {
-  if (!xcatdIsUp(known) || deadline.remaining() < 2 * readLimitMs) return false;
+  if (!isXcatdUp(known) || deadline.remaining() < 2 * readLimitMs) return false;
   const site = { ...(await readSite(deadline.within(readLimitMs))), master: known.master };
   const savedState = await openSavedState(node, deadline);
   if (!savedState) return false;

@@ -1,12 +1,12 @@
 import { listeningPorts } from '../../host/network/ports';
-import { blockNfs, nfsPort, unblockNfs } from '../../host/nfs/ports';
+import { blockNfsAddress, nfsPort, unblockNfsAddress } from '../../host/nfs/ports';
 import { dropState, loadState, storeState } from '../../host/run-state';
 import type { ActionContext } from '../../ocf/agent';
-import { messageOf } from '../../ocf/failure';
+import { errorText } from '../../ocf/failure';
 import { virtualAddressesHere } from '../../vip/state';
 import { isSetUp } from '../../xcat/records/local-data-set';
 import { isNetworkService } from '../selection';
-import { startedState, updateStarted } from '../started-services';
+import { startedState, updateStartedState } from '../started-services';
 import { xcatUsesNfs } from './service';
 
 // Drops NFS traffic to a virtual address while the address is on a node that does not export the shared data, so that clients wait instead
@@ -38,11 +38,11 @@ export async function blockNfsClients(ips: readonly string[], { deadline, log }:
   const hold = async (ip: string) => {
     try {
       storeState(heldName(ip), true);
-      await blockNfs(ip, deadline);
+      await blockNfsAddress(ip, deadline);
     } catch (error) {
-      log.warning(`NFS clients of ${ip} may get errors: ${messageOf(error)}`);
+      log.warning(`NFS clients of ${ip} may get errors: ${errorText(error)}`);
       // nft may have timed out after it created the table.
-      await unblockNfs(ip, deadline).catch(() => undefined);
+      await unblockNfsAddress(ip, deadline).catch(() => undefined);
       dropState(heldName(ip));
     }
   };
@@ -55,13 +55,13 @@ export async function releaseNfsClients(
   { instance, deadline, log }: ActionContext,
 ): Promise<void> {
   const release = async (ip: string) => {
-    await unblockNfs(ip, deadline);
+    await unblockNfsAddress(ip, deadline);
     dropState(heldName(ip));
   };
   const warn = (ip: string, error: unknown) => {
-    const text = `NFS at ${ip} stays blocked: ${messageOf(error)}`;
+    const text = `NFS at ${ip} stays blocked: ${errorText(error)}`;
     log.warning(text);
-    updateStarted(instance, ({ restoreWarnings = [] }) => ({ restoreWarnings: [...restoreWarnings, text] }));
+    updateStartedState(instance, ({ restoreWarnings = [] }) => ({ restoreWarnings: [...restoreWarnings, text] }));
   };
   await Promise.all(ips.filter(isNfsBlocked).map((ip) => release(ip).catch((error: unknown) => warn(ip, error))));
 }

@@ -1,6 +1,6 @@
 import { mkdirSync } from 'node:fs';
 import { dirname } from 'node:path';
-import { exportFiles, exportLines, exportsFile, parseExports } from '../../host/exports';
+import { exportsFile, listExportsFiles, parseExports, splitExports } from '../../host/exports';
 import { ifValid } from '../../host/files/json';
 import { isBelow } from '../../host/files/paths';
 import { editLatin1, readLatin1 } from '../../host/names/text-block';
@@ -66,14 +66,14 @@ async function disableAll(places: readonly string[]): Promise<void> {
 }
 
 /** Gives a passive node its own lines back. Throws system errors. */
-export function restoreOwnExports(): Promise<void> {
+export function revertExports(): Promise<void> {
   return editAll((lines) => lines.filter((line) => !isNote(line)).map(enable));
 }
 
 /** Makes the saved lines permanent on a node that keeps running xCAT without the cluster. @throws as saveExports. */
 export async function makeExportsPermanent(places: readonly string[], savedState: SavedState): Promise<void> {
   const saved = await readSaved(savedState);
-  await restoreOwnExports();
+  await revertExports();
   if (!saved || JSON.stringify(saved) === JSON.stringify(linesFor(places, enable))) return;
   await editAll((lines) => lines.filter((line) => !exportsAny(line, places)));
   await prepend(saved, places, '');
@@ -89,7 +89,7 @@ async function readSaved(savedState: SavedState): Promise<Lines | undefined> {
 }
 
 function linesFor(places: readonly string[], view: (line: string) => string): Lines {
-  const entries = exportFiles().map((file) => {
+  const entries = listExportsFiles().map((file) => {
     const own = linesOf(readLatin1(file)).map(view);
     const lines = own.filter((line) => exportsAny(line, places)).map((line) => line.replace(/\n?$/, '\n'));
     return [file, [...new Set(lines)]] as const;
@@ -107,7 +107,7 @@ async function prepend(files: Lines, places: readonly string[], note: string): P
 
 /** /etc/exports is edited last, so that its note is still true if the process is killed. */
 async function editAll(change: (lines: readonly string[]) => string[]): Promise<void> {
-  for (const file of exportFiles().reverse()) await edit(file, change);
+  for (const file of listExportsFiles().reverse()) await edit(file, change);
 }
 
 async function edit(file: string, change: (lines: readonly string[]) => string[]): Promise<void> {
@@ -121,10 +121,10 @@ async function edit(file: string, change: (lines: readonly string[]) => string[]
 /** Splits a text into logical lines. A commented-out line with continuations counts as one. */
 function linesOf(text = ''): string[] {
   const lines: string[] = [];
-  for (const line of exportLines(text)) {
+  for (const line of splitExports(text)) {
     const last = lines.at(-1) ?? '';
     const goesOn =
-      [last, line].every((one) => one.startsWith(disabled)) && exportLines(enable(last + line)).length === 1;
+      [last, line].every((one) => one.startsWith(disabled)) && splitExports(enable(last + line)).length === 1;
     lines.push(goesOn ? `${lines.pop()}${line}` : line);
   }
   return lines;

@@ -1,5 +1,5 @@
 import { statSync } from 'node:fs';
-import { exportFiles, exportsDirectory } from '../../host/exports';
+import { exportsDirectory, listExportsFiles } from '../../host/exports';
 import { ifValid } from '../../host/files/json';
 import { sortedUnique } from '../../host/lists';
 import { withLockOrTimeout } from '../../host/lock';
@@ -51,7 +51,7 @@ export function nfsChangeSaver(): () => Promise<void> {
   const lists = [clientRecordsFile(), lockHoldersDirectory()];
   let saved: string | undefined;
   return async () => {
-    const now = [isInGracePeriod(), ...[...lists, exportsDirectory, ...exportFiles()].map(versionOf)].join();
+    const now = [isInGracePeriod(), ...[...lists, exportsDirectory, ...listExportsFiles()].map(versionOf)].join();
     if (now === saved || !serving()) return;
     const deadline = Deadline.in(saveLimitMs);
     await withNfsSaveLock(deadline, async () => {

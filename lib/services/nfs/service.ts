@@ -1,4 +1,4 @@
-import { configuredExports, currentExports, exportFiles, type NfsExport } from '../../host/exports';
+import { configuredExports, currentExports, listExportsFiles, type NfsExport } from '../../host/exports';
 import { readLocalFile } from '../../host/files/local-file';
 import { isBelow } from '../../host/files/paths';
 import type { UnitDefinition } from '../../host/programs/unit-definition';
@@ -79,7 +79,7 @@ export function exportsSharedPaths(): boolean {
 
 /** Whether xcatha has changed the exports files. */
 export function hasEditedExports(): boolean {
-  return exportFiles().some((file) => `\n${readLocalFile(file)}`.includes(`\n${exportsCommentMarker}`));
+  return listExportsFiles().some((file) => `\n${readLocalFile(file)}`.includes(`\n${exportsCommentMarker}`));
 }
 
 /** Whether the management node exports anything, as far as this node knows when it is passive. */

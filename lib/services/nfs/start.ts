@@ -1,13 +1,13 @@
 import { hostname } from 'node:os';
-import { pauseNfs, resumeNfs } from '../../host/nfs/ports';
+import { blockAllNfs, unblockAllNfs } from '../../host/nfs/ports';
 import type { ActionContext } from '../../ocf/agent';
-import { messageOf } from '../../ocf/failure';
+import { errorText } from '../../ocf/failure';
 import { asWarning } from '../../ocf/log';
 import { restoreOrWarn, type SavedState } from '../../saved-state/saved-state';
-import { type RequestedServices, type ServiceInstance, serviceNamesOf } from '../selection';
-import { type StartedState, servesNfs, startedState, updateStarted } from '../started-services';
+import { type RequestedServices, type ServiceInstance, toServiceNames } from '../selection';
+import { type StartedState, servesNfs, startedState, updateStartedState } from '../started-services';
 import { blockNfsClients, isNfsBlocked, releaseNfsClients, virtualIps } from './block-clients';
-import { installExports, restoreOwnExports } from './exports';
+import { installExports, revertExports } from './exports';
 import { noClients, readSavedClients, withNfsSaveLock } from './saved-clients';
 import { clientsToRecord, requestLockReclaim, restoreClientRecords, stopServer } from './server';
 import { exportsOnlyShared, hasEditedExports, nfs, nfsRuns, reexport } from './service';
@@ -35,7 +35,7 @@ export async function prepareNfs(
     return isElsewhere ? {} : { nfs: 'unmanaged' };
   }
   if (known && servesNfs(known) && startedState.resources().includes(instance)) return { nfs: 'serving' };
-  if (!savedState) await restoreOwnExports();
+  if (!savedState) await revertExports();
   if (!savedState || nfs.units().length === 0) return { nfs: 'unmanaged' };
   const install = async () => {
     for (const line of await withNfsSaveLock(deadline, () => installExports(savedState)))
@@ -54,16 +54,16 @@ export async function startWithoutNfs(
   context: ActionContext,
 ): Promise<void> {
   const { instance, deadline, log } = context;
-  if (stage === undefined || (stage === 'starting' && serviceNamesOf(services).includes('nfs'))) return;
+  if (stage === undefined || (stage === 'starting' && toServiceNames(services).includes('nfs'))) return;
   try {
-    if (stage === 'starting') updateStarted(instance, () => ({ nfs: 'serving' }));
+    if (stage === 'starting') updateStartedState(instance, () => ({ nfs: 'serving' }));
     // The site has excluded the NFS server from the cluster's control.
     if (!asked.names.includes('nfs') && hasEditedExports()) {
-      await restoreOwnExports();
+      await revertExports();
       await reexport(deadline);
     }
   } catch (error) {
-    log.warning(`nfs: ${messageOf(error)}`);
+    log.warning(`nfs: ${errorText(error)}`);
   }
   await releaseNfsClients(virtualIps(), context);
 }
@@ -91,7 +91,7 @@ export async function takeOverNfs<T>(
       ips.filter((ip) => !isNfsBlocked(ip)),
       context,
     ),
-    servesOwn && pauseNfs(deadline).catch(warn),
+    servesOwn && blockAllNfs(deadline).catch(warn),
   ]);
   const { v4, v3 } = saved ?? noClients;
   const own = servesOwn ? clientsToRecord() : noClients;
@@ -102,8 +102,8 @@ export async function takeOverNfs<T>(
     await restoreClientRecords(all, saved && !servesOwn ? 'replace' : 'add', deadline).catch(warn);
     return await start();
   } finally {
-    updateStarted(instance, () => ({ nfs: 'serving' }));
-    await Promise.all([releaseNfsClients(virtualIps(), context), servesOwn && resumeNfs(deadline).catch(warn)]);
+    updateStartedState(instance, () => ({ nfs: 'serving' }));
+    await Promise.all([releaseNfsClients(virtualIps(), context), servesOwn && unblockAllNfs(deadline).catch(warn)]);
     // Nothing records which address a client has mounted. It ignores the others.
     const holders = new Map([[node, own.v3], ...ips.map((ip) => [ip, v3] as const)]);
     if (v4.length + v3.length > 0)

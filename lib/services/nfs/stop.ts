@@ -1,15 +1,15 @@
 import { hostname } from 'node:os';
 import { listeningPorts } from '../../host/network/ports';
-import { cancelNotifications, forgetLockHolders, notifyAsOwnHostname } from '../../host/nfs/lock-holders';
-import { lockdRuns, nfsPort, pauseNfs, resumeNfs } from '../../host/nfs/ports';
+import { cancelNotifications, forgetLockHolders, resetNotifyHostname } from '../../host/nfs/lock-holders';
+import { blockAllNfs, lockdRuns, nfsPort, unblockAllNfs } from '../../host/nfs/ports';
 import { run } from '../../host/programs/run';
 import { startUnit } from '../../host/programs/units';
 import type { ActionContext } from '../../ocf/agent';
 import type { Deadline } from '../../ocf/deadline';
-import { attempt } from '../../ocf/failure';
+import { tryCall } from '../../ocf/failure';
 import { asWarning } from '../../ocf/log';
 import type { SavedState } from '../../saved-state/saved-state';
-import { type ServiceInstance, serviceNamesOf } from '../selection';
+import { type ServiceInstance, toServiceNames } from '../selection';
 import { type StartedState, servesNfs, startedState } from '../started-services';
 import { blockNfsClients, virtualIps } from './block-clients';
 import { saveExports, withdrawExports } from './exports';
@@ -46,10 +46,10 @@ export async function handOverNfs(
   await blockNfsClients(virtualIps(), context);
   if (savedState && state && servesNfs(state))
     await withNfsSaveLock(deadline, () => saveClients(savedState)).catch(warn);
-  const wasStarted = state !== undefined && serviceNamesOf(state.services).includes('nfs');
+  const wasStarted = state !== undefined && toServiceNames(state.services).includes('nfs');
   // If the exports cannot be read, the server stays stopped.
-  const servesOwn = attempt(exportsOnlyShared) === false && (wasStarted ? state.nfsRanBefore : await nfsRuns(deadline));
-  if (servesOwn) await pauseNfs(deadline).catch(warn);
+  const servesOwn = tryCall(exportsOnlyShared) === false && (wasStarted ? state.nfsRanBefore : await nfsRuns(deadline));
+  if (servesOwn) await blockAllNfs(deadline).catch(warn);
   const own = servesOwn ? clientsToRecord() : noClients;
   await stopServer(units, deadline);
   await withdrawExports(allSharedPaths()).catch(warn);
@@ -76,14 +76,14 @@ async function resumeOwnExports(units: readonly string[], clients: NfsClients, c
     );
     await stopServer(units, deadline);
   }
-  await resumeNfs(deadline).catch(warn);
+  await unblockAllNfs(deadline).catch(warn);
   await requestLockReclaim(new Map([[node, clients.v3]]), deadline).catch(warn);
 }
 
 /** Runs at boot, before the server starts, and does the cleanup that a crash kept the stop from doing. Throws system errors. */
 export async function cleanUpNfsAtBoot(places: readonly string[], deadline: Deadline): Promise<void> {
   if (!xcatUsesNfs()) return;
-  await notifyAsOwnHostname();
+  await resetNotifyHostname();
   if (!hasEditedExports()) return;
   await withdrawExports(places);
   // The table of current exports has survived the crash.

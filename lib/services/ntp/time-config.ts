@@ -11,7 +11,7 @@ import { run } from '../../host/programs/run';
 import { restartUnit } from '../../host/programs/units';
 import { dropState, loadState, storeState } from '../../host/run-state';
 import type { Deadline } from '../../ocf/deadline';
-import { messageOf } from '../../ocf/failure';
+import { errorText } from '../../ocf/failure';
 import type { Log } from '../../ocf/log';
 import type { SavedState } from '../../saved-state/saved-state';
 import { ntp } from './service';
@@ -78,7 +78,7 @@ async function install(saved: Saved, { daemon, unit, path }: TimeService, deadli
     await restartUnit(unit, deadline.within(restartMs));
     log.info(`${path} is the configuration that makentp wrote for the management node`);
   } catch (error) {
-    log.warning(`this node keeps its own ${path}, because the one from makentp fails here: ${messageOf(error)}`);
+    log.warning(`this node keeps its own ${path}, because the one from makentp fails here: ${errorText(error)}`);
     await restoreOriginals(overrideName);
     await restartUnit(unit, deadline.within(restartMs));
   }
@@ -98,7 +98,7 @@ export async function saveTimeConfig(savedState: SavedState): Promise<void> {
 }
 
 /** Gives this node its own configuration back, and has the time service load it. Throws system errors. */
-export async function restoreOwnTimeConfig(deadline: Deadline, log: Log): Promise<void> {
+export async function revertTimeConfig(deadline: Deadline, log: Log): Promise<void> {
   dropState(recordName);
   if (!existsSync(overridesRecordPath(overrideName))) return;
   for (const path of await restoreOriginals(overrideName)) {

@@ -33,7 +33,7 @@ export async function managedServices(
   const asked: ServiceName[] = [];
   const running: RequiredService[] = [];
   for (const resource of serviceResources.filter((id) => id in parameters)) {
-    const names = requestedByParameters(parameters[resource]);
+    const names = servicesInParameters(parameters[resource]);
     const reported = activeNode === undefined ? undefined : await servicesOn(activeNode, resource, deadline);
     const own = reported ?? (await recorded(resource, directory, deadline)) ?? [];
     asked.push(...names);
@@ -43,7 +43,7 @@ export async function managedServices(
 }
 
 /** The services that the registered parameters of a resource ask for. */
-export function requestedByParameters({
+export function servicesInParameters({
   services = '',
   except,
 }: ResourceParameters[string] = {}): readonly ServiceName[] {

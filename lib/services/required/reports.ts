@@ -2,13 +2,13 @@ import { unitProcesses } from '../../host/programs/unit-processes';
 import { PerResourceState } from '../../host/run-state';
 import type { ActionContext } from '../../ocf/agent';
 import type { Deadline } from '../../ocf/deadline';
-import { messageOf, succeeds } from '../../ocf/failure';
+import { errorText, succeeds } from '../../ocf/failure';
 import { wordsOf } from '../../ocf/parameters';
 import { pacemakerRuns } from '../../pacemaker/installation';
 import { type Attribute, attributeOf, nodeAttributes, noValue, setAttribute } from '../../pacemaker/node-attributes';
 import { openSavedState } from '../../saved-state/saved-state';
 import { catalogue, needsOwnPackage, serviceNames } from '../catalogue';
-import { programOf } from '../packages';
+import { unitProgram } from '../packages';
 import type { RequestedServices, RequiredService } from '../selection';
 import type { StartedState } from '../started-services';
 import { installedServices, writeServiceRecord } from './required-services';
@@ -38,7 +38,7 @@ export async function saveAndReportServices(
     if (savedState) await writeServiceRecord(instance, { asked, expected }, savedState);
     if (await isReported) lastServiceReport.remember(instance, { text });
   } catch (error) {
-    log.warning(`the list of services was not saved for the next node: ${messageOf(error)}`);
+    log.warning(`the list of services was not saved for the next node: ${errorText(error)}`);
   }
 }
 
@@ -75,7 +75,7 @@ function servicesOf(known: StartedState, asked: RequestedServices): Record<'expe
   const own = started.filter(isAsked);
   // Kea's DDNS server is a package of its own, which the next node needs too.
   const beside = services.flatMap(({ name, units }) =>
-    name === 'dhcpd' ? units.slice(1).flatMap((unit) => (programOf(unit) ? [{ name, unit }] : [])) : [],
+    name === 'dhcpd' ? units.slice(1).flatMap((unit) => (unitProgram(unit) ? [{ name, unit }] : [])) : [],
   );
   return { expected: [...own, ...missing.filter(isAsked)], running: [...own, ...beside.filter(isAsked)].filter(runs) };
 }

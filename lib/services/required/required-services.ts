@@ -4,8 +4,8 @@ import type { SiteTable } from '../../xcat/client';
 import { catalogue, needsOwnPackage, type ServiceName, serviceNames, unitsOf } from '../catalogue';
 import { isConsoleServer, savedConsoleServer } from '../consoles';
 import { configuredUnit } from '../data/record';
-import { dhcpUnits, wantedDhcp } from '../dhcp/dhcpd';
-import { packageOf, programOf } from '../packages';
+import { dhcpUnits, preferredDhcp } from '../dhcp/dhcpd';
+import { unitPackage, unitProgram } from '../packages';
 import type { RequestedServices, RequiredService } from '../selection';
 
 // A resource runs the services that its node has installed. So that none is dropped unnoticed on a node that lacks a package, the role
@@ -61,7 +61,7 @@ export function missingServices(
 /** One console server can replace the other. The DHCP servers cannot, because xCAT configures only the one that the site table selects. */
 function canRun(installed: RequiredService, { name, unit }: RequiredService): boolean {
   if (isConsoleServer(name)) return isConsoleServer(installed.name);
-  return installed.name === name && (name !== 'dhcpd' || programOf(installed.unit) === programOf(unit));
+  return installed.name === name && (name !== 'dhcpd' || unitProgram(installed.unit) === unitProgram(unit));
 }
 
 /**
@@ -73,7 +73,7 @@ export function missingAtStart(
   asked: RequestedServices,
   site: SiteTable,
 ): RequiredService[] {
-  const hasWantedDhcp = dhcpUnits(wantedDhcp(site.dhcpBackend)).length > 0;
+  const hasWantedDhcp = dhcpUnits(preferredDhcp(site.dhcpBackend)).length > 0;
   const isReplaced = (name: ServiceName) =>
     (name === 'dhcpd' && hasWantedDhcp) || catalogue[name].externalReason?.(site) !== undefined;
   const missing = missingServices(expected, asked.names, installedServices());
@@ -86,7 +86,7 @@ export function packagesText(missing: readonly RequiredService[]): string {
     const distinct = [...new Set(words)];
     return `${noun}${distinct.length > 1 ? 's' : ''} ${distinct.join(', ')}`;
   };
-  const packages = missing.map(({ unit }) => packageOf(unit));
+  const packages = missing.map(({ unit }) => unitPackage(unit));
   const services = missing.map(({ name }) => name);
   return `${list('package', packages)} (${list('service', services)})`;
 }

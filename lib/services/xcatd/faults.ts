@@ -5,7 +5,7 @@ import { Failure } from '../../ocf/failure';
 import { readRecords } from '../../pacemaker/attribute-records';
 import { nodeAttributes } from '../../pacemaker/node-attributes';
 import type { SavedState } from '../../saved-state/saved-state';
-import { certificateIn, isValidAt, tlsFiles, type ValidityPeriod, validityOf } from '../../xcat/certificates';
+import { isValidAt, parseCertificate, tlsFiles, type ValidityPeriod, validityPeriod } from '../../xcat/certificates';
 import { readTableFile, type SiteTable } from '../../xcat/client';
 import { policyDenialCause } from './policy';
 
@@ -16,7 +16,7 @@ const refusals = ['xcatd-certificates', 'xcatd-denies', 'xcatd-silent', 'xcat-ta
  * Returns the evidence that xcatd would refuse root's requests on the other node too, if the shared data has any.
  * @throws Failure `storage-*`, `xcat-table`; Error for a malformed certificate.
  */
-export async function xcatdFault(
+export async function xcatdDataFault(
   { id }: Pick<Failure, 'id'>,
   site: SiteTable,
   savedState: SavedState,
@@ -42,8 +42,8 @@ async function outdatedCertificate(site: SiteTable, { storage, deadline }: Saved
   const now = new Date();
   const clocks = [now, ...(await differingClocks(now, deadline))];
   for (const file of tlsFiles(site.configDirectory).flat()) {
-    const certificate = certificateIn(file, await storage.read(storage.directory + file));
-    const period = certificate && validityOf(certificate);
+    const certificate = parseCertificate(file, await storage.read(storage.directory + file));
+    const period = certificate && validityPeriod(certificate);
     if (period && !clocks.some((time) => isValidAt(period, time))) return outdated(file, period, now);
   }
   return undefined;

@@ -5,7 +5,7 @@ import type { Deadline } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
 import { corosyncNodes } from '../../pacemaker/corosync';
 import { dataSetInUse, startedBeforeAttach } from '../../xcat/attached-data';
-import { engineOf } from '../../xcat/cfgloc';
+import { parseEngine } from '../../xcat/cfgloc';
 import { type DatabaseInUse, databaseInUse, readSite, type SiteTable } from '../../xcat/client';
 import { configurationDirectory } from '../../xcat/layout';
 import { nodeRecordFile } from '../../xcat/records/node-record';
@@ -20,7 +20,7 @@ interface ExpectedDatabase {
 }
 
 /** Asks xcatd over TLS. Returns its site table, and the problem that the answers show, if any. @throws as readSite; `wrong-data`. */
-export async function askXcatd(
+export async function queryXcatdHealth(
   { site: known, ...expected }: StartedState & ExpectedDatabase,
   deadline: Deadline,
 ): Promise<{ readonly site: SiteTable; readonly problem: Failure | undefined }> {
@@ -39,7 +39,7 @@ export function databaseProblem(
   inUse: DatabaseInUse,
   { database, databaseHost }: ExpectedDatabase,
 ): Failure | undefined {
-  if (engineOf(inUse.engine) !== database) {
+  if (parseEngine(inUse.engine) !== database) {
     return new Failure('wrong-data', `xcatd works on ${inUse.engine}, expected ${database}; check /etc/xcat/cfgloc`);
   }
   if (databaseHost === undefined || inUse.host === databaseHost) return undefined;

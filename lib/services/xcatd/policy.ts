@@ -1,5 +1,5 @@
 import { shellWord } from '../../host/programs/shell-word';
-import { attempt, commandMark } from '../../ocf/failure';
+import { repairCommandPrefix, tryCall } from '../../ocf/failure';
 import { isPerlTrue, isRowEnabled, type Row } from '../../xcat/client';
 
 /** The commands with which starts and monitors query xcatd, and their arguments. */
@@ -17,11 +17,11 @@ export function policyDenialCause(rows: readonly Row[], host = 'localhost'): str
   // A rule that also denies others must stay, so root gets a new one before all the rest.
   const first = Math.min(2, ...rows.map(({ priority }) => Number(priority) || 0));
   const repair = (priority = String(first > 0 ? first / 2 : first - 1)) =>
-    `${commandMark}XCATBYPASS=1 chtab priority=${shellWord(priority)} policy.name=root policy.rule=allow`;
+    `${repairCommandPrefix}XCATBYPASS=1 chtab priority=${shellWord(priority)} policy.name=root policy.rule=allow`;
   for (const [command, args] of Object.entries(queries)) {
     const rule = rules
       .filter(({ commands = '' }) => isAny(commands) || commands.split(',').includes(command))
-      .find(({ parameters = '' }) => isAny(parameters) || attempt(() => new RegExp(parameters).test(args)));
+      .find(({ parameters = '' }) => isAny(parameters) || tryCall(() => new RegExp(parameters).test(args)));
     if (!rule) return `no policy rule lets root run ${command}${repair()}`;
     if (!/allow|accept|trusted/i.test(rule.rule ?? ''))
       return `rule ${rule.priority} of the policy table denies root${repair(rule.name === 'root' ? rule.priority : undefined)}`;

@@ -1,5 +1,5 @@
 import { uptimeSeconds } from '../../host/clock';
-import { ifValid, jsonValue } from '../../host/files/json';
+import { ifValid, tryParseJson } from '../../host/files/json';
 import { commandLine, findProcesses, processStartTime, topLevelPids } from '../../host/programs/processes';
 import type { Deadline } from '../../ocf/deadline';
 import { succeeds } from '../../ocf/failure';
@@ -46,7 +46,7 @@ export function publishRequests(requests: XcatdRequests): Promise<boolean> {
 /** The requests that `node` has published; undefined where it does not report them. */
 export async function publishedRequests(node: string, deadline: Deadline): Promise<XcatdRequests | undefined> {
   const value = (await attributeOf(node, nodeAttributes.xcatdRequests, deadline)) ?? '';
-  return ifValid<XcatdRequests>(jsonValue(Buffer.from(value, 'base64url').toString()), {
+  return ifValid<XcatdRequests>(tryParseJson(Buffer.from(value, 'base64url').toString()), {
     count: 'number',
     oldest: 'list',
   });

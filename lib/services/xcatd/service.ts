@@ -4,7 +4,7 @@ import {
   commandLine,
   findProcesses,
   isSuspended,
-  parentOf,
+  parentPid,
   processStartTime,
   programName,
   topLevelPids,
@@ -25,7 +25,7 @@ export const xcatd: Service = {
   critical: true,
   politeMs: xcatdStopTimeoutMs,
   processProblem: xcatdProblem,
-  isStarting: xcatdIsStarting,
+  isStarting: isXcatdStarting,
 };
 
 /** The processes of a healthy xcatd, by the titles they give themselves (docs/xcat.md, section 1): the main one first. */
@@ -102,12 +102,12 @@ export function portOwnerText(protocol: 'tcp' | 'udp', port: number): string | u
 }
 
 /** Whether xcatd accepts requests, by what /proc shows. */
-export function xcatdIsUp(site: SiteTable): boolean {
+export function isXcatdUp(site: SiteTable): boolean {
   return xcatdProblem(site, false) === undefined;
 }
 
 /** Whether xcatd runs an in.tftpd of its own now. */
-export function runsTftp(): boolean {
+export function xcatdRunsTftp(): boolean {
   return listeningPorts().heldBy(unitProcesses(xcatdUnit), 'udp', tftpPort);
 }
 
@@ -115,12 +115,12 @@ export function runsTftp(): boolean {
  * The processes of an xcatd that is stopping, once it accepts no more requests and has answered all: they only wait, for a fixed time
  * each. "DB Access" waits for possible clients, and on Debian and Ubuntu the main one for its in.tftpd.
  */
-export function idleExitingXcatdPids(): number[] {
+export function lingeringXcatdPids(): number[] {
   const left = xcatdProcesses().filter((pid) => !isTftp(commandLine(pid)));
   const isLast = left.every((pid) => lastTitles.some((title) => commandLine(pid).startsWith(title)));
   if (!isLast || listenersOfPids(left).length > 0) return [];
   // A program that the main process is about to run has its title for a moment.
-  return left.filter((pid) => !(isMain(commandLine(pid)) && left.includes(parentOf(pid) ?? 0)));
+  return left.filter((pid) => !(isMain(commandLine(pid)) && left.includes(parentPid(pid) ?? 0)));
 }
 
 /** Matches the processes that start a new xcatd (through systemd or restartxcatd) until it listens, or that regenerate its certificates. */
@@ -130,7 +130,7 @@ const startupCommands = /^(\S*perl )?(\S*\/)?((xcatconfig|restartxcatd)( |$)|xca
  * Whether xcatd is starting or has only just started, so that missing processes may still appear. systemd does not know of a start by
  * restartxcatd. A start also counts if it was recent `at` an earlier time, in seconds after boot.
  */
-export function xcatdIsStarting(at: number): boolean {
+export function isXcatdStarting(at: number): boolean {
   const since = Math.min(at, uptimeSeconds()) - startupSeconds;
   const isNew = (pid: number) => (processStartTime(pid) ?? 0) > since;
   // The process of each connection has the main one's title until its handshake is complete.

@@ -3,7 +3,7 @@ import type { OptionTexts } from '../../options';
 import { queryCib } from '../../pacemaker/access';
 import type { Cib } from '../../pacemaker/cib';
 import { type Step, StepPlan } from '../../runner/step';
-import { optionKey, optionRowsWith } from '../read-options';
+import { optionKey, optionRowsHaving } from '../read-options';
 
 // Earlier releases registered the group with the last node. Until then, release e528c78 kept the first node's options in a property set,
 // under the keys of /etc/xcatha.conf. The values of a repeated option are numbered: fence-1, fence-2.
@@ -15,7 +15,7 @@ export function readPendingOptions(cib: Cib): OptionTexts | undefined {
   const values = readPropertySet(cib, pendingSetupId);
   if (!values) return undefined;
   return Object.fromEntries(
-    optionRowsWith('remembered').map(([name, row]) => {
+    optionRowsHaving('remembered').map(([name, row]) => {
       const key = optionKey(name);
       if (!row.flags.includes('<')) return [name, values[key] === 'true' ? !row.default : undefined];
       if (!row.repeats) return [name, values[key]];

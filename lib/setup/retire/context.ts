@@ -27,7 +27,7 @@ import { localSetId } from '../../xcat/records/local-data-set';
 const lookMs = 60_000;
 
 /** Checks that this node can take part in a retirement, without changing anything. @throws Refusal; Failure `cluster-*`, `storage-*`. */
-export async function examineRetirement(given: Options, log: Log): Promise<RetireFacts> {
+export async function retirementPreflight(given: Options, log: Log): Promise<RetireFacts> {
   const deadline = Deadline.in(lookMs);
   const earlier = Journal.read();
   if (!earlier || localSetId() === undefined) throw new Refusal(['this node is not set up']);

@@ -7,18 +7,18 @@ import {
 } from '../../features/extra-vips/retire';
 import type { RetireFacts } from '../../features/feature';
 import { retirableOptions } from '../../features/features';
-import { finalCopyStep, localPathsStep, preCopyStep } from '../../features/shares/retire';
+import { finalCopyStep, preCopyStep, unsharePathsStep } from '../../features/shares/retire';
 import { retireUnitsStep } from '../../features/units/retire';
 import { Failure } from '../../ocf/failure';
 import type { Log } from '../../ocf/log';
 import { printable } from '../../ocf/parameters';
 import type { Options } from '../../options';
-import { Refusal, refusalFor } from '../../runner/refusal';
+import { errorToRefusal, Refusal } from '../../runner/refusal';
 import type { Reporter } from '../../runner/reporter';
 import { checkPlan, performSteps } from '../../runner/runner';
 import type { Step } from '../../runner/step';
 import { optionKey } from '../read-options';
-import { examineRetirement } from './context';
+import { retirementPreflight } from './context';
 import { journalWithoutRetired, startStep, stopStep, unregisterStep, updateRecordsStep } from './steps';
 
 /**
@@ -32,7 +32,7 @@ export const retirementPlan: readonly Step<unknown, RetireFacts>[] = [
   stopStep,
   finalCopyStep,
   unregisterStep,
-  localPathsStep,
+  unsharePathsStep,
   retireUnitsStep,
   startStep,
   retireListenersStep,
@@ -42,8 +42,8 @@ export const retirementPlan: readonly Step<unknown, RetireFacts>[] = [
 
 /** Checks everything and returns the plan, without changing anything. @throws Refusal. */
 export async function prepareRetirement(given: Options, log: Log) {
-  const context = await examineRetirement(given, log).catch((error: unknown) => {
-    throw error instanceof Failure ? refusalFor(error) : error;
+  const context = await retirementPreflight(given, log).catch((error: unknown) => {
+    throw error instanceof Failure ? errorToRefusal(error) : error;
   });
   const unknown = unknownValues(context);
   if (unknown.length > 0) throw new Refusal(unknown);

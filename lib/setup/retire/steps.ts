@@ -21,7 +21,7 @@ import { archiveCopiesPlan, archiveSharedCopies, deleteShares, remainingShares }
 import { servicesToPause, stopServicesForCopy } from '../../features/shares/steps';
 import { unitResources } from '../../features/units/resources';
 import { historyWithoutUnits, remainingOrderConstraints, runningUnits } from '../../features/units/retire';
-import { errorOf, problem } from '../../findings/finding';
+import { problem, toError } from '../../findings/finding';
 import { crmMonCommand } from '../../findings/remedy';
 import { resumeLoggers } from '../../host/programs/loggers';
 import { storageFacts } from '../../inspection/facts/shared-directory';
@@ -123,7 +123,7 @@ export const unregisterStep: Step<never, RetireFacts> = {
     });
     const { allResources } = await readClusterStatus();
     const left = allResources.find(({ id, nodes }) => nodes.length > 0 && resourceIds(context).includes(id));
-    if (left) throw errorOf(problem(`${left.id} has not stopped`, crmMonCommand));
+    if (left) throw toError(problem(`${left.id} has not stopped`, crmMonCommand));
     if (!dataSetOfResource(shareddata.name)) throw new Error(`the management node has left ${context.node}`);
     say(`the former cluster configuration is in ${backUpCib(cib.text)}`);
     await applyPatch(patch, {});

@@ -6,7 +6,7 @@ import { readLocalFile } from '../../host/files/local-file';
 import { hasBlocks } from '../../host/names/text-block';
 import { addAddress, type NicAddress, nicAddresses } from '../../host/network/addresses';
 import { sameIp } from '../../host/network/ip-address';
-import { otherHostAnswering } from '../../host/network/neighbours';
+import { findDuplicateHost } from '../../host/network/neighbours';
 import { clusterManagedUnits, releaseUnits } from '../../host/programs/owned-units';
 import { processesToBeKilled } from '../../host/storage/disk-holders';
 import { originalPath, sharedPathState } from '../../host/storage/shared-path';
@@ -14,19 +14,19 @@ import { localDatabaseEngine } from '../../inspection/facts/local-xcat';
 import { killedProcessesText } from '../../inspection/rules/data';
 import { networkServices, restartTftp, startXcatd, stopServices } from '../../local-services';
 import { Deadline } from '../../ocf/deadline';
-import { isActiveHere, needsActivation, waitsForOtherNodes } from '../../runner/membership';
+import { isActiveHere, isAwaitingNodes, mustRunXcatHere } from '../../runner/membership';
 import { type RemovalContext, type RemovalStep, type SetupContext, type Step, StepPlan } from '../../runner/step';
 import { hostsRecord } from '../../saved-state/hosts-entries';
-import { originalKeysRecord } from '../../saved-state/root-keys';
-import { ownerIdOf, releaseOwnership } from '../../shared-data/owner';
+import { keyOverridesPath } from '../../saved-state/root-keys';
+import { nodeOwnerId, releaseOwnership } from '../../shared-data/owner';
 import { mergeIntoShared } from '../../transfer/switch/hidden-writes';
-import { requireNoWriters, waitLimitMs } from '../../transfer/switch/writers';
+import { requireNoWriters, writerWaitMs } from '../../transfer/switch/writers';
 import { attachedPaths } from '../../xcat/attached-data';
 import type { DatabaseEngine } from '../../xcat/layout';
 import { manifestFile } from '../../xcat/records/manifest';
-import { manifestOf } from './data';
-import { awaitSharedWriters, writersIn } from './merge-writes';
-import { groupOptionsOf } from './register';
+import { newManifest } from './data';
+import { awaitSharedWriters, writerFinder } from './merge-writes';
+import { toGroupOptions } from './register';
 
 /**
  * During the set-up, the first node temporarily acts as the management node: xCAT runs on the copy, at the virtual address. The agents
@@ -44,7 +44,7 @@ export const duplicateAddressStep: Step = {
 
   async check({ address, activeOn, owner, node, registered }) {
     if (activeOn !== undefined) return StepPlan.done('it is managed by the cluster');
-    const other = await otherHostAnswering(address.ip, address.nic, Deadline.in(limitMs));
+    const other = await findDuplicateHost(address.ip, address.nic, Deadline.in(limitMs));
     if (other === undefined) return StepPlan.done('no host answers for it');
     if (owner?.state === 'held' && owner.node !== node && !registered) {
       return StepPlan.impossible(
@@ -76,7 +76,7 @@ export const vipStep: Step<VipMemo> = {
   title: ({ address, hostname }) => `${address.ip} and the host name ${hostname} are temporarily on this node`,
 
   async check(context) {
-    if (!needsActivation(context)) return StepPlan.unneeded('nothing on this node needs it now');
+    if (!mustRunXcatHere(context)) return StepPlan.unneeded('nothing on this node needs it now');
     return StepPlan.todo(agentCommand(xcatVip, 'start'));
   },
 
@@ -92,7 +92,7 @@ export const vipStep: Step<VipMemo> = {
   async undo({ memo: { setting, directory, node, before } }) {
     await runAgent(xcatVip, 'stop', setting);
     if (before) await addAddress(before, Deadline.in(limitMs));
-    await releaseOwnership(directory, ownerIdOf(node), Deadline.in(limitMs));
+    await releaseOwnership(directory, nodeOwnerId(node), Deadline.in(limitMs));
   },
 };
 
@@ -102,7 +102,7 @@ export const vipStep: Step<VipMemo> = {
  */
 export function trialAgentEnvironment(context: SetupContext): AgentEnvironment {
   const { node } = context;
-  const parameters = parametersFor(groupOptionsOf(context));
+  const parameters = parametersFor(toGroupOptions(context));
   const { name } = xcatVip;
   return {
     node,
@@ -118,7 +118,7 @@ export const attachStep: Step<{ readonly database: DatabaseEngine; readonly sett
   title: ({ directory }) => `xCAT temporarily runs on ${directory}`,
 
   async check(context) {
-    if (!needsActivation(context)) return StepPlan.unneeded('the cluster attaches it on the active node');
+    if (!mustRunXcatHere(context)) return StepPlan.unneeded('the cluster attaches it on the active node');
     return StepPlan.todo(agentCommand(shareddata, 'start'), 'start xcatd and its database');
   },
 
@@ -129,7 +129,7 @@ export const attachStep: Step<{ readonly database: DatabaseEngine; readonly sett
     await note({ database, setting });
     // A killed run may have left xcatd running.
     await stopServices(database, context.options.restore ? [] : networkServices());
-    await requireNoWriters(writersIn(context), waitLimitMs.outage, work);
+    await requireNoWriters(writerFinder(context), writerWaitMs.outage, work);
     await runAgent(shareddata, 'start', setting);
     await restartTftp();
     for (const attachment of attachments) await mergeIntoShared(attachment, directory, warn);
@@ -161,7 +161,7 @@ export const deactivateStep: Step = {
     if (mode === 'join') return StepPlan.unneeded('a joining node is not activated');
     if (journal.isDone('deactivate')) return StepPlan.done('deactivated by an earlier run');
     const plan = StepPlan.todo("stop xCAT's services", agentCommand(shareddata, 'stop'), agentCommand(xcatVip, 'stop'));
-    const processes = waitsForOtherNodes(context) ? await processesToBeKilled(context.directory) : [];
+    const processes = isAwaitingNodes(context) ? await processesToBeKilled(context.directory) : [];
     return processes.length > 0 ? { ...plan, warnings: [killedProcessesText(processes)] } : plan;
   },
 
@@ -171,12 +171,12 @@ export const deactivateStep: Step = {
     const setting = trialAgentEnvironment(context);
     await awaitSharedWriters(context, work);
     await stopServices(database);
-    if (!manifest) await manifestFile(directory).write(manifestOf(context), Deadline.in(limitMs));
+    if (!manifest) await manifestFile(directory).write(newManifest(context), Deadline.in(limitMs));
     // The agent releases the directory.
     await hold.pause();
     // The stop of a trial ends no holder of the disk, but this disk may be moved to the next node without another stop.
-    await runAgent(shareddata, 'stop', { ...setting, isTrial: !waitsForOtherNodes(context) });
-    if (waitsForOtherNodes(context))
+    await runAgent(shareddata, 'stop', { ...setting, isTrial: !isAwaitingNodes(context) });
+    if (isAwaitingNodes(context))
       say(
         'until the group starts, files written to the shared paths stay on this node: xcatha-setup check then names them',
       );
@@ -228,7 +228,7 @@ const inUseAdvice = ', but its original path is in use: move away the one that i
 const stops = [...resourceDefinitions].reverse();
 /** Files to which the management node adds lines, and the agents' records of local files that they have moved aside. */
 const nameFiles = ['/etc/hosts', '/etc/resolv.conf', '/etc/nsswitch.conf'];
-const notes = [hostsRecord, originalKeysRecord];
+const notes = [hostsRecord, keyOverridesPath];
 
 async function findLeftovers({ attachments, ip }: RemovalContext): Promise<string[]> {
   const addresses = await nicAddresses(Deadline.in(limitMs));

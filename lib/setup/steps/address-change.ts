@@ -1,5 +1,5 @@
 import { runAgent } from '../../cluster/change/agent-run';
-import { extraVipParameters, setMainAddress, withGroupPinnedTo } from '../../cluster/change/main-address';
+import { extraVipParameters, setMainAddress, withPreferredNode } from '../../cluster/change/main-address';
 import { addressResourceId } from '../../cluster/configuration/colocated';
 import { groupId } from '../../cluster/configuration/model';
 import { registeredExtraVips } from '../../cluster/state/colocated';
@@ -21,23 +21,23 @@ import {
 } from '../../findings/finding';
 import { writeConfigFiles } from '../../host/files/config-files';
 import { readLocalFile } from '../../host/files/local-file';
-import { hostsFile, withHostRenamed } from '../../host/names/hosts-file';
-import { editLatin1, readLatin1, withoutBlock } from '../../host/names/text-block';
+import { hostsFile, renameHost } from '../../host/names/hosts-file';
+import { editLatin1, readLatin1, revertBlock } from '../../host/names/text-block';
 import { nicAddresses } from '../../host/network/addresses';
 import { sameNetwork } from '../../host/network/ip-address';
-import { otherHostAnswering } from '../../host/network/neighbours';
+import { findDuplicateHost } from '../../host/network/neighbours';
 import { filesNamingHosts } from '../../inspection/facts/unshared-paths';
 import { Journal } from '../../journal/journal';
 import { Deadline } from '../../ocf/deadline';
-import { messageOf } from '../../ocf/failure';
+import { errorText } from '../../ocf/failure';
 import { noLog } from '../../ocf/log';
 import { queryCib, waitForIdleCluster } from '../../pacemaker/access';
 import {
-  hostMentionLines,
+  hostMentionPlan,
   readdressDnsAndDhcp,
   readdressPlan,
   readdressProblems,
-  runningConfigurations,
+  runningServiceConfigs,
 } from '../../readdressing/service-files';
 import { isActiveHere } from '../../runner/membership';
 import { type SetupContext, type Step, type StepIo, StepPlan } from '../../runner/step';
@@ -45,14 +45,14 @@ import { readSavedSite, saveSite } from '../../saved-state/saved-site';
 import { savedStateIn } from '../../saved-state/saved-state';
 import { reloadConserverIfChanged } from '../../services/consoles';
 import { readdressedConserver } from '../../services/data/console-conf';
-import { recordsNamingHosts } from '../../services/dns/host-records';
+import { findRecordsToHosts } from '../../services/dns/host-records';
 import { readNamedConf } from '../../services/dns/named-conf';
-import { firstLabel, moveOwnRecords } from '../../services/dns/own-records';
+import { firstLabel, moveVipRecords } from '../../services/dns/vip-records';
 import { installedSshFiles, installSsh, savedHostKeys, sshFiles } from '../../services/ssh';
 import { cacheSiteTable } from '../../services/started-services';
 import { virtualAddressesHere } from '../../vip/state';
 import { dataSetInUse } from '../../xcat/attached-data';
-import { cfglocFile, parseCfgloc, withHost } from '../../xcat/cfgloc';
+import { cfglocFile, parseCfgloc, replaceCfglocHost } from '../../xcat/cfgloc';
 import { readSite, readTable, type SiteTable } from '../../xcat/client';
 import { readFileTables } from '../../xcat/files/table-files';
 import type { NodeRecord } from '../../xcat/records/node-record';
@@ -105,7 +105,7 @@ const newAddress: Step<Change> = {
     if (obstacle) return StepPlan.impossible(obstacle);
     const site = await readSite(Deadline.in(limitMs));
     const exchange = mainAddressReplacements(from, to, site.domain);
-    const running = runningConfigurations(site);
+    const running = runningServiceConfigs(site);
     const problems = await readdressProblems(running, exchange);
     if (problems.length > 0) return StepPlan.impossible(...problems);
     const plan = StepPlan.todo(
@@ -113,7 +113,7 @@ const newAddress: Step<Change> = {
       ...(from.ip === to.ip || database === 'sqlite'
         ? []
         : [`make ${database} listen on ${to.ip}, and grant xCAT access from there`]),
-      ...running.flatMap((one) => [...readdressPlan(one, exchange), ...hostMentionLines(one, exchange)]),
+      ...running.flatMap((one) => [...readdressPlan(one, exchange), ...hostMentionPlan(one, exchange)]),
       'update the running DNS and DHCP servers',
     );
     return { ...plan, warnings: await leftoverWarnings(context, site) };
@@ -166,7 +166,7 @@ async function obstacleTo(context: SetupContext): Promise<Message | undefined> {
       ]);
     const ofNodes = [...held, ...context.records.flatMap(({ addresses = [] }) => addresses)].map(({ ip }) => ip);
     const isKnown = [...ofNodes, ...context.clusterAddresses].includes(to.ip);
-    if (isKnown || (await otherHostAnswering(to.ip, address.nic, deadline)))
+    if (isKnown || (await findDuplicateHost(to.ip, address.nic, deadline)))
       return `${to.ip} is in use: choose another --vip`;
     const owner = (await readTable('hosts', deadline)).find(({ ip }) => ip === to.ip)?.node;
     if (owner !== undefined && owner !== to.hostname)
@@ -198,7 +198,7 @@ async function leftoverWarnings(context: SetupContext, site: SiteTable): Promise
   ]);
   const tables = await readFileTables((table) => readTable(table, deadline));
   const { files, unsearched } = await filesNamingHosts(tables, exchange, directory);
-  const { records } = await recordsNamingHosts(readNamedConf(site), exchange, deadline);
+  const { records } = await findRecordsToHosts(readNamedConf(site), exchange, deadline);
   // The run replaces the management node's own record, so those that point to its name stay right if that does.
   const [oldName, newName] = [firstLabel(from.hostname), firstLabel(to.hostname)];
   const foreign = records.filter(
@@ -244,7 +244,7 @@ const restart: Step<Change & { readonly records: readonly NodeRecord[] }> = {
     for (const record of records)
       await putNodeRecord(directory, record.node, { ...record, ...to, ...(record.node !== node && { former: from }) });
     await pointToDatabase(change);
-    await withGroupPinnedTo(node, () => registerAddresses(reversed(change), false));
+    await withPreferredNode(node, () => registerAddresses(reversed(change), false));
     await dropOldAddress(change, warn);
   },
 
@@ -259,7 +259,7 @@ const restart: Step<Change & { readonly records: readonly NodeRecord[] }> = {
     }
     for (const record of records) await putNodeRecord(directory, record.node, record);
     await pointToDatabase(reversed(change));
-    await withGroupPinnedTo(node, () => registerAddresses(change, true));
+    await withPreferredNode(node, () => registerAddresses(change, true));
   },
 };
 
@@ -287,7 +287,7 @@ async function adoptSiteTable({ node, directory }: Change): Promise<void> {
 async function pointToDatabase({ from, to, directory }: Change): Promise<void> {
   const path = directory + cfglocFile;
   const text = readLocalFile(path);
-  if (text !== undefined && parseCfgloc(text).host === from.ip) await putCfgloc(withHost(text, to.ip), path);
+  if (text !== undefined && parseCfgloc(text).host === from.ip) await putCfgloc(replaceCfglocHost(text, to.ip), path);
 }
 
 /** Removes what had to stay while the node had both addresses. xCAT works without this, so a failure is only a warning. */
@@ -298,8 +298,8 @@ async function dropOldAddress(change: Change, warn: StepIo['warn']): Promise<voi
   const updateDns = async () => {
     await readdressServices(change, warn);
     const site = await readSavedSite(savedState);
-    if (!runningConfigurations(site).some(({ service }) => service.name === 'named')) return;
-    for (const failure of await moveOwnRecords(site, from, to, deadline)) warn(`DNS was not updated: ${failure}`);
+    if (!runningServiceConfigs(site).some(({ service }) => service.name === 'named')) return;
+    for (const failure of await moveVipRecords(site, from, to, deadline)) warn(`DNS was not updated: ${failure}`);
   };
   const updateSsh = async () => {
     const keys = Object.keys(installedSshFiles()).length > 0 ? await savedHostKeys(savedState) : undefined;
@@ -316,7 +316,7 @@ async function dropOldAddress(change: Change, warn: StepIo['warn']): Promise<voi
   const updateDatabase = async () => from.ip !== to.ip && provisionerFor(database)?.dropAddress(from.ip, deadline);
   const updates = { DNS: updateDns, conserver: updateConserver, ssh: updateSsh, [database]: updateDatabase };
   for (const [what, update] of Object.entries(updates))
-    await update().catch((error: unknown) => warn(`${what} may still have ${from.ip}: ${messageOf(error)}`));
+    await update().catch((error: unknown) => warn(`${what} may still have ${from.ip}: ${errorText(error)}`));
 }
 
 /** Corrects the administrator's line for the virtual address: on the active node, and on each other node at its next set-up. */
@@ -343,9 +343,9 @@ export const hostsEntryStep: Step<Record<string, string>> = {
 
 function renamedLines({ former, ip, hostname }: SetupContext): Record<string, string> {
   if (!former) return {};
-  const lines = (withoutBlock(readLatin1(hostsFile), 'xcat-vip') ?? '')
+  const lines = (revertBlock(readLatin1(hostsFile), 'xcat-vip') ?? '')
     .split('\n')
-    .map((line) => [line, withHostRenamed(line, former, { ip, hostname })] as const);
+    .map((line) => [line, renameHost(line, former, { ip, hostname })] as const);
   return Object.fromEntries(lines.filter(([before, after]) => before !== after));
 }
 

@@ -1,6 +1,6 @@
 import { databaseFor } from '../../database/engines';
 import { type Message, shortListText, warning } from '../../findings/finding';
-import { remedy, withBackupFirst } from '../../findings/remedy';
+import { commandAfterBackup, remedy } from '../../findings/remedy';
 import { isBelow } from '../../host/files/paths';
 import { nicAddresses } from '../../host/network/addresses';
 import { releaseUnits } from '../../host/programs/owned-units';
@@ -8,19 +8,19 @@ import { readAddressing, readPairNetwork } from '../../inspection/facts/host-add
 import { readLocalTable } from '../../inspection/facts/local-xcat';
 import { startXcatd } from '../../local-services';
 import { Deadline } from '../../ocf/deadline';
-import { messageOf } from '../../ocf/failure';
+import { errorText } from '../../ocf/failure';
 import {
   affectsConserver,
   type CorrectionsUndo,
   correctionPlan,
-  correctLivePair,
   correctReferences,
+  correctWithUndo,
   nodeUpdateCommands,
   type StaleReferences,
   undoCorrections,
   updateNodesAdvice,
 } from '../../readdressing/tables';
-import { isActiveHere, needsActivation } from '../../runner/membership';
+import { isActiveHere, mustRunXcatHere } from '../../runner/membership';
 import {
   plannedAddresses,
   type RemovalContext,
@@ -29,7 +29,7 @@ import {
   type Step,
   StepPlan,
 } from '../../runner/step';
-import { withoutVirtualAddresses, wrongGateways, wrongInterfaces } from '../../services/dhcp/attributes';
+import { gatewayFixes, interfaceFixes, singleHostFixes } from '../../services/dhcp/attributes';
 import { forwardsPackets, readNodeNics } from '../../services/dhcp/node-interfaces';
 import { excludeFromRollback } from '../../transfer/switch/listing';
 import { dataSetInUse } from '../../xcat/attached-data';
@@ -39,9 +39,9 @@ import { type Addressing, mainAddressReplacements, singleHostAddressing } from '
 import { bootFilePaths, findBootFiles } from '../../xcat/references/boot-files';
 import { attributeFixes, manualFixLines, readServerTables, type TableReader } from '../../xcat/references/corrections';
 import { missingNetworks } from '../../xcat/references/extra-networks';
-import { renamedInterfaceHosts, type TableRows, withChanges } from '../../xcat/references/rows';
+import { changedTables, interfaceHostFixes, type TableRows } from '../../xcat/references/rows';
 import { serviceNodeRange } from '../../xcat/references/service-nodes';
-import { oneHostAdvice, oneHostSettings } from '../../xcat/references/single-host-settings';
+import { oneHostAdvice, oneHostWarnings } from '../../xcat/references/single-host-settings';
 import type { AttributeChange } from '../../xcat/tables';
 import { checkOldTables, restoreOldTables } from '../compat/old-tables';
 import { useLocalhost } from './database';
@@ -65,7 +65,7 @@ export const attributesStep: Step<CorrectionsUndo> = {
       excludeFromRollback(context.attachments, references.files);
       return references;
     };
-    const found = context.mode === 'join' ? await correctLivePair(find, work) : await correctReferences(find, work);
+    const found = context.mode === 'join' ? await correctWithUndo(find, work) : await correctReferences(find, work);
     // The plan has these already, unless it could not read the tables.
     for (const warning of warningsOf(found, context)) warn(warning);
   },
@@ -83,9 +83,9 @@ export async function planAttributes(context: SetupContext, read: TableReader = 
   const { ip } = address;
   if (mode === 'join' && !(isActiveHere(context) && dataSetInUse()))
     return StepPlan.unneeded('they are in the shared data');
-  if (context.journal.isDone('attributes') || (mode === 'create' && !needsActivation(context)))
+  if (context.journal.isDone('attributes') || (mode === 'create' && !mustRunXcatHere(context)))
     return StepPlan.done('set by an earlier run');
-  const found = await hostReferences(context, mode === 'create' ? read : readTable).catch(messageOf);
+  const found = await hostReferences(context, mode === 'create' ? read : readTable).catch(errorText);
   if (typeof found === 'string') {
     const why = `xCAT's tables cannot be read now: ${found}`;
     if (mode === 'join') return { ...StepPlan.unneeded(why), warnings: [`${why}; run this again when xcatd answers`] };
@@ -121,7 +121,7 @@ function warningsOf(found: StaleReferences, { mode }: SetupContext): Message[] {
 
 export const dhcpWarning = warning(
   'DHCP keeps serving the networks that it has',
-  remedy`for others, on the active node, save its configuration in /root and make it anew, without your edits: ${withBackupFirst('$(ls -d /etc/dhcp /etc/kea 2>/dev/null)', 'makedhcp -n && makedhcp -a')}`,
+  remedy`for others, on the active node, save its configuration in /root and make it anew, without your edits: ${commandAfterBackup('$(ls -d /etc/dhcp /etc/kea 2>/dev/null)', 'makedhcp -n && makedhcp -a')}`,
 );
 
 const runningNodesWarning = warning(
@@ -147,14 +147,14 @@ async function hostReferences(context: SetupContext, read?: TableReader): Promis
   const { former } = context.options;
   const replaced = former ? mainAddressReplacements(former, virtual[0], siteOf(tables.site ?? []).domain) : new Map();
   const addressing = { ...ofHosts, exchange: new Map([...ofHosts.exchange, ...replaced]) };
-  const renamed = renamedInterfaceHosts(tables, replaced);
+  const renamed = interfaceHostFixes(tables, replaced);
   const placement = await readNodeNics(context, virtual, deadline, context.mode === 'create' ? nodes : []);
   const ofDhcp = [
     ...renamed,
-    ...wrongInterfaces(withChanges(tables, renamed), placement, addressing.resolved),
-    ...wrongGateways(tables, placement),
+    ...interfaceFixes(changedTables(tables, renamed), placement, addressing.resolved),
+    ...gatewayFixes(tables, placement),
   ];
-  const oneHost = oneHostSettings(tables, placement, addressing.resolved);
+  const oneHost = oneHostWarnings(tables, placement, addressing.resolved);
   return { ...(await referencesIn(tables, addressing, ofDhcp, context)), oneHost };
 }
 
@@ -223,7 +223,7 @@ async function virtualReferences(context: RemovalContext): Promise<StaleReferenc
   const addressing = await localHostAddressing(context, tables);
   if (addressing === undefined) throw new Error(noOwnAddress(context));
   const host = { node: context.node, addresses: await nicAddresses(Deadline.in(unitMs)) };
-  const ofDhcp = withoutVirtualAddresses(tables, context.virtual, host, forwardsPackets(), addressing.resolved);
+  const ofDhcp = singleHostFixes(tables, context.virtual, host, forwardsPackets(), addressing.resolved);
   return referencesIn(tables, addressing, ofDhcp, context);
 }
 

@@ -4,7 +4,7 @@ import { listText } from '../../findings/finding';
 import { reopenLogs } from '../../host/programs/loggers';
 import { type SharedPath, sharedPathState } from '../../host/storage/shared-path';
 import { pseudoMountsBelow } from '../../host/storage/submounts';
-import { readCopyProgress, savedProgress, writeCopyProgress } from '../../journal/removal-progress';
+import { lastCopyProgress, readCopyProgress, writeCopyProgress } from '../../journal/removal-progress';
 import { Deadline } from '../../ocf/deadline';
 import { queryCib } from '../../pacemaker/access';
 import { type RemovalContext, type RemovalStep, type StepIo, StepPlan } from '../../runner/step';
@@ -15,7 +15,7 @@ import {
   flushStorage,
   isFile,
   preCopy,
-  removeInternalPath,
+  removeFromStorage,
   rsyncPaths,
   skippedMountText,
 } from '../../transfer/copy';
@@ -32,10 +32,10 @@ import {
 } from '../../transfer/local-copy';
 import { localSpaceProblem, outageEstimateText, sizeText, totalSize } from '../../transfer/space';
 import { recordLocalListing } from '../../transfer/switch/hidden-writes';
-import { requireNoWriters, waitLimitMs, writerProblems } from '../../transfer/switch/writers';
+import { requireNoWriters, writerProblems, writerWaitMs } from '../../transfer/switch/writers';
 import { dataSetInUse } from '../../xcat/attached-data';
 import { forgetListings, hasListing, unmergedFilesText } from '../../xcat/records/listings';
-import { isMergeable, writersIn } from './merge-writes';
+import { isMergeable, writerFinder } from './merge-writes';
 
 const smallMs = 15_000;
 /** How long a removal stops the services, apart from the last pass of the copy. */
@@ -48,7 +48,7 @@ export const preCopyBackStep: RemovalStep = {
 
   async check(context) {
     if (!context.takesData || !dataSetInUse()) return StepPlan.unneeded('the management node does not run here');
-    const problems = await writerProblems(writersIn(await switchedBy(context)));
+    const problems = await writerProblems(writerFinder(await switchedBy(context)));
     if (problems.length > 0) return StepPlan.impossible(...problems);
     const size = await totalSize(stagedCopies(context.attachments).map(({ from }) => from));
     const inPlace = context.attachments.filter((one) => isUpdatedInPlace(one)).map(({ path }) => path);
@@ -75,7 +75,7 @@ export const preCopyBackStep: RemovalStep = {
     dropListings(attached, work);
     for (const one of switched.attachments)
       if (isMergeable(one.path, context) && !hasListing(one.path)) await recordLocalListing(one);
-    await requireNoWriters(writersIn(switched), waitLimitMs.afterCopy, work);
+    await requireNoWriters(writerFinder(switched), writerWaitMs.afterCopy, work);
     if ((await readOwner(directory, Deadline.in(smallMs)))?.claim !== claim)
       throw new Error('the management node has moved or restarted during the copy');
   },
@@ -104,7 +104,7 @@ export const copyBackStep: RemovalStep = {
     const { takesData, manifest, directory, attachments, set } = context;
     if (context.withoutStorage) return StepPlan.unneeded('the data is abandoned (--without-storage)');
     if (context.isElsewhere) return StepPlan.unneeded('it was copied back to the last active node');
-    if (!manifest && savedProgress(set)) return StepPlan.done('all data has been copied');
+    if (!manifest && lastCopyProgress(set)) return StepPlan.done('all data has been copied');
     if (!manifest && context.journal.pastMemo('drbd')) return StepPlan.unneeded('the DRBD disk is not mounted here');
     if (!manifest && context.peerMount)
       return StepPlan.unneeded(`the cluster has mounted ${directory} on ${context.peerMount.node}`);
@@ -146,7 +146,7 @@ export const copyBackStep: RemovalStep = {
     // With a stopped group there was no pre-copy to drop what the set-up has left.
     dropListings(uncollected, work);
     // No node will take this data over again, so the reserved space is not needed.
-    await removeInternalPath(reserveDirectory(directory));
+    await removeFromStorage(reserveDirectory(directory));
     for (const { path, source } of attachments) {
       if (copied.paths.includes(path)) continue;
       await hold.require();

@@ -29,21 +29,22 @@ import {
   stopTftp,
 } from '../../local-services';
 import { Deadline } from '../../ocf/deadline';
-import { Failure, messageOf } from '../../ocf/failure';
-import { waitsForOtherNodes } from '../../runner/membership';
+import { errorText, Failure } from '../../ocf/failure';
+import { isAwaitingNodes } from '../../runner/membership';
 import { type SetupContext, type Step, StepPlan, type StepRun } from '../../runner/step';
 import { savedStateDirectory } from '../../saved-state/saved-state';
 import { unitsOf } from '../../services/catalogue';
+import { daemonConfigs } from '../../services/data/daemon-configs';
 import { sharedServiceDirectories } from '../../services/data/directories';
-import { siteConfigurations } from '../../services/data/site-configuration';
-import { runsTftp } from '../../services/xcatd/service';
-import { ownerIdOf, readOwner, releaseOwnership } from '../../shared-data/owner';
+import { xcatdRunsTftp } from '../../services/xcatd/service';
+import { nodeOwnerId, readOwner, releaseOwnership } from '../../shared-data/owner';
 import { reserveDirectory } from '../../shared-data/reserve';
 import { walkTimeoutMs } from '../../transfer/changed-files';
 import {
   existsOnStorage,
   finishCopy,
   flushStorage,
+  incomingCopy,
   incomingDirectory,
   killOrphanCopies,
   makeParents,
@@ -51,23 +52,22 @@ import {
   moveTree,
   preCopyToStaging,
   removeEmptyParents,
-  removeInternalPath,
+  removeFromStorage,
   removeStagingDirectory,
-  rsyncFlagsFor,
+  rsyncCopyFlags,
   rsyncPaths,
-  stagedCopy,
 } from '../../transfer/copy';
 import { localSize, outageEstimateText, sizeText, spaceProblem } from '../../transfer/space';
 import { recordLocalListing } from '../../transfer/switch/hidden-writes';
 import { excludeFromRollback, recordListing } from '../../transfer/switch/listing';
-import { requireNoWriters, unmanagedWriters, waitLimitMs, writerProblems } from '../../transfer/switch/writers';
+import { requireNoWriters, unmanagedWriters, writerProblems, writerWaitMs } from '../../transfer/switch/writers';
 import type { SiteTable } from '../../xcat/client';
-import { sharedPathsOf, standardPaths, xcatdUnit } from '../../xcat/layout';
+import { standardPaths, toSharedPaths, xcatdUnit } from '../../xcat/layout';
 import { type DataSetOrigin, dataSetOriginFile } from '../../xcat/records/data-set-origin';
 import { forgetListings } from '../../xcat/records/listings';
 import { type Manifest, manifestFile, removedManifestFile } from '../../xcat/records/manifest';
 import { stopTestedServer, testStoppedServer } from '../database-preflight';
-import { mergedPaths, mergeToLocal, pathsToCheckForWriters, writersIn } from './merge-writes';
+import { mergeablePaths, mergeToLocal, pathsToCheckForWriters, writerFinder } from './merge-writes';
 
 const smallMs = 15_000;
 /** How long the set-up stops xcatd, apart from the last pass of the copy, and the network services. */
@@ -108,7 +108,7 @@ export const preCopyDataStep: Step<PreCopyMemo> = {
     const ofXcatd = outageEstimateText(outageSeconds.xcatd, size, options.checksum);
     return StepPlan.todo(
       `copy ${sizeText(size)} to ${incomingDirectory(directory, node)}, while all services run`,
-      waitsForOtherNodes(context)
+      isAwaitingNodes(context)
         ? 'then all services are down until the last node is set up; --serve-at-once avoids that'
         : `then xcatd is down for ${ofXcatd} in all, and DNS, DHCP, TFTP and HTTP for ${outageEstimateText(outageSeconds.network)}`,
     );
@@ -123,14 +123,14 @@ export const preCopyDataStep: Step<PreCopyMemo> = {
     });
     await work.context.hold.take();
     await preCopyToStaging(work.context.attachments, work);
-    await requireNoWriters(writersIn(work.context), waitLimitMs.afterCopy, work);
+    await requireNoWriters(writerFinder(work.context), writerWaitMs.afterCopy, work);
   },
 
   async undo({ memo, warn }) {
     const { directory, node } = memo;
     await killOrphanCopies(incomingDirectory(directory, node));
     if (memo.testedUnit !== undefined) await stopTestedServer(memo.testedUnit);
-    await releaseOwnership(directory, ownerIdOf(node), Deadline.in(smallMs));
+    await releaseOwnership(directory, nodeOwnerId(node), Deadline.in(smallMs));
     await warnOfKeptCopy(memo, warn);
   },
 };
@@ -164,7 +164,7 @@ export const copyDataStep: Step<DataUndo> = {
     ];
     const problems = found.filter((problem) => problem !== undefined);
     if (problems.length > 0) return StepPlan.impossible(...problems);
-    const flags = [...rsyncFlagsFor(directory), '--delete'].map((flag) => (flag.includes(' ') ? `'${flag}'` : flag));
+    const flags = [...rsyncCopyFlags(directory), '--delete'].map((flag) => (flag.includes(' ') ? `'${flag}'` : flag));
     const running = runningServices(context.database);
     const writing = servicesWritingTo(pathsOf(context), await localSiteTable()).flatMap(unitsOf);
     return StepPlan.todo(
@@ -199,13 +199,13 @@ export const copyDataStep: Step<DataUndo> = {
     await hold.take();
     const origin = await originOf(work);
     const site = await localSiteTable();
-    const merged = await mergedPaths(context);
+    const merged = await mergeablePaths(context);
     if (memo.moved.length === 0) await preCopyToStaging(attachments, work);
-    await requireNoWriters(writersIn(context), waitLimitMs.serving, work);
+    await requireNoWriters(writerFinder(context), writerWaitMs.serving, work);
     await hold.require();
     await stopWriters(site, work);
     await finishAll(work, memo, merged).finally(() => resumeLoggers(Deadline.in(smallMs)));
-    const configurationFiles = siteConfigurations(site).flatMap(({ files }) => [...files.keys()].map(resolveLinks));
+    const configurationFiles = daemonConfigs(site).flatMap(({ files }) => [...files.keys()].map(resolveLinks));
     // The step "service-data" rewrites these.
     excludeFromRollback(attachments, configurationFiles);
     const moved: string[] = [...memo.moved];
@@ -222,8 +222,8 @@ export const copyDataStep: Step<DataUndo> = {
     await flushStorage(directory);
     await hold.require();
     // Remove the saved state of a former data set that was copied back from this directory.
-    await removeInternalPath(savedStateDirectory(directory));
-    await manifestFile(directory).write({ ...manifestOf(context), unfinishedOn: node }, Deadline.in(smallMs));
+    await removeFromStorage(savedStateDirectory(directory));
+    await manifestFile(directory).write({ ...newManifest(context), unfinishedOn: node }, Deadline.in(smallMs));
   },
 
   /**
@@ -233,7 +233,7 @@ export const copyDataStep: Step<DataUndo> = {
   async undo({ memo, warn }) {
     const { directory, node, running, moved } = memo;
     const incoming = incomingDirectory(directory, node);
-    const busy = sharedPathsOf(directory, moved).find((attachment) => sharedPathState(attachment) === 'attached');
+    const busy = toSharedPaths(directory, moved).find((attachment) => sharedPathState(attachment) === 'attached');
     if (busy) throw new Error(`${busy.path} is still attached to the shared directory`);
     await killOrphanCopies(incoming);
     await resumeLoggers(Deadline.in(smallMs));
@@ -243,9 +243,9 @@ export const copyDataStep: Step<DataUndo> = {
     if (!(await isDataCreatedHere(memo))) return forgetListings();
     await mergeToLocal(directory, moved, warn);
     forgetListings();
-    await removeInternalPath(manifestFile(directory).path);
-    await removeInternalPath(dataSetOriginFile(directory).path);
-    await removeInternalPath(reserveDirectory(directory));
+    await removeFromStorage(manifestFile(directory).path);
+    await removeFromStorage(dataSetOriginFile(directory).path);
+    await removeFromStorage(reserveDirectory(directory));
     for (const path of [...moved].reverse()) {
       const source = `${directory}${path}`;
       if (await existsOnStorage(directory, source)) await moveTree(source, join(incoming, path));
@@ -277,11 +277,11 @@ async function warnOfKeptCopy({ directory, node, isOnDrbd }: PreCopyMemo, warn: 
 async function stopWriters(site: SiteTable, { context, warn }: StepRun<DataUndo>): Promise<void> {
   const writing = servicesWritingTo(pathsOf(context), site);
   const kept = context.options.restore ? [] : networkServices().filter((name) => !writing.includes(name));
-  const replacesTftp = runsTftp() && kept.includes('tftp');
+  const replacesTftp = xcatdRunsTftp() && kept.includes('tftp');
   await stopUnits(await runningSiteUnits(context));
   await stopServices(context.database, kept);
   if (replacesTftp)
-    await startTftp(site).catch((error: unknown) => warn(`TFTP is down while xcatd is stopped: ${messageOf(error)}`));
+    await startTftp(site).catch((error: unknown) => warn(`TFTP is down while xcatd is stopped: ${errorText(error)}`));
   await pauseLoggers(context.shares, Deadline.in(smallMs));
 }
 
@@ -296,7 +296,7 @@ function checkCopy({ node, attachments, options }: SetupContext): StepPlan {
   return StepPlan.impossible(problem(`xCAT has been started on ${node} since its data was copied`, advice));
 }
 
-export function manifestOf({ set, database, versions, attachments }: SetupContext): Manifest {
+export function newManifest({ set, database, versions, attachments }: SetupContext): Manifest {
   const paths = attachments.map(({ path }) => path);
   return { layout: 1, set, database, xcatVersion: versions.xcatVersion, paths };
 }
@@ -322,7 +322,7 @@ async function finishAll(work: StepRun<DataUndo>, { moved }: DataUndo, merged: r
   for (const { path, source } of attachments) {
     if (moved.includes(path) && (await existsOnStorage(directory, source))) continue;
     await hold.require();
-    const copy = stagedCopy(path, directory, node);
+    const copy = incomingCopy(path, directory, node);
     const mayChange = merged.includes(path);
     if (mayChange) await recordLocalListing({ path, source });
     if (existsSync(path)) await finishCopy(copy, work, { checksum: options.checksum, mayChange });

@@ -1,5 +1,5 @@
 import { rmSync } from 'node:fs';
-import type { OriginalServerState, ServerProvisioner, WantedDatabase } from '../../database/provision';
+import type { DatabaseSpec, OriginalServerState, ServerProvisioner } from '../../database/provision';
 import { provisionerFor } from '../../database/provisioners';
 import { readTables } from '../../database/sqlite-migration';
 import { removeTemporaryFile, replaceFile, writeDurably } from '../../host/files/atomic-file';
@@ -7,7 +7,7 @@ import { readLocalFile } from '../../host/files/local-file';
 import { databaseClients } from '../../inspection/facts/database';
 import { startXcatd, stopXcatd } from '../../local-services';
 import { Deadline } from '../../ocf/deadline';
-import { isActiveHere, needsActivation } from '../../runner/membership';
+import { isActiveHere, mustRunXcatHere } from '../../runner/membership';
 import {
   plannedAddresses,
   type RemovalContext,
@@ -16,7 +16,7 @@ import {
   StepPlan,
   type StepRun,
 } from '../../runner/step';
-import { cfglocFile, type DatabaseLocation, parseCfgloc, parseConnection, withHost } from '../../xcat/cfgloc';
+import { cfglocFile, type DatabaseLocation, parseCfgloc, parseConnection, replaceCfglocHost } from '../../xcat/cfgloc';
 import type { DatabaseEngine } from '../../xcat/layout';
 import { createTables, tableNames } from '../../xcat/tables';
 import { databaseProblem, unsharedFilesProblem } from '../database-preflight';
@@ -50,7 +50,7 @@ export const databaseStep: Step<DatabaseMemo> = {
       const outside = context.isNew ? await unsharedFilesProblem(context) : undefined;
       return outside === undefined ? checkAccess(context) : StepPlan.impossible(outside);
     }
-    if (context.journal.isDone('database') || !needsActivation(context)) return StepPlan.done('done by an earlier run');
+    if (context.journal.isDone('database') || !mustRunXcatHere(context)) return StepPlan.done('done by an earlier run');
     const refusal = context.journal.entry('database') ? undefined : await databaseProblem(context);
     if (refusal !== undefined) return StepPlan.impossible(refusal);
     const clients = await clientAddresses();
@@ -131,7 +131,7 @@ async function listenOnVip(
   await provision.listen(plannedAddresses(context), deadline);
   await provision.open(wanted, known.server, deadline);
   await provision.admit(wanted, deadline);
-  return withHost(cfgloc, wanted.address);
+  return replaceCfglocHost(cfgloc, wanted.address);
 }
 
 /**
@@ -152,7 +152,7 @@ export async function useLocalhost({ database, ip, virtual, journal }: RemovalCo
   // An upgrade may have given the server another unit since.
   const { unit } = await provision.before(deadline);
   await provision.localize(wanted, { ...moved?.server, unit }, hosts, deadline);
-  await putCfgloc(withHost(text, 'localhost'));
+  await putCfgloc(replaceCfglocHost(text, 'localhost'));
 }
 
 /** Returns the `clients` that have no access to this node's server, or all of them if the query fails. */
@@ -205,7 +205,7 @@ export async function grantClientAccess(engine: DatabaseEngine, address: string)
 }
 
 /** The access of xCAT's existing account, whose password is in cfgloc. */
-export function xcatAccountAccess(address: string, clients: readonly string[] = []): WantedDatabase {
+export function xcatAccountAccess(address: string, clients: readonly string[] = []): DatabaseSpec {
   return { address, clients, password: parseConnection(readLocalFile(cfglocFile) ?? '').password };
 }
 
@@ -229,6 +229,6 @@ function provisionOf(context: Pick<SetupContext, 'database'>): ServerProvisioner
   return provision;
 }
 
-function wantedOf({ address, databasePassword = '' }: SetupContext, clients: readonly string[]): WantedDatabase {
+function wantedOf({ address, databasePassword = '' }: SetupContext, clients: readonly string[]): DatabaseSpec {
   return { address: address.ip, clients, password: databasePassword };
 }

@@ -2,9 +2,9 @@ import { vip } from '../../cluster/configuration/resources';
 import { arbiterResources } from '../../cluster/fencing/edits';
 import type { NicAddress } from '../../host/network/addresses';
 import { kernelNicName, splitAlias } from '../../host/network/interfaces';
-import { virtualAddressIn } from '../../host/network/virtual-address';
+import { findVipInNetwork } from '../../host/network/virtual-address';
 import { Deadline } from '../../ocf/deadline';
-import { messageOf } from '../../ocf/failure';
+import { errorText } from '../../ocf/failure';
 import { queryCib, runToolOk, waitForIdleCluster } from '../../pacemaker/access';
 import { type Cib, clusterProperty, findResource, isTrue, nvpairValues } from '../../pacemaker/cib';
 import { isActiveHere, isNewHost } from '../../runner/membership';
@@ -57,7 +57,7 @@ export const interfaceNamesStep: Step<{ readonly endsMaintenance: boolean }> = {
     }
     if (!needsTables(context)) return;
     await askActiveNode(node, 'interfaces', {}).catch((error: unknown) =>
-      warn(`xCAT's tables get the interface names of ${node} at the next start: ${messageOf(error)}`),
+      warn(`xCAT's tables get the interface names of ${node} at the next start: ${errorText(error)}`),
     );
   },
 
@@ -87,7 +87,7 @@ async function misnamedIn(cib: Cib, context: SetupContext) {
 /** Whether every node is known to have an address of its own in the network of this one, by which the agent finds the interface. */
 function hasOwnAddresses(address: NicAddress, { ownAddresses, records, node }: SetupContext): boolean {
   const others = records.filter((record) => record.node !== node).map(({ addresses = [] }) => addresses);
-  return [ownAddresses, ...others].every((own) => own.some((one) => virtualAddressIn(one, [address])));
+  return [ownAddresses, ...others].every((own) => own.some((one) => findVipInNetwork(one, [address])));
 }
 
 function nameProblem({ id, registered, address: { nic } }: Misnamed): string {
@@ -100,7 +100,7 @@ function needsTables(context: SetupContext): boolean {
   const { activeOn, ownAddresses, records, node } = context;
   if (activeOn === undefined || !isNewHost(context)) return false;
   const theirs = records.flatMap((record) => (record.node === node ? [] : (record.addresses ?? [])));
-  return ownAddresses.some((own) => theirs.some((other) => other.nic !== own.nic && virtualAddressIn(own, [other])));
+  return ownAddresses.some((own) => theirs.some((other) => other.nic !== own.nic && findVipInNetwork(own, [other])));
 }
 
 /** Has Pacemaker record the running addresses with their present parameters. */

@@ -1,18 +1,18 @@
 import { isDeepStrictEqual } from 'node:util';
 import { unpinStorage } from '../../cluster/change/storage-pin';
-import { deleteSetOfDataSet } from '../../cluster/property-set';
+import { deleteDataSetProperties } from '../../cluster/property-set';
 import { extraVipsToRecord } from '../../features/extra-vips/steps';
 import { discardOriginalFiles } from '../../host/files/original-files';
 import { isActive, startTrigger, stopTrigger } from '../../host/programs/units';
 import { clearDataSetMembership } from '../../journal/removal-progress';
 import { Deadline } from '../../ocf/deadline';
-import { messageOf } from '../../ocf/failure';
-import { confirmNodeCondition } from '../../pacemaker/fencing/node-state';
+import { errorText } from '../../ocf/failure';
+import { queryNodeGuarantee } from '../../pacemaker/fencing/node-state';
 import { compareTimer, stopComparing } from '../../readiness/comparison/refresh';
 import { clearFailedDrill } from '../../readiness/failed-drill';
 import { askActiveNode } from '../../runner/relay/active-node';
 import { type RemovalStep, type SetupContext, type Step, StepPlan } from '../../runner/step';
-import { removeInternalPath } from '../../transfer/copy';
+import { removeFromStorage } from '../../transfer/copy';
 import { leaveSharedDirectory } from '../../transfer/leaving';
 import { localSetId, writeLocalSetId } from '../../xcat/records/local-data-set';
 import { type NodeRecord, nodeRecordFile } from '../../xcat/records/node-record';
@@ -48,7 +48,7 @@ export const joinDataSetStep: Step<JoinMemo> = {
     const isKnown = owner !== undefined && clusterNodes.includes(owner.node);
     const isAtWork = isKnown && (owner.state === 'held' || !records.some((record) => record.node === owner.node));
     const owned = mode === 'join' && !registered && isAtWork && owner.node !== node;
-    if (owned && !(await confirmNodeCondition(owner.node, 'dead', Deadline.in(limitMs)))) {
+    if (owned && !(await queryNodeGuarantee(owner.node, 'dead', Deadline.in(limitMs)))) {
       return StepPlan.impossible(
         `xcatha-setup is still running on ${owner.node}, or was killed there: let it finish there first; if that host is lost, try again when the cluster has fenced it`,
       );
@@ -80,10 +80,10 @@ export const joinDataSetStep: Step<JoinMemo> = {
   },
 
   async undo({ memo: { record, before, set, relayedFor }, warn }) {
-    const keep = (error: unknown) => warn(`${record} may stay as this run wrote it: ${messageOf(error)}`);
+    const keep = (error: unknown) => warn(`${record} may stay as this run wrote it: ${errorText(error)}`);
     if (relayedFor !== undefined) await askActiveNode(relayedFor, 'record', { record: before }).catch(keep);
     else if (before) await nodeRecordFile(before.directory, before.node).write(before, Deadline.in(limitMs));
-    else await removeInternalPath(record);
+    else await removeFromStorage(record);
     await writeLocalSetId(set);
     if (set === undefined) await stopTimers();
   },
@@ -130,7 +130,7 @@ export const leaveDataSetStep: RemovalStep = {
     const { directory, journal } = context;
     if (await leaveSharedDirectory(context)) say(copyNotice(directory));
     await unpinStorage(context.node);
-    await deleteSetOfDataSet(pendingSetupId, context.set);
+    await deleteDataSetProperties(pendingSetupId, context.set);
     await stopTimers();
     await clearFailedDrill(context.node);
     discardOriginalFiles();

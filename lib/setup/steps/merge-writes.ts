@@ -5,8 +5,8 @@ import type { Writer } from '../../host/programs/writers';
 import { fileTreeAt } from '../../host/storage/local-tree';
 import { type SharedPath, sharedPathState } from '../../host/storage/shared-path';
 import { Deadline } from '../../ocf/deadline';
-import { messageOf } from '../../ocf/failure';
-import { noNodeAllowed } from '../../runner/membership';
+import { errorText } from '../../ocf/failure';
+import { isNoNodeAllowed } from '../../runner/membership';
 import { type SetupContext, type Step, type StepIo, StepPlan } from '../../runner/step';
 import { existsOnStorage } from '../../transfer/copy';
 import { localChangesText, mergeHiddenWrites } from '../../transfer/switch/hidden-writes';
@@ -15,10 +15,10 @@ import {
   awaitWriters,
   type ProgressIo,
   unmanagedWriters,
-  waitLimitMs,
   writersText,
+  writerWaitMs,
 } from '../../transfer/switch/writers';
-import { configurationDirectory, isDatabaseServerPath, sharedPathsOf } from '../../xcat/layout';
+import { configurationDirectory, isDatabaseServerPath, toSharedPaths } from '../../xcat/layout';
 import { hasListing, pathsWithListing } from '../../xcat/records/listings';
 
 // The first node's paths are switched three times: to the copy in the step "links", back in "deactivate" or a rollback, and to the copy
@@ -30,7 +30,7 @@ export function isMergeable(path: string, { database }: Pick<SetupContext, 'data
 }
 
 /** Those paths for a set-up. It changes the copy of the database, of which a share may hold a part, such as a tablespace. */
-export async function mergedPaths(context: SetupContext): Promise<string[]> {
+export async function mergeablePaths(context: SetupContext): Promise<string[]> {
   const { attachments, shares, database, engine, options } = context;
   if (options.restore) return [];
   const paths = attachments.map(({ path }) => path);
@@ -48,20 +48,20 @@ export function pathsToCheckForWriters({ attachments, database }: Omit<Switched,
   return attachments.flatMap(({ path, source }) => (isDatabaseServerPath(path, database) ? [] : [path, source]));
 }
 
-export function writersIn(context: Switched): () => Writer[] {
+export function writerFinder(context: Switched): () => Writer[] {
   return () => unmanagedWriters(pathsToCheckForWriters(context), context);
 }
 
 /** Gives writers time before the paths are detached. Failing would not help them: a rollback detaches the paths too. */
 export async function awaitSharedWriters(context: Switched, io: ProgressIo & Pick<StepIo, 'warn'>): Promise<void> {
   const attachments = context.attachments.filter((one) => sharedPathState(one) === 'attached');
-  const staying = await awaitWriters(writersIn({ ...context, attachments }), waitLimitMs.outage, io);
+  const staying = await awaitWriters(writerFinder({ ...context, attachments }), writerWaitMs.outage, io);
   if (staying.length > 0) io.warn(`${writersText(staying)}, which is detached now: check its result, or run it again`);
 }
 
 /** For a rollback: repeats in the local paths what others have written to their copies. */
 export async function mergeToLocal(directory: string, paths: readonly string[], warn: StepIo['warn']): Promise<void> {
-  for (const { path, source } of sharedPathsOf(directory, paths)) {
+  for (const { path, source } of toSharedPaths(directory, paths)) {
     if (hasListing(source) && (await existsOnStorage(directory, source)))
       await mergeNewChanges(source, fileTreeAt(source), localTarget(path, warn));
   }
@@ -70,7 +70,7 @@ export async function mergeToLocal(directory: string, paths: readonly string[], 
 /** The paths whose switch has not ended. */
 export function pathsAwaitingMerge(directory: string): SharedPath[] {
   const local = pathsWithListing().filter((side) => hasListing(side) && !isBelow(side, [directory]));
-  return sharedPathsOf(directory, local);
+  return toSharedPaths(directory, local);
 }
 
 /** Copies what was written while the paths were detached. The node is set up by now, so a failure is only a warning. */
@@ -78,7 +78,7 @@ export async function mergeLocalWrites(work: StepIo & { readonly context: SetupC
   const { directory } = work.context;
   await mergeHiddenWrites(pathsAwaitingMerge(directory), directory, work).catch((error: unknown) =>
     work.warn(
-      `files that were written during the switch may be missing: ${messageOf(error)}; fix that and run xcatha-setup again`,
+      `files that were written during the switch may be missing: ${errorText(error)}; fix that and run xcatha-setup again`,
     ),
   );
 }
@@ -89,7 +89,7 @@ export const mergeLocalWritesStep: Step = {
   name: 'the files written during the switch',
   title: ({ node }) => `what was written on ${node} during the switch is in the shared data`,
   applies: (context) =>
-    !context.options.restore && !noNodeAllowed(context) && pathsAwaitingMerge(context.directory).length > 0,
+    !context.options.restore && !isNoNodeAllowed(context) && pathsAwaitingMerge(context.directory).length > 0,
 
   async check({ directory, node }) {
     const plan: string[] = [];

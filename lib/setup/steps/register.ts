@@ -5,24 +5,24 @@ import {
   register as registerGroup,
 } from '../../cluster/change/register';
 import { pinStorage, storageRunningHere } from '../../cluster/change/storage-pin';
-import { foreignResourcesProblem, ownedObjects, unregister } from '../../cluster/change/unregister';
+import { foreignResourcesProblem, objectsToUnregister, unregister } from '../../cluster/change/unregister';
 import type { GroupOptions } from '../../cluster/configuration/resources';
 import { requestedDevices } from '../../cluster/fencing/request';
 import { registeredUnits } from '../../cluster/state/colocated';
 import { registeredParameters } from '../../cluster/state/group';
 import { failCounts } from '../../cluster/state/history';
-import { allOwnPrimitiveIds, bannedByProbe } from '../../cluster/state/probes';
+import { idsBannedByProbe, relatedPrimitiveIds } from '../../cluster/state/probes';
 import { readClusterStatus } from '../../cluster/state/status';
 import { features } from '../../features/features';
-import { withLocalState } from '../../features/units/resources';
-import { messageFor } from '../../findings/finding';
+import { localUnitStates } from '../../features/units/resources';
+import { toMessage } from '../../findings/finding';
 import { stepTextWidth, wrap } from '../../findings/render';
-import { savedProgress, writeCopyProgress } from '../../journal/removal-progress';
+import { lastCopyProgress, writeCopyProgress } from '../../journal/removal-progress';
 import { Deadline, waitUntil } from '../../ocf/deadline';
-import { messageOf } from '../../ocf/failure';
+import { errorText } from '../../ocf/failure';
 import { queryCib, runToolOk, waitForIdleCluster } from '../../pacemaker/access';
 import type { Cib } from '../../pacemaker/cib';
-import { allowedNodes, isNewHost, noNodeAllowed, outdatedNodesText, waitsForOtherNodes } from '../../runner/membership';
+import { allowedNodes, isAwaitingNodes, isNewHost, isNoNodeAllowed, outdatedNodesText } from '../../runner/membership';
 import { type RemovalStep, type SetupContext, type Step, StepPlan, type StepRun } from '../../runner/step';
 import { configuredServices } from '../../services/required/managed-services';
 import { addToManifest } from '../../xcat/records/manifest';
@@ -46,7 +46,7 @@ const drafts = new WeakMap<SetupContext, RegistrationPlan>();
 export const registerStep: Step<{ readonly admitsNode: true }> = {
   id: 'register',
   name: 'the registration',
-  title: (context) => `the group g-xcat is registered in the cluster${waitsForOtherNodes(context) ? ', stopped' : ''}`,
+  title: (context) => `the group g-xcat is registered in the cluster${isAwaitingNodes(context) ? ', stopped' : ''}`,
 
   async check(context) {
     const outdated = outdatedNodesText(context);
@@ -57,7 +57,7 @@ export const registerStep: Step<{ readonly admitsNode: true }> = {
       if (plan.changes.length === 0) return StepPlan.done('the configuration needs no change');
       return StepPlan.todo(...plan.changes, ...plan.kept.map((kept) => `left unchanged: ${kept}`));
     } catch (error) {
-      return StepPlan.impossible(messageFor(error));
+      return StepPlan.impossible(toMessage(error));
     }
   },
 
@@ -79,7 +79,7 @@ export const firstStartStep: Step = {
   name: 'the first start',
   title: () => 'the cluster starts the management node',
   applies: (context) =>
-    noNodeAllowed(context) && !waitsForOtherNodes(context) && outdatedNodesText(context) === undefined,
+    isNoNodeAllowed(context) && !isAwaitingNodes(context) && outdatedNodesText(context) === undefined,
 
   check: async () => StepPlan.todo('wait until all resources are started'),
 
@@ -96,7 +96,7 @@ export const firstStartStep: Step = {
     try {
       if (!(await isRunning())) warn('the management node does not run yet: xcatha-setup status says why');
     } catch (error) {
-      warn(`cannot tell whether the management node runs: ${messageOf(error)}`);
+      warn(`cannot tell whether the management node runs: ${errorText(error)}`);
     }
     await mergeLocalWrites(work);
   },
@@ -109,7 +109,7 @@ export async function updateRegistration(context: SetupContext): Promise<void> {
 }
 
 /** The options for the group's resources, as this node has them. */
-export function groupOptionsOf({ address, hostname, directory, database, attach, shares }: SetupContext): GroupOptions {
+export function toGroupOptions({ address, hostname, directory, database, attach, shares }: SetupContext): GroupOptions {
   const { ip, prefix, nic } = address;
   return { ip, netmask: String(prefix), nic, hostname, directory, database, attach, shareList: shares.join(',') };
 }
@@ -131,7 +131,7 @@ function requestOf(context: SetupContext): RegistrationRequest {
     tuneCluster: options.tuneCluster ?? (!registered && records.some((record) => record.tuneCluster)),
     // For a registered group, the step "shares" sets the parameter together with attaching the paths.
     options: {
-      ...groupOptionsOf(context),
+      ...toGroupOptions(context),
       nic,
       attach,
       shareList: (!registered && context.shares.join(',')) || undefined,
@@ -157,7 +157,7 @@ export const removeGroupStep: RemovalStep = {
     const cib = await queryCib({ deadline: Deadline.in(lookMs) });
     const problem = foreignResourcesProblem(cib);
     if (problem !== undefined) return StepPlan.impossible(problem);
-    const objects = ownedObjects(cib);
+    const objects = objectsToUnregister(cib);
     if (objects.length === 0) return StepPlan.done('the cluster has no group g-xcat');
     const storage = takesData ? await storageRunningHere(cib, node) : [];
     return StepPlan.todo(
@@ -176,7 +176,7 @@ export const removeGroupStep: RemovalStep = {
       const units = registeredUnits(cib).map(({ name }) => name);
       // Record the paths, services and units before they are removed from the CIB.
       await addToManifest(directory, linked, Deadline.in(lookMs));
-      await writeCopyProgress(savedProgress(set) ?? { set, paths: [], services, units });
+      await writeCopyProgress(lastCopyProgress(set) ?? { set, paths: [], services, units });
     }
     if (context.takesData) await pinStorage(context.node);
     const { removed, backup } = await unregister({ stopBy: Deadline.in(settleMs) });
@@ -195,7 +195,7 @@ export const refreshProbesStep: Step = {
   async check(context) {
     const ids = await outdatedProbes(context, await queryCib());
     if (ids.length > 0) return StepPlan.todo(`crm_resource --refresh --node ${context.node}, for ${ids.join(', ')}`);
-    if (context.banned.includes(context.node) && !noNodeAllowed(context))
+    if (context.banned.includes(context.node) && !isNoNodeAllowed(context))
       return StepPlan.todo('wait for the first probes');
     return StepPlan.done('none has found a resource "not installed"');
   },
@@ -203,7 +203,7 @@ export const refreshProbesStep: Step = {
   /** The node is set up by now, so a failure is only a warning. */
   async run(work) {
     await refreshProbes(work).catch((error: unknown) =>
-      work.warn(`${messageOf(error)}; then run xcatha-setup here again`),
+      work.warn(`${errorText(error)}; then run xcatha-setup here again`),
     );
   },
 };
@@ -215,7 +215,7 @@ async function refreshProbes({ context, stop }: StepRun): Promise<void> {
   for (const id of ids) await runToolOk('crm_resource', ['--refresh', '--force', '--resource', id, '--node', node], {});
   await waitForIdleCluster(probeMs, stop);
   const cib = await queryCib();
-  const left = bannedByProbe(cib, node, await outdatedProbes(context, cib));
+  const left = idsBannedByProbe(cib, node, await outdatedProbes(context, cib));
   if (left.length > 0)
     throw new Error(`${left.join(', ')} still cannot run on ${node}: install what xcatha-setup check reports`);
 }
@@ -225,9 +225,9 @@ async function refreshProbes({ context, stop }: StepRun): Promise<void> {
  * agent was installed later.
  */
 async function outdatedProbes(context: SetupContext, cib: Cib): Promise<string[]> {
-  const units = await withLocalState(registeredUnits(cib), Deadline.in(unitsMs));
-  const ids = allOwnPrimitiveIds(cib).filter((id) => !units.some((unit) => unit.id === id && !unit.installed));
+  const units = await localUnitStates(registeredUnits(cib), Deadline.in(unitsMs));
+  const ids = relatedPrimitiveIds(cib).filter((id) => !units.some((unit) => unit.id === id && !unit.installed));
   const failed = isNewHost(context) ? failCounts(cib).filter(({ node }) => node === context.node) : [];
-  const banned = bannedByProbe(cib, context.node, ids);
+  const banned = idsBannedByProbe(cib, context.node, ids);
   return ids.filter((id) => banned.includes(id) || failed.some(({ resource }) => resource === id));
 }

@@ -2,9 +2,9 @@ import { isDeepStrictEqual } from 'node:util';
 import { changeCib, deleteElements } from '../../cluster/change/draft';
 import { refersTo } from '../../cluster/change/unregister';
 import { groupId } from '../../cluster/configuration/model';
-import { storageAndParents } from '../../cluster/state/dependencies';
-import { allOwnPrimitiveIds } from '../../cluster/state/probes';
-import { messageOf } from '../../ocf/failure';
+import { storageAndParentIds } from '../../cluster/state/dependencies';
+import { relatedPrimitiveIds } from '../../cluster/state/probes';
+import { errorText } from '../../ocf/failure';
 import { queryCib, runToolOk } from '../../pacemaker/access';
 import { type Cib, constraints, findResource, type XmlElement } from '../../pacemaker/cib';
 import { fenceId, hostsOf, isSameNode } from '../../pacemaker/fencing/devices';
@@ -41,7 +41,7 @@ export const admitHostStep: Step = {
 
   async run({ context: { node, activeOn, database, address }, warn }) {
     await askActiveNode(node, 'admit', { database, ip: address.ip }).catch((error: unknown) =>
-      warn(`${node} may have no access to the database until xcatha-setup has run on ${activeOn}: ${messageOf(error)}`),
+      warn(`${node} may have no access to the database until xcatha-setup has run on ${activeOn}: ${errorText(error)}`),
     );
   },
 };
@@ -79,7 +79,7 @@ export const removeFormerNodesStep: Step = {
       await updateRegistration(context);
       await (relayed ? askActiveNode(node, 'forget', { nodes: departed }) : forgetNodes(directory, departed));
     } catch (error) {
-      warn(`delete the rest by hand: ${messageOf(error)}`);
+      warn(`delete the rest by hand: ${errorText(error)}`);
     }
   },
 };
@@ -98,7 +98,7 @@ export function objectsOfFormerNodes(cib: Cib, nodes: readonly string[]): XmlEle
     return device !== undefined && (hostsOf(device)?.every(isFormer) ?? false) && !isInLevel;
   };
   const devices = nodes.map(fenceId).filter(isUnused);
-  const related = new Set([groupId, ...allOwnPrimitiveIds(cib), ...storageAndParents(cib)]);
+  const related = new Set([groupId, ...relatedPrimitiveIds(cib), ...storageAndParentIds(cib)]);
   return [
     ...constraints(cib).filter(
       (one) => refersTo(one, new Set(devices)) || (isFormer(one.attributes.node) && refersTo(one, related)),

@@ -12,27 +12,27 @@ import { dnsLoopWarnings } from '../../inspection/facts/resolving';
 import { stopServices } from '../../local-services';
 import { Deadline } from '../../ocf/deadline';
 import {
-  hostMentionLines,
+  hostMentionPlan,
   readdressDnsAndDhcp,
   readdressPlan,
   readdressProblems,
-  runningConfigurations,
+  runningServiceConfigs,
 } from '../../readdressing/service-files';
-import { isActiveHere, needsActivation } from '../../runner/membership';
+import { isActiveHere, mustRunXcatHere } from '../../runner/membership';
 import { plannedAddresses, type SetupContext, type Step, StepPlan, type StepRun } from '../../runner/step';
 import { readSavedSite } from '../../saved-state/saved-site';
 import { savedStateIn } from '../../saved-state/saved-state';
 import { catalogue } from '../../services/catalogue';
 import { type ConsoleServer, isConsoleServer, saveConsoleServer } from '../../services/consoles';
+import { checkedRewrite, type DaemonConfig, daemonConfigs } from '../../services/data/daemon-configs';
 import { backUpConfiguration, serviceSharedPaths } from '../../services/data/directories';
 import { dropDataRecords, markConfigured } from '../../services/data/record';
 import { replaceHostsInText } from '../../services/data/settings';
-import { checkedRewrite, type SiteConfiguration, siteConfigurations } from '../../services/data/site-configuration';
 import { chooseDhcp, dhcpUnits } from '../../services/dhcp/dhcpd';
 import { dnsCorrections } from '../../services/dns/addresses';
-import { recordsNamingHosts } from '../../services/dns/host-records';
+import { findRecordsToHosts } from '../../services/dns/host-records';
 import type { ServiceInstance } from '../../services/selection';
-import { existsOnStorage, makeParents, moveTree, removeEmptyParents, removeInternalPath } from '../../transfer/copy';
+import { existsOnStorage, makeParents, moveTree, removeEmptyParents, removeFromStorage } from '../../transfer/copy';
 import { dataSetInUse } from '../../xcat/attached-data';
 import type { SiteTable } from '../../xcat/client';
 import type { ServerReplacements } from '../../xcat/references/replace-servers';
@@ -62,11 +62,11 @@ export const serviceDataStep: Step<Memo> = {
       return isActiveHere(context) && dataSetInUse()
         ? checkRunning(context)
         : StepPlan.unneeded('it is in the shared data');
-    if (context.journal.isDone('service-data') || !needsActivation(context))
+    if (context.journal.isDone('service-data') || !mustRunXcatHere(context))
       return StepPlan.done('copied by an earlier run');
     const site = await localSiteTable();
     const exchange = await exchangeFor(context, site);
-    const kept = siteConfigurations(site).filter((one) => isKept(one, site));
+    const kept = daemonConfigs(site).filter((one) => isKept(one, site));
     const problems = await readdressProblems(kept, exchange);
     if (problems.length > 0) return StepPlan.impossible(...problems);
     const movesDns = site.master !== context.address.ip && kept.some(({ service }) => service.name === 'named');
@@ -75,7 +75,7 @@ export const serviceDataStep: Step<Memo> = {
       ...kept.map(
         ({ service }) => `keep the configuration of ${service.units[0]}: ${pathsOf(service, context).join(', ')}`,
       ),
-      ...kept.flatMap((one) => [...readdressPlan(one, exchange), ...hostMentionLines(one, exchange)]),
+      ...kept.flatMap((one) => [...readdressPlan(one, exchange), ...hostMentionPlan(one, exchange)]),
       ...(movesDns ? dnsNotes(context) : []),
       `the first start generates ${kept.length > 0 ? 'any other' : 'the'} configuration from xCAT's tables`,
     );
@@ -110,7 +110,7 @@ async function copyWarnings(
   hosts: ServerReplacements,
   { directory }: SetupContext,
 ): Promise<string[]> {
-  const configurations = siteConfigurations(site);
+  const configurations = daemonConfigs(site);
   const notKept = configurations.flatMap((one) => {
     const why = one.state === 'unused' ? undefined : whyNotKept(one, site);
     const [file] = one.files.keys();
@@ -122,7 +122,7 @@ async function copyWarnings(
 }
 
 async function recordWarnings(configuration: ConfigFiles, hosts: ServerReplacements): Promise<string[]> {
-  const { records, unread } = await recordsNamingHosts(configuration, hosts, Deadline.in(zonesMs));
+  const { records, unread } = await findRecordsToHosts(configuration, hosts, Deadline.in(zonesMs));
   const advice = 'point those that mean the management node to the virtual address';
   return [
     records.length > 0 && `these DNS records keep pointing to a single host: ${shortListText(records)}; ${advice}`,
@@ -137,11 +137,11 @@ async function exchangeFor(context: SetupContext, { domain = '' }: SiteTable): P
   return (await readAddressing(hosts, { site: [{ key: 'domain', value: domain }] }, Deadline.in(limitMs))).exchange;
 }
 
-function isKept(configuration: SiteConfiguration, site: SiteTable): boolean {
+function isKept(configuration: DaemonConfig, site: SiteTable): boolean {
   return whyNotKept(configuration, site) === undefined;
 }
 
-function whyNotKept({ service: { name, units }, state }: SiteConfiguration, site: SiteTable): string | undefined {
+function whyNotKept({ service: { name, units }, state }: DaemonConfig, site: SiteTable): string | undefined {
   const elsewhere = catalogue[name].externalReason?.(site);
   if (elsewhere) return `${elsewhere}, so the cluster does not run ${units[0]}`;
   const [chosen] = name === 'dhcpd' ? dhcpUnits(chooseDhcp(site.dhcpBackend).backend) : units;
@@ -158,7 +158,7 @@ function pathsOf(service: ServiceInstance, { directory }: SetupContext): string[
 async function copyAll(site: SiteTable, exchange: ServerReplacements, work: StepRun<Memo>): Promise<void> {
   const { directory, attachments } = work.context;
   const savedState = savedStateIn(directory, Deadline.in(limitMs));
-  const all = siteConfigurations(site).filter(({ state }) => state !== 'unused');
+  const all = daemonConfigs(site).filter(({ state }) => state !== 'unused');
   const kept = all.filter((one) => isKept(one, site));
   const services = kept.map(({ service }) => service);
   const places = serviceSharedPaths(services, directory);
@@ -216,8 +216,8 @@ function consoleServerAmong(
 
 async function removeCopies({ directory, copies }: Memo): Promise<void> {
   for (const source of copies) {
-    await removeInternalPath(source);
-    await removeInternalPath(`${source}.xcatha-incoming`);
+    await removeFromStorage(source);
+    await removeFromStorage(`${source}.xcatha-incoming`);
     await removeEmptyParents(source.slice(directory.length), directory);
   }
 }
@@ -226,7 +226,7 @@ async function checkRunning(context: SetupContext): Promise<StepPlan> {
   const deadline = Deadline.in(limitMs);
   const site = await readSavedSite(savedStateIn(context.directory, deadline));
   const exchange = await exchangeFor(context, site);
-  const running = runningConfigurations(site);
+  const running = runningServiceConfigs(site);
   const problems = await readdressProblems(running, exchange);
   if (problems.length > 0) return StepPlan.impossible(...problems);
   const plan = running.flatMap((one) => {
@@ -239,5 +239,5 @@ async function checkRunning(context: SetupContext): Promise<StepPlan> {
   )
     plan.push('have named listen on the virtual addresses, send from them, and know their names');
   if (plan.length === 0) return StepPlan.done('it names no single host as a server');
-  return StepPlan.todo(...plan, ...running.flatMap((one) => hostMentionLines(one, exchange)));
+  return StepPlan.todo(...plan, ...running.flatMap((one) => hostMentionPlan(one, exchange)));
 }

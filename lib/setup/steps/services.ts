@@ -14,16 +14,16 @@ import { cancelNotifications } from '../../host/nfs/lock-holders';
 import { nfsPort } from '../../host/nfs/ports';
 import {
   clusterManagedUnits,
-  configureUnit,
   hasOutdatedDropIns,
+  installDropIn,
   releaseUnits,
   takeOverUnits,
-  updateOwnedUnits,
+  updateDropIns,
 } from '../../host/programs/owned-units';
 import { unitDefinition } from '../../host/programs/unit-definition';
 import { unitProcesses } from '../../host/programs/unit-processes';
 import {
-  disableAtBoot,
+  disableIfEnabled,
   enableAtBoot,
   isEnabledAtBoot,
   restartUnit,
@@ -32,13 +32,13 @@ import {
 } from '../../host/programs/units';
 import { activatorFacts } from '../../inspection/facts/unit-activators';
 import { managedActivatorFindings } from '../../inspection/rules/unit-activators';
-import { savedProgress } from '../../journal/removal-progress';
-import { bootUnits, runningServices, stoppedHostUnits, stopServices } from '../../local-services';
+import { lastCopyProgress } from '../../journal/removal-progress';
+import { bootUnits, runningServices, stoppedPerNodeUnits, stopServices } from '../../local-services';
 import { Deadline } from '../../ocf/deadline';
-import { messageOf } from '../../ocf/failure';
+import { errorText } from '../../ocf/failure';
 import { type Log, noLog } from '../../ocf/log';
-import { hostMentionLines, runningConfigurations } from '../../readdressing/service-files';
-import { isActiveHere, isFormerXcatHost, needsActivation } from '../../runner/membership';
+import { hostMentionPlan, runningServiceConfigs } from '../../readdressing/service-files';
+import { isActiveHere, isFormerXcatHost, mustRunXcatHere } from '../../runner/membership';
 import {
   type RemovalContext,
   type RemovalStep,
@@ -51,27 +51,27 @@ import { readSavedSite } from '../../saved-state/saved-site';
 import { savedStateIn } from '../../saved-state/saved-state';
 import { isNonXcatd, type NonXcatdService, startService } from '../../services/actions/start-service';
 import { catalogue, generatedFiles, needsOwnPackage, serviceNames, unitsOf } from '../../services/catalogue';
-import { correctLogRotation } from '../../services/console-logs';
+import { fixLogrotateRule } from '../../services/console-logs';
 import { isConsoleServer } from '../../services/consoles';
+import { daemonConfigs, readdressDaemon } from '../../services/data/daemon-configs';
 import { savedFiles } from '../../services/data/saved-files';
-import { readdressUnit, siteConfigurations } from '../../services/data/site-configuration';
 import { runningDhcp } from '../../services/dhcp/configuration';
 import { correctDnsConfiguration } from '../../services/dns/addresses';
-import { updateOwnRecords } from '../../services/dns/own-records';
+import { updateVipRecords } from '../../services/dns/vip-records';
 import {
   enabledExports,
   makeExportsPermanent,
-  restoreOwnExports,
+  revertExports,
   saveInitialExports,
   withdrawExports,
 } from '../../services/nfs/exports';
 import { stopServer } from '../../services/nfs/server';
 import { exportsOnlyShared, hasEditedExports, nfs, nfsRuns, reexport } from '../../services/nfs/service';
-import { chooseServices, type ServiceInstance, withChosenDhcp } from '../../services/selection';
+import { applyDhcpChoice, chooseServices, type ServiceInstance } from '../../services/selection';
 import { unitsToManage } from '../../services/unit-settings';
 import { dataSetInUse } from '../../xcat/attached-data';
 import { readSite, type SiteTable } from '../../xcat/client';
-import { sharedPathsOf, xcatdUnit } from '../../xcat/layout';
+import { toSharedPaths, xcatdUnit } from '../../xcat/layout';
 import { localSetId } from '../../xcat/records/local-data-set';
 import { unitsLeftByOldSetup } from '../compat/old-tables';
 import { localHostAddressing } from './attributes';
@@ -136,7 +136,7 @@ export const servicesStep: Step<ServicesMemo> = {
     const withdraws = memo?.withdraws ?? (isExporting && !hasEditedExports());
     const enabled = [...new Set([...(memo?.enabled ?? []), ...(await enabledAmong(bootUnits(context.database)))])];
     const running = memo?.running ?? runningHere(context);
-    const idle = memo?.idle ?? stoppedHostUnits();
+    const idle = memo?.idle ?? stoppedPerNodeUnits();
     const owned = memo?.owned ?? clusterManagedUnits();
     const keeps = memo?.keeps ?? needsConfigBackup(context);
     const noted = { enabled, running, idle, owned, keeps, withdraws };
@@ -156,13 +156,13 @@ export const servicesStep: Step<ServicesMemo> = {
       if (unused.length > 0) await stopServer(unused, Deadline.in(limitMs));
     }
     if (keeps) await saveOriginalFiles(generatedFiles(context.relayed?.site ?? (await readSavedSite(savedState))));
-    if (!isActiveHere(context) && !needsActivation(context)) await stopServices(context.database);
+    if (!isActiveHere(context) && !mustRunXcatHere(context)) await stopServices(context.database);
     // Do this now and at each boot, because reloading systemd would slow down a takeover.
     await takeOverUnits(unitsToManage(), Deadline.in(limitMs));
-    await updateOwnedUnits(Deadline.in(limitMs));
+    await updateDropIns(Deadline.in(limitMs));
     const dhcp = await dhcpToRestart(context);
     if (dhcp) await restartUnit(dhcp, Deadline.in(limitMs));
-    await disableAtBoot(bootUnits(context.database), Deadline.in(limitMs));
+    await disableIfEnabled(bootUnits(context.database), Deadline.in(limitMs));
     const still = await enabledAmong(bootUnits(context.database));
     if (still.length > 0) throw new Error(`still enabled at boot: ${still.join(', ')}`);
   },
@@ -181,7 +181,7 @@ export const servicesStep: Step<ServicesMemo> = {
 };
 
 function placesOf(context: SetupContext | RemovalContext): string[] {
-  const shares = sharedPathsOf(context.directory, 'shares' in context ? context.shares : []);
+  const shares = toSharedPaths(context.directory, 'shares' in context ? context.shares : []);
   return [...context.attachments, ...shares].flatMap(({ path, source }) => [path, source]);
 }
 
@@ -196,7 +196,7 @@ async function applyExports(): Promise<void> {
 async function restoreExports(): Promise<void> {
   await cancelNotifications(Deadline.in(limitMs));
   if (!hasEditedExports()) return;
-  await restoreOwnExports();
+  await revertExports();
   await applyExports();
 }
 
@@ -263,7 +263,7 @@ export const keepServicesRunningStep: RemovalStep = {
       'back up any file that loses content as NAME.xcatha-before',
       'keep the configuration, zones and leases of DNS, DHCP and consoles, and replace the virtual addresses in them',
       ...(await remainingMentions(context).catch((error: unknown) => [
-        `look there for other mentions of them: ${messageOf(error)}`,
+        `look there for other mentions of them: ${errorText(error)}`,
       ])),
       "start the services in use, with the cluster's settings of their units, and enable them at boot",
     );
@@ -275,17 +275,17 @@ export const keepServicesRunningStep: RemovalStep = {
     const savedState = savedStateIn(context.directory, deadline);
     const log: Log = { ...noLog, warning: warn };
     const tryOrWarn = <T>(what: string, done: Promise<T>) =>
-      done.catch((error: unknown) => void warn(`${what}: ${messageOf(error)}`));
+      done.catch((error: unknown) => void warn(`${what}: ${errorText(error)}`));
     // In reverse, so that a slow makehosts cannot use up the time of the others.
     for (const { what, makePermanent } of [...savedFiles].reverse())
       if (makePermanent) for (const line of (await tryOrWarn(what, makePermanent(savedState, log))) ?? []) say(line);
     const exported = makeExportsPermanent(placesOf(context), savedState).then(restoreExports).then(applyExports);
     await tryOrWarn('NFS exports', exported);
     const site = await readSite(deadline);
-    const told = savedProgress(context.set)?.services;
+    const told = lastCopyProgress(context.set)?.services;
     const asked = { names: (told ?? serviceNames).filter(needsOwnPackage), areRequired: false };
     const chosen = await chooseServices(asked, savedState, deadline);
-    for (const service of withChosenDhcp(chosen, site, log).filter(isNonXcatd)) {
+    for (const service of applyDhcpChoice(chosen, site, log).filter(isNonXcatd)) {
       if (told === undefined && !ranBefore(service, context)) continue;
       await tryOrWarn(`${service.name} may not be fully configured`, startStandalone(service, site, work, deadline));
     }
@@ -297,7 +297,7 @@ async function remainingMentions(context: RemovalContext): Promise<string[]> {
   if (!dataSetInUse()) return [];
   const site = await readSavedSite(savedStateIn(context.directory, Deadline.in(limitMs)));
   const addressing = await localHostAddressing(context, { site: [{ key: 'domain', value: site.domain ?? '' }] });
-  return addressing ? runningConfigurations(site).flatMap((one) => hostMentionLines(one, addressing.exchange)) : [];
+  return addressing ? runningServiceConfigs(site).flatMap((one) => hostMentionPlan(one, addressing.exchange)) : [];
 }
 
 /**
@@ -334,7 +334,7 @@ export const restoreUnitsStep: RemovalStep = {
     const { enabled, running, idle, withheld } = unitsToRestore(context);
     await enableAtBoot(enabled, Deadline.in(unitMs));
     const told = (error: Error) => warn(error.message);
-    if (withheld.includes('goconserver')) await correctLogRotation().catch(told);
+    if (withheld.includes('goconserver')) await fixLogrotateRule().catch(told);
     for (const unit of running) if (!runs(unit)) await startUnit(unit, Deadline.in(unitMs)).catch(told);
     for (const unit of idle) if (runs(unit)) await stopUnit(unit, Deadline.in(unitMs), gracefulStopMs).catch(told);
   },
@@ -383,7 +383,7 @@ export function originalUnitStates(
   for (const unit of unitsLeftByOldSetup(context)) running.delete(unit);
   const enabled = new Set(services?.enabled);
   // xCAT stays on this node, with a database server that may never have started at boot here.
-  if (takesData && (enabled.has(xcatdUnit) || savedProgress(set)?.services !== undefined)) {
+  if (takesData && (enabled.has(xcatdUnit) || lastCopyProgress(set)?.services !== undefined)) {
     const servers = databaseFor(context.database).bootUnits();
     // If several versions are installed, enable only the running one, which xCAT uses.
     for (const unit of [...(servers.length > 1 ? servers.filter(runs) : servers), xcatdUnit]) enabled.add(unit);
@@ -415,22 +415,22 @@ async function startStandalone(
 ): Promise<void> {
   const { context, say, warn } = work;
   const [main = ''] = service.units;
-  const configuration = siteConfigurations(site).find((one) => one.service.units[0] === main);
+  const configuration = daemonConfigs(site).find((one) => one.service.units[0] === main);
   // The cluster never ran this configuration, so the next step restores the service as it was.
   if (configuration?.state === 'edited') return;
   for (const unit of service.units) {
     const settings = catalogue[service.name].settings?.(unitDefinition(unit)) ?? [];
-    if (settings.length > 0) say(`${unit} is configured for xCAT in ${await configureUnit(unit, settings, deadline)}`);
+    if (settings.length > 0) say(`${unit} is configured for xCAT in ${await installDropIn(unit, settings, deadline)}`);
   }
   const isDns = service.name === 'named';
   if (isDns) await correctDnsConfiguration(site, deadline);
   const addressing = await localHostAddressing(context, { site: [{ key: 'domain', value: site.domain ?? '' }] });
-  if (addressing) await readdressUnit(main, site, addressing.exchange, deadline);
+  if (addressing) await readdressDaemon(main, site, addressing.exchange, deadline);
   const basis = configuration?.state === 'unused' ? 'madeAnew' : 'asItIs';
   const running = await startService(service, site, basis, { deadline, log: noLog, retries: 1, retryDelayMs: 0 });
   await enableAtBoot(running?.units ?? [], deadline);
   const failures =
-    isDns && running ? await updateOwnRecords(site, deadline, [context.journal.options.hostname ?? []].flat()) : [];
+    isDns && running ? await updateVipRecords(site, deadline, [context.journal.options.hostname ?? []].flat()) : [];
   for (const failure of failures) warn(`DNS was not updated: ${failure}`);
 }
 

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { isDeepStrictEqual } from 'node:util';
 import { Deadline } from '../../ocf/deadline';
-import { messageOf } from '../../ocf/failure';
+import { errorText } from '../../ocf/failure';
 import { isActiveHere } from '../../runner/membership';
 import { plannedAddresses, type RemovalStep, type SetupContext, type Step, StepPlan } from '../../runner/step';
 import { savedStateIn } from '../../saved-state/saved-state';
@@ -9,7 +9,7 @@ import {
   type HostKeys,
   installedSshFiles,
   installSsh,
-  ownHostKeys,
+  localHostKeys,
   savedHostKeys,
   saveHostKeys,
   sshDirectory,
@@ -60,11 +60,11 @@ export const sshKeysStep: Step<SshMemo> = {
     const saved = await keysOfSet(context);
     await note(memo ?? { isNew: !existsSync(sshDirectory), savedIn: saved ? undefined : context.directory });
     try {
-      const keys = saved ?? (await ownHostKeys(deadline));
+      const keys = saved ?? (await localHostKeys(deadline));
       if (!saved) await saveHostKeys(keys, savedStateIn(context.directory, deadline));
       await installSsh(sshFiles(keys, addressesOf(context)), deadline);
     } catch (error) {
-      warn(`ssh to ${context.address.ip} still gets this node's own host key: ${messageOf(error)}`);
+      warn(`ssh to ${context.address.ip} still gets this node's own host key: ${errorText(error)}`);
     }
   },
 

@@ -1,37 +1,41 @@
 import { join } from 'node:path';
 import { reopenLogs } from '../../host/programs/loggers';
 import { isHiddenByMount, type Writer } from '../../host/programs/writers';
-import { withLocalTree } from '../../host/storage/local-tree';
+import { runWithLocalTree } from '../../host/storage/local-tree';
 import { originalPath, type SharedPath, sharedPathState } from '../../host/storage/shared-path';
 import { Deadline } from '../../ocf/deadline';
 import type { StepIo } from '../../runner/step';
 import { newArchiveDirectory } from '../../services/data/directories';
 import { forgetListings, hasListing } from '../../xcat/records/listings';
-import { entriesText, recordListing, withChanges } from './listing';
-import { type Merge, mergeNewChanges } from './merge-changes';
-import { awaitWriters, listWriters, type ProgressIo, waitLimitMs, writersText } from './writers';
+import { entriesText, recordListing, withListingDiff } from './listing';
+import { type MergeTarget, mergeNewChanges } from './merge-changes';
+import { awaitWriters, listWriters, type ProgressIo, writersText, writerWaitMs } from './writers';
 
 // Writes to this node's own content of a path, which the shared data covers.
 
 /** From now on, changes to the local content are collected. */
 export function recordLocalListing(attachment: SharedPath): Promise<void> {
-  return withLocalTree(attachment, (tree) => recordListing(attachment.path, tree));
+  return runWithLocalTree(attachment, (tree) => recordListing(attachment.path, tree));
 }
 
 /** Names what has been written to the local content since then; undefined if nothing has. */
 export function localChangesText(attachment: SharedPath): Promise<string | undefined> {
   const { path } = attachment;
-  return withLocalTree(attachment, (tree) =>
-    withChanges(path, tree, async ({ now }) => (now.length > 0 ? entriesText(path, now) : undefined)),
+  return runWithLocalTree(attachment, (tree) =>
+    withListingDiff(path, tree, async ({ now }) => (now.length > 0 ? entriesText(path, now) : undefined)),
   );
 }
 
 /** Repeats those changes in the shared copy. */
-export async function mergeIntoShared(attachment: SharedPath, directory: string, warn: Merge['warn']): Promise<void> {
+export async function mergeIntoShared(
+  attachment: SharedPath,
+  directory: string,
+  warn: MergeTarget['warn'],
+): Promise<void> {
   const { path, source } = attachment;
   const keepIn = join(newArchiveDirectory(directory, 'shares'), path);
   if (!hasListing(path)) return;
-  await withLocalTree(attachment, (tree) => mergeNewChanges(path, tree, { path, target: source, keepIn, warn }));
+  await runWithLocalTree(attachment, (tree) => mergeNewChanges(path, tree, { path, target: source, keepIn, warn }));
   await reopenLogs([path], Deadline.in(15_000));
 }
 
@@ -49,7 +53,7 @@ export async function mergeHiddenWrites(
   for (const attachment of attachments) {
     const { path, source } = attachment;
     if (!hasListing(path) || sharedPathState(attachment) !== 'attached') continue;
-    const staying = await awaitWriters(() => writersUnderMount(attachment), waitLimitMs.serving, io);
+    const staying = await awaitWriters(() => writersUnderMount(attachment), writerWaitMs.serving, io);
     await mergeIntoShared(attachment, directory, io.warn);
     if (staying.length === 0) forgetListings([path, source]);
     else

@@ -14,7 +14,7 @@ import { walkTimeoutMs } from '../changed-files';
 // Two listings of a tree show what has changed in it. Times alone do not: a file keeps them when a directory above it is renamed.
 
 /** A file or directory in a listing. */
-export interface Entry {
+export interface ListingEntry {
   /** Relative to the tree, with a leading slash. Decoded as latin1, which preserves every byte. */
   readonly name: string;
   readonly isDirectory: boolean;
@@ -25,7 +25,7 @@ export interface Entry {
 }
 
 /** The entries that only the earlier listing has, and those that only the later one has. A changed file is in both. */
-export type Changes = Readonly<Record<'before' | 'now', readonly Entry[]>>;
+export type ListingDiff = Readonly<Record<'before' | 'now', readonly ListingEntry[]>>;
 
 /** Records the present state of a side, replacing any earlier listing. @throws Failure as runOk; system errors. */
 export function recordListing(side: string, tree: FileTree): Promise<void> {
@@ -36,14 +36,14 @@ export function recordListing(side: string, tree: FileTree): Promise<void> {
  * Passes the changes since a side was listed to `work`. Once it calls `accept`, they are not reported again.
  * @throws Failure as runOk; system errors.
  */
-export function withChanges<T>(
+export function withListingDiff<T>(
   side: string,
   tree: FileTree,
-  work: (changes: Changes, accept: () => Promise<void>) => Promise<T>,
+  work: (changes: ListingDiff, accept: () => Promise<void>) => Promise<T>,
 ): Promise<T> {
   const files = listingFiles(side);
   const ignored = new Set(readLocalFile(files.ignored, 'latin1')?.split('\0'));
-  const counts = ({ name, isDirectory }: Entry) =>
+  const counts = ({ name, isDirectory }: ListingEntry) =>
     isDirectory ? name !== '/' : !ignored.has(name) && !name.endsWith('.xcatha-new');
   return withNewListing(side, tree, async (listing) => {
     const only = async (columns: string) => {
@@ -67,11 +67,11 @@ export function excludeFromRollback(attachments: readonly SharedPath[], files: r
 }
 
 /** Names some of the entries of the tree at `path`, for a message. */
-export function entriesText(path: string, entries: readonly Entry[]): string {
-  return shortListText(entries.map(({ name }) => pathOf(path, name).toString()).sort());
+export function entriesText(path: string, entries: readonly ListingEntry[]): string {
+  return shortListText(entries.map(({ name }) => entryPath(path, name).toString()).sort());
 }
 
-export function pathOf(top: string, name: string): Buffer {
+export function entryPath(top: string, name: string): Buffer {
   return Buffer.concat([Buffer.from(top), Buffer.from(name === '/' ? '' : name, 'latin1')]);
 }
 
@@ -107,7 +107,7 @@ function findArguments({ path, mounts }: FileTree): string[] {
   return ['-H', path, ...pruned, ...directory, '-o', '-printf', '%y %i %s %T@ %C@ /%P\\0'];
 }
 
-function parseEntry(line: string): Entry {
+function parseEntry(line: string): ListingEntry {
   const [type = '', inode = '', size, mtime, ctime] = line.split(' ', 5);
   return {
     name: line.slice(line.indexOf('/')),

@@ -1,6 +1,6 @@
 import { shortListText } from '../../findings/finding';
 import { loggerUnits } from '../../host/programs/loggers';
-import { callerPids, type Writer, writersOf } from '../../host/programs/writers';
+import { findWriters, pipelinePids, type Writer } from '../../host/programs/writers';
 import { bootUnits, runningServices } from '../../local-services';
 import { Deadline, pollUntil } from '../../ocf/deadline';
 import type { SetupContext, StepIo } from '../../runner/step';
@@ -9,15 +9,15 @@ import type { SetupContext, StepIo } from '../../runner/step';
 // side that is no longer used. The plan refuses such a process, and the run waits for one that has come since.
 
 /** How long to wait: for a plan, while services are stopped, while they run, and before giving up a finished first copy. */
-export const waitLimitMs = { plan: 3000, outage: 30_000, serving: 60_000, afterCopy: 600_000 };
+export const writerWaitMs = { plan: 3000, outage: 30_000, serving: 60_000, afterCopy: 600_000 };
 
 export type UnitsAndDatabase = Pick<SetupContext, 'units' | 'database'>;
 export type ProgressIo = Pick<StepIo, 'progress'> & Partial<Pick<StepIo, 'stop'>>;
 
 /** The writers in these paths. The shell that has started this command cannot leave while we wait, so it does not count. */
 export function listWriters(paths: readonly string[]): Writer[] {
-  const own = callerPids();
-  return writersOf(paths).filter(({ pid, link }) => !(link === 'cwd' && own.has(pid)));
+  const own = pipelinePids();
+  return findWriters(paths).filter(({ pid, link }) => !(link === 'cwd' && own.has(pid)));
 }
 
 /** Those of them that xcatha-setup does not stop by itself. xcatd and its TFTP server may have been started without systemd. */
@@ -44,7 +44,7 @@ export async function requireNoWriters(find: () => Writer[], limitMs: number, io
 
 /** The problem for a plan, if the writers that `find` returns stay. */
 export async function writerProblems(find: () => Writer[]): Promise<string[]> {
-  const writers = await awaitWriters(find, waitLimitMs.plan);
+  const writers = await awaitWriters(find, writerWaitMs.plan);
   return writers.length > 0 ? [refusalText(writers)] : [];
 }
 

@@ -4,7 +4,7 @@ import { realPath } from '../../host/files/path-lookup';
 import { isBelow } from '../../host/files/paths';
 import { modifiedOrUnownedFiles } from '../../host/packages';
 import { Deadline } from '../../ocf/deadline';
-import { attempt } from '../../ocf/failure';
+import { tryCall } from '../../ocf/failure';
 import { bootFilePaths } from '../references/boot-files';
 import { replaceServersInText, type ServerReplacements } from '../references/replace-servers';
 import type { TableRows } from '../references/rows';
@@ -34,7 +34,7 @@ export async function hostMentions(
   deadline: Deadline,
 ): Promise<HostMentions> {
   const real = (paths: readonly string[]) => [
-    ...new Set(paths.flatMap((path) => attempt(() => realPath(path, '/', skipped)) ?? [])),
+    ...new Set(paths.flatMap((path) => tryCall(() => realPath(path, '/', skipped)) ?? [])),
   ];
   const { install, tftp } = siteDirectories(tables);
   const scripts = real([join(install, 'postscripts'), join(install, 'prescripts')]);
@@ -52,7 +52,7 @@ export async function hostMentions(
     if (deadline.passed()) return false;
     done.add(path);
     const stats = statsOf(path);
-    if (stats?.isDirectory()) return (attempt(() => readdirSync(path)) ?? []).every((name) => search(join(path, name)));
+    if (stats?.isDirectory()) return (tryCall(() => readdirSync(path)) ?? []).every((name) => search(join(path, name)));
     if (stats?.isFile() && stats.size <= largestBytes && namesHost(path, hosts)) found.push(path);
     return true;
   };
@@ -65,11 +65,11 @@ export async function hostMentions(
 }
 
 function statsOf(path: string) {
-  return attempt(() => lstatSync(path));
+  return tryCall(() => lstatSync(path));
 }
 
 function namesHost(path: string, hosts: ServerReplacements): boolean {
-  const text = attempt(() => readFileSync(path, 'latin1')) ?? '';
+  const text = tryCall(() => readFileSync(path, 'latin1')) ?? '';
   if (text.includes('\0')) return false;
   const statements = text.replace(/^[ \t]*#.*$/gm, '');
   return replaceServersInText(statements, hosts) !== statements;

@@ -2,11 +2,11 @@ import { statSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { leadsIntoAny } from '../../host/files/path-lookup';
 import { readAtMost } from '../../host/files/text-file';
-import { attempt } from '../../ocf/failure';
+import { tryCall } from '../../ocf/failure';
 import type { Row } from '../client';
 import { pathsInValue } from '../data-paths';
 import { enabledRows, type TableRows } from '../references/rows';
-import { outsideMounts, siteDirectories } from './table-files';
+import { foreignMounts, siteDirectories } from './table-files';
 
 // The large files that xCAT's commands can regenerate.
 
@@ -81,13 +81,13 @@ export interface UnfinishedImage {
 /** The images whose packimage was cut off, or is still running. Network storage other than the shared `directory` is skipped. */
 export function unfinishedImages(tables: TableRows, directory: string): UnfinishedImage[] {
   const { install } = siteDirectories(tables);
-  const skipped = outsideMounts(directory);
+  const skipped = foreignMounts(directory);
   return linuxImages(tables)
     .filter(isDiskless)
     .flatMap((image) =>
       packed.map((file) => ({ name: image.imagename ?? '', path: join(imageDirectory(image, install), file) })),
     )
-    .filter(({ path }) => !leadsIntoAny(path, skipped) && attempt(() => isUnfinished(path)));
+    .filter(({ path }) => !leadsIntoAny(path, skipped) && tryCall(() => isUnfinished(path)));
 }
 
 /** packimage makes an archive readable only when it is complete, and mksquashfs writes its superblock last. */

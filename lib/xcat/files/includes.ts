@@ -3,7 +3,7 @@ import { dirname, extname, join, resolve } from 'node:path';
 import { checkIncludeDepth } from '../../host/files/config-files';
 import { expandGlob, realPath } from '../../host/files/path-lookup';
 import { decodeText, readSmallFile, textLines } from '../../host/files/text-file';
-import { attempt, messageOf } from '../../ocf/failure';
+import { errorText, tryCall } from '../../ocf/failure';
 import type { Row } from '../client';
 import { siteValues, type TableRows } from '../references/rows';
 import { expandVariables, synclistSources } from './synclist';
@@ -43,7 +43,7 @@ export function referencedFiles(
       checkIncludeDepth(path, depth);
       text = decodeText(readSmallFile(path).bytes);
     } catch (error) {
-      unread.add(messageOf(error));
+      unread.add(errorText(error));
       return;
     }
     const isSynclist = kind === 'synclist';
@@ -72,7 +72,7 @@ export function referencedFiles(
 }
 
 function isFile(path: string, skipped: readonly string[]): boolean {
-  return attempt(() => statSync(realPath(path, '/', skipped) ?? '').isFile()) ?? false;
+  return tryCall(() => statSync(realPath(path, '/', skipped) ?? '').isFile()) ?? false;
 }
 
 /** The names in `#INCLUDE:NAME#` and its variants. What depends on the node, or is unknown, becomes a wildcard. */

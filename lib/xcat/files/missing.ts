@@ -8,10 +8,10 @@ import { bootScriptDirs, grepOutputParser } from '../references/boot-files';
 import type { TableRows } from '../references/rows';
 import { kernelsInUse } from './images';
 import { referencedFiles } from './includes';
-import { outsideMounts, type SiteDirectories, siteDirectories } from './table-files';
+import { foreignMounts, type SiteDirectories, siteDirectories } from './table-files';
 
 /** A needed file, with the first table, list or boot file that names it, and the number of references. */
-export interface MissingFile {
+export interface NeededFile {
   readonly path: string;
   readonly namedBy: string;
   readonly count: number;
@@ -21,19 +21,19 @@ export const missingAdvice =
   'put the files back, or correct the references to them; repeat copycds for media, and genimage, packimage and nodeset for images';
 
 /** Returns those of neededFiles that the active node lacks. @throws Error. */
-export async function missingFiles(tables: TableRows, directory: string, deadline: Deadline): Promise<MissingFile[]> {
+export async function missingFiles(tables: TableRows, directory: string, deadline: Deadline): Promise<NeededFile[]> {
   return (await neededFiles(tables, directory, deadline)).filter(({ path }) => !existsSync(path));
 }
 
 /** Returns the files that tables, lists and boot files need. Network storage is skipped. @throws Error. */
-export async function neededFiles(tables: TableRows, directory: string, deadline: Deadline): Promise<MissingFile[]> {
-  const skipped = outsideMounts(directory);
+export async function neededFiles(tables: TableRows, directory: string, deadline: Deadline): Promise<NeededFile[]> {
+  const skipped = foreignMounts(directory);
   const required = referencedFiles(tables, skipped).files.filter(({ isRequired }) => isRequired);
   const references = [
     ...[...required, ...kernelsInUse(tables)].map(({ path, namedBy }) => ({ path, namedBy, count: 1 })),
     ...(await bootTargets(siteDirectories(tables), deadline)),
   ];
-  const byPath = new Map<string, MissingFile>();
+  const byPath = new Map<string, NeededFile>();
   for (const reference of references) {
     const first = byPath.get(reference.path);
     byPath.set(reference.path, first ? { ...first, count: first.count + reference.count } : reference);
@@ -44,7 +44,7 @@ export async function neededFiles(tables: TableRows, directory: string, deadline
 const mostLines = 100;
 
 /** One line for each file. */
-export function missingFileLines(files: readonly MissingFile[]): string[] {
+export function missingFileLines(files: readonly NeededFile[]): string[] {
   const lines = files
     .slice(0, mostLines)
     .map(({ path, namedBy, count }) => `${path} (${namedBy}${count > 1 ? ` and ${count - 1} more` : ''}) is missing`);
@@ -55,10 +55,10 @@ export function missingFileLines(files: readonly MissingFile[]): string[] {
 const loading = String.raw`^\s*(kernel|linux(efi|16)?|initrd(efi|16)?|imgfetch(\s+-n\s+\S+)?)\s+\K\S+|\b(initrd|imgurl|image)=\K[^\s"]*/[^\s"]+`;
 
 /** Returns the files that the boot files load from the management node, each with the alphabetically first of those. @throws Error. */
-async function bootTargets(directories: SiteDirectories, deadline: Deadline): Promise<MissingFile[]> {
+async function bootTargets(directories: SiteDirectories, deadline: Deadline): Promise<NeededFile[]> {
   const places = bootScriptDirs.map((place) => join(directories.tftp, place)).filter((place) => existsSync(place));
   if (places.length === 0) return [];
-  const targets = new Map<string, MissingFile>();
+  const targets = new Map<string, NeededFile>();
   const onOutput = grepOutputParser((file, name) => {
     const path = servedPath(name, directories);
     if (path === undefined) return;

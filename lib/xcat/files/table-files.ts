@@ -125,7 +125,7 @@ export function tableFiles(tables: TableRows): UsedFile[] {
  * The mount points whose files belong neither to this host nor to the shared storage: network storage, which may hang, mounted media,
  * and pseudo file systems.
  */
-export function outsideMounts(directory: string, mounts: readonly Mount[] = readMounts()): string[] {
+export function foreignMounts(directory: string, mounts: readonly Mount[] = readMounts()): string[] {
   const real = resolveSymlinks(mounts, directory);
   const device = mountOf(mounts, real)?.device;
   return mounts

@@ -4,7 +4,7 @@ import { localAccounts } from '../../host/accounts';
 import { leadsIntoAny } from '../../host/files/path-lookup';
 import { run } from '../../host/programs/run';
 import { Deadline } from '../../ocf/deadline';
-import { messageOf } from '../../ocf/failure';
+import { errorText } from '../../ocf/failure';
 import { enabledRows, type TableRows } from '../references/rows';
 
 const lookupMs = 60_000;
@@ -17,7 +17,7 @@ export async function homesOf(users: readonly string[], warn: (text: string) => 
   try {
     return await homeDirectories(users, Deadline.in(lookupMs));
   } catch (error) {
-    warn(`only the users in /etc/passwd are known: ${messageOf(error)}`);
+    warn(`only the users in /etc/passwd are known: ${errorText(error)}`);
     const local = localAccounts().users;
     return homeDirectories(
       users.filter((user) => Object.hasOwn(local, user)),

@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { jsonValue } from '../../host/files/json';
+import { tryParseJson } from '../../host/files/json';
 import { sharedStorage } from '../../host/storage/storage';
 import type { Deadline } from '../../ocf/deadline';
 import { recordsDirectory } from '../layout';
@@ -23,7 +23,7 @@ export function jsonRecord<T>(
     path,
     async read(deadline) {
       const text = await sharedStorage(directory, deadline).read(path);
-      return text === null ? undefined : accept(jsonValue(text), path);
+      return text === null ? undefined : accept(tryParseJson(text), path);
     },
     write: (value, deadline) => sharedStorage(directory, deadline).write(path, `${JSON.stringify(value, null, 2)}\n`),
   };

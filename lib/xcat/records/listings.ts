@@ -1,7 +1,7 @@
 import { existsSync, rmdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { listDir, readLocalFile } from '../../host/files/local-file';
-import { attempt } from '../../ocf/failure';
+import { tryCall } from '../../ocf/failure';
 import { listingsDirectory } from '../layout';
 
 // While a path is switched, this node's disk has a listing of the side that is left (lib/transfer/switch). It is named after that side: the
@@ -22,16 +22,16 @@ export function hasListing(side: string): boolean {
 }
 
 export function pathsWithListing(): string[] {
-  return (attempt(() => listDir(listingsDirectory)) ?? []).map(decodeURIComponent);
+  return (tryCall(() => listDir(listingsDirectory)) ?? []).map(decodeURIComponent);
 }
 
 /** Names the files that were written to the local side of a path and are not in the shared data, once they have been found. */
 export function unmergedFilesText(path: string): string | undefined {
-  return attempt(() => readLocalFile(listingFiles(path).report));
+  return tryCall(() => readLocalFile(listingFiles(path).report));
 }
 
 /** Throws system errors. */
 export function forgetListings(sides: readonly string[] = pathsWithListing()): void {
   for (const side of sides) rmSync(listingFiles(side).directory, { recursive: true, force: true });
-  attempt(() => rmdirSync(listingsDirectory));
+  tryCall(() => rmdirSync(listingsDirectory));
 }

@@ -19,8 +19,8 @@ import { databaseEngines } from '../layout';
 
 const setId = matching(/^[\w-]+$/);
 export const ownersFields = { users: listOf(number), groups: listOf(number) };
-export const validAccounts = fields<Accounts>({ users: mapOf(number), groups: mapOf(number) });
-export const validAddress = fields({ nic: textLine, ip: ipAddress, prefix: number });
+export const accountsShape = fields<Accounts>({ users: mapOf(number), groups: mapOf(number) });
+export const addressShape = fields({ nic: textLine, ip: ipAddress, prefix: number });
 
 export const versionsFields = {
   xcatVersion: textLine,
@@ -73,13 +73,13 @@ export const nodeRecordShape = fields({
   /** The site's own units (--unit). Undefined where the node's xcatha knows neither them nor --share. */
   units: optional(listOf(fields({ name: textLine, critical: flag }))),
   /** The node's local accounts, which map UIDs and GIDs to names, and its own addresses. Earlier releases did not record them. */
-  accounts: optional(validAccounts),
-  addresses: optional(listOf(validAddress)),
+  accounts: optional(accountsShape),
+  addresses: optional(listOf(addressShape)),
   /** When it joined, in seconds since 1970 by its own clock. Earlier releases did not record it. */
   joined: optional(number),
 });
 
-export const validInterfaces = fields({
+export const interfacesShape = fields({
   /** site.dhcpinterfaces; empty where it is not set. */
   dhcp: textLine,
   /** site.dnsinterfaces, if set. */
@@ -93,5 +93,5 @@ export const originShape = fields({
   /** How many nodes xCAT defined; undefined if that could not be read. */
   nodes: optional(number),
   owners: fields(ownersFields),
-  interfaces: validInterfaces,
+  interfaces: interfacesShape,
 });

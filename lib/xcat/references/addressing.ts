@@ -1,8 +1,8 @@
 import { textLines } from '../../host/files/text-file';
-import { entriesOf } from '../../host/names/hosts-file';
+import { parseHosts } from '../../host/names/hosts-file';
 import { namesOfAddress } from '../../host/names/name-service';
 import { isIPv4, type Network, sameNetwork } from '../../host/network/ip-address';
-import { type VirtualAddress, virtualAddressIn } from '../../host/network/virtual-address';
+import { findVipInNetwork, type VirtualAddress } from '../../host/network/virtual-address';
 import type { ResolvedNames } from './host-naming';
 import type { ServerReplacements } from './replace-servers';
 
@@ -59,7 +59,7 @@ export function pairAddressing(
   const isOwn = (ip: string) => isIPv4(ip) && !ip.startsWith('127.') && !virtual.some((one) => one.ip === ip);
   const networks = pair.held
     .filter(({ ip }) => isOwn(ip))
-    .map(({ ip, prefix }) => ({ ip, prefix, server: virtualAddressIn({ ip, prefix }, virtual)?.ip }));
+    .map(({ ip, prefix }) => ({ ip, prefix, server: findVipInNetwork({ ip, prefix }, virtual)?.ip }));
   const servers = new Map<string, string | undefined>();
   for (const address of [...networks.map(({ ip }) => ip), ...hostAddresses.filter(isOwn)]) {
     const server = networks.find(({ ip, prefix }) => sameNetwork(ip, address, prefix))?.server;
@@ -129,7 +129,7 @@ function spellings(names: readonly string[], { domain }: Pick<PairNetwork, 'doma
 
 /** `hosts`: the text of /etc/hosts. */
 export function resolvedNames(hosts: string): ResolvedNames {
-  const lines = entriesOf(textLines(hosts.toLowerCase()));
+  const lines = parseHosts(textLines(hosts.toLowerCase()));
   const entries = lines.flatMap(({ address, names }) =>
     isIPv4(address) ? names.map((name) => [name, address] as const) : [],
   );

@@ -7,7 +7,7 @@ import { isBelow } from '../../host/files/paths';
 import { failureText, run } from '../../host/programs/run';
 import type { Deadline } from '../../ocf/deadline';
 import { nodeRange } from '../node-range';
-import { groupedBy, type ProgressIo } from './change';
+import { groupBy, type ProgressIo } from './change';
 import { originalServers, replaceServersInText, restoreServers, type ServerReplacements } from './replace-servers';
 import { enabledRows, siteValue, type TableRows } from './rows';
 
@@ -172,7 +172,7 @@ function read([first = '']: readonly string[]): string | undefined {
 
 /** Groups the existing paths by inode, so that hard links stay together. */
 function linkGroups(paths: readonly string[]): string[][] {
-  const groups = groupedBy(paths, (path) => {
+  const groups = groupBy(paths, (path) => {
     const stats = statSync(path, { throwIfNoEntry: false, bigint: true });
     return stats ? `${stats.dev}:${stats.ino}` : '';
   });

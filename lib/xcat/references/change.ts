@@ -29,7 +29,7 @@ export async function applyChanges(
   deadline = Deadline.in(limitMs),
 ): Promise<AttributeChange[]> {
   const overtaken: AttributeChange[][] = [];
-  for (const [table, ofTable] of [...groupedBy(changes, (change) => change.table)].reverse()) {
+  for (const [table, ofTable] of [...groupBy(changes, (change) => change.table)].reverse()) {
     for (const line of changeLines(ofTable)) progress(line);
     await updateCells(table, ofTable, deadline, stop);
     const rows = rowsByKey({ [table]: await readTable(table, deadline) }, table);
@@ -64,15 +64,15 @@ function changeText(change: AttributeChange): string {
 /** Formats changes for a plan: the first few of each column, then the rows of the rest. */
 export function changeLines(changes: readonly AttributeChange[]): string[] {
   const shown = 5;
-  return [...groupedBy(changes, ({ table, attribute }) => `${table}.${attribute}`)].flatMap(([column, all]) => [
+  return [...groupBy(changes, ({ table, attribute }) => `${table}.${attribute}`)].flatMap(([column, all]) => [
     ...all.slice(0, shown).map(changeText),
     ...(all.length > shown ? [`and ${column} in ${all.length - shown} more rows: ${rowRange(all.slice(shown))}`] : []),
   ]);
 }
 
 /** Describes the present values, with one text for all rows that have the same. */
-export function cellTexts(cells: readonly AttributeChange[]): string[] {
-  const groups = groupedBy(cells, ({ table, attribute, found }) => [table, attribute, found].join(' '));
+export function currentValueTexts(cells: readonly AttributeChange[]): string[] {
+  const groups = groupBy(cells, ({ table, attribute, found }) => [table, attribute, found].join(' '));
   return [...groups.values()].map((same) => {
     const { table, attribute, found } = same[0] as AttributeChange;
     return `${table === 'site' ? table : `${table} ${rowRange(same)}`}: ${attribute} is ${redact(found)}`;
@@ -83,7 +83,7 @@ function rowRange(cells: readonly AttributeChange[]): string {
   return nodeRange(cells.map(({ object }) => object));
 }
 
-export function groupedBy<T>(items: readonly T[], keyOfItem: (item: T) => string): Map<string, T[]> {
+export function groupBy<T>(items: readonly T[], keyOfItem: (item: T) => string): Map<string, T[]> {
   const groups = new Map<string, T[]>();
   for (const item of items) {
     const key = keyOfItem(item);

@@ -1,7 +1,7 @@
 import { wordsOf } from '../../ocf/parameters';
 import type { AttributeChange } from '../tables';
 import { type Addressing, isManagementNode } from './addressing';
-import { xcatNodesOf } from './defaults';
+import { xcatNodes } from './noderes-defaults';
 import { enabledRows, type TableRows } from './rows';
 
 // With goconserver, rcons connects directly only if nodehm.conserver is empty or exactly the host name. For any other value, a virtual
@@ -24,7 +24,7 @@ export function consoleServerChanges(tables: TableRows, addressing: Addressing):
   const wrong = new Map([...servers].filter(([, server]) => !works(server) && wordsOf(server).every(isOwn)));
   if (wrong.size === 0) return [];
   const overriding = new Set<string>();
-  for (const { name, groups } of xcatNodesOf(tables, addressing)) {
+  for (const { name, groups } of xcatNodes(tables, addressing)) {
     const [used = '', ...hidden] = [name, ...groups].filter((key) => servers.has(key));
     const inherited = servers.get(hidden.find((key) => !wrong.has(key)) ?? '');
     if (inherited !== undefined && !works(inherited)) overriding.add(used);

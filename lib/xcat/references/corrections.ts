@@ -1,13 +1,19 @@
 import type { Deadline } from '../../ocf/deadline';
 import { isRowEnabled, type Row, readTable } from '../client';
 import { nodeRange } from '../node-range';
-import { type AttributeChange, missingMaster, wrongServers, wrongSiteAttributes, wrongTftpServers } from '../tables';
+import {
+  type AttributeChange,
+  networkServerFixes,
+  siteAttributeFixes,
+  tftpServerFixes,
+  xcatmasterFixes,
+} from '../tables';
 import type { Addressing } from './addressing';
-import { cellTexts } from './change';
+import { currentValueTexts } from './change';
 import { consoleServerChanges } from './console-servers';
-import { missingServerAttributes, nodesWithoutVipNetwork, xcatNodesOf } from './defaults';
-import { extraNetworkServers } from './extra-networks';
-import { attributesToReplace, cellOf, readSeveralTables, rowsByKey, type TableRows, withChanges } from './rows';
+import { extraNetworkFixes } from './extra-networks';
+import { noderesFixes, nodesWithoutVipNetwork, xcatNodes } from './noderes-defaults';
+import { attributesToReplace, cellOf, changedTables, readSeveralTables, rowsByKey, type TableRows } from './rows';
 import { serverTables } from './schema';
 import { serviceNetworks } from './service-nodes';
 
@@ -37,19 +43,19 @@ export function attributeFixes(
     (now) => attributesToReplace(now, exchange),
     (now) => consoleServerChanges(now, addressing),
     ({ site = [], noderes = [], networks = [] }) => [
-      ...wrongSiteAttributes(site, noderes, master, single),
-      ...wrongTftpServers(networks, master, single, ofServiceNodes),
-      ...wrongServers(networks, master, single),
+      ...siteAttributeFixes(site, noderes, master, single),
+      ...tftpServerFixes(networks, master, single, ofServiceNodes),
+      ...networkServerFixes(networks, master, single),
     ],
-    (now) => extraNetworkServers(now, addressing, ofServiceNodes),
+    (now) => extraNetworkFixes(now, addressing, ofServiceNodes),
     (now) => masterOfAll(now, addressing),
-    (now) => missingServerAttributes(now, addressing),
+    (now) => noderesFixes(now, addressing),
   ];
   const changes = new Map<string, AttributeChange>();
   let now = tables;
   for (const rule of rules) {
     const found = rule(now);
-    now = withChanges(now, found);
+    now = changedTables(now, found);
     for (const change of found) changes.set([change.table, ...cellOf(change)].join(' '), change);
   }
   const before = new Map(serverTables.map((table) => [table, rowsByKey(tables, table)]));
@@ -66,15 +72,15 @@ export function attributeFixes(
 function masterOfAll(tables: TableRows, addressing: Addressing): AttributeChange[] {
   const { networks = [], noderes = [], hosts = [] } = tables;
   const own = addressing.networks.map(({ ip }) => ip);
-  const addresses = xcatNodesOf(tables, addressing).flatMap(({ ip }) => (ip ? [{ ip }] : []));
-  return own.length === 0 ? [] : missingMaster(networks, noderes, [...hosts, ...addresses], addressing.master, own);
+  const addresses = xcatNodes(tables, addressing).flatMap(({ ip }) => (ip ? [{ ip }] : []));
+  return own.length === 0 ? [] : xcatmasterFixes(networks, noderes, [...hosts, ...addresses], addressing.master, own);
 }
 
 /** Describes the settings that cannot be corrected, because they name an individual host in a network without a virtual address. */
 export function manualFixLines(tables: TableRows, addressing: Addressing): string[] {
-  const now = withChanges(tables, attributeFixes(tables, addressing));
+  const now = changedTables(tables, attributeFixes(tables, addressing));
   const named = attributesToReplace(now, new Map(addressing.stranded.map((word) => [word, '?'])));
-  const nodes = nodesWithoutVipNetwork(xcatNodesOf(now, addressing), addressing);
+  const nodes = nodesWithoutVipNetwork(xcatNodes(now, addressing), addressing);
   const booting = `${nodeRange(nodes)} ${nodes.length === 1 ? 'boots' : 'boot'} from a host's own address`;
-  return [...(nodes.length > 0 ? [booting] : []), ...cellTexts(named)];
+  return [...(nodes.length > 0 ? [booting] : []), ...currentValueTexts(named)];
 }

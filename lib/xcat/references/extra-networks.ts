@@ -29,7 +29,7 @@ export function missingNetworks(networks: readonly Row[], addresses: readonly Vi
  * Without nameservers of its own, the network would get the main address from the site table, which its nodes may not reach. IPv6 gets
  * none: makedhcp writes an invalid statement for them.
  */
-export function extraNetworkServers(
+export function extraNetworkFixes(
   tables: TableRows,
   { master, extraVips, retired }: Addressing,
   ofServiceNodes: readonly string[] = [],

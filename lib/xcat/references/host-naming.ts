@@ -1,7 +1,7 @@
 import { shortName } from '../../host/names/hosts-file';
 import type { NicAddress } from '../../host/network/addresses';
 import type { VirtualAddress } from '../../host/network/virtual-address';
-import type { OwnAddress } from '../records/node-record';
+import type { NodeAddress } from '../records/node-record';
 import { enabledRows, type TableRows } from './rows';
 
 // xCAT treats a name as its own if it resolves to an address of the host. The host name does not matter (docs/xcat.md, section 5).
@@ -9,7 +9,7 @@ import { enabledRows, type TableRows } from './rows';
 /** A node of the cluster. It has no addresses until it is set up. */
 export interface Host {
   readonly node: string;
-  readonly addresses: readonly OwnAddress[];
+  readonly addresses: readonly NodeAddress[];
 }
 
 /** The hosts of the pair, and the addresses and name of the management node. */
@@ -25,7 +25,7 @@ export interface PairAddresses {
 export type ResolvedNames = ReadonlyMap<string, string>;
 
 /** Tests for which host a name or address in a table refers to. */
-export interface HostNameTests {
+export interface HostMatchers {
   /** The name refers to whichever host is active. */
   readonly isVirtual: (name: string) => boolean;
   readonly isHost: (host: Host, name: string) => boolean;
@@ -33,11 +33,11 @@ export interface HostNameTests {
   readonly includesHost: (host: Host, name: string) => boolean;
 }
 
-export function hostNameTests(
+export function hostMatchers(
   tables: TableRows,
   virtual: readonly VirtualAddress[],
   resolved: ResolvedNames,
-): HostNameTests {
+): HostMatchers {
   const addressOf = (name: string) => resolved.get(name.toLowerCase()) ?? name;
   const isVirtual = (name: string) =>
     virtual.some(({ ip, hostname = ip }) => addressOf(name) === ip || shortName(name) === shortName(hostname));

@@ -3,9 +3,9 @@ import type { VirtualAddress } from '../../host/network/virtual-address';
 import type { AttributeChange } from '../tables';
 import { type Addressing, type PairNetwork, vipNames } from './addressing';
 import { attributeFixes } from './corrections';
-import { xcatNodesOf } from './defaults';
+import { xcatNodes } from './noderes-defaults';
 import type { ServerReplacements } from './replace-servers';
-import { attributesToReplace, renamedInterfaceHosts, type TableRows, withChanges } from './rows';
+import { attributesToReplace, changedTables, interfaceHostFixes, type TableRows } from './rows';
 
 /** What takes the place of retired virtual addresses and their names. */
 export interface AddressReplacements {
@@ -52,7 +52,7 @@ export function retirementChanges(
   const all = attributeFixes(tables, { ...addressing, stranded: [...addressing.stranded, ...stranded] }, first);
   // An entry such as `10.1.0.100|eth1` stands for the active node, as one with the main address does.
   const toMaster = new Map([...exchange.keys()].map((word) => [word, addressing.master]));
-  return [...renamedInterfaceHosts(tables, toMaster), ...all.filter((change) => cells.has(cell(change)))];
+  return [...interfaceHostFixes(tables, toMaster), ...all.filter((change) => cells.has(cell(change)))];
 }
 
 /** Empties a stranded xcatmaster, unless a node would then inherit another one from a group. */
@@ -66,7 +66,7 @@ function withDefaultMasters(
   const emptied = changes.map((change) =>
     change.attribute === 'xcatmaster' && isStranded(change.found) ? { ...change, wanted: '' } : change,
   );
-  const masters = (rows: TableRows) => xcatNodesOf(rows, addressing).map(({ attribute }) => attribute('xcatmaster'));
-  const after = masters(withChanges(tables, emptied));
+  const masters = (rows: TableRows) => xcatNodes(rows, addressing).map(({ attribute }) => attribute('xcatmaster'));
+  const after = masters(changedTables(tables, emptied));
   return masters(tables).some((master, at) => isStranded(master) && after[at] !== '') ? changes : emptied;
 }

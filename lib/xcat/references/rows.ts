@@ -65,7 +65,7 @@ function exchangedInRow(
 }
 
 /** The changes of site.dhcpinterfaces and site.dnsinterfaces that replace the hosts of entries such as `mn1|eth1`. */
-export function renamedInterfaceHosts(tables: TableRows, exchange: ServerReplacements): AttributeChange[] {
+export function interfaceHostFixes(tables: TableRows, exchange: ServerReplacements): AttributeChange[] {
   return ['dhcpinterfaces', 'dnsinterfaces'].flatMap((attribute) => {
     const found = siteValue(tables, attribute) ?? '';
     const wanted = found.replace(/[\w.-]+(?=[^;|]*\|)/g, (host) => exchange.get(host.toLowerCase()) ?? host);
@@ -79,7 +79,7 @@ export function isExpression(value: string): boolean {
 }
 
 /** The tables as they are after these changes. */
-export function withChanges(tables: TableRows, changes: readonly AttributeChange[]): TableRows {
+export function changedTables(tables: TableRows, changes: readonly AttributeChange[]): TableRows {
   const changed = new Map<string, Map<string, Row>>();
   for (const change of changes) {
     const key = keyColumnOf(change.table);

@@ -1,9 +1,9 @@
 import { statSync } from 'node:fs';
 import { isBelow } from '../../host/files/paths';
 import { shellWord } from '../../host/programs/shell-word';
-import { attempt } from '../../ocf/failure';
+import { tryCall } from '../../ocf/failure';
 import { bootFileDirs, databaseEngines, standardPaths } from '../layout';
-import { groupedBy } from './change';
+import { groupBy } from './change';
 import type { ServerReplacements } from './replace-servers';
 
 /** Where xCAT's postscripts and installers leave the management node's address on a node. */
@@ -26,7 +26,7 @@ const files = [
  * are left out. In /etc/fstab only mounts of the `shared` paths change, since other exports stay on their host.
  * `serviceNodes` is their node range. They come first: xdsh reaches their nodes through their xcatd, which needs the database.
  */
-export function runningNodeCommands(
+export function readdressCommands(
   exchange: ServerReplacements,
   nodes: readonly string[],
   shared: readonly string[],
@@ -35,7 +35,7 @@ export function runningNodeCommands(
   const hosts = nodes.filter((node) => exchange.has(node.toLowerCase()));
   const range = ['all', ...hosts.map((node) => `-${node}`)].join(',');
   const scripts = (script: (old: string, address: string) => string) =>
-    [...groupedBy([...exchange], ([, address]) => address)]
+    [...groupBy([...exchange], ([, address]) => address)]
       .map(([address, words]) => `-e '${script(anyOf(words.map(([word]) => word)), address)}'`)
       .join(' ');
   const anywhere = scripts((old, address) => `s#(^|[ \\t=@,]|//)(${old})([^-_.[:alnum:]]|$)#\\1${address}\\3#g`);
@@ -60,7 +60,7 @@ export function runningNodeCommands(
 /** No node mounts a single file, the management node's configuration, or its database. */
 function isMountable(path: string): boolean {
   const own = databaseEngines.flatMap((engine) => standardPaths(engine)).filter((one) => !bootFileDirs.includes(one));
-  return !isBelow(path, ['/etc', ...own]) && !attempt(() => statSync(path).isFile());
+  return !isBelow(path, ['/etc', ...own]) && !tryCall(() => statSync(path).isFile());
 }
 
 function anyOf(words: readonly string[]): string {

@@ -2,7 +2,7 @@ import { wordsOf } from '../../ocf/parameters';
 import type { Row } from '../client';
 import { meansDhcpServer, networkContains } from '../tables';
 import { type Addressing, isManagementNode } from './addressing';
-import { type XcatNode, xcatNodesOf } from './defaults';
+import { type XcatNode, xcatNodes } from './noderes-defaults';
 import { enabledRows, type TableRows } from './rows';
 
 // What xCAT's tables say about service nodes. The same columns may name the management node, which is none.
@@ -15,7 +15,7 @@ interface ServiceNode extends XcatNode {
 function serviceNodesIn(tables: TableRows, addressing: Addressing): ServiceNode[] {
   const byKey = new Map(enabledRows(tables, 'servicenode').map((row) => [row.node, row]));
   if (byKey.size === 0) return [];
-  return xcatNodesOf(tables, addressing).flatMap((node): ServiceNode[] => {
+  return xcatNodes(tables, addressing).flatMap((node): ServiceNode[] => {
     const { name, groups, ip = name } = node;
     const rows = [name, ...groups].map((key) => byKey.get(key)).filter((row) => row !== undefined);
     if (rows.length === 0 || [name, ip].some((host) => isManagementNode(host, addressing))) return [];
@@ -32,7 +32,7 @@ function isAmong(nodes: readonly XcatNode[], host: string, { resolved }: Address
 export function serviceNodeRange(tables: TableRows, addressing: Addressing): string {
   const servers = serviceNodesIn(tables, addressing);
   if (servers.length === 0) return '';
-  const all = xcatNodesOf(tables, addressing);
+  const all = xcatNodes(tables, addressing);
   const isExact = (group: string): boolean =>
     [servers, all].every((nodes) => nodes.filter(({ groups }) => groups.includes(group)).length === servers.length);
   const keys = enabledRows(tables, 'servicenode').flatMap(({ node }) => node ?? []);
@@ -43,7 +43,7 @@ export function serviceNodeRange(tables: TableRows, addressing: Addressing): str
 export function serviceNetworks(tables: TableRows, addressing: Addressing): string[] {
   const isOther = (servers = ''): boolean => wordsOf(servers).some((host) => !isManagementNode(host, addressing));
   const served = enabledRows(tables, 'noderes').some(({ servicenode }) => isOther(servicenode))
-    ? xcatNodesOf(tables, addressing).filter(({ attribute }) => isOther(attribute('servicenode')))
+    ? xcatNodes(tables, addressing).filter(({ attribute }) => isOther(attribute('servicenode')))
     : [];
   const servers = serviceNodesIn(tables, addressing);
   const nodes = [...servers.filter(({ runs }) => runs('dhcpserver') || runs('tftpserver')), ...served];
@@ -62,7 +62,7 @@ export function networksBypassingServiceNodes(tables: TableRows, addressing: Add
   if (servers.length === 0) return [];
   // An expression, which begins with | or /, may give any service node.
   const isServer = (host: string): boolean => /^[|/]/.test(host) || isAmong(servers, host, addressing);
-  const affected = xcatNodesOf(tables, addressing).filter(
+  const affected = xcatNodes(tables, addressing).filter(
     ({ attribute }) => meansDhcpServer(attribute('tftpserver')) && wordsOf(attribute('servicenode')).some(isServer),
   );
   return enabledRows(tables, 'networks')

@@ -1,5 +1,5 @@
 import { wordsOf } from '../../ocf/parameters';
-import { hostNameTests, type PairAddresses, type ResolvedNames } from './host-naming';
+import { hostMatchers, type PairAddresses, type ResolvedNames } from './host-naming';
 import { enabledRows, type TableRows } from './rows';
 
 // Settings that name a physical host, and that no virtual address can replace: they grant access to a machine, or rely on a service that
@@ -12,12 +12,12 @@ const siteLists = ['dnsupdaters', 'forwarders', 'extntpservers'];
 const hostServices = ['ftpserver', 'ldapserver', 'proxydhcp', 'ipforward'];
 
 /** The settings that name some of the hosts and not all, each as a sentence. */
-export function oneHostSettings(
+export function oneHostWarnings(
   tables: TableRows,
   { hosts, virtual, hostname }: PairAddresses,
   resolved: ResolvedNames,
 ): string[] {
-  const { includesHost } = hostNameTests(tables, [{ ...virtual[0], hostname }, ...virtual.slice(1)], resolved);
+  const { includesHost } = hostMatchers(tables, [{ ...virtual[0], hostname }, ...virtual.slice(1)], resolved);
   return settings(tables).flatMap(([setting, names]) => {
     const named = hosts.filter((host) => names.some((name) => includesHost(host, name)));
     const others = hosts.filter((host) => !named.includes(host));

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { agent } from '../../../agents/xcat-shareddata';
 import { allProcesses, identityOf, killProcess } from '../../../lib/host/programs/processes';
 import { setSelfCommand } from '../../../lib/host/programs/self';
-import { attachPath, withMountDetails } from '../../../lib/host/storage/attach-detach';
+import { addMountDetails, attachPath } from '../../../lib/host/storage/attach-detach';
 import { readMounts } from '../../../lib/host/storage/mounts';
 import type { AttachMode } from '../../../lib/host/storage/shared-path';
 import { respawnWaitMs } from '../../../lib/host/storage/unmounting';
@@ -60,7 +60,7 @@ export async function start(mode: AttachMode): Promise<void> {
   sh('mount', device, shared);
   for (const name of ['install/image/proc', 'other']) mkdirSync(join(shared, name), { recursive: true });
   writeFileSync(`${shared}/file`, 'text');
-  const attachments = withMountDetails([{ path: install, source: `${shared}/install` }], mode);
+  const attachments = addMountDetails([{ path: install, source: `${shared}/install` }], mode);
   recordAttachedDataSet('data', { directory: shared, attachments });
   await attachPath(attachments[0], mode, Deadline.in(120_000));
 }

@@ -7,7 +7,7 @@ import { Failure } from '../../../lib/ocf/failure';
 import { savedStateIn } from '../../../lib/saved-state/saved-state';
 import { reviewConfiguration, saveSuccessfulStart } from '../../../lib/services/actions/review-config';
 import { startOrFallBack } from '../../../lib/services/actions/start-recovery';
-import type { ServiceContext } from '../../../lib/services/actions/with-retries';
+import type { RetryContext } from '../../../lib/services/actions/with-retries';
 import { readAcceptedConfig, saveAcceptedConfig } from '../../../lib/services/faults/accepted-config';
 import { startedState } from '../../../lib/services/started-services';
 import { unknownSite as site } from '../../../lib/xcat/client';
@@ -45,7 +45,7 @@ async function node(t: Test, file = '/etc/named.conf') {
   });
   // Red Hat's unit refuses to start if any zone does not load.
   t.intercept(require('../../../lib/services/actions/start-service'), 'startService', {
-    value: async (_service: unknown, _site: unknown, _basis: unknown, { isFutile }: ServiceContext) => {
+    value: async (_service: unknown, _site: unknown, _basis: unknown, { isFutile }: RetryContext) => {
       if (!lacksZone()) return named;
       const failure = new Failure('unit-start', '_default/lab/IN: file not found');
       await isFutile?.(failure);

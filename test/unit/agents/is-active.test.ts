@@ -1,7 +1,7 @@
 import { rmSync, writeFileSync } from 'node:fs';
 import { test } from 'tap';
 import { agent } from '../../../agents/xcat-shareddata';
-import { activeExitCode } from '../../../lib/failover/is-active';
+import { runIsActive } from '../../../lib/failover/is-active';
 import { machine } from './machine';
 
 const manifest = { layout: 1, set: 'our-set', database: 'sqlite', xcatVersion: '2.17', paths: ['/etc/xcat'] };
@@ -14,7 +14,7 @@ const data = { directory: '/shared', links: '/etc/xcat' };
 
 function answer(uid = 0): string {
   let said = '';
-  const code = activeExitCode(uid, (line) => {
+  const code = runIsActive(uid, (line) => {
     said += line;
   });
   return `${code} ${said}`.trim();

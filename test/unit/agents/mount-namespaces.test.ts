@@ -1,7 +1,7 @@
 import fs from 'node:fs';
 import { type Test, test } from 'tap';
 import { agent } from '../../../agents/xcat-shareddata';
-import { ownDropIns } from '../../../lib/host/programs/unit-definition';
+import { dropInNames } from '../../../lib/host/programs/unit-definition';
 import { processesToBeKilled } from '../../../lib/host/storage/disk-holders';
 import { recordAttachedDataSet } from '../../../lib/xcat/attached-data';
 import { machine, type Program } from './machine';
@@ -109,7 +109,7 @@ for (const [directory, resourceAt] of [
 
 for (const [dropIn, names] of [
   ['override.conf', ['chronyd (700)']],
-  [ownDropIns.runtime, []],
+  [dropInNames.runtime, []],
   ['50-pacemaker.conf', []],
 ] as const) {
   test(`a service with ${dropIn} that uses its own bind mount is ${names.length ? 'reported' : 'left to the cluster'}`, async (t) => {

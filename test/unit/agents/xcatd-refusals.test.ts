@@ -4,7 +4,7 @@ import { agent } from '../../../agents/xcat-services';
 import { agent as sharedData } from '../../../agents/xcat-shareddata';
 import { serviceFacts } from '../../../lib/inspection/facts/host';
 import { encodedRecord } from '../../../lib/pacemaker/attribute-records';
-import { xcatdIsStarting, xcatdPsTitles } from '../../../lib/services/xcatd/service';
+import { isXcatdStarting, xcatdPsTitles } from '../../../lib/services/xcatd/service';
 import { machine, type Program } from './machine';
 
 // When an xcatd that refuses requests keeps running, and when it is restarted.
@@ -136,6 +136,6 @@ test("a new process with the listener's title means that xcatd is starting, unle
   mn1.systemd.begin(xcatdPsTitles[0], 77);
   for (const parent of ['1', listener]) {
     writeFileSync('/proc/77/stat', `77 (xcatd) S ${parent} ${'0 '.repeat(17)}299900 0`);
-    t.equal(xcatdIsStarting(Number.POSITIVE_INFINITY), parent === '1');
+    t.equal(isXcatdStarting(Number.POSITIVE_INFINITY), parent === '1');
   }
 });

@@ -1,5 +1,5 @@
 import { type Test, test } from 'tap';
-import { exitCodeOf } from '../../../lib/check/inspect';
+import { worstExitCode } from '../../../lib/check/inspect';
 import type { Severity } from '../../../lib/findings/finding';
 import { remedyText } from '../../../lib/findings/remedy';
 import { valueOrSkip } from '../../../lib/inspection/fact';
@@ -63,7 +63,7 @@ test('a healthy pair passes all checks on the active and the passive node', asyn
   const active = checked(await goodFacts());
   t.same(idsOf(active, 'unknown', 'warning', 'problem'), []);
   t.same(idsOf(active, 'skipped'), skippedOnActive);
-  t.equal(exitCodeOf(active.map(({ state }) => state)), 0);
+  t.equal(worstExitCode(active.map(({ state }) => state)), 0);
   const passive = checked(await passiveFacts());
   t.same(idsOf(passive, 'unknown', 'warning', 'problem'), []);
   t.same(idsOf(passive, 'skipped'), skippedOnPassive);
@@ -139,7 +139,7 @@ test('a check that throws is unknown, with the reason, and the others go on', as
   const results = checked(await goodFacts({ time: { why: 'no such bus' }, tools: { why: 'no such directory' } }));
   t.same(idsOf(results, 'unknown'), ['tools-installed', 'time-service', 'time-synchronised']);
   t.equal(results.find(({ id }) => id === 'time-service')?.evidence, 'no such bus');
-  t.equal(exitCodeOf(results.map(({ state }) => state)), 1);
+  t.equal(worstExitCode(results.map(({ state }) => state)), 1);
 });
 
 test('each defect is reported by its own check, and by no other', async (t) => {

@@ -1,7 +1,7 @@
 import type { CheckFacts } from '../../../lib/check/inspect';
 import { parseDrbdStates } from '../../../lib/host/storage/drbd';
-import { crmHandlerOf, parseDrbdOptions } from '../../../lib/host/storage/drbd-configuration';
-import { replicationsOf } from '../../../lib/inspection/facts/replication';
+import { parseDrbdOptions, readCrmHandler } from '../../../lib/host/storage/drbd-configuration';
+import { groupReplications } from '../../../lib/inspection/facts/replication';
 import { goodFacts, lossForecast, passiveFacts } from './samples';
 
 /** A pair on manually configured DRBD, with the group on mn2. Each property overrides a default. */
@@ -102,10 +102,10 @@ export async function drbdFacts(pair: Pair = {}): Promise<CheckFacts> {
   const cluster = facts.cluster.known;
   const states = drbd === 'hangs' ? { why: 'drbdsetup timed out' } : { known: parseDrbdStates(events(drbd)) };
   const options = parseDrbdOptions(dump(safe));
-  const crmHandler = crmHandlerOf(options['fence-peer']?.[0] ?? '', () => pair.handler ?? '');
+  const crmHandler = readCrmHandler(options['fence-peer']?.[0] ?? '', () => pair.handler ?? '');
   const usual = { options, crmHandler, missingHandlers: [], version: '8.4.11', hostname: cluster.node };
   const configuration = { known: { ...usual, ...pair.configuration } };
-  const replications = replicationsOf(cluster.cib, states).map((one) => ({ ...one, configuration }));
+  const replications = groupReplications(cluster.cib, states).map((one) => ({ ...one, configuration }));
   const { corosync } = pair;
   const unmounted = { manifest: undefined, owner: undefined, records: [], ownFileSystem: 'the root file system' };
   return {

@@ -2,9 +2,9 @@ import { spawnSync } from 'node:child_process';
 import { test } from 'tap';
 import { describeResults } from '../../../lib/cli/check';
 import { countedList, mergeFindings, warning } from '../../../lib/findings/finding';
-import { commandsOf, stepsOf } from '../../../lib/findings/remedy';
+import { commandLines, remedySteps } from '../../../lib/findings/remedy';
 import { render, wrap } from '../../../lib/findings/render';
-import { otherBindUnitFinding } from '../../../lib/inspection/rules/services';
+import { bindConflictFinding } from '../../../lib/inspection/rules/services';
 import { maskKeys } from '../../../lib/ocf/secrets';
 import { unwrapped } from '../printed';
 import { defects } from './defects';
@@ -37,7 +37,7 @@ test("for every check's sample fault, prose is wrapped, each command stands alon
   let commandCount = 0;
   for await (const { name, results } of samples()) {
     const commands = results.flatMap(({ remedy = '', shell }) =>
-      stepsOf(remedy).flatMap((step) => (typeof step === 'string' ? [] : commandsOf(step, shell))),
+      remedySteps(remedy).flatMap((step) => (typeof step === 'string' ? [] : commandLines(step, shell))),
     );
     commandCount += commands.length;
     for (const [terminal, width] of [
@@ -124,7 +124,7 @@ test('a subcommand stays with its program', async (t) => {
 });
 
 test('the zones are made anew only for a chroot in the site table, and also before the first set-up', async (t) => {
-  const [, condition, remake] = stepsOf(otherBindUnitFinding(['named-chroot']).remedy).slice(-3);
+  const [, condition, remake] = remedySteps(bindConflictFinding(['named-chroot']).remedy).slice(-3);
   t.match(condition, /^only if site\.bindconf/);
   const programs = 'cp() { :; }; mktemp() { :; }; makedns() { echo made; }';
   const run = (xcatd: string) =>

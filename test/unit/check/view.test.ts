@@ -1,5 +1,5 @@
 import { test } from 'tap';
-import { exitCodeOf } from '../../../lib/check/inspect';
+import { worstExitCode } from '../../../lib/check/inspect';
 import { describeResults, resultsAsJson } from '../../../lib/cli/check';
 import type { Terminal } from '../../../lib/cli/terminal';
 import { type Remedy, remedy, remedyText } from '../../../lib/findings/remedy';
@@ -100,10 +100,10 @@ test('advice uses the syntax of the installed cluster shell', async (t) => {
 });
 
 test('the worst result determines the exit code', async (t) => {
-  t.equal(exitCodeOf(['ok', 'skipped']), 0);
-  t.equal(exitCodeOf(['ok', 'unknown']), 1);
-  t.equal(exitCodeOf(['warning', 'ok']), 1);
-  t.equal(exitCodeOf(['warning', 'problem', 'ok']), 2);
+  t.equal(worstExitCode(['ok', 'skipped']), 0);
+  t.equal(worstExitCode(['ok', 'unknown']), 1);
+  t.equal(worstExitCode(['warning', 'ok']), 1);
+  t.equal(worstExitCode(['warning', 'problem', 'ok']), 2);
 });
 
 test('advice for a check that passes is labelled as a note', async (t) => {

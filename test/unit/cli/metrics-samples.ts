@@ -2,7 +2,7 @@ import { buildStatusReport, type StatusFacts } from '../../../lib/check/status/r
 import { statusAsMetrics } from '../../../lib/cli/metrics';
 import { emptyLog } from '../../../lib/cluster/state/log';
 import type { Verdict } from '../../../lib/readiness/messages';
-import { readinessOf } from '../../../lib/readiness/verdict';
+import { judgeReadiness } from '../../../lib/readiness/verdict';
 import { drbdFacts } from '../check/drbd-samples';
 import { clusterOf, lossForecast } from '../check/samples';
 
@@ -17,7 +17,7 @@ async function inMaintenance() {
   const verdicts = new Map([
     ['mn1', { at: 960, isCompared: true, reasons: [], remarks: [], demands: [] } as unknown as Verdict],
   ]);
-  return readinessOf(cluster, lossForecast(cluster), { verdicts, testing: [] }, 1000);
+  return judgeReadiness(cluster, lossForecast(cluster), { verdicts, testing: [] }, 1000);
 }
 
 /** The metrics of a pair on DRBD in several states, collected at second 1000. */

@@ -1,7 +1,7 @@
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { test } from 'tap';
-import { optionKey, optionRowsWith } from '../../../lib/setup/read-options';
+import { optionKey, optionRowsHaving } from '../../../lib/setup/read-options';
 
 /** Runs xcatha-setup in a child process, without a cluster. Only suitable for testing argument handling. */
 function runSetup(...args: string[]) {
@@ -104,7 +104,7 @@ test('the help begins with the options that the set-up requires, and only genera
   t.same(groups[0], ['--shared-directory', '--nic', '--vip']);
   t.same(
     groups[0],
-    optionRowsWith('required').map(([name]) => `--${optionKey(name)}`),
+    optionRowsHaving('required').map(([name]) => `--${optionKey(name)}`),
   );
   t.same(groups.at(-1), ['--version', '--dry-run', '--yes', '--json', '--config', '--help']);
 });

@@ -1,7 +1,7 @@
 import { type Test, test } from 'tap';
 import { ProgressReporter } from '../../../lib/cli/progress';
 import { waitingLine } from '../../../lib/cli/terminal';
-import { waitingFor } from '../../../lib/host/waiting';
+import { trackWait } from '../../../lib/host/waiting';
 import { runQueries } from '../../../lib/inspection/fact';
 import { checkPlan } from '../../../lib/runner/runner';
 import { StepPlan } from '../../../lib/runner/step';
@@ -28,7 +28,7 @@ function onTerminal(t: Test, interactive = true) {
 
 test('the line appears after a second without output, and is erased before the next output', async (t) => {
   const after = onTerminal(t);
-  await waitingFor('mn2', async () => {
+  await trackWait('mn2', async () => {
     t.equal(after(900), '');
     t.equal(after(200), `${erase}   1.1 s waiting for mn2 ...`);
     waitingLine.beforeOutput('a line\n');
@@ -56,11 +56,11 @@ test('the waiting line is not shown until a prompt is answered', async (t) => {
 
 test('the waiting line names the pending fact or plan step, and drops a wait that has failed', async (t) => {
   const after = onTerminal(t);
-  const slow = () => waitingFor('crm_mon', () => Promise.resolve().then(() => after(1000)));
+  const slow = () => trackWait('crm_mon', () => Promise.resolve().then(() => after(1000)));
   t.match((await runQueries({ cluster: slow })).cluster, 'waiting for fact cluster; crm_mon ...');
   const [checked] = await checkPlan([{ id: 'data', check: async () => StepPlan.done(after(1000)) }], {});
   t.match(JSON.stringify(checked.finding), 'waiting for the plan of step data');
-  await t.rejects(waitingFor('mn2', () => Promise.reject(new Error('refused'))));
+  await t.rejects(trackWait('mn2', () => Promise.reject(new Error('refused'))));
   t.match(after(1000), /s working \.\.\.$/);
 });
 
@@ -72,12 +72,12 @@ test("a step's progress fits on one terminal line, and its title is truncated fi
   t.equal(after(1000), `${erase}   1.0 s  6/12 the data is on the shared directory: 50% ...`);
   reporter.progress(`copying\n${'x'.repeat(200)}`);
   t.equal(after(200), erase + '   1.2 s  6/12 the data is on : copying '.padEnd(59, 'x'));
-  t.match(await waitingFor('sync', async () => after(10_000)), ': waiting for sync ...', 'an old text gives way');
+  t.match(await trackWait('sync', async () => after(10_000)), ': waiting for sync ...', 'an old text gives way');
   reporter.end('passed', '');
   t.notMatch(after(1000), '6/12');
 });
 
 test("a password in a program's arguments is masked", async (t) => {
   const after = onTerminal(t);
-  t.notMatch(await waitingFor('fence password=hunter2', async () => after(1000)), 'hunter2');
+  t.notMatch(await trackWait('fence password=hunter2', async () => after(1000)), 'hunter2');
 });

@@ -1,7 +1,7 @@
 import { readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { type Test, test } from 'tap';
 import { agent as vip } from '../../../agents/xcat-vip';
-import { dhcpConditionCode } from '../../../lib/daemons/dhcp-condition';
+import { runDhcpCondition } from '../../../lib/daemons/dhcp-condition';
 import { runInternalCommand } from '../../../lib/daemons/internal-commands';
 import { takeLock } from '../../../lib/host/lock';
 import { lockFile } from '../../../lib/journal/journal';
@@ -28,14 +28,14 @@ function passiveNode(t: Test) {
 test('DHCP does not start on a passive node, and the journal says why', async (t) => {
   passiveNode(t);
   const said: string[] = [];
-  t.equal(await dhcpConditionCode((line) => said.push(line)), 1);
+  t.equal(await runDhcpCondition((line) => said.push(line)), 1);
   t.match(said, [/this node is passive/]);
 });
 
 test('a mistyped parameter does not let a second DHCP server start', async (t) => {
   passiveNode(t);
   writeFileSync(cibFile, withExcept.replace('value="dhcpd"', 'value="consoels"'));
-  t.equal(await dhcpConditionCode((line) => t.comment(line)), 1);
+  t.equal(await runDhcpCondition((line) => t.comment(line)), 1);
 });
 
 const exceptions: Readonly<Record<string, (node: ReturnType<typeof passiveNode>) => unknown>> = {
@@ -50,7 +50,7 @@ const exceptions: Readonly<Record<string, (node: ReturnType<typeof passiveNode>)
 for (const [situation, make] of Object.entries(exceptions)) {
   test(`DHCP may start if ${situation}`, async (t) => {
     make(passiveNode(t));
-    t.equal(await dhcpConditionCode(t.fail), 0);
+    t.equal(await runDhcpCondition(t.fail), 0);
   });
 }
 

@@ -1,15 +1,15 @@
 import { test } from 'tap';
-import { retriedResources } from '../../../lib/cluster/state/group';
+import { retryableIds } from '../../../lib/cluster/state/group';
 import { dueRetry } from '../../../lib/daemons/retry';
 import { parseClusterState } from '../../../lib/pacemaker/crm-mon';
-import { epochSecondsOf } from '../../../lib/pacemaker/time';
+import { parseCrmTime } from '../../../lib/pacemaker/time';
 import { recorded } from '../check/samples';
 import { cib } from '../cluster/sources';
 
 const ours = ['xcat-vip', 'xcat-shareddata', 'xcat-network', 'xcat-db', 'xcat-services'];
 /** Neither node had a link, so the start of xcat-vip failed on both. */
 const noLink = recorded('crm_mon-barred.xml');
-const failedAt = epochSecondsOf('Thu Dec 17 22:20:19 2026');
+const failedAt = parseCrmTime('Thu Dec 17 22:20:19 2026');
 
 function edited(text: string, what: string | RegExp, by: string) {
   const result = text.replace(what, by);
@@ -110,9 +110,9 @@ test('xcat-network is retried while the whole group runs', async (t) => {
 test('only resources that the set-up registered are retried, unless that is turned off', async (t) => {
   const meta = (id: string, value: string) =>
     `<meta_attributes id="${id}-m"><nvpair id="${id}-r" name="xcatha-retry" value="${value}"/></meta_attributes>`;
-  t.same(retriedResources(await cib('<group id="g-xcat"/><primitive id="fs-xcat"/>')), ours, "a site's own fs-xcat");
+  t.same(retryableIds(await cib('<group id="g-xcat"/><primitive id="fs-xcat"/>')), ours, "a site's own fs-xcat");
   const registered = `<primitive id="fs-xcat">${meta('fs', 'true')}</primitive>`;
-  t.same(retriedResources(await cib(`<group id="g-xcat"/>${registered}`)), ['fs-xcat', ...ours]);
-  t.same(retriedResources(await cib(`<group id="g-xcat">${meta('g', 'no')}</group>${registered}`)), []);
+  t.same(retryableIds(await cib(`<group id="g-xcat"/>${registered}`)), ['fs-xcat', ...ours]);
+  t.same(retryableIds(await cib(`<group id="g-xcat">${meta('g', 'no')}</group>${registered}`)), []);
   t.same(await cleared(noLink, 20, undefined, ours.slice(1)), [], 'failures of any other resource stay');
 });

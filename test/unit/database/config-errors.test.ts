@@ -6,14 +6,14 @@ import { sharedConfigError } from '../../../lib/database/config-errors';
 import { findProcesses, killProcess } from '../../../lib/host/programs/processes';
 import { rememberStuckChild } from '../../../lib/host/storage/stuck-child';
 import { Deadline } from '../../../lib/ocf/deadline';
-import { serverPathsOf } from '../../../lib/xcat/database-servers';
+import { dbServerPaths } from '../../../lib/xcat/database-servers';
 import { inAction } from '../in-action';
 
 /** A shared configuration file that is not there yet, and what a monitor makes of the server's complaint about it. */
 function fixture(t: Test) {
   const top = t.testdir({ shared: {}, state: {} });
   process.env.HA_RSCTMP = join(top, 'state');
-  t.intercept(serverPathsOf('postgresql'), 'shared', { value: [join(top, 'shared')] });
+  t.intercept(dbServerPaths('postgresql'), 'shared', { value: [join(top, 'shared')] });
   const file = join(top, 'shared', 'postgresql.conf');
   const said = `LOG:  invalid value for parameter "work_mem": "4 XB"\nFATAL:  configuration file "${file}" contains errors`;
   return {

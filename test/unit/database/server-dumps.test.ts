@@ -11,14 +11,14 @@ for (const [client, dumper] of [
     const directory = t.testdir();
     writeFileSync(join(directory, client), '#!/bin/sh\ncat >/dev/null; echo xcatdb\n', { mode: 0o755 });
     writeFileSync(join(directory, dumper), `#!/bin/sh\necho dump of ${dumper}\n`, { mode: 0o755 });
-    const { serverDumps } = t.mockRequire('../../../lib/database/server-dumps', {
+    const { dumpTools } = t.mockRequire('../../../lib/database/server-dumps', {
       '../../../lib/host/programs/run': {
         ...programs,
         isInstalled: (name) => programs.isInstalled(join(directory, name)),
         run: (name, args, options) => programs.run(join(directory, name), args, options),
       },
     });
-    await serverDumps.mariadb.dump(directory, new AbortController().signal);
+    await dumpTools.mariadb.dump(directory, new AbortController().signal);
     t.equal(readFileSync(join(directory, 'database.sql'), 'utf8'), `dump of ${dumper}\n`);
   });
 }
@@ -26,13 +26,13 @@ for (const [client, dumper] of [
 test('rejected accounts are a warning, and a load of the accounts that breaks off is an error', async (t) => {
   const directory = t.testdir({ 'database.sql': '', 'accounts.sql': '' });
   const load = (script: string) => {
-    const { serverDumps } = t.mockRequire('../../../lib/database/server-dumps', {
+    const { dumpTools } = t.mockRequire('../../../lib/database/server-dumps', {
       '../../../lib/host/programs/run': {
         ...programs,
         run: (_name, args) => programs.run('sh', ['-c', args.includes('--force') ? script : '']),
       },
     });
-    return serverDumps.mariadb.load(directory, new AbortController().signal);
+    return dumpTools.mariadb.load(directory, new AbortController().signal);
   };
   const rejection = 'echo "ERROR 1959 (OP000) at line 3: Invalid role specification" >&2';
   t.strictSame(await load(''), []);

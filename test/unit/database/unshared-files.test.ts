@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { test } from 'tap';
-import { locationsInOptions, locationsInVariables } from '../../../lib/database/mariadb/locations';
+import { parseOptionPaths, parseVariablePaths } from '../../../lib/database/mariadb/locations';
 import type { FileLocation } from '../../../lib/database/provision';
 import {
   type DatabaseLink,
@@ -63,7 +63,7 @@ test("data outside the shared paths is found in MariaDB's variables", async (t) 
     'log_bin\tOFF',
     'log_bin_basename\t',
   ];
-  const changed = (...rows: string[]) => outside(locationsInVariables([...defaults, ...rows].join('\n')));
+  const changed = (...rows: string[]) => outside(parseVariablePaths([...defaults, ...rows].join('\n')));
   t.strictSame(changed(), []);
   for (const name of ['innodb_data_home_dir', 'innodb_log_group_home_dir', 'aria_log_dir_path', 'log_bin_basename'])
     t.strictSame(changed(`${name}\t/srv/x`), [`/srv/x ${name}`]);
@@ -73,7 +73,7 @@ test("data outside the shared paths is found in MariaDB's variables", async (t) 
 });
 
 test("data outside the shared paths is found in MariaDB's option files", async (t) => {
-  const options = (...lines: string[]) => outside(locationsInOptions(lines.join('\n')));
+  const options = (...lines: string[]) => outside(parseOptionPaths(lines.join('\n')));
   t.strictSame(options('--log-bin', '--tmpdir=/tmp', '--log_error=/var/log/error.log'), []);
   t.strictSame(options('--loose-innodb-undo_directory=/srv/un do'), ['/srv/un do innodb_undo_directory']);
   t.strictSame(options('--datadir=/srv/db', '--datadir=/var/lib/mysql'), [], 'the last one wins');

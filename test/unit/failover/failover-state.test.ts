@@ -12,7 +12,7 @@ import {
 import type { FailoverAction } from '../../../lib/failover/plan';
 import type { SimulationResult } from '../../../lib/inspection/facts/simulation';
 import { clusterNodes } from '../../../lib/pacemaker/cib';
-import { localTime } from '../../../lib/pacemaker/time';
+import { localTimeText } from '../../../lib/pacemaker/time';
 import { moveForecast } from '../check/samples';
 import { cib, expected, failureOf, sectionOf, templates, usual } from '../cluster/sources';
 import { parseSituation } from '../crm-mon';
@@ -181,7 +181,7 @@ test('another move in progress is reported and left alone', async (t) => {
   t.equal(id, 'move-under-way');
   t.equal(
     message,
-    `another move of g-xcat to mn1 has set the constraint cli-prefer-g-xcat, which expires at ${localTime(Date.parse('2026-11-25T13:00:00Z') / 1000)}: wait for the move, or, if it is no longer wanted, clear it with crm resource clear g-xcat`,
+    `another move of g-xcat to mn1 has set the constraint cli-prefer-g-xcat, which expires at ${localTimeText(Date.parse('2026-11-25T13:00:00Z') / 1000)}: wait for the move, or, if it is no longer wanted, clear it with crm resource clear g-xcat`,
   );
   t.equal(await failureOf(() => targets(found, 'deactivate')), 'move-under-way');
 });

@@ -7,12 +7,12 @@ import { join } from 'node:path';
 import { test } from 'tap';
 import { uptimeSeconds } from '../../../lib/host/clock';
 import { readLocalFile } from '../../../lib/host/files/local-file';
-import { readOpenFile, scratchFile } from '../../../lib/host/files/scratch-file';
+import { openScratchFile, readOpenFile } from '../../../lib/host/files/scratch-file';
 import { listenerPid, listenersOfPids, listeningPorts } from '../../../lib/host/network/ports';
 import { commandLine, findProcesses, identityOf, isAlive } from '../../../lib/host/programs/processes';
 import { bootId, dropState, loadState, storeState } from '../../../lib/host/run-state';
 import { parseClusterState } from '../../../lib/pacemaker/crm-mon';
-import { isNodeInCondition } from '../../../lib/pacemaker/fencing/node-state';
+import { hasNodeGuarantee } from '../../../lib/pacemaker/fencing/node-state';
 import { waitUntil } from '../../lab/processes';
 
 test('run state is kept in a private file until it is forgotten', async (t) => {
@@ -33,7 +33,7 @@ test('run state is kept in a private file until it is forgotten', async (t) => {
 
 test('a scratch file is unlinked, and a leftover of the same name does not interfere', async (t) => {
   process.env.HA_RSCTMP = t.testdir({ xcatha: { [`.scratch.${process.pid}`]: 'left' } });
-  const file = scratchFile('節 text');
+  const file = openScratchFile('節 text');
   t.equal(readOpenFile(file), '節 text');
   t.equal(readOpenFile(file), '節 text', 'regardless of the file offset');
   t.strictSame(readdirSync(join(process.env.HA_RSCTMP, 'xcatha')), []);
@@ -160,23 +160,23 @@ function crmMon(fencing: string, online: string, unclean: string, root = 'pacema
 }
 
 test('a node is guaranteed to be dead only if it is offline and clean, and fencing is enabled', async (t) => {
-  t.equal(isNodeInCondition(await crmMon('true', 'false', 'false'), 'mn2', 'dead'), true);
+  t.equal(hasNodeGuarantee(await crmMon('true', 'false', 'false'), 'mn2', 'dead'), true);
   t.equal(
-    isNodeInCondition(await crmMon('true', 'false', 'false', 'crm_mon'), 'mn2', 'dead'),
+    hasNodeGuarantee(await crmMon('true', 'false', 'false', 'crm_mon'), 'mn2', 'dead'),
     true,
     'Pacemaker 3.0.2 and later',
   );
-  t.equal(isNodeInCondition(await crmMon('true', 'true', 'false'), 'mn2', 'dead'), false, 'online');
-  t.equal(isNodeInCondition(await crmMon('true', 'false', 'true'), 'mn2', 'dead'), false, 'still to be fenced');
-  t.equal(isNodeInCondition(await crmMon('false', 'false', 'false'), 'mn2', 'dead'), false, 'no fencing');
-  t.equal(isNodeInCondition(await crmMon('true', 'false', 'false'), 'mn3', 'dead'), false, 'not of this cluster');
-  t.equal(isNodeInCondition(await parseClusterState('<pacemaker-result/>'), 'mn2', 'dead'), false);
+  t.equal(hasNodeGuarantee(await crmMon('true', 'true', 'false'), 'mn2', 'dead'), false, 'online');
+  t.equal(hasNodeGuarantee(await crmMon('true', 'false', 'true'), 'mn2', 'dead'), false, 'still to be fenced');
+  t.equal(hasNodeGuarantee(await crmMon('false', 'false', 'false'), 'mn2', 'dead'), false, 'no fencing');
+  t.equal(hasNodeGuarantee(await crmMon('true', 'false', 'false'), 'mn3', 'dead'), false, 'not of this cluster');
+  t.equal(hasNodeGuarantee(await parseClusterState('<pacemaker-result/>'), 'mn2', 'dead'), false);
 });
 
 test('a node is guaranteed not to run the resource only if it is a clean cluster node and fencing is enabled', async (t) => {
-  t.equal(isNodeInCondition(await crmMon('true', 'true', 'false'), 'mn2', 'clear'), true, 'online');
-  t.equal(isNodeInCondition(await crmMon('true', 'false', 'false'), 'mn2', 'clear'), true, 'dead');
-  t.equal(isNodeInCondition(await crmMon('true', 'true', 'true'), 'mn2', 'clear'), false, 'still to be fenced');
-  t.equal(isNodeInCondition(await crmMon('false', 'true', 'false'), 'mn2', 'clear'), false, 'no fencing');
-  t.equal(isNodeInCondition(await crmMon('true', 'true', 'false'), 'mn3', 'clear'), false, 'not of this cluster');
+  t.equal(hasNodeGuarantee(await crmMon('true', 'true', 'false'), 'mn2', 'clear'), true, 'online');
+  t.equal(hasNodeGuarantee(await crmMon('true', 'false', 'false'), 'mn2', 'clear'), true, 'dead');
+  t.equal(hasNodeGuarantee(await crmMon('true', 'true', 'true'), 'mn2', 'clear'), false, 'still to be fenced');
+  t.equal(hasNodeGuarantee(await crmMon('false', 'true', 'false'), 'mn2', 'clear'), false, 'no fencing');
+  t.equal(hasNodeGuarantee(await crmMon('true', 'true', 'false'), 'mn3', 'clear'), false, 'not of this cluster');
 });

@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { chmodSync, closeSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Test, test } from 'tap';
-import { readOpenFile, scratchFile } from '../../../lib/host/files/scratch-file';
+import { openScratchFile, readOpenFile } from '../../../lib/host/files/scratch-file';
 import { readSecretLine, withSecretFile } from '../../../lib/host/files/secret-file';
 import { editLatin1 } from '../../../lib/host/names/text-block';
 import { dropState, hasStateWithPrefix, PerResourceState, storeState } from '../../../lib/host/run-state';
@@ -87,7 +87,7 @@ test("a secret file's directory is named after its writer's pid, and removed aft
 test('a scratch file is unlinked, even if a leftover has the same name', async (t) => {
   const directory = fixture(t);
   writeFileSync(join(directory, `.scratch.${process.pid}`), 'old');
-  const file = scratchFile('text');
+  const file = openScratchFile('text');
   t.equal(readOpenFile(file), 'text');
   closeSync(file);
   t.strictSame(readdirSync(directory), ['value.json']);

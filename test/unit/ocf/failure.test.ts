@@ -1,6 +1,6 @@
 import { closeSync, openSync, readFileSync, writeFileSync } from 'node:fs';
 import { test } from 'tap';
-import { errnoOf, withPathInErrors } from '../../../lib/ocf/failure';
+import { errnoName, withPathInErrors } from '../../../lib/ocf/failure';
 
 test('a system error names its file, once', async (t) => {
   const full = openSync('/dev/full', 'w');
@@ -12,5 +12,5 @@ test('a system error names its file, once', async (t) => {
   t.throws(() => withPathInErrors('/no/such', () => readFileSync('/no/such')), {
     message: /^ENOENT: [^/]*'\/no\/such'$/,
   });
-  t.equal(errnoOf(new Error('none')), undefined);
+  t.equal(errnoName(new Error('none')), undefined);
 });

@@ -3,7 +3,7 @@ import { symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'tap';
 import { errorLine } from '../../../lib/host/programs/error-line';
-import { shortened } from '../../../lib/ocf/failure';
+import { truncateText } from '../../../lib/ocf/failure';
 import { printable } from '../../../lib/ocf/parameters';
 import { sourceTree } from '../support';
 
@@ -11,15 +11,15 @@ const sentence = 'die Größe von /srv/Bücher überschreitet 10 € pro Tag, Er
 
 test('a shortened text fits its limit in bytes, and ends after a whole word', async (t) => {
   for (let limit = 8; limit < Buffer.byteLength(sentence); limit++) {
-    const short = shortened(sentence, limit);
+    const short = truncateText(sentence, limit);
     t.ok(Buffer.byteLength(short) <= limit && short.endsWith(' ...') && sentence.startsWith(short.slice(0, -3)), short);
   }
-  t.equal(shortened('one two three four', 17), 'one two three ...', 'a word that just fits is kept');
-  t.equal(shortened(sentence, Buffer.byteLength(sentence)), sentence);
+  t.equal(truncateText('one two three four', 17), 'one two three ...', 'a word that just fits is kept');
+  t.equal(truncateText(sentence, Buffer.byteLength(sentence)), sentence);
 });
 
 test('a text without blanks is cut between two characters', async (t) => {
-  t.equal(shortened('€'.repeat(20), 12), '€€ ...');
+  t.equal(truncateText('€'.repeat(20), 12), '€€ ...');
 });
 
 test("a program's error and a quoted value keep only whole words", async (t) => {
@@ -41,5 +41,6 @@ test("an exit reason is shortened to Pacemaker's limit, and is complete for any 
   };
   const whole = reasonFor('xcatha-setup');
   t.ok(whole.length > 128, whole);
-  for (const caller of ['pacemaker-execd', 'crm_resource']) t.equal(reasonFor(caller), shortened(whole, 128), caller);
+  for (const caller of ['pacemaker-execd', 'crm_resource'])
+    t.equal(reasonFor(caller), truncateText(whole, 128), caller);
 });

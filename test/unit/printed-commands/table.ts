@@ -3,7 +3,7 @@ import { readFileSync, rmSync, utimesSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Test } from 'tap';
 import { provisionerFor } from '../../../lib/database/provisioners';
-import { setupModeProblem, signatureProblem } from '../../../lib/features/drbd/prerequisites';
+import { diskNotBlankProblem, setupModeProblem } from '../../../lib/features/drbd/prerequisites';
 import { bootId } from '../../../lib/host/run-state';
 import { accountDifferences } from '../../../lib/inspection/facts/node-differences';
 import { notInCorosyncFinding } from '../../../lib/inspection/rules/cluster';
@@ -154,7 +154,7 @@ export const rows: Readonly<Record<string, Row>> = {
   },
   'erasing the signatures of a disk': {
     ...disk,
-    print: () => linesOf(signatureProblem('/dev/sdb', { bytes: diskBytes }, ['swap'], false)),
+    print: () => linesOf(diskNotBlankProblem('/dev/sdb', { bytes: diskBytes }, ['swap'], false)),
     prepare(hosts) {
       writeDisks(hosts);
       for (const host of ['mn1', 'mn2']) makeSwap(hosts.path(`${host}/dev/sdb`));
@@ -167,7 +167,7 @@ export const rows: Readonly<Record<string, Row>> = {
   },
   "erasing DRBD's metadata": {
     ...disk,
-    print: () => linesOf(signatureProblem('/dev/sdb', { bytes: diskBytes }, [], true)),
+    print: () => linesOf(diskNotBlankProblem('/dev/sdb', { bytes: diskBytes }, [], true)),
     prepare: writeDisks,
     effect: { 'mn1/dev/sdb': /^1{61440}\0{4096}$/ },
     outdatedBy: {

@@ -8,7 +8,12 @@ import type { Verdict } from '../../../lib/readiness/messages';
 import { publicPorts, type Requirements, unknownRequirements } from '../../../lib/readiness/requirements';
 import { readinessRules } from '../../../lib/readiness/rules';
 import { minimumClockOffset } from '../../../lib/readiness/test';
-import { isExemptFromReporting, readinessOf, type Verdicts, withoutFailedDrill } from '../../../lib/readiness/verdict';
+import {
+  isExemptFromReporting,
+  judgeReadiness,
+  type Verdicts,
+  withoutFailedDrill,
+} from '../../../lib/readiness/verdict';
 import { drbdFacts } from '../check/drbd-samples';
 import { comparison } from '../check/reports';
 import { clusterOf, lossForecast, passiveFacts } from '../check/samples';
@@ -252,7 +257,7 @@ test('a readiness result is valid until it expires, and a missing one is reporte
     node = 'mn2',
   ) => {
     const verdicts = new Map(verdict && [['mn1', { ...good, at: start, activeAt: start, ...verdict }]]);
-    const all = readinessOf({ ...recorded, node }, lossForecast(recorded), { verdicts, testing }, start + seconds);
+    const all = judgeReadiness({ ...recorded, node }, lossForecast(recorded), { verdicts, testing }, start + seconds);
     return all
       .map((one) => [one.node, one.state, one.ageSeconds, ...one.reasons.map(({ id }) => id)].join(' ').trim())
       .join();
@@ -272,7 +277,7 @@ test('a readiness result is valid until it expires, and a missing one is reporte
   t.equal(judged(500, undefined, []), 'mn1 untested', 'an earlier release');
   const old = { verdicts: new Map([['mn1', { ...good, activeAt: start - 9000 }]]), testing: [] };
   const excused = [40, 500].flatMap((seconds) =>
-    readinessOf(recorded, lossForecast(recorded), old, start + seconds).map(isExemptFromReporting),
+    judgeReadiness(recorded, lossForecast(recorded), old, start + seconds).map(isExemptFromReporting),
   );
   t.same(excused, [true, false], 'the attribute becomes stale only when the verdict does');
 });
@@ -283,7 +288,7 @@ test('a missing readiness result is explained only with facts that this node has
   const verdicts = new Map([['mn1', { ...good, at: start, activeAt: start }]]);
   const said = (node: string, seconds: number, isTimerActive: boolean) => {
     const published = { verdicts, testing: ['mn1'], isTimerActive };
-    const [one] = readinessOf({ ...recorded, node }, lossForecast(recorded), published, start + seconds);
+    const [one] = judgeReadiness({ ...recorded, node }, lossForecast(recorded), published, start + seconds);
     return one.reasons.map((reason) => findingText(reason)).join();
   };
   const look = /systemctl status xcatha-compare.timer xcatha-compare$/;
@@ -305,7 +310,7 @@ test('a cleanup just after a long start does not make the readiness result overd
   const cluster = await clusterOf({ cib: (text) => text.replace('</status>', `${state}$&`) });
   const published = { verdicts: new Map([['mn1', { ...good, activeAt: end - 900 }]]), testing: ['mn1'] };
   const stateAfter = (seconds: number) =>
-    readinessOf(cluster, lossForecast(cluster), published, end + seconds)[0].state;
+    judgeReadiness(cluster, lossForecast(cluster), published, end + seconds)[0].state;
   t.strictSame([stateAfter(40), stateAfter(400)], ['untested', 'stale']);
 });
 
@@ -313,7 +318,7 @@ test('a node that has rebooted and is not probed yet is not taken for an earlier
   const cluster = await clusterOf({
     cib: (text) => text.replace(/(<node_state [^>]*uname="mn1"[^>]*>).*?(<\/node_state>)/s, '$1$2'),
   });
-  const [one] = readinessOf(cluster, lossForecast(cluster), { verdicts: new Map(), testing: [] }, Date.now() / 1000);
+  const [one] = judgeReadiness(cluster, lossForecast(cluster), { verdicts: new Map(), testing: [] }, Date.now() / 1000);
   t.match(one, { state: 'untested', remarks: [/first test has not finished/] });
 });
 
@@ -321,7 +326,7 @@ test('a node in standby is not ready, even if its readiness test has passed', as
   const cluster = await clusterOf({
     mon: (text) => text.replace(/(<node name="mn1"[^>]* standby=)"false"/, '$1"true"'),
   });
-  const [one] = readinessOf(cluster, lossForecast(cluster), { verdicts: new Map([['mn1', good]]), testing: [] }, 10);
+  const [one] = judgeReadiness(cluster, lossForecast(cluster), { verdicts: new Map([['mn1', good]]), testing: [] }, 10);
   t.match(one, { state: 'not-ready', reasons: [{ id: 'cluster-nodes', evidence: 'mn1 is in standby' }] });
 });
 
@@ -353,7 +358,7 @@ test('a failed drill makes a node not ready, but does not prevent the next drill
   const cluster = await clusterOf({
     cib: (text) => text.replace(/<node id="1" uname="mn1"\/>/, `<node id="1" uname="mn1">${note}</node>`),
   });
-  const [found] = readinessOf(
+  const [found] = judgeReadiness(
     cluster,
     lossForecast(cluster),
     { verdicts: new Map([['mn1', good]]), testing: ['mn1'] },

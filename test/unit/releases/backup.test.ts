@@ -7,7 +7,7 @@ import { openSource } from '../../../lib/backup/restore/source';
 import { unpack } from '../../../lib/host/files/archive';
 import { setSelfCommand } from '../../../lib/host/programs/self';
 import type { OwnerLease } from '../../../lib/runner/owner-lease';
-import { sharedPathsOf, standardPaths } from '../../../lib/xcat/layout';
+import { standardPaths, toSharedPaths } from '../../../lib/xcat/layout';
 import { writeFiles } from '../backup/lived-in-files';
 import { options, recordingReporter, sampleContext } from '../setup/samples';
 import { compiledProgram, sourceTree } from '../support';
@@ -24,7 +24,7 @@ test('a backup of e528c78 is restored', async (t) => {
   const context = sampleContext(join(top, 'journal'), {
     options: { ...options, restore: { ...source, shares: ['/srv/tftp'], kept: [], records: [] } },
     directory,
-    attachments: sharedPathsOf(directory, [...standardPaths('sqlite'), '/srv/tftp']),
+    attachments: toSharedPaths(directory, [...standardPaths('sqlite'), '/srv/tftp']),
     hold: { take: async () => {}, require() {} } as unknown as OwnerLease,
   });
   // What the step before has copied from the node's disk.

@@ -1,12 +1,12 @@
 import { test } from 'tap';
-import { reconcile } from '../../../lib/cluster/change/reconcile';
+import { mergeModel } from '../../../lib/cluster/change/reconcile';
 import { buildModel } from '../../../lib/cluster/configuration/model';
 import { cib, sectionOf, usual } from '../cluster/sources';
 import { recordOf } from './recorded';
 
 async function reconciled(interval: string) {
   const xml = recordOf('0.3.0', 'resources.xml').replaceAll('interval="20s"', `interval="${interval}"`);
-  const { model, changes } = reconcile(buildModel(usual), await cib(sectionOf(xml, 'resources')));
+  const { model, changes } = mergeModel(buildModel(usual), await cib(sectionOf(xml, 'resources')));
   return {
     monitor: model.resources.at(-1)?.operations.find(({ name }) => name === 'monitor'),
     changes: changes.filter((change) => change.includes('interval')),

@@ -14,8 +14,8 @@ import { performPlan } from '../../../lib/runner/runner';
 import type { SetupContext } from '../../../lib/runner/step';
 import { setupPlan } from '../../../lib/setup/plan';
 import { readOptions } from '../../../lib/setup/read-options';
-import { manifestOf } from '../../../lib/setup/steps/data';
-import { sharedPathsOf, standardPaths } from '../../../lib/xcat/layout';
+import { newManifest } from '../../../lib/setup/steps/data';
+import { standardPaths, toSharedPaths } from '../../../lib/xcat/layout';
 import { manifestFile } from '../../../lib/xcat/records/manifest';
 import { machine } from '../agents/machine';
 import { cibText, sectionOf, templates } from '../cluster/sources';
@@ -59,7 +59,7 @@ function firstNode(): SetupContext {
     options,
     address: { nic: 'eth0', ip: requested.ip, prefix: 24, label: 'eth0:0' },
     ownAddresses: [{ nic: 'eth0', ip: '10.0.0.1', prefix: 24 }],
-    attachments: sharedPathsOf('/shared', standardPaths('sqlite')),
+    attachments: toSharedPaths('/shared', standardPaths('sqlite')),
     journal: Journal.begin({ options, mode: 'create', node: 'mn1', set: 'set-1' }),
   });
 }
@@ -78,7 +78,7 @@ test('record the files of an active node after its set-up', async (t) => {
   const node = machine(t, { files: before, ...software });
 
   const context = firstNode();
-  await manifestFile('/shared').write(manifestOf(context), Deadline.in(60_000));
+  await manifestFile('/shared').write(newManifest(context), Deadline.in(60_000));
   const checked = setupPlan.filter(({ id }) => steps.includes(id)).map((step) => ({ step, finding }));
   await performPlan(checked, context, recordingReporter(), new AbortController().signal);
 

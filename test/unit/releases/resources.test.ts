@@ -1,5 +1,5 @@
 import { test } from 'tap';
-import { reconcile } from '../../../lib/cluster/change/reconcile';
+import { mergeModel } from '../../../lib/cluster/change/reconcile';
 import { buildModel } from '../../../lib/cluster/configuration/model';
 import { render } from '../../../lib/cluster/configuration/render';
 import { resourceDefinitions } from '../../../lib/cluster/configuration/resources';
@@ -45,7 +45,7 @@ for (const release of releases) {
         t.strictSame(parameterProblems(table, given), [], id);
         t.hasProps(table, Object.keys(given), `${id} knows them all`);
       }
-      const result = reconcile(model(), cib);
+      const result = mergeModel(model(), cib);
       t.equal(result.isNew, false);
       const now = registeredParameters(await cibOf(render(result.model, 'cib', templates)));
       // The set-up may add parameters.

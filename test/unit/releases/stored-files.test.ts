@@ -17,7 +17,7 @@ import { savedConsoleServer } from '../../../lib/services/consoles';
 import { canonicalCommandLine, readOptions } from '../../../lib/setup/read-options';
 import { rollBack } from '../../../lib/setup/setup';
 import { readOwner } from '../../../lib/shared-data/owner';
-import { sharedPathsOf, standardPaths } from '../../../lib/xcat/layout';
+import { standardPaths, toSharedPaths } from '../../../lib/xcat/layout';
 import { localSetId } from '../../../lib/xcat/records/local-data-set';
 import { readManifest } from '../../../lib/xcat/records/manifest';
 import { nodeRecordFile } from '../../../lib/xcat/records/node-record';
@@ -107,7 +107,7 @@ for (const release of releases) {
 
   test(`${release}: the cleanup after a crash undoes its start`, async (t) => {
     const node = leftBy(t, written, rebooted);
-    t.strictSame(await cleanUpAfterCrash(sharedPathsOf('/shared', standardPaths('sqlite')), noLog), []);
+    t.strictSame(await cleanUpAfterCrash(toSharedPaths('/shared', standardPaths('sqlite')), noLog), []);
     t.strictSame(ownFilesOf(node), filesBefore);
   });
 

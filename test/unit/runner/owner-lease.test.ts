@@ -14,7 +14,7 @@ async function afterSlowHeartbeat(t: Test, later: (count: number) => string | un
     '../../../lib/ocf/failure': failure,
     '../../../lib/shared-data/claim': { takeOwnership: async () => {} },
     '../../../lib/shared-data/owner': {
-      ownerIdOf: (node: string) => ({ node }),
+      nodeOwnerId: (node: string) => ({ node }),
       requireOwnership: async () => {},
       renewOwnership: async () => {
         const id = count++ === 0 ? 'storage-hung' : later(count);

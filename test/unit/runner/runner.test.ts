@@ -2,7 +2,7 @@ import { existsSync, mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'tap';
 import { describeError } from '../../../lib/cli/errors';
-import { errorOf, problem } from '../../../lib/findings/finding';
+import { problem, toError } from '../../../lib/findings/finding';
 import { render } from '../../../lib/findings/render';
 import { Journal, type StepId } from '../../../lib/journal/journal';
 import { Interrupted, Refusal, SetupFailure } from '../../../lib/runner/refusal';
@@ -232,7 +232,7 @@ test('a removal undoes nothing: it stops at the failed step, and the next run re
 });
 
 test('the command of a finding that a step throws stands alone on its line', async (t) => {
-  const fail = () => Promise.reject(errorOf(problem('it has not stopped', ['see why', { command: 'crm_mon -1rf' }])));
+  const fail = () => Promise.reject(toError(problem('it has not stopped', ['see why', { command: 'crm_mon -1rf' }])));
   const context = sampleContext(join(t.testdir(), 'journal.json'));
   const todo = (...steps: Step[]) => steps.map((step) => ({ step, finding: StepPlan.todo('do') }));
   const broken = fakeStep('data', [], { run: fail });

@@ -1,14 +1,14 @@
 import { test } from 'tap';
 import { parseHostsLine } from '../../../lib/host/names/hosts-file';
-import type { OwnNames } from '../../../lib/saved-state/hosts-history';
+import type { HostIdentity } from '../../../lib/saved-state/hosts-history';
 import { linesToAdd, linesToSave } from '../../../lib/saved-state/saved-hosts';
 
-const own: OwnNames = {
+const own: HostIdentity = {
   addresses: ['127.0.0.1', '10.0.0.1', '10.0.0.100'],
   names: ['mn1', 'mn1.cluster', 'xcatmn', 'xcatmn.cluster'],
 };
 /** The other node's own names. */
-const others: OwnNames = {
+const others: HostIdentity = {
   addresses: ['127.0.0.1', '10.0.0.2', '10.0.0.100'],
   names: ['mn2', 'mn2.cluster', 'xcatmn', 'xcatmn.cluster'],
 };

@@ -11,7 +11,7 @@ import {
   serviceListProblem,
   servicesProblem,
 } from '../../../lib/services/selection';
-import { recordsDirectory, sharedPathsOf } from '../../../lib/xcat/layout';
+import { recordsDirectory, toSharedPaths } from '../../../lib/xcat/layout';
 import { fakeClock } from '../fake-clock';
 import { recordingLog, sourceTree } from '../support';
 
@@ -120,7 +120,7 @@ test('every defined service is listed in lib/services/catalogue.ts', async (t) =
 });
 
 test('attached paths and records map to their locations in the shared directory', async (t) => {
-  t.strictSame(sharedPathsOf('/shared', ['/install', '/etc/xcat/']), [
+  t.strictSame(toSharedPaths('/shared', ['/install', '/etc/xcat/']), [
     { path: '/install', source: '/shared/install' },
     { path: '/etc/xcat', source: '/shared/etc/xcat' },
   ]);

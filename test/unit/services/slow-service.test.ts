@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { createServer, type RequestListener } from 'node:http';
 import { outputFileSync } from 'fs-extra';
 import { type Test, test } from 'tap';
-import { withStallTimeout } from '../../../lib/host/stall';
+import { trackActions } from '../../../lib/host/stall';
 import { Deadline } from '../../../lib/ocf/deadline';
 import { sendHealthRequest } from '../../../lib/services/catalogue';
 import { unknownSite } from '../../../lib/xcat/client';
@@ -17,10 +17,7 @@ async function webServer(t: Test, serve: RequestListener) {
   t.teardown(close);
   const site = { ...unknownSite, master: '127.0.0.1', httpPort: server.address().port };
   const ask = (ms: number, stall_timeout = 120_000) =>
-    withStallTimeout({ monitor: () => sendHealthRequest('http', site, Deadline.in(ms)) }).monitor(
-      { stall_timeout },
-      {},
-    );
+    trackActions({ monitor: () => sendHealthRequest('http', site, Deadline.in(ms)) }).monitor({ stall_timeout }, {});
   return { ask, close, site };
 }
 

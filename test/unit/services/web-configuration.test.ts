@@ -15,10 +15,10 @@ test("only the site's own Apache includes are listed", async (t) => {
   const listing = ['Included configuration files:', `  (*) ${top}/httpd.conf`, ...includes].join('\n');
   const modifiedOrUnownedFiles = async (paths: readonly string[]) =>
     paths.filter((path) => path !== `${top}/available/charset.conf`);
-  const { ownWebConfiguration } = t.mockRequire(`${lib}/services/web-configuration`, {
+  const { customApacheFiles } = t.mockRequire(`${lib}/services/web-configuration`, {
     [`${lib}/services/catalogue`]: { unitsOf: () => ['httpd'] },
     [`${lib}/host/programs/run`]: { isInstalled: () => true, run: async () => ({ code: 0, stdout: listing }) },
     [`${lib}/host/packages`]: { modifiedOrUnownedFiles },
   });
-  t.strictSame(await ownWebConfiguration(Deadline.in(60_000)), [`${top}/httpd.conf`, `${top}/site.conf`]);
+  t.strictSame(await customApacheFiles(Deadline.in(60_000)), [`${top}/httpd.conf`, `${top}/site.conf`]);
 });

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { test } from 'tap';
 import { Journal } from '../../../lib/journal/journal';
-import { allowedNodes, needsActivation, nodesNotSetUp } from '../../../lib/runner/membership';
+import { allowedNodes, mustRunXcatHere, nodesNotSetUp } from '../../../lib/runner/membership';
 import { removalPlan, setupPlan } from '../../../lib/setup/plan';
 import { options, record, sampleContext } from './samples';
 
@@ -71,10 +71,10 @@ test('every step that changes something has an undo, changes only the copy, or c
 test('only the first node is activated during the set-up, and only until the deactivate step', async (t) => {
   const path = join(t.testdir(), 'journal.json');
   const journal = Journal.begin({ options, mode: 'create', node: 'mn1', set: 'set-1' }, undefined, path);
-  t.equal(needsActivation(sampleContext(path, { journal })), true);
-  t.equal(needsActivation(sampleContext(path, { mode: 'join' })), false);
+  t.equal(mustRunXcatHere(sampleContext(path, { journal })), true);
+  t.equal(mustRunXcatHere(sampleContext(path, { mode: 'join' })), false);
   await journal.begin('deactivate');
-  t.equal(needsActivation(sampleContext(path, { journal })), false);
+  t.equal(mustRunXcatHere(sampleContext(path, { journal })), false);
 });
 
 test('nodesNotSetUp lists the expected nodes that have not joined', async (t) => {

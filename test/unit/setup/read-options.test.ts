@@ -1,5 +1,5 @@
 import { test } from 'tap';
-import { fileSystemOf } from '../../../lib/cluster/configuration/storage';
+import { parseFileSystem } from '../../../lib/cluster/configuration/storage';
 import type { OptionTexts } from '../../../lib/options';
 import { Refusal } from '../../../lib/runner/refusal';
 import { canonicalCommandLine, readOptions } from '../../../lib/setup/read-options';
@@ -22,9 +22,9 @@ test('options are parsed and normalised, and omitted ones without a default stay
   const around = readOptions({ ...good, prefer: 'mn1', ping: '10.0.0.1 10.0.0.2', fences: ['mn1=fence_x'] });
   t.match(around, { prefer: 'mn1', ping: ['10.0.0.1', '10.0.0.2'], fences: ['mn1=fence_x'] });
   const mounted = readOptions({ ...good, device: '/dev/a', fstype: 'xfs', mountOptions: 'noatime' });
-  t.same(fileSystemOf(mounted), { device: '/dev/a', type: 'xfs', options: 'noatime' });
+  t.same(parseFileSystem(mounted), { device: '/dev/a', type: 'xfs', options: 'noatime' });
   for (const device of ['filer:/xcat', '/dev/mapper/a-b']) {
-    t.same(fileSystemOf(readOptions({ ...good, device, fstype: 'nfs' })), { device, type: 'nfs' });
+    t.same(parseFileSystem(readOptions({ ...good, device, fstype: 'nfs' })), { device, type: 'nfs' });
   }
 });
 

@@ -2,7 +2,7 @@ import { test } from 'tap';
 import { setupOptionsForRestore } from '../../../lib/backup/backup';
 import { requestedSettings } from '../../../lib/inspection/facts/settings';
 import type { SetupOptions } from '../../../lib/options';
-import { optionRowsWith } from '../../../lib/setup/read-options';
+import { optionRowsHaving } from '../../../lib/setup/read-options';
 import { optionMismatches, recordedOptions, resolveOptions } from '../../../lib/setup/resolve-options';
 import { printed } from '../support';
 import { options, record } from './samples';
@@ -66,7 +66,7 @@ test('the list of nodes that was given last is inherited', async (t) => {
 });
 
 test('every recorded option reaches the next node and a backup, and one that must agree is compared', async (t) => {
-  const further = optionRowsWith('recorded').filter(([name]) => !(name in record) && name !== 'nodes');
+  const further = optionRowsHaving('recorded').filter(([name]) => !(name in record) && name !== 'nodes');
   t.ok(further.length >= 3);
   for (const [name, { mustAgree }] of further) {
     const resolved = (value: string, records: (typeof record)[]) =>

@@ -7,7 +7,7 @@ import type { SetupOptions } from '../../../lib/options';
 import { Refusal } from '../../../lib/runner/refusal';
 import { softwareProblems } from '../../../lib/setup/software-preflight';
 import { parseCfgloc } from '../../../lib/xcat/cfgloc';
-import { distributionOf, packageName } from '../../../lib/xcat/distribution';
+import { packageName, parseDistribution } from '../../../lib/xcat/distribution';
 import { machine, type Program } from '../agents/machine';
 import { options } from './samples';
 
@@ -73,7 +73,7 @@ test('one refusal names every package that this run needs', async (t) => {
 test('the database drivers have the right package names on Enterprise Linux and SLES', async (t) => {
   const on = (id: string) =>
     (['postgresql', 'mariadb'] as const).map((engine) =>
-      packageName(dbiDriver(engine, undefined).from, distributionOf({ id, like: [], version: '' })),
+      packageName(dbiDriver(engine, undefined).from, parseDistribution({ id, like: [], version: '' })),
     );
   t.same(on('rocky'), ['perl-DBD-Pg', 'perl-DBD-MySQL']);
   t.same(on('sles'), ['perl-DBD-Pg', 'perl-DBD-mysql']);

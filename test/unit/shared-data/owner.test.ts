@@ -8,8 +8,8 @@ import { Deadline } from '../../../lib/ocf/deadline';
 import { takeOwnership } from '../../../lib/shared-data/claim';
 import {
   actionOwnerId,
+  nodeOwnerId,
   type OwnerRecord,
-  ownerIdOf,
   readOwner,
   releaseOwnership,
   renewOwnership,
@@ -19,7 +19,7 @@ import { manifestFile, readManifest } from '../../../lib/xcat/records/manifest';
 import { fakeClock } from '../fake-clock';
 import { compiledProgram, failureFrom, recordingLog } from '../support';
 
-const me = ownerIdOf('mn1');
+const me = nodeOwnerId('mn1');
 const other: OwnerRecord = { node: 'mn2', boot: 'another boot', claim: 'c', state: 'held' };
 
 /** Creates a shared directory with an optional owner record, and helpers that act on it as mn1. */
@@ -148,7 +148,7 @@ test('a renewal changes only the heartbeat', async (t) => {
 test("a takeover removes the previous owner's heartbeat file, so its next renewal fails with owner-lost", async (t) => {
   const { take, renew, shared } = fixture(t);
   await take(1000);
-  await takeOwnership(shared, ownerIdOf('mn2'), 50, Deadline.in(20_000), recordingLog());
+  await takeOwnership(shared, nodeOwnerId('mn2'), 50, Deadline.in(20_000), recordingLog());
   const failure = await failureFrom(renew);
   t.equal(failure.id, 'owner-lost');
   t.match(failure.message, /is held by node mn2, expected held by mn1/);

@@ -3,8 +3,8 @@ import {
   type DiskSpace,
   isTooFullToStart,
   needsReservedBlocks,
+  reserveTarget,
   spaceForTakeover,
-  wantedReserve,
 } from '../../../lib/shared-data/reserve';
 
 const mib = 1024 * 1024;
@@ -20,19 +20,19 @@ test('the reserve covers several takeovers, and never takes the space that a tak
     for (const size of [gib, 100 * gib, 10_000 * gib]) {
       const needs = spaceForTakeover(diskSpace(size, 0), database).bytes;
       t.ok(
-        wantedReserve(diskSpace(size, Math.min(size, 20 * gib)), database).bytes >= 8 * needs,
+        reserveTarget(diskSpace(size, Math.min(size, 20 * gib)), database).bytes >= 8 * needs,
         `${database}, ${size}`,
       );
-      t.equal(wantedReserve(diskSpace(size, needs), database).bytes, 0);
-      t.ok(wantedReserve(diskSpace(size, needs, { reserveBytes: 5 * needs }), database).bytes <= 5 * needs);
+      t.equal(reserveTarget(diskSpace(size, needs), database).bytes, 0);
+      t.ok(reserveTarget(diskSpace(size, needs, { reserveBytes: 5 * needs }), database).bytes <= 5 * needs);
     }
   }
 });
 
 test('the reserve is small when space is plentiful, and holds inodes only if they are limited', async (t) => {
-  t.strictSame(wantedReserve(diskSpace(1000 * gib, 500 * gib), 'mariadb'), { bytes: 2 * mib, inodes: 384 });
+  t.strictSame(reserveTarget(diskSpace(1000 * gib, 500 * gib), 'mariadb'), { bytes: 2 * mib, inodes: 384 });
   const free = { bytes: gib, inodes: Number.POSITIVE_INFINITY };
-  t.equal(wantedReserve(diskSpace(gib, gib, { free }), 'sqlite').inodes, 0);
+  t.equal(reserveTarget(diskSpace(gib, gib, { free }), 'sqlite').inodes, 0);
 });
 
 test('a disk without free blocks or inodes counts as exhausted for a database server, unless there is a reserve', async (t) => {

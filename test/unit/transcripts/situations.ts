@@ -7,7 +7,7 @@ import { type Finding, mergeFindings, problem, warning } from '../../../lib/find
 import { remedy } from '../../../lib/findings/remedy';
 import { valueOrSkip } from '../../../lib/inspection/fact';
 import { takeoverChecks } from '../../../lib/readiness/comparison/checks';
-import { readinessOf } from '../../../lib/readiness/verdict';
+import { judgeReadiness } from '../../../lib/readiness/verdict';
 import { policyDenialCause } from '../../../lib/services/xcatd/policy';
 import { drbdFacts, fenced } from '../check/drbd-samples';
 import { comparison, listing } from '../check/reports';
@@ -258,7 +258,7 @@ async function factsOf(situation: Situation): Promise<CheckFacts> {
   };
   const verdict = { at: at('04:19:20'), isCompared: true, reasons: [...reasons, ...differences(facts)], remarks };
   const published = { verdicts: new Map([['mn1', verdict]]), testing: ['mn1', 'mn2'] };
-  return { ...facts, readiness: readinessOf(cluster, facts.forecast, published, now.getTime() / 1000) };
+  return { ...facts, readiness: judgeReadiness(cluster, facts.forecast, published, now.getTime() / 1000) };
 }
 
 /** What the readiness test finds on mn1, which sees the comparison from the other side. */

@@ -5,7 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { type Test, test } from 'tap';
 import { parseMounts } from '../../../lib/host/storage/mounts';
 import { dropListing } from '../../../lib/transfer/changed-files';
-import { copyProgress, finishCopy, preCopy, rsyncFlagsFor } from '../../../lib/transfer/copy';
+import { copyProgress, finishCopy, preCopy, rsyncCopyFlags } from '../../../lib/transfer/copy';
 
 test("rsync's progress is reported as bytes, rate and time left", async (t) => {
   const piece =
@@ -19,8 +19,8 @@ test('ACLs and extended attributes are copied, except to NFS, where they would f
 2 1 0:42 / /nfs rw - nfs4 filer:/xcat rw
 3 1 8:2 / /disk rw - xfs /dev/sdb rw
 `);
-  t.ok(rsyncFlagsFor('/disk/xcat/install', mounts).includes('-AX'));
-  t.notOk(rsyncFlagsFor('/nfs/xcat/install', mounts).includes('-AX'));
+  t.ok(rsyncCopyFlags('/disk/xcat/install', mounts).includes('-AX'));
+  t.notOk(rsyncCopyFlags('/nfs/xcat/install', mounts).includes('-AX'));
 });
 
 const io = { progress: () => {}, stop: new AbortController().signal };

@@ -15,7 +15,7 @@ function silentXcatd(t: Test, changes = {}) {
     isBlocked: (_second: number) => false,
     work: (_pid: number, _second: number) => 0,
     isRunnable: (_pid: number, _second: number) => false,
-    hasPendingStorageRequest: (_second: number) => false,
+    hasStuckStorageRequest: (_second: number) => false,
     drivers: ['Pg'],
     /** By how much our own process is held up in a sample, ms. */
     stallMs: (_second: number) => 0,
@@ -60,7 +60,7 @@ function silentXcatd(t: Test, changes = {}) {
     },
     '../../../lib/xcat/attached-data': {
       dataSetInUse: () => undefined,
-      hasPendingStorageRequest: () => world.hasPendingStorageRequest(second()),
+      hasStuckStorageRequest: () => world.hasStuckStorageRequest(second()),
     },
     '../../../lib/host/network/ports': { listenersOfPids: () => [], hasUnixClients: () => world.isBlocked(second()) },
     '../../../lib/host/programs/processes': {
@@ -139,7 +139,7 @@ for (const [condition, world] of [
   ['its database process is waiting for a processor', { ...blocked, ...starved(worker) }],
   ['its database process waits for a server that is computing', busyServer],
   ['its engine is unknown, and some server is computing', { ...busyServer, drivers: [] }],
-  ['the shared storage keeps a request waiting', { ...blocked, hasPendingStorageRequest: () => true }],
+  ['the shared storage keeps a request waiting', { ...blocked, hasStuckStorageRequest: () => true }],
   [
     'every other monitor gets an answer',
     { answer: (attempt) => (attempt % 2 ? undefined : { afterMs: 0, ...answered }) },

@@ -1,5 +1,5 @@
 import { test } from 'tap';
-import { engineOf, parseCfgloc, parseConnection, withHost } from '../../../lib/xcat/cfgloc';
+import { parseCfgloc, parseConnection, parseEngine, replaceCfglocHost } from '../../../lib/xcat/cfgloc';
 
 test('no cfgloc, or an empty one, means SQLite', async (t) => {
   for (const text of [null, '', '\n']) {
@@ -14,7 +14,7 @@ test('parseCfgloc returns the engine and host, but never the password', async (t
   t.strictSame(parseCfgloc('SQLite:/etc/xcat'), { engine: 'sqlite', host: undefined, word: 'SQLite' });
   t.strictSame(parseCfgloc('mysql:dbname=xcatdb;host=db1|u|p\n'), { engine: 'mariadb', host: 'db1', word: 'mysql' });
   t.strictSame(parseCfgloc('DB2:whatever'), { engine: 'other', host: undefined, word: 'DB2' });
-  t.strictSame(['SQLite', 'Pg', 'MySQL', 'frob'].map(engineOf), ['sqlite', 'postgresql', 'mariadb', 'other']);
+  t.strictSame(['SQLite', 'Pg', 'MySQL', 'frob'].map(parseEngine), ['sqlite', 'postgresql', 'mariadb', 'other']);
 });
 
 test('parseConnection returns the host, port, database, user and password', async (t) => {
@@ -29,17 +29,20 @@ test('parseConnection returns the host, port, database, user and password', asyn
   t.match(parseConnection('mysql:host=h|u|p'), { port: 3306, database: 'xcatdb' });
 });
 
-test('withHost changes only the host', async (t) => {
+test('replaceCfglocHost changes only the host', async (t) => {
   const secret = '|xcatadm|pass;host=x|word\n';
   t.equal(
-    withHost(`Pg:dbname=xcatdb;host=localhost${secret}`, '10.0.0.100'),
+    replaceCfglocHost(`Pg:dbname=xcatdb;host=localhost${secret}`, '10.0.0.100'),
     `Pg:dbname=xcatdb;host=10.0.0.100${secret}`,
   );
   t.equal(
-    withHost(`mysql:host=127.0.0.1;dbname=xcatdb${secret}`, 'localhost'),
+    replaceCfglocHost(`mysql:host=127.0.0.1;dbname=xcatdb${secret}`, 'localhost'),
     `mysql:host=localhost;dbname=xcatdb${secret}`,
   );
-  t.equal(withHost(`mysql:dbname=xcatdb${secret}`, '10.0.0.100'), `mysql:dbname=xcatdb;host=10.0.0.100${secret}`);
+  t.equal(
+    replaceCfglocHost(`mysql:dbname=xcatdb${secret}`, '10.0.0.100'),
+    `mysql:dbname=xcatdb;host=10.0.0.100${secret}`,
+  );
 });
 
 test('a cfgloc that xCAT cannot read is still parsed, and its flaw is reported', async (t) => {

@@ -2,7 +2,7 @@ import { symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'tap';
 import { findingText } from '../../../lib/findings/finding';
-import { hostFiles, type UnsharedPath, unsharedPaths } from '../../../lib/inspection/facts/unshared-paths';
+import { hostOnlyFiles, type UnsharedPath, unsharedPaths } from '../../../lib/inspection/facts/unshared-paths';
 import { type UnsharedFacts, unsharedFindings, unsharedPathsFinding } from '../../../lib/inspection/rules/data';
 import { Deadline } from '../../../lib/ocf/deadline';
 import type { Row } from '../../../lib/xcat/client';
@@ -93,7 +93,7 @@ test('included and synchronised files outside the shared paths are found', async
       { node: 'cn2', cfgfile: `${top}/site/old`, disable: '1' },
     ],
   };
-  const found = (...paths: string[]) => hostFiles(tables, { directory: '/proc/shared', paths, isAttached: false });
+  const found = (...paths: string[]) => hostOnlyFiles(tables, { directory: '/proc/shared', paths, isAttached: false });
   const { named, synced } = found(`${top}/install`);
   t.strictSame(
     named.map(({ namedBy, path }) => `${namedBy}: ${path}`.replaceAll(top, '')),

@@ -1,12 +1,12 @@
 import { test } from 'tap';
 import { parseOsRelease } from '../../../lib/host/os-release';
 import { catalogue } from '../../../lib/services/catalogue';
-import { findMariadb, findPostgresql, serverPathsOf } from '../../../lib/xcat/database-servers';
-import { type Distribution, distributionOf, packageName } from '../../../lib/xcat/distribution';
+import { dbServerPaths, findMariadb, findPostgresql } from '../../../lib/xcat/database-servers';
+import { type Distribution, packageName, parseDistribution } from '../../../lib/xcat/distribution';
 import { standardPaths } from '../../../lib/xcat/layout';
 
 function distribution(id: string, version: string, like = ''): Distribution {
-  return distributionOf({ id, version, like: like.split(' ').filter(Boolean) });
+  return parseDistribution({ id, version, like: like.split(' ').filter(Boolean) });
 }
 
 test('an os-release is read with and without quotes', async (t) => {
@@ -54,7 +54,7 @@ test('a package name is chosen by distribution, or else by family', async (t) =>
 
 test('the ID in os-release is case-insensitive', async (t) => {
   for (const text of ['ID=Debian\nVERSION_ID="12"\n', 'ID=debian\nVERSION_ID=12\n'])
-    t.notOk(distributionOf(parseOsRelease(text)).assumed, text);
+    t.notOk(parseDistribution(parseOsRelease(text)).assumed, text);
   t.notOk(distribution('Debian', '12').assumed, 'the table lookup is case-insensitive too');
 });
 
@@ -62,9 +62,9 @@ test("an unknown distribution is probed for all of xCAT's unit names, and uses t
   const unknown = distribution('frobix', '7');
   t.ok(unknown.assumed);
   t.strictSame(catalogue.dhcpd.candidates(unknown).slice(0, 3), ['dhcp3-server', 'dhcpd', 'isc-dhcp-server']);
-  const debianLike = serverPathsOf('postgresql', distribution('mint', '21', 'ubuntu debian'));
+  const debianLike = dbServerPaths('postgresql', distribution('mint', '21', 'ubuntu debian'));
   t.strictSame(debianLike, { data: '', shared: ['/var/lib/postgresql', '/etc/postgresql'] });
-  t.equal(serverPathsOf('postgresql', distribution('ol', '9.4', 'fedora')).data, '/var/lib/pgsql/data');
+  t.equal(dbServerPaths('postgresql', distribution('ol', '9.4', 'fedora')).data, '/var/lib/pgsql/data');
   t.ok(distribution('debian', '99').assumed, 'an unknown release is treated the same way');
 });
 

@@ -1,6 +1,6 @@
 import { test } from 'tap';
 import { installCommand, installProblem, installXcat } from '../../../lib/xcat/installation';
-import { versionIn } from '../../../lib/xcat/layout';
+import { parseXcatVersion } from '../../../lib/xcat/layout';
 
 test('the install command is split into arguments, and shell syntax is refused', async (t) => {
   t.same(installCommand(' go-xcat  --yes install '), ['go-xcat', '--yes', 'install']);
@@ -36,6 +36,10 @@ test('the install command inherits only the proxy variables', async (t) => {
 
 test("xCAT's version is read from a file, so it does not depend on the database", async (t) => {
   const built = `        $version = ''    . '2.19.0' ;\n        $version = 'Version '    . '2.19.0' . ' (git commit 7733d16)' ;\n`;
-  t.equal(versionIn(built), '2.19.0');
-  t.equal(versionIn("$version = 'Version ' #XCATVERSIONSUBHERE ;"), undefined, 'unbuilt sources have no version');
+  t.equal(parseXcatVersion(built), '2.19.0');
+  t.equal(
+    parseXcatVersion("$version = 'Version ' #XCATVERSIONSUBHERE ;"),
+    undefined,
+    'unbuilt sources have no version',
+  );
 });

@@ -1,10 +1,10 @@
 import { test } from 'tap';
 import {
-  missingMaster,
   missingTrustRules,
-  wrongServers,
-  wrongSiteAttributes,
-  wrongTftpServers,
+  networkServerFixes,
+  siteAttributeFixes,
+  tftpServerFixes,
+  xcatmasterFixes,
 } from '../../../lib/xcat/tables';
 
 const vip = '10.88.0.100';
@@ -15,7 +15,7 @@ test('site.master and site.nameservers are set to the virtual address, even if t
     { key: 'domain', value: 'xl.test' },
   ];
   t.same(
-    wrongSiteAttributes(site, [], vip).map(({ attribute, found }) => [attribute, found]),
+    siteAttributeFixes(site, [], vip).map(({ attribute, found }) => [attribute, found]),
     [
       ['master', '10.88.0.1'],
       ['nameservers', ''],
@@ -25,7 +25,7 @@ test('site.master and site.nameservers are set to the virtual address, even if t
     { key: 'master', value: vip },
     { key: 'nameservers', value: vip },
   ];
-  t.same(wrongSiteAttributes(right, [], vip), []);
+  t.same(siteAttributeFixes(right, [], vip), []);
 });
 
 test('an alias in site.dhcpinterfaces becomes its interface, since makedhcp finds no network on eth0:0', async (t) => {
@@ -34,7 +34,7 @@ test('an alias in site.dhcpinterfaces becomes its interface, since makedhcp find
     { key: 'nameservers', value: vip },
   ];
   const wanted = (value: string) =>
-    wrongSiteAttributes([...right, { key: 'dhcpinterfaces', value }], [], vip).map((wrong) => wrong.wanted);
+    siteAttributeFixes([...right, { key: 'dhcpinterfaces', value }], [], vip).map((wrong) => wrong.wanted);
   t.same(wanted('eth0:0'), ['eth0']);
   t.same(wanted('xcatmn|eth1:0,eth2;service|bond0:10'), ['xcatmn|eth1,eth2;service|bond0']);
   t.same(wanted('eth0,eth1:noboot;sn|bond0.100'), [], 'nothing else is touched');
@@ -50,7 +50,7 @@ test("tftpserver becomes the virtual address in its network; elsewhere only this
     { netname: 'theirs', net: '10.92.0.0', mask: '255.255.0.0', tftpserver: '10.92.0.9' },
   ];
   t.same(
-    wrongTftpServers(networks, vip, ['10.88.0.1', '10.91.0.1']).map(({ object, wanted }) => [object, wanted]),
+    tftpServerFixes(networks, vip, ['10.88.0.1', '10.91.0.1']).map(({ object, wanted }) => [object, wanted]),
     [
       ['main', vip],
       ['slash', vip],
@@ -65,12 +65,12 @@ test("this node's address is replaced by the virtual address in the server colum
     { netname: 'other', dhcpserver: '10.92.0.9', nameservers: '<xcatmaster>' },
   ];
   t.same(
-    wrongServers(networks, vip, ['10.88.0.1']).map(({ table, object, attribute, wanted }) =>
+    networkServerFixes(networks, vip, ['10.88.0.1']).map(({ table, object, attribute, wanted }) =>
       [table, object, attribute, wanted].join(' '),
     ),
     ['networks main dhcpserver 10.88.0.100', 'networks main nameservers 10.88.0.100,10.88.0.9'],
   );
-  t.same(wrongServers(networks, vip, ['10.99.0.1']), []);
+  t.same(networkServerFixes(networks, vip, ['10.99.0.1']), []);
 });
 
 test("a network without a virtual address gets it only as dhcpserver, and otherwise xCAT's defaults", async (t) => {
@@ -82,7 +82,7 @@ test("a network without a virtual address gets it only as dhcpserver, and otherw
     },
   ];
   t.same(
-    wrongServers(networks, vip, ['10.88.0.1', '10.91.0.1']).map(({ object, attribute, wanted }) =>
+    networkServerFixes(networks, vip, ['10.88.0.1', '10.91.0.1']).map(({ object, attribute, wanted }) =>
       [object, attribute, wanted].join(' '),
     ),
     [
@@ -99,7 +99,7 @@ test('the group all gets an xcatmaster only if the virtual address suits every n
   ];
   const near = { node: 'cn1', ip: '10.88.0.11' };
   const found = (noderes: Record<string, string>[], hosts = [near]) =>
-    missingMaster(networks, noderes, hosts, vip, ['10.88.0.1', '10.91.0.1']).map(({ object, wanted }) => [
+    xcatmasterFixes(networks, noderes, hosts, vip, ['10.88.0.1', '10.91.0.1']).map(({ object, wanted }) => [
       object,
       wanted,
     ]);
@@ -153,7 +153,7 @@ test("with external DNS, site.nameservers is kept except for this node's address
   const site = (nameservers: string, externaldns: string) =>
     Object.entries({ master: vip, nameservers, externaldns }).map(([key, value]) => ({ key, value }));
   const wanted = (nameservers: string, externaldns: string, servicenode = '') =>
-    wrongSiteAttributes(site(nameservers, externaldns), [{ node: 'rack1', servicenode }], vip, ['10.0.0.1']).map(
+    siteAttributeFixes(site(nameservers, externaldns), [{ node: 'rack1', servicenode }], vip, ['10.0.0.1']).map(
       (wrong) => wrong.wanted,
     );
   t.same(wanted('10.0.9.9,10.0.9.8', '1'), []);

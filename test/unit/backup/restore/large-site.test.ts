@@ -3,7 +3,7 @@ import { existsSync, linkSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'tap';
 import { renewBootFiles } from '../../../../lib/backup/restore/boot-files';
-import { CsvScan } from '../../../../lib/backup/restore/source';
+import { CsvScanner } from '../../../../lib/backup/restore/source';
 import { pack } from '../../../../lib/host/files/archive';
 import { findPaths } from '../../../../lib/host/files/find';
 import { writeFiles } from '../lived-in-files';
@@ -13,7 +13,7 @@ const stop = new AbortController().signal;
 test('the CSV row count does not depend on chunk boundaries', async (t) => {
   const text = '#key,value\r\n"a","two\nlines, ""quoted"""\r\n\r\n"b",\n\n"c","ä"';
   for (const size of [1, 2, 7, 100]) {
-    const scan = new CsvScan();
+    const scan = new CsvScanner();
     for (let at = 0; at < text.length; at += size) scan.add(text.slice(at, at + size));
     t.same([scan.rows, scan.isCut], [3, false]);
   }

@@ -2,7 +2,7 @@ import { test } from 'tap';
 import { buildStatusReport, statusCode } from '../../../../lib/check/status/report';
 import { describeStatus } from '../../../../lib/cli/status';
 import { emptyLog } from '../../../../lib/cluster/state/log';
-import { readinessOf } from '../../../../lib/readiness/verdict';
+import { judgeReadiness } from '../../../../lib/readiness/verdict';
 import { checked, clusterOf, type Edits, goodFacts, lossForecast } from '../samples';
 
 /** `status` on mn1, the passive node. */
@@ -12,7 +12,7 @@ async function status(edits: Edits): Promise<{ code: number; text: string }> {
   const report = buildStatusReport({
     ...(await goodFacts({ cluster: { known: cluster }, services: { known: [] } }, edits)),
     log: emptyLog,
-    readiness: readinessOf(cluster, lossForecast(cluster), { verdicts, testing: [] }, 10),
+    readiness: judgeReadiness(cluster, lossForecast(cluster), { verdicts, testing: [] }, 10),
     retrying: { known: undefined },
     leaseWaits: { known: [] },
     isRetryTimerActive: { known: true },

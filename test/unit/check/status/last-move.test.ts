@@ -6,7 +6,7 @@ import { mergeHistory, parseLog } from '../../../../lib/cluster/state/log';
 import type { FencingEvent } from '../../../../lib/cluster/state/status';
 import { Deadline } from '../../../../lib/ocf/deadline';
 import { parseCib } from '../../../../lib/pacemaker/cib';
-import { epochSecondsOf } from '../../../../lib/pacemaker/time';
+import { parseCrmTime } from '../../../../lib/pacemaker/time';
 import { parseSituation } from '../../crm-mon';
 import { recorded } from '../samples';
 
@@ -25,7 +25,7 @@ const fenced: FencingEvent = {
   client: 'stonith_admin',
   at: '2026-11-25 04:06:25Z',
 };
-const at = epochSecondsOf(fenced.at) + 2;
+const at = parseCrmTime(fenced.at) + 2;
 
 test('the last move of a recorded cluster is attributed to its fencing', async (t) => {
   const { fencing } = await parseSituation(recorded('crm_mon-fenced.xml'));
@@ -178,9 +178,9 @@ test('the time formats of different crm_mon releases are parsed', async (t) => {
     '2026-11-25 04:00:05 +01:00',
     '2026-11-25 04:00:05 +0100',
   ]) {
-    t.equal(epochSecondsOf(text), wanted, text);
+    t.equal(parseCrmTime(text), wanted, text);
   }
-  t.ok(Number.isNaN(epochSecondsOf('')));
+  t.ok(Number.isNaN(parseCrmTime('')));
 });
 
 /** The last move as mn1 would report it at `time`, from its recorded log alone (Pacemaker 2.1.5). */

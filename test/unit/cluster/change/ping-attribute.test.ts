@@ -1,5 +1,5 @@
 import { test } from 'tap';
-import { reconcile } from '../../../../lib/cluster/change/reconcile';
+import { mergeModel } from '../../../../lib/cluster/change/reconcile';
 import { buildModel } from '../../../../lib/cluster/configuration/model';
 import { cib, usual } from '../sources';
 
@@ -15,7 +15,7 @@ const siteRule = `<rsc_location id="own" rsc="fs"><rule id="own-rule" score="-IN
   <expression id="own-expression" attribute="pingd" operation="lt" value="1000"/></rule></rsc_location>`;
 
 async function written(resources: string, constraints: string) {
-  const { connectivity } = reconcile(
+  const { connectivity } = mergeModel(
     buildModel(usual, { ping: ['10.0.0.1'] }),
     await cib(resources, constraints),
   ).model;

@@ -1,5 +1,5 @@
 import { test } from 'tap';
-import { type MergedModel, reconcile } from '../../../../lib/cluster/change/reconcile';
+import { type MergedModel, mergeModel } from '../../../../lib/cluster/change/reconcile';
 import { buildModel } from '../../../../lib/cluster/configuration/model';
 import { render } from '../../../../lib/cluster/configuration/render';
 import type { GroupOptions } from '../../../../lib/cluster/configuration/resources';
@@ -28,7 +28,7 @@ function changed(from: string, to: string) {
 }
 
 test('a cluster without the group gets all resources and constraints', async (t) => {
-  const result = reconcile(buildModel(usual, { storage, noFencing: true }), await cib());
+  const result = mergeModel(buildModel(usual, { storage, noFencing: true }), await cib());
   t.equal(result.isNew, true);
   t.same(result.kept, []);
   t.same(result.changes, [
@@ -43,19 +43,19 @@ test('a cluster without the group gets all resources and constraints', async (t)
 test('--no-fencing sets fencing-enabled if the cluster uses that name, as Pacemaker 3.0.2 does', async (t) => {
   const named =
     '<cluster_property_set id="p"><nvpair id="p1" name="fencing-enabled" value="true"/></cluster_property_set>';
-  const { changes } = reconcile(buildModel(usual, { storage, noFencing: true }), await cib('', '', named));
+  const { changes } = mergeModel(buildModel(usual, { storage, noFencing: true }), await cib('', '', named));
   t.equal(changes.at(-1), 'set the cluster property fencing-enabled=false, which is true now');
 });
 
 test('registering the same configuration again changes nothing', async (t) => {
-  const result = reconcile(buildModel(usual, { storage }), await registered());
+  const result = mergeModel(buildModel(usual, { storage }), await registered());
   t.equal(result.isNew, false);
   t.same([result.changes, result.kept, result.outdated], [[], [], []]);
-  t.same(reconcile(model(), await registered()).changes, [], 'storage that is not named again stays');
+  t.same(mergeModel(model(), await registered()).changes, [], 'storage that is not named again stays');
 });
 
 test('a trailing slash on the directory is not a change', async (t) => {
-  const result = reconcile(
+  const result = mergeModel(
     buildModel(usual, { storage }),
     await registered(undefined, { directory: `${usual.directory}/` }),
   );
@@ -74,7 +74,7 @@ test("an administrator's meta attributes are kept", async (t) => {
     );
     return member(group(text));
   };
-  const result = reconcile(buildModel(usual, { storage }), await registered(edit));
+  const result = mergeModel(buildModel(usual, { storage }), await registered(edit));
   t.same(result.changes, []);
   t.same(result.kept, [
     'g-xcat resource-stickiness=INFINITY',
@@ -98,7 +98,7 @@ test("an administrator's operation timeouts, intervals and attributes are kept, 
     );
     return rarer(slower(text));
   };
-  const result = reconcile(model(), await registered(edit));
+  const result = mergeModel(model(), await registered(edit));
   t.same(result.changes, []);
   t.same(result.kept, ['xcat-vip monitor (depth 10) interval=300s', 'xcat-db start timeout=900s']);
   const loaded = render(result.model, 'cib', templates);
@@ -115,7 +115,7 @@ test('missing meta attributes and operations are added', async (t) => {
     const noOperation = (part: string) => part.replace(/<op id="xcat-services-stop-0s".*?<\/op>/s, '');
     return noOperation(noMeta(text));
   };
-  t.same(reconcile(model(), await registered(edit)).changes, [
+  t.same(mergeModel(model(), await registered(edit)).changes, [
     'set g-xcat failure-timeout=1h',
     'add operation xcat-services stop interval=0s timeout=300s',
   ]);
@@ -126,22 +126,22 @@ test('parameters that are given are set, and the others are kept', async (t) => 
     'name="ip" value="10.0.0.100"/>',
     'name="ip" value="10.0.0.100"/><nvpair id="x" name="announce_count" value="9"/>',
   );
-  const result = reconcile(model({ ip: '10.0.0.101', nic: 'eth1' }), await registered(edit, { hostname: 'xcatmn' }));
+  const result = mergeModel(model({ ip: '10.0.0.101', nic: 'eth1' }), await registered(edit, { hostname: 'xcatmn' }));
   t.same(result.changes, ['change xcat-vip ip from 10.0.0.100 to 10.0.0.101', 'set xcat-vip nic=eth1']);
   const loaded = render(result.model, 'cib', templates);
   t.notMatch(loaded, /announce_count|hostname/);
 });
 
 test('an explicit default is written only if the cluster has a different value', async (t) => {
-  t.same(reconcile(model({ attach: 'symlink' }), await registered()).changes, []);
-  const result = reconcile(model({ attach: 'symlink' }), await registered(undefined, { attach: 'bind' }));
+  t.same(mergeModel(model({ attach: 'symlink' }), await registered()).changes, []);
+  const result = mergeModel(model({ attach: 'symlink' }), await registered(undefined, { attach: 'bind' }));
   t.same(result.changes, ['change xcat-shareddata attach from bind to symlink']);
   t.match(render(result.model, 'cib', templates), /name="attach" value="symlink"/);
 });
 
 test('attribute sets that an administrator has renamed keep their ids', async (t) => {
   const edit = (text: string) => text.replaceAll('xcat-vip-instance_attributes', 'params-of-vip');
-  const result = reconcile(model({ nic: 'eth1' }), await registered(edit));
+  const result = mergeModel(model({ nic: 'eth1' }), await registered(edit));
   t.match(
     render(result.model, 'cib', templates),
     /<instance_attributes id="params-of-vip">\s*<nvpair id="params-of-vip-ip" name="ip" value="10.0.0.100"\/>\s*<nvpair id="params-of-vip-nic" name="nic" value="eth1"\/>/,
@@ -149,7 +149,7 @@ test('attribute sets that an administrator has renamed keep their ids', async (t
 });
 
 test('a different storage resource replaces the storage constraints', async (t) => {
-  const result = reconcile(buildModel(usual, { storage: { id: 'drbd-clone', promoted: true } }), await registered());
+  const result = mergeModel(buildModel(usual, { storage: { id: 'drbd-clone', promoted: true } }), await registered());
   t.same(idsOf(result), ['g-xcat-after-storage', 'g-xcat-with-storage']);
   t.same(result.changes, [
     'change: order: start fs, then start g-xcat becomes order: promote drbd-clone, then start g-xcat',
@@ -164,21 +164,21 @@ test('location bans are added, removed and corrected to match the excluded nodes
       sectionOf(render(model(), 'cib', templates), 'resources'),
       sectionOf(render(on(...nodes), 'cib', templates), 'constraints'),
     );
-  t.same(reconcile(on('mn3'), await barred()).changes, [
+  t.same(mergeModel(on('mn3'), await barred()).changes, [
     'add location: g-xcat never on mn3',
     'add location: xcat-network never on mn3',
   ]);
-  const same = reconcile(on('mn3'), await barred('mn3'));
+  const same = mergeModel(on('mn3'), await barred('mn3'));
   t.same([same.changes, same.outdated], [[], []]);
-  t.same(reconcile(model(), await barred('mn3')).changes, [], 'without a list of nodes, existing bans are kept');
-  const joined = reconcile(on('mn4'), await barred('mn3', 'mn4'));
+  t.same(mergeModel(model(), await barred('mn3')).changes, [], 'without a list of nodes, existing bans are kept');
+  const joined = mergeModel(on('mn4'), await barred('mn3', 'mn4'));
   t.same(joined.changes, ['remove location: g-xcat never on mn3', 'remove location: xcat-network never on mn3']);
   t.same(idsOf(joined), ['g-xcat-not-on-mn3', 'xcat-network-not-on-mn3']);
   const weak = await cib(
     '',
     '<rsc_location id="g-xcat-not-on-mn3" rsc="g-xcat" node="mn3" score="-10"/><rsc_location id="mine" rsc="g-xcat" node="mn2" score="50"/>',
   );
-  const mended = reconcile(on('mn3'), weak);
+  const mended = mergeModel(on('mn3'), weak);
   t.same(mended.changes.slice(2, 3), [
     'change: location: g-xcat on mn3 (score -10, resource-discovery always) becomes location: g-xcat never on mn3',
   ]);
@@ -188,7 +188,7 @@ test('location bans are added, removed and corrected to match the excluded nodes
 test('the Filesystem resource is registered once, and updated to match the options', async (t) => {
   const filesystem = { device: '/dev/a', type: 'xfs' };
   const wanted = (device = '/dev/a') => buildModel(usual, { filesystem: { ...filesystem, device } });
-  t.match(reconcile(wanted(), await cib()).changes, [
+  t.match(mergeModel(wanted(), await cib()).changes, [
     /^add group/,
     /^add resource xcat-network/,
     'add resource fs-xcat (Filesystem), which mounts /dev/a at /shared',
@@ -197,10 +197,10 @@ test('the Filesystem resource is registered once, and updated to match the optio
   ]);
   const xml = render(wanted(), 'cib', templates);
   const live = await cib(sectionOf(xml, 'resources'), sectionOf(xml, 'constraints'));
-  t.same(reconcile(wanted(), live).changes, []);
-  t.same(reconcile(wanted('/dev/b'), live).changes, ['change fs-xcat device from /dev/a to /dev/b']);
+  t.same(mergeModel(wanted(), live).changes, []);
+  t.same(mergeModel(wanted('/dev/b'), live).changes, ['change fs-xcat device from /dev/a to /dev/b']);
   const taken = await cib('<primitive id="fs-xcat" class="ocf" provider="pacemaker" type="Dummy"/>');
-  t.equal(await failureOf(() => reconcile(wanted(), taken)), 'id-taken');
+  t.equal(await failureOf(() => mergeModel(wanted(), taken)), 'id-taken');
 });
 
 test('--tune-cluster sets only the properties that have no value, and leaving it out removes none', async (t) => {
@@ -213,15 +213,15 @@ test('--tune-cluster sets only the properties that have no value, and leaving it
       ),
     );
   const tuned = buildModel(usual, { tuneCluster: true });
-  t.same(reconcile(tuned, await parseCib(cibText())).changes.slice(-3), [
+  t.same(mergeModel(tuned, await parseCib(cibText())).changes.slice(-3), [
     'set the cluster property load-threshold=1000%',
     'set the cluster property transition-delay=50ms',
     'set the cluster property stonith-max-attempts=1000',
   ]);
-  t.same(reconcile(tuned, await withProperty('load-threshold', '90%')).kept, ['cluster property load-threshold=90%']);
-  const renamed = reconcile(tuned, await withProperty('fencing-max-attempts', '5'));
+  t.same(mergeModel(tuned, await withProperty('load-threshold', '90%')).kept, ['cluster property load-threshold=90%']);
+  const renamed = mergeModel(tuned, await withProperty('fencing-max-attempts', '5'));
   t.notMatch(renamed.changes.join(), 'max-attempts', 'also under the name that Pacemaker 3.0.2 gave it');
-  const untuned = reconcile(buildModel(usual), await withProperty('load-threshold', '1000%'));
+  const untuned = mergeModel(buildModel(usual), await withProperty('load-threshold', '1000%'));
   t.notMatch(untuned.changes.join(), 'cluster property');
   t.same(untuned.outdated, []);
 });
@@ -234,7 +234,7 @@ test('--no-fencing lists a change only if fencing is still enabled', async (t) =
       `<cluster_property_set id="p"><nvpair id="p1" name="stonith-enabled" value="${value}"/></cluster_property_set>`,
     );
   const changes = async (value: string) =>
-    reconcile(buildModel(usual, { noFencing: true }), await property(value)).changes.slice(2);
+    mergeModel(buildModel(usual, { noFencing: true }), await property(value)).changes.slice(2);
   t.same(await changes('off'), []);
   t.same(await changes('true'), ['set the cluster property stonith-enabled=false, which is true now']);
 });
@@ -253,7 +253,7 @@ async function registeredWithoutNetwork(edit = (text: string) => text) {
 }
 
 test('a group registered without xcat-network gets that resource', async (t) => {
-  const result = reconcile(buildModel(usual, { storage }), await registeredWithoutNetwork());
+  const result = mergeModel(buildModel(usual, { storage }), await registeredWithoutNetwork());
   t.equal(result.isNew, false);
   t.same(result.changes, [
     'set xcat-services except=network',
@@ -271,7 +271,7 @@ test("a new xcat-network inherits the administrator's settings for xcat-services
     );
     return changed('name="migration-threshold" value="3"', 'name="migration-threshold" value="5"')(params(text));
   };
-  const { model: merged, changes } = reconcile(buildModel(usual, { storage }), await registeredWithoutNetwork(own));
+  const { model: merged, changes } = mergeModel(buildModel(usual, { storage }), await registeredWithoutNetwork(own));
   t.equal(changes[0], 'set xcat-services except=network', 'the services list is unchanged');
   const settings = (set: { readonly settings: readonly { name: string; value: string }[] }) =>
     Object.fromEntries(set.settings.map(({ name, value }) => [name, value]));
@@ -290,7 +290,7 @@ test("a new xcat-network inherits the administrator's settings for xcat-services
 
 test("an administrator's change to a registered service list is kept", async (t) => {
   const edit = changed('name="except" value="xcatd,consoles"', 'name="except" value="xcatd,consoles,ntp"');
-  const result = reconcile(buildModel(usual, { storage }), await registered(edit));
+  const result = mergeModel(buildModel(usual, { storage }), await registered(edit));
   t.same([result.changes, result.kept], [[], ['xcat-network except=xcatd,consoles,ntp']]);
   t.match(render(result.model, 'cib', templates), /value="xcatd,consoles,ntp"/);
 });
@@ -298,7 +298,7 @@ test("an administrator's change to a registered service list is kept", async (t)
 test('deleted constraints of xcat-network are added again', async (t) => {
   const whole = render(buildModel(usual, { storage }), 'cib', templates);
   const bare = await cib(sectionOf(whole, 'resources'));
-  t.same(reconcile(model(), bare).changes, [
+  t.same(mergeModel(model(), bare).changes, [
     'add order: start xcat-shareddata, then start xcat-network',
     'add colocation: xcat-network where xcat-shareddata is',
     'add order: stop xcat-db, then stop xcat-network (Optional)',
@@ -316,13 +316,13 @@ test('registration fails if one of its ids belongs to another resource', async (
   ];
   for (const resources of others) {
     const live = await cib(resources);
-    t.equal(await failureOf(() => reconcile(model(), live)), 'id-taken', resources);
+    t.equal(await failureOf(() => mergeModel(model(), live)), 'id-taken', resources);
   }
 });
 
 test('a group member with our id and type but another provider is refused', async (t) => {
   const live = await registered(changed('provider="xcat" type="xcat-db"', 'provider="site" type="xcat-db"'));
-  t.throws(() => reconcile(model(), live), {
+  t.throws(() => mergeModel(model(), live), {
     id: 'id-taken',
     message: /a resource ocf:site:xcat-db of the name xcat-db/,
   });
@@ -330,7 +330,7 @@ test('a group member with our id and type but another provider is refused', asyn
 
 test('a group that lacks a member is refused, and the member is not appended', async (t) => {
   const live = await registered((text) => text.replace(/<primitive id="xcat-db".*?<\/primitive>/s, ''));
-  t.throws(() => reconcile(model(), live), { id: 'partly-registered', message: /lacks xcat-db,/ });
+  t.throws(() => mergeModel(model(), live), { id: 'partly-registered', message: /lacks xcat-db,/ });
 });
 
 const stopTimeout = (seconds: number) => (text: string) =>
@@ -339,7 +339,7 @@ const withoutStallTimeout = (text: string) => text.replace(/<nvpair [^>]*name="s
 
 test('a pair of release 0.5.0 gets stall_timeout and the longer stop timeout', async (t) => {
   const live = await registered((text) => stopTimeout(60)(withoutStallTimeout(text)));
-  t.strictSame(reconcile(buildModel(usual, { storage }), live).changes, [
+  t.strictSame(mergeModel(buildModel(usual, { storage }), live).changes, [
     'set xcat-vip stall_timeout=120s',
     'set xcat-shareddata stall_timeout=120s',
     'set xcat-shareddata stop timeout=180s',
@@ -351,7 +351,7 @@ test('a pair of release 0.5.0 gets stall_timeout and the longer stop timeout', a
 
 test("a site's own stall_timeout and stop timeout stay", async (t) => {
   const keptAfter = async (edit: (text: string) => string) => {
-    const { kept, changes } = reconcile(buildModel(usual, { storage }), await registered(edit));
+    const { kept, changes } = mergeModel(buildModel(usual, { storage }), await registered(edit));
     return [kept, changes.filter((change) => !change.endsWith('stall_timeout=120s'))];
   };
   t.strictSame(await keptAfter((text) => stopTimeout(75)(withoutStallTimeout(text))), [

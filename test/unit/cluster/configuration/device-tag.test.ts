@@ -1,6 +1,6 @@
 import { test } from 'tap';
 import { generate } from '../../../../lib/cli/generate';
-import { fileSystemOf, fileSystemProblems, mountCommand } from '../../../../lib/cluster/configuration/storage';
+import { fileSystemProblems, mountCommand, parseFileSystem } from '../../../../lib/cluster/configuration/storage';
 import { optionMismatches, resolveOptions } from '../../../../lib/setup/resolve-options';
 import { options, record } from '../../setup/samples';
 import { templates } from '../sources';
@@ -40,14 +40,14 @@ const spellings: readonly (readonly [string, string])[] = [
 test('a tag becomes the link that udev makes for it', async (t) => {
   for (const [device, link] of spellings) {
     t.same(fileSystemProblems({ device, fstype: 'xfs' }), [], device);
-    t.equal(fileSystemOf({ device, fstype: 'xfs' })?.device, `/dev/disk/${link}`, device);
+    t.equal(parseFileSystem({ device, fstype: 'xfs' })?.device, `/dev/disk/${link}`, device);
   }
 });
 
 test('paths and NFS exports stay as they are', async (t) => {
   for (const device of ['/dev/sdb1', raw`/dev/disk/by-label/a\x20b`, 'filer:/LABEL=a']) {
     t.same(fileSystemProblems({ device, fstype: 'xfs' }), [], device);
-    t.equal(fileSystemOf({ device, fstype: 'xfs' })?.device, device);
+    t.equal(parseFileSystem({ device, fstype: 'xfs' })?.device, device);
   }
 });
 

@@ -1,16 +1,16 @@
 import { test } from 'tap';
 import { buildModel } from '../../../../lib/cluster/configuration/model';
 import { render } from '../../../../lib/cluster/configuration/render';
-import { readStorage } from '../../../../lib/cluster/configuration/storage';
+import { parseStorage } from '../../../../lib/cluster/configuration/storage';
 import { resolveStorage } from '../../../../lib/cluster/state/storage';
 import { parseCib } from '../../../../lib/pacemaker/cib';
 import { cib, cibText, failureOf, templates, usual } from '../sources';
 
 test('without a cluster, --after is parsed from its text alone', async (t) => {
-  t.same(readStorage('fs'), { id: 'fs', promoted: false });
-  t.same(readStorage('drbd-clone:promoted'), { id: 'drbd-clone', promoted: true });
+  t.same(parseStorage('fs'), { id: 'fs', promoted: false });
+  t.same(parseStorage('drbd-clone:promoted'), { id: 'drbd-clone', promoted: true });
   for (const text of ['', ':promoted', 'a b', 'fs:started', '-x', 'g-xcat', 'xcat-db', 'g-xcat:promoted']) {
-    t.throws(() => readStorage(text), { id: 'bad-option', code: 2 }, text);
+    t.throws(() => parseStorage(text), { id: 'bad-option', code: 2 }, text);
   }
 });
 

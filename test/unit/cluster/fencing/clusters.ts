@@ -1,5 +1,5 @@
-import { reconcile } from '../../../../lib/cluster/change/reconcile';
-import { buildModel, deviceMeta } from '../../../../lib/cluster/configuration/model';
+import { mergeModel } from '../../../../lib/cluster/change/reconcile';
+import { buildModel, fenceDeviceMeta } from '../../../../lib/cluster/configuration/model';
 import { plannedFencing } from '../../../../lib/cluster/fencing/plan';
 import type { FenceDeviceSpec } from '../../../../lib/cluster/fencing/request';
 import { type Cib, parseCib } from '../../../../lib/pacemaker/cib';
@@ -31,7 +31,7 @@ export const arbiterParams = {
   pcmk_off_retries: '1',
   pcmk_host_list: 'mn1,mn2',
 };
-export const arbiter = device('fence-xcatha', 'fence_xcatha', arbiterParams, deviceMeta);
+export const arbiter = device('fence-xcatha', 'fence_xcatha', arbiterParams, fenceDeviceMeta);
 export const ownDevices = [ipmi('fence-mn1', 'mn1'), ipmi('fence-mn2', 'mn2')];
 
 /** A level with the id that the set-up gives it. */
@@ -69,7 +69,7 @@ export function planned(cib: Cib, fences: FenceDeviceSpec[] = []) {
 
 /** What a run of the set-up does; `changes` has those that concern fencing. */
 export function registration(cib: Cib, fences: FenceDeviceSpec[] = [], options = usual) {
-  const carried = reconcile(buildModel(options, { fences, existing: readFencing(cib) }), cib);
+  const carried = mergeModel(buildModel(options, { fences, existing: readFencing(cib) }), cib);
   const changes = carried.changes.filter((line) => !/^add (group|resource|operation|order|colocation)/.test(line));
   return { ...carried, changes };
 }

@@ -1,5 +1,5 @@
 import { test } from 'tap';
-import { levelsWithoutArbiter, ownedObjects } from '../../../../lib/cluster/change/unregister';
+import { levelsWithoutArbiter, objectsToUnregister } from '../../../../lib/cluster/change/unregister';
 import type { Cib } from '../../../../lib/pacemaker/cib';
 import { usual } from '../sources';
 import {
@@ -93,7 +93,7 @@ test("nothing is added to an administrator's own fencing topology", async (t) =>
 });
 
 function removed(cib: Cib) {
-  return ownedObjects(cib).map(({ attributes }) => attributes.id);
+  return objectsToUnregister(cib).map(({ attributes }) => attributes.id);
 }
 
 test("a removal deletes xcatha's fencing levels, and only removes the arbiter from those that were edited", async (t) => {

@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Test, test } from 'tap';
 import { render } from '../../../../lib/cluster/configuration/render';
-import { addedParameters } from '../../../../lib/cluster/fencing/edits';
+import { addedDeviceNvpairs } from '../../../../lib/cluster/fencing/edits';
 import { plannedFencing } from '../../../../lib/cluster/fencing/plan';
 import * as files from '../../../../lib/host/files/local-file';
 import * as programs from '../../../../lib/host/programs/run';
@@ -75,7 +75,7 @@ test('a repeated set-up changes no existing device', async (t) => {
 test("a removal deletes xcatha's power-on settings, but keeps a pcmk_on_action that the site has set", async (t) => {
   const cib = await cluster([ipmi('fence-mn1', 'mn1', skipped, mark), ipmi('fence-mn2', 'mn2', skipped)]);
   t.strictSame(
-    addedParameters(cib).map(({ attributes }) => attributes.id),
+    addedDeviceNvpairs(cib).map(({ attributes }) => attributes.id),
     ['fence-mn1-params-pcmk_on_action', 'fence-mn1-meta-xcatha-power-on'],
   );
 });

@@ -1,6 +1,6 @@
 import { test } from 'tap';
 import { requireSymmetricCluster } from '../../../../lib/cluster/change/register';
-import { foreignResourcesProblem, ownedObjects } from '../../../../lib/cluster/change/unregister';
+import { foreignResourcesProblem, objectsToUnregister } from '../../../../lib/cluster/change/unregister';
 import { plannedFencing } from '../../../../lib/cluster/fencing/plan';
 import type { FenceDeviceSpec } from '../../../../lib/cluster/fencing/request';
 import { examineFencing, requireFencing as requireOfNodes } from '../../../../lib/cluster/fencing/review';
@@ -117,17 +117,17 @@ test("unregistering removes only xcatha's resources, their constraints and its o
      <rsc_colocation id="set"><resource_set id="s"><resource_ref id="fs"/><resource_ref id="xcat-vip"/></resource_set></rsc_colocation>`,
   );
   t.same(
-    ownedObjects(live).map((object) => object.attributes.id),
+    objectsToUnregister(live).map((object) => object.attributes.id),
     ['cli-ban', 'g-xcat-not-on-mn3', 'g-xcat-after-storage', 'set', 'g-xcat', 'h1', 'h2'],
   );
-  t.same(ownedObjects(await cib()), []);
+  t.same(objectsToUnregister(await cib()), []);
   const slower = await parseCib(live.text.replace('value="1000%"', 'value="90%"'));
   t.notOk(
-    ownedObjects(slower).some((object) => object.attributes.id === 'h1'),
+    objectsToUnregister(slower).some((object) => object.attributes.id === 'h1'),
     "a load-threshold of an administrator's own stays",
   );
   const taken = await cib('<clone id="g-xcat"/>');
-  t.equal(await failureOf(() => ownedObjects(taken)), 'id-taken');
+  t.equal(await failureOf(() => objectsToUnregister(taken)), 'id-taken');
 });
 
 test('foreign resources in the group are reported, since a removal would delete them', async (t) => {

@@ -1,13 +1,13 @@
 import { test } from 'tap';
-import { levelsWithoutArbiter, ownedObjects } from '../../../../lib/cluster/change/unregister';
+import { levelsWithoutArbiter, objectsToUnregister } from '../../../../lib/cluster/change/unregister';
 import { buildModel } from '../../../../lib/cluster/configuration/model';
 import { formats, render } from '../../../../lib/cluster/configuration/render';
-import { addedParameters } from '../../../../lib/cluster/fencing/edits';
+import { addedDeviceNvpairs } from '../../../../lib/cluster/fencing/edits';
 import { fencingGap } from '../../../../lib/cluster/fencing/gaps';
 import { plannedFencing } from '../../../../lib/cluster/fencing/plan';
 import type { FenceDeviceSpec } from '../../../../lib/cluster/fencing/request';
 import { fencingWarnings, requireFencing } from '../../../../lib/cluster/fencing/review';
-import { msgwaitIn, parseMetadata } from '../../../../lib/cluster/fencing/traits';
+import { parseMetadata, parseMsgwaitMs } from '../../../../lib/cluster/fencing/traits';
 import type { Cib } from '../../../../lib/pacemaker/cib';
 import { deviceOf, readFencing } from '../../../../lib/pacemaker/fencing/topology';
 import { sectionOf, templates, usual } from '../sources';
@@ -125,8 +125,11 @@ test('a device behind the arbiter gets its "reboot" settings copied to "off"', a
 });
 
 test("SBD's timeouts cover the disk's msgwait", async (t) => {
-  t.equal(msgwaitIn('Timeout (watchdog) : 5\nTimeout (msgwait)  : 10\n==Dumping\nTimeout (msgwait)  : 120\n'), 120_000);
-  t.equal(msgwaitIn('== disk /dev/x unreadable!'), undefined);
+  t.equal(
+    parseMsgwaitMs('Timeout (watchdog) : 5\nTimeout (msgwait)  : 10\n==Dumping\nTimeout (msgwait)  : 120\n'),
+    120_000,
+  );
+  t.equal(parseMsgwaitMs('== disk /dev/x unreadable!'), undefined);
   const added = plannedFencing(readFencing(await cluster([])), [{ ...request('all', 'fence_sbd'), traits: slowDisk }]);
   t.same(deviceOf(added, 'fence-all')?.params, {
     pcmk_off_action: 'reboot',
@@ -183,7 +186,7 @@ test('a removal keeps any order of devices, and undoes what was set for the arbi
   const ordered = [level('mn1', 1, 'fence-xcatha,kdump'), level('mn1', 2, 'fence-xcatha,fence-mn1')];
   const cib = await cluster([arbiter, kdump, ...ownDevices], ordered);
   t.same(
-    ownedObjects(cib).map(({ attributes }) => attributes.id),
+    objectsToUnregister(cib).map(({ attributes }) => attributes.id),
     ['fence-xcatha'],
   );
   t.same(lines(levelsWithoutArbiter(cib)), ['mn1 1: kdump', 'mn1 2: fence-mn1']);
@@ -194,7 +197,7 @@ test('a removal keeps any order of devices, and undoes what was set for the arbi
     'sbd-xcatha-pcmk',
   );
   t.same(
-    addedParameters(await cluster([adapted])).map(({ attributes }) => attributes.name),
+    addedDeviceNvpairs(await cluster([adapted])).map(({ attributes }) => attributes.name),
     ['pcmk_off_action'],
   );
 });
@@ -267,7 +270,7 @@ test('each level has its own arbiter, since Pacemaker runs a device only once in
   );
   t.same(registration(surplus).changes, ['remove fence-xcatha-2, which no fencing level needs']);
   t.same(
-    ownedObjects(surplus)
+    objectsToUnregister(surplus)
       .map(({ attributes }) => attributes.id)
       .slice(-2),
     ['fence-xcatha', 'fence-xcatha-2'],

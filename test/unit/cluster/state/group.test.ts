@@ -2,7 +2,7 @@ import { test } from 'tap';
 import { buildModel } from '../../../../lib/cluster/configuration/model';
 import { render } from '../../../../lib/cluster/configuration/render';
 import { disabledResourceIds, registeredParameters } from '../../../../lib/cluster/state/group';
-import { clusterNodes, fencingState } from '../../../../lib/pacemaker/cib';
+import { clusterNodes, fencingSetting } from '../../../../lib/pacemaker/cib';
 import { parseSituation } from '../../crm-mon';
 import { cib, expected, failureOf, sectionOf, templates, usual } from '../sources';
 
@@ -10,7 +10,7 @@ test('nodes, fencing state and resource parameters are read from the CIB', async
   const xml = render(buildModel({ ...usual, nic: 'eth0' }), 'cib', templates);
   const live = await cib(sectionOf(xml, 'resources'));
   t.same(clusterNodes(live), ['mn1', 'mn2'], 'a remote node cannot be the management node');
-  t.equal(fencingState(live).enabled, true);
+  t.equal(fencingSetting(live).enabled, true);
   t.same(registeredParameters(live), {
     'xcat-vip': { ip: '10.0.0.100', nic: 'eth0', stall_timeout: '120s' },
     'xcat-shareddata': { directory: '/shared', stall_timeout: '120s' },

@@ -3,7 +3,7 @@ import { test } from 'tap';
 import { type OperationRecord, parseOperation } from '../../../../lib/cluster/state/history';
 import { mergeHistory, parseLog, reasonCompleter } from '../../../../lib/cluster/state/log';
 import { Deadline } from '../../../../lib/ocf/deadline';
-import { shortened } from '../../../../lib/ocf/failure';
+import { truncateText } from '../../../../lib/ocf/failure';
 import { openLog } from '../../../../lib/ocf/log';
 
 process.env.TZ = 'UTC';
@@ -101,7 +101,7 @@ test('a shortened exit reason is completed from the log on the node that wrote i
   const logOf = (resource: string) => openLog(`xcat-services(${resource})[4711]`, { HA_LOGFILE: file });
   const start = `[config-rejected] dhcpd is down: ${'größer (als) '.repeat(9)}`;
   const whole = `${start}Error: invalid line 7`;
-  const result = { node: 'mn1', resource: 'xcat-network', reason: shortened(whole, 128) };
+  const result = { node: 'mn1', resource: 'xcat-network', reason: truncateText(whole, 128) };
   const completed = async (results) => results.map(await reasonCompleter(results, 'mn1', Deadline.in(60_000)));
   t.strictSame(await completed([result]), [result], 'without a log');
   outputFileSync(file, '');

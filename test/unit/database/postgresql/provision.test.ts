@@ -1,5 +1,5 @@
 import { test } from 'tap';
-import { hbaRule, withHbaRules } from '../../../../lib/database/postgresql/provision';
+import { hbaRule, replaceHbaRules } from '../../../../lib/database/postgresql/provision';
 
 const mark = ' # ours';
 
@@ -13,9 +13,9 @@ test('a pg_hba.conf rule has a prefix length for an address, but not for a host 
 test("xcatha's pg_hba.conf rules come first, without duplicates, and can be removed again", async (t) => {
   const own = '# comment\nlocal all all peer\n';
   const lines = ['10.0.0.1', '10.0.0.1', '10.0.0.2'].map((from) => hbaRule('xcatadm', from, 'md5', mark));
-  const opened = withHbaRules(own, [mark], lines);
+  const opened = replaceHbaRules(own, [mark], lines);
   t.equal(opened, `${lines[0]}\n${lines[2]}\n${own}`);
-  t.equal(withHbaRules(opened, [mark], lines), opened, 'adding them again changes nothing');
-  t.equal(withHbaRules(opened, [' # of others'], []), opened);
-  t.equal(withHbaRules(opened, [mark], []), own);
+  t.equal(replaceHbaRules(opened, [mark], lines), opened, 'adding them again changes nothing');
+  t.equal(replaceHbaRules(opened, [' # of others'], []), opened);
+  t.equal(replaceHbaRules(opened, [mark], []), own);
 });

@@ -22,10 +22,10 @@ const corosync = 'nodelist {\nnode {\nname: mn1\n}\nnode {\nname: mn2\n}\n}\n';
 /** The findings on a node with DRBD 9, whose handler has this code. */
 async function findings(t: Test, storage: object, resources: string, code = '', state = 'online'): Promise<string> {
   const command = '/usr/lib/drbd/crm-fence-peer.9.sh';
-  const crmHandlerOf = (given: string) =>
-    configuration.crmHandlerOf(given, (path) => (path === command ? code : undefined));
+  const readCrmHandler = (given: string) =>
+    configuration.readCrmHandler(given, (path) => (path === command ? code : undefined));
   const options = { fencing: ['resource-and-stonith'], 'fence-peer': [command] };
-  const configured = { options, crmHandler: crmHandlerOf(command), missingHandlers: [], hostname: 'mn2' };
+  const configured = { options, crmHandler: readCrmHandler(command), missingHandlers: [], hostname: 'mn2' };
   const { examineFenceHandlers } = t.mockRequire<typeof Preflight>(`${lib}/features/drbd/preflight`, {
     [`${lib}/host/storage/drbd`]: {
       moduleVersion: async () => '9.3.3',
@@ -33,7 +33,7 @@ async function findings(t: Test, storage: object, resources: string, code = '', 
     },
     [`${lib}/host/storage/drbd-configuration`]: {
       ...configuration,
-      crmHandlerOf,
+      readCrmHandler,
       drbdConfiguration: async () => configured,
     },
   });

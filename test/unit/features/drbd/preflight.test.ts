@@ -1,6 +1,6 @@
 import { test } from 'tap';
 import { generate } from '../../../../lib/cli/generate';
-import { reconcile } from '../../../../lib/cluster/change/reconcile';
+import { mergeModel } from '../../../../lib/cluster/change/reconcile';
 import { buildModel } from '../../../../lib/cluster/configuration/model';
 import { render } from '../../../../lib/cluster/configuration/render';
 import { drbdFileSystem } from '../../../../lib/features/drbd/options';
@@ -11,7 +11,7 @@ import {
   setupModeProblem,
 } from '../../../../lib/features/drbd/prerequisites';
 import { drbdRecordValues, readDrbdRecord } from '../../../../lib/features/drbd/record';
-import { isWrittenForDataSet, resourceText, withDisk } from '../../../../lib/features/drbd/resource-file';
+import { isWrittenForDataSet, replaceDisk, resourceText } from '../../../../lib/features/drbd/resource-file';
 import { drbdClone, drbdObjects } from '../../../../lib/features/drbd/resources';
 import { parseCib } from '../../../../lib/pacemaker/cib';
 import { lacksFencingDevice } from '../../../../lib/setup/early-fencing';
@@ -133,7 +133,7 @@ test('the resource file has the sections and handlers of the version', async (t)
 
 test("changing the disk keeps the administrator's edits to the resource file", async (t) => {
   const tuned = (disk: string) => resourceText('set-1', record, disk, 8).replace('disk {', 'disk {\n c-max-rate 1G;');
-  t.equal(withDisk(tuned('/dev/sdb'), '/dev/vg/new'), tuned('/dev/vg/new'));
+  t.equal(replaceDisk(tuned('/dev/sdb'), '/dev/vg/new'), tuned('/dev/vg/new'));
   t.same(
     [isWrittenForDataSet(tuned('/dev/sdb'), 'set-1'), isWrittenForDataSet(tuned('/dev/sdb'), 'set')],
     [true, false],
@@ -152,15 +152,15 @@ test('generate puts the file system on the promoted instance, and keeps both off
 });
 
 test('registering again changes nothing, and keeps the monitors of both roles apart', async (t) => {
-  t.same(reconcile(model(), await registered()).changes, []);
+  t.same(mergeModel(model(), await registered()).changes, []);
   const renamed = await registered((text) =>
     text.replace('id="drbd-xcat-monitor-15s" name="monitor" interval="15s"', 'id="mine" name="monitor" interval="7s"'),
   );
-  const { changes, model: merged } = reconcile(model(), renamed);
+  const { changes, model: merged } = mergeModel(model(), renamed);
   t.same(changes, []);
   t.match(merged.further[0]?.resource.operations[2], { id: 'mine', interval: '7s', role: 'Unpromoted' });
   const foreign = await cluster('<primitive id="drbd-xcat" class="ocf" provider="linbit" type="drbd"/>');
-  t.equal(await failureOf(() => reconcile(model(), foreign)), 'id-taken');
+  t.equal(await failureOf(() => mergeModel(model(), foreign)), 'id-taken');
 });
 
 test("a removal deletes the ban of DRBD's fence handler too", async (t) => {

@@ -1,6 +1,6 @@
 import { test } from 'tap';
-import { thirdNodeProblem, withReplacementHost } from '../../../../lib/features/drbd/prerequisites';
-import { diskIn, resourceText, withPeer } from '../../../../lib/features/drbd/resource-file';
+import { replaceDrbdHost, thirdNodeProblem } from '../../../../lib/features/drbd/prerequisites';
+import { parseDiskPath, replacePeer, resourceText } from '../../../../lib/features/drbd/resource-file';
 import { printed } from '../../support';
 
 const hosts = [
@@ -12,18 +12,14 @@ const layout = { hosts, port: 7789, minor: 1 };
 test("a new host takes a former node's place in DRBD, with an address that it has", async (t) => {
   const held = (...ips: string[]) => ips.map((ip) => ({ ip, prefix: 24 }));
   const host = { node: 'mn3', given: undefined, held: held('10.0.0.3', '10.9.0.3'), ofCorosync: '10.0.0.3' };
-  const second = (change: object) => withReplacementHost(hosts, { ...host, ...change }, ['mn1', 'mn3'])[1];
+  const second = (change: object) => replaceDrbdHost(hosts, { ...host, ...change }, ['mn1', 'mn3'])[1];
   t.same(second({}), { node: 'mn3', ip: '10.9.0.3' });
   t.equal(second({ held: held('10.9.0.3', '10.9.0.2') }).ip, '10.9.0.2');
   t.equal(second({ held: held('10.0.0.3') }).ip, '10.0.0.3');
   t.equal(second({ given: '10.8.0.3' }).ip, '10.8.0.3');
-  t.same(
-    withReplacementHost(hosts, host, ['mn2', 'mn3']),
-    [{ node: 'mn3', ip: '10.9.0.3' }, hosts[1]],
-    'node ids stay',
-  );
-  t.same(withReplacementHost(hosts, { ...host, node: 'mn2', held: held('10.9.0.2') }, ['mn1', 'mn2']), hosts);
-  const full = withReplacementHost(hosts, host, ['mn1', 'mn2', 'mn3']);
+  t.same(replaceDrbdHost(hosts, host, ['mn2', 'mn3']), [{ node: 'mn3', ip: '10.9.0.3' }, hosts[1]], 'node ids stay');
+  t.same(replaceDrbdHost(hosts, { ...host, node: 'mn2', held: held('10.9.0.2') }, ['mn1', 'mn2']), hosts);
+  const full = replaceDrbdHost(hosts, host, ['mn1', 'mn2', 'mn3']);
   t.match(printed(thirdNodeProblem)(full, 'mn3'), /between mn1 and mn2, .* first remove it from the cluster/);
 });
 
@@ -32,11 +28,11 @@ test("replacing the peer in the resource file keeps the site's changes", async (
   const edited = (text: string) => text.replace('protocol C;', 'protocol C; shared-secret "on x {";');
   for (const major of [8, 9]) {
     const text = edited(resourceText('set-1', layout, '/dev/sdb', major));
-    const changed = withPeer(text, 'mn1', peer);
+    const changed = replacePeer(text, 'mn1', peer);
     t.equal(changed, edited(resourceText('set-1', { ...layout, hosts: [hosts[0], peer] }, '/dev/sdb', major)));
-    t.equal(withPeer(changed, 'mn1', peer), changed);
-    t.equal(withPeer(changed, 'mn1', hosts[1]), text);
-    t.equal(diskIn(text), '/dev/sdb');
-    t.throws(() => withPeer(text, 'mn9', peer), /does not have one section "on" with an address for mn9/);
+    t.equal(replacePeer(changed, 'mn1', peer), changed);
+    t.equal(replacePeer(changed, 'mn1', hosts[1]), text);
+    t.equal(parseDiskPath(text), '/dev/sdb');
+    t.throws(() => replacePeer(text, 'mn9', peer), /does not have one section "on" with an address for mn9/);
   }
 });

@@ -1,22 +1,22 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'tap';
-import { reconcile } from '../../../../lib/cluster/change/reconcile';
-import { foreignResourcesProblem, ownedObjects } from '../../../../lib/cluster/change/unregister';
+import { mergeModel } from '../../../../lib/cluster/change/reconcile';
+import { foreignResourcesProblem, objectsToUnregister } from '../../../../lib/cluster/change/unregister';
 import { isAddressId } from '../../../../lib/cluster/configuration/colocated';
 import { buildModel, type ClusterModel } from '../../../../lib/cluster/configuration/model';
 import { formats, render } from '../../../../lib/cluster/configuration/render';
 import { registeredExtraVips } from '../../../../lib/cluster/state/colocated';
-import { retriedResources } from '../../../../lib/cluster/state/group';
+import { retryableIds } from '../../../../lib/cluster/state/group';
 import { extraVipProblems } from '../../../../lib/features/extra-vips/options';
 import { extraVipResources } from '../../../../lib/features/extra-vips/resources';
-import { readVirtualAddress } from '../../../../lib/host/network/virtual-address';
+import { parseVirtualAddress } from '../../../../lib/host/network/virtual-address';
 import { setSelfCommand } from '../../../../lib/host/programs/self';
 import { cib, sectionOf, sourceTree, templates, usual } from '../../cluster/sources';
 
 setSelfCommand([process.execPath, join(sourceTree, 'build/js/xcatha.js')]);
 
-const addresses = ['10.1.0.100/255.255.0.0, eth1, mn-bmc', 'FD00:0::100,eth0'].map(readVirtualAddress);
+const addresses = ['10.1.0.100/255.255.0.0, eth1, mn-bmc', 'FD00:0::100,eth0'].map(parseVirtualAddress);
 const ids = ['xcat-vip-10.1.0.100', 'xcat-vip-fd00--100'];
 
 function registered(model: ClusterModel, edit = (xml: string) => xml) {
@@ -81,7 +81,7 @@ test('an additional address is ordered before the database only with PostgreSQL,
       t.match(render(modelFor('postgresql'), format, directory), /^(?=.*10\.1\.0\.100-before-db).*xcat-db\b/m, format);
     t.notMatch(render(modelFor('mariadb'), format, templates), '-before-db', format);
   }
-  t.same(reconcile(modelFor('postgresql'), await registered(modelFor('postgresql'))).changes, []);
+  t.same(mergeModel(modelFor('postgresql'), await registered(modelFor('postgresql'))).changes, []);
 });
 
 test('a template that cannot hold extra addresses is refused only if some are configured', async (t) => {
@@ -99,16 +99,16 @@ test('a template that cannot hold extra addresses is refused only if some are co
 test('adding an address to a registered group changes nothing else, and is idempotent', async (t) => {
   const model = buildModel(usual, { further: extraVipResources(addresses) });
   t.same(
-    reconcile(model, await registered(buildModel(usual))).changes,
+    mergeModel(model, await registered(buildModel(usual))).changes,
     ids.map((id) => `add resource ${id} beside the group, where xcat-vip is`),
   );
   const live = await registered(model);
-  t.same(reconcile(model, live).changes, []);
-  t.same(reconcile(buildModel(usual, { further: extraVipResources([{ ip: '10.1.0.100' }]) }), live).changes, []);
+  t.same(mergeModel(model, live).changes, []);
+  t.same(mergeModel(buildModel(usual, { further: extraVipResources([{ ip: '10.1.0.100' }]) }), live).changes, []);
   t.match(registeredExtraVips(live), addresses);
-  t.same(retriedResources(live).slice(-2), ids);
+  t.same(retryableIds(live).slice(-2), ids);
   const loose = await registered(model, (xml) => xml.replace(/<rsc_colocation id="xcat-vip-10[^>]*>/, ''));
-  t.same(reconcile(model, loose).changes, [`add colocation: ${ids[0]} where xcat-vip is`]);
+  t.same(mergeModel(model, loose).changes, [`add colocation: ${ids[0]} where xcat-vip is`]);
 });
 
 test('a removal unregisters the extra addresses, including one added to the group by hand', async (t) => {
@@ -117,7 +117,7 @@ test('a removal unregisters the extra addresses, including one added to the grou
     xml.replace('</group>', `${member}</group>`),
   );
   t.equal(foreignResourcesProblem(live), undefined);
-  const removed = ownedObjects(live).map(({ attributes }) => attributes.id);
+  const removed = objectsToUnregister(live).map(({ attributes }) => attributes.id);
   const all = ids.flatMap((id) => ['', '-with-vip', '-before-network', '-not-on-mn3'].map((part) => `${id}${part}`));
   t.same(
     [...all, 'vip2'].filter((id) => !removed.includes(id)),

@@ -8,13 +8,13 @@ const unregistered = async () => cib('');
 const down = () => Promise.reject(new Error('the cluster does not answer'));
 
 /** The actions that a rollback runs on a started address, given the live and the saved CIB. */
-async function undoWith(t: Test, queryCib: () => Promise<unknown>, savedCib: () => Promise<unknown>) {
+async function undoWith(t: Test, queryCib: () => Promise<unknown>, readOnDiskCib: () => Promise<unknown>) {
   const replacing = (module: string, members: object) => ({
     [`${lib}/${module}`]: { ...require(`${lib}/${module}`), ...members },
   });
   const actions: string[] = [];
   const { extraVipsStep } = t.mockRequire(`${lib}/features/extra-vips/steps`, {
-    ...replacing('pacemaker/access', { queryCib, savedCib }),
+    ...replacing('pacemaker/access', { queryCib, readOnDiskCib }),
     ...replacing('cluster/change/agent-run', { runAgent: async (_agent, action) => actions.push(action) }),
     ...replacing('host/network/addresses', { nicAddresses: async () => [] }),
     ...replacing('vip/state', { vipState: { recall: () => ({}) } }),

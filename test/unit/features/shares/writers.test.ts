@@ -21,7 +21,9 @@ async function planWith(t: Test, program: string, unit: string | undefined) {
     [`${lib}/${module}`]: { ...require(`${lib}/${module}`), ...members },
   });
   const mocks = {
-    ...replacing('host/programs/writers', { writersOf: () => [{ pid: 7, program, unit, place: path, link: 'fd/3' }] }),
+    ...replacing('host/programs/writers', {
+      findWriters: () => [{ pid: 7, program, unit, place: path, link: 'fd/3' }],
+    }),
     ...replacing('services/xcatd/service', { xcatdProcesses: () => (program.startsWith('xcatd:') ? [7] : []) }),
     ...replacing('services/catalogue', {
       unitsOf: (name) => [name],

@@ -4,14 +4,14 @@ import { test } from 'tap';
 import {
   addressesOfName,
   applySetting,
-  filesBeforeDns,
-  firstNameserver,
-  hostsEntry,
+  conflictingAddress,
+  hostsSetting,
   isApplied,
   namesOfAddress,
-  otherAddressOfName,
+  nsswitchSetting,
+  resolvSetting,
 } from '../../../../lib/host/names/name-service';
-import { withoutBlock } from '../../../../lib/host/names/text-block';
+import { revertBlock } from '../../../../lib/host/names/text-block';
 import { savedTexts } from '../../saved-forms';
 
 const ip = '10.0.0.100';
@@ -24,13 +24,13 @@ function effective(text: string): string[] {
 
 test('the hosts entry is added first and includes the short name', async (t) => {
   const before = '127.0.0.1 localhost\n127.0.1.1 xcatmn\n';
-  const edited = hostsEntry(ip, 'xcatmn.cluster').edited(before);
+  const edited = hostsSetting(ip, 'xcatmn.cluster').edited(before);
   t.strictSame(effective(edited), ['10.0.0.100 xcatmn.cluster xcatmn', '127.0.0.1 localhost', '127.0.1.1 xcatmn']);
-  t.equal(withoutBlock(edited, owner), before);
+  t.equal(revertBlock(edited, owner), before);
 });
 
 test('an existing entry that already takes precedence is left alone', async (t) => {
-  const edit = hostsEntry(ip, 'xcatmn');
+  const edit = hostsSetting(ip, 'xcatmn');
   for (const text of [
     '10.0.0.100 xcatmn\n',
     '10.0.0.100\tother xcatmn # comment\n',
@@ -42,17 +42,17 @@ test('an existing entry that already takes precedence is left alone', async (t) 
   for (const text of ['', '10.0.0.1 xcatmn\n10.0.0.100 xcatmn\n', '#10.0.0.100 xcatmn\n', '10.0.0.100 xcatmn2\n']) {
     t.equal(edit.present(text), false, text);
     t.equal(edit.present(edit.edited(text)), true, text);
-    t.equal(withoutBlock(edit.edited(text), owner), text);
+    t.equal(revertBlock(edit.edited(text), owner), text);
   }
 });
 
 test('a line left from another address is replaced', async (t) => {
   const before = '127.0.0.1 localhost\n';
-  const file = join(t.testdir({ hosts: hostsEntry('10.0.0.99', 'xcatmn').edited(before) }), 'hosts');
-  await applySetting(hostsEntry(ip, 'xcatmn', file));
+  const file = join(t.testdir({ hosts: hostsSetting('10.0.0.99', 'xcatmn').edited(before) }), 'hosts');
+  await applySetting(hostsSetting(ip, 'xcatmn', file));
   const edited = readFileSync(file, 'utf8');
   t.strictSame(effective(edited), ['10.0.0.100 xcatmn', '127.0.0.1 localhost']);
-  t.equal(withoutBlock(edited, owner), before);
+  t.equal(revertBlock(edited, owner), before);
 });
 
 test('two addresses share one block, and each can be removed independently', async (t) => {
@@ -60,8 +60,8 @@ test('two addresses share one block, and each can be removed independently', asy
   const before = '127.0.0.1 localhost\n';
   const directory = t.testdir({ hosts: before });
   const text = (name: string) => readFileSync(join(directory, name), 'utf8');
-  const hosts = [ip, ip6].map((each) => hostsEntry(each, 'xcatmn', join(directory, 'hosts')));
-  const servers = [ip, ip6].map((each) => firstNameserver(each, join(directory, 'resolv.conf')));
+  const hosts = [ip, ip6].map((each) => hostsSetting(each, 'xcatmn', join(directory, 'hosts')));
+  const servers = [ip, ip6].map((each) => resolvSetting(each, join(directory, 'resolv.conf')));
   for (const [[one, other], name] of [
     [hosts, 'hosts'],
     [servers, 'resolv.conf'],
@@ -75,21 +75,21 @@ test('two addresses share one block, and each can be removed independently', asy
     await applySetting(other);
     t.strictSame([isApplied(one), isApplied(other)], [false, true], name);
   }
-  t.equal(withoutBlock(text('hosts'), owner), before);
-  t.equal(withoutBlock(text('resolv.conf'), owner), undefined, 'the file was not there');
+  t.equal(revertBlock(text('hosts'), owner), before);
+  t.equal(revertBlock(text('resolv.conf'), owner), undefined, 'the file was not there');
 });
 
 test('the address becomes the first nameserver', async (t) => {
   const before = 'search cluster\nnameserver 10.0.0.53';
-  const edit = firstNameserver(ip);
+  const edit = resolvSetting(ip);
   t.equal(edit.present(before), false);
   t.strictSame(effective(edit.edited(before)), ['nameserver 10.0.0.100', 'search cluster', 'nameserver 10.0.0.53']);
-  t.equal(withoutBlock(edit.edited(before), owner), before);
+  t.equal(revertBlock(edit.edited(before), owner), before);
   t.equal(edit.present(edit.edited(before)), true);
 });
 
 test('resolv.conf is left alone only if the address is its first nameserver', async (t) => {
-  const edit = firstNameserver(ip);
+  const edit = resolvSetting(ip);
   const good = 'search cluster\nnameserver\t10.0.0.100\nnameserver 10.0.0.53\n';
   t.equal(edit.edited(good), good);
   const second = 'nameserver 10.0.0.53\nnameserver 10.0.0.100\n';
@@ -97,11 +97,11 @@ test('resolv.conf is left alone only if the address is its first nameserver', as
   t.equal(edit.present(edit.edited(second)), true);
   const pushed = `nameserver 10.0.0.53\n${edit.edited('')}`;
   t.equal(edit.present(pushed), false, 'another server has been added in front');
-  t.equal(firstNameserver('fd00::1').present('nameserver fd00:0:0::1\n'), true);
+  t.equal(resolvSetting('fd00::1').present('nameserver fd00:0:0::1\n'), true);
 });
 
 test('host names are looked up in files before DNS', async (t) => {
-  const edit = filesBeforeDns();
+  const edit = nsswitchSetting();
   for (const line of ['hosts: files dns', 'hosts:\tfiles mdns4_minimal [NOTFOUND=return] dns', 'hosts: files']) {
     t.equal(edit.edited(`passwd: files\n${line}\n`), `passwd: files\n${line}\n`, line);
   }
@@ -115,12 +115,12 @@ test('host names are looked up in files before DNS', async (t) => {
     const edited = edit.edited(before);
     t.ok(effective(edited).includes('hosts: files dns'), line);
     t.equal(effective(edited).filter((word) => word.startsWith('hosts:')).length, 1, line);
-    t.equal(withoutBlock(edited, owner), before, line);
+    t.equal(revertBlock(edited, owner), before, line);
   }
 });
 
 test('dns takes the place of systemd-resolved, and the other sources stay', async (t) => {
-  const edit = filesBeforeDns();
+  const edit = nsswitchSetting();
   for (const [line, expected] of [
     ['hosts: files resolve [!UNAVAIL=return] dns myhostname', 'hosts: files dns myhostname'],
     ['hosts: files mymachines resolve [!UNAVAIL=return] sss dns', 'hosts: files mymachines dns sss'],
@@ -129,13 +129,13 @@ test('dns takes the place of systemd-resolved, and the other sources stay', asyn
   ]) {
     const edited = edit.edited(`${line}\n`);
     t.strictSame(effective(edited), [expected], line);
-    t.equal(withoutBlock(edited, owner), `${line}\n`, line);
+    t.equal(revertBlock(edited, owner), `${line}\n`, line);
   }
 });
 
 test('an edit is made once, keeps the mode, and is recognised', async (t) => {
   const file = join(t.testdir({ hosts: '127.0.0.1 localhost\n' }), 'hosts');
-  const edit = hostsEntry(ip, 'xcatmn', file);
+  const edit = hostsSetting(ip, 'xcatmn', file);
   t.equal(isApplied(edit), false);
   await applySetting(edit);
   t.equal(isApplied(edit), true);
@@ -149,18 +149,18 @@ test('a newly created file is world-readable', async (t) => {
   const before = process.umask(0o026);
   t.teardown(() => process.umask(before));
   const file = join(t.testdir({}), 'resolv.conf');
-  await applySetting(firstNameserver(ip, file));
+  await applySetting(resolvSetting(ip, file));
   t.equal(existsSync(file), true);
   t.equal(statSync(file).mode & 0o777, 0o644);
-  t.equal(withoutBlock(readFileSync(file, 'utf8'), owner), undefined);
+  t.equal(revertBlock(readFileSync(file, 'utf8'), owner), undefined);
 });
 
 test('a hosts file with CRLF or without a final newline is restored byte for byte', async (t) => {
-  const edit = hostsEntry(ip, 'xcatmn');
+  const edit = hostsSetting(ip, 'xcatmn');
   for (const before of ['127.0.0.1 localhost\r\n10.0.0.1 mn1\r\n', '127.0.0.1 localhost', '\r\n', '']) {
     const edited = edit.edited(before);
     t.equal(edit.present(edited), true);
-    t.equal(withoutBlock(edited, owner), before);
+    t.equal(revertBlock(edited, owner), before);
   }
   const there = '127.0.0.1 localhost\r\n10.0.0.100 xcatmn\r\n';
   t.equal(edit.edited(there), there);
@@ -168,18 +168,18 @@ test('a hosts file with CRLF or without a final newline is restored byte for byt
 
 test('an existing entry with other names for the address is kept, and the new entry comes first', async (t) => {
   const before = '127.0.0.1 localhost\n10.0.0.100 oldname alias\n10.0.0.11 cn1\n';
-  const edited = hostsEntry(ip, 'xcatmn').edited(before);
+  const edited = hostsSetting(ip, 'xcatmn').edited(before);
   t.strictSame(effective(edited), ['10.0.0.100 xcatmn', ...effective(before)]);
-  t.equal(withoutBlock(edited, owner), before);
+  t.equal(revertBlock(edited, owner), before);
 });
 
 test('a name with many dots has its first part as its short name', async (t) => {
-  const edited = hostsEntry(ip, 'xcatmn.a.b.c.d.cluster.example').edited('');
+  const edited = hostsSetting(ip, 'xcatmn.a.b.c.d.cluster.example').edited('');
   t.strictSame(effective(edited), ['10.0.0.100 xcatmn.a.b.c.d.cluster.example xcatmn']);
 });
 
 test('an IPv6 address is recognised in any notation', async (t) => {
-  const edit = hostsEntry('fd00::100', 'xcatmn');
+  const edit = hostsSetting('fd00::100', 'xcatmn');
   const there = '::1 localhost\nfd00:0:0::100 xcatmn\n';
   t.equal(edit.edited(there), there);
   t.strictSame(effective(edit.edited('::1 xcatmn\n')), ['fd00::100 xcatmn', '::1 xcatmn']);
@@ -196,12 +196,12 @@ test('names are found in any letter case, however the file was saved', async (t)
   for (const [form, text] of savedTexts('10.0.0.1 mn1.cluster\n  10.0.0.100 XCATmn # ours\n10.0.0.9\tXcatMN\n')) {
     t.strictSame(addressesOfName(text, 'MN1.Cluster'), ['10.0.0.1'], form);
     t.strictSame(namesOfAddress(text, ip), ['XCATmn'], form);
-    t.equal(otherAddressOfName(text, 'xcatmn', ip), '10.0.0.9', form);
+    t.equal(conflictingAddress(text, 'xcatmn', ip), '10.0.0.9', form);
   }
 });
 
 test('a hosts entry is in place only if glibc finds it first', async (t) => {
-  const edit = hostsEntry(ip, 'xcatmn');
+  const edit = hostsSetting(ip, 'xcatmn');
   t.equal(edit.present('10.0.0.100 XCATMN\n'), true);
   const hidden = [
     '10.0.0.9 XCATMN\n10.0.0.100 xcatmn\n',
@@ -210,12 +210,12 @@ test('a hosts entry is in place only if glibc finds it first', async (t) => {
   ];
   for (const text of hidden) {
     t.strictSame([edit.present(text), edit.present(edit.edited(text))], [false, true], JSON.stringify(text));
-    t.equal(withoutBlock(edit.edited(text), owner), text);
+    t.equal(revertBlock(edit.edited(text), owner), text);
   }
 });
 
 test('the hosts line of nsswitch.conf is recognised as glibc does it', async (t) => {
-  const edit = filesBeforeDns();
+  const edit = nsswitchSetting();
   for (const line of [
     '\t hosts: files dns',
     'hosts : files\r',
@@ -229,10 +229,10 @@ test('the hosts line of nsswitch.conf is recognised as glibc does it', async (t)
     const before = `passwd: files\n${lines}\n`;
     const edited = edit.edited(before);
     t.strictSame([...new Set(effective(edited))], ['passwd: files', 'hosts: files dns'], lines);
-    t.equal(withoutBlock(edited, owner), before, lines);
+    t.equal(revertBlock(edited, owner), before, lines);
   }
   for (const before of ['hosts: dns files\rpasswd: files\r', 'passwd: files\rhosts: files\r', 'HOSTS: files\n']) {
     t.equal(effective(edit.edited(before))[0], 'hosts: files dns');
-    t.equal(withoutBlock(edit.edited(before), owner), before);
+    t.equal(revertBlock(edit.edited(before), owner), before);
   }
 });

@@ -2,7 +2,7 @@ import { symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Test, test } from 'tap';
 import { serversByLink } from '../../../../lib/host/names/resolved';
-import { nameserversOf, resolvConfManager } from '../../../../lib/host/names/resolver';
+import { parseNameservers, resolvConfManager } from '../../../../lib/host/names/resolver';
 
 function managerOf(t: Test, text: string): string | undefined {
   return resolvConfManager(join(t.testdir({ 'resolv.conf': text }), 'resolv.conf'));
@@ -48,9 +48,9 @@ test('the program that manages resolv.conf is recognised by the link target, eve
 
 test('name servers are parsed from resolv.conf', async (t) => {
   const text = '#nameserver 1.1.1.1\nsearch x\nnameserver\t10.0.0.1 \nnameserver fd00::1\nnameservers 2.2.2.2\n';
-  t.strictSame(nameserversOf(text), ['10.0.0.1', 'fd00::1']);
+  t.strictSame(parseNameservers(text), ['10.0.0.1', 'fd00::1']);
   const skipped = ' nameserver 1.1.1.1\nNAMESERVER 1.1.1.2\nnameserver 1.1.1.3\r\nnameserver 1.1.1.4#x\n';
-  t.strictSame(nameserversOf(`${skipped}nameserver 10.0.0.1 # x\r\n`), ['10.0.0.1'], 'only those that glibc takes');
+  t.strictSame(parseNameservers(`${skipped}nameserver 10.0.0.1 # x\r\n`), ['10.0.0.1'], 'only those that glibc takes');
 });
 
 test("the servers of each interface are parsed from resolvectl's output", async (t) => {

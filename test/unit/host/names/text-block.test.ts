@@ -5,9 +5,9 @@ import {
   editLatin1,
   hasBlocks,
   linesInBlock,
-  withBlockFirst,
-  withLineReplaced,
-  withoutBlock,
+  prependBlock,
+  replaceWithBlock,
+  revertBlock,
 } from '../../../../lib/host/names/text-block';
 
 const originals = {
@@ -22,41 +22,41 @@ const originals = {
 
 for (const [what, text] of Object.entries(originals)) {
   test(`adding and removing a block restores the text byte for byte: ${what}`, async (t) => {
-    const edited = withBlockFirst(text, 'us', ['10.0.0.100 xcatmn']);
+    const edited = prependBlock(text, 'us', ['10.0.0.100 xcatmn']);
     t.not(edited, text);
     t.strictSame(linesInBlock(edited, 'us'), ['10.0.0.100 xcatmn']);
     t.match(edited, /^# BEGIN xcatha us: .*\n/);
-    t.equal(withoutBlock(edited, 'us'), text);
+    t.equal(revertBlock(edited, 'us'), text);
   });
 
   test(`a replaced line is restored byte for byte: ${what}`, async (t) => {
-    const edited = withLineReplaced(text, 'us', /^(10\.|hosts:)/, 'hosts: files dns');
+    const edited = replaceWithBlock(text, 'us', /^(10\.|hosts:)/, 'hosts: files dns');
     t.strictSame(linesInBlock(edited, 'us'), ['hosts: files dns']);
     t.equal(edited.split('\n').includes('10.0.0.1 mn1'), false, 'the line is absent while the block is present');
-    t.equal(withoutBlock(edited, 'us'), text);
+    t.equal(revertBlock(edited, 'us'), text);
   });
 }
 
 test('adding a block is idempotent, and removing it restores the original', async (t) => {
   for (const text of Object.values(originals)) {
-    const once = withBlockFirst(text, 'us', ['a']);
-    t.equal(withBlockFirst(once, 'us', ['a']), once);
-    t.equal(withoutBlock(withBlockFirst(once, 'us', ['b']), 'us'), text);
-    const replaced = withLineReplaced(text, 'us', /^10\./, 'a');
-    t.equal(withLineReplaced(replaced, 'us', /^10\./, 'a'), replaced);
-    t.equal(withoutBlock(withLineReplaced(replaced, 'us', /^10\./, 'b'), 'us'), text);
+    const once = prependBlock(text, 'us', ['a']);
+    t.equal(prependBlock(once, 'us', ['a']), once);
+    t.equal(revertBlock(prependBlock(once, 'us', ['b']), 'us'), text);
+    const replaced = replaceWithBlock(text, 'us', /^10\./, 'a');
+    t.equal(replaceWithBlock(replaced, 'us', /^10\./, 'a'), replaced);
+    t.equal(revertBlock(replaceWithBlock(replaced, 'us', /^10\./, 'b'), 'us'), text);
   }
 });
 
 test('lines added around the block survive its removal', async (t) => {
-  const edited = withBlockFirst('10.0.0.1 mn1\n', 'us', ['a']);
+  const edited = prependBlock('10.0.0.1 mn1\n', 'us', ['a']);
   t.equal(
-    withoutBlock(`# new first line\n${edited}10.0.0.9 node9\n`, 'us'),
+    revertBlock(`# new first line\n${edited}10.0.0.9 node9\n`, 'us'),
     '# new first line\n10.0.0.1 mn1\n10.0.0.9 node9\n',
   );
-  const made = withBlockFirst(undefined, 'us', ['a']);
+  const made = prependBlock(undefined, 'us', ['a']);
   t.equal(
-    withoutBlock(`${made}10.0.0.9 node9\n`, 'us'),
+    revertBlock(`${made}10.0.0.9 node9\n`, 'us'),
     '10.0.0.9 node9\n',
     'a file that xcatha created is kept once it has other lines',
   );
@@ -64,23 +64,23 @@ test('lines added around the block survive its removal', async (t) => {
 
 test('blocks of two owners do not touch each other', async (t) => {
   const text = '10.0.0.1 mn1';
-  const both = withBlockFirst(withBlockFirst(text, 'one', ['a']), 'two', ['b']);
-  t.equal(withoutBlock(withoutBlock(both, 'two') ?? '', 'one'), text);
-  t.equal(withoutBlock(withoutBlock(both, 'one') ?? '', 'two'), text);
+  const both = prependBlock(prependBlock(text, 'one', ['a']), 'two', ['b']);
+  t.equal(revertBlock(revertBlock(both, 'two') ?? '', 'one'), text);
+  t.equal(revertBlock(revertBlock(both, 'one') ?? '', 'two'), text);
 });
 
 test('nothing is removed without a complete block', async (t) => {
   for (const text of ['', 'a\n', '# BEGIN xcatha us: something else\na\n# END xcatha us\n']) {
-    t.equal(withoutBlock(text, 'us'), text);
+    t.equal(revertBlock(text, 'us'), text);
   }
-  const torn = withBlockFirst('a\n', 'us', ['b']).replace('# END xcatha us\n', '');
-  t.equal(withoutBlock(torn, 'us'), torn, 'a block without its END marker is left alone');
+  const torn = prependBlock('a\n', 'us', ['b']).replace('# END xcatha us\n', '');
+  t.equal(revertBlock(torn, 'us'), torn, 'a block without its END marker is left alone');
   t.strictSame(linesInBlock(torn, 'us'), []);
 });
 
 test("linesInBlock ignores lines outside the owner's block", async (t) => {
   t.strictSame(linesInBlock('a\n', 'us'), []);
-  t.strictSame(linesInBlock(withBlockFirst('', 'them', ['a']), 'us'), []);
+  t.strictSame(linesInBlock(prependBlock('', 'them', ['a']), 'us'), []);
 });
 
 test('an edit removes the temporary file of a killed edit, even if nothing changes', async (t) => {
@@ -94,26 +94,26 @@ test('an edit removes the temporary file of a killed edit, even if nothing chang
 
 test('a block is removed after an editor has changed line endings or indentation, or added a BOM', async (t) => {
   const text = 'passwd: files\nhosts: dns\nnetworks: files\n';
-  for (const edited of [withBlockFirst(text, 'us', ['a']), withLineReplaced(text, 'us', /^hosts/, 'a')]) {
+  for (const edited of [prependBlock(text, 'us', ['a']), replaceWithBlock(text, 'us', /^hosts/, 'a')]) {
     for (const lineEnd of ['\r\n', '\r']) {
       const saved = edited.replaceAll('\n', lineEnd);
       t.strictSame(linesInBlock(saved, 'us'), ['a']);
-      t.equal(withoutBlock(saved, 'us'), text.replaceAll('\n', lineEnd));
+      t.equal(revertBlock(saved, 'us'), text.replaceAll('\n', lineEnd));
     }
-    t.equal(withoutBlock(edited.replace(/^# (BEGIN|END).*/gm, '  $& '), 'us'), text, 'indented');
+    t.equal(revertBlock(edited.replace(/^# (BEGIN|END).*/gm, '  $& '), 'us'), text, 'indented');
   }
-  const withBom = `\xEF\xBB\xBF${withBlockFirst(text, 'us', ['a'])}`;
+  const withBom = `\xEF\xBB\xBF${prependBlock(text, 'us', ['a'])}`;
   t.ok(hasBlocks(withBom));
-  t.equal(withoutBlock(withBom, 'us'), text);
-  t.equal(withoutBlock(withBlockFirst(undefined, 'us', ['a']).replaceAll('\n', '\r\n'), 'us'), undefined);
+  t.equal(revertBlock(withBom, 'us'), text);
+  t.equal(revertBlock(prependBlock(undefined, 'us', ['a']).replaceAll('\n', '\r\n'), 'us'), undefined);
 });
 
 test('a CRLF block left by an earlier release is removed together with the current one', async (t) => {
-  const left = withBlockFirst('b\n', 'us', ['a']).replaceAll('\n', '\r\n');
-  t.equal(withoutBlock(withBlockFirst('', 'us', ['a']) + left, 'us'), 'b\r\n');
+  const left = prependBlock('b\n', 'us', ['a']).replaceAll('\n', '\r\n');
+  t.equal(revertBlock(prependBlock('', 'us', ['a']) + left, 'us'), 'b\r\n');
 });
 
 test('a block without an END marker does not extend into the next block', async (t) => {
-  const torn = withBlockFirst('b\n', 'us', ['a']).replace('# END xcatha us\n', '');
-  t.equal(withoutBlock(torn + withBlockFirst('c\n', 'us', ['a']), 'us'), `${torn}c\n`);
+  const torn = prependBlock('b\n', 'us', ['a']).replace('# END xcatha us\n', '');
+  t.equal(revertBlock(torn + prependBlock('c\n', 'us', ['a']), 'us'), `${torn}c\n`);
 });

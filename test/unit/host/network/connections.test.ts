@@ -1,5 +1,5 @@
 import { test } from 'tap';
-import { localConnections, parseConnections } from '../../../../lib/host/network/connections';
+import { filterByLocalIp, parseConnections } from '../../../../lib/host/network/connections';
 
 test("connections with other hosts are read from the kernel's tables", async (t) => {
   const table = `  sl  local_address rem_address   st tx_queue rx_queue
@@ -22,5 +22,5 @@ test("connections with other hosts are read from the kernel's tables", async (t)
 test('only complete connection records for an address of this node get a tickle ACK', async (t) => {
   const own = '127.0.0.1:80 10.88.0.11:50000';
   const torn = ['127.0.0.1:80 10.88.0', '127.0.0.1:80 10.88.0.1127.0.0.1:80', '0.1:80 10.88.0.11:50000', '\0\0'];
-  t.strictSame(localConnections([own, '192.0.2.1:80 10.88.0.11:50000', ...torn]), [own]);
+  t.strictSame(filterByLocalIp([own, '192.0.2.1:80 10.88.0.11:50000', ...torn]), [own]);
 });

@@ -1,9 +1,9 @@
 import { test } from 'tap';
 import {
   canonicalIp,
-  familyOf,
   hostPartProblem,
   ipAsHex,
+  ipFamily,
   ipProblem,
   netmaskProblem,
   prefixLength,
@@ -67,7 +67,7 @@ test("IPv6 addresses are normalised to the kernel's notation", async (t) => {
   t.equal(sameIp('10.0.0.1', '10.0.0.1'), true);
   t.equal(sameIp('10.0.0.1', '10.0.0.10'), false);
   t.equal(ipAsHex('fd00::1'), 'fd000000000000000000000000000001');
-  t.strictSame(['10.0.0.1', 'fd00::1', 'xcatmn', ''].map(familyOf), [4, 6, undefined, undefined]);
+  t.strictSame(['10.0.0.1', 'fd00::1', 'xcatmn', ''].map(ipFamily), [4, 6, undefined, undefined]);
 });
 
 test('prefix lengths and netmasks are validated and converted', async (t) => {

@@ -1,6 +1,6 @@
 import { test } from 'tap';
 import {
-  masquerades,
+  isMasqueraded,
   parseIptablesRules,
   parseNftRules,
   sourceNatRules,
@@ -12,7 +12,7 @@ const network = { ip: '10.88.0.100', prefix: 24 };
 
 test('an iptables NAT rule counts only if it applies to the network', async (t) => {
   const judged = (...rules: string[]) =>
-    masquerades(parseIptablesRules(`*nat\n${rules.join('\n')}\nCOMMIT\n`), network);
+    isMasqueraded(parseIptablesRules(`*nat\n${rules.join('\n')}\nCOMMIT\n`), network);
   t.ok(judged('-A POSTROUTING -o eth1 -j MASQUERADE'));
   t.ok(judged('-A POSTROUTING -s 10.0.0.0/8 -m comment --comment "the nodes" -j SNAT --to-source 192.0.2.1'));
   t.ok(judged('-A POSTROUTING -j site', '-A site ! -d 10.88.0.0/24 -j MASQUERADE'));
@@ -32,7 +32,7 @@ test('an nftables NAT rule counts only if it applies to the network', async (t) 
   const judged = (...rules: object[]) => {
     const set = { set: { ...place, name: 'nodes', elem: [{ range: ['10.88.0.10', '10.88.0.90'] }] } };
     const nftables = [{ chain: { ...place, name: 'post', hook: 'postrouting' } }, set, ...rules];
-    return masquerades(parseNftRules(JSON.stringify({ nftables })), network);
+    return isMasqueraded(parseNftRules(JSON.stringify({ nftables })), network);
   };
   const zones = {
     vmap: { key: { meta: { key: 'oifname' } }, data: { set: [['eth1', { goto: { target: 'public' } }]] } },
@@ -46,7 +46,7 @@ test('an nftables NAT rule counts only if it applies to the network', async (t) 
 
 test('a match on new connections counts, and a match that is not understood gives "unknown"', async (t) => {
   const iptables = (match: string) =>
-    masquerades(parseIptablesRules(`*nat\n-A POSTROUTING ${match} -j MASQUERADE\nCOMMIT\n`), network);
+    isMasqueraded(parseIptablesRules(`*nat\n-A POSTROUTING ${match} -j MASQUERADE\nCOMMIT\n`), network);
   t.equal(iptables('-o eth1 -m conntrack --ctstate NEW,RELATED'), true);
   t.equal(iptables('-m state --state NEW'), true);
   t.equal(iptables('-m conntrack ! --ctstate NEW'), undefined);
@@ -57,7 +57,7 @@ test('a match on new connections counts, and a match that is not understood give
   const nft = (left: object, op: string, right: unknown) => {
     const rule = { ...place, chain: 'post', expr: [{ match: { left, op, right } }, { masquerade: null }] };
     const nftables = [{ chain: { ...place, name: 'post', hook: 'postrouting' } }, { rule }];
-    return masquerades(parseNftRules(JSON.stringify({ nftables })), network);
+    return isMasqueraded(parseNftRules(JSON.stringify({ nftables })), network);
   };
   const state = { ct: { key: 'state' } };
   t.equal(nft(state, 'in', 'new'), true);
@@ -72,6 +72,6 @@ for (const program of ['iptables-nft-save', 'iptables-save']) {
   test(`the rules of iptables are found on a host that has only ${program}`, async (t) => {
     const rules = () => '*nat\n-A POSTROUTING -o eth1 -j MASQUERADE\nCOMMIT\n';
     machine(t, { files: { [`/usr/sbin/${program}`]: '' }, programs: { [program]: rules } });
-    t.equal(masquerades(await sourceNatRules(Deadline.in(60_000)), network), true);
+    t.equal(isMasqueraded(await sourceNatRules(Deadline.in(60_000)), network), true);
   });
 }

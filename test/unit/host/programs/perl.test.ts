@@ -1,13 +1,13 @@
 import { join } from 'node:path';
 import { test } from 'tap';
-import { loadModules } from '../../../../lib/host/programs/perl';
+import { loadPerlModules } from '../../../../lib/host/programs/perl';
 import { Deadline } from '../../../../lib/ocf/deadline';
 
 const modules = { 'Good.pm': 'print "noise"; 1;', 'Needy.pm': 'use Absent::Driver; 1;', 'Fatal.pm': 'kill 9, $$;' };
 
 test('modules are loaded with all that they need, and the first failure is quoted', async (t) => {
   const directory = t.testdir(modules);
-  const load = (names: string[], all = false) => loadModules(names, { directory, all }, Deadline.in(120_000));
+  const load = (names: string[], all = false) => loadPerlModules(names, { directory, all }, Deadline.in(120_000));
   const good = await load(['Good', 'Socket']);
   t.match(good, { loaded: ['Good', 'Socket'], failure: undefined });
   t.ok(good.files.includes(join(directory, 'Good.pm')) && good.files.some((file) => file.endsWith('/Socket.so')));

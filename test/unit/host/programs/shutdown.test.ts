@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Test, test } from 'tap';
-import { unlessShuttingDown } from '../../../../lib/host/programs/shutdown';
+import { abortOnShutdown } from '../../../../lib/host/programs/shutdown';
 import { Failure } from '../../../../lib/ocf/failure';
 import { machine } from '../../agents/machine';
 import { failureFrom } from '../../support';
@@ -22,9 +22,9 @@ for (const job of [
 ]) {
   test(`a start is aborted while Pacemaker stops and systemd has the job "${job}"`, async (t) => {
     withJobs(t, pacemakerStops, job);
-    t.match(await failureFrom(() => unlessShuttingDown(endless(), 0)), { id: 'node-stopping' });
-    t.match(await failureFrom(() => unlessShuttingDown(failing())), { id: 'node-stopping', message: /\(refused\)$/ });
-    await t.resolves(unlessShuttingDown(Promise.resolve()));
+    t.match(await failureFrom(() => abortOnShutdown(endless(), 0)), { id: 'node-stopping' });
+    t.match(await failureFrom(() => abortOnShutdown(failing())), { id: 'node-stopping', message: /\(refused\)$/ });
+    await t.resolves(abortOnShutdown(Promise.resolve()));
   });
 }
 
@@ -34,11 +34,11 @@ for (const jobs of [
 ]) {
   test(`a start is not aborted by the systemd jobs: ${jobs.join(', ')}`, async (t) => {
     withJobs(t, ...jobs);
-    t.match(await failureFrom(() => unlessShuttingDown(failing())), { id: 'unit-start' });
+    t.match(await failureFrom(() => abortOnShutdown(failing())), { id: 'unit-start' });
   });
 }
 
 test('systemd is not asked during the first seconds of a start', async (t) => {
   withJobs(t, pacemakerStops, 'named.service stop waiting');
-  await t.resolves(unlessShuttingDown(sleep(1500), 600_000));
+  await t.resolves(abortOnShutdown(sleep(1500), 600_000));
 });

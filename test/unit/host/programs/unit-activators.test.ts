@@ -1,7 +1,7 @@
 import { mkdirSync, symlinkSync } from 'node:fs';
 import { basename, dirname } from 'node:path';
 import { type Test, test } from 'tap';
-import { activatorsOf, readLocalUnits, type UnitActivators } from '../../../../lib/host/programs/unit-activators';
+import { findActivators, readLocalUnitGraph, type UnitActivators } from '../../../../lib/host/programs/unit-activators';
 import { stopUnit } from '../../../../lib/host/programs/units';
 import { Deadline } from '../../../../lib/ocf/deadline';
 import { machine, type Program } from '../../agents/machine';
@@ -53,7 +53,7 @@ async function startersOfWeb(t: Test, host: Host): Promise<UnitActivators | unde
     mkdirSync(dirname(path), { recursive: true });
     symlinkSync(masks.includes(path) ? '/dev/null' : `/opt/${basename(path).replace('nick', 'web')}`, path);
   }
-  return activatorsOf(await readLocalUnits(['web', ...controlled], Deadline.in(60_000)), ['web'], controlled)[0];
+  return findActivators(await readLocalUnitGraph(['web', ...controlled], Deadline.in(60_000)), ['web'], controlled)[0];
 }
 
 const others: Readonly<Record<string, readonly [Host, ...string[]]>> = {

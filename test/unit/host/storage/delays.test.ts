@@ -7,7 +7,7 @@ import { setSelfCommand } from '../../../../lib/host/programs/self';
 import { nfsLeaseWaitTexts } from '../../../../lib/host/storage/delays';
 import { recallDatabaseDelegations, recallDelegations } from '../../../../lib/host/storage/delegations';
 import { readMounts } from '../../../../lib/host/storage/mounts';
-import { leaseSeconds, nfsVersion, returnedDelegations } from '../../../../lib/host/storage/nfs-statistics';
+import { delegationReturns, leaseSeconds, nfsVersion } from '../../../../lib/host/storage/nfs-statistics';
 import { sharedStorage } from '../../../../lib/host/storage/storage';
 import { stuckChild } from '../../../../lib/host/storage/stuck-child';
 import { Deadline, waitUntil } from '../../../../lib/ocf/deadline';
@@ -70,7 +70,7 @@ const untilWaiting = () => waitUntil(() => nfsLeaseWaitTexts().length > 0, long(
 
 test('the lease time, NFS version and count of returned delegations are read for each mount', async (t) => {
   fixture(t);
-  const read = readMounts().map((mount) => [leaseSeconds(mount), nfsVersion(mount), returnedDelegations(mount)]);
+  const read = readMounts().map((mount) => [leaseSeconds(mount), nfsVersion(mount), delegationReturns(mount)]);
   t.strictSame(read, [
     [90, undefined, 0],
     [60, '4.1', 7],

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'tap';
 import { isInSync, parseDrbdStates } from '../../../../lib/host/storage/drbd';
-import { crmHandlerOf, parseDrbdOptions } from '../../../../lib/host/storage/drbd-configuration';
+import { parseDrbdOptions, readCrmHandler } from '../../../../lib/host/storage/drbd-configuration';
 import { Deadline } from '../../../../lib/ocf/deadline';
 import { sourceTree } from '../../support';
 
@@ -103,7 +103,7 @@ test('the DRBD version is that of the loaded module, or else of the installed on
 
 test('the behaviour of a fence-peer handler is determined from its script and its arguments', async (t) => {
   const program = '/usr/lib/drbd/crm-fence-peer.9.sh';
-  const handler = (text: string, words = '') => crmHandlerOf(`${program}${words}`, () => text);
+  const handler = (text: string, words = '') => readCrmHandler(`${program}${words}`, () => text);
   const compares = 'test $crmd = "online"\n';
   t.same(handler(compares), {
     ...{ program, needsQuorum: false, readsTimeStamps: false },
@@ -117,15 +117,15 @@ test('the behaviour of a fence-peer handler is determined from its script and it
     t.has(handler('', words), given, words);
   t.has(handler('', ' --dc-timeout 30; logger -t 5'), { waitSeconds: 90 });
   t.has(
-    crmHandlerOf(`/usr/bin/logger lost; ${program}`, () => ''),
+    readCrmHandler(`/usr/bin/logger lost; ${program}`, () => ''),
     { program },
   );
   t.equal(
-    crmHandlerOf('/usr/local/sbin/own-handler', () => compares),
+    readCrmHandler('/usr/local/sbin/own-handler', () => compares),
     undefined,
   );
   t.equal(
-    crmHandlerOf(program, () => undefined),
+    readCrmHandler(program, () => undefined),
     undefined,
   );
 });

@@ -13,7 +13,7 @@ import { Deadline, waitUntil } from '../../../../lib/ocf/deadline';
 import { noLog } from '../../../../lib/ocf/log';
 import { takeOwnership } from '../../../../lib/shared-data/claim';
 import { stalledStorageOutcome } from '../../../../lib/shared-data/monitor';
-import { ownerIdOf, ownsData } from '../../../../lib/shared-data/owner';
+import { nodeOwnerId, ownsData } from '../../../../lib/shared-data/owner';
 import { inAction, skippableUptime } from '../../in-action';
 import { compiledProgram, failureFrom } from '../../support';
 
@@ -143,8 +143,8 @@ test('a claim of ownership that a storage pause interrupts is retried, and succe
   writeFileSync(program, `mkdir "${marker}" 2>/dev/null && exec cat "${fifo}"\nexec "$@"\n`);
   setSelfCommand(['/bin/sh', program, ...compiledProgram]);
   mkdirSync(join(shared, '.xcatha'));
-  await inAction('start', () => takeOwnership(shared, ownerIdOf('mn1'), 30_000, long(), noLog));
-  t.ok(await ownsData(shared, ownerIdOf('mn1'), long()));
+  await inAction('start', () => takeOwnership(shared, nodeOwnerId('mn1'), 30_000, long(), noLog));
+  t.ok(await ownsData(shared, nodeOwnerId('mn1'), long()));
   t.strictSame(readers(), [], 'the late write was killed');
 });
 

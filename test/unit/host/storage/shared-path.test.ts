@@ -15,15 +15,15 @@ import { type Test, test } from 'tap';
 import { stagingPath } from '../../../../lib/host/files/paths';
 import { setSelfCommand } from '../../../../lib/host/programs/self';
 import {
+  addMountDetails,
   attachPath,
   checkPathCanBeShared,
   detachPath,
-  withMountDetails,
 } from '../../../../lib/host/storage/attach-detach';
 import { copyReplacedLink, finishInterruptedCopies } from '../../../../lib/host/storage/copy-to-shared';
 import { mountAt, readMounts } from '../../../../lib/host/storage/mounts';
 import { linkReplacementAt } from '../../../../lib/host/storage/replaced-link';
-import { originalPath, sharedPathState, unsharedContentDirs } from '../../../../lib/host/storage/shared-path';
+import { newerCopyDirs, originalPath, sharedPathState } from '../../../../lib/host/storage/shared-path';
 import { Deadline } from '../../../../lib/ocf/deadline';
 import { failureFrom } from '../../support';
 
@@ -149,7 +149,7 @@ test('attach and detach both keep a directory that has replaced the link', async
     else await detachPath(attachment, deadline, say);
     t.strictSame(readdirSync(path), [act === 'attach' ? 'data' : 'own'], act);
     t.strictSame(
-      unsharedContentDirs(path).map((kept) => readdirSync(kept)),
+      newerCopyDirs(path).map((kept) => readdirSync(kept)),
       [['newer']],
       act,
     );
@@ -221,7 +221,7 @@ test('a bind mount is recognised as attached even after the shared directory has
   t.equal(sharedPathState({ path: '/proc', source: '/nowhere/proc', device }), 'attached');
   t.equal(sharedPathState({ path: '/proc', source: '/nowhere/proc', device: '0:0' }), 'foreign');
   const given = { path: '/a', source: '/proc/sys' };
-  t.strictSame(withMountDetails([given], 'bind'), [{ ...given, by: 'bind', device }]);
-  const [covering = given] = withMountDetails([{ path: '/proc', source: '/proc/sys' }], 'bind');
+  t.strictSame(addMountDetails([given], 'bind'), [{ ...given, by: 'bind', device }]);
+  const [covering = given] = addMountDetails([{ path: '/proc', source: '/proc/sys' }], 'bind');
   t.equal(sharedPathState(covering), 'foreign', 'a pre-existing mount is foreign, even from the same file system');
 });

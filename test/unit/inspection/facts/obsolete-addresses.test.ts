@@ -1,5 +1,5 @@
 import { test } from 'tap';
-import { bootServers, obsoleteAddresses } from '../../../../lib/inspection/facts/obsolete-addresses';
+import { bootServerAddresses, obsoleteAddresses } from '../../../../lib/inspection/facts/obsolete-addresses';
 import { Deadline } from '../../../../lib/ocf/deadline';
 import { pairAddressing } from '../../../../lib/xcat/references/addressing';
 import { machine } from '../../agents/machine';
@@ -8,7 +8,7 @@ import { checked, goodFacts } from '../../check/samples';
 const hosts = '10.0.0.50 old\n10.0.0.21 sn1\n10.0.0.22 sn1-eth1\n';
 const held = [{ ip: '10.0.0.1', prefix: 24 }];
 const addressing = pairAddressing({ virtual: [{ ip: '10.0.0.100' }], held, hosts, domain: undefined }, ['mn1'], []);
-const servers = (tables, places: string[] = []) => bootServers(tables, places, addressing, Deadline.in(60_000));
+const servers = (tables, places: string[] = []) => bootServerAddresses(tables, places, addressing, Deadline.in(60_000));
 
 test('boot servers are found in tables, boot files and DHCP, but not in comments', async (t) => {
   const top = t.testdir({
@@ -51,5 +51,5 @@ test('a former address is always reported, but is said to be on no host only aft
 
 test('a search for boot servers that runs out of time has no result', async (t) => {
   machine(t, { programs: { xargs: () => null } });
-  await t.rejects(bootServers({}, ['/tftpboot'], addressing, Deadline.in(50)), /timed out/);
+  await t.rejects(bootServerAddresses({}, ['/tftpboot'], addressing, Deadline.in(50)), /timed out/);
 });

@@ -21,7 +21,7 @@ function withDnsmasq(t: Test, { options = '', address = '127.0.1.1', files }: Ho
   const resolving = t.mockRequire<typeof Resolving>('../../../../lib/inspection/facts/resolving', {
     '../../../../lib/host/network/service-requests': {
       ...requests,
-      primaryServerOf: async (_zone: string, server = ip) => (server === ip ? 'mn.xl.test' : undefined),
+      askZonePrimary: async (_zone: string, server = ip) => (server === ip ? 'mn.xl.test' : undefined),
     },
   });
   machine(t, {
@@ -70,7 +70,7 @@ test('no DNS loop is reported while resolv.conf lacks the virtual address', asyn
 function withAnswers(t: Test, ...answers: (string | undefined)[]) {
   machine(t, { files: { '/etc/named.conf': '' } });
   return t.mockRequire<typeof Resolving>('../../../../lib/inspection/facts/resolving', {
-    '../../../../lib/host/network/service-requests': { ...requests, primaryServerOf: async () => answers.shift() },
+    '../../../../lib/host/network/service-requests': { ...requests, askZonePrimary: async () => answers.shift() },
   }).dnsQueryFacts;
 }
 
@@ -97,7 +97,7 @@ for (const [title, addresses] of [
     const { dnsQueryFacts } = t.mockRequire<typeof Resolving>('../../../../lib/inspection/facts/resolving', {
       '../../../../lib/services/started-services': { startedState: { all: () => [{ services: [{ name: 'named' }] }] } },
       '../../../../lib/host/network/service-requests': {
-        primaryServerOf: async () => undefined,
+        askZonePrimary: async () => undefined,
         askNameServer: async () => addresses,
       },
     });

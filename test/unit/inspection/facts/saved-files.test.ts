@@ -4,7 +4,7 @@ import { agent as xcatDb } from '../../../../agents/xcat-db';
 import type { CheckFacts } from '../../../../lib/check/inspect';
 import { staticHostname } from '../../../../lib/host/names/static-hostname';
 import { fact } from '../../../../lib/inspection/fact';
-import { backupJobFiles, nameFacts } from '../../../../lib/inspection/facts/host';
+import { backupJobFiles, hostnameFacts } from '../../../../lib/inspection/facts/host';
 import { engineProblem } from '../../../../lib/inspection/rules/local-xcat';
 import { Deadline } from '../../../../lib/ocf/deadline';
 import { parseCfgloc } from '../../../../lib/xcat/cfgloc';
@@ -30,7 +30,7 @@ for (const [form, text, evidence] of savedHosts) {
   test(`the name checks handle an /etc/hosts in upper case and with ${form}`, async (t) => {
     const good = await passiveFacts();
     machine(t, { files: { '/etc/hosts': text } });
-    const facts = { ...good, names: { known: nameFacts(undefined) } };
+    const facts = { ...good, names: { known: hostnameFacts(undefined) } };
     t.match(resultOf('nodes-resolve', facts), { state: 'ok' });
     t.match(resultOf('names-resolution', facts), evidence ? { state: 'warning', evidence } : { state: 'ok' });
   });

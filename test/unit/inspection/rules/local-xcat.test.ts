@@ -3,7 +3,7 @@ import { basename, join } from 'node:path';
 import { type Test, test } from 'tap';
 import { inventoryText } from '../../../../lib/inspection/facts/local-xcat';
 import { unsharedPaths } from '../../../../lib/inspection/facts/unshared-paths';
-import { moreLocalNodesProblem, remoteDatabaseProblem } from '../../../../lib/inspection/rules/local-xcat';
+import { joinDirectionProblem, remoteDatabaseProblem } from '../../../../lib/inspection/rules/local-xcat';
 import { Deadline } from '../../../../lib/ocf/deadline';
 import { databasePassword } from '../../../../lib/setup/database-preflight';
 import { printed } from '../../support';
@@ -19,7 +19,7 @@ test('the plan summarises the adopted xCAT data in one line', async (t) => {
 });
 
 test('a node is refused if its own xCAT has many more nodes than the shared one', async (t) => {
-  const problem = (own: number, shared: number) => printed(moreLocalNodesProblem)(own, shared, '/shared', 'mn2');
+  const problem = (own: number, shared: number) => printed(joinDirectionProblem)(own, shared, '/shared', 'mn2');
   for (const [own, shared] of [
     [0, 0],
     [1, 1],

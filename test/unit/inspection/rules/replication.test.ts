@@ -1,7 +1,7 @@
 import { test } from 'tap';
 import { buildStatusReport, statusCode } from '../../../../lib/check/status/report';
 import { describeStatus, statusAsJson } from '../../../../lib/cli/status';
-import { retriedResources } from '../../../../lib/cluster/state/group';
+import { retryableIds } from '../../../../lib/cluster/state/group';
 import { emptyLog } from '../../../../lib/cluster/state/log';
 import { requireTargetNodes } from '../../../../lib/failover/failover-state';
 import { requiredCluster } from '../../../../lib/inspection/facts/cluster';
@@ -158,7 +158,7 @@ test('an outdated survivor says why it does not start, and advises nothing that 
       t.match(said, why);
       t.notMatch(said, /cleanup|delete/);
     }
-    t.notOk(retriedResources(cluster.cib).includes('p'), 'the retry timer leaves DRBD alone');
+    t.notOk(retryableIds(cluster.cib).includes('p'), 'the retry timer leaves DRBD alone');
   }
   const current = await answers({ ...survivor, drbd: `Secondary ${disconnected}` });
   t.equal(current.move, 'to mn1', 'a survivor that was in sync may start');

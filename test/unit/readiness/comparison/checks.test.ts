@@ -1,8 +1,8 @@
 import { test } from 'tap';
-import { type CheckFacts, exitCodeOf } from '../../../../lib/check/inspect';
+import { type CheckFacts, worstExitCode } from '../../../../lib/check/inspect';
 import { describeResults } from '../../../../lib/cli/check';
 import { whyComparisonPending } from '../../../../lib/readiness/comparison/checks';
-import { compareSection, pairOf } from '../../../../lib/readiness/comparison/pair';
+import { compareSection, makePair } from '../../../../lib/readiness/comparison/pair';
 import { comparison, listing } from '../../check/reports';
 import { checked, goodFacts } from '../../check/samples';
 import { unwrapped } from '../../printed';
@@ -132,7 +132,7 @@ test('the comparison takes linear time, however many directories one host lacks'
     tests++;
     return startsWith.apply(this, given);
   };
-  const found = compareSection(pairOf({ ...own, node: 'mn2' }, { ...other, node: 'mn1' }, 'mn2'), 'synclists');
+  const found = compareSection(makePair({ ...own, node: 'mn2' }, { ...other, node: 'mn1' }, 'mn2'), 'synclists');
   String.prototype.startsWith = startsWith;
   t.ok(tests < 20 * names.length, `${tests} tests of a prefix`);
   t.same(
@@ -152,7 +152,7 @@ test('other differences give a short note, are listed in full with --all, and do
   const found = await results(
     comparison({}, { other: { ...other, '/etc/motd': 'x' }, packages: { bash: '5.1', nmap: '7' } }),
   );
-  t.equal(exitCodeOf(found.map(({ state }) => state)), 0);
+  t.equal(worstExitCode(found.map(({ state }) => state)), 0);
   const short = describeResults(found, { colour: false }, 'found');
   t.match(
     unwrapped(short),

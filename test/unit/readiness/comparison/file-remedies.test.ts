@@ -3,7 +3,7 @@ import fs from 'node:fs';
 import { dirname, join } from 'node:path';
 import { type Test, test } from 'tap';
 import { synclistFinding } from '../../../../lib/readiness/comparison/file-findings';
-import { pairOf } from '../../../../lib/readiness/comparison/pair';
+import { makePair } from '../../../../lib/readiness/comparison/pair';
 import { scanHost } from '../../../../lib/readiness/comparison/scan';
 import { remedyLines } from '../../printed';
 import { key, minute, onHost } from './hosts';
@@ -62,7 +62,7 @@ async function pair(
     });
     return on(node, () => onHost(t, node, { files, programs: { rpm } }, work));
   };
-  const compare = async () => synclistFinding(pairOf(await list('mn1'), await list('mn2'), 'mn1', isForTakeover));
+  const compare = async () => synclistFinding(makePair(await list('mn1'), await list('mn2'), 'mn1', isForTakeover));
   const lines = remedyLines((await compare()).remedy ?? '');
   const run = (node: string, command: string, more = {}) => {
     const env = { PATH: `${base}/bin:${process.env.PATH}`, HOSTS: base, NODE: node, ...more };

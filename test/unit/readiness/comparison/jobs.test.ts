@@ -1,7 +1,7 @@
 import { chmodSync } from 'node:fs';
 import { type Test, test } from 'tap';
 import { remedyText } from '../../../../lib/findings/remedy';
-import { pairOf } from '../../../../lib/readiness/comparison/pair';
+import { makePair } from '../../../../lib/readiness/comparison/pair';
 import { jobFinding, passiveJobFindings } from '../../../../lib/readiness/comparison/state-findings';
 import { remedyLines } from '../../printed';
 import { listed, onHost } from './hosts';
@@ -100,7 +100,7 @@ test('a packaged timer whose unit has a shared path in its environment is report
 
 test('a job that one host lacks is reported with the crontab line to add', async (t) => {
   const first = await hostWith(t, 'mn1', { '/etc/crontab': crontab([`${guard} && tabprune`, 'fstrim /']) });
-  const lines = remedyLines(jobFinding(pairOf(first, await hostWith(t, 'mn2', {}), 'mn1')).remedy);
+  const lines = remedyLines(jobFinding(makePair(first, await hostWith(t, 'mn2', {}), 'mn1')).remedy);
   t.match(lines[1], /on mn2, add to \/etc\/crontab:$/);
   t.same(
     lines.filter((line) => line.startsWith(' ')),
@@ -150,7 +150,7 @@ test('guarded jobs, backups, comments and similar names are not reported', async
 
 test('a job that one host lacks gives a warning if it uses xCAT, and otherwise a note', async (t) => {
   const compared = async (first, second) => {
-    const pair = pairOf(await hostWith(t, 'mn1', first), await hostWith(t, 'mn2', second), 'mn1');
+    const pair = makePair(await hostWith(t, 'mn1', first), await hostWith(t, 'mn2', second), 'mn1');
     const { severity, evidence } = jobFinding(pair);
     return `${severity}: ${evidence}`;
   };

@@ -1,7 +1,7 @@
 import { chmodSync, mkdirSync, readFileSync, rmSync, statSync, utimesSync, writeFileSync } from 'node:fs';
 import { type Test, test } from 'tap';
 import { Deadline } from '../../../../lib/ocf/deadline';
-import { findPassiveWrites, writtenFiles } from '../../../../lib/readiness/comparison/passive-writes';
+import { findPassiveWrites, passiveWritesFile } from '../../../../lib/readiness/comparison/passive-writes';
 import { recordAttachedDataSet } from '../../../../lib/xcat/attached-data';
 import { machine } from '../../agents/machine';
 import { minute } from './hosts';
@@ -33,7 +33,7 @@ test('a write on the passive node is reported until the file is deleted, even wi
   utimesSync('/install/new/a.rpm', 1, 1);
   writeFileSync('/install/a/old', 'edited');
   t.same((await search()).files, ['/install/a/old', '/install/new/a.rpm']);
-  t.equal(readFileSync(writtenFiles, 'utf8'), '/install/a/old\0/install/new/a.rpm');
+  t.equal(readFileSync(passiveWritesFile, 'utf8'), '/install/a/old\0/install/new/a.rpm');
   rmSync('/install/new/a.rpm');
   t.same((await search()).files, ['/install/a/old']);
 });

@@ -1,7 +1,7 @@
 import { test } from 'tap';
 import { remedyText } from '../../../../lib/findings/remedy';
 import * as addresses from '../../../../lib/host/network/ip-address';
-import { pairOf } from '../../../../lib/readiness/comparison/pair';
+import { makePair } from '../../../../lib/readiness/comparison/pair';
 import { routeFinding } from '../../../../lib/readiness/comparison/state-findings';
 import { listing } from '../../check/reports';
 
@@ -14,7 +14,7 @@ function pair(active, passive, { ignored = [], isForTakeover = true, ...tables }
   const usual = listing().scope;
   const scope = { ...usual, tables: { ...usual.tables, networks: [], managed: bmcs, ...tables } };
   const mn1 = { ...listing({ scope, routes: active, isActive: true, ignored }), node: 'mn1' };
-  return pairOf({ ...listing({ scope, routes: passive }), node: 'mn2' }, mn1, 'mn1', isForTakeover);
+  return makePair({ ...listing({ scope, routes: passive }), node: 'mn2' }, mn1, 'mn1', isForTakeover);
 }
 
 function judged(...args: Parameters<typeof pair>) {

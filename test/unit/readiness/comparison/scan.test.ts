@@ -4,7 +4,7 @@ import { findingText } from '../../../../lib/findings/finding';
 import { remedyText } from '../../../../lib/findings/remedy';
 import { parseCib } from '../../../../lib/pacemaker/cib';
 import { comparisons, runComparisons } from '../../../../lib/readiness/comparison/comparisons';
-import { pairOf } from '../../../../lib/readiness/comparison/pair';
+import { makePair } from '../../../../lib/readiness/comparison/pair';
 import { scanHost } from '../../../../lib/readiness/comparison/scan';
 import { clusterMountPoints, configuredLocalPaths, networksToReach } from '../../../../lib/readiness/comparison/scope';
 import { key, listed, minute, onHost } from './hosts';
@@ -40,7 +40,7 @@ async function findings(
       };
     });
   const own = await list('mn1', first, { shared: ['/install'], following: [], setUpAt: 0, tables, mounted }, onFirst);
-  return runComparisons(comparisons, pairOf(own, await list('mn2', second, own.scope, onSecond, own.ignored), 'mn1'));
+  return runComparisons(comparisons, makePair(own, await list('mn2', second, own.scope, onSecond, own.ignored), 'mn1'));
 }
 
 async function reported(...given: Parameters<typeof findings>): Promise<string[]> {

@@ -1,8 +1,8 @@
 import fc from 'fast-check';
 import { replaceDhcpServers } from '../../../../lib/services/data/peer-addresses';
 import { replaceHostsInText } from '../../../../lib/services/data/settings';
-import { withVirtualAddresses as correctedDhcp } from '../../../../lib/services/dhcp/configuration';
-import { withVirtualAddresses as correctedDns } from '../../../../lib/services/dns/addresses';
+import { dhcpConfigForVips as correctedDhcp } from '../../../../lib/services/dhcp/configuration';
+import { namedConfigForVips as correctedDns } from '../../../../lib/services/dns/addresses';
 import { namedSettings } from '../../../../lib/services/dns/listen-on';
 
 // A configuration for each server, with blanks between all tokens. «old→new» marks what a rewrite changes.

@@ -1,7 +1,7 @@
 import { spawnSync } from 'node:child_process';
 import fc from 'fast-check';
 import { test } from 'tap';
-import { tokensIn } from '../../../../lib/host/files/config-tokens';
+import { tokenize } from '../../../../lib/host/files/config-tokens';
 import { goconserverSettings } from '../../../../lib/services/data/console-conf';
 import { replaceHostsInText } from '../../../../lib/services/data/settings';
 import { hosts, remark, rewritten, servers, spellings, tokensOfSample, vip } from './rewrite-samples';
@@ -10,7 +10,7 @@ const holds =
   <T extends [unknown]>(property: fc.IProperty<T>) =>
   () =>
     fc.assert(property, { seed: 49, numRuns: 200 });
-const words = (content: string) => Array.from(tokensIn(content), ({ text }) => text.toLowerCase()).join(' ');
+const words = (content: string) => Array.from(tokenize(content), ({ text }) => text.toLowerCase()).join(' ');
 
 for (const server of servers) {
   const expected = tokensOfSample(server, 'after').join(' ').toLowerCase();

@@ -1,5 +1,5 @@
 import { test } from 'tap';
-import { withoutVirtualAddresses, wrongGateways, wrongInterfaces } from '../../../../lib/services/dhcp/attributes';
+import { gatewayFixes, interfaceFixes, singleHostFixes } from '../../../../lib/services/dhcp/attributes';
 import { type NodeNics, xcatprobeInterface } from '../../../../lib/services/dhcp/node-interfaces';
 import type { Row } from '../../../../lib/xcat/client';
 import type { AttributeChange } from '../../../../lib/xcat/tables';
@@ -44,7 +44,7 @@ function tables(site: Row = {}, main: Row = {}, second: Row = {}, noderes: Row[]
 const hierarchy = [{ node: 'rack1', servicenode: 'sn1' }];
 const texts = (wrong: AttributeChange[]) => wrong.map((one) => `${one.object} ${one.attribute}=${one.wanted}`.trim());
 const interfacesFor = (given: ReturnType<typeof tables>, placement: NodeNics) =>
-  wrongInterfaces(given, placement).find(({ attribute }) => attribute === 'dhcpinterfaces')?.wanted;
+  interfaceFixes(given, placement).find(({ attribute }) => attribute === 'dhcpinterfaces')?.wanted;
 
 test('a value of site.dhcpinterfaces that works on both hosts stays', async (t) => {
   const cases = [
@@ -108,13 +108,13 @@ test('a bridge with a further virtual address is served only if its network has 
 
 test('mgtifname is set to the alias that xcatprobe finds, and for Kea site.dhcpinterfaces is set first', async (t) => {
   const placement = pair('eth0 eth1', 'eth0 eth1');
-  t.same(texts(wrongInterfaces(tables(), placement)), ['main mgtifname=eth0:0']);
-  t.same(texts(wrongInterfaces(tables({ dhcpbackend: 'Kea' }), placement)), [
+  t.same(texts(interfaceFixes(tables(), placement)), ['main mgtifname=eth0:0']);
+  t.same(texts(interfaceFixes(tables({ dhcpbackend: 'Kea' }), placement)), [
     'dhcpinterfaces=eth0,eth1',
     'main mgtifname=eth0:0',
   ]);
-  t.same(wrongInterfaces(tables({}, { mgtifname: 'eth0:0' }), placement), []);
-  for (const mgtifname of ['', '!remote!eth0']) t.same(wrongInterfaces(tables({}, { mgtifname }), placement), []);
+  t.same(interfaceFixes(tables({}, { mgtifname: 'eth0:0' }), placement), []);
+  for (const mgtifname of ['', '!remote!eth0']) t.same(interfaceFixes(tables({}, { mgtifname }), placement), []);
 });
 
 test("xcatprobe mistakes the host's address for the virtual address if it begins with the same text", async (t) => {
@@ -132,27 +132,24 @@ test("xcatprobe mistakes the host's address for the virtual address if it begins
 test("a gateway of <xcatmaster> becomes its network's virtual address if this host forwards and has no service nodes", async (t) => {
   const open = { gateway: '<xcatmaster>' };
   const placement = pair('eth0 eth1', 'eth0 eth1');
-  t.same(texts(wrongGateways(tables({}, open, open), placement)), [`main gateway=${vip}`]);
-  t.same(wrongGateways(tables({}, { gateway: '10.0.0.254' }), placement), []);
-  t.same(wrongGateways(tables({}, open), { ...placement, forwards: false }), []);
-  t.same(wrongGateways(tables({}, open, {}, hierarchy), placement), []);
+  t.same(texts(gatewayFixes(tables({}, open, open), placement)), [`main gateway=${vip}`]);
+  t.same(gatewayFixes(tables({}, { gateway: '10.0.0.254' }), placement), []);
+  t.same(gatewayFixes(tables({}, open), { ...placement, forwards: false }), []);
+  t.same(gatewayFixes(tables({}, open, {}, hierarchy), placement), []);
 });
 
 test('a removal leaves nothing that depends on the virtual address', async (t) => {
   const adopted = tables({ dhcpinterfaces: `${vip}|br0;service|eth1` }, { mgtifname: 'br0:0', gateway: vip });
-  t.same(texts(withoutVirtualAddresses(adopted, [{ ip: vip }], pair('br0', '').hosts[0], true)), [
+  t.same(texts(singleHostFixes(adopted, [{ ip: vip }], pair('br0', '').hosts[0], true)), [
     'main mgtifname=br0',
     'dhcpinterfaces=10.0.0.1|br0;service|eth1',
     'main gateway=<xcatmaster>',
   ]);
-  t.same(
-    withoutVirtualAddresses(tables({ dhcpinterfaces: 'eth0' }), [{ ip: vip }], pair('eth0', '').hosts[0], true),
-    [],
-  );
+  t.same(singleHostFixes(tables({ dhcpinterfaces: 'eth0' }), [{ ip: vip }], pair('eth0', '').hosts[0], true), []);
 });
 
 const dnsFor = (dnsinterfaces: string, placement: NodeNics, noderes: Row[] = []) =>
-  wrongInterfaces(tables({ dnsinterfaces }, {}, {}, noderes), placement, resolved).find(
+  interfaceFixes(tables({ dnsinterfaces }, {}, {}, noderes), placement, resolved).find(
     ({ attribute }) => attribute === 'dnsinterfaces',
   )?.wanted;
 
@@ -199,11 +196,7 @@ test('a value of site.dnsinterfaces that differs in meaning between the hosts is
 test('site.dhcpinterfaces can name a host by a group, or by the name of any of its addresses', async (t) => {
   const wantedFor = (dhcpinterfaces: string, ...members: string[]) => {
     const nodelist = members.map((node) => ({ node, groups: 'all,__mgmtnode' }));
-    const found = wrongInterfaces(
-      { ...tables({ dhcpinterfaces }), nodelist },
-      pair('eth0 eth1', 'eth0 eth1'),
-      resolved,
-    );
+    const found = interfaceFixes({ ...tables({ dhcpinterfaces }), nodelist }, pair('eth0 eth1', 'eth0 eth1'), resolved);
     return found.find(({ attribute }) => attribute === 'dhcpinterfaces')?.wanted;
   };
   t.equal(wantedFor('mn1-b|eth1'), 'eth1');
@@ -216,7 +209,7 @@ test('site.dhcpinterfaces can name a host by a group, or by the name of any of i
 test('a removal gives the interfaces of any virtual address or name to the remaining host', async (t) => {
   const adopted = tables({ dhcpinterfaces: 'xcatmn,sn1|eth0', dnsinterfaces: 'xcatmn-b|eth1;sn1|bond0' });
   const virtual = [{ ip: vip, hostname: 'xcatmn' }, { ip: '10.1.0.100' }] as const;
-  t.same(texts(withoutVirtualAddresses(adopted, virtual, pair('eth0', '').hosts[0], true, resolved)), [
+  t.same(texts(singleHostFixes(adopted, virtual, pair('eth0', '').hosts[0], true, resolved)), [
     'dhcpinterfaces=10.0.0.1,sn1|eth0',
     'dnsinterfaces=10.0.0.1|eth1;sn1|bond0',
   ]);

@@ -1,5 +1,5 @@
 import { test } from 'tap';
-import { withVirtualAddresses } from '../../../../lib/services/dhcp/configuration';
+import { dhcpConfigForVips } from '../../../../lib/services/dhcp/configuration';
 import { isKeaText } from '../../../../lib/services/dhcp/kea-conf';
 
 const address = (ip: string) => ({ ip, prefix: 24 });
@@ -7,7 +7,7 @@ const virtual = ['10.0.0.100', '10.1.0.100'].map(address);
 const held = ['10.0.0.1', '10.0.0.100', '10.0.0.7', '10.1.0.1', '10.1.0.100', '10.2.0.1'].map(address);
 
 function corrected(text: string, addresses = virtual) {
-  const { files, faults } = withVirtualAddresses(
+  const { files, faults } = dhcpConfigForVips(
     isKeaText(text) ? 'kea' : 'isc',
     new Map([['/main', text]]),
     addresses,
@@ -91,7 +91,7 @@ test('a file that is empty or cut short, or an IPv6 address, changes nothing', a
 });
 
 const correctedFiles = (backend: 'isc' | 'kea', files: Record<string, string>) =>
-  withVirtualAddresses(backend, new Map(Object.entries(files)), virtual, held);
+  dhcpConfigForVips(backend, new Map(Object.entries(files)), virtual, held);
 
 test('ISC: an identifier counts for its own scope alone, across includes', async (t) => {
   const [first, second] = ['10.0.0', '10.1.0'].map((net) => `SUBNET ${net}.0 netmask 255.255.255.0 # ours\n{ }`);

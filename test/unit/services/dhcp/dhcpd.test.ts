@@ -1,9 +1,9 @@
 import { type Test, test } from 'tap';
 import { readdressConfig, replaceDhcpServers } from '../../../../lib/services/data/peer-addresses';
-import { type DhcpBackend, distributionOf } from '../../../../lib/xcat/distribution';
+import { type DhcpBackend, parseDistribution } from '../../../../lib/xcat/distribution';
 
 function usual(id: string, version: string): DhcpBackend {
-  return distributionOf({ id, version, like: [] }).dhcp;
+  return parseDistribution({ id, version, like: [] }).dhcp;
 }
 
 test("the default DHCP server follows xCAT's choice for each distribution", async (t) => {

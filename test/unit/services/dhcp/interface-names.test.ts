@@ -3,8 +3,8 @@ import {
   configuredInterfaces,
   type Interfaces,
   interfacesAfterRenaming,
-  renamingFor,
-  withRenamedInterfaces,
+  nicRenaming,
+  renameInterfaces,
 } from '../../../../lib/services/dhcp/interface-names';
 
 /** Describes a node by the third byte of each interface's network. */
@@ -17,9 +17,9 @@ function node(networks: Readonly<Record<string, number>>): Interfaces {
 function moved(text: string, first: Interfaces, ...others: readonly Interfaces[]): string | undefined {
   let named = configuredInterfaces([text], first);
   for (const next of others) {
-    const renaming = renamingFor(named, next);
+    const renaming = nicRenaming(named, next);
     if (!renaming) return undefined;
-    [text, named] = [withRenamedInterfaces(text, renaming), interfacesAfterRenaming([text], renaming)];
+    [text, named] = [renameInterfaces(text, renaming), interfacesAfterRenaming([text], renaming)];
   }
   return text;
 }
@@ -52,8 +52,8 @@ test("interfaces are renamed in Kea's interface list and subnets", async (t) => 
 });
 
 test('interfaces recorded by the first release have no addresses, so they are matched by name only', async (t) => {
-  t.equal(renamingFor({ interfaces: ['ens9'] }, mn1), undefined);
-  t.equal(renamingFor({ interfaces: ['eth0'] }, mn1)?.names.size, 0);
+  t.equal(nicRenaming({ interfaces: ['ens9'] }, mn1), undefined);
+  t.equal(nicRenaming({ interfaces: ['eth0'] }, mn1)?.names.size, 0);
 });
 
 test("a comment in Kea's list of interfaces stays a comment", async (t) => {
@@ -81,8 +81,8 @@ test('a move to a node that lacks interfaces, and back, restores the text', asyn
 });
 
 test('an interface that an earlier release left out returns to its subnet and to the list for IPv4', async (t) => {
-  const renaming = renamingFor({ interfaces: ['eth0'], leftOut: [{ nic: 'eth1', ip: '10.0.1.1', prefix: 24 }] }, mn1);
-  const back = (text: string) => renaming && withRenamedInterfaces(text, renaming);
+  const renaming = nicRenaming({ interfaces: ['eth0'], leftOut: [{ nic: 'eth1', ip: '10.0.1.1', prefix: 24 }] }, mn1);
+  const back = (text: string) => renaming && renameInterfaces(text, renaming);
   t.equal(back('INTERFACESv4="eth0"\nINTERFACESv6="eth0"'), 'INTERFACESv4="eth0 eth1"\nINTERFACESv6="eth0"');
   t.equal(back('{ "subnet": "10.0.1.0/24", "interface": "" }'), '{ "subnet": "10.0.1.0/24", "interface": "eth1" }');
 });

@@ -13,7 +13,7 @@ const configuration = (domain: string) => `subnet 10.0.0.0 netmask 255.255.255.0
 async function afterHook(t: Test, whileChecking: (path: string) => void): Promise<string> {
   const path = join(t.testdir({ 'dhcpd.conf': configuration('old.test') }), 'dhcpd.conf');
   const { correctDhcpConfiguration } = t.mockRequire(`${lib}/services/dhcp/configuration`, {
-    [`${lib}/services/dhcp/dhcpd`]: { iscConfigurations: [path] },
+    [`${lib}/services/dhcp/dhcpd`]: { iscConfPaths: [path] },
     [`${lib}/vip/state`]: { virtualAddressesHere: () => [{ ip: '10.0.0.100', prefix: 24 }] },
     [`${lib}/host/network/addresses`]: { nicAddresses: async () => [{ ip: '10.0.0.1', prefix: 24 }] },
     [`${lib}/services/data/checkers`]: { checkNewConfig: async () => whileChecking(path) },

@@ -1,5 +1,5 @@
 import { test } from 'tap';
-import { dnsInterfacesOf, parseIpRoutes, withVirtualAddresses } from '../../../../lib/services/dns/addresses';
+import { makednsInterfaces, namedConfigForVips, parseIpRoutes } from '../../../../lib/services/dns/addresses';
 
 const virtual = ['10.0.0.100', '10.1.0.100'].map((ip) => ({ ip, prefix: 24 }));
 const onLink = (net: string) => ({ dst: `${net}.0/24`, prefsrc: `${net}.1` });
@@ -10,7 +10,7 @@ const server = (network: string, ip: string) => `server ${network} { ${sources(i
 const both = server('10.0.0.0/24', '10.0.0.100') + server('10.1.0.0/24', '10.1.0.100');
 
 function corrected(text: string, addresses = virtual, table = routes()): string {
-  return withVirtualAddresses(new Map([['named.conf', text]]), addresses, table).get('named.conf') ?? text;
+  return namedConfigForVips(new Map([['named.conf', text]]), addresses, table).get('named.conf') ?? text;
 }
 
 test('named sends from the virtual address of the network that a peer is reached through', async (t) => {
@@ -57,10 +57,10 @@ test('a list of addresses to listen on gets the main virtual address, and the ot
 test('named also listens on a virtual address in a new network, if site.dnsinterfaces has its interface', async (t) => {
   const files = new Map([['named.conf', 'listen-on { 10.0.0.100; };']]);
   t.equal(
-    withVirtualAddresses(files, virtual, [], virtual).get('named.conf'),
+    namedConfigForVips(files, virtual, [], virtual).get('named.conf'),
     'listen-on { 10.1.0.100; /* xcatha */ 10.0.0.100; };',
   );
-  const interfaces = (value: string) => dnsInterfacesOf(value, ['10.0.0.1'], '10.0.0.1 MN1\n10.0.0.5 sn1\n');
+  const interfaces = (value: string) => makednsInterfaces(value, ['10.0.0.1'], '10.0.0.1 MN1\n10.0.0.5 sn1\n');
   t.same(interfaces('eth0,eth1'), ['eth0', 'eth1']);
   t.same(interfaces('sn1|eth1;mn1|eth2;eth3'), ['eth2']);
   t.same(interfaces('10.0.0.1|eth2'), ['eth2']);

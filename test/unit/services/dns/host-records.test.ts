@@ -1,6 +1,6 @@
 import { test } from 'tap';
 import { recordsPointingToHosts } from '../../../../lib/services/dns/host-records';
-import { recordsIn } from '../../../../lib/services/dns/own-records';
+import { parseDnsRecords } from '../../../../lib/services/dns/vip-records';
 
 const hosts = new Map(['10.0.0.1', 'mn1', 'mn1.cluster'].map((host) => [host, '10.0.0.100']));
 const zones = [
@@ -8,7 +8,7 @@ const zones = [
   { name: 'ext.example.', updateKeys: [] },
 ];
 const found = (lines: readonly string[]) =>
-  recordsPointingToHosts(recordsIn(lines.map((line) => line.replace(' ', '\t60 IN ')).join('\n')), zones, hosts);
+  recordsPointingToHosts(parseDnsRecords(lines.map((line) => line.replace(' ', '\t60 IN ')).join('\n')), zones, hosts);
 
 test('records that makedns writes are not listed', async (t) => {
   const generated = [

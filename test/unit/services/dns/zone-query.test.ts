@@ -3,7 +3,7 @@ import { EventEmitter, once } from 'node:events';
 import { test } from 'tap';
 import { Deadline } from '../../../../lib/ocf/deadline';
 import { named } from '../../../../lib/services/dns/named';
-import { askForZone } from '../../../../lib/services/dns/zone-query';
+import { queryZoneSoa } from '../../../../lib/services/dns/zone-query';
 
 for (const [what, flags, expected] of [
   ['an authoritative answer', [0x84, 0], 'served'],
@@ -18,7 +18,7 @@ for (const [what, flags, expected] of [
     });
     t.teardown(() => void server.close());
     await once(server.bind(0, '127.0.0.1'), 'listening');
-    t.equal(await askForZone('127.0.0.1', 'new.test.', 120_000, server.address().port), expected);
+    t.equal(await queryZoneSoa('127.0.0.1', 'new.test.', 120_000, server.address().port), expected);
   });
 }
 
@@ -29,7 +29,7 @@ test('a query is repeated, and a late answer to the first one counts', async (t)
   });
   t.teardown(() => void server.close());
   await once(server.bind(0, '127.0.0.1'), 'listening');
-  t.equal(await askForZone('127.0.0.1', 'new.test.', 60_000, server.address().port), 'served');
+  t.equal(await queryZoneSoa('127.0.0.1', 'new.test.', 60_000, server.address().port), 'served');
 });
 
 for (const [code, expected] of [

@@ -5,7 +5,7 @@ import { exitReasons } from '../../../../lib/ocf/exit-reasons';
 import {
   diagnoseService,
   maxRestartSeconds,
-  outcomeOf,
+  monitorOutcome,
   problemOf,
   resourceDiagnoses,
   type ServiceFacts,
@@ -64,7 +64,7 @@ const cases = Array.from({ length: 40_000 }, () => {
     outdated: notices(),
     notRestored: notices(),
   };
-  return { services, resource, ...outcomeOf(services, resource) };
+  return { services, resource, ...monitorOutcome(services, resource) };
 });
 
 /** A test that `holds` for every case that `applies`, of which there must be many. */
@@ -188,13 +188,13 @@ test('docs/design.md shows the same decision tables as the code', async (t) => {
 test('unreadable boot files degrade the resource, and do not hide an xcatd on a passive node', async (t) => {
   const bootAccess = [{ id: 'files-unreadable', message: 'closed' }];
   const facts = { missing: [], elsewhere: [], bootAccess, replaced: [], outdated: [], notRestored: [] };
-  t.strictSame(outcomeOf([], facts), { code: 190, id: 'files-unreadable', reason: 'closed' });
-  t.equal(outcomeOf([], { ...facts, elsewhere: ['open'] }).id, 'xcatd-elsewhere');
+  t.strictSame(monitorOutcome([], facts), { code: 190, id: 'files-unreadable', reason: 'closed' });
+  t.equal(monitorOutcome([], { ...facts, elsewhere: ['open'] }).id, 'xcatd-elsewhere');
 });
 
 test('boot files that were not tested make the resource unchecked, and hide no known problem', async (t) => {
   const bootAccess = [{ id: 'service-unchecked', message: 'untested' }];
   const facts = { missing: [], elsewhere: [], bootAccess, replaced: [], outdated: [], notRestored: [] };
-  t.strictSame(outcomeOf([], facts), { code: 190, id: 'service-unchecked', reason: 'untested' });
-  t.equal(outcomeOf([], { ...facts, replaced: ['reverted'] }).id, 'config-replaced');
+  t.strictSame(monitorOutcome([], facts), { code: 190, id: 'service-unchecked', reason: 'untested' });
+  t.equal(monitorOutcome([], { ...facts, replaced: ['reverted'] }).id, 'config-replaced');
 });

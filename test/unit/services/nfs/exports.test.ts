@@ -7,7 +7,7 @@ import { type SavedState, savedStateIn } from '../../../../lib/saved-state/saved
 import {
   installExports,
   makeExportsPermanent,
-  restoreOwnExports,
+  revertExports,
   saveExports,
   saveInitialExports,
   withdrawExports,
@@ -47,7 +47,7 @@ test("a node's own exports files are restored byte for byte after it has been ac
     await withdrawExports(places);
     t.strictSame(readFileSync('/etc/exports'), passive, `${round} stop`);
   }
-  await restoreOwnExports();
+  await revertExports();
   t.strictSame(readFileSync('/etc/exports'), own);
   t.equal(readFileSync(more, 'utf8'), '"/srv/b\u00fccher" c(ro)\r\n');
 });

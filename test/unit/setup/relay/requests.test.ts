@@ -66,7 +66,7 @@ test('valid requests are carried out, also with the fields of a later release', 
 });
 
 test("the active node's reply is validated, and the records of every release are accepted", async (t) => {
-  const { validDirectoryInfo } = await import('../../../../lib/runner/relay/protocol.js');
+  const { directoryInfoShape } = await import('../../../../lib/runner/relay/protocol.js');
   for (const release of releases) {
     const stored = (name: string) =>
       JSON.parse(JSON.parse(recordOf(release, 'files.json'))[`/shared/.xcatha/${name}.json`]);
@@ -75,9 +75,9 @@ test("the active node's reply is validated, and the records of every release are
       ...{ manifest: stored('manifest'), owner: stored('owner'), records: [stored('nodes/mn1')] },
     };
     const view = { storage, kinds: {}, site: { master: '', xcatdPort: 3001, installPort: 3002 } };
-    t.equal(validDirectoryInfo(view), undefined, release);
-    t.equal(validDirectoryInfo({ ...view, hostKeys: { keys: [{}], certificates: [] } }), '.hostKeys.keys[0]');
+    t.equal(directoryInfoShape(view), undefined, release);
+    t.equal(directoryInfoShape({ ...view, hostKeys: { keys: [{}], certificates: [] } }), '.hostKeys.keys[0]');
     const manifest = { ...storage.manifest, paths: ['/install/../etc'] };
-    t.equal(validDirectoryInfo({ ...view, storage: { ...storage, manifest } }), '.storage.manifest.paths[0]');
+    t.equal(directoryInfoShape({ ...view, storage: { ...storage, manifest } }), '.storage.manifest.paths[0]');
   }
 });

@@ -36,7 +36,7 @@ test('a path, unit or address to retire is refused only if the pair has never ha
     extraVips: ['10.1.0.100', '10.9.0.100'],
   });
   const { prepareRetirement } = t.mockRequire<typeof Plan>(`${lib}/setup/retire/plan`, {
-    [`${lib}/setup/retire/context`]: { examineRetirement: async () => context },
+    [`${lib}/setup/retire/context`]: { retirementPreflight: async () => context },
   });
   const refusal = await prepareRetirement({}, recordingLog()).catch((error) => error);
   t.strictSame(refusal.problems, [

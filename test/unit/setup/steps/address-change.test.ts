@@ -1,7 +1,7 @@
 import { test } from 'tap';
-import { withHostRenamed } from '../../../../lib/host/names/hosts-file';
+import { renameHost } from '../../../../lib/host/names/hosts-file';
 import { mainAddressReplacements } from '../../../../lib/xcat/references/addressing';
-import { renamedInterfaceHosts } from '../../../../lib/xcat/references/rows';
+import { interfaceHostFixes } from '../../../../lib/xcat/references/rows';
 
 const from = { ip: '10.0.0.10', hostname: 'xcatmn' };
 const to = { ip: '10.0.0.20', hostname: 'head' };
@@ -14,14 +14,14 @@ test('the former address and name are each replaced only if they change', async 
 test('the line in /etc/hosts keeps its aliases, spacing and comment, and other lines stay', async (t) => {
   const others = '10.0.0.100 xcatmn-bmc\n# 10.0.0.10 xcatmn\n';
   t.equal(
-    withHostRenamed(`10.0.0.10\tXcatmn.site xcatmn repo # was xcatmn\r\n${others}`, from, to),
+    renameHost(`10.0.0.10\tXcatmn.site xcatmn repo # was xcatmn\r\n${others}`, from, to),
     `10.0.0.20\thead.site head repo # was xcatmn\r\n${others}`,
   );
 });
 
 test('interface entries for the former address or name get the new address', async (t) => {
   const site = [{ key: 'dhcpinterfaces', value: 'sn1,10.0.0.10|br0;10.0.0.100|xcatmn;xcatmn|ib0' }];
-  const changes = renamedInterfaceHosts({ site }, mainAddressReplacements(from, to, undefined));
+  const changes = interfaceHostFixes({ site }, mainAddressReplacements(from, to, undefined));
   t.same(
     changes.map(({ wanted }) => wanted),
     ['sn1,10.0.0.20|br0;10.0.0.100|xcatmn;10.0.0.20|ib0'],

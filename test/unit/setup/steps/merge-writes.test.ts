@@ -6,7 +6,7 @@ import { fileTreeAt } from '../../../../lib/host/storage/local-tree';
 import { Journal } from '../../../../lib/journal/journal';
 import { preCopyBackStep } from '../../../../lib/setup/steps/copy-back';
 import {
-  mergedPaths,
+  mergeablePaths,
   mergeLocalWrites,
   mergeLocalWritesStep,
   mergeToLocal,
@@ -229,7 +229,7 @@ test('database files are never merged, even if they are below a --share path', a
   const shares = ['/srv/db', '/srv/jobs', '/var/log/xcat'];
   const attachments = ['/install', '/etc/xcat', ...shares].map((path) => ({ path, source: `/shared${path}` }));
   const context = sampleContext(join(t.testdir(), 'journal.json'), { attachments, shares });
-  t.strictSame(await mergedPaths(context), ['/install', '/srv/jobs']);
+  t.strictSame(await mergeablePaths(context), ['/install', '/srv/jobs']);
 });
 
 test('a removal does not merge local changes that were made before it began', async (t) => {

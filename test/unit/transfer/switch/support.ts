@@ -4,7 +4,7 @@ import { lstatSync, mkdtempSync, readdirSync, readFileSync, readlinkSync } from 
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Test } from 'tap';
-import { waitLimitMs } from '../../../../lib/transfer/switch/writers';
+import { writerWaitMs } from '../../../../lib/transfer/switch/writers';
 
 /** The files of a tree, links as `-> target`. */
 export function filesIn(directory: string, prefix = ''): Record<string, string> {
@@ -52,5 +52,6 @@ export async function startWriter(t: Test, cwd: string, first = ':', last = ':')
 }
 
 export function withoutWaiting(t: Test): void {
-  for (const key of Object.keys(waitLimitMs)) t.intercept(waitLimitMs, key as keyof typeof waitLimitMs, { value: 0 });
+  for (const key of Object.keys(writerWaitMs))
+    t.intercept(writerWaitMs, key as keyof typeof writerWaitMs, { value: 0 });
 }

@@ -3,7 +3,7 @@ import { readAddressing } from '../../../../lib/inspection/facts/host-addresses'
 import { Deadline } from '../../../../lib/ocf/deadline';
 import { singleHostAddressing } from '../../../../lib/xcat/references/addressing';
 import { attributeFixes } from '../../../../lib/xcat/references/corrections';
-import { withChanges } from '../../../../lib/xcat/references/rows';
+import { changedTables } from '../../../../lib/xcat/references/rows';
 import { machine } from '../../agents/machine';
 import { addressing, pair, secondVip, vip } from './samples';
 
@@ -14,7 +14,7 @@ function corrected(servers: Record<string, string>, groups: Record<string, strin
     nodelist: Object.entries(groups).map(([node, list]) => ({ node, groups: list })),
   };
   const found = attributeFixes(tables, by);
-  return [...found, ...attributeFixes(withChanges(tables, found), by)]
+  return [...found, ...attributeFixes(changedTables(tables, found), by)]
     .filter(({ table }) => table === 'nodehm')
     .map(({ object, wanted }) => `${object}=${wanted}`)
     .sort();

@@ -2,7 +2,7 @@ import { test } from 'tap';
 import { pairAddressing, singleHostAddressing } from '../../../../lib/xcat/references/addressing';
 import { changeLines } from '../../../../lib/xcat/references/change';
 import { attributeFixes, manualFixLines } from '../../../../lib/xcat/references/corrections';
-import { type TableRows, withChanges } from '../../../../lib/xcat/references/rows';
+import { changedTables, type TableRows } from '../../../../lib/xcat/references/rows';
 import { addressing, pair, secondVip, vip } from './samples';
 
 const site = ['master', 'nameservers'].map((key) => ({ key, value: vip }));
@@ -16,7 +16,7 @@ const all = { node: 'all', xcatmaster: vip };
 function corrected(changes: TableRows, by = addressing): string[] {
   const tables = { site, networks, noderes: [all], ...changes };
   const found = attributeFixes(tables, by);
-  const again = attributeFixes(withChanges(tables, found), by);
+  const again = attributeFixes(changedTables(tables, found), by);
   return [...found, ...again].map(
     ({ table, object, attribute, wanted }) => `${table} ${object} ${attribute}=${wanted}`,
   );

@@ -2,7 +2,7 @@ import { test } from 'tap';
 import { pairAddressing } from '../../../../lib/xcat/references/addressing';
 import { attributeFixes } from '../../../../lib/xcat/references/corrections';
 import { replacementsForRetired, retirementChanges } from '../../../../lib/xcat/references/retired-addresses';
-import { type TableRows, withChanges } from '../../../../lib/xcat/references/rows';
+import { changedTables, type TableRows } from '../../../../lib/xcat/references/rows';
 import { pair, secondVip, vip } from './samples';
 
 const rest = { ...pair, virtual: [pair.virtual[0]] as const, held: pair.held.filter(({ ip }) => ip !== secondVip) };
@@ -16,7 +16,7 @@ function changed(given: TableRows, after = rest): string[] {
   const tables = { site, networks: [home, far], nodelist, ...given };
   const addressing = pairAddressing(after, ['mn1', 'mn2'], []);
   const changes = retirementChanges(tables, addressing, replacementsForRetired([pair.virtual[1]], after));
-  return [...changes, ...attributeFixes(withChanges(tables, changes), addressing)].map(
+  return [...changes, ...attributeFixes(changedTables(tables, changes), addressing)].map(
     ({ object, attribute, wanted }) => `${object} ${attribute}=${wanted}`,
   );
 }

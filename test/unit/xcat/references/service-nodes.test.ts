@@ -1,7 +1,7 @@
 import { test } from 'tap';
 import { nodeUpdateCommands } from '../../../../lib/readdressing/tables';
 import { attributeFixes } from '../../../../lib/xcat/references/corrections';
-import { type TableRows, withChanges } from '../../../../lib/xcat/references/rows';
+import { changedTables, type TableRows } from '../../../../lib/xcat/references/rows';
 import { networksBypassingServiceNodes, serviceNodeRange } from '../../../../lib/xcat/references/service-nodes';
 import { addressing, secondVip, vip } from './samples';
 
@@ -29,7 +29,7 @@ function site(tftpserver: string, changes: TableRows = {}): TableRows {
 }
 
 function tftpServersAfterSetup(tables: TableRows) {
-  return withChanges(tables, attributeFixes(tables, addressing)).networks?.map(({ tftpserver }) => tftpserver);
+  return changedTables(tables, attributeFixes(tables, addressing)).networks?.map(({ tftpserver }) => tftpserver);
 }
 
 test('tftpserver is kept where service nodes serve, unless it names a host of the pair', async (t) => {

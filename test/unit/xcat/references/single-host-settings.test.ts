@@ -1,6 +1,6 @@
 import { test } from 'tap';
 import type { TableRows } from '../../../../lib/xcat/references/rows';
-import { oneHostSettings } from '../../../../lib/xcat/references/single-host-settings';
+import { oneHostWarnings } from '../../../../lib/xcat/references/single-host-settings';
 import { vip } from './samples';
 
 /** mn2 is not set up yet, and known only from /etc/hosts. */
@@ -12,7 +12,7 @@ const placement = {
   virtual: [{ nic: 'eth0', ip: vip, prefix: 24, label: 'eth0:0' }],
   hostname: 'xcatmn',
 } as const;
-const reported = (tables: TableRows) => oneHostSettings(tables, placement, new Map([['mn2', '10.88.0.2']]));
+const reported = (tables: TableRows) => oneHostWarnings(tables, placement, new Map([['mn2', '10.88.0.2']]));
 
 test('a list in the site table that names only one host is reported', async (t) => {
   const site = (key: string, value: string) => ({ site: [{ key, value }] });

@@ -8,12 +8,12 @@ import {
   utf8Path,
   writeConfigFiles,
 } from '../../host/files/config-files';
-import { blocksOf } from '../../host/files/config-statements';
+import { findBlocks } from '../../host/files/config-statements';
 import { type Token, unquoted } from '../../host/files/config-tokens';
 import { readLocalFile } from '../../host/files/local-file';
 import { isBelow } from '../../host/files/paths';
 import { sameNetwork } from '../../host/network/ip-address';
-import { ownAddresses } from '../../host/network/own-addresses';
+import { localIps } from '../../host/network/local-ips';
 import { unitProcesses } from '../../host/programs/unit-processes';
 import { startUnit, stopUnit } from '../../host/programs/units';
 import type { Deadline } from '../../ocf/deadline';
@@ -21,15 +21,15 @@ import type { SiteTable } from '../../xcat/client';
 import type { ConfiguredPath } from '../../xcat/data-paths';
 import type { ServerReplacements } from '../../xcat/references/replace-servers';
 import { catalogue, unitsOf } from '../catalogue';
-import { dhcpUnits, iscConfigurations } from '../dhcp/dhcpd';
+import { dhcpUnits, iscConfPaths } from '../dhcp/dhcpd';
 import { iscFailoverPeers, iscSettings, iscSubnet } from '../dhcp/isc-conf';
 import { kea } from '../dhcp/kea';
-import { keaSettings, keaSubnet, keaValues, membersOf } from '../dhcp/kea-conf';
+import { keaSettings, keaSubnet, keaValues, memberTokens } from '../dhcp/kea-conf';
 import { namedSettings } from '../dns/listen-on';
-import { absoluteName, nonZonePaths, readNamedConf, stockZones, zoneIncludes, zonesIn } from '../dns/named-conf';
+import { absoluteName, nonZonePaths, parseZones, readNamedConf, stockZones, zoneIncludes } from '../dns/named-conf';
 import type { ServiceInstance } from '../selection';
 import { isGeneratedByXcat } from '../service';
-import { checkNewConfig, dhcpServerFile, type MainConfig } from './checkers';
+import { checkNewConfig, dhcpMainConfig, type MainConfig } from './checkers';
 import { goconserverSettings, readConserverFiles } from './console-conf';
 import { replaceHosts, type SettingsReader } from './settings';
 
@@ -37,7 +37,7 @@ import { replaceHosts, type SettingsReader } from './settings';
 // the addresses in it.
 
 /** The configuration of one server program. */
-export interface SiteConfiguration {
+export interface DaemonConfig {
   readonly service: ServiceInstance;
   readonly files: ConfigFiles;
   /** `serving`: the management node can run on it. `edited`: it cannot, but it is not what the package installed either. */
@@ -62,10 +62,10 @@ const commonDirectories = /^\/(?:[^/]*|var\/(?:log|adm|lib|cache))$/;
 const volatile = ['/dev', '/proc', '/run', '/tmp', '/var/run', '/var/tmp'];
 const stopMs = 20_000;
 
-type Reading = Omit<SiteConfiguration, 'service'>;
+type Reading = Omit<DaemonConfig, 'service'>;
 
 /** Returns the configurations of the installed servers. Throws as readConfigFiles. */
-export function siteConfigurations(site: SiteTable): SiteConfiguration[] {
+export function daemonConfigs(site: SiteTable): DaemonConfig[] {
   const readers: readonly [ServiceInstance, () => Reading][] = [
     [{ name: 'named', units: unitsOf('named') }, () => readNamedSetup(site)],
     [{ name: 'dhcpd', units: dhcpUnits('isc') }, readIscSetup],
@@ -78,11 +78,11 @@ export function siteConfigurations(site: SiteTable): SiteConfiguration[] {
 
 function readNamedSetup(site: SiteTable): Reading {
   const files = readNamedConf(site);
-  const allZones = zonesIn(files);
+  const allZones = parseZones(files);
   const zones = allZones.filter(({ name }) => !stockZones.test(name));
   const isServing =
     [...files.values()].some(isGeneratedByXcat) || zones.some(({ name }) => name === absoluteName(site.domain ?? ''));
-  const isEdited = zones.length > 0 || blocksOf(statementsOf(files), 'forwarders').length > 0;
+  const isEdited = zones.length > 0 || findBlocks(statementsOf(files), 'forwarders').length > 0;
   const { places, logs, inputs } = nonZonePaths(files);
   const isInCommonDirectory = (log: string) => commonDirectories.test(dirname(log));
   const isLasting = (path: string) => !isBelow(path, volatile);
@@ -101,23 +101,23 @@ function readNamedSetup(site: SiteTable): Reading {
     ].filter(isLasting),
     // named goes on listening on this host's addresses: running nodes may still ask there.
     settings: (texts, hosts) =>
-      namedSettings(texts, hosts, (ip) => (ownAddresses().includes(ip) ? undefined : hosts.get(ip))),
+      namedSettings(texts, hosts, (ip) => (localIps().includes(ip) ? undefined : hosts.get(ip))),
     mainFiles: [...files.keys()].slice(0, 1).map((path) => ({ server: 'named', path })),
   };
 }
 
 function readIscSetup(): Reading {
-  const files = readConfigFiles(...iscConfigurations);
+  const files = readConfigFiles(...iscConfPaths);
   const statements = statementsOf(files);
   const subnets = statements.flatMap((statement) => iscSubnet(statement) ?? []);
-  const here = ownAddresses();
+  const here = localIps();
   const isServing = subnets.some(({ ip, prefix }) => here.some((own) => sameNetwork(own, ip, prefix)));
   const leases = statements
     .filter(({ keyword }) => keyword === 'lease-file-name')
     .map(({ values }) => resolve('/', utf8Path(unquoted(values.at(-1)))));
   return {
     files: new Map([...files, ...plainFiles([...iscLeases, ...leases])]),
-    state: stateOf(isServing, subnets.length + blocksOf(statements, 'host').length > 0),
+    state: stateOf(isServing, subnets.length + findBlocks(statements, 'host').length > 0),
     places: leases.map(dirname),
     settings: iscSettings,
     mainFiles: [...files.keys()].slice(0, 1).map((path) => ({ server: 'dhcpd', path })),
@@ -129,7 +129,7 @@ function readKeaSetup(): Reading {
   const files = readConfigFiles(...kea.files);
   const values = keaValues(files);
   const pathsOf = (owner: string, key: string) =>
-    membersOf(values, owner, key)
+    memberTokens(values, owner, key)
       .map((token) => utf8Path(unquoted(token)))
       .filter((path) => path.startsWith('/'));
   // The package's example has networks in 192.0.0.0/16.
@@ -140,8 +140,8 @@ function readKeaSetup(): Reading {
     places: pathsOf('lease-database', 'name').map(dirname),
     hostPaths: [...pathsOf('hooks-libraries', 'library'), ...pathsOf('parameters', 'name')],
     settings: keaSettings,
-    mainFiles: kea.files.flatMap((path) => dhcpServerFile(path) ?? []),
-    partners: membersOf(values, 'peers', 'url'),
+    mainFiles: kea.files.flatMap((path) => dhcpMainConfig(path) ?? []),
+    partners: memberTokens(values, 'peers', 'url'),
   };
 }
 
@@ -157,7 +157,7 @@ function readGoconserverSetup(): Reading {
   return { files: plainFiles(generator?.writes ?? []), state, places: [], settings: goconserverSettings };
 }
 
-function stateOf(isServing: boolean, isEdited: boolean): SiteConfiguration['state'] {
+function stateOf(isServing: boolean, isEdited: boolean): DaemonConfig['state'] {
   if (isServing) return 'serving';
   return isEdited ? 'edited' : 'unused';
 }
@@ -168,10 +168,7 @@ function plainFiles(paths: readonly string[]): ConfigFiles {
 }
 
 /** The files that these configurations include or name, for `unsharedPaths`. Throws system errors. */
-export function includedFiles(
-  configurations: readonly SiteConfiguration[],
-  { bindConfig }: SiteTable,
-): ConfiguredPath[] {
+export function includedFiles(configurations: readonly DaemonConfig[], { bindConfig }: SiteTable): ConfiguredPath[] {
   return configurations
     .filter(({ state }) => state === 'serving')
     .flatMap(({ service, files, places }) => {
@@ -183,13 +180,13 @@ export function includedFiles(
 }
 
 /** The files of a configuration that name one of the servers, with their new texts. */
-export function readdressedFiles({ files, settings }: SiteConfiguration, exchange: ServerReplacements): ConfigFiles {
+export function readdressedFiles({ files, settings }: DaemonConfig, exchange: ServerReplacements): ConfigFiles {
   return changedFiles(files, replaceHosts(files, exchange, settings));
 }
 
 /** Why the new texts of a configuration must not be installed, if its server rejects them. Throws as readConfigFiles. */
 export async function rewriteProblem(
-  { mainFiles = [] }: SiteConfiguration,
+  { mainFiles = [] }: DaemonConfig,
   rewritten: ConfigFiles,
   deadline: Deadline,
 ): Promise<string | undefined> {
@@ -205,7 +202,7 @@ export async function rewriteProblem(
 
 /** Like readdressedFiles. @throws Error if the server rejects the new texts. */
 export async function checkedRewrite(
-  configuration: SiteConfiguration,
+  configuration: DaemonConfig,
   exchange: ServerReplacements,
   deadline: Deadline,
 ): Promise<ConfigFiles> {
@@ -219,13 +216,13 @@ export async function checkedRewrite(
  * Replaces servers in the configuration of a unit. A running unit is stopped for the change. @throws Failure `unit-stop`, `unit-start`;
  * as checkedRewrite; system errors.
  */
-export async function readdressUnit(
+export async function readdressDaemon(
   unit: string,
   site: SiteTable,
   exchange: ServerReplacements,
   deadline: Deadline,
 ): Promise<void> {
-  const current = () => siteConfigurations(site).find(({ service }) => service.units[0] === unit);
+  const current = () => daemonConfigs(site).find(({ service }) => service.units[0] === unit);
   const before = current();
   if (!before || (await checkedRewrite(before, exchange, deadline)).size === 0) return;
   const running = before.service.units.filter((each) => unitProcesses(each).length > 0);

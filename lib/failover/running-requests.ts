@@ -1,4 +1,4 @@
-import { failureOf, problem } from '../findings/finding';
+import { problem, toFailure } from '../findings/finding';
 import { remedy } from '../findings/remedy';
 import { listOf, textLine } from '../host/files/validator';
 import { processesToBeKilled } from '../host/storage/disk-holders';
@@ -58,7 +58,7 @@ export async function waitForRequests(
   if (force || requests?.count === 0) return;
   if (!requests) {
     const advice = remedy`run on ${stops.node}: ${{ command: 'xcatha-failover --deactivate' }}; or add --force`;
-    throw failureOf('requests-unknown', problem(`${stops.node} does not report its xCAT requests`, advice));
+    throw toFailure('requests-unknown', problem(`${stops.node} does not report its xCAT requests`, advice));
   }
   const text = `after ${limitMs / 1000} s, ${stops.node} is still running ${requestsText(requests)}`;
   throw new Failure('requests-running', `${text}; nothing was moved: try again later, or add --force`);

@@ -1,18 +1,19 @@
 import { test } from 'tap';
 import { Deadline } from '../../../../lib/ocf/deadline';
 import {
-  recordsIn,
-  renameServerUpdates,
-  replaceServerUpdates,
-  updateOwnRecords,
-} from '../../../../lib/services/dns/own-records';
+  nsRenameUpdates,
+  nsTakeoverUpdates,
+  parseDnsRecords,
+  updateVipRecords,
+} from '../../../../lib/services/dns/vip-records';
 import { unknownSite } from '../../../../lib/xcat/client';
 import { machine, type Program } from '../../agents/machine';
 
 function commands(soa: string, servers: readonly string[]): readonly string[] {
   const answer = [`XL.test.\t86400\tIN\tSOA\t${soa} 7 1 2 3 4`, ...servers.map((name) => `xl.test. 60 IN NS ${name}`)];
   return (
-    replaceServerUpdates('xl.test.', recordsIn(answer.join('\n')), 'xcatmn.xl.test.', ['mn1', 'mn2'])[0]?.commands ?? []
+    nsTakeoverUpdates('xl.test.', parseDnsRecords(answer.join('\n')), 'xcatmn.xl.test.', ['mn1', 'mn2'])[0]?.commands ??
+    []
   );
 }
 
@@ -60,7 +61,7 @@ test("the SOA records change although the node's own records raise the serials f
   const declared = zones.map(({ name }) => `zone "${name}" { type master; allow-update { key xcat_key; }; };\n`);
   const key = 'key xcat_key { algorithm hmac-md5; secret "c2FtcGxl"; };\n';
   machine(t, { files: { '/etc/named.conf': key + declared.join(''), '/etc/hosts': '' }, programs: { dig, nsupdate } });
-  t.same(await updateOwnRecords({ ...unknownSite, master: '10.0.0.100', domain: 'xl.test' }, Deadline.in(60_000)), []);
+  t.same(await updateVipRecords({ ...unknownSite, master: '10.0.0.100', domain: 'xl.test' }, Deadline.in(60_000)), []);
   t.same(
     zones.map(({ primary }) => primary),
     ['mn1.xl.test.', 'mn1.xl.test.'],
@@ -73,8 +74,8 @@ test('a zone that already names this node, in any domain, needs no update', asyn
 
 test('a new name replaces the old one in the SOA and NS records, whichever still has it', async (t) => {
   const renamed = (soa: string, server: string) => {
-    const records = recordsIn(`xl.test. 60 IN SOA ${soa} 7 1 2 3 4\nxl.test. 60 IN NS ${server}`);
-    return renameServerUpdates('xl.test.', records, 'xcatmn', 'head.xl.test.').flatMap((update) => update.commands);
+    const records = parseDnsRecords(`xl.test. 60 IN SOA ${soa} 7 1 2 3 4\nxl.test. 60 IN NS ${server}`);
+    return nsRenameUpdates('xl.test.', records, 'xcatmn', 'head.xl.test.').flatMap((update) => update.commands);
   };
   t.same(renamed('xcatmn.xl.test. root.xcatmn.xl.test.', 'head.xl.test.'), [
     'update add xl.test. 86400 SOA head.xl.test. root.head.xl.test. 8 1 2 3 4',
@@ -85,5 +86,5 @@ test('a new name replaces the old one in the SOA and NS records, whichever still
     'update delete xl.test. NS xcatmn.xl.test.',
   ]);
   t.same(renamed('ns.xl.test. root.ns.xl.test.', 'xcatmn2.xl.test.'), []);
-  t.same(renameServerUpdates('xl.test.', [], 'xcatmn', 'head.xl.test.'), []);
+  t.same(nsRenameUpdates('xl.test.', [], 'xcatmn', 'head.xl.test.'), []);
 });

@@ -9,7 +9,7 @@ const plan = { stops: { node: 'mn1', isHere: false } };
 /** The module, with an active node that gives these answers in turn, and then the last one. */
 function withAnswers(t, ...answers: unknown[]) {
   const publishedRequests = async () => (answers.length > 1 ? answers.shift() : answers[0]);
-  return t.mockRequire('../../../lib/failover/requests', {
+  return t.mockRequire('../../../lib/failover/running-requests', {
     '../../../lib/services/xcatd/requests': { publishedRequests, requestsText },
   });
 }
@@ -33,7 +33,7 @@ test('a move warns of the processes that it may end on the node to be stopped', 
     ['mn1', ['sleep (700)']],
     ['mn2', []],
   ]);
-  const { killedProcessesWarning } = t.mockRequire('../../../lib/failover/requests', {
+  const { killedProcessesWarning } = t.mockRequire('../../../lib/failover/running-requests', {
     '../../../lib/pacemaker/attribute-records': { readRecords: async () => published },
   });
   t.match(await killedProcessesWarning(plan), /^on mn1, a move may end sleep \(700\), /);

@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { pingId } from '../cluster/configuration/model';
 import { registeredParameters } from '../cluster/state/group';
 import { readDrbdRecord } from '../features/drbd/record';
-import { diskIn, resourceFile } from '../features/drbd/resource-file';
+import { parseDiskPath, resourceFile } from '../features/drbd/resource-file';
 import { readLocalFile } from '../host/files/local-file';
 import { absolutePathProblem, trimSlash } from '../host/files/paths';
 import { type NicAddress, nicAddresses } from '../host/network/addresses';
@@ -13,20 +13,20 @@ import { shellWord } from '../host/programs/shell-word';
 import { storageFacts } from '../inspection/facts/shared-directory';
 import { Journal } from '../journal/journal';
 import { Deadline } from '../ocf/deadline';
-import { attempt } from '../ocf/failure';
+import { tryCall } from '../ocf/failure';
 import type { OptionName, Options, OptionTexts } from '../options';
 import { queryCib } from '../pacemaker/access';
-import { type Cib, clusterNodes, fencingState, findResource, nvpairValues } from '../pacemaker/cib';
+import { type Cib, clusterNodes, fencingSetting, findResource, nvpairValues } from '../pacemaker/cib';
 import { anyTarget, arbiterId, fenceId } from '../pacemaker/fencing/devices';
 import { cfglocFile, type DatabaseLocation, parseCfgloc, readCfgloc } from '../xcat/cfgloc';
 import { isSetUp } from '../xcat/records/local-data-set';
 import type { NodeRecord } from '../xcat/records/node-record';
 import { readPendingOptions } from './compat/pending-options';
-import { optionDefaults, optionKey, optionRowsWith, optionTextsOf } from './read-options';
+import { optionDefaults, optionKey, optionRowsHaving, toOptionTexts } from './read-options';
 
 // Fills in the options that the set-up needs before it can read the shared directory. The others are inherited by resolveOptions.
 
-export interface KnownOptions {
+export interface InheritedOptions {
   /** Where the options come from, worded to follow "taken from". */
   readonly source: string;
   readonly texts: OptionTexts;
@@ -35,7 +35,7 @@ export interface KnownOptions {
 export interface CompletedOptions {
   readonly texts: OptionTexts;
   /** The options that were filled in, by source. */
-  readonly taken: readonly KnownOptions[];
+  readonly taken: readonly InheritedOptions[];
 }
 
 /** What this node can find out about an earlier set-up. */
@@ -54,12 +54,12 @@ export interface OptionSources {
 }
 
 const lookMs = 30_000;
-const remembered = optionRowsWith('remembered').map(([name]) => name);
+const remembered = optionRowsHaving('remembered').map(([name]) => name);
 
 /** Adds the known options to the given ones. `fallback` has the lowest priority. Never throws: the set-up reports what cannot be read. */
-export async function completeOptions(given: OptionTexts, fallback?: KnownOptions): Promise<CompletedOptions> {
+export async function completeOptions(given: OptionTexts, fallback?: InheritedOptions): Promise<CompletedOptions> {
   const deadline = Deadline.in(lookMs);
-  const journal = attempt(() => Journal.read());
+  const journal = tryCall(() => Journal.read());
   const cib = await queryCib({ deadline }).catch(() => undefined);
   const { directory } = given;
   const needsRecords = cib && !registeredParameters(cib) && directory && !absolutePathProblem(directory);
@@ -68,7 +68,7 @@ export async function completeOptions(given: OptionTexts, fallback?: KnownOption
     interrupted: journal?.unfinished ? journal.options : undefined,
     last: isSetUp() ? journal?.options : undefined,
     cib,
-    drbdDisk: diskIn(attempt(() => readLocalFile(resourceFile))),
+    drbdDisk: parseDiskPath(tryCall(() => readLocalFile(resourceFile))),
     records: storage?.records.filter(({ set }) => set === storage.manifest?.set),
     held: await nicAddresses(deadline).catch(() => []),
     cfgloc: isSetUp() ? undefined : await readCfgloc(deadline).then(parseCfgloc, () => undefined),
@@ -80,7 +80,7 @@ export async function completeOptions(given: OptionTexts, fallback?: KnownOption
 export function completeOptionsFrom(
   given: OptionTexts,
   evidence: OptionSources,
-  fallback?: KnownOptions,
+  fallback?: InheritedOptions,
 ): CompletedOptions {
   if (evidence.interrupted) return fillIn(given, [ofInterruptedRun(evidence.interrupted)]);
   const sources = [...sourcesOf(given, evidence), ...(fallback ? [fallback] : [])];
@@ -103,19 +103,22 @@ export function completeOptionsFrom(
   ]);
 }
 
-function ofCfgloc(location: DatabaseLocation | undefined): KnownOptions[] {
+function ofCfgloc(location: DatabaseLocation | undefined): InheritedOptions[] {
   return location && location.engine !== 'other' ? [{ source: cfglocFile, texts: { database: location.engine } }] : [];
 }
 
 /** Returns the options of an interrupted run, which can only be resumed with the same ones. */
-function ofInterruptedRun(options: Options): KnownOptions {
+function ofInterruptedRun(options: Options): InheritedOptions {
   const { databasePasswordFile: file } = options;
   const spent = file !== undefined && !existsSync(file) ? ['databasePasswordFile'] : [];
-  return { source: 'the interrupted run', texts: without(optionTextsOf(options), 'dryRun', 'yes', 'json', ...spent) };
+  return { source: 'the interrupted run', texts: without(toOptionTexts(options), 'dryRun', 'yes', 'json', ...spent) };
 }
 
 /** Returns the sources in order of priority. The cluster configuration precedes all records, since an administrator may have changed it. */
-function sourcesOf({ directory }: OptionTexts, { last, cib, drbdDisk, records = [] }: OptionSources): KnownOptions[] {
+function sourcesOf(
+  { directory }: OptionTexts,
+  { last, cib, drbdDisk, records = [] }: OptionSources,
+): InheritedOptions[] {
   const lastRun = "this node's last set-up";
   const disk = cib && readDrbdRecord(cib) && drbdDisk ? [{ source: resourceFile, texts: { drbd: drbdDisk } }] : [];
   const registered = cib && registeredTexts(cib);
@@ -128,12 +131,13 @@ function sourcesOf({ directory }: OptionTexts, { last, cib, drbdDisk, records = 
   }
   const pending = cib && readPendingOptions(cib);
   const sources = [
-    ...(last ? [{ source: lastRun, texts: only(optionTextsOf(last), ...remembered) }] : []),
+    ...(last ? [{ source: lastRun, texts: only(toOptionTexts(last), ...remembered) }] : []),
     ...(pending ? [{ source: "the first node's set-up", texts: pending }] : []),
     ...records.slice(0, 1).map(ofRecord),
   ];
   // The options of another shared directory are those of another data set.
-  const isSameSet = ({ texts }: KnownOptions) => directory === undefined || texts.directory === trimSlash(directory);
+  const isSameSet = ({ texts }: InheritedOptions) =>
+    directory === undefined || texts.directory === trimSlash(directory);
   return [...disk, ...sources.filter(isSameSet)];
 }
 
@@ -144,7 +148,7 @@ function registeredTexts(cib: Cib): OptionTexts | undefined {
   const { directory, database } = parameters['xcat-shareddata'] ?? {};
   const drbd = readDrbdRecord(cib)?.device;
   // Passing on --no-fencing changes nothing in the cluster here, and the set-up warns about it.
-  const fencing = fencingState(cib).enabled;
+  const fencing = fencingSetting(cib).enabled;
   return only({ directory, nic, ip, hostname, netmask, database, drbd, fencing }, ...remembered);
 }
 
@@ -153,7 +157,7 @@ function registeredTexts(cib: Cib): OptionTexts | undefined {
  * arbiter, which --fence or --sbd adds. The devices' parameters are in the CIB, so only their names are returned.
  */
 function stillNeeded({ nic, templates, fences = [], sbd }: Options, cib: Cib): OptionTexts {
-  const lacksArbiter = fencingState(cib).enabled && !findResource(cib, arbiterId);
+  const lacksArbiter = fencingSetting(cib).enabled && !findResource(cib, arbiterId);
   const hasDevice = (node = ''): boolean =>
     lacksArbiter && [anyTarget, ...clusterNodes(cib)].includes(node) && findResource(cib, fenceId(node)) !== undefined;
   const named = fences.map(deviceName).filter((text) => hasDevice(text.split('=')[0]));
@@ -164,7 +168,7 @@ function stillNeeded({ nic, templates, fences = [], sbd }: Options, cib: Cib): O
   return only({ nic, templates: kept, ping, ...fencing }, 'ping', ...remembered);
 }
 
-function ofRecord({ node, directory, nic, ip, hostname, prefix, database, nodes }: NodeRecord): KnownOptions {
+function ofRecord({ node, directory, nic, ip, hostname, prefix, database, nodes }: NodeRecord): InheritedOptions {
   const texts = { directory, nic, ip, hostname, netmask: String(prefix), database, nodes: nodes?.join(',') };
   return { source: `the record of ${node} in ${directory}`, texts: only(texts, ...remembered) };
 }
@@ -176,9 +180,9 @@ const exclusiveOptions: readonly (readonly [readonly OptionName[], readonly Opti
   [['device'], ['drbd', 'drbdAddresses']],
 ];
 
-function fillIn(given: OptionTexts, sources: readonly KnownOptions[]): CompletedOptions {
+function fillIn(given: OptionTexts, sources: readonly InheritedOptions[]): CompletedOptions {
   let texts = given;
-  const taken: KnownOptions[] = [];
+  const taken: InheritedOptions[] = [];
   const has = (names: readonly OptionName[]): boolean => names.some((name) => texts[name] !== undefined);
   const hasRival = (name: OptionName): boolean =>
     exclusiveOptions.some(([one, other]) => (one.includes(name) && has(other)) || (other.includes(name) && has(one)));
@@ -193,7 +197,7 @@ function fillIn(given: OptionTexts, sources: readonly KnownOptions[]): Completed
 }
 
 /** Returns the line that tells the administrator which options were filled in. It omits the parameters of fencing devices. */
-export function inheritedOptionsText({ source, texts }: KnownOptions): string {
+export function inheritedOptionsText({ source, texts }: InheritedOptions): string {
   const words = Object.entries(texts).flatMap(([name, text]) => {
     const flag = `--${optionKey(name)}`;
     if (typeof text === 'boolean') return [flag];

@@ -8,7 +8,7 @@ import type { Deadline } from '../../ocf/deadline';
 import { corosyncNodes } from '../../pacemaker/corosync';
 import { vipState } from '../../vip/state';
 import type { SiteTable } from '../../xcat/client';
-import { absoluteName, keysIn, readNamedConf, zonesIn } from './named-conf';
+import { absoluteName, parseTsigKeys, parseZones, readNamedConf } from './named-conf';
 
 // The DNS records of the management node itself. They are changed by dynamic updates, which leave the rest of a zone alone.
 
@@ -31,7 +31,7 @@ const ttl = 86400;
  * sends its updates to that server (docs/xcat.md, section 5). Costs one query if nothing has to change. `formerNames` are former host names
  * other than the cluster nodes'. Returns a message for each failed update. Throws system errors.
  */
-export async function updateOwnRecords(
+export async function updateVipRecords(
   site: SiteTable,
   deadline: Deadline,
   formerNames: readonly string[] = [],
@@ -49,18 +49,18 @@ export async function updateOwnRecords(
 
   const found = await ask([...apexQuestions(xcatZone), ...virtual.flatMap(({ ip, name }) => [name, addressType(ip)])]);
   const updates = virtual.filter(({ name }) => !found.some((record) => record.name === name)).flatMap(hostUpdates);
-  const isStale = replaceServerUpdates(xcatZone, found, own, former).length > 0;
+  const isStale = nsTakeoverUpdates(xcatZone, found, own, former).length > 0;
   if (!isStale) return updates.length > 0 ? send(updates, site, deadline) : [];
 
   const ip = addressesOfName(readHosts(), firstLabel(own)).find((one) => isIPv4(one) && !one.startsWith('127.'));
   // named refuses a name server without an address.
   const failures = await send([...updates, ...hostUpdates({ name: own, ip: ip ?? master })], site, deadline);
-  const replace = (zone: string, apex: readonly DnsRecord[]) => replaceServerUpdates(zone, apex, own, former);
+  const replace = (zone: string, apex: readonly DnsRecord[]) => nsTakeoverUpdates(zone, apex, own, former);
   return [...failures, ...(await updateApexes(site, replace, deadline))];
 }
 
 /** Deletes the records that updateOwnRecords has added for these addresses. Returns a message for each failed update. */
-export function removeOwnRecords(
+export function removeVipRecords(
   site: SiteTable,
   addresses: readonly VirtualAddress[],
   deadline: Deadline,
@@ -75,19 +75,19 @@ export function removeOwnRecords(
 }
 
 /** Replaces the records of the main virtual address after a change of address or name. Returns a message for each failed update. */
-export async function moveOwnRecords(site: SiteTable, from: Host, to: Host, deadline: Deadline): Promise<string[]> {
+export async function moveVipRecords(site: SiteTable, from: Host, to: Host, deadline: Deadline): Promise<string[]> {
   if (site.domain === undefined) return [];
   // First, because named keeps the address of a name server.
-  const failures = await updateOwnRecords(site, deadline, [from.hostname]);
+  const failures = await updateVipRecords(site, deadline, [from.hostname]);
   const name = fullNameIn(site.domain, to.hostname);
   if (from.ip === to.ip && name === fullNameIn(site.domain, from.hostname)) return failures;
   const add = (owner: string, record: string) => ({ name: owner, commands: [`update add ${owner} ${ttl} ${record}`] });
   failures.push(...(await send([add(name, `A ${to.ip}`), add(reverseName(to.ip), `PTR ${name}`)], site, deadline)));
   if (firstLabel(from.hostname) !== firstLabel(name))
     failures.push(
-      ...(await updateApexes(site, (zone, apex) => renameServerUpdates(zone, apex, from.hostname, name), deadline)),
+      ...(await updateApexes(site, (zone, apex) => nsRenameUpdates(zone, apex, from.hostname, name), deadline)),
     );
-  return [...failures, ...(await removeOwnRecords(site, [from], deadline))];
+  return [...failures, ...(await removeVipRecords(site, [from], deadline))];
 }
 
 /**
@@ -113,7 +113,7 @@ async function updateApexes(
 }
 
 /** Returns the update that replaces the host name `from` by the full name `to` in a zone's SOA and NS records. */
-export function renameServerUpdates(zone: string, records: readonly DnsRecord[], from: string, to: string): Update[] {
+export function nsRenameUpdates(zone: string, records: readonly DnsRecord[], from: string, to: string): Update[] {
   const isOld = (name: string) => firstLabel(name) === firstLabel(from);
   const [primary = '', contact = '', serial, ...times] = dataOf(records, zone, 'SOA')[0]?.split(/\s+/) ?? [];
   const mailbox = contact.endsWith(`.${primary}`) ? contact.slice(0, -primary.length) + to : contact;
@@ -129,7 +129,7 @@ export function renameServerUpdates(zone: string, records: readonly DnsRecord[],
 
 async function askNamed({ master }: SiteTable, questions: readonly string[], deadline: Deadline): Promise<DnsRecord[]> {
   const words = [`@${master}`, '+noall', '+answer', '+norecurse', ...questions];
-  return recordsIn((await run('dig', words, { deadline, timeoutMs: 5000 })).stdout);
+  return parseDnsRecords((await run('dig', words, { deadline, timeoutMs: 5000 })).stdout);
 }
 
 function dataOf(records: readonly DnsRecord[], name: string, type: string): string[] {
@@ -140,8 +140,8 @@ type Host = { readonly ip: string; readonly hostname: string };
 
 function zonesWithKeys(site: SiteTable): { readonly name: string; readonly key: string | undefined }[] {
   const files = readNamedConf(site);
-  const keys = keysIn(files);
-  return zonesIn(files).map(({ name, updateKeys }) => ({
+  const keys = parseTsigKeys(files);
+  return parseZones(files).map(({ name, updateKeys }) => ({
     name,
     key: updateKeys.map((key) => keys.get(key)).find(Boolean),
   }));
@@ -163,7 +163,7 @@ async function send(updates: readonly Update[], site: SiteTable, deadline: Deadl
 }
 
 /** Returns the update that replaces former management nodes by `own` in a zone's SOA and NS records. Other name servers are kept. */
-export function replaceServerUpdates(
+export function nsTakeoverUpdates(
   zone: string,
   records: readonly DnsRecord[],
   own: string,
@@ -195,7 +195,7 @@ function hostUpdates({ name, ip }: { readonly name: string; readonly ip: string 
 }
 
 /** The records that dig or named-checkzone prints. */
-export function recordsIn(answer: string): DnsRecord[] {
+export function parseDnsRecords(answer: string): DnsRecord[] {
   const lines = answer.matchAll(/^(\S+)\s+\d+\s+IN\s+(\w+)\s+(.*)$/gm);
   return [...lines].map(([, name = '', type = '', data = '']) => ({
     name: name.toLowerCase(),

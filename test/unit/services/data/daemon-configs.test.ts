@@ -1,6 +1,6 @@
 import { type Test, test } from 'tap';
-import { hostMentionLines, readdressPlan, readdressProblems } from '../../../../lib/readdressing/service-files';
-import { includedFiles, readdressedFiles, siteConfigurations } from '../../../../lib/services/data/site-configuration';
+import { hostMentionPlan, readdressPlan, readdressProblems } from '../../../../lib/readdressing/service-files';
+import { daemonConfigs, includedFiles, readdressedFiles } from '../../../../lib/services/data/daemon-configs';
 import { unknownSite } from '../../../../lib/xcat/client';
 import { machine } from '../../agents/machine';
 import { hosts } from './rewrite-samples';
@@ -11,7 +11,7 @@ const units = ['named', 'isc-dhcp-server', 'kea-dhcp4-server', 'conserver'];
 function configurations(t: Test, files: Readonly<Record<string, string>>) {
   const unitFiles = units.map((unit) => [`/usr/lib/systemd/system/${unit}.service`, '[Service]\n']);
   machine(t, { files: { ...Object.fromEntries(unitFiles), ...files } });
-  return siteConfigurations(site);
+  return daemonConfigs(site);
 }
 
 const states = (t: Test, files: Readonly<Record<string, string>>) =>
@@ -134,7 +134,7 @@ test('the plan counts the settings that change, and lists the other mentions of 
       { "code": 252, "data": "http://mn1/" }, { "code": 121, "data": "180A09000A000001" } ] }`,
   });
   t.same(
-    found.flatMap((one) => [...readdressPlan(one, hosts), ...hostMentionLines(one, hosts)]),
+    found.flatMap((one) => [...readdressPlan(one, hosts), ...hostMentionPlan(one, hosts)]),
     [
       'replace the address in /etc/named.conf: listen-on, notify-source',
       'leave unchanged in /etc/named.conf, for you to review: 10.0.0.2 in allow-transfer (line 2)',

@@ -15,7 +15,7 @@ export interface XcatNode {
 }
 
 /** The defined nodes. Where the hosts table has an expression for an address, makehosts has written the result to /etc/hosts. */
-export function xcatNodesOf(tables: TableRows, { resolved }: Addressing): XcatNode[] {
+export function xcatNodes(tables: TableRows, { resolved }: Addressing): XcatNode[] {
   const byNode = (table: string) => new Map(enabledRows(tables, table).map((row) => [row.node, row]));
   const [noderes, hosts] = [byNode('noderes'), byNode('hosts')];
   return enabledRows(tables, 'nodelist').map(({ node: name = '', groups: list = '' }) => {
@@ -50,8 +50,8 @@ const defaults: Readonly<Record<string, (node: XcatNode) => boolean>> = {
  * Returns changes that give the nodes that rely on these defaults the virtual address of their network. An xcatmaster is set on the node's
  * largest group whose members all need the same value, so that new nodes inherit it.
  */
-export function missingServerAttributes(tables: TableRows, addressing: Addressing): AttributeChange[] {
-  const nodes = xcatNodesOf(tables, addressing);
+export function noderesFixes(tables: TableRows, addressing: Addressing): AttributeChange[] {
+  const nodes = xcatNodes(tables, addressing);
   if (!nodes.some(usesDefault)) return [];
   const servers = new Map(nodes.map((node) => [node, networkOf(node, addressing)?.server]));
   const groups = new Map<string, { readonly size: number; readonly server: string | undefined }>();

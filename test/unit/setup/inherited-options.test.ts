@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { test } from 'tap';
 import { propertySetXml } from '../../../lib/cluster/property-set';
 import { parseCib } from '../../../lib/pacemaker/cib';
-import { completeOptionsFrom, inheritedOptionsText } from '../../../lib/setup/known-options';
+import { completeOptionsFrom, inheritedOptionsText } from '../../../lib/setup/inherited-options';
 import { canonicalCommandLine, readOptions } from '../../../lib/setup/read-options';
 import { parseCfgloc } from '../../../lib/xcat/cfgloc';
 import { sourceTree } from '../support';
