@@ -123,6 +123,8 @@ async function loadMariadb(directory: string, stop: AbortSignal): Promise<string
   // A rejected role grant or a missing authentication plugin must not keep xCAT's own account from being created.
   const result = await load(accountsName, '--force');
   const lines = [...result.stderr.matchAll(/^ERROR .*? at line (\d+)/gm)].map(([, line]) => line);
-  if (lines.length === 0 || result.code === undefined) requireSuccess(`cannot load ${accountsName}`, result);
+  // The errors from 2000 on are the client's own, such as a lost connection.
+  const brokeOff = result.code === undefined || /^ERROR 2\d{3} /m.test(result.stderr);
+  if (lines.length === 0 || brokeOff) requireSuccess(`cannot load ${accountsName}`, result);
   return lines.length === 0 ? [] : [`MariaDB rejected these lines of ${accountsName}: ${lines.join(', ')}`];
 }
