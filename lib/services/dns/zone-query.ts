@@ -5,6 +5,9 @@ import { errnoName } from '../../ocf/failure';
 /** `closed`: nothing listens at the address. `foreign`: the server answers, but has no such zone. An Error: it could not be asked. */
 export type ZoneAnswer = 'served' | 'foreign' | 'SERVFAIL' | 'closed' | 'silent' | Error;
 
+/** No server has the port, or a firewall rejects the query. */
+const refusals = ['ECONNREFUSED', 'EHOSTUNREACH', 'ENETUNREACH'];
+
 /** Long enough that our own queries do not look like sustained work of the server. */
 const resendMs = 3000;
 
@@ -12,7 +15,7 @@ const resendMs = 3000;
 export async function queryZoneSoa(server: string, domain: string, limitMs: number, port = 53): Promise<ZoneAnswer> {
   const socket = createSocket(server.includes(':') ? 'udp6' : 'udp4');
   const answer = new Promise<ZoneAnswer>((resolve) => {
-    socket.on('error', (error) => resolve(errnoName(error) === 'ECONNREFUSED' ? 'closed' : error));
+    socket.on('error', (error) => resolve(refusals.includes(errnoName(error) ?? '') ? 'closed' : error));
     socket.on('message', (reply) => resolve(meaningOf(reply)));
     socket.connect(port, server);
   });

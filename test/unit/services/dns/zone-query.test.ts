@@ -34,6 +34,7 @@ test('a query is repeated, and a late answer to the first one counts', async (t)
 
 for (const [code, expected] of [
   ['ECONNREFUSED', { id: 'dns-silent', message: /^named does not listen/ }],
+  ['EHOSTUNREACH', { id: 'dns-silent', message: /^named does not listen/ }],
   ['EMFILE', { id: 'service-unchecked', message: /^named .*EMFILE/ }],
   ['ENOBUFS', { id: 'service-unchecked', message: /^named .*ENOBUFS/ }],
 ] as const) {
