@@ -21,8 +21,8 @@ interface DatabaseAnswer {
   readonly problem: string | undefined;
   /** The exit reason that xcat-db would give for a server's problem. */
   readonly id?: ReasonId;
-  /** Server settings with which a crash loses committed transactions. */
-  readonly risks: readonly string[];
+  /** Server settings with which a crash loses committed transactions, or why they could not be read. */
+  readonly risks: readonly string[] | Error;
 }
 
 /**
@@ -45,7 +45,7 @@ export async function queryDatabase(
   const mistake = failed?.id === 'db-waits' ? undefined : await nextStartConfigError(kind, connection, context);
   if (mistake) return { problem: mistake, id: 'db-config', risks: [] };
   if (failed) return { problem: failed.message, id: failed.id, risks: [] };
-  return { problem: undefined, risks: await riskySettings(kind, connection, context) };
+  return { problem: undefined, risks: await riskySettings(kind, connection, context).catch((error: Error) => error) };
 }
 
 /**

@@ -59,6 +59,7 @@ export const databaseChecks: readonly Check[] = [
     if (settingsOrSkip(facts).database === 'sqlite') throw new NotApplicable('SQLite has no settings for it');
     const { problem: why, risks } = valueOrSkip(facts.databaseAnswer);
     if (why !== undefined) throw new NotApplicable('it does not answer, see database-answers');
+    if (risks instanceof Error) throw risks;
     if (risks.length === 0) return ok('no setting risks data loss');
     const advice = 'a power cut loses the latest writes: restore the server default of that setting';
     return warning(risks.slice(0, 3).join(', '), advice);

@@ -110,6 +110,15 @@ test('hung storage is reported by storage-answers, and the checks that read it a
   t.same(idsOf(results, 'unknown'), []);
 });
 
+test('a database that answers is ok, even if the query for its settings fails', async (t) => {
+  const good = await goodFacts();
+  const databaseAnswer = { known: { problem: undefined, risks: new Error('cannot read the settings of MariaDB') } };
+  const results = checked({ ...good, settings: { ...good.settings, database: 'mariadb' }, databaseAnswer });
+  t.ok(idsOf(results, 'ok').includes('database-answers'));
+  t.equal(results.find(({ id }) => id === 'database-durable').evidence, 'cannot read the settings of MariaDB');
+  t.same(idsOf(results, 'unknown'), ['database-durable']);
+});
+
 test('name resolution is unknown if its queries ran out of time', async (t) => {
   const resolving = { why: 'no time', failure: new Failure('timeout', 'no time') };
   t.same(idsOf(checked({ ...(await goodFacts()), resolving }), 'unknown'), ['names-resolution']);
