@@ -47,7 +47,7 @@ export async function startRepairedServices(
     if (stopped.length === 0 || catalogue[service.name].inKernel) continue;
     if ((await nextStartProblem(service, site, limit))?.id === 'config-invalid') continue;
     const { isUnmanaged } = await import('../../pacemaker/fencing/node-state.js');
-    if (await isUnmanaged(instance, limit)) return;
+    if (await isUnmanaged(instance, deadline.within(readLimitMs))) return;
     if (service.name === 'xcatd') {
       // A package upgrade may have started it outside its unit.
       if (xcatdProcesses().length > 0 || isXcatdStarting(Number.POSITIVE_INFINITY)) continue;
