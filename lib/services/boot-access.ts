@@ -7,7 +7,7 @@ import { unitProcesses } from '../host/programs/unit-processes';
 import { readMounts, resolveMount, resolveSymlinks } from '../host/storage/mounts';
 import { sharedStorage, storageTimeoutMs } from '../host/storage/storage';
 import type { Deadline } from '../ocf/deadline';
-import { type Problem, repairCommandPrefix } from '../ocf/failure';
+import { errorText, type Problem, repairCommandPrefix } from '../ocf/failure';
 import type { SiteTable } from '../xcat/client';
 import { configurationDirectory } from '../xcat/layout';
 import type { ServiceInstance } from './selection';
@@ -43,10 +43,8 @@ export async function unreadableFiles(service: ServiceInstance, site: SiteTable,
   const untilLink = ['-maxdepth', '0', '-type', 'l', '-quit', '-o'];
   const isClosed = ['(', '-type', 'd', '!', '-executable', '-o', '-type', 'f', '!', '-readable', ')', '-print'];
   const words = [...asUser, 'find', ...paths, ...untilLink, ...isClosed];
-  const found = await sharedStorage(configurationDirectory, deadline)
-    .run(words)
-    .catch(() => undefined);
-  if (!found) return unchecked(name, 'the storage did not answer');
+  const found = await sharedStorage(configurationDirectory, deadline).run(words).catch(errorText);
+  if (typeof found === 'string') return unchecked(name, found);
   // The exit code does not tell, because find also fails for a path that does not exist.
   if (found.stderr.startsWith('setpriv:')) return unchecked(name, found.stderr.trim());
   // in.tftpd enters its directory as root.
