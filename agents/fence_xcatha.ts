@@ -177,8 +177,8 @@ async function viewOf(target: string, values: Values, deadline: Deadline): Promi
     },
     isServedElsewhere: async () => {
       if (hasAddress()) return false;
-      const { findDuplicateHost: otherHostAnswering } = await import('../lib/host/network/neighbours.js');
-      return (await otherHostAnswering(ip, nic, deadline)) !== undefined;
+      const { findDuplicateHost } = await import('../lib/host/network/neighbours.js');
+      return (await findDuplicateHost(ip, nic, deadline)) !== undefined;
     },
   };
 }

@@ -148,9 +148,7 @@ function validate({ ip, cidr_netmask: netmask }: Values): string | undefined {
 
 async function start(values: Values, context: ActionContext): Promise<void> {
   const { planAddress, bringUpAddress, applyVipNames } = await import('../lib/vip/start.js');
-  const { suppressPortRefusals: dropPortRefusals, fixUdpReplySource: correctUdpReplies } = await import(
-    '../lib/vip/packet-rules.js'
-  );
+  const { suppressPortRefusals, fixUdpReplySource } = await import('../lib/vip/packet-rules.js');
   const { blockUntilExported } = await import('../lib/services/nfs/block-clients.js');
   const { stopStrayXcatd } = await import('../lib/services/actions/stop-service.js');
   const ip = canonicalIp(values.ip);
@@ -159,9 +157,9 @@ async function start(values: Values, context: ActionContext): Promise<void> {
   const plan = await planAddress(ip, values, context);
   await stopStrayXcatd(context);
   await Promise.all([
-    dropPortRefusals([plan.state], context),
+    suppressPortRefusals([plan.state], context),
     blockUntilExported(ip, context),
-    correctUdpReplies(ip, context),
+    fixUdpReplySource(ip, context),
   ]);
   await bringUpAddress(plan, values, context);
   await applyVipNames(plan.state, context);
@@ -172,7 +170,7 @@ async function start(values: Values, context: ActionContext): Promise<void> {
  * have it.
  */
 async function stop(values: StopParameters<typeof parameters>, context: ActionContext): Promise<void> {
-  const { revertVipNames: restoreOwnNames, resetConnections, takeDownAddress } = await import('../lib/vip/stop.js');
+  const { revertVipNames, resetConnections, takeDownAddress } = await import('../lib/vip/stop.js');
   const { removeRules } = await import('../lib/vip/packet-rules.js');
   const { releaseNfsClients } = await import('../lib/services/nfs/block-clients.js');
   const state = vipState.recall(context.instance);
@@ -187,7 +185,7 @@ async function stop(values: StopParameters<typeof parameters>, context: ActionCo
   // The last seconds are reserved for the address.
   const early = { ...context, deadline: context.deadline.reserving(5000) };
   vipState.leave(context.instance);
-  await restoreOwnNames(ip, hostname, early);
+  await revertVipNames(ip, hostname, early);
   if (values.cut_connections) await resetConnections(ip, early);
   await takeDownAddress(ip, context);
   await releaseNfsClients([ip], context);

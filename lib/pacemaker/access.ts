@@ -47,9 +47,9 @@ export async function queryCib(access: ClusterAccess = {}): Promise<Cib> {
   const result = await runTool('cibadmin', ['--query'], access, { timeoutMs: 15_000 });
   if (result.missing) throw notInstalledFailure('cibadmin');
   if (result.code !== 0) {
-    const { toFailure: failureOf } = await import('../findings/finding.js');
+    const { toFailure } = await import('../findings/finding.js');
     const evidence = `the cluster does not answer on this node (${failureText(result)})`;
-    throw failureOf('cluster-down', { evidence, remedy: startClusterAdvice });
+    throw toFailure('cluster-down', { evidence, remedy: startClusterAdvice });
   }
   return parseCib(result.stdout);
 }

@@ -70,8 +70,8 @@ export async function addressConflict(
   // Skip the check right after the start's own: the first monitors follow at once, and under load the cluster starts nothing else until
   // they end.
   if (state?.askedAt !== undefined && uptimeSeconds() - state.askedAt < 1) return undefined;
-  const { findDuplicateHost: otherHostAnswering } = await import('../host/network/neighbours.js');
-  const other = await otherHostAnswering(ip, nic, deadline, true);
+  const { findDuplicateHost } = await import('../host/network/neighbours.js');
+  const other = await findDuplicateHost(ip, nic, deadline, true);
   const reason = `the host with hardware address ${other} also answers for ${ip} on ${nic}; find it and remove the address`;
   return other === undefined ? undefined : { code: ReturnCode.degraded, id: 'vip-duplicate', reason };
 }

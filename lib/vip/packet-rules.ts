@@ -77,7 +77,7 @@ export async function fixUdpReplySource(ip: string, { deadline, log }: ActionCon
     .catch(asWarning(log, `UDP requests to ${ip} may be answered from another address`));
 }
 
-/** Removes the rules of dropPortRefusals and correctUdpReplies, if there are any. A failure is only logged. */
+/** Removes the rules of suppressPortRefusals and fixUdpReplySource, if there are any. A failure is only logged. */
 export async function removeRules(ip: string, { deadline, log }: ActionContext): Promise<void> {
   const remove = (table: string) =>
     removeTable(table, deadline).catch(

@@ -70,9 +70,9 @@ async function afterLoading(deadline: Deadline, site: SiteTable): Promise<void> 
   if (site.master === '' || (await answerProblem(site, deadline.within(loadingMs)))) return;
   // Until named has loaded its zones it answers SERVFAIL, and it caches that answer for a second (servfail-ttl).
   await run('rndc', ['flush'], { deadline, timeoutMs: 1000 });
-  const { updateVipRecords: updateOwnRecords } = await import('./vip-records.js');
+  const { updateVipRecords } = await import('./vip-records.js');
   // named logs an update that it refuses, and serves without it.
-  await updateOwnRecords(site, deadline).catch(() => undefined);
+  await updateVipRecords(site, deadline).catch(() => undefined);
 }
 
 /** Whether the name server at the management node's address answers, asked directly and not through the resolver. */
@@ -80,13 +80,13 @@ async function answerProblem(
   { master, domain = 'localhost' }: SiteTable,
   deadline: Deadline,
 ): Promise<Failure | undefined> {
-  const { queryZoneSoa: askForZone } = await import('./zone-query.js');
+  const { queryZoneSoa } = await import('./zone-query.js');
   const settling = deadline.within(settlingMs);
   // On a slow host, loading the zones takes longer.
   const isLoading = () => named.units().some((unit) => unitProcesses(unit).some((pid) => anyThreadIs(pid, 'R')));
   const isFinal = (found: ZoneAnswer) =>
     found === 'served' || found === 'foreign' || found instanceof Error || (settling.passed() && !isLoading());
-  const answer = await pollUntil(() => askForZone(master, domain, deadline.remaining()), isFinal, deadline, 20);
+  const answer = await pollUntil(() => queryZoneSoa(master, domain, deadline.remaining()), isFinal, deadline, 20);
   if (answer instanceof Error) return uncheckedService('named', answer);
   if (answer !== 'served' && answer !== 'foreign') {
     if (answer === 'closed') return new Failure('dns-silent', `named does not listen on ${master}`);

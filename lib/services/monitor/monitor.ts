@@ -62,8 +62,8 @@ async function observe(watch: MonitorTarget, action: ActionContext): Promise<Obs
     const remembered = loss && !ask ? diagnosesOf(instance)[name]?.down : undefined;
     const symptoms = { name, service, isCritical: critical.includes(name), loss, remembered, ...answer };
     if (!problemOf(symptoms) || (!ask && hasKnownCause(symptoms))) return [symptoms];
-    const { investigateCause: withCause } = await import('./causes.js');
-    const found = await ifInTime(withCause(symptoms, since, known, context), undefined, action);
+    const { investigateCause } = await import('./causes.js');
+    const found = await ifInTime(investigateCause(symptoms, since, known, context), undefined, action);
     // If the search was cut short or could not read the shared data, the last diagnosis stands.
     const isSearched = found !== undefined && (hasKnownCause(found) || !hasStuckStorageRequest());
     const seen: Observation = isSearched
