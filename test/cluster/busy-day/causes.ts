@@ -63,7 +63,7 @@ export const largeCopy: Cause = async ({ site, node }) => {
   return () => end().then(() => node.run(['sh', '-c', `rm -f ${site.directory}/install/copy-?`]));
 };
 
-/** The services and Pacemaker get 3% of two processors. Containers have no cpu controller, so this freezes them in short cycles. */
+/** The services and Pacemaker get 3% of the time. Containers have no cpu controller, so this freezes them in short cycles. */
 export const starvation: Cause = ({ node }) =>
   inUnit(node, 'starve', ['python3', '-c', readFileSync(labFile('starve.py'), 'utf8')]);
 
