@@ -24,14 +24,22 @@ const description = `xcatha makes an xCAT management node highly available on tw
 database, xcatd, DNS, DHCP and consoles. The package contains the Pacemaker resource agents, xcatha-setup, which prepares the hosts and
 registers the resources, and xcatha-failover. Installing it starts no services, and upgrading it does not interrupt them.`;
 
-/** Reads the metadata from package.json and the documents. Throws if the changelog does not begin with this version. */
+/** The version in package.json. Throws if the changelog does not begin with it. */
+export function packageVersion(top: string): string {
+  const { version } = JSON.parse(readFileSync(join(top, 'package.json'), 'utf8')) as Record<string, string>;
+  const latest = /^## (\d\S*)/m.exec(readFileSync(join(top, 'CHANGELOG.md'), 'utf8'))?.[1];
+  if (!version || latest !== version)
+    throw new Error(`package.json has version ${version}, CHANGELOG.md begins with ${latest}`);
+  return version;
+}
+
+/** Reads the metadata from package.json and the documents. */
 export function readPackageMetadata(top: string, runtime: Runtime): PackageMetadata {
   const read = (name: string) => readFileSync(join(top, name), 'utf8');
-  const { version, description: summary, license } = JSON.parse(read('package.json')) as Record<string, string>;
+  const { description: summary, license } = JSON.parse(read('package.json')) as Record<string, string>;
+  if (!summary || !license) throw new Error('package.json lacks description or license');
+  const version = packageVersion(top);
   const changelog = read('CHANGELOG.md');
-  const latest = /^## (\d\S*)/m.exec(changelog)?.[1];
-  if (!version || !summary || !license) throw new Error('package.json lacks version, description or license');
-  if (latest !== version) throw new Error(`package.json has version ${version}, CHANGELOG.md begins with ${latest}`);
   const flowing = description.replace(/\s+/g, ' ');
   const cpuCheck = read('packaging/packages/check-cpu.sh');
   const release = packageRelease(top, (text) => process.stderr.write(`packages: warning: ${text}\n`));
