@@ -5,7 +5,7 @@ import type { LabNode } from '../../lab';
 import { waitUntil } from '../../lab/processes';
 import { countedFailures } from '../ordinary-day/monitors';
 import { serviceUnits } from '../support/profile-names';
-import { members } from '../support/site';
+import { members, type Site } from '../support/site';
 import { statusOn } from '../support/status-text';
 import type { Scene } from './causes';
 
@@ -33,6 +33,13 @@ export async function setTiming({ node }: Scene, { stall, deepInterval }: Timing
   if (input === before) return;
   await node.run(['cibadmin', '--modify', '--scope', 'resources', '--xml-pipe'], { input });
   await node.run(['crm_resource', '--wait'], limit);
+}
+
+/** After a row that has failed with a fencing, the next one still gets a whole pair. */
+export async function bootFencedNodes({ lab }: Site): Promise<void> {
+  const fenced = lab.nodes.filter((node) => !node.hasPower());
+  for (const node of fenced) await node.boot();
+  if (fenced.length > 0) await lab.cluster.waitQuorate();
 }
 
 /** Clears the failures of an earlier row. */

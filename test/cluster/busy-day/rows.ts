@@ -16,7 +16,7 @@ import {
   starvation,
 } from './causes';
 import { changedPassword, pausedMove, postgresqlTypo } from './moves';
-import { cleanUp, impatient, registered, watchful } from './pair';
+import { bootFencedNodes, cleanUp, impatient, registered, watchful } from './pair';
 import { isRecovered, passes, type Row, waitsForLock } from './slowdowns';
 
 const storageWaits = /storage-waits/;
@@ -73,6 +73,7 @@ export type RowName = keyof typeof rows;
 
 /** Runs a row on a pair that has been set up. Without `disk`, only rows that do not slow down the disk can run. */
 export async function runRow(t: Test, name: RowName, site: Site, disk?: LoopDisk): Promise<void> {
+  await bootFencedNodes(site);
   const scene = { site, node: await site.waitActive(), disk };
   await cleanUp(scene);
   await rows[name](t, scene);
