@@ -125,7 +125,7 @@ nameserver, host names looked up in files first. Stop undoes these changes. If a
     { name: 'start', timeout: 30 },
     { name: 'stop', timeout: 30 },
     { name: 'monitor', timeout: 20, interval: 10, depth: 0 },
-    { name: 'monitor', timeout: 60, interval: 60, depth: 10 },
+    { name: 'monitor', timeout: 20, interval: 60, depth: 10 },
     { name: 'reload-agent', timeout: 10 },
     { name: 'meta-data', timeout: 5 },
     { name: 'validate-all', timeout: 5 },

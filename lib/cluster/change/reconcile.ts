@@ -15,7 +15,7 @@ import {
   type XmlElement,
 } from '../../pacemaker/cib';
 import { anyTarget, arbiterId } from '../../pacemaker/fencing/devices';
-import { isAddressId, isColocatedId } from '../configuration/colocated';
+import { isColocatedId } from '../configuration/colocated';
 import {
   type Arbiter,
   banInfix,
@@ -35,7 +35,7 @@ import {
   type UngroupedResource,
   ungroupedResources,
 } from '../configuration/model';
-import { services, shareddata, vip } from '../configuration/resources';
+import { services, shareddata } from '../configuration/resources';
 import { arbiterResources, type CibEdits, editDevices, editFailureTimeouts, editLevels } from '../fencing/edits';
 import { isPromoted } from '../state/drbd';
 import { adaptedPingClone } from './ping-attribute';
@@ -226,8 +226,7 @@ function mergeOperation(resource: string, wanted: Operation, live: readonly XmlE
     return wanted;
   }
   const { id = wanted.id, interval: registered = wanted.interval } = same.attributes;
-  const formerTimeout = notes.formerTimeouts[isAddressId(resource) ? id.replace(resource, vip.name) : id];
-  const timeout = formerTimeout === same.attributes.timeout ? undefined : same.attributes.timeout;
+  const timeout = notes.formerTimeouts[id] === same.attributes.timeout ? undefined : same.attributes.timeout;
   const interval = isFormerInterval(id, registered) ? wanted.interval : registered;
   if (interval !== registered) notes.changes.push(`change ${title} interval from ${registered} to ${interval}`);
   if (interval !== wanted.interval) notes.kept.push(`${title} interval=${interval}`);
@@ -248,7 +247,6 @@ function formerTimeouts(cib: Cib): Notes['formerTimeouts'] {
   const data = findResource(cib, shareddata.name);
   if (!data || 'stall_timeout' in nvpairValues(data, 'instance_attributes')) return {};
   return {
-    'xcat-vip-monitor-60s': '20s',
     'xcat-shareddata-start-0s': '90s',
     'xcat-shareddata-stop-0s': '60s',
     'fs-xcat-monitor-20s': '40s',

@@ -41,11 +41,9 @@ function withNetwork(text: string): string {
     .replace('</constraints>', `${sectionOf(xml, 'constraints')}</constraints>`);
 }
 
-/** The set-up has raised three timeouts since the recording. */
+/** The set-up has raised two timeouts since the recording. */
 function withTimeouts(text: string): string {
-  return text
-    .replace(/(id="xcat-shareddata-(start|stop)-0s" interval="0s" timeout=)"\d+s"/g, '$1"180s"')
-    .replace(/(id="xcat-vip-monitor-60s" interval="60s" timeout=)"20s"/, '$1"60s"');
+  return text.replace(/(id="xcat-shareddata-(start|stop)-0s" interval="0s" timeout=)"\d+s"/g, '$1"180s"');
 }
 
 /** Adds fence-xcatha and its fencing levels, which the recorded cluster did not have. */

@@ -3,7 +3,6 @@ import { type MergedModel, mergeModel } from '../../../../lib/cluster/change/rec
 import { buildModel } from '../../../../lib/cluster/configuration/model';
 import { render } from '../../../../lib/cluster/configuration/render';
 import type { GroupOptions } from '../../../../lib/cluster/configuration/resources';
-import { extraVipResources } from '../../../../lib/features/extra-vips/resources';
 import { parseCib } from '../../../../lib/pacemaker/cib';
 import { cib, cibText, failureOf, sectionOf, templates, usual } from '../sources';
 
@@ -103,7 +102,7 @@ test("an administrator's operation timeouts, intervals and attributes are kept, 
   t.same(result.changes, []);
   t.same(result.kept, ['xcat-vip monitor (depth 10) interval=300s', 'xcat-db start timeout=900s']);
   const loaded = render(result.model, 'cib', templates);
-  t.match(loaded, /<op id="deep" name="monitor" interval="300s" timeout="60s">/);
+  t.match(loaded, /<op id="deep" name="monitor" interval="300s" timeout="20s">/);
   t.match(loaded, /<op id="xcat-db-start-0s" name="start" interval="0s" timeout="900s">/);
 });
 
@@ -348,22 +347,6 @@ test('a pair of release 0.5.0 gets stall_timeout and the longer stop timeout', a
     'set xcat-services stall_timeout=120s',
     'set xcat-network stall_timeout=120s',
   ]);
-});
-
-test("a pair of release 0.5.0 gets the longer timeout for each address's deep monitor, unless it has set its own", async (t) => {
-  const wanted = buildModel(usual, { storage, further: extraVipResources([{ ip: '10.9.0.1' }]) });
-  const xml = render(wanted, 'cib', templates);
-  const changesFrom = async (timeout: string) => {
-    const deepMonitors = /(id="xcat-vip[^"]*-monitor-60s".*?timeout=")\d+s/g;
-    const resources = withoutStallTimeout(sectionOf(xml, 'resources')).replace(deepMonitors, `$1${timeout}`);
-    const { changes } = mergeModel(wanted, await cib(resources, sectionOf(xml, 'constraints')));
-    return changes.filter((change) => !change.endsWith('stall_timeout=120s'));
-  };
-  t.strictSame(await changesFrom('20s'), [
-    'set xcat-vip monitor (depth 10) timeout=60s',
-    'set xcat-vip-10.9.0.1 monitor (depth 10) timeout=60s',
-  ]);
-  t.strictSame(await changesFrom('25s'), []);
 });
 
 test("a site's own stall_timeout and stop timeout stay", async (t) => {

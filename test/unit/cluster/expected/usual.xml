@@ -38,7 +38,7 @@
         <operations>
           <op id="xcat-vip-monitor-10s" name="monitor" interval="10s" timeout="20s">
           </op>
-          <op id="xcat-vip-monitor-60s" name="monitor" interval="60s" timeout="60s">
+          <op id="xcat-vip-monitor-60s" name="monitor" interval="60s" timeout="20s">
             <instance_attributes id="xcat-vip-monitor-60s-instance_attributes">
               <nvpair id="xcat-vip-monitor-60s-instance_attributes-OCF_CHECK_LEVEL" name="OCF_CHECK_LEVEL" value="10"/>
             </instance_attributes>
