@@ -35,7 +35,7 @@ export async function setTiming({ node }: Scene, { stall, deepInterval }: Timing
   await node.run(['crm_resource', '--wait'], limit);
 }
 
-/** After a row that has failed with a fencing, the next one still gets a whole pair. */
+/** Boots the nodes that are off, and waits until they have rejoined the cluster. */
 export async function bootFencedNodes({ lab }: Site): Promise<void> {
   const fenced = lab.nodes.filter((node) => !node.hasPower());
   for (const node of fenced) await node.boot();
