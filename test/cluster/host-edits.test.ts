@@ -45,7 +45,7 @@ test("the first host's plan names its jobs", async (t) => {
   await shell(mn1, [...edits.map(({ make }) => make), tableEdits].join('\n'));
   const { warnings } = JSON.parse(await mn1.run([...site.setupCommand, '--dry-run', '--json'], limit));
   for (const { what, named } of edits.filter(({ corrected }) => corrected)) t.match(warnings.join('\n'), named, what);
-  t.match(warnings.join('\n'), `0 3 * * * root ${guard} && . /etc/profile.d/xcat.sh && tabprune`, 'the line to use');
+  t.match(warnings.join('\n'), `0 3 * * * root ${guard} && . /etc/profile.d/xcat.sh && dumpxCATdb`, 'the line to use');
   await site.setUp('mn1');
   await site.waitActive('mn1');
 });
@@ -68,7 +68,7 @@ test('the second host is not ready, and check names each edit and a write on the
   const evidenceOf = (wanted: string) => found.find(({ id }) => id === wanted)?.evidence;
   const { stdout: whole } = await mn1.exec(['xcatha-setup', 'check', '--all'], limit);
   for (const { what, id, named } of edits) t.match(id === 'nodes-other-files' ? whole : evidenceOf(id), named, what);
-  t.match(evidenceOf('nodes-own-copy'), 'written to the local copy on mn2: /install/rocky.iso (');
+  t.match(evidenceOf('nodes-own-copy'), /^written to the local copy on mn2: \/install\/rocky\.iso( \(its report .*)?$/);
   t.notMatch(await mn1.run(['cibadmin', '--query']), /xcatha-listing/);
 });
 

@@ -17,7 +17,7 @@ const template = '/opt/xcat/share/xcat/install/rh/compute.rhels8.tmpl';
 const write = (path: string, text: string) => `mkdir -p $(dirname ${path}); printf '%s\\n' '${text}' > ${path}`;
 const append = (path: string, text: string) => write(path, text).replace(' > ', ' >> ');
 
-const prune = '. /etc/profile.d/xcat.sh && tabprune auditlog -d 90';
+const dump = '. /etc/profile.d/xcat.sh && dumpxCATdb -p /var/backups/tables';
 const mirror = `${write('/usr/local/sbin/mirror', '#!/bin/sh\nrsync -a repo::el9 /install/el9')}; chmod +x /usr/local/sbin/mirror`;
 const timer = (condition: string) =>
   `${write('/etc/systemd/system/sync-nodes.timer', '[Timer]\nOnCalendar=yearly\n[Install]\nWantedBy=timers.target')}
@@ -64,11 +64,11 @@ export const hostEdits = ({ ntp }: Names): readonly HostEdit[] => [
     named: /10\.148\.0\.0\/16 \(10\.148\.0\.11 in ipmi\.bmc\) .*is connected on mn1/,
   },
   {
-    what: 'cron prunes a table',
-    make: write('/etc/cron.d/prune', `0 3 * * * root ${prune}`),
+    what: 'cron dumps the tables',
+    make: write('/etc/cron.d/dump', `0 3 * * * root ${dump}`),
     id: 'nodes-jobs',
-    named: /\/etc\/cron\.d\/prune line 1 runs tabprune, also on a passive node/,
-    corrected: write('/etc/cron.d/prune', `0 3 * * * root ${guard} && ${prune}`),
+    named: /\/etc\/cron\.d\/dump line 1 runs dumpxCATdb, also on a passive node/,
+    corrected: write('/etc/cron.d/dump', `0 3 * * * root ${guard} && ${dump}`),
   },
   {
     what: 'cron mirrors packages',
