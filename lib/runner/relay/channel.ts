@@ -17,8 +17,8 @@ const toolMs = 15_000;
 /** The exit code of crm_attribute if there is no such attribute. */
 const noMatch = 105;
 const pollMs = 2000;
-/** The active node polls for requests every 30 s. */
-const answerMs = 75_000;
+/** The active node polls when xcatha-compare.service starts. That may run for 180 s, and starts again 30 s later. */
+const answerMs = 240_000;
 /** A set-up sends several requests in a row, so the active node keeps polling for a while, within its unit's timeout. */
 const lingerMs = 20_000;
 const longestMs = 80_000;
@@ -44,7 +44,7 @@ export async function sendRequest(node: string, request: object): Promise<unknow
       // A late answer to a killed run, or the cleanup of such an answer, has replaced this request.
       await write(node, message);
     }
-    const advice = 'install this release of xcatha there, and run xcatha-setup there';
+    const advice = 'check there that xcatha is the same release, and that xcatha-compare.timer is active';
     throw new Error(`no answer from the active node within ${answerMs / 1000} s: ${advice}`);
   } finally {
     await remove(node);

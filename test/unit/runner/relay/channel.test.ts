@@ -1,3 +1,5 @@
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { inflateSync } from 'node:zlib';
 import { type Test, test } from 'tap';
 import {
@@ -8,6 +10,7 @@ import {
   newKeys,
   splitMessage,
 } from '../../../../lib/runner/relay/encryption';
+import { projectRoot } from '../../../lab/paths';
 
 const own = 'xcatha-relay-mn2-message';
 
@@ -58,7 +61,7 @@ function cluster(t: Test) {
     while (!properties.has(own)) await new Promise(setImmediate);
     return { answered };
   };
-  return { ...channel, send, properties, attributes, written, faults };
+  return { ...channel, send, properties, attributes, written, faults, seconds: () => now / 1000 };
 }
 
 test('only the requesting process can decrypt the reply, and nothing stays in the CIB', async (t) => {
@@ -82,6 +85,22 @@ test('a request that gets no reply is removed from the CIB', async (t) => {
   const { sendRequest, properties } = cluster(t);
   await t.rejects(sendRequest('mn2', {}), /no answer from the active node/);
   t.equal(properties.size, 0);
+});
+
+test('a request waits for an active node that has just begun its longest comparison', async (t) => {
+  const setting = (unit: string, key: string) =>
+    Number(
+      readFileSync(join(projectRoot(), 'packaging/units', unit), 'utf8')
+        .split(`\n${key}=`)[1]
+        .split('\n')[0],
+    );
+  const nextPoll =
+    setting('xcatha-compare.service', 'TimeoutStartSec') + setting('xcatha-compare.timer', 'OnUnitInactiveSec');
+  const { send, serveRequests, properties, seconds } = cluster(t);
+  const answered = (await send({})).answered.catch(String);
+  while (properties.has(own) && seconds() < nextPoll) await new Promise(setImmediate);
+  await serveRequests(async () => 'done');
+  t.equal(await answered, 'done');
 });
 
 test('a failed query does not make the requesting node replace the answer with its request', async (t) => {
