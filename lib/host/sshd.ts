@@ -1,7 +1,7 @@
 import { existsSync, mkdirSync } from 'node:fs';
 import type { Deadline } from '../ocf/deadline';
 import { canonicalIp, ipFamily } from './network/ip-address';
-import { run, runOk } from './programs/run';
+import { failureText, run, runOk } from './programs/run';
 
 /** The units that run the host's sshd, on any distribution. */
 const units = ['ssh.service', 'sshd.service', 'ssh.socket', 'sshd.socket'];
@@ -15,8 +15,11 @@ export interface SshdSettings {
   readonly listeners: readonly { readonly ip: string; readonly port: number }[];
 }
 
+/** @throws Error if systemd does not answer. */
 export async function sshdRuns(deadline: Deadline): Promise<boolean> {
-  return (await run('systemctl', ['is-active', ...units], { deadline, timeoutMs: limitMs })).code === 0;
+  const result = await run('systemctl', ['is-active', ...units], { deadline, timeoutMs: limitMs });
+  if (result.timedOut) throw new Error(failureText(result));
+  return result.code === 0;
 }
 
 /** Has sshd test its configuration, as `sshd -t` does, with further `options`. @throws Failure as runOk, with sshd's complaint. */

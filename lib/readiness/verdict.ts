@@ -30,7 +30,7 @@ export interface Verdicts {
   /** The nodes that have a release with the test. */
   readonly testing: readonly string[];
   /** Whether the timer is active on this node. That of another node cannot be seen. */
-  readonly isTimerActive?: boolean;
+  readonly isTimerActive?: boolean | undefined;
 }
 
 /** One entry for each node that is meant to take over; none unless the group runs. `now`: seconds since 1970. */

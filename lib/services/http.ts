@@ -3,7 +3,7 @@ import { askWebServer } from '../host/network/service-requests';
 import type { Deadline } from '../ocf/deadline';
 import { Failure } from '../ocf/failure';
 import type { SiteTable } from '../xcat/client';
-import { type Service, unitFields } from './service';
+import { type Service, uncheckedService, unitFields } from './service';
 
 const usualPort = 80;
 
@@ -33,7 +33,10 @@ async function installProblem(
   deadline: Deadline,
 ): Promise<Failure | undefined> {
   if (!configurations.some((file) => existsSync(file))) return undefined;
-  const status = await askWebServer(master, httpPort, '/install/', deadline, deadline.remaining());
+  const status = await askWebServer(master, httpPort, '/install/', deadline, deadline.remaining()).catch(
+    (error: Error) => error,
+  );
+  if (status instanceof Error) return uncheckedService('http', status);
   if (status !== undefined && (status < 400 || status === 403)) return undefined;
   const answer = status === undefined ? 'does not answer' : `answers with status ${status}`;
   return new Failure('http-install', `http: the web server at ${master} ${answer} for /install/`);

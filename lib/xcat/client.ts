@@ -42,9 +42,9 @@ const handshakeMs = 10_000;
 
 /**
  * Sends a request to xcatd. It may have to wait for minutes behind others, or behind a long call of the database (docs/xcat.md, section 2).
- * @throws Failure `xcatd-busy` at the deadline, `xcatd-hung`, `storage-*`.
+ * @throws Failure `xcatd-busy` at the deadline, `xcatd-hung`, `storage-*`; Error if the client could not run to its end.
  */
-function ask(command: string, args: readonly string[], until: Deadline): Promise<CommandResult> {
+async function ask(command: string, args: readonly string[], until: Deadline): Promise<CommandResult> {
   const request = async (deadline: Deadline, stop: AbortSignal): Promise<CommandResult> => {
     const handshake = Deadline.in(handshakeMs);
     const answer = await runXcat(command, args, { deadline, timeoutMs: deadline.remaining(), stop });
@@ -52,7 +52,9 @@ function ask(command: string, args: readonly string[], until: Deadline): Promise
     return mayBeSlowness && !stop.aborted ? request(deadline, stop) : answer;
   };
   const reasons = { waits: 'xcatd-busy', hung: 'xcatd-hung' } as const;
-  return awaitAnswer({ name: 'xcatd', reasons, sample: xcatdActivity(command) }, request, until);
+  const answer = await awaitAnswer({ name: 'xcatd', reasons, sample: xcatdActivity(command) }, request, until);
+  if (answer.code === undefined && !answer.missing) throw new Error(failureText(answer));
+  return answer;
 }
 
 /** Exit codes of xCAT's clients (docs/xcat.md, section 2): they are errno values of the connection. */

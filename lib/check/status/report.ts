@@ -10,7 +10,7 @@ import { unitFindings } from '../../features/units/checks';
 import { unitStates } from '../../features/units/resources';
 import { addHeading, type Finding, mergeFindings } from '../../findings/finding';
 import { remedy } from '../../findings/remedy';
-import { run } from '../../host/programs/run';
+import { isActive } from '../../host/programs/units';
 import { nfsLeaseWaitTexts } from '../../host/storage/delays';
 import { fact, NotApplicable, once, runQueries, valueIfKnown, valueOrSkip } from '../../inspection/fact';
 import type { Cluster } from '../../inspection/facts/cluster';
@@ -48,7 +48,6 @@ import { publishedMoves, recordedMove, withoutDnsEvent } from './last-move';
 /** The overall timeout for gathering the status. */
 const statusMs = 45_000;
 const backupRecordMs = 5000;
-const systemdMs = 5000;
 /** A busy or hung xcatd delays the status by no more than this. `check` waits longer. */
 const nodelistMs = 8000;
 
@@ -91,10 +90,7 @@ export async function statusFacts({ withBoots = false } = {}) {
     /** What an agent on this node is retrying. */
     retrying: fact(currentRetryText),
     leaseWaits: fact(nfsLeaseWaitTexts),
-    isRetryTimerActive: fact(async () => {
-      const { stdout } = await run('systemctl', ['is-active', 'xcatha-retry.timer'], { timeoutMs: systemdMs });
-      return stdout === '' ? undefined : stdout === 'active';
-    }),
+    isRetryTimerActive: fact(() => isActive('xcatha-retry.timer', deadline)),
     lastBackup: once(async () => {
       const directory = valueIfKnown(await storage())?.manifest && (await registered())?.directory;
       if (!directory) return undefined;
@@ -210,9 +206,9 @@ export function buildStatusReport(found: StatusFacts) {
 /** Whether xcatha-retry.timer clears transient failures. `inactive`: not turned off, but not running here. Undefined: systemd does not say. */
 function retryState({ cib }: Cluster, { isRetryTimerActive }: StatusFacts): 'on' | 'off' | 'inactive' | undefined {
   if (retryableIds(cib).length === 0) return 'off';
-  const isActive = valueIfKnown(isRetryTimerActive);
-  if (isActive === undefined) return undefined;
-  return isActive ? 'on' : 'inactive';
+  const runs = valueIfKnown(isRetryTimerActive);
+  if (runs === undefined) return undefined;
+  return runs ? 'on' : 'inactive';
 }
 
 /** Whether the group's node is gone, or a resource is stopping, or has stopped since the group came to that node. */

@@ -3,6 +3,8 @@ import { type Deadline, raceTimeout } from '../../ocf/deadline';
 import { errnoName } from '../../ocf/failure';
 
 const retryMs = 1000;
+/** This host has run out of descriptors, memory or ports. */
+const shortages = ['EMFILE', 'ENFILE', 'ENOBUFS', 'ENOMEM', 'EADDRNOTAVAIL'];
 
 /** Whether a TCP port of an address accepts a connection within the time. */
 export async function acceptsConnections(address: string, port: number, limitMs: number): Promise<boolean> {
@@ -42,7 +44,7 @@ export async function probeSocket(
   });
 }
 
-/** The status with which the web server at an address answers for a path; undefined when it does not answer. */
+/** The status with which the web server at an address answers for a path; undefined when it does not answer. @throws a shortage. */
 export async function askWebServer(
   address: string,
   port: number,
@@ -51,13 +53,13 @@ export async function askWebServer(
   limitMs = 3000,
 ): Promise<number | undefined> {
   const { request } = await import('node:http');
-  return new Promise((resolve) => {
+  return new Promise((resolve, reject) => {
     const question = request({ host: address, port, path, method: 'HEAD', agent: false }, (answer) => {
       answer.resume();
       resolve(answer.statusCode);
     });
     question.setTimeout(deadline.limit(limitMs), () => question.destroy(new Error('too late')));
-    question.on('error', () => resolve(undefined));
+    question.on('error', (error) => (shortages.includes(errnoName(error) ?? '') ? reject(error) : resolve(undefined)));
     question.end();
   });
 }

@@ -14,18 +14,19 @@ const pauseTable = 'inet xcatha_nfs';
 /** A pause ends by itself after this time, in case the action is killed. */
 const pauseSeconds = 60;
 
-/** What rpcbind lists; nothing on a host that serves NFSv4 only. */
+/** What rpcbind lists; nothing on a host that serves NFSv4 only, and undefined if it does not answer in time. */
 async function registrations(deadline: Deadline) {
-  const { stdout } = await run('rpcinfo', [], { deadline, timeoutMs: 2000 });
+  const { stdout, timedOut } = await run('rpcinfo', [], { deadline, timeoutMs: 2000 });
+  if (timedOut) return undefined;
   // An address ends with the two bytes of its port.
   return [...stdout.matchAll(/^ *(\d+) +\d+ +(tcp|udp)6? +\S+\.(\d+)\.(\d+) /gm)].map(
     ([, program = '', protocol = '', high, low]) => ({ program, protocol, port: 256 * Number(high) + Number(low) }),
   );
 }
 
-/** Whether the kernel's lock manager runs. It also does without the server, for NFSv3 mounts of this host. */
+/** Whether the kernel's lock manager runs, or may run. It also does without the server, for NFSv3 mounts of this host. */
 export async function lockdRuns(deadline: Deadline): Promise<boolean> {
-  return (await registrations(deadline)).some(({ program }) => program === programs.lockd);
+  return (await registrations(deadline))?.some(({ program }) => program === programs.lockd) ?? true;
 }
 
 /** Blocks other hosts from the NFS ports of an address. @throws Failure as runOk. */
@@ -59,7 +60,7 @@ function tableOf(ip: string): string {
  * that has got past rpcbind fails if mountd is silent. lockd may get another port at a restart, but clients learn that from rpcbind.
  */
 async function dropRules(destination: string, expiry: string, deadline: Deadline): Promise<string> {
-  const registered = await registrations(deadline);
+  const registered = (await registrations(deadline)) ?? [];
   const portsOf = (protocol: string, ...wanted: string[]) =>
     registered.filter((one) => one.protocol === protocol && wanted.includes(one.program)).map(({ port }) => port);
   const allPorts = (protocol: string) => [rpcbindPort, nfsPort, ...portsOf(protocol, ...Object.values(programs))];

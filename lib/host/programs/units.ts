@@ -42,9 +42,10 @@ export async function stopTrigger(unit: Trigger, deadline: Deadline): Promise<vo
   if (code !== 0 && !timedOut) await systemctl(words, deadline);
 }
 
-/** Whether systemd reports a unit as active: for triggers, and other units without a process of their own. */
-export async function isActive(unit: string, deadline: Deadline): Promise<boolean> {
-  return (await systemctl(['is-active', unitName(unit)], deadline)).stdout.trim() === 'active';
+/** Whether a unit is active, or undefined if systemd does not answer. For triggers, and other units without a process of their own. */
+export async function isActive(unit: string, deadline: Deadline): Promise<boolean | undefined> {
+  const state = (await systemctl(['is-active', unitName(unit)], deadline)).stdout.trim();
+  return state === '' ? undefined : state === 'active';
 }
 
 /** Returns the units that are active, starting, stopping or waiting for an automatic restart. */

@@ -21,6 +21,7 @@ export const localStateChecks: readonly Check<ComparisonFacts>[] = [
   check(reportingId, reportingTitle, (facts) => {
     skipIfSetupUnfinished(facts);
     const comparison = valueOrSkip(facts.comparison);
+    if (comparison.timerRuns === undefined) return unknown(`systemd does not say whether ${compareTimer} runs`);
     const timer = comparison.timerRuns
       ? ok(`${compareTimer} runs`)
       : warning(`${compareTimer} does not run`, 'run xcatha-setup again on this node');

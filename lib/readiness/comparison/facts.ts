@@ -32,7 +32,7 @@ export interface NodeListings {
   /** This node's listing, as of now. Undefined if it has no key. */
   readonly own: Listing | undefined;
   readonly others: readonly Peer[];
-  readonly timerRuns: boolean;
+  readonly timerRuns: boolean | undefined;
 }
 
 export type ComparisonFacts = Facts & Results<ReturnType<typeof comparisonFactQueries>>;

@@ -57,11 +57,11 @@ function scopeHooks({ name, replaceableCommands }: UnitDefinition): string[] {
   ];
 }
 
-/** Whether the NFS server runs. systemd is asked, because the server has no user-space process. */
+/** Whether the NFS server runs, or may run. systemd is asked, because the server has no user-space process. */
 export async function nfsRuns(deadline: Deadline): Promise<boolean> {
   const { isActive } = await import('../../host/programs/units.js');
   const [unit] = nfs.units();
-  return unit !== undefined && (await isActive(unit, deadline));
+  return unit !== undefined && (await isActive(unit, deadline)) !== false;
 }
 
 /**

@@ -204,6 +204,15 @@ test("a connection that ends after xcatd's limit for a handshake is tried again,
   }
 });
 
+test('a client that could not be started or was killed is no evidence against xcatd', async (t) => {
+  for (const end of [{ refusal: 'EAGAIN' }, { timedOut: false }]) {
+    await t.test(JSON.stringify(end), async (t) => {
+      const error = await silentXcatd(t, { answer: () => ({ afterMs: 10, code: undefined, ...end }) }).ask();
+      t.strictSame([error.name, error.message], ['Error', 'refused']);
+    });
+  }
+});
+
 test('a command waits only once for a stalled xcatd, and reports it as busy', async (t) => {
   const { ask, second } = silentXcatd(t, { ...blocked, isCommand: true });
   t.match([await ask(300), second()], [{ id: 'xcatd-busy' }, 31]);
