@@ -123,8 +123,9 @@ async function loadMariadb(directory: string, stop: AbortSignal): Promise<string
   // A rejected role grant or a missing authentication plugin must not keep xCAT's own account from being created.
   const result = await load(accountsName, '--force');
   const lines = [...result.stderr.matchAll(/^ERROR .*? at line (\d+)/gm)].map(([, line]) => line);
-  // The errors from 2000 on are the client's own, such as a lost connection.
-  const brokeOff = result.code === undefined || /^ERROR 2\d{3} /m.test(result.stderr);
-  if (lines.length === 0 || brokeOff) requireSuccess(`cannot load ${accountsName}`, result);
+  // The errors from 2000 on are the client's own, such as a lost connection. With --force it may still exit with 0.
+  const brokeOff = /^ERROR 2\d{3} .*/m.exec(result.stderr)?.[0];
+  if (brokeOff) throw new Error(`cannot load ${accountsName}: ${brokeOff}`);
+  if (lines.length === 0 || result.code === undefined) requireSuccess(`cannot load ${accountsName}`, result);
   return lines.length === 0 ? [] : [`MariaDB rejected these lines of ${accountsName}: ${lines.join(', ')}`];
 }

@@ -39,6 +39,7 @@ test('rejected accounts are a warning, and a load of the accounts that breaks of
   for (const code of [0, 1])
     t.strictSame(await load(`${rejection}; exit ${code}`), ['MariaDB rejected these lines of accounts.sql: 3']);
   await t.rejects(load('echo "ERROR 2002 (HY000): Cannot connect" >&2; exit 1'), /accounts\.sql: ERROR 2002/);
-  await t.rejects(load('echo "ERROR 2013 (HY000) at line 2: Lost connection" >&2; exit 1'), /ERROR 2013/);
+  for (const code of [0, 1])
+    await t.rejects(load(`echo "ERROR 2013 (HY000) at line 2: Lost connection" >&2; exit ${code}`), /ERROR 2013/);
   await t.rejects(load(`${rejection}; kill -KILL $$`), /accounts\.sql: it was killed/);
 });
