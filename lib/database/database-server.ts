@@ -226,7 +226,7 @@ async function monitor(
   if (facts.problem?.id === 'db-down') facts = { ...facts, mistake: facts.mistake ?? server.mistake };
   if (connection && facts.mistake) {
     const { isUnmanaged } = await import('../pacemaker/fencing/node-state.js');
-    if (!(await isUnmanaged(resource, deadline))) {
+    if ((await isUnmanaged(resource, deadline)) === false) {
       const tried = await tryStart({ ...context, deadline: deadline.within(deadline.remaining() / 2) });
       facts = await gatherServerFacts(connection, context, tried);
     }

@@ -18,12 +18,13 @@ export async function isToBeFenced(): Promise<boolean> {
 }
 
 /**
- * Pacemaker goes on monitoring an unmanaged resource, whose administrator may be working on the files of a stopped server. Also true if
- * Pacemaker runs and does not answer: the next monitor asks again.
+ * Pacemaker goes on monitoring an unmanaged resource, whose administrator may be working on the files of a stopped server. Undefined if
+ * Pacemaker runs and does not answer.
  */
-export async function isUnmanaged(resource: string, deadline: Deadline): Promise<boolean> {
+export async function isUnmanaged(resource: string, deadline: Deadline): Promise<boolean | undefined> {
   const state = await tryClusterState(deadline);
-  return state?.resources.some(({ id, managed }) => id === resource && !managed) ?? pacemakerRuns();
+  if (!state) return pacemakerRuns() ? undefined : false;
+  return state.resources.some(({ id, managed }) => id === resource && !managed);
 }
 
 /** What a cluster with fencing can guarantee about one of its nodes. */

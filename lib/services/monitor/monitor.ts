@@ -29,8 +29,9 @@ function ifInTime<T>(work: Promise<T>, otherwise: T, { deadline }: ActionContext
 
 export async function monitorServices(watch: MonitorTarget, context: ActionContext): Promise<Outcome> {
   const { instance, depth } = context;
-  if (depth >= 10) await (await import('./side-effects.js')).startRepairedServices(watch.expected(), context);
-  const seen = await observe(watch, context);
+  const starts =
+    depth >= 10 && (await (await import('./side-effects.js')).startRepairedServices(watch.expected(), context));
+  const seen = await observe(watch, starts === 'tried', context);
   for (const observation of seen) remember(observation, context);
   if (depth >= 10 || seen.some(shouldEndRestarts))
     await ifInTime((await import('./side-effects.js')).remediate(seen, watch, context), undefined, context);
@@ -39,7 +40,8 @@ export async function monitorServices(watch: MonitorTarget, context: ActionConte
   return { ...outcome, isLogged: isSameReasonAsBefore(instance, depth, outcome.reason) };
 }
 
-async function observe(watch: MonitorTarget, action: ActionContext): Promise<Observation[]> {
+/** A service that was down keeps its diagnosis until a start has been tried. */
+async function observe(watch: MonitorTarget, hasTriedStarts: boolean, action: ActionContext): Promise<Observation[]> {
   const { expected, critical } = watch;
   const { instance, depth } = action;
   const context = { ...action, deadline: action.deadline.reserving(evaluationMs / 4) };
@@ -59,7 +61,7 @@ async function observe(watch: MonitorTarget, action: ActionContext): Promise<Obs
     if (!service) return [];
     const loss = serviceProblem(service, known, listening);
     const answer = ask && !loss ? (timeToAsk.passed() ? skipped : await ask(service, known)) : {};
-    const remembered = loss && !ask ? diagnosesOf(instance)[name]?.down : undefined;
+    const remembered = loss && !hasTriedStarts ? diagnosesOf(instance)[name]?.down : undefined;
     const symptoms = { name, service, isCritical: critical.includes(name), loss, remembered, ...answer };
     if (!problemOf(symptoms) || (!ask && hasKnownCause(symptoms))) return [symptoms];
     const { investigateCause } = await import('./causes.js');
@@ -83,7 +85,7 @@ function remember(seen: Observation, { instance }: ActionContext): void {
   const reason = diagnosis && { id: diagnosis.id, message: diagnosis.message };
   const down = loss && (diagnosis?.row.result === 'down' ? reason : before.down);
   // Only another request tells whether the last one would still fail.
-  const wasAsked = request !== undefined && request !== 'skipped';
+  const wasAsked = typeof request === 'object' ? request.id !== 'service-unchecked' : request === 'answered';
   const hasFailed = typeof request === 'object' && !exitReasons[request.id].onlyDegrades;
   const unanswered = wasAsked ? (hasFailed ? reason : undefined) : before.unanswered;
   const restartingSince = loss || unanswered ? before.restartingSince : undefined;

@@ -33,29 +33,34 @@ const startLimitMs = 10_000;
 const readLimitMs = 5000;
 
 /**
- * Starts the services that are down without a failure that Pacemaker would recover, unless their checker still objects.
- * @throws Failure `data-not-attached`.
+ * Starts the services that are down without a failure that Pacemaker would recover, unless their checker still objects. Returns
+ * `postponed` if Pacemaker does not say whether the resource is managed. @throws Failure `data-not-attached`.
  */
 export async function startRepairedServices(
   { services, site }: MonitoredState,
   { instance, deadline, log }: ActionContext,
-): Promise<void> {
-  const limit = deadline.within(startLimitMs);
+): Promise<'tried' | 'postponed'> {
+  const checking = deadline.within(startLimitMs);
+  let starting: Deadline | undefined;
   for (const service of services.filter(({ name }) => diagnosesOf(instance)[name]?.down && !isGeneratorRunning(name))) {
     const stopped = service.units.filter((unit) => unitProcesses(unit).length === 0);
     // An NFS server must not start without the previous node's clients.
     if (stopped.length === 0 || catalogue[service.name].inKernel) continue;
-    if ((await nextStartProblem(service, site, limit))?.id === 'config-invalid') continue;
+    if ((await nextStartProblem(service, site, checking))?.id === 'config-invalid') continue;
     const { isUnmanaged } = await import('../../pacemaker/fencing/node-state.js');
-    if (await isUnmanaged(instance, deadline.within(readLimitMs))) return;
+    const unmanaged = await isUnmanaged(instance, deadline.within(readLimitMs));
+    if (unmanaged === undefined) return 'postponed';
+    if (unmanaged) break;
     if (service.name === 'xcatd') {
       // A package upgrade may have started it outside its unit.
       if (xcatdProcesses().length > 0 || isXcatdStarting(Number.POSITIVE_INFINITY)) continue;
       requireSharedData(log);
     }
+    starting ??= deadline.within(startLimitMs);
     for (const unit of stopped.reverse())
-      if (await succeeds(startUnit(unit, limit))) log.info(`started ${unit}, which was down`);
+      if (await succeeds(startUnit(unit, starting))) log.info(`started ${unit}, which was down`);
   }
+  return 'tried';
 }
 
 /** Acts on the diagnoses. Depth 0 only ends restart loops. What fails is logged, and tried again by the next monitor. */

@@ -250,6 +250,18 @@ test('a unit that was stopped by hand is started by the deep monitor, and fails 
   }
 });
 
+test('a unit that was stopped by hand does not fail while Pacemaker is silent, and is started afterwards', async (t) => {
+  let answer: ReturnType<Program> = { code: 102, stderr: 'Could not connect to the CIB' };
+  const { mn1, world, run } = await node(t, { crm_mon: () => answer });
+  mn1.systemd.begin('/usr/sbin/pacemakerd', 4_900_000);
+  world.unitState = 'ActiveState=inactive\n';
+  mn1.systemd.end('apache2');
+  for (const depth of [0, 10] as const)
+    t.match(await run('monitor', depth), { code: 190, reason: /^\[service-stopped\] http/ });
+  answer = '<resources><resource id="xcat-services" managed="true"/></resources>';
+  t.strictSame(await run('monitor', 10), success);
+});
+
 test('a unit that was stopped by hand stays down while its resource is unmanaged', async (t) => {
   let isManaged = false;
   const { mn1, world, run } = await node(t, {
@@ -386,6 +398,9 @@ test('status shows a failed request to a service until a later request succeeds'
   Object.assign(world, { lsxcatd: denial, rule: 'deny' });
   for (const depth of [10, 0] as const) await run('monitor', depth);
   t.match(await problem(), /^rule 1 /);
+  world.lsxcatd = { code: null };
+  t.match(await run('monitor', 10), { code: 190, reason: /^\[service-unchecked\] xcatd .*was killed/ });
+  t.match(await problem(), /^rule 1 /, 'a request that could not be sent changes nothing');
   world.lsxcatd = 'dbengine=SQLite\n';
   await run('monitor', 10);
   t.equal(await problem(), undefined);

@@ -1,7 +1,7 @@
 import { test } from 'tap';
 import { Deadline } from '../../../../lib/ocf/deadline';
 
-test('a resource may be unmanaged if Pacemaker runs and does not answer, but not without Pacemaker', async (t) => {
+test('whether a resource is unmanaged is unknown if Pacemaker runs and does not answer, but not without Pacemaker', async (t) => {
   const ask = (runs: boolean, managed?: boolean) => {
     const clusterState = async () => {
       if (managed === undefined) throw new Error('crm_mon timed out');
@@ -15,6 +15,6 @@ test('a resource may be unmanaged if Pacemaker runs and does not answer, but not
   };
   t.equal(await ask(true, true), false);
   t.equal(await ask(true, false), true);
-  t.equal(await ask(true), true);
+  t.equal(await ask(true), undefined);
   t.equal(await ask(false), false);
 });
