@@ -1,4 +1,4 @@
-import { readFileSync, realpathSync } from 'node:fs';
+import { existsSync, readFileSync, realpathSync } from 'node:fs';
 import { basename } from 'node:path';
 import { writeFully } from './lib/host/files/output';
 import { setSelfCommand } from './lib/host/programs/self';
@@ -62,7 +62,7 @@ async function runAgent<T extends ParameterTable>(agent: Agent<T>, [action = '']
   const deadline = Deadline.in((budget + (timeoutMs ?? Infinity)) / 2 - performance.now());
   let reason = '';
   const shutdown = action === 'start' ? await import('./lib/host/programs/shutdown.js') : undefined;
-  const code = await runAction(agent, action, {
+  const code = await runAction(interval > 0 && existsSync('/proc/drbd') ? await onDrbd(agent) : agent, action, {
     elapsedMs: performance.now(),
     reportDeadline: deadline,
     load: hostLoadText,
@@ -91,6 +91,14 @@ const exitReasonBytes = 128;
 
 function isRunByPacemaker(): boolean {
   return /^(pacemaker-|crm_resource)/.test(tryCall(() => readFileSync(`/proc/${process.ppid}/comm`, 'utf8')) ?? '');
+}
+
+/** The agent with a monitor that waits out the loss of DRBD's peer. */
+async function onDrbd<T extends ParameterTable>({ definition, actions }: Agent<T>): Promise<Agent<T>> {
+  const { degradeIfSuspended } = await import('./lib/shared-data/suspension.js');
+  const monitor: typeof actions.monitor = (values, context) =>
+    degradeIfSuspended(actions.monitor(values, context), context.deadline);
+  return { definition, actions: { ...actions, monitor } };
 }
 
 async function runFencing(args: readonly string[]): Promise<number> {

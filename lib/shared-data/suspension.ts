@@ -1,11 +1,25 @@
 import { type DrbdState, drbdStates } from '../host/storage/drbd';
+import type { Outcome } from '../ocf/agent';
 import type { Deadline } from '../ocf/deadline';
+import { ReturnCode } from '../ocf/return-codes';
 
 // When the passive node or its disk fails, writes on the active one wait until DRBD has given up on it, and then until it is fenced. A
 // monitor that failed meanwhile would cause a stop that cannot succeed either, and Pacemaker would fence the only node with current data.
 
 /** A peer that completes no request for this long is stalled. */
 const stalledSeconds = 3;
+
+/** Returns the result of a recurring monitor, but no failure while DRBD blocks writes. @throws what `monitor` throws. */
+export async function degradeIfSuspended(
+  monitor: Promise<Outcome>,
+  deadline: Deadline,
+  states = drbdStates,
+): Promise<Outcome> {
+  const code = (await monitor.catch(() => undefined))?.code;
+  if (code === ReturnCode.success || code === ReturnCode.degraded) return monitor;
+  const reason = await whyDrbdBlocksWrites(deadline, states).catch(() => undefined);
+  return reason === undefined ? monitor : { code: ReturnCode.degraded, id: 'storage-suspended', reason };
+}
 
 /** Looks for a promoted resource that is suspended, or whose peer is stalled or lost while writes wait for it. */
 export async function whyDrbdBlocksWrites(deadline: Deadline, states = drbdStates): Promise<string | undefined> {

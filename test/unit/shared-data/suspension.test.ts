@@ -1,7 +1,8 @@
 import { test } from 'tap';
 import { parseDrbdStates } from '../../../lib/host/storage/drbd';
 import { Deadline } from '../../../lib/ocf/deadline';
-import { whyDrbdBlocksWrites } from '../../../lib/shared-data/suspension';
+import { Failure } from '../../../lib/ocf/failure';
+import { degradeIfSuspended, whyDrbdBlocksWrites } from '../../../lib/shared-data/suspension';
 import { fakeClock } from '../fake-clock';
 
 const state = ({ role = 'Primary', suspended = 'no', connection = 'Connected', pending = 0, sent = 0 }) =>
@@ -45,4 +46,17 @@ test('a connected peer that completes no write is named within the timeout', asy
     t.match(await reason([{ pending: 3 }], limitMs), /completes none/);
     t.ok(clock.now() - began < limitMs, `before the deadline of ${limitMs} ms`);
   }
+});
+
+test('no monitor fails while DRBD waits for fencing, and each keeps its result otherwise', async (t) => {
+  const result = (monitor: () => Promise<object>, drbd: object) =>
+    degradeIfSuspended(monitor(), Deadline.in(19_000), async () => state(drbd)).catch(({ id }) => id);
+  const linkDown = () => Promise.reject(new Failure('link-down', 'eth0 has no link'));
+  t.match(await result(linkDown, frozen), { code: 190, id: 'storage-suspended' });
+  t.equal(await result(linkDown, {}), 'link-down');
+  for (const code of [1, 7]) {
+    t.match(await result(async () => ({ code }), frozen), { code: 190, id: 'storage-suspended' });
+    t.strictSame(await result(async () => ({ code }), {}), { code });
+  }
+  for (const code of [0, 190]) t.strictSame(await result(async () => ({ code }), frozen), { code });
 });
