@@ -13,6 +13,7 @@ import type { ChildRequest } from './storage-child';
 import {
   childErrorLog,
   clearChildStall,
+  killStuckChild,
   recordChildStall,
   rememberStuckChild,
   stuckChild,
@@ -176,6 +177,8 @@ async function boundedChild(directory: string, job: Job, deadline: Deadline, lim
   if (ms < Math.min(1000, limitMs / 2)) delay = 'host';
   const failure = lateFailure(delay, directory, subject, answer.late ?? 0);
   if (answer.late === undefined) throw failure;
+  // Only the heartbeat reports a late error, as of a soft NFS mount. So it replaces a child that has got stuck meanwhile.
+  if (delay === 'storage' && isHeartbeat) killStuckChild(directory);
   if (delay !== 'storage' || !mayOutlive || stuckChild(directory)) killProcess(answer.late);
   if (delay === 'storage') rememberStuckChild(directory, answer.late);
   if (stuckChild(directory)?.pid !== answer.late) clearChildStall(answer.late);

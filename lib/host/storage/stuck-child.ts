@@ -1,7 +1,15 @@
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { readLocalFile } from '../files/local-file';
-import { anyThreadIs, asIdentity, cpuAndIo, identityOf, isAlive, type ProcessIdentity } from '../programs/processes';
+import {
+  anyThreadIs,
+  asIdentity,
+  cpuAndIo,
+  identityOf,
+  isAlive,
+  killProcess,
+  type ProcessIdentity,
+} from '../programs/processes';
 import { dropState, hasStateWithPrefix, loadState, loadStates, runStateDirectory, storeState } from '../run-state';
 import { clearStall, hasStalled, recordStall, type StallDuration } from '../stall';
 import { readMounts, resolveMount } from './mounts';
@@ -14,12 +22,23 @@ const stuckPrefix = 'storage+';
 /** The child that still waits for the storage under a directory, whichever action left it behind; undefined when there is none. */
 export function stuckChild(directory: string): ProcessIdentity | undefined {
   if (!hasStateWithPrefix(stuckPrefix)) return undefined; // the common case, and cheaper to check than the mount table
-  const record = stuckChildStateName(directory);
-  const known = asIdentity(loadState(record));
+  const known = asIdentity(loadState(stuckChildStateName(directory)));
   if (!known || isAlive(known)) return known;
-  dropState(record);
-  clearChildStall(known.pid);
+  forgetChild(directory, known.pid);
   return undefined;
+}
+
+function forgetChild(directory: string, pid: number): void {
+  dropState(stuckChildStateName(directory));
+  clearChildStall(pid);
+}
+
+/** Kills the waiting child, if there is one, and forgets it even if it survives. */
+export function killStuckChild(directory: string): void {
+  const child = stuckChild(directory);
+  if (!child) return;
+  killProcess(child.pid);
+  forgetChild(directory, child.pid);
 }
 
 /** Records a waiting child, unless an earlier one still waits. Throws system errors. */

@@ -1,4 +1,4 @@
-import { execFileSync } from 'node:child_process';
+import { execFileSync, spawn } from 'node:child_process';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import fc from 'fast-check';
@@ -8,7 +8,7 @@ import { setSelfCommand } from '../../../../lib/host/programs/self';
 import { clearStall, hasStalled, recordStall } from '../../../../lib/host/stall';
 import { nfsLeaseWaitTexts } from '../../../../lib/host/storage/delays';
 import { sharedStorage } from '../../../../lib/host/storage/storage';
-import { hasStorageStalled, stuckChild } from '../../../../lib/host/storage/stuck-child';
+import { hasStorageStalled, rememberStuckChild, stuckChild } from '../../../../lib/host/storage/stuck-child';
 import { Deadline, waitUntil } from '../../../../lib/ocf/deadline';
 import { noLog } from '../../../../lib/ocf/log';
 import { takeOwnership } from '../../../../lib/shared-data/claim';
@@ -104,6 +104,23 @@ test('a heartbeat write that fails after its timeout fails the next monitor, unl
   await failLate();
   await inAction('start', () => sharedStorage(shared, long()).read(join(shared, 'file')));
   t.equal(await beat(join(shared, 'file'), 60_000), true);
+});
+
+test("a heartbeat's late error is also seen if another monitor's child got stuck first", async (t) => {
+  const { shared, fifo, readers } = fixture(t);
+  const other = spawn('sleep', ['600']);
+  t.teardown(() => void other.kill());
+  const beat = (path: string, ms: number) =>
+    inAction('monitor', () => sharedStorage(shared, long(), ms).overwrite(path, 'x', { sync: true })).catch(
+      ({ id }) => id,
+    );
+  const late = beat(fifo, 2000);
+  rememberStuckChild(shared, other.pid);
+  t.equal(await late, 'storage-waits');
+  if (!t.strictSame(readers(), [stuckChild(shared)?.pid], 'the heartbeat is the child that waits')) return;
+  readFileSync(fifo);
+  await waitUntil(() => !stuckChild(shared), long());
+  t.equal(await beat(join(shared, 'file'), 60_000), 'storage-error');
 });
 
 for (const action of ['start', 'stop'] as const) {
