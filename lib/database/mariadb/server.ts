@@ -4,6 +4,7 @@ import { type CommandResult, isInstalled, type RunOptions, run } from '../../hos
 import { installedUnit } from '../../host/programs/unit-files';
 import { runningUnits } from '../../host/programs/unit-processes';
 import { sharedStorage } from '../../host/storage/storage';
+import type { Deadline } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
 import { ReturnCode } from '../../ocf/return-codes';
 import { databaseServers, dbConfigDirectories, dbServerPaths } from '../../xcat/database-servers';
@@ -48,10 +49,7 @@ export const mariadb: ServerKind = {
   ownLog: async (_server, deadline) =>
     (await run('tail', ['--lines=20', '/var/log/mariadb/mariadb.log'], { deadline, timeoutMs: 2000 })).stdout,
   adminQuery: (question, _connection, { deadline, statementTimeoutMs }) =>
-    runMariadb(['--batch', '--skip-column-names', '--protocol=socket', '-e', question], {
-      deadline,
-      timeoutMs: statementTimeoutMs + 1000,
-    }),
+    queryAsRoot(question, deadline, statementTimeoutMs + 1000),
   endSessionCommand: (id) => `${mariadbProgram('client')} -e 'KILL ${id}'`,
   keyColumn: '`key`',
   // The latest writes are lost in a crash if the log is not flushed at each commit, or if a table does not use InnoDB.
@@ -88,7 +86,8 @@ export const mariadb: ServerKind = {
     // Enterprise Linux keeps the option files on each host.
     if (dbConfigDirectories('mariadb').length === 0) return '';
     const words = ['--help', '--verbose', '--datadir=/proc', '--skip-log-bin'];
-    return (await run(mariadbProgram('server'), words, { deadline, timeoutMs: 5000 })).stderr;
+    const { stderr } = await run(mariadbProgram('server'), words, { deadline, timeoutMs: 5000 });
+    return (await mayBePluginOption(stderr, deadline)) ? '' : stderr;
   },
 
   /** Runs a query over xCAT's connection, with a timeout. */
@@ -124,6 +123,21 @@ export const mariadb: ServerKind = {
     ORDER BY user = ${sqlString(user)} AND command = 'Sleep' AND trx_id IS NULL, NOT db <=> ${sqlString(database)}, trx_id IS NULL, time DESC`;
   },
 };
+
+/**
+ * Away from the data, the checker does not know the options of plugins that were installed with SQL. Only a running server can list those;
+ * for one that is down, the log of its start decides.
+ */
+async function mayBePluginOption(complaints: string, deadline: Deadline): Promise<boolean> {
+  const option = /unknown (?:variable|option) '([\w-]+)/.exec(complaints)?.[1]?.replaceAll('-', '_');
+  if (option === undefined) return false;
+  const { code, stdout } = await queryAsRoot('SELECT name FROM mysql.plugin', deadline, 2000);
+  return code !== 0 || (stdout.match(/\w+/g) ?? []).some((plugin) => new RegExp(plugin, 'i').test(option));
+}
+
+function queryAsRoot(question: string, deadline: Deadline, timeoutMs: number): Promise<CommandResult> {
+  return runMariadb(['--batch', '--skip-column-names', '--protocol=socket', '-e', question], { deadline, timeoutMs });
+}
 
 /** The units that may run it on this distribution. */
 export function mariadbUnits(): readonly string[] {

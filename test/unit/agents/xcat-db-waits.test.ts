@@ -17,7 +17,14 @@ const context = () => ({ deadline: Deadline.in(60_000), log: noLog, statementTim
 
 /** A node whose server has been started. The test says what the server answers from then on. */
 async function node(t: Test, found = `${optionFile}:2:max_conections=5\n`) {
-  const server = { answer: (() => '1\n') as Program, holders: '', complaint: '', processes: ['/usr/sbin/mariadbd'] };
+  const server = {
+    answer: (() => '1\n') as Program,
+    holders: '',
+    plugins: '' as ReturnType<Program>,
+    complaint: '',
+    processes: ['/usr/sbin/mariadbd'],
+  };
+  const asRoot: Program = (args) => (args.join().includes('mysql.plugin') ? server.plugins : server.holders);
   const mn1 = machine(t, {
     files: {
       '/etc/xcat/cfgloc': 'mysql:dbname=xcatdb;host=10.0.0.1|xcatadmin|secret',
@@ -29,7 +36,7 @@ async function node(t: Test, found = `${optionFile}:2:max_conections=5\n`) {
     units: { mariadb: { processes: server.processes, ports: [3306] } },
     programs: {
       mariadbd: ([first]) => (first === '--version' ? 'Ver 10.11.6-MariaDB' : { stderr: server.complaint }),
-      mariadb: (args, input) => (args.includes('--protocol=socket') ? server.holders : server.answer(args, input)),
+      mariadb: (args, input) => (args.includes('--protocol=socket') ? asRoot : server.answer)(args, input),
       grep: () => found,
     },
   });
@@ -152,6 +159,18 @@ test('an error in a shared option file only degrades the monitor, and fails a st
   t.strictSame(await monitorAt(0), success);
   mn1.systemd.end('mariadb');
   t.match(await mn1.run(agent, 'monitor', parameters), { code: 1 }, 'the mistake excuses no later crash');
+});
+
+test("an installed plugin's option, which the checker does not know, is no mistake and excuses no crash", async (t) => {
+  const { mn1, server, monitorAt } = await node(t);
+  server.plugins = 'SERVER_AUDIT\n';
+  server.complaint = unknownVariable;
+  t.match(await monitorAt(0), { code: 190, reason: /^\[db-config\]/ }, 'another option still is one');
+  server.complaint = unknownVariable.replace('max_conections=5', 'server-audit-logging=ON');
+  t.strictSame(await monitorAt(60), success);
+  mn1.systemd.end('mariadb');
+  server.plugins = error("2002 (HY000): Can't connect to local server");
+  t.match(await mn1.run(agent, 'monitor', parameters), { code: 1, reason: /^\[db-down\]/ });
 });
 
 for (const [title, found, complaint] of [
