@@ -27,6 +27,9 @@ const programNames = {
   upgrade: ['mariadb-upgrade', 'mysql_upgrade'],
 } as const;
 
+/** Where `log_error` points on Enterprise Linux, and on Debian if that line is enabled. */
+const errorLogs = ['/var/log/mariadb/mariadb.log', '/var/log/mysql/error.log'];
+
 /** The name that a program has on this node, or its last name if it is not installed. */
 export function mariadbProgram(role: keyof typeof programNames): string {
   return programNames[role].find(isInstalled) ?? programNames[role].at(-1) ?? '';
@@ -47,7 +50,7 @@ export const mariadb: ServerKind = {
   dataBelow: async (directory) => [{ unit: 'mariadb', data: `${directory}${dbServerPaths('mariadb').data}` }],
   version: installedVersion,
   ownLog: async (_server, deadline) =>
-    (await run('tail', ['--lines=20', '/var/log/mariadb/mariadb.log'], { deadline, timeoutMs: 2000 })).stdout,
+    (await run('tail', ['--quiet', '--lines=20', ...errorLogs], { deadline, timeoutMs: 2000 })).stdout,
   adminQuery: (question, _connection, { deadline, statementTimeoutMs }) =>
     queryAsRoot(question, deadline, statementTimeoutMs + 1000),
   endSessionCommand: (id) => `${mariadbProgram('client')} -e 'KILL ${id}'`,

@@ -41,7 +41,6 @@ export async function startRepairedServices(
   { instance, deadline, log }: ActionContext,
 ): Promise<'tried' | 'postponed'> {
   const checking = deadline.within(startLimitMs);
-  let starting: Deadline | undefined;
   for (const service of services.filter(({ name }) => diagnosesOf(instance)[name]?.down && !isGeneratorRunning(name))) {
     const stopped = service.units.filter((unit) => unitProcesses(unit).length === 0);
     // An NFS server must not start without the previous node's clients.
@@ -56,7 +55,7 @@ export async function startRepairedServices(
       if (xcatdProcesses().length > 0 || isXcatdStarting(Number.POSITIVE_INFINITY)) continue;
       requireSharedData(log);
     }
-    starting ??= deadline.within(startLimitMs);
+    const starting = deadline.within(startLimitMs);
     for (const unit of stopped.reverse())
       if (await succeeds(startUnit(unit, starting))) log.info(`started ${unit}, which was down`);
   }

@@ -22,6 +22,7 @@ async function node(t: Test, found = `${optionFile}:2:max_conections=5\n`) {
     holders: '',
     plugins: '' as ReturnType<Program>,
     complaint: '',
+    log: '',
     processes: ['/usr/sbin/mariadbd'],
   };
   const asRoot: Program = (args) => (args.join().includes('mysql.plugin') ? server.plugins : server.holders);
@@ -38,6 +39,7 @@ async function node(t: Test, found = `${optionFile}:2:max_conections=5\n`) {
       mariadbd: ([first]) => (first === '--version' ? 'Ver 10.11.6-MariaDB' : { stderr: server.complaint }),
       mariadb: (args, input) => (args.includes('--protocol=socket') ? asRoot : server.answer)(args, input),
       grep: () => found,
+      tail: (args) => (args.includes('/var/log/mysql/error.log') ? server.log : ''),
     },
   });
   t.strictSame(await mn1.run(agent, 'start', parameters), success);
@@ -171,6 +173,8 @@ test("an installed plugin's option, which the checker does not know, is no mista
   mn1.systemd.end('mariadb');
   server.plugins = error("2002 (HY000): Can't connect to local server");
   t.match(await mn1.run(agent, 'monitor', parameters), { code: 1, reason: /^\[db-down\]/ });
+  server.log = unknownVariable;
+  t.match(await mn1.run(agent, 'monitor', parameters), { code: 190 }, "but an option in a failed start's log does");
 });
 
 for (const [title, found, complaint] of [

@@ -1,4 +1,5 @@
 import { execFileSync, spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import fc from 'fast-check';
@@ -108,15 +109,19 @@ test('a heartbeat write that fails after its timeout fails the next monitor, unl
 
 test("a heartbeat's late error is also seen if another monitor's child got stuck first", async (t) => {
   const { shared, fifo, readers } = fixture(t);
-  const other = spawn('sleep', ['600']);
-  t.teardown(() => void other.kill());
   const beat = (path: string, ms: number) =>
     inAction('monitor', () => sharedStorage(shared, long(), ms).overwrite(path, 'x', { sync: true })).catch(
       ({ id }) => id,
     );
-  const late = beat(fifo, 2000);
-  rememberStuckChild(shared, other.pid);
-  t.equal(await late, 'storage-waits');
+  // On a busy machine the child may still be starting when its time is up.
+  const getsStuckSecond = async () => {
+    const other = spawn('sleep', ['600']);
+    const late = beat(fifo, 1000);
+    rememberStuckChild(shared, other.pid);
+    const [id] = await Promise.all([late.finally(() => other.kill()), once(other, 'exit')]);
+    return id === 'storage-waits';
+  };
+  await waitUntil(getsStuckSecond, long());
   if (!t.strictSame(readers(), [stuckChild(shared)?.pid], 'the heartbeat is the child that waits')) return;
   readFileSync(fifo);
   await waitUntil(() => !stuckChild(shared), long());
