@@ -75,7 +75,8 @@ export function describeResults(results: readonly Row[], terminal: Terminal, sho
 function withoutRepeats(result: Row, all: readonly Row[]): Row {
   const faults = all.filter(({ state }) => state === 'warning' || state === 'problem');
   const parts = partsOf(result).map((part) => {
-    const saysIt = (one: Row) => partsOf(one).some((other) => findingText(other) === findingText(part));
+    const saysIt = (one: Row) =>
+      partsOf(one).some((other) => !other.sameAs && findingText(other) === findingText(part));
     const first = faults.find(({ id }) => id === part.sameAs) ?? faults.find(saysIt) ?? result;
     return first === result ? part : { severity: part.severity, evidence: `see ${first.id}` };
   });

@@ -4,7 +4,7 @@ import { describeResults } from '../../../lib/cli/check';
 import { countedList, mergeFindings, warning } from '../../../lib/findings/finding';
 import { commandLines, remedySteps } from '../../../lib/findings/remedy';
 import { render, wrap } from '../../../lib/findings/render';
-import { bindConflictFinding } from '../../../lib/inspection/rules/services';
+import { bindConflictFinding, serviceChecks } from '../../../lib/inspection/rules/services';
 import { maskKeys } from '../../../lib/ocf/secrets';
 import { unwrapped } from '../printed';
 import { defects } from './defects';
@@ -134,4 +134,14 @@ test('the zones are made anew only for a chroot in the site table, and also befo
     }).stdout;
   t.equal(run('true'), 'made\n');
   t.match(run('false'), /^not done/);
+});
+
+test('a fault that the readiness check refers to is printed by the check that it names', async (t) => {
+  const units = { known: [{ unit: 'xcatd', enabled: true, running: false }] };
+  const { severity, evidence, effect, remedy, parts } = serviceChecks[0].judge(await goodFacts({ units }));
+  const reasons = [{ severity, evidence, effect, remedy, parts, id: 'services-at-boot' }];
+  const readiness = [{ node: 'mn2', state: 'not-ready', ageSeconds: 12, reasons, remarks: [] }];
+  const printed = describeResults(checked(await goodFacts({ units, readiness })), file, 'found');
+  t.match(printed, /see services-at-boot\n[\s\S]*^ +systemctl disable xcatd$/m);
+  t.notMatch(printed, 'see nodes-ready');
 });
