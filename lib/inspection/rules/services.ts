@@ -1,5 +1,5 @@
 import { type Finding, listText, mergeFindings, ok, problem, warning } from '../../findings/finding';
-import { commandAfterBackup, reasonsPage, remedy } from '../../findings/remedy';
+import { commandAfterBackup, isActiveCondition, onlyIf, reasonsPage, remedy } from '../../findings/remedy';
 import { isNfs } from '../../host/storage/mounts';
 import { packagesText } from '../../services/required/required-services';
 import { flushHookFile } from '../../services/xcatd/flush-hook';
@@ -37,7 +37,13 @@ export const serviceChecks: readonly Check[] = [
       if (running.length === 0) return ok(`stopped: ${units.map(({ unit }) => unit).join(', ')}`);
       const evidence = `run outside of the cluster: ${listText(running)}`;
       const effect = 'xcatd uses the local database here, and DHCP and DNS give wrong answers';
-      return problem({ evidence, effect }, { command: `systemctl stop ${running.join(' ')}` });
+      // The active node shows this too, in the passive one's verdict.
+      const stop = onlyIf(
+        `! ${isActiveCondition}`,
+        `systemctl stop ${running.join(' ')}`,
+        'this is for the passive node',
+      );
+      return problem({ evidence, effect }, ['on the passive node, run:', stop]);
     }
     const services = valueOrSkip(facts.services);
     if (services.length === 0) throw new NotApplicable('the agent xcat-services has not started any service yet');

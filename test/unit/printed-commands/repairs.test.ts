@@ -6,6 +6,7 @@ import { exitReasonFinding } from '../../../lib/inspection/rules/group-state';
 import { nodeFinding } from '../../../lib/inspection/rules/takeover-obstacles';
 import { notReportingFinding } from '../../../lib/readiness/verdict';
 import { policyDenialCause } from '../../../lib/services/xcatd/policy';
+import { checked, passiveFacts } from '../check/samples';
 import { printedCommands } from '../printed';
 import { sourceTree } from '../support';
 import { Hosts } from './hosts';
@@ -35,6 +36,14 @@ test('the command for a service without a process shows the journal of its unit'
 
 test('the command for a node that is offline starts Pacemaker', async (t) => {
   t.strictSame(systemdCall(t, nodeFinding('mn2', { online: false })), ['systemctl', 'start', 'pacemaker']);
+});
+
+test("the command for services on the passive node does not stop the active node's", async (t) => {
+  const units = { known: [{ unit: 'xcatd', enabled: false, running: true }] };
+  const finding = checked(await passiveFacts({ units })).find(({ id }) => id === 'services-running');
+  t.strictSame(systemdCall(t, finding), ['systemctl', 'stop', 'xcatd']);
+  const refusal = { status: 1, output: 'not done: this is for the passive node\n' };
+  t.strictSame(new Hosts(t).paste('mn1', printedCommands(finding)[0]), refusal);
 });
 
 test('the commands for a missing verdict start or show units that are shipped', async (t) => {
