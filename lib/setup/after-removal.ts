@@ -11,8 +11,8 @@ const dumpJob = `echo '0 3 * * * root umask 077 && . /etc/profile.d/xcat.sh && d
 export async function manualCleanupWarnings(context: RemovalContext): Promise<Finding[]> {
   const { takesData, others, manifest, directory } = context;
   const jobs = findJobFiles((text) => /^[^#\n]*(\bxcatha-setup\b.*\s(backup|check|status)\b|--is-active)/m.test(text));
-  const advice = `delete them${takesData ? ', or take xcatha-failover --is-active out of those that you still need' : ''}`;
-  const ofJobs = jobs.length > 0 ? [warning(itemList('jobs that work only on a pair', jobs), advice)] : [];
+  const advice = `delete those jobs${takesData ? ', or take xcatha-failover --is-active out of those that you still need' : ''}`;
+  const ofJobs = jobs.length > 0 ? [warning(itemList('files with jobs that work only on a pair', jobs), advice)] : [];
   if (!takesData) return ofJobs;
   const certificates = await certificateFacts(manifest && directory, Deadline.in(30_000)).catch(() => []);
   const server = certificates.find(({ file }) => file.endsWith('/server-cert.pem'));

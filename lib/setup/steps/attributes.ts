@@ -121,7 +121,7 @@ function warningsOf(found: StaleReferences, { mode }: SetupContext): Message[] {
 
 export const dhcpWarning = warning(
   'DHCP keeps serving the networks that it has',
-  remedy`for others, on the active node, save its configuration in /root and make it anew, without your edits: ${commandAfterBackup('$(ls -d /etc/dhcp /etc/kea 2>/dev/null)', 'makedhcp -n && makedhcp -a')}`,
+  remedy`for others, on the active node, save its configuration in /root and make it anew, without your edits: ${commandAfterBackup('$(ls -d /etc/dhcp /etc/dhcpd.conf /etc/kea 2>/dev/null)', 'makedhcp -n && makedhcp -a')}`,
 );
 
 const runningNodesWarning = warning(

@@ -274,7 +274,8 @@ export const rows: Readonly<Record<string, Row>> = {
     on: 'mn1',
     prepare(hosts) {
       hosts.write({ 'mn1/etc/dhcp/dhcpd.conf': 'edited', 'mn2/etc/dhcp/dhcpd.conf': 'own' });
-      hosts.standIn('makedhcp', 'echo "$1 by $$" >"$TOP/$HOST/etc/dhcp/dhcpd.conf"');
+      hosts.write({ 'mn1/etc/dhcpd.conf': 'edited on SUSE' });
+      hosts.standIn('makedhcp', 'cd "$TOP/$HOST/etc"; echo "$1 by $$" >dhcp/dhcpd.conf; echo "$1 by $$" >dhcpd.conf');
     },
     effect: { 'mn1/etc/dhcp/dhcpd.conf': /^-a by/ },
     alsoActs: ['twice'],
