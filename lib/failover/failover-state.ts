@@ -28,6 +28,9 @@ export interface FailoverState extends Cluster, ClassifiedMoves {
   readonly database?: Obstacle | undefined;
 }
 
+/** Slow storage must not use up the time for the cluster. */
+const databaseMs = 20_000;
+
 /** Queries the cluster. @throws Failure `cluster-down`, `cluster-refused`, `not-set-up` if the group is not registered. */
 export async function readFailoverState(deadline: Deadline): Promise<FailoverState> {
   const site = factQueries(deadline);
@@ -43,7 +46,7 @@ export async function readFailoverState(deadline: Deadline): Promise<FailoverSta
       ? await runQueries({ cluster: site.cluster, role, settings, storage, unfinished })
       : undefined;
   const hasServer = cluster.situation.activeNode !== undefined && (await settings())?.database !== 'sqlite';
-  const answer = hasServer ? valueIfKnown(await site.databaseAnswer()) : undefined;
+  const answer = hasServer ? valueIfKnown(await factQueries(deadline.within(databaseMs)).databaseAnswer()) : undefined;
   const database = exitReasonObstacle(answer?.id, answer?.problem ?? '');
   // Read the constraints last, so that a move that already shows in the resource states is reported as a move.
   return { ...cluster, parameters, data, database, ...classifyMoves(await queryCib({ deadline })) };
