@@ -145,6 +145,8 @@ export function quickStartTests(distribution: Distribution): void {
     t.strictSame(
       site.lab.fencings().map(({ node }) => node),
       ['mn2', 'mn1'],
+      'each node was fenced once',
+      { history: await mn2.run(['stonith_admin', '--history', '*', '--verbose']) },
     );
   });
 
