@@ -79,7 +79,8 @@ export const optionTable = {
   },
   isActive: {
     flags: '--is-active',
-    failover: 'print nothing, and exit with 0 on the active node and 1 on a passive node; for cron jobs',
+    failover:
+      'print nothing, and exit with 0 on the active node and 1 on a passive node; for cron jobs. A node that is not set up gives an error',
   },
   directory: {
     flags: '-p, --shared-directory <directory>',

@@ -36,7 +36,7 @@ export const serviceChecks: readonly Check[] = [
       const running = units.filter((unit) => unit.running).map(({ unit }) => unit);
       if (running.length === 0) return ok(`stopped: ${units.map(({ unit }) => unit).join(', ')}`);
       const evidence = `run outside of the cluster: ${listText(running)}`;
-      const effect = 'xcatd uses the local database here, and DHCP and DNS give wrong answers';
+      const effect = "clients may get answers from this host's own, outdated data";
       // The active node shows this too, in the passive one's verdict.
       const stop = onlyIf(
         `! ${isActiveCondition}`,
