@@ -37,12 +37,9 @@ export const serviceChecks: readonly Check[] = [
       if (running.length === 0) return ok(`stopped: ${units.map(({ unit }) => unit).join(', ')}`);
       const evidence = `run outside of the cluster: ${listText(running)}`;
       const effect = "clients may get answers from this host's own, outdated data";
-      // The active node shows this too, in the passive one's verdict.
-      const stop = onlyIf(
-        `! ${isActiveCondition}`,
-        `systemctl stop ${running.join(' ')}`,
-        'this is for the passive node',
-      );
+      // The active node shows this too, in the passive one's verdict. Code 2 is that of a node that is not set up.
+      const isSameRole = `${isActiveCondition}; [ $? = ${facts.role === 'plain' ? 2 : 1} ]`;
+      const stop = onlyIf(isSameRole, `systemctl stop ${running.join(' ')}`, 'this is for the passive node');
       return problem({ evidence, effect }, ['on the passive node, run:', stop]);
     }
     const services = valueOrSkip(facts.services);

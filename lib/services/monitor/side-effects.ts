@@ -40,12 +40,11 @@ export async function startRepairedServices(
   { services, site }: MonitoredState,
   { instance, deadline, log }: ActionContext,
 ): Promise<'tried' | 'postponed'> {
-  const checking = deadline.within(startLimitMs);
   for (const service of services.filter(({ name }) => diagnosesOf(instance)[name]?.down && !isGeneratorRunning(name))) {
     const stopped = service.units.filter((unit) => unitProcesses(unit).length === 0);
     // An NFS server must not start without the previous node's clients.
     if (stopped.length === 0 || catalogue[service.name].inKernel) continue;
-    if ((await nextStartProblem(service, site, checking))?.id === 'config-invalid') continue;
+    if ((await nextStartProblem(service, site, deadline.within(startLimitMs)))?.id === 'config-invalid') continue;
     const { isUnmanaged } = await import('../../pacemaker/fencing/node-state.js');
     const unmanaged = await isUnmanaged(instance, deadline.within(readLimitMs));
     if (unmanaged === undefined) return 'postponed';

@@ -43,7 +43,10 @@ test("the command for services on the passive node does not stop the active node
   const finding = checked(await passiveFacts({ units })).find(({ id }) => id === 'services-running');
   t.strictSame(systemdCall(t, finding), ['systemctl', 'stop', 'xcatd']);
   const refusal = { status: 1, output: 'not done: this is for the passive node\n' };
-  t.strictSame(new Hosts(t).paste('mn1', printedCommands(finding)[0]), refusal);
+  const hosts = new Hosts(t);
+  t.strictSame(hosts.paste('mn1', printedCommands(finding)[0]), refusal);
+  hosts.standIn('xcatha-failover', 'exit 2');
+  t.strictSame(hosts.paste('mn2', printedCommands(finding)[0]), refusal, 'nor those of a host after a removal');
 });
 
 test('the commands for a missing verdict start or show units that are shipped', async (t) => {
