@@ -142,12 +142,11 @@ export function quickStartTests(distribution: Distribution): void {
   test('a power cut of the active node keeps all services and data', async (t) => {
     await reboot(mn2, quickStart('Test fencing')[1]);
     await clusterServes(t, mn2);
-    t.strictSame(
-      site.lab.fencings().map(({ node }) => node),
-      ['mn2', 'mn1'],
-      'each node was fenced once',
-      { history: await mn2.run(['stonith_admin', '--history', '*', '--verbose']) },
-    );
+    // The scheduler also asks for the lost node to be fenced. If the manual request has just ended, the fencer cannot merge the two.
+    const fenced = site.lab.fencings().map(({ node }) => node);
+    t.match(fenced.join(' '), /^mn2( mn2)? mn1( mn1)?$/, 'only the two reboots have fenced a node', {
+      history: await mn2.run(['stonith_admin', '--history', '*', '--verbose']),
+    });
   });
 
   test('a move keeps all services and data', async (t) => {
