@@ -125,7 +125,7 @@ async function loadMariadb(directory: string, stop: AbortSignal): Promise<string
   const lines = [...result.stderr.matchAll(/^ERROR .*? at line (\d+)/gm)].map(([, line]) => line);
   // The errors from 2000 on are the client's own, such as a lost connection. With --force it may still exit with 0.
   const brokeOff = /^ERROR 2\d{3} .*/m.exec(result.stderr)?.[0];
-  if (brokeOff) throw new Error(`cannot load ${accountsName}: ${brokeOff}`);
+  if (brokeOff) throw new Error(`cannot load ${accountsName}: ${redact(brokeOff)}`);
   if (lines.length === 0 || result.code === undefined) requireSuccess(`cannot load ${accountsName}`, result);
   return lines.length === 0 ? [] : [`MariaDB rejected these lines of ${accountsName}: ${lines.join(', ')}`];
 }

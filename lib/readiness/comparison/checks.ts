@@ -21,14 +21,18 @@ export const localStateChecks: readonly Check<ComparisonFacts>[] = [
   check(reportingId, reportingTitle, (facts) => {
     skipIfSetupUnfinished(facts);
     const comparison = valueOrSkip(facts.comparison);
-    if (comparison.timerRuns === undefined) return unknown(`systemd does not say whether ${compareTimer} runs`);
-    const timer = comparison.timerRuns
-      ? ok(`${compareTimer} runs`)
-      : warning(`${compareTimer} does not run`, 'run xcatha-setup again on this node');
-    return mergeFindings(timer, ...obstacleFindings(comparison.own !== undefined, comparison.others));
+    const obstacles = obstacleFindings(comparison.own !== undefined, comparison.others);
+    return mergeFindings(timerFinding(comparison.timerRuns), ...obstacles);
   }),
   ...comparisons.map((one) => check<ComparisonFacts>(one.id, one.title, (facts) => compareWithEach(facts, one, false))),
 ];
+
+function timerFinding(runs: boolean | undefined): Finding {
+  if (runs === undefined) return unknown(`systemd does not say whether ${compareTimer} runs`);
+  return runs
+    ? ok(`${compareTimer} runs`)
+    : warning(`${compareTimer} does not run`, 'run xcatha-setup again on this node');
+}
 
 /** The comparisons for the readiness test of a passive node. */
 export const takeoverChecks: readonly Check<ComparisonFacts>[] = [

@@ -145,3 +145,14 @@ test('a fault that the readiness check refers to is printed by the check that it
   t.match(printed, /see services-at-boot\n[\s\S]*^ +systemctl disable xcatd$/m);
   t.notMatch(printed, 'see nodes-ready');
 });
+
+test('a timer of unknown state is not reported as stopped, and hides no obstacle to the comparison', async (t) => {
+  const { comparison } = await goodFacts();
+  const reporting = async (changes: object) => {
+    const facts = await goodFacts({ comparison: { known: { ...comparison.known, timerRuns: undefined, ...changes } } });
+    return checked(facts).find(({ id }) => id === 'nodes-reporting');
+  };
+  t.match(await reporting({}), { state: /^(unknown|skipped)$/, evidence: /systemd does not say/ });
+  t.match(await reporting({ timerRuns: false }), { state: 'warning', evidence: /does not run/ });
+  t.match(await reporting({ own: undefined }), { evidence: /key/ });
+});

@@ -87,12 +87,17 @@ test("storage that completes each request after the monitor's limit only degrade
   }
 });
 
-test('a heartbeat write that fails after its timeout fails the next monitor, unless a start came first', async (t) => {
-  const { shared, fifo, readers } = fixture(t);
-  const beat = (path: string, ms: number) =>
+/** Returns a function that writes a heartbeat as a monitor does, and gives the id of its failure if there is one. */
+function heartbeatIn(shared: string) {
+  return (path: string, ms: number) =>
     inAction('monitor', () => sharedStorage(shared, long(), ms).overwrite(path, 'x', { sync: true })).catch(
       ({ id }) => id,
     );
+}
+
+test('a heartbeat write that fails after its timeout fails the next monitor, unless a start came first', async (t) => {
+  const { shared, fifo, readers } = fixture(t);
+  const beat = heartbeatIn(shared);
   // The write to the FIFO goes on when it is read, and then fsync fails.
   const failLate = async () => {
     await waitUntil(async () => (await beat(fifo, 300)) === 'storage-waits', long());
@@ -109,10 +114,7 @@ test('a heartbeat write that fails after its timeout fails the next monitor, unl
 
 test("a heartbeat's late error is also seen if another monitor's child got stuck first", async (t) => {
   const { shared, fifo, readers } = fixture(t);
-  const beat = (path: string, ms: number) =>
-    inAction('monitor', () => sharedStorage(shared, long(), ms).overwrite(path, 'x', { sync: true })).catch(
-      ({ id }) => id,
-    );
+  const beat = heartbeatIn(shared);
   // On a busy machine the child may still be starting when its time is up.
   const getsStuckSecond = async () => {
     const other = spawn('sleep', ['600']);
