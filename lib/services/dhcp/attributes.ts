@@ -84,7 +84,7 @@ export function gatewayFixes(tables: TableRows, { virtual, forwards }: NodeNics)
   });
 }
 
-/** Reverses wrongInterfaces and gatewayFixes, for the host that keeps xCAT. The interface names stay, since that host needs them too. */
+/** Reverses interfaceFixes and gatewayFixes, for the host that keeps xCAT. The interface names stay, since that host needs them too. */
 export function singleHostFixes(
   tables: TableRows,
   virtual: readonly [VirtualAddress, ...VirtualAddress[]],

@@ -59,7 +59,7 @@ export async function updateVipRecords(
   return [...failures, ...(await updateApexes(site, replace, deadline))];
 }
 
-/** Deletes the records that updateOwnRecords has added for these addresses. Returns a message for each failed update. */
+/** Deletes the records that updateVipRecords has added for these addresses. Returns a message for each failed update. */
 export function removeVipRecords(
   site: SiteTable,
   addresses: readonly VirtualAddress[],
