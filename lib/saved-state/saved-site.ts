@@ -23,11 +23,6 @@ export async function saveSite(site: SiteTable, savedState: SavedState): Promise
   storeState(memory, site);
 }
 
-/** Saves the settings for the set-up, without leaving run-time state on the node. @throws Failure `storage-*`. */
-export function saveInitialSite(site: SiteTable, savedState: SavedState): Promise<void> {
-  return savedState.write(siteRecordName, site);
-}
-
 /** The settings that this node has saved last, if any. Does not access the storage. */
 export function lastSavedSite(): SiteTable | undefined {
   return ifValid<SiteTable>(loadState(memory), { master: 'string', xcatdPort: 'number', installPort: 'number' });

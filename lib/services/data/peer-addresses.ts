@@ -98,7 +98,7 @@ export async function editSharedFile(
 
 /** A configuration file of a service after a move to this host. */
 export function readdressConfig(text: string, { servers, listeners }: PeerReplacements, service: ServiceName): string {
-  if (service !== 'named') return replaceDhcpServers(text, servers);
+  if (service !== 'named') return replaceHostsInText(text, servers, isKeaText(text) ? keaSettings : iscSettings);
   return replaceHostsInText(text, servers, (files) =>
     namedSettings(files, servers, (ip, list) => {
       const here = listeners.get(ip);
@@ -106,11 +106,6 @@ export function readdressConfig(text: string, { servers, listeners }: PeerReplac
       return here && findChild(list, here) ? undefined : here;
     }),
   );
-}
-
-/** A configuration file of either DHCP server, with other servers in place of those that are gone. */
-export function replaceDhcpServers(text: string, servers: ServerReplacements): string {
-  return replaceHostsInText(text, servers, isKeaText(text) ? keaSettings : iscSettings);
 }
 
 /** Like readdressConfig, but keeps the text if the change alone would make the server reject it. Throws system errors. */

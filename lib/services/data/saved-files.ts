@@ -1,3 +1,4 @@
+import { removeFile } from '../../host/files/atomic-file';
 import { withLockOrTimeout } from '../../host/lock';
 import { hostsFile } from '../../host/names/hosts-file';
 import type { Deadline } from '../../ocf/deadline';
@@ -17,14 +18,14 @@ import {
   saveHostsEntries,
   saveInitialHostsEntries,
 } from '../../saved-state/saved-hosts';
-import { saveInitialSite, saveSite, siteRecordName } from '../../saved-state/saved-site';
+import { saveSite, siteRecordName } from '../../saved-state/saved-site';
 import type { SavedState } from '../../saved-state/saved-state';
 import { definedNodes, readSite, type SiteTable } from '../../xcat/client';
 import { catalogue, type ServiceName, serviceNames } from '../catalogue';
 import { fixLogrotateRule } from '../console-logs';
 import { reloadConserverIfChanged, saveConsoleServer } from '../consoles';
 import { makeTimeConfigPermanent, revertTimeConfig, saveTimeConfig, timeConfigFiles } from '../ntp/time-config';
-import { flushHookFile, removeFlushHook } from '../xcatd/flush-hook';
+import { flushHookFile } from '../xcatd/flush-hook';
 import { recordInitialOwners, saveServiceFiles } from './record';
 
 // The local files and records that follow the active node, besides the shared paths. A start installs each one at the moment that a
@@ -57,8 +58,6 @@ interface RoleFile {
   readonly what: string;
   /** The local paths that differ between the active and a passive node. */
   readonly paths?: readonly string[];
-  /** The paths that xcatha-carry.path watches, if not all of them. */
-  readonly watched?: readonly string[];
   /** For the set-up: saves it for the first start, which may be on another node. `fitsTables` is false in a restore. */
   readonly saveInitial?: (site: SiteTable, savedState: SavedState, fitsTables: boolean) => Promise<void>;
   /** For the rollback of a set-up: the names in the saved state to delete. */
@@ -80,8 +79,7 @@ export const savedFiles: readonly RoleFile[] = [
   {
     what: 'the flush hook',
     paths: [flushHookFile],
-    watched: [],
-    restoreOwn: { after: 'xcatd', run: removeFlushHook },
+    restoreOwn: { after: 'xcatd', run: async () => removeFile(flushHookFile) },
   },
   {
     what: 'names in /etc/hosts',
@@ -105,7 +103,8 @@ export const savedFiles: readonly RoleFile[] = [
   // The entries below look up their paths in this copy.
   {
     what: 'the site table',
-    saveInitial: saveInitialSite,
+    // Unlike saveSite, this leaves no run-time state on the node.
+    saveInitial: (site, savedState) => savedState.write(siteRecordName, site),
     records: [siteRecordName],
     save: { changed: saveCurrentSite },
   },
@@ -150,7 +149,6 @@ export const savedFiles: readonly RoleFile[] = [
   {
     what: "root's ssh key",
     paths: rootKeyPaths,
-    watched: ['/root/.ssh/id_rsa.pub'],
     saveInitial: (_site, savedState) => saveRootKeys(savedState),
     records: rootKeyRecordNames,
     save: {

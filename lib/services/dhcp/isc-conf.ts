@@ -14,13 +14,13 @@ import { ipAsHex, type Network, prefixLength } from '../../host/network/ip-addre
 import type { ServerReplacements } from '../../xcat/references/replace-servers';
 import { replacementAddress, type ServerSetting } from '../data/settings';
 import {
-  isServerOption,
   type MissingServerId,
   replacedServers,
   replaceListedServers,
   replaceUrlServers,
   type ServerIdLookup,
   serverIdOption,
+  serverOptionNames,
 } from './options';
 
 // The configuration and the leases of ISC dhcpd.
@@ -44,7 +44,7 @@ export function* iscSettings(files: ConfigFiles, hosts: ServerReplacements): Gen
     const { name, values } = assignmentOf(statement);
     if (clientSettings.includes(name) || name === 'include' || statement.parent?.keyword === 'lease') continue;
     let edits: Edit[] = [];
-    if (isServerOption(name) || serverParameters.includes(name))
+    if (serverOptionNames.has(name) || serverParameters.includes(name))
       edits = isList(values)
         ? listEdits(values, hosts, files.get(statement.first.path) ?? '')
         : values.flatMap((value) => replaceToken(value, serverInExpression(name, value, hosts)));

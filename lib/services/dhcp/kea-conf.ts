@@ -13,13 +13,13 @@ import type { Network } from '../../host/network/ip-address';
 import type { ServerReplacements } from '../../xcat/references/replace-servers';
 import { replacementAddress, type ServerSetting } from '../data/settings';
 import {
-  isServerOption,
   type MissingServerId,
   optionNames,
   replaceListedServers,
   replaceUrlServers,
   type ServerIdLookup,
   serverIdOption,
+  serverOptionNames,
 } from './options';
 
 // Kea's configuration: JSON with comments and includes.
@@ -124,7 +124,8 @@ export function* keaSettings(files: ConfigFiles, hosts: ServerReplacements): Gen
     const isDnsServer = key === 'ip-address' && ['dns-servers', 'DhcpDdns'].includes(parent?.key ?? '');
     if (clientSettings.includes(name) && !isDnsServer && parent?.key !== 'relay') continue;
     let text = unquoted(token);
-    if (isDnsServer || isServerOption(name) || serverKeys.includes(key)) text = replaceListedServers(text, hosts);
+    if (isDnsServer || serverOptionNames.has(name) || serverKeys.includes(key))
+      text = replaceListedServers(text, hosts);
     if (key === 'data' || key === 'boot-file-name') text = replaceUrlServers(name, text, hosts);
     if (key === 'interfaces') text = text.replace(/(?<=\/).+/, (ip) => replacementAddress(ip, hosts) ?? ip);
     yield { name, values: [token], edits: replaceQuoted(token, text) };

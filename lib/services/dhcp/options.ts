@@ -28,12 +28,8 @@ const serverOptions: Readonly<Record<string, string>> = {
   72: 'www-server',
   150: 'tftp-server-address',
 };
-const serverOptionNames = new Set(Object.values(serverOptions));
+export const serverOptionNames: ReadonlySet<string> = new Set(Object.values(serverOptions));
 export const optionNames: typeof serverOptions = { ...serverOptions, 12: 'host-name', 17: 'root-path' };
-
-export function isServerOption(name: string): boolean {
-  return serverOptionNames.has(name);
-}
 
 /** Not https: the host's certificate would not match the new address. JSON may escape the slashes. */
 const urlHost = /(\b(?:http|t?ftp|nfs):(?:\\?\/){2}(?:[^\s/@]+@)?)([\w.-]+)/gi;

@@ -1,5 +1,5 @@
 import { basename } from 'node:path';
-import { removeFile, replaceFile } from '../../host/files/atomic-file';
+import { replaceFile } from '../../host/files/atomic-file';
 import { readLocalFile } from '../../host/files/local-file';
 import { openFiles } from '../../host/programs/processes';
 import { selfCommand } from '../../host/programs/self';
@@ -126,11 +126,6 @@ function perlString(text: string): string {
 export async function installFlushHook(): Promise<void> {
   const text = flushHookText(selfCommand(['flush', '--once']));
   if (readLocalFile(flushHookFile) !== text) await replaceFile(flushHookFile, text);
-}
-
-/** Throws system errors. */
-export async function removeFlushHook(): Promise<void> {
-  removeFile(flushHookFile);
 }
 
 /** Whether this process of xcatd has loaded the module, which may have been replaced since. */

@@ -24,8 +24,7 @@ export async function queryXcatdHealth(
   { site: known, ...expected }: StartedState & ExpectedDatabase,
   deadline: Deadline,
 ): Promise<{ readonly site: SiteTable; readonly problem: Failure | undefined }> {
-  const wrongData = await wrongDataProblem(deadline);
-  if (wrongData) throw wrongData;
+  await requireAttachedData(deadline);
   // In parallel: on a busy xcatd each request waits.
   const [inUse, site] = await Promise.all([databaseInUse(deadline), readSite(deadline)]);
   const problem = databaseProblem(inUse, expected);
@@ -48,15 +47,15 @@ export function databaseProblem(
 }
 
 /**
- * Returns a failure if xcatd does not use the data that is attached now. Its answers do not reveal that: it keeps its table files open from
+ * Verifies that xcatd uses the data that is attached now. Its answers do not reveal that: it keeps its table files open from
  * its start, wherever /etc/xcat points now (docs/xcat.md, section 4). So its open files are compared with the current ones. @throws Failure
- * `storage-*`.
+ * `wrong-data`, `storage-*`.
  */
-async function wrongDataProblem(deadline: Deadline): Promise<Failure | undefined> {
+async function requireAttachedData(deadline: Deadline): Promise<void> {
   const pids = xcatdProcesses().filter((pid) => commandLine(pid).startsWith('xcatd: '));
   if (pids.some(startedBeforeAttach)) {
     const text = 'xcatd was started before the shared data was attached, and still uses the local data';
-    return new Failure('wrong-data', text);
+    throw new Failure('wrong-data', text);
   }
   const open = new Map(pids.flatMap(openTables));
   const names = [...open.keys()];
@@ -71,9 +70,9 @@ async function wrongDataProblem(deadline: Deadline): Promise<Failure | undefined
     return own !== undefined && there !== undefined && own !== there;
   };
   const other = names.find(isReplaced);
-  if (other === undefined) return undefined;
+  if (other === undefined) return;
   const what = `${open.get(other)} has been replaced since it was opened`;
-  return new Failure('wrong-data', `xcatd is not using the tables in ${configurationDirectory}: ${what}`);
+  throw new Failure('wrong-data', `xcatd is not using the tables in ${configurationDirectory}: ${what}`);
 }
 
 /** Returns the table files that a process has open, each as its path in /proc and the table's path in /etc/xcat. */

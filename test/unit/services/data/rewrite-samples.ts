@@ -1,5 +1,5 @@
 import fc from 'fast-check';
-import { replaceDhcpServers } from '../../../../lib/services/data/peer-addresses';
+import { readdressConfig } from '../../../../lib/services/data/peer-addresses';
 import { replaceHostsInText } from '../../../../lib/services/data/settings';
 import { dhcpConfigForVips as correctedDhcp } from '../../../../lib/services/dhcp/configuration';
 import { namedConfigForVips as correctedDns } from '../../../../lib/services/dns/addresses';
@@ -47,7 +47,7 @@ export function rewritten(server: Sampled, original: string): string {
     const routes = [{ ip: '10.0.0.0', prefix: 24, via: '10.0.0.1' }];
     return correctedDns(new Map([['', text]]), virtual, routes).get('') ?? text;
   }
-  const text = replaceDhcpServers(original, hosts);
+  const text = readdressConfig(original, { servers: hosts, listeners: new Map() }, 'dhcpd');
   return correctedDhcp(server === 'dhcpd' ? 'isc' : 'kea', new Map([['', text]]), virtual, []).files.get('') ?? text;
 }
 

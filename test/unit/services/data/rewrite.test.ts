@@ -46,7 +46,8 @@ test('the leases of 50,000 hosts are rewritten in a heap of six times their size
   const host = `host cn { dynamic; hardware ethernet 52:54:00:00:00:01; fixed-address 10.0.1.1;
     supersede server.ddns-hostname = "cn"; supersede host-name = "cn"; supersede server.next-server = 0a:00:00:01;
     if option client-architecture = 00:00 { supersede server.filename = "http://10.0.0.1:80/tftpboot/nodes/cn"; } }\n`;
-  const script = `const text = require(process.argv[1]).replaceDhcpServers(process.argv[2].repeat(50000), new Map([['10.0.0.1', '${vip}']]));
+  const script = `const servers = new Map([['10.0.0.1', '${vip}']]);
+    const text = require(process.argv[1]).readdressConfig(process.argv[2].repeat(50000), { servers }, 'dhcpd');
     process.stdout.write(text.slice(-99));`;
   const heap = `--max-old-space-size=${Math.round((6 * 50_000 * host.length) / 2 ** 20)}`;
   const module = require.resolve('../../../../lib/services/data/peer-addresses');

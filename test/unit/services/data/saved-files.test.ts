@@ -7,6 +7,7 @@ import { sourceTree } from '../../support';
 test('xcatha-carry.path watches exactly the files of the saved state', async (t) => {
   const unit = readFileSync(join(sourceTree, 'packaging/units/xcatha-carry.path'), 'utf8');
   const inUnit = [...unit.matchAll(/^PathChanged=(.*)$/gm)].map(([, path]) => path);
-  const inTable = savedFiles.flatMap(({ paths = [], watched = paths }) => watched);
+  const partlyWatched: Record<string, string[]> = { 'the flush hook': [], "root's ssh key": ['/root/.ssh/id_rsa.pub'] };
+  const inTable = savedFiles.flatMap(({ what, paths = [] }) => partlyWatched[what] ?? paths);
   t.strictSame(inUnit.sort(), inTable.sort());
 });

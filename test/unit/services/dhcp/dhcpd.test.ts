@@ -1,9 +1,13 @@
 import { type Test, test } from 'tap';
-import { readdressConfig, replaceDhcpServers } from '../../../../lib/services/data/peer-addresses';
+import { readdressConfig } from '../../../../lib/services/data/peer-addresses';
 import { type DhcpBackend, parseDistribution } from '../../../../lib/xcat/distribution';
 
 function usual(id: string, version: string): DhcpBackend {
   return parseDistribution({ id, version, like: [] }).dhcp;
+}
+
+function replaceDhcpServers(text: string, servers: ReadonlyMap<string, string>): string {
+  return readdressConfig(text, { servers, listeners: new Map() }, 'dhcpd');
 }
 
 test("the default DHCP server follows xCAT's choice for each distribution", async (t) => {
