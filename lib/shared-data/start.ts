@@ -7,7 +7,8 @@ import { type AttachMode, detachedPaths, type SharedPath } from '../host/storage
 import { sharedStorage } from '../host/storage/storage';
 import type { ActionContext } from '../ocf/agent';
 import type { Deadline } from '../ocf/deadline';
-import { errorText, Failure } from '../ocf/failure';
+import { Failure } from '../ocf/failure';
+import { asWarning } from '../ocf/log';
 import { dataSetOfResource, recordAttachedDataSet } from '../xcat/attached-data';
 import { configurationDirectory, type DatabaseEngine, standardPaths } from '../xcat/layout';
 import { localSetId } from '../xcat/records/local-data-set';
@@ -102,9 +103,8 @@ export async function recordAddedPaths(
   const added = attachments
     .map(({ path }) => path)
     .filter((path) => ![...standardPaths(database), ...paths].includes(path));
-  await addToManifest(directory, added, deadline).catch((error: unknown) => {
-    log.warning(`${added.join(', ')} could not be entered in the manifest: ${errorText(error)}`);
-  });
+  const warn = asWarning(log, `${added.join(', ')} could not be entered in the manifest`);
+  await addToManifest(directory, added, deadline).catch(warn);
 }
 
 /** Reserves space for a later takeover if the disk has any. If it is full, lets the database use the blocks reserved for root. */
@@ -138,17 +138,14 @@ export async function attachPaths(
   const set = { node: actionOwnerId(context.node).node, directory, attachments: noted, leftOut };
   recordAttachedDataSet(context.instance, { ...set, since });
   if (since !== undefined) return;
+  const paths = attachments.map(({ path }) => path);
   try {
-    if (attachments.some(({ path }) => path === configurationDirectory))
-      await stopLocalDaemons(deadline.reserving(10_000));
+    if (paths.includes(configurationDirectory)) await stopLocalDaemons(deadline.reserving(10_000));
     for (const attachment of attachments) {
       await attachPath(attachment, mode, deadline, log.warning);
       log.info(`attached ${attachment.path} to ${attachment.source} (${attachment.by ?? mode})`);
     }
-    await reopenLogs(
-      attachments.map(({ path }) => path),
-      deadline,
-    );
+    await reopenLogs(paths, deadline);
     recordAttachedDataSet(context.instance, { ...set, since: uptimeSeconds() });
   } catch (error) {
     await detachPaths(attachments, deadline, log);
