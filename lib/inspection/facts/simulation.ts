@@ -8,7 +8,7 @@ import type { Finding } from '../../findings/finding';
 import { readLocalFile } from '../../host/files/local-file';
 import type { Deadline } from '../../ocf/deadline';
 import { tryCall } from '../../ocf/failure';
-import { allNodes, findConstraint, findResource, isDisabled, type XmlElement } from '../../pacemaker/cib';
+import { allNodes, findConstraint, findResource, isDisabled } from '../../pacemaker/cib';
 import { corosyncConf } from '../../pacemaker/corosync';
 import type { PropertiesById } from '../../pacemaker/fencing/devices';
 import { type Scenario, simulate } from '../../pacemaker/scheduler';
@@ -115,28 +115,26 @@ function outcomesWithout(cluster: Cluster, former: string, trial: Trial, deadlin
 }
 
 async function outcome(cluster: Cluster, node: string, trial: Trial, deadline: Deadline): Promise<SimulationResult> {
-  const found = await play(cluster, node, trial, [], deadline);
+  const found = await play(cluster, node, trial, deadline);
   if (found.missing.length === 0) return { ...found, causes: [] };
   // The verdict does not depend on the causes, so the search for them gets only half of the time.
   const limit = deadline.within(deadline.remaining() / 2);
   const helps = async (some: readonly PossibleCause[]) => {
-    const elements = some.flatMap((one) => one.elements);
-    return (await play(cluster, node, trial, elements, limit)).missing.length === 0;
+    const removed = [...(trial.removed ?? []), ...some.flatMap((one) => one.elements)];
+    return (await play(cluster, node, { ...trial, removed }, limit)).missing.length === 0;
   };
   const guilty = await necessary(possibleCauses(cluster, node), helps).catch(() => []);
   return { ...found, causes: guilty.map(({ finding }) => finding) };
 }
 
-/** Simulates a trial on a CIB that lacks some elements. */
+/** Simulates a trial on a CIB that lacks the elements that it removes. */
 async function play(
   cluster: Cluster,
   node: string,
   { isCleared, ...scenario }: Trial,
-  without: readonly XmlElement[],
   deadline: Deadline,
 ): Promise<Omit<SimulationResult, 'causes'>> {
-  const removed = [...(scenario.removed ?? []), ...without];
-  const { cib, resources } = await simulate(cluster.cib, { ...scenario, removed }, deadline);
+  const { cib, resources } = await simulate(cluster.cib, scenario, deadline);
   const missing = missingOn(cluster, node, resources);
   if (missing.length > 0 || !isCleared) return { missing, resources };
   const later = (await simulate(cib, {}, deadline)).resources;
