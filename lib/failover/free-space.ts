@@ -6,11 +6,9 @@ import { isTooFullToStart, measureSpace } from '../shared-data/reserve';
 import { toEngine } from '../xcat/layout';
 import type { FailoverState } from './failover-state';
 
-const resource = 'xcat-shareddata';
-
 /** Refuses to stop a working management node if the shared disk is too full for the next one to start. @throws Failure `no-room`. */
 export async function requireFreeSpace(cluster: FailoverState, deadline: Deadline): Promise<void> {
-  const { directory, database: name } = cluster.parameters[resource] ?? {};
+  const { directory, database: name } = cluster.parameters['xcat-shareddata'] ?? {};
   if (directory === undefined || cluster.situation.activeNode === undefined) return;
   const database = toEngine(name);
   // Hung storage must not block the move: it is a good reason for one.

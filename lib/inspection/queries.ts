@@ -375,9 +375,7 @@ const fileTablesMs = 120_000;
 /** Extends factQueries with what only a set-up needs: facts about this node's own xCAT and the requested interface. */
 export function setupFactQueries(deadline: Deadline, request: SetupOptions) {
   const site = factQueries(deadline, request);
-  const ownCfgloc = once(() => readLocalFile(cfglocFile) ?? null);
   const ownEngine = once(localDatabaseEngine);
-  const inventory = once(async () => localInventory(await ownEngine(), deadline));
   const ownRows = new Map<string, Promise<Row[]>>();
   const ownTable = (table: string, limit = deadline) => {
     const rows = ownRows.get(table) ?? readLocalTable(table, limit);
@@ -396,9 +394,9 @@ export function setupFactQueries(deadline: Deadline, request: SetupOptions) {
   }));
   return {
     ...site,
-    ownCfgloc,
+    ownCfgloc: once(() => readLocalFile(cfglocFile) ?? null),
     ownEngine,
-    inventory,
+    inventory: once(async () => localInventory(await ownEngine(), deadline)),
     /** The paths outside the standard ones that xCAT uses: this node's own xCAT on the first node, else the management node's. */
     outside: fact(async () => unsharedPaths(await xcatPaths(ownTable), await standardData(), deadline)),
     hostFiles: fact(async () => hostOnlyFiles(await ownFileTables(), await standardData())),
