@@ -28,9 +28,8 @@ export async function readTables(
   names: readonly string[],
   deadline: Deadline,
   stop: AbortSignal,
-  directory = configurationDirectory,
 ): Promise<TableContent[]> {
-  const files = names.map((name) => ({ name, file: join(directory, `${name}.sqlite`) }));
+  const files = names.map((name) => ({ name, file: join(configurationDirectory, `${name}.sqlite`) }));
   const questions = files
     .filter(({ file }) => existsSync(file))
     .map(({ name, file }) => `.open "${file}"\n.print ${ofTables}${name}\nSELECT * FROM ${name};\n`);
