@@ -7,7 +7,7 @@ import { Failure } from '../lib/ocf/failure';
 import type { ParameterTable, ParameterValues, StopParameters } from '../lib/ocf/parameters';
 import { ReturnCode } from '../lib/ocf/return-codes';
 import { requireSharedData } from '../lib/xcat/attached-data';
-import { cfglocFile, parseCfgloc, readCfgloc, requireValidCfgloc } from '../lib/xcat/cfgloc';
+import { cfglocFile, parseCfgloc, readCfgloc } from '../lib/xcat/cfgloc';
 import { type DatabaseEngine, databaseEngines } from '../lib/xcat/layout';
 
 const parameters = {
@@ -84,7 +84,7 @@ async function start(values: Values, context: ActionContext): Promise<void> {
 /** @throws Failure `bad-cfgloc`; `database-mismatch` when xCAT is configured for another engine than this resource. */
 async function requireEngine(database: string, { deadline }: ActionContext): Promise<void> {
   const location = parseCfgloc(await readCfgloc(deadline));
-  requireValidCfgloc(location);
+  if (location.flaw !== undefined) throw new Failure('bad-cfgloc', location.flaw);
   if (location.engine === database) return;
   const text = `${cfglocFile} says ${location.word}, the parameter database says ${database}; correct one of them`;
   throw new Failure('database-mismatch', text);

@@ -19,7 +19,7 @@ import {
   requireOnSharedData,
   startedBeforeAttach,
 } from '../xcat/attached-data';
-import { type DatabaseConnection, parseConnection, readCfgloc } from '../xcat/cfgloc';
+import { type DatabaseConnection, readConnection } from '../xcat/cfgloc';
 import { dbServerPaths } from '../xcat/database-servers';
 import { isSetUp } from '../xcat/records/local-data-set';
 import type { Database, DatabaseContext } from './database';
@@ -55,7 +55,7 @@ export function databaseServer(kind: ServerKind): Database {
     stop: (context) => stop(kind, context),
     check: (context) => monitor(kind, undefined, context),
     whyWaiting: (context) => whyWaiting(kind, context),
-    checkDeeply: async (context) => monitor(kind, await xcatConnection(context.deadline), context),
+    checkDeeply: async (context) => monitor(kind, await readConnection(context.deadline), context),
     version: kind.version,
     bootUnits: kind.bootUnits,
     runningUnits: kind.runningUnits,
@@ -64,7 +64,7 @@ export function databaseServer(kind: ServerKind): Database {
 
 async function start(kind: ServerKind, action: DatabaseContext): Promise<void> {
   const { resource = registered, deadline } = action;
-  const connection = await xcatConnection(deadline);
+  const connection = await readConnection(deadline);
   const server = await kind.find(connection.port, deadline, action.unit);
   const context = { ...action, kind, server };
   requireOnSharedData(server.data);
@@ -249,7 +249,7 @@ export async function nextStartConfigError(kind: ServerKind, connection: Databas
 
 async function whyWaiting(kind: ServerKind, context: DatabaseContext): Promise<Problem | undefined> {
   try {
-    const { problem, lock } = await queryAndFindLocks(kind, await xcatConnection(context.deadline), context, true);
+    const { problem, lock } = await queryAndFindLocks(kind, await readConnection(context.deadline), context, true);
     if (lock) return { id: 'db-locked', message: lock };
     if (!problem || ['db-access', 'db-connections', 'db-tables'].includes(problem.id)) return undefined;
     return { id: 'xcatd-waits', message: `xcatd waits for its database (see xcat-db): ${problem.message}` };
@@ -257,9 +257,4 @@ async function whyWaiting(kind: ServerKind, context: DatabaseContext): Promise<P
     // The storage or the client program is missing, which says nothing about the server.
     return undefined;
   }
-}
-
-/** Returns xCAT's connection settings from cfgloc. @throws Failure `storage-*`. */
-async function xcatConnection(deadline: Deadline): Promise<DatabaseConnection> {
-  return parseConnection((await readCfgloc(deadline)) ?? '');
 }

@@ -23,7 +23,7 @@ import { catalogue, type ServiceName } from '../services/catalogue';
 import { unitProgram } from '../services/packages';
 import { startedState } from '../services/started-services';
 import { tftpPort } from '../services/xcatd/service';
-import { parseConnection, readCfgloc } from '../xcat/cfgloc';
+import { readConnection } from '../xcat/cfgloc';
 import { readTable, type SiteTable } from '../xcat/client';
 import type { DatabaseEngine } from '../xcat/layout';
 import { modulesInUse } from '../xcat/perl-modules';
@@ -273,14 +273,14 @@ export function servicePorts(name: ServiceName, site: SiteTable): Port[] {
 }
 
 async function databasePort(deadline: Deadline): Promise<Port> {
-  return { protocol: 'tcp', port: parseConnection((await readCfgloc(deadline)) ?? '').port };
+  return { protocol: 'tcp', port: (await readConnection(deadline)).port };
 }
 
 /** PostgreSQL does not start without the locales of its settings, and opens no database without that database's. */
 async function databaseLocales(deadline: Deadline): Promise<string[]> {
   const question = `SELECT unnest(ARRAY[datcollate::text, datctype::text]) FROM pg_database WHERE datname = current_database()
     UNION SELECT setting FROM pg_settings WHERE name IN ('lc_messages', 'lc_monetary', 'lc_numeric', 'lc_time')`;
-  const connection = parseConnection((await readCfgloc(deadline)) ?? '');
+  const connection = await readConnection(deadline);
   const { code, stdout } = await serverKinds.postgresql.query(question, connection, databaseContext(deadline));
   if (code !== 0) throw new Error('the database does not answer');
   return sortedUnique(stdout.split('\n').filter(Boolean));

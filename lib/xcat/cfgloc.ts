@@ -2,7 +2,6 @@ import { join } from 'node:path';
 import { encodingProblem, textLines } from '../host/files/text-file';
 import { sharedStorage } from '../host/storage/storage';
 import type { Deadline } from '../ocf/deadline';
-import { Failure } from '../ocf/failure';
 import { databaseServers, type ServerEngine, serverEngines } from './database-servers';
 import { configurationDirectory, type DatabaseEngine } from './layout';
 
@@ -36,11 +35,6 @@ export function parseCfgloc(text: string | null): DatabaseLocation {
   const word = source.split(':')[0] ?? '';
   const host = settingOf(source, 'host') ?? settingOf(source, 'hostname');
   return { engine: parseEngine(word), host, word, ...(flaw && { flaw }) };
-}
-
-/** @throws Failure `bad-cfgloc` when xCAT cannot use the file. */
-export function requireValidCfgloc({ flaw }: DatabaseLocation): void {
-  if (flaw !== undefined) throw new Failure('bad-cfgloc', flaw);
 }
 
 /** The drivers of Perl's DBI, whose names are case-sensitive. */
@@ -117,4 +111,9 @@ export function parseEngine(word: string): DatabaseLocation['engine'] {
  */
 export function readCfgloc(deadline: Deadline, directory?: string): Promise<string | null> {
   return sharedStorage(directory ?? configurationDirectory, deadline).read(join(directory ?? '/', cfglocFile));
+}
+
+/** Returns xCAT's connection settings from cfgloc. @throws Failure `storage-*`. */
+export async function readConnection(deadline: Deadline): Promise<DatabaseConnection> {
+  return parseConnection((await readCfgloc(deadline)) ?? '');
 }
