@@ -90,7 +90,7 @@ export const mariadb: ServerKind = {
     if (dbConfigDirectories('mariadb').length === 0) return '';
     const words = ['--help', '--verbose', '--datadir=/proc', '--skip-log-bin'];
     const { stderr } = await run(mariadbProgram('server'), words, { deadline, timeoutMs: 5000 });
-    return (await mayBePluginOption(stderr, deadline)) ? '' : stderr;
+    return withoutPluginOptions(stderr, deadline);
   },
 
   /** Runs a query over xCAT's connection, with a timeout. */
@@ -131,11 +131,15 @@ export const mariadb: ServerKind = {
  * Away from the data, the checker does not know the options of plugins that were installed with SQL. Only a running server can list those;
  * for one that is down, the log of its start decides.
  */
-async function mayBePluginOption(complaints: string, deadline: Deadline): Promise<boolean> {
-  const option = /unknown (?:variable|option) '([\w-]+)/.exec(complaints)?.[1]?.replaceAll('-', '_');
-  if (option === undefined) return false;
-  const { code, stdout } = await queryAsRoot('SELECT name FROM mysql.plugin', deadline, 2000);
-  return code !== 0 || (stdout.match(/\w+/g) ?? []).some((plugin) => new RegExp(plugin, 'i').test(option));
+async function withoutPluginOptions(complaints: string, deadline: Deadline): Promise<string> {
+  const unknownOption = /unknown (?:variable|option) '([\w-]+).*/g;
+  if (!complaints.match(unknownOption)) return complaints;
+  const { stdout, stderr, timedOut } = await queryAsRoot('SELECT name FROM mysql.plugin', deadline, 2000);
+  const isUnreachable = timedOut || /^ERROR 2\d{3} /m.test(stderr);
+  const plugins = (stdout.match(/\w+/g) ?? []).map((name) => new RegExp(name.replaceAll('_', '[-_]'), 'i'));
+  return complaints.replace(unknownOption, (complaint, option: string) =>
+    isUnreachable || plugins.some((plugin) => plugin.test(option)) ? '' : complaint,
+  );
 }
 
 function queryAsRoot(question: string, deadline: Deadline, timeoutMs: number): Promise<CommandResult> {

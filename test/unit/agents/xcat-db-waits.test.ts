@@ -177,6 +177,17 @@ test("an installed plugin's option, which the checker does not know, is no mista
   t.match(await mn1.run(agent, 'monitor', parameters), { code: 190 }, "but an option in a failed start's log does");
 });
 
+test("neither a plugin's option nor a refused login of root hides a mistyped option", async (t) => {
+  const { server, monitorAt } = await node(t);
+  const mistake = { code: 190, reason: /^\[db-config\].*max_conections/ };
+  server.plugins = 'SERVER_AUDIT\n';
+  server.complaint = `${unknownVariable.replace('max_conections=5', 'server_audit_logging=ON')}\n${unknownVariable}`;
+  t.match(await monitorAt(0), mistake);
+  server.plugins = error("1045 (28000): Access denied for user 'root'@'localhost'");
+  server.complaint = unknownVariable;
+  t.match(await monitorAt(60), mistake);
+});
+
 for (const [title, found, complaint] of [
   ['a host-local option file', '', unknownVariable],
   [
