@@ -9,6 +9,7 @@ import type { Row } from '../../xcat/client';
 import type { FileOwners, TableInterfaces } from '../../xcat/records/data-set-origin';
 import type { NodeAddress } from '../../xcat/records/node-record';
 import { type Host, hostMatchers } from '../../xcat/references/host-naming';
+import { enabledRows, siteValues } from '../../xcat/references/rows';
 
 export type AccountsOfNode = { readonly node: string; readonly accounts: Accounts };
 
@@ -102,10 +103,10 @@ function freeId(like: number, taken: ReadonlySet<number>): number {
 }
 
 export function tableInterfaces(site: readonly Row[], networks: readonly Row[]): TableInterfaces {
-  const local = networks.flatMap(({ mgtifname = '' }) => (mgtifname === '' || isRemote(mgtifname) ? [] : [mgtifname]));
-  const said = (name: string) => site.find(({ key }) => key === name)?.value;
-  const dns = said('dnsinterfaces');
-  return { dhcp: said('dhcpinterfaces') ?? '', ...(dns ? { dns } : {}), networks: [...new Set(local)] };
+  const names = enabledRows({ networks }, 'networks').map(({ mgtifname = '' }) => mgtifname);
+  const local = names.filter((name) => name !== '' && !isRemote(name));
+  const { dhcpinterfaces: dhcp = '', dnsinterfaces: dns } = siteValues({ site });
+  return { dhcp, ...(dns ? { dns } : {}), networks: [...new Set(local)] };
 }
 
 /** Whether the name stands for a remote network, reached through a DHCP relay. */

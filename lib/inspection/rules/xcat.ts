@@ -16,6 +16,7 @@ import { parseEngine } from '../../xcat/cfgloc';
 import { bootFilesText } from '../../xcat/references/boot-files';
 import { commandText } from '../../xcat/references/change';
 import { attributeFixes, manualFixLines } from '../../xcat/references/corrections';
+import { siteValue } from '../../xcat/references/rows';
 import { oneHostAdvice, oneHostWarnings } from '../../xcat/references/single-host-settings';
 import { type AttributeChange, untrustedNames } from '../../xcat/tables';
 import { valueIfKnown, valueOrSkip } from '../fact';
@@ -77,7 +78,7 @@ export const xcatChecks: readonly Check[] = [
     return mergeFindings(ok('none does'), ...findings);
   }),
   check('site-domain', 'site.domain is set', (facts) => {
-    const domain = tablesOrSkip(facts).site.find(({ key }) => key === 'domain')?.value;
+    const domain = siteValue(tablesOrSkip(facts), 'domain');
     if (domain) return ok(domain);
     return warning(
       'site.domain is not set',
@@ -144,7 +145,7 @@ function oneHostFinding(facts: Facts): Finding | undefined {
 export function siteFinding(facts: Facts, name: string): Finding {
   const finding = attributesFinding(facts, ({ table, attribute }) => table === 'site' && attribute === name);
   if (finding.severity !== 'ok') return finding;
-  return ok(tablesOrSkip(facts).site.find(({ key }) => key === name)?.value || 'not set');
+  return ok(siteValue(tablesOrSkip(facts), name) || 'not set');
 }
 
 /** Returns xCAT's tables. @throws NotApplicable unless this node is active; Error if xcatd did not return them. */

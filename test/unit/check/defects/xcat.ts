@@ -75,6 +75,15 @@ export const xcatDefects: readonly Defect[] = [
   },
   { id: 'site-domain', state: 'warning', evidence: /not set/, look: site({ domain: '' }) },
   {
+    id: 'site-domain',
+    state: 'warning',
+    evidence: /is not set/,
+    look: (good) => {
+      const rows = good.tables.known.site.map((row) => (row.key === 'domain' ? { ...row, disable: '1' } : row));
+      return tables({ site: rows })(good);
+    },
+  },
+  {
     id: 'tables-address',
     state: 'problem',
     evidence: /tftpserver is 10\.88\.0\.2/,

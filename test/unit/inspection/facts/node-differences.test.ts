@@ -95,6 +95,11 @@ test("interface names are read from xCAT's tables, except for networks behind a 
   const networks = [{ mgtifname: 'eth0' }, { mgtifname: '!remote!eth1' }, { mgtifname: 'eth0' }, {}];
   t.strictSame(tableInterfaces([{ key: 'dhcpinterfaces', value: 'eth1' }], networks), configured('eth1', ['eth0']));
   t.strictSame(tableInterfaces([], []), configured(''));
+  const disabled = tableInterfaces(
+    [{ key: 'dhcpinterfaces', value: 'eth1', disable: '1' }],
+    [{ mgtifname: 'eth2', disable: 'yes' }],
+  );
+  t.strictSame(disabled, configured(''), 'xCAT ignores disabled rows');
 });
 
 test('no difference is reported if each node has the interfaces named for it', async (t) => {
