@@ -140,7 +140,8 @@ export function selinuxFinding(state: SelinuxState | undefined): Finding | undef
   const { isEnforcing, atBoot } = state ?? {};
   if (!isEnforcing && atBoot === undefined) return undefined;
   return mergeFindings(
-    isEnforcing && warning('SELinux is enforcing, which can deny the services their shared files', 'setenforce 0'),
+    isEnforcing &&
+      warning('SELinux is enforcing, which can deny the services their shared files', { command: 'setenforce 0' }),
     atBoot && bootFindings[atBoot],
   );
 }

@@ -37,10 +37,11 @@ export const serviceChecks: readonly Check[] = [
       if (running.length === 0) return ok(`stopped: ${units.map(({ unit }) => unit).join(', ')}`);
       const evidence = `run outside of the cluster: ${listText(running)}`;
       const effect = "clients may get answers from this host's own, outdated data";
-      // The active node shows this too, in the passive one's verdict. Code 2 is that of a node that is not set up.
-      const isSameRole = `${isActiveCondition}; [ $? = ${facts.role === 'plain' ? 2 : 1} ]`;
-      const stop = onlyIf(isSameRole, `systemctl stop ${running.join(' ')}`, 'this is for the passive node');
-      return problem({ evidence, effect }, ['on the passive node, run:', stop]);
+      // The active node shows this too, in the passive one's verdict.
+      const [node, code] = facts.role === 'plain' ? ['the node that is not set up', 2] : ['the passive node', 1];
+      const isSameRole = `${isActiveCondition} 2>/dev/null; [ $? = ${code} ]`;
+      const stop = onlyIf(isSameRole, `systemctl stop ${running.join(' ')}`, `this is for ${node}`);
+      return problem({ evidence, effect }, [`on ${node}, run:`, stop]);
     }
     const services = valueOrSkip(facts.services);
     if (services.length === 0) throw new NotApplicable('the agent xcat-services has not started any service yet');

@@ -1,5 +1,6 @@
 import { type Finding, mergeFindings, ok, problem, warning } from '../../findings/finding';
 import { remedy } from '../../findings/remedy';
+import { shellWord } from '../../host/programs/shell-word';
 import { type DirectoryFacts, isUnsafelyWritable } from '../../host/storage/directory';
 import { fileSystemAdvice, fileSystemProblem } from '../../host/storage/mounts';
 import type { AttachMode } from '../../host/storage/shared-path';
@@ -90,6 +91,7 @@ export function symlinkFinding(directory: string, { real }: DirectoryFacts, atta
 
 export function accessFindings(directory: string, { writable, mode }: DirectoryFacts): Finding[] {
   const seen = `mode ${mode.toString(8)}`;
+  const chmod = (change: string) => ({ command: `chmod ${change} ${shellWord(directory)}` });
   return [
     writable
       ? ok('writable for root')
@@ -99,9 +101,7 @@ export function accessFindings(directory: string, { writable, mode }: DirectoryF
         ),
     (mode & 0o001) !== 0
       ? ok(seen)
-      : problem(`${directory} has ${seen}`, `the web server and tftp cannot read through it: chmod o+x ${directory}`),
-    isUnsafelyWritable(mode)
-      ? problem(`any user can replace files in ${directory} (${seen})`, `chmod go-w ${directory}`)
-      : ok(''),
+      : problem(`${directory} has ${seen}`, ['the web server and tftp cannot read through it:', chmod('o+x')]),
+    isUnsafelyWritable(mode) ? problem(`any user can replace files in ${directory} (${seen})`, chmod('go-w')) : ok(''),
   ];
 }

@@ -20,7 +20,8 @@ const commandInProse = new RegExp(
     '\\b(crm|pcs) (resource|configure|node|property|constraint|stonith|cluster) ',
     '\\b(journalctl|chdef|chtab|mount|umount|mkdir|sysctl|findmnt|du|crm_\\w+|cibadmin|stonith_admin|corosync-\\w+|firewall-cmd|rsync) (-|/)',
     '\\brun (xcatha-failover|xcatha-setup (rollback|retire|--)|makedns|makedhcp|updatenode)',
-    '\\bip route ',
+    '\\b(ip route|chmod|setenforce) ',
+    'to do: hostname ',
     '\\[object ',
   ].join('|'),
 );

@@ -1,8 +1,9 @@
 import { execFileSync } from 'node:child_process';
-import { chmodSync, existsSync } from 'node:fs';
+import { chmodSync, existsSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Test, test } from 'tap';
 import { exitReasonFinding } from '../../../lib/inspection/rules/group-state';
+import { accessFindings } from '../../../lib/inspection/rules/storage';
 import { nodeFinding } from '../../../lib/inspection/rules/takeover-obstacles';
 import { notReportingFinding } from '../../../lib/readiness/verdict';
 import { policyDenialCause } from '../../../lib/services/xcatd/policy';
@@ -47,6 +48,28 @@ test("the command for services on the passive node does not stop the active node
   t.strictSame(hosts.paste('mn1', printedCommands(finding)[0]), refusal);
   hosts.standIn('xcatha-failover', 'exit 2');
   t.strictSame(hosts.paste('mn2', printedCommands(finding)[0]), refusal, 'nor those of a host after a removal');
+});
+
+test('on a node that is not set up, that command says so, and stops the services without an error', async (t) => {
+  const units = { known: [{ unit: 'xcatd', enabled: false, running: true }] };
+  const facts = { ...(await passiveFacts({ units })), role: 'plain' };
+  const [command] = printedCommands(checked(facts).find(({ id }) => id === 'services-running'));
+  const hosts = new Hosts(t);
+  t.strictSame(hosts.paste('mn2', command), {
+    status: 1,
+    output: 'not done: this is for the node that is not set up\n',
+  });
+  hosts.standIn('xcatha-failover', 'echo this node is not set up >&2; exit 2');
+  hosts.standIn('systemctl', 'echo "$@"');
+  t.strictSame(hosts.paste('mn2', command), { status: 0, output: 'stop xcatd\n' });
+});
+
+test('the commands for the mode of the shared directory correct it, whatever its name', async (t) => {
+  const directory = join(t.testdir({ "xCAT's data": {} }), "xCAT's data");
+  chmodSync(directory, 0o776);
+  for (const command of accessFindings(directory, { writable: true, mode: 0o776 }).flatMap(printedCommands))
+    execFileSync('sh', ['-c', command]);
+  t.equal(statSync(directory).mode & 0o777, 0o755);
 });
 
 test('the commands for a missing verdict start or show units that are shipped', async (t) => {
