@@ -46,7 +46,7 @@ const limitMs = resourceDefinitions
 /**
  * Plans a failover with Pacemaker: request a move of the group and wait for it. The move constraint is always cleared, because it would
  * keep the group from failing over. Other constraints are left alone.
- * @throws Failure as readFailoverState, destinations, requireFreeSpace and requireTargetPackages.
+ * @throws Failure as readFailoverState, requireTargetNodes, requireFreeSpace and requireTargetPackages.
  */
 export async function planWithPacemaker(
   direction: FailoverAction,

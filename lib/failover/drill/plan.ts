@@ -27,7 +27,7 @@ const lookMs = 300_000;
 
 /**
  * Runs the passive node's readiness test and finds the services in use. With `dryRun`, `force` or `isTested`, the last test result is used.
- * @throws Failure `cluster-down`, `not-running`, `standby-not-ready`; as readFailoverState, destinations and requireFreeSpace.
+ * @throws Failure `cluster-down`, `not-running`, `standby-not-ready`; as readFailoverState, requireTargetNodes and requireFreeSpace.
  */
 export async function planDrill({ force, dryRun }: FailoverOptions, isTested: boolean) {
   if (!pacemakerRuns()) throw new Failure('cluster-down', 'a drill needs Pacemaker, which does not run on this node');
