@@ -7,7 +7,7 @@ import { retirableOptions } from '../features/features';
 import { Journal } from '../journal/journal';
 import type { Options } from '../options';
 import { checkPlan, hasWork, performRemoval, plannedWarnings } from '../runner/runner';
-import type { RemovalContext } from '../runner/step';
+import { attachmentPaths, type RemovalContext } from '../runner/step';
 import { manualCleanupWarnings } from '../setup/after-removal';
 import { removalPlan } from '../setup/plan';
 import { optionKey } from '../setup/read-options';
@@ -88,11 +88,11 @@ function switchedByRollback(journal: Journal | undefined): AffectedDir[] {
 }
 
 async function removal(context: RemovalContext): Promise<PlannedChange> {
-  const { node, withoutStorage, takesData, attachments, isElsewhere, others } = context;
+  const { node, withoutStorage, takesData, isElsewhere, others } = context;
   const checked = await checkPlan(removalPlan, context);
   const lines = planLines(checked, context);
   const left = await manualCleanupWarnings(context);
-  const replaced = takesData ? attachments.map(({ path }) => path) : [];
+  const replaced = takesData ? attachmentPaths(context) : [];
   const isLast = isElsewhere && others.length <= 1;
   const command = `xcatha-setup remove${withoutStorage ? ' --without-storage' : ''}`;
   return {

@@ -8,7 +8,7 @@ import type { SetupOptions } from '../options';
 import { isAwaitingNodes, nodesNotSetUp, outdatedNodesText } from '../runner/membership';
 import { Refusal, XcatMissing } from '../runner/refusal';
 import { hasWork, performPlan } from '../runner/runner';
-import { type PreparationStep, StepPlan } from '../runner/step';
+import { attachmentPaths, type PreparationStep, StepPlan } from '../runner/step';
 import { hasNoComputeNodes, installMissingXcat, installTitle, type PreparedSetup, prepareSetup } from '../setup/setup';
 import { dataSetInUse } from '../xcat/attached-data';
 import { installCommand } from '../xcat/installation';
@@ -99,15 +99,13 @@ async function runSteps(driver: ChangeRunner, prepared: PreparedSetup): Promise<
   if (hasWork(checked)) driver.conclude(next);
 }
 
-function switchedPaths({ context: { options, mode, attachments, newShares } }: PreparedSetup): AffectedDir[] {
+function switchedPaths({ context }: PreparedSetup): AffectedDir[] {
+  const { options, mode, newShares } = context;
   if (options.former) return dirsAffectedByStop('pacemaker');
   if (mode !== 'create') return affectedDirs('left-behind', newShares);
   // An interrupted run may have left the data attached.
   if (dataSetInUse()) return dirsAffectedByStop('command');
-  return affectedDirs(
-    'left-behind',
-    attachments.map(({ path }) => path),
-  );
+  return affectedDirs('left-behind', attachmentPaths(context));
 }
 
 function questionOf({ context }: PreparedSetup): string {

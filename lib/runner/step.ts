@@ -219,6 +219,10 @@ export interface RemovalStep extends Pick<Step<never, RemovalContext>, 'title' |
   run(work: StepIo & { readonly context: RemovalContext }): Promise<void>;
 }
 
+export function attachmentPaths({ attachments }: NodeContext): string[] {
+  return attachments.map(({ path }) => path);
+}
+
 /** All virtual addresses after this run, the main one first. */
 export function plannedAddresses({ address, hostname, extraVips }: SetupContext) {
   return [{ ...address, hostname }, ...extraVips] as const;

@@ -8,7 +8,7 @@ import { Deadline } from '../ocf/deadline';
 import { errorText } from '../ocf/failure';
 import { isActiveHere } from '../runner/membership';
 import { Refusal } from '../runner/refusal';
-import type { SetupContext, StepRun } from '../runner/step';
+import { attachmentPaths, type SetupContext, type StepRun } from '../runner/step';
 import type { DatabaseEngine } from '../xcat/layout';
 
 const queryLimitMs = 60_000;
@@ -23,11 +23,10 @@ export async function databaseProblem(context: SetupContext): Promise<string | u
 
 /** Returns a problem if the database has files outside the shared paths. Changes nothing. */
 export async function unsharedFilesProblem(context: SetupContext): Promise<string | undefined> {
-  const { attachments, database, engine, manifest } = context;
-  const sharedPaths = attachments.map(({ path }) => path);
+  const { database, engine, manifest } = context;
   // Before the copy, files on the shared directory count as outside too: the copy and the original would both write to them.
   const directory = manifest ? context.directory : undefined;
-  const layout = { sharedPaths, directory, isLocal: !manifest || isActiveHere(context) };
+  const layout = { sharedPaths: attachmentPaths(context), directory, isLocal: !manifest || isActiveHere(context) };
   const outside: FileLocation[] = [];
   for (const each of new Set([engine, database])) {
     outside.push(...(await unsharedFiles({ ...layout, engine: each }, Deadline.in(queryLimitMs))));

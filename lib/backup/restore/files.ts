@@ -5,7 +5,7 @@ import { isBelow } from '../../host/files/paths';
 import { runOk } from '../../host/programs/run';
 import { Deadline } from '../../ocf/deadline';
 import { errorText } from '../../ocf/failure';
-import { type SetupContext, type Step, StepPlan, type StepRun } from '../../runner/step';
+import { attachmentPaths, type SetupContext, type Step, StepPlan, type StepRun } from '../../runner/step';
 import { savedStateDirectory } from '../../saved-state/saved-state';
 import { copyDataStep, type DataUndo, isDataCreatedHere, newManifest } from '../../setup/steps/data';
 import { readOwner } from '../../shared-data/owner';
@@ -134,7 +134,7 @@ export const restoreFilesStep: Step<FilesMemo> = {
       await makeParents(path, directory);
       await moveTree(staging + path, directory + path);
     }
-    const copied = localPathsContext(context).attachments.map(({ path }) => path);
+    const copied = attachmentPaths(localPathsContext(context));
     await renewBootFiles(restore, { directory, copied, xcatVersion: context.versions.xcatVersion }, work);
     await removeStaging(staging);
     for (const record of restore.records)

@@ -4,7 +4,7 @@ import { remedy } from '../../findings/remedy';
 import type { StepId } from '../../journal/journal';
 import { mustRunXcatHere } from '../../runner/membership';
 import { mayDataHaveChanged, overwriteProblem } from '../../runner/rollback-safety';
-import { type SetupContext, type Step, StepPlan } from '../../runner/step';
+import { attachmentPaths, type SetupContext, type Step, StepPlan } from '../../runner/step';
 import { setupPlan } from '../../setup/plan';
 import type { PlanBuilder } from '../../setup/setup';
 import { addressChangePlan } from '../../setup/steps/address-change';
@@ -91,9 +91,7 @@ function withSavedKeys(step: Step): Step[] {
 export function restoreWarnings(context: SetupContext): Message[] {
   const { node, database, versions } = context;
   const { backup } = restoreDetails(context);
-  const own = localPathsContext(context)
-    .attachments.map(({ path }) => path)
-    .filter((path) => !isDatabaseServerPath(path, database));
+  const own = attachmentPaths(localPathsContext(context)).filter((path) => !isDatabaseServerPath(path, database));
   const warnings: Message[] = missingDataWarnings(restoreDetails(context), own, node);
   if (!backup) {
     return [

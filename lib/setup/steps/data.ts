@@ -31,7 +31,7 @@ import {
 import { Deadline } from '../../ocf/deadline';
 import { errorText, Failure } from '../../ocf/failure';
 import { isAwaitingNodes } from '../../runner/membership';
-import { type SetupContext, type Step, StepPlan, type StepRun } from '../../runner/step';
+import { attachmentPaths, type SetupContext, type Step, StepPlan, type StepRun } from '../../runner/step';
 import { savedStateDirectory } from '../../saved-state/saved-state';
 import { unitsOf } from '../../services/catalogue';
 import { daemonConfigs } from '../../services/data/daemon-configs';
@@ -166,7 +166,7 @@ export const copyDataStep: Step<DataUndo> = {
     if (problems.length > 0) return StepPlan.impossible(...problems);
     const flags = [...rsyncCopyFlags(directory), '--delete'].map((flag) => (flag.includes(' ') ? `'${flag}'` : flag));
     const running = runningServices(context.database);
-    const writing = servicesWritingTo(pathsOf(context), await localSiteTable()).flatMap(unitsOf);
+    const writing = servicesWritingTo(attachmentPaths(context), await localSiteTable()).flatMap(unitsOf);
     return StepPlan.todo(
       ...wrap(`use the xCAT data of ${node}: ${inventoryText(context.inventory)}`, '', stepTextWidth),
       'stop xcatd, its database and the consoles for the last pass',
@@ -217,7 +217,7 @@ export const copyDataStep: Step<DataUndo> = {
       await makeParents(path, directory);
       await moveTree(join(incoming, path), source);
     }
-    await removeStagingDirectory(pathsOf(context), incoming);
+    await removeStagingDirectory(attachmentPaths(context), incoming);
     await dataSetOriginFile(directory).write(origin, Deadline.in(smallMs));
     await flushStorage(directory);
     await hold.require();
@@ -259,10 +259,6 @@ function placeOf({ directory, node, options }: SetupContext): PreCopyMemo {
   return { directory, node, ...(options.drbd !== undefined && { isOnDrbd: true }) };
 }
 
-function pathsOf({ attachments }: SetupContext): string[] {
-  return attachments.map(({ path }) => path);
-}
-
 function movedPaths({ journal }: SetupContext): readonly string[] {
   return journal.memo<DataUndo>('data')?.moved ?? [];
 }
@@ -275,7 +271,7 @@ async function warnOfKeptCopy({ directory, node, isOnDrbd }: PreCopyMemo, warn: 
 
 /** Stops all that writes to the copied paths. The network services go on answering if they only read there, except in a restore. */
 async function stopWriters(site: SiteTable, { context, warn }: StepRun<DataUndo>): Promise<void> {
-  const writing = servicesWritingTo(pathsOf(context), site);
+  const writing = servicesWritingTo(attachmentPaths(context), site);
   const kept = context.options.restore ? [] : networkServices().filter((name) => !writing.includes(name));
   const replacesTftp = xcatdRunsTftp() && kept.includes('tftp');
   await stopUnits(await runningSiteUnits(context));
