@@ -1,6 +1,5 @@
 import { join } from 'node:path';
 import { localAccounts } from '../host/accounts';
-import type { TreeSize } from '../host/storage/directory';
 import { readMounts, resolveMount } from '../host/storage/mounts';
 import { sharedStorage } from '../host/storage/storage';
 import type { Deadline } from '../ocf/deadline';
@@ -11,12 +10,18 @@ import { type DatabaseEngine, recordsDirectory } from '../xcat/layout';
 // writes its pid file, temporary tables and a segment of its log. The reserve is one file that holds blocks and many empty ones that
 // hold inodes. A start on a full disk frees only what it needs, since whatever has filled the disk may take that too.
 
+/** Blocks, in bytes, and inodes. */
+export interface BytesAndInodes {
+  readonly bytes: number;
+  readonly inodes: number;
+}
+
 /** The room on the file system of a shared directory. */
 export interface DiskSpace {
   readonly type: string;
   readonly sizeBytes: number;
   /** For root. `inodes` is infinite where their number is not fixed. */
-  readonly free: TreeSize;
+  readonly free: BytesAndInodes;
   /** For other accounts: less than `free` on ext4, which keeps blocks for root. */
   readonly freeUserBytes: number;
   readonly reserveBytes: number;
@@ -27,7 +32,7 @@ export interface DiskSpace {
 const mib = 1024 * 1024;
 const blocksFile = 'blocks';
 /** A segment of PostgreSQL's log, or MariaDB's temporary tablespace and its small files. */
-const serverMinimum: TreeSize = { bytes: 16 * mib, inodes: 16 };
+const serverMinimum: BytesAndInodes = { bytes: 16 * mib, inodes: 16 };
 /** How many takeovers a full reserve lasts for, if the disk fills up again after each. */
 const takeovers = 12;
 /** With more free space than this, the disk cannot fill between two monitors, so the reserve stays small to spare copies and backups. */
@@ -70,13 +75,13 @@ export async function measureSpace(directory: string, deadline: Deadline): Promi
 }
 
 /** What is freed for one takeover. Leases and DHCP's configuration grow with the site, and so does its disk. */
-export function spaceForTakeover({ sizeBytes }: DiskSpace, database: DatabaseEngine): TreeSize {
+export function spaceForTakeover({ sizeBytes }: DiskSpace, database: DatabaseEngine): BytesAndInodes {
   const forServices = Math.min(16 * mib, Math.max(mib / 4, Math.floor(sizeBytes / 256)));
   return { bytes: forServices + (database === 'sqlite' ? 0 : 1.5 * serverMinimum.bytes), inodes: 32 };
 }
 
 /** The target size of the reserve. It leaves free what one takeover needs, and at least half of the available space. */
-export function reserveTarget(room: DiskSpace, database: DatabaseEngine): TreeSize {
+export function reserveTarget(room: DiskSpace, database: DatabaseEngine): BytesAndInodes {
   const needs = spaceForTakeover(room, database);
   const share = (all: number, needed: number) => Math.max(0, Math.min(takeovers * needed, all / 2, all - needed));
   const bytes = room.freeUserBytes + room.reserveBytes;
