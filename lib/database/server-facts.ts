@@ -1,5 +1,5 @@
 import { anyThreadIs, commandLine, cpuAndIo, isSuspended, topLevelPids } from '../host/programs/processes';
-import { run } from '../host/programs/run';
+import { type CommandResult, run } from '../host/programs/run';
 import { lastRunLog, recentLogMs, unitError } from '../host/programs/unit-log';
 import { unitProcesses } from '../host/programs/unit-processes';
 import { raceTimeout } from '../ocf/deadline';
@@ -71,12 +71,15 @@ export async function queryAndFindLocks(
   return { problem, lock };
 }
 
+/** xCAT's own account comes second, because it sees less of the other sessions. */
+async function askAsRootOrXcat(kind: ServerKind, ...query: Parameters<ServerKind['query']>): Promise<CommandResult> {
+  const asRoot = await kind.adminQuery(...query);
+  return asRoot.code ? kind.query(...query) : asRoot;
+}
+
 /** The text is short, so that the command fits into the 128 characters of an exit reason. */
 async function lockHolder(kind: ServerKind, connection: DatabaseConnection, context: DatabaseContext) {
-  const question = kind.lockQuery(connection);
-  const asRoot = await kind.adminQuery(question, connection, context);
-  // xCAT's own account sees less of the other sessions.
-  const { stdout } = asRoot.code ? await kind.query(question, connection, context) : asRoot;
+  const { stdout } = await askAsRootOrXcat(kind, kind.lockQuery(connection), connection, context);
   const holders = [...stdout.matchAll(/^(\d+) (.+)$/gm)];
   const [, id, session] = holders[0] ?? [];
   const holds = holders.length > 1 ? `may hold a lock (1 of ${holders.length})` : 'holds a lock';
@@ -109,7 +112,7 @@ async function whyDown({ kind, server, deadline }: ServerContext, start?: StartA
 export async function pendingConfigError(connection: DatabaseConnection, context: ServerContext) {
   const { kind, server, deadline } = context;
   const [checked, asked] = await Promise.all([
-    kind.checkConfig(server, deadline),
+    kind.checkConfig(server, deadline, (question) => askAsRootOrXcat(kind, question, connection, context)),
     kind.mistakesQuery && kind.adminQuery(kind.mistakesQuery, connection, context),
   ]);
   return sharedConfigError(kind.engine, `${checked}\n${asked ? asked.stdout : ''}`, deadline);

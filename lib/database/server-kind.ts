@@ -18,6 +18,9 @@ export interface Server {
 /** Runs a read-only query with a timeout. */
 type Query = (question: string, connection: DatabaseConnection, context: DatabaseContext) => Promise<CommandResult>;
 
+/** Sends a query to a server that is running. */
+export type AskServer = (question: string) => Promise<CommandResult>;
+
 /** The behaviour that differs between database servers. */
 export interface ServerKind extends Pick<Database, 'version' | 'runningUnits'> {
   readonly engine: ServerEngine;
@@ -48,7 +51,7 @@ export interface ServerKind extends Pick<Database, 'version' | 'runningUnits'> {
   /** Removes files left by a crash that would keep the server from starting. Called when no process uses the data. */
   readonly removeStaleFiles?: (server: Server, context: DatabaseContext) => Promise<void>;
   /** Has the server's program read its configuration without starting, and returns its complaints. Never throws. */
-  readonly checkConfig: (server: Server, deadline: Deadline) => Promise<string>;
+  readonly checkConfig: (server: Server, deadline: Deadline, ask?: AskServer) => Promise<string>;
   /** Asks a running server for the mistakes that `checkConfig` misses, as "FILE:LINE: error". */
   readonly mistakesQuery?: string;
   /** Over xCAT's connection. */

@@ -4,13 +4,12 @@ import { type CommandResult, isInstalled, type RunOptions, run } from '../../hos
 import { installedUnit } from '../../host/programs/unit-files';
 import { runningUnits } from '../../host/programs/unit-processes';
 import { sharedStorage } from '../../host/storage/storage';
-import type { Deadline } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
 import { ReturnCode } from '../../ocf/return-codes';
 import { databaseServers, dbConfigDirectories, dbServerPaths } from '../../xcat/database-servers';
 import { type UnitNames, unitNames } from '../../xcat/distribution';
 import type { DatabaseContext } from '../database';
-import { isOlderVersion, type ServerKind } from '../server-kind';
+import { type AskServer, isOlderVersion, type ServerKind } from '../server-kind';
 
 const namesOfUnit: UnitNames = {
   debian: ['mariadb', 'mysql'],
@@ -52,7 +51,10 @@ export const mariadb: ServerKind = {
   ownLog: async (_server, deadline) =>
     (await run('tail', ['--quiet', '--lines=20', ...errorLogs], { deadline, timeoutMs: 2000 })).stdout,
   adminQuery: (question, _connection, { deadline, statementTimeoutMs }) =>
-    queryAsRoot(question, deadline, statementTimeoutMs + 1000),
+    runMariadb(['--batch', '--skip-column-names', '--protocol=socket', '-e', question], {
+      deadline,
+      timeoutMs: statementTimeoutMs + 1000,
+    }),
   endSessionCommand: (id) => `${mariadbProgram('client')} -e 'KILL ${id}'`,
   keyColumn: '`key`',
   // The latest writes are lost in a crash if the log is not flushed at each commit, or if a table does not use InnoDB.
@@ -85,12 +87,12 @@ export const mariadb: ServerKind = {
   },
 
   /** The server reads its options before it prints its help. The other arguments keep it away from the files of the one that runs. */
-  async checkConfig(_server, deadline) {
+  async checkConfig(_server, deadline, ask) {
     // Enterprise Linux keeps the option files on each host.
     if (dbConfigDirectories('mariadb').length === 0) return '';
     const words = ['--help', '--verbose', '--datadir=/proc', '--skip-log-bin'];
     const { stderr } = await run(mariadbProgram('server'), words, { deadline, timeoutMs: 5000 });
-    return withoutPluginOptions(stderr, deadline);
+    return withoutPluginOptions(stderr, ask);
   },
 
   /** Runs a query over xCAT's connection, with a timeout. */
@@ -131,19 +133,15 @@ export const mariadb: ServerKind = {
  * Away from the data, the checker does not know the options of plugins that were installed with SQL. Only a running server can list those;
  * for one that is down, the log of its start decides.
  */
-async function withoutPluginOptions(complaints: string, deadline: Deadline): Promise<string> {
+async function withoutPluginOptions(complaints: string, ask?: AskServer): Promise<string> {
   const unknownOption = /unknown (?:variable|option) '([\w-]+).*/g;
   if (!complaints.match(unknownOption)) return complaints;
-  const { stdout, stderr, timedOut } = await queryAsRoot('SELECT name FROM mysql.plugin', deadline, 2000);
-  const isUnreachable = timedOut || /^ERROR 2\d{3} /m.test(stderr);
-  const plugins = (stdout.match(/\w+/g) ?? []).map((name) => new RegExp(name.replaceAll('_', '[-_]'), 'i'));
+  const listed = await ask?.('SELECT plugin_name FROM information_schema.plugins WHERE plugin_library IS NOT NULL');
+  if (listed?.code !== 0) return complaints.replace(unknownOption, '');
+  const plugins = (listed.stdout.match(/\w+/g) ?? []).map((name) => new RegExp(name.replaceAll('_', '[-_]'), 'i'));
   return complaints.replace(unknownOption, (complaint, option: string) =>
-    isUnreachable || plugins.some((plugin) => plugin.test(option)) ? '' : complaint,
+    plugins.some((plugin) => plugin.test(option)) ? '' : complaint,
   );
-}
-
-function queryAsRoot(question: string, deadline: Deadline, timeoutMs: number): Promise<CommandResult> {
-  return runMariadb(['--batch', '--skip-column-names', '--protocol=socket', '-e', question], { deadline, timeoutMs });
 }
 
 /** The units that may run it on this distribution. */

@@ -25,7 +25,7 @@ async function node(t: Test, found = `${optionFile}:2:max_conections=5\n`) {
     log: '',
     processes: ['/usr/sbin/mariadbd'],
   };
-  const asRoot: Program = (args) => (args.join().includes('mysql.plugin') ? server.plugins : server.holders);
+  const asRoot: Program = (args) => (args.join().includes('plugin') ? server.plugins : server.holders);
   const mn1 = machine(t, {
     files: {
       '/etc/xcat/cfgloc': 'mysql:dbname=xcatdb;host=10.0.0.1|xcatadmin|secret',
@@ -152,11 +152,12 @@ test('an error in a shared option file only degrades the monitor, and fails a st
   t.strictSame(await monitorAt(0), { code: 190, reason: `${named} still runs` });
   mn1.systemd.end('mariadb');
   const processes = server.processes.splice(0);
+  server.log = unknownVariable;
   t.strictSame(await mn1.run(agent, 'start', parameters), { code: 6, reason: `${named} is down` });
   for (const depth of [0, 10] as const)
     t.strictSame(await mn1.run(agent, 'monitor', parameters, depth), { code: 190, reason: `${named} is down` });
   server.processes.push(...processes);
-  server.complaint = '';
+  Object.assign(server, { complaint: '', log: '' });
   t.match(await mn1.run(agent, 'monitor', parameters), { code: 190 }, 'repaired, and not yet started');
   t.strictSame(await monitorAt(0), success);
   mn1.systemd.end('mariadb');
@@ -171,7 +172,6 @@ test("an installed plugin's option, which the checker does not know, is no mista
   server.complaint = unknownVariable.replace('max_conections=5', 'server-audit-logging=ON');
   t.strictSame(await monitorAt(60), success);
   mn1.systemd.end('mariadb');
-  server.plugins = error("2002 (HY000): Can't connect to local server");
   t.match(await mn1.run(agent, 'monitor', parameters), { code: 1, reason: /^\[db-down\]/ });
   server.log = unknownVariable;
   t.match(await mn1.run(agent, 'monitor', parameters), { code: 190 }, "but an option in a failed start's log does");
@@ -188,6 +188,16 @@ test("neither a plugin's option nor a refused login of root hides a mistyped opt
   t.match(await monitorAt(60), mistake);
 });
 
+test("a plugin's option is no mistake if only xCAT's account can list the plugins, or none can", async (t) => {
+  const { server, monitorAt } = await node(t);
+  server.complaint = unknownVariable.replace('max_conections=5', 'server_audit_logging=ON');
+  server.plugins = error("1045 (28000): Access denied for user 'root'@'localhost'");
+  for (const [at, plugins] of ['SERVER_AUDIT\n', error('1040 (08004): Too many connections')].entries()) {
+    server.answer = (args) => (args.join().includes('plugin') ? plugins : '1\n');
+    t.strictSame(await monitorAt(60 * at), success);
+  }
+});
+
 for (const [title, found, complaint] of [
   ['a host-local option file', '', unknownVariable],
   [
@@ -198,7 +208,7 @@ for (const [title, found, complaint] of [
 ] as const) {
   test(`an error caused by ${title} fails the monitor and the start`, async (t) => {
     const { mn1, server } = await node(t, found);
-    server.complaint = complaint;
+    Object.assign(server, { complaint, log: complaint });
     server.processes.length = 0;
     mn1.systemd.end('mariadb');
     for (const action of ['monitor', 'start'] as const)
