@@ -142,7 +142,7 @@ export function propertyNvpair(cib: Cib, name: string): XmlElement | undefined {
 
 /** Whether failed nodes are fenced, as configured; and the property that turns it off, if so. */
 export function fencingSetting(cib: Cib): { readonly enabled: boolean; readonly offBy: string } {
-  // Pacemaker 3.0.2 has renamed the property and reads the old name too.
+  // Pacemaker 3.0.2 prefers the new name, and earlier releases ignore it. Either name counts, since the next DC may run either release.
   const off = ['fencing-enabled', 'stonith-enabled'].find((name) => isFalse(clusterProperty(cib, name)));
   return { enabled: off === undefined, offBy: off ?? 'stonith-enabled' };
 }
