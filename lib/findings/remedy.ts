@@ -125,6 +125,13 @@ export const crmMonCommand: Command = { command: 'crm_mon -1rf' };
 
 export const isActiveCondition = 'xcatha-failover --is-active';
 
+/** For a command that is right only while a node has the role in which it was checked. A `plain` node is one that is not set up. */
+export function onlyInRole(role: 'active' | 'passive' | 'plain', command: string): Remedy {
+  const node = role === 'plain' ? 'the node that is not set up' : `the ${role} node`;
+  const hasRole = `${isActiveCondition} 2>/dev/null; [ $? = ${{ active: 0, passive: 1, plain: 2 }[role]} ]`;
+  return [`on ${node}, run:`, onlyIf(hasRole, command, `this is for ${node}`)];
+}
+
 /** For a command that overwrites `paths`, which are shell words. It first copies them to a new directory in /root. */
 export function commandAfterBackup(paths: string, command: string, test = isActiveCondition): Command {
   const save = `cp -aH ${paths} "$(mktemp -d /root/xcat-before.XXXXXX)"`;

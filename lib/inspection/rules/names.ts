@@ -1,5 +1,5 @@
 import { type Finding, listText, ok, problem, warning } from '../../findings/finding';
-import { onlyIf, type Remedy, remedy } from '../../findings/remedy';
+import { onlyIf, onlyInRole, type Remedy, remedy } from '../../findings/remedy';
 import { addressesOfName, namesOfAddress } from '../../host/names/name-service';
 import { sameIp } from '../../host/network/ip-address';
 import { NotApplicable, valueIfKnown, valueOrSkip } from '../fact';
@@ -48,10 +48,10 @@ export const nameChecks: readonly Check[] = [
     if (isFixed) throw new NotApplicable('the host name stays, since DRBD or LVM needs it');
     const hasVirtualName = hostname.toLowerCase().split('.')[0] === virtual.toLowerCase().split('.')[0];
     if (hasVirtualName === (facts.role === 'active')) return ok(hostname);
-    const rename = { command: `hostname ${hasVirtualName ? '"$(cat /etc/hostname)"' : virtual}` };
+    const rename = onlyInRole(facts.role, `hostname ${hasVirtualName ? '"$(cat /etc/hostname)"' : virtual}`);
     return hasVirtualName
       ? warning(`this node is passive but has the virtual host name, ${hostname}`, rename)
-      : warning(`the host name is ${hostname}, expected ${virtual}`, [rename, 'find out who changed it']);
+      : warning(`the host name is ${hostname}, expected ${virtual}`, remedy`${rename}; find out who changed it`);
   }),
   check('names-resolver', 'the virtual address can be the first name server', (facts) => {
     const { ip, setNameserver } = settingsOrSkip(facts);

@@ -1,5 +1,5 @@
 import { type Finding, listText, mergeFindings, ok, problem, warning } from '../../findings/finding';
-import { commandAfterBackup, isActiveCondition, onlyIf, reasonsPage, remedy } from '../../findings/remedy';
+import { commandAfterBackup, onlyInRole, reasonsPage, remedy } from '../../findings/remedy';
 import { isNfs } from '../../host/storage/mounts';
 import { packagesText } from '../../services/required/required-services';
 import { flushHookFile } from '../../services/xcatd/flush-hook';
@@ -38,10 +38,7 @@ export const serviceChecks: readonly Check[] = [
       const evidence = `run outside of the cluster: ${listText(running)}`;
       const effect = "clients may get answers from this host's own, outdated data";
       // The active node shows this too, in the passive one's verdict.
-      const [node, code] = facts.role === 'plain' ? ['the node that is not set up', 2] : ['the passive node', 1];
-      const isSameRole = `${isActiveCondition} 2>/dev/null; [ $? = ${code} ]`;
-      const stop = onlyIf(isSameRole, `systemctl stop ${running.join(' ')}`, `this is for ${node}`);
-      return problem({ evidence, effect }, [`on ${node}, run:`, stop]);
+      return problem({ evidence, effect }, onlyInRole(facts.role, `systemctl stop ${running.join(' ')}`));
     }
     const services = valueOrSkip(facts.services);
     if (services.length === 0) throw new NotApplicable('the agent xcat-services has not started any service yet');

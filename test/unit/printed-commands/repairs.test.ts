@@ -3,11 +3,12 @@ import { chmodSync, existsSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Test, test } from 'tap';
 import { exitReasonFinding } from '../../../lib/inspection/rules/group-state';
+import { selinuxFinding } from '../../../lib/inspection/rules/host';
 import { accessFindings } from '../../../lib/inspection/rules/storage';
 import { nodeFinding } from '../../../lib/inspection/rules/takeover-obstacles';
 import { notReportingFinding } from '../../../lib/readiness/verdict';
 import { policyDenialCause } from '../../../lib/services/xcatd/policy';
-import { checked, passiveFacts } from '../check/samples';
+import { checked, goodFacts, passiveFacts } from '../check/samples';
 import { printedCommands } from '../printed';
 import { sourceTree } from '../support';
 import { Hosts } from './hosts';
@@ -62,6 +63,31 @@ test('on a node that is not set up, that command says so, and stops the services
   hosts.standIn('xcatha-failover', 'echo this node is not set up >&2; exit 2');
   hosts.standIn('systemctl', 'echo "$@"');
   t.strictSame(hosts.paste('mn2', command), { status: 0, output: 'stop xcatd\n' });
+});
+
+test('the commands for a wrong host name rename a node only while it keeps its role', async (t) => {
+  for (const [facts, host, other, wrong, right] of [
+    [await goodFacts(), 'mn1', 'mn2', 'mn1', 'xcatmn'],
+    [await passiveFacts(), 'mn2', 'mn1', 'xcatmn', 'mn2'],
+  ] as const) {
+    const names = { known: { ...facts.names.known, hostname: wrong } };
+    const [command] = printedCommands(checked({ ...facts, names }).find(({ id }) => id === 'hostname'));
+    const hosts = new Hosts(t);
+    hosts.standIn('hostname', 'echo "$@"');
+    hosts.write({ [`${host}/etc/hostname`]: `${host}\n` });
+    t.strictSame(hosts.paste(host, command), { status: 0, output: `${right}\n` });
+    const refusal = { status: 1, output: `not done: this is for the ${facts.role} node\n` };
+    t.strictSame(hosts.paste(other, command), refusal, 'on the other host');
+    hosts.activate('mn2');
+    t.strictSame(hosts.paste(host, command), refusal, 'after a takeover');
+  }
+});
+
+test('the command for an enforcing SELinux makes it permissive', async (t) => {
+  const hosts = new Hosts(t);
+  hosts.standIn('setenforce', 'echo "$@"');
+  const [command] = printedCommands(selinuxFinding({ isEnforcing: true }));
+  t.strictSame(hosts.paste('mn1', command), { status: 0, output: '0\n' });
 });
 
 test('the commands for the mode of the shared directory correct it, whatever its name', async (t) => {
