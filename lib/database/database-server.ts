@@ -244,7 +244,9 @@ async function monitor(
 /** What the server that the cluster has started on this node would reject at its next start. */
 export async function nextStartConfigError(kind: ServerKind, connection: DatabaseConnection, context: DatabaseContext) {
   const server = memory.recall(registered);
-  return server && pendingConfigError(connection, { ...context, kind, server });
+  if (!server) return undefined;
+  const remembered = unitProcesses(server.unit).length === 0 ? server.mistake : undefined;
+  return (await pendingConfigError(connection, { ...context, kind, server })) ?? remembered;
 }
 
 async function whyWaiting(kind: ServerKind, context: DatabaseContext): Promise<Problem | undefined> {

@@ -29,6 +29,7 @@ testServer(
     settledSessions: `SELECT COUNT(*) FROM information_schema.processlist WHERE db = 'xcatdb' AND user = 'root' AND time_ms > 200`,
     mistakes: [
       ['/etc/mysql/mariadb.conf.d/60-site.cnf', '[mysqld]\nmax_conections = 5'],
+      ['/etc/mysql/mariadb.conf.d/60-site.cnf', '[mysqld]\nlog_error\nmax_conections = 5'],
       ['/etc/mysql/mariadb.conf.d/60-site.cnf', '[mysqld]\ninnodb_buffer_pool_size = 1Q'],
       ['/etc/mysql/conf.d/site.cnf', '[mysqld]\nmax-connections = 1,000'],
     ],

@@ -43,7 +43,7 @@ const base: readonly Package[] = [
       sort: '-z --buffer-size --output --temporary-directory',
       stat: '-L -c --dereference --file-system --format',
       sync: '--file-system',
-      tail: '--lines --quiet',
+      tail: '--lines',
       test: '-w',
       timeout: launcher('--signal'),
       touch: '-a --no-create',

@@ -1,4 +1,5 @@
-import { resolve } from 'node:path';
+import { hostname } from 'node:os';
+import { extname, resolve } from 'node:path';
 import { failureText, run } from '../../host/programs/run';
 import type { Deadline } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
@@ -41,15 +42,27 @@ export async function configuredLocations(deadline: Deadline): Promise<FileLocat
   throw new Failure('db-provision', `cannot read the option files of MariaDB: ${failureText(result)}`);
 }
 
-/** Reads the output of my_print_defaults: one option per line, and the last one of a name wins. */
+/** The file that `log_error` names, with the server's defaults for its parts. Without that option, errors go to the journal. */
+export async function configuredErrorLog(data: string, deadline: Deadline): Promise<string | undefined> {
+  const { stdout } = await run('my_print_defaults', ['--mysqld'], { deadline, timeoutMs: 2000 });
+  const name = parseOptions(stdout).get('log_error');
+  return name === undefined ? undefined : resolve(data, extname(name) ? name : `${name || hostname()}.err`);
+}
+
 export function parseOptionPaths(options: string): FileLocation[] {
+  return locationsOf(parseOptions(options));
+}
+
+/** Reads the output of my_print_defaults: one option per line, and the last one of a name wins. */
+function parseOptions(options: string): Map<string, string> {
   const settings = new Map<string, string>();
   for (const [, negation, name = '', value = ''] of options.matchAll(
     /^--(?:loose[-_])?(skip[-_]|disable[-_])?([\w-]+)=?(.*)$/gm,
   )) {
-    settings.set(name.replaceAll('-', '_'), negation ? '' : value);
+    if (negation) settings.delete(name.replaceAll('-', '_'));
+    else settings.set(name.replaceAll('-', '_'), value);
   }
-  return locationsOf(settings);
+  return settings;
 }
 
 function locationsOf(settings: ReadonlyMap<string, string>): FileLocation[] {

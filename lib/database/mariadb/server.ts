@@ -1,4 +1,4 @@
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { withSecretFile } from '../../host/files/secret-file';
 import { type CommandResult, isInstalled, type RunOptions, run } from '../../host/programs/run';
 import { installedUnit } from '../../host/programs/unit-files';
@@ -10,6 +10,7 @@ import { databaseServers, dbConfigDirectories, dbServerPaths } from '../../xcat/
 import { type UnitNames, unitNames } from '../../xcat/distribution';
 import type { DatabaseContext } from '../database';
 import { type AskServer, isOlderVersion, type ServerKind } from '../server-kind';
+import { configuredErrorLog } from './locations';
 
 const namesOfUnit: UnitNames = {
   debian: ['mariadb', 'mysql'],
@@ -25,9 +26,6 @@ const programNames = {
   dump: ['mariadb-dump', 'mysqldump'],
   upgrade: ['mariadb-upgrade', 'mysql_upgrade'],
 } as const;
-
-/** Where `log_error` points on Enterprise Linux, and on Debian if that line is enabled. */
-const errorLogs = ['/var/log/mariadb/mariadb.log', '/var/log/mysql/error.log'];
 
 /** The name that a program has on this node, or its last name if it is not installed. */
 export function mariadbProgram(role: keyof typeof programNames): string {
@@ -48,8 +46,11 @@ export const mariadb: ServerKind = {
   find: async (_port, _deadline, unit) => ({ unit: unit ?? mariadbUnit(), data: dbServerPaths('mariadb').data }),
   dataBelow: async (directory) => [{ unit: 'mariadb', data: `${directory}${dbServerPaths('mariadb').data}` }],
   version: installedVersion,
-  ownLog: async (_server, deadline) =>
-    (await run('tail', ['--quiet', '--lines=20', ...errorLogs], { deadline, timeoutMs: 2000 })).stdout,
+  async ownLog({ data }, deadline) {
+    const file = await configuredErrorLog(data, deadline);
+    const lines = file ? sharedStorage(dirname(file), deadline).run(['/usr/bin/tail', '--lines=20', file]) : undefined;
+    return (await lines?.catch(() => undefined))?.stdout ?? '';
+  },
   adminQuery: (question, _connection, { deadline, statementTimeoutMs }) =>
     runMariadb(['--batch', '--skip-column-names', '--protocol=socket', '-e', question], {
       deadline,

@@ -89,8 +89,8 @@ async function mistakes(t: Test, agents: AgentNode, server: ServerUnderTest): Pr
     const pending = await monitor(agents, server, 10);
     fault(t, pending, { ...named, action: 'monitor 10' });
     t.match(pending.reason, place, lines);
-    // The first two are also loaded.
-    if (index < 2) {
+    // The first three are also loaded.
+    if (index < 3) {
       await node.exec(['systemctl', 'restart', server.unit]);
       const refused = await call(agents, server, 'start');
       fault(t, refused, { ...named, action: 'start', code: 6 });
@@ -100,7 +100,7 @@ async function mistakes(t: Test, agents: AgentNode, server: ServerUnderTest): Pr
       t.match(down.reason, place);
     }
     await undo();
-    if (index >= 2) continue;
+    if (index >= 3) continue;
     ends(t, await monitor(agents, server), 190, 'db-config', 'repaired, and not yet started');
     succeeds(t, await monitor(agents, server, 10), 'the deep monitor starts it');
   }

@@ -2,6 +2,8 @@ import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { type Test, test } from 'tap';
 import { agent } from '../../../agents/xcat-db';
 import { databaseFor } from '../../../lib/database/engines';
+import { startUnit } from '../../../lib/host/programs/units';
+import { queryDatabase } from '../../../lib/inspection/facts/database';
 import { Deadline } from '../../../lib/ocf/deadline';
 import { noLog } from '../../../lib/ocf/log';
 import { machine, type Program } from './machine';
@@ -22,6 +24,8 @@ async function node(t: Test, found = `${optionFile}:2:max_conections=5\n`) {
     holders: '',
     plugins: '' as ReturnType<Program>,
     complaint: '',
+    options: '--log_error=/var/log/mysql/error.log\n',
+    logFile: '/var/log/mysql/error.log',
     log: '',
     processes: ['/usr/sbin/mariadbd'],
   };
@@ -39,7 +43,8 @@ async function node(t: Test, found = `${optionFile}:2:max_conections=5\n`) {
       mariadbd: ([first]) => (first === '--version' ? 'Ver 10.11.6-MariaDB' : { stderr: server.complaint }),
       mariadb: (args, input) => (args.includes('--protocol=socket') ? asRoot : server.answer)(args, input),
       grep: () => found,
-      tail: (args) => (args.includes('/var/log/mysql/error.log') ? server.log : ''),
+      my_print_defaults: () => server.options,
+      tail: (args) => (args.includes(server.logFile) ? server.log : ''),
     },
   });
   t.strictSame(await mn1.run(agent, 'start', parameters), success);
@@ -162,6 +167,44 @@ test('an error in a shared option file only degrades the monitor, and fails a st
   t.strictSame(await monitorAt(0), success);
   mn1.systemd.end('mariadb');
   t.match(await mn1.run(agent, 'monitor', parameters), { code: 1 }, 'the mistake excuses no later crash');
+});
+
+for (const [options, logFile, code] of [
+  ['--log-error=/srv/log/db.log', '/srv/log/db.log', 6],
+  ['--log_error=/srv/log/db.log\n--log_error=errors', '/var/lib/mysql/errors.err', 6],
+  ['--log_error', '/var/lib/mysql/mn1.err', 6],
+  ['--log_error\n--skip_log_error', '/var/lib/mysql/mn1.err', 1],
+  ['', '/var/log/mysql/error.log', 1],
+] as const) {
+  test(`with the options ${JSON.stringify(options)}, a mistake in ${logFile} gives a start code ${code}`, async (t) => {
+    const { mn1, server } = await node(t);
+    Object.assign(server, { options, logFile, log: unknownVariable });
+    server.processes.length = 0;
+    mn1.systemd.end('mariadb');
+    t.match(await mn1.run(agent, 'start', parameters), { code });
+  });
+}
+
+test('check names the mistake that keeps the server down, until the server runs again', async (t) => {
+  const { mn1, server } = await node(t);
+  const answer = () => queryDatabase('mariadb', undefined, context().deadline);
+  const refused = error("2002 (HY000): Can't connect to server on '10.0.0.1' (115)");
+  Object.assign(server, { complaint: unknownVariable, log: unknownVariable, plugins: refused, answer: () => refused });
+  mn1.systemd.end('mariadb');
+  await mn1.run(agent, 'monitor', parameters);
+  t.match(await answer(), { id: 'db-config', problem: `${optionFile}:2` });
+  Object.assign(server, { complaint: '', log: '', answer: () => '1\n' });
+  await startUnit('mariadb', context().deadline);
+  t.equal((await answer()).problem, undefined);
+});
+
+test('a mistake that is corrected while the server runs excuses no crash', async (t) => {
+  const { mn1, server, monitorAt } = await node(t);
+  server.complaint = unknownVariable;
+  await monitorAt(0);
+  server.complaint = '';
+  mn1.systemd.end('mariadb');
+  t.match(await mn1.run(agent, 'monitor', parameters), { code: 1, reason: /^\[db-down\]/ });
 });
 
 test("an installed plugin's option, which the checker does not know, is no mistake and excuses no crash", async (t) => {
