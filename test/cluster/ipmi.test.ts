@@ -96,7 +96,10 @@ test('if the PDU fails too, nothing starts until an administrator confirms the p
 async function takeover(fault: () => Promise<unknown>): Promise<string> {
   await waitIdle(site);
   await fault();
-  await site.waitActive(passive.name);
+  await site.waitActive(passive.name).catch(async (error: Error) => {
+    const journal = await passive.run(['journalctl', '--boot', '--unit=pacemaker', '--lines=100']);
+    throw new Error(`${error.message}\n${journal}`, { cause: error });
+  });
   const log = await fencerLog();
   [active, passive] = [passive, active];
   await passive.waitBooted();
