@@ -229,6 +229,8 @@ async function setUpBy(lab: Lab, node: LabNode, directory: string, engine?: Serv
   await node.run(['mkdir', '-p', directory]);
   if (engine) {
     await moveToDatabaseServer(node, engine, { vip: lab.vip, addresses: lab.nodes.map((each) => each.address) });
+    // xcatd would hang without its database's address, and the set-up would wait 30 s for each table.
+    await node.run(['systemctl', 'stop', 'xcatd']);
     await node.run(['ip', 'address', 'flush', 'dev', 'eth0', 'label', 'eth0:0']);
   }
   const configuration = ['--scope', 'configuration'];
