@@ -1,4 +1,5 @@
 import type { LabNode } from '../../lab';
+import { waitFor } from '../../lab/processes';
 import type { Site } from './site';
 
 /** What one check of `xcatha-setup check` found. */
@@ -16,11 +17,16 @@ export async function check(node: LabNode): Promise<Finding[]> {
   return (JSON.parse(stdout) as Finding[]).filter((finding) => !('replacedBy' in finding));
 }
 
-/** The findings whose state is problem or unknown. */
+/** The findings whose state is problem or unknown. Repeats a check that only ran out of time waiting for xcatd, as on a slow guest. */
 export async function problemsOf(node: LabNode): Promise<string[]> {
-  return (await check(node))
-    .filter(({ state }) => state === 'problem' || state === 'unknown')
-    .map(({ id, evidence }) => `${id}: ${evidence}`);
+  const isLate = ({ state, evidence }: Finding) =>
+    state === 'unknown' && evidence.includes('xcatd has not answered in');
+  const found = await waitFor(
+    async () => (await check(node)).filter(({ state }) => state === 'problem' || state === 'unknown'),
+    (findings) => findings.length === 0 || !findings.every(isLate),
+    'xcatd answers a check in time',
+  );
+  return found.map(({ id, evidence }) => `${id}: ${evidence}`);
 }
 
 /** Starts the time service. A container cannot set the clock, so a stand-in for timedatectl says that it is synchronised. */
