@@ -45,8 +45,11 @@ export async function configuredLocations(deadline: Deadline): Promise<FileLocat
 /** The file that `log_error` names, with the server's defaults for its parts. Without that option, errors go to the journal. */
 export async function configuredErrorLog(data: string, deadline: Deadline): Promise<string | undefined> {
   const { stdout } = await run('my_print_defaults', ['--mysqld'], { deadline, timeoutMs: 2000 });
-  const name = parseOptions(stdout).get('log_error');
-  return name === undefined ? undefined : resolve(data, extname(name) ? name : `${name || hostname()}.err`);
+  const settings = parseOptions(stdout);
+  const name = settings.get('log_error');
+  if (name === undefined) return undefined;
+  const namedAfter = name || settings.get('pid_file') || settings.get('log_basename') || hostname();
+  return resolve(data, extname(name) ? name : `${namedAfter.replace(/\.[^/]*$/, '')}.err`);
 }
 
 export function parseOptionPaths(options: string): FileLocation[] {

@@ -173,6 +173,8 @@ for (const [options, logFile, code] of [
   ['--log-error=/srv/log/db.log', '/srv/log/db.log', 6],
   ['--log_error=/srv/log/db.log\n--log_error=errors', '/var/lib/mysql/errors.err', 6],
   ['--log_error', '/var/lib/mysql/mn1.err', 6],
+  ['--log_error\n--pid-file=/run/mysqld/mysqld.pid', '/run/mysqld/mysqld.err', 6],
+  ['--log_error\n--log-basename=db.xl.test', '/var/lib/mysql/db.err', 6],
   ['--log_error\n--skip_log_error', '/var/lib/mysql/mn1.err', 1],
   ['', '/var/log/mysql/error.log', 1],
 ] as const) {
