@@ -127,5 +127,5 @@ export async function runStatements(
   if (result.code === 0) return result.stdout.trim();
   // Standard output has the results of earlier statements, and no error.
   const cause = failureCause({ ...result, stdout: '' });
-  throw new Failure('db-provision', `${server} rejected a set-up statement: ${cause}`);
+  throw new Failure('db-provision', `an SQL statement for ${server} failed: ${cause}`);
 }

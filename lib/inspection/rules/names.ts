@@ -41,7 +41,7 @@ export const nameChecks: readonly Check[] = [
       return warning(`/etc/hosts has no ${name}`, `add this line on both nodes: ${ip} ${name}`);
     },
   ),
-  check('hostname', 'the active node has the virtual host name, the passive node its own', (facts) => {
+  check('hostname', 'the active node has the virtual host name, and no other node has', (facts) => {
     const { hostname: virtual, setHostname } = settingsOrSkip(facts);
     const { hostname, isFixed } = valueOrSkip(facts.names);
     if (!setHostname || virtual === undefined) throw new NotApplicable('the host name is not managed');
