@@ -44,7 +44,7 @@ OR_EXPLAIN := || { $(CHECK_CPU); exit 1; }
 
 .DEFAULT_GOAL := build
 .DELETE_ON_ERROR:
-.PHONY: help build runnable install uninstall deb rpm npm-tree lint format reference unit test test-ci test-all test-kernel sweep demo bench campaign campaign-report clean xcat-double
+.PHONY: help build runnable install uninstall deb rpm npm-tree lint format reference unit test test-ci test-all test-kernel test-versions sweep demo bench campaign campaign-report clean xcat-double
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  %-16s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -195,6 +195,12 @@ test-all: ## run both, and every other container test; resumes at the same commi
 
 test-kernel: build/js/.stamp trees ## run the tests on nodes with their own kernels: DRBD, NFS, power cuts, SBD, AppArmor; resumes at the same commit (as root; FILES=)
 	RESUME=$(if $(LAB_KEEP),,1) node build/js/test/run.js $(if $(FILES),,kernel)
+
+test-versions: ## run the tests with other versions of the programs that xcatha uses; resumes at the same commit (as root, with micromamba; FILES=)
+	@command -v micromamba >/dev/null || { \
+	    echo "make test-versions installs programs from conda-forge, and needs micromamba in PATH for that; see docs/lab.md" >&2; exit 1; }
+	$(MAKE) --no-print-directory build/js/.stamp trees build/node.stamp
+	RESUME=1 node build/js/test/run.js $(if $(FILES),,versions)
 
 # A staged RUNTIME=node installation, for the conformance tests.
 build/node.stamp: build/node/xcatha $(DOCUMENTS) $(wildcard crm-templates/* docs/* docs/guide/* packaging/firewalld/* packaging/monitoring/* packaging/units/*) $(PAGES)

@@ -141,7 +141,11 @@ const longestFirst: readonly string[] = [
   'conformance/vip',
 ];
 
-/** Files whose nodes are guests run only when they are named, as `make test-kernel` does. */
+/** These files run only when they are named, as `make test-kernel` and `make test-versions` do. */
+function hasOwnTarget(file: string): boolean {
+  return usesGuests(file) || file.startsWith('versions/');
+}
+
 export function usesGuests(file: string): boolean {
   return file.startsWith('kernel/');
 }
@@ -161,8 +165,8 @@ export function findFiles(root: string): string[] {
 
 /**
  * The files to run, in order, and the extended files that were left out. Each of `names` is a phase, a directory, a file, or `ci` for the
- * container tests that `make test` does not run. No name means the files of `make test`, or with `all` every file without guests. Extended
- * files run only with `all`, or when they are named. Throws for a name that matches nothing.
+ * container tests that `make test` does not run. No name means the files of `make test`, or with `all` every file without a target
+ * of its own. Extended files run only with `all`, or when they are named. Throws for a name that matches nothing.
  */
 export function selectFiles(
   existing: readonly string[],
@@ -170,16 +174,16 @@ export function selectFiles(
   all: boolean,
 ): { files: string[]; leftOut: string[] } {
   const isQuick = (file: string) => isUnit(file) || file === smokeTest;
-  const withoutGuests = existing.filter((file) => !usesGuests(file));
+  const ordinary = existing.filter((file) => !hasOwnTarget(file));
   const matching = (name: string) => {
-    if (name === 'ci') return withoutGuests.filter((file) => !isQuick(file));
+    if (name === 'ci') return ordinary.filter((file) => !isQuick(file));
     const paths = phases[name] ?? [name];
     const found = existing.filter((file) => paths.some((path) => file === path || file.startsWith(`${path}/`)));
     if (found.length === 0) throw new Error(`"${name}" is no phase, directory or test file (such as cluster/tie)`);
     return found;
   };
   const chosen =
-    names.length === 0 ? withoutGuests.filter((file) => all || isQuick(file)) : [...new Set(names.flatMap(matching))];
+    names.length === 0 ? ordinary.filter((file) => all || isQuick(file)) : [...new Set(names.flatMap(matching))];
   const leftOut = all ? [] : chosen.filter((file) => extended.includes(file) && !names.includes(file));
   const rank = (file: string) => {
     if (file === smokeTest) return -2;

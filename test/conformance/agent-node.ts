@@ -171,6 +171,8 @@ interface NodeOptions {
   readonly log?: (line: string) => void;
   /** The distribution, debian12 by default. */
   readonly profile?: ProfileName;
+  /** Changes to the profile's image (`LabOptions.layers`). */
+  readonly layers?: readonly string[];
   /** Keeps the empty cluster running, for tests that repeat the set-up. */
   readonly clusterStays?: boolean;
 }
@@ -182,9 +184,9 @@ interface NodeOptions {
 export async function agentNode(name: string, options: NodeOptions): Promise<AgentNode> {
   const kept = process.env.CONFORMANCE_LAB;
   if (kept) return setUpOnce(Lab.attach(kept), options);
-  const { setUp, engine, profile, clusterStays } = options;
+  const { setUp, engine, profile, layers, clusterStays } = options;
   // Most files begin with the same node.
-  const isUsual = setUp && !engine && !profile && !clusterStays;
+  const isUsual = setUp && !engine && !profile && !layers && !clusterStays;
   const usual = labOptions(name, options);
   const disks = isUsual ? await sharedDisks('set-up', usual, (lab) => setUpOnce(lab, options)) : undefined;
   const lab = await Lab.up(disks ? { ...usual, disks, cluster: false } : usual);
@@ -199,14 +201,17 @@ async function setUpOnce(lab: Lab, options: NodeOptions): Promise<AgentNode> {
   return agents;
 }
 
-function labOptions(name: string, { setUp, profile = 'debian12', log = comment }: NodeOptions): LabOptions {
+function labOptions(
+  name: string,
+  { setUp, profile = 'debian12', layers = [], log = comment }: NodeOptions,
+): LabOptions {
   const { xcatTree, xcathaTree } = builtTrees();
   if (!xcathaTree || !existsSync(join(projectRoot(), 'build/root-node'))) {
     throw new Error('xcatha is not built: make trees build/node.stamp');
   }
   const software = setUp && xcatTree ? { xcathaTree, xcatTree } : { xcathaTree };
   const nodes = setUp ? {} : { nodes: ['mn1'] };
-  return { name, log, cluster: setUp, profile, xcatAddress: 'virtual', ...software, ...nodes };
+  return { name, log, cluster: setUp, profile, layers, xcatAddress: 'virtual', ...software, ...nodes };
 }
 
 /** Sets the node up as a passive node, then stops the cluster so that only the tests call the agents. */

@@ -80,10 +80,11 @@ export function outsideNode(lab: InstanceRecord): LabNode {
   return nodeOn(containerDriver(outsideMachine(lab)), { name: 'outside', address: network.outside });
 }
 
-async function makeLayers({ name, profile, xcatTree, xcathaTree, log, signal }: Plan): Promise<string[]> {
+async function makeLayers(plan: Plan): Promise<string[]> {
+  const { name, profile, xcatTree, xcathaTree, log, signal } = plan;
   const image = await ensureImage(profiles[profile], { log, signal });
   const directory = join(instanceDirectory(name), 'layers');
-  const layers = [image];
+  const layers = [...plan.layers, image];
   const { writeLayer }: Profile = profiles[profile];
   if (writeLayer) {
     await writeLayer(join(directory, 'profile'), log);

@@ -19,6 +19,8 @@ export interface LabOptions {
   readonly nodes?: readonly string[];
   /** The distribution, debian12 by default. */
   readonly profile?: ProfileName;
+  /** Cached changes to the profile's image, such as another version of a database server. The first is on top. */
+  readonly layers?: readonly string[];
   /** Makes the nodes User-Mode Linux guests with kernels of their own, instead of containers. For debian12 only. */
   readonly kernel?: KernelOptions;
   /** A file tree with an xCAT, laid over each node's root; the nodes then have it configured. */
@@ -53,6 +55,7 @@ export interface Plan {
   readonly name: string;
   readonly nodes: readonly string[];
   readonly profile: ProfileName;
+  readonly layers: readonly string[];
   readonly kernel: KernelOptions | undefined;
   readonly xcatTree: string | undefined;
   readonly xcatAddress: XcatAddress;
@@ -74,6 +77,7 @@ export function planOf(options: LabOptions, signal: AbortSignal): Plan {
     name: options.name,
     nodes: options.nodes ?? ['mn1', 'mn2'],
     profile: options.profile ?? 'debian12',
+    layers: options.layers ?? [],
     kernel: options.kernel,
     xcatTree: options.xcatTree,
     xcatAddress: options.xcatAddress ?? 'own',

@@ -34,10 +34,12 @@ test('the coverage table of docs/lab.md has a row for each rule of docs/design.m
   t.strictSame(page('lab.md').match(/(?<=^\| )\d+(?=\. )/gm), rules?.match(/(?<=\n)\d+(?=\. )/g));
 });
 
-test('files with guests run only when they are named', async (t) => {
-  const some = ['cluster/nodes', 'kernel/drbd'];
+test('files with guests or other versions run only when they are named', async (t) => {
+  const some = ['cluster/nodes', 'kernel/drbd', 'versions/restore-mariadb'];
   t.same(selectFiles(some, [], true), { files: ['cluster/nodes'], leftOut: [] });
   t.same(selectFiles(some, ['kernel'], false).files, ['kernel/drbd']);
+  t.same(selectFiles(some, ['versions'], false).files, ['versions/restore-mariadb']);
+  t.same(selectFiles(some, ['ci'], true).files, ['cluster/nodes']);
 });
 
 test('every extended file exists', async (t) => {
