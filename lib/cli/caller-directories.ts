@@ -1,5 +1,5 @@
 import { isBelow } from '../host/files/paths';
-import { ancestors, openFiles, processesWithCwdIn, programName } from '../host/programs/processes';
+import { ancestors, openFiles, procLink, programName } from '../host/programs/processes';
 import { isSingleNodeFileSystem, mountOf, readMounts } from '../host/storage/mounts';
 import { processNamesText } from '../host/storage/unmounting';
 import { Refusal } from '../runner/refusal';
@@ -44,8 +44,7 @@ export function callerCwdWarnings(switched: readonly AffectedDir[]): string[] {
       throw new Refusal([
         `this command has ${open.target} open, and releases ${path}: redirect it to a file elsewhere`,
       ]);
-    const inside = processesWithCwdIn([path]);
-    const callers = ancestors().filter((pid) => inside.includes(pid));
+    const callers = ancestors().filter((pid) => isBelow(procLink(`${pid}/cwd`), [path]));
     if (callers.length === 0) return [];
     const fact = `${path} is the working directory of ${processNamesText(callers)}`;
     if (effect === 'left-behind')

@@ -4,7 +4,9 @@ import { localIps } from '../host/network/local-ips';
 import { listeningPorts } from '../host/network/ports';
 import { errorLine } from '../host/programs/error-line';
 import { releaseUnits, takeOverUnits } from '../host/programs/owned-units';
-import { commandLine, isSuspended, killProcess, processesWithCwdIn } from '../host/programs/processes';
+import { hasCwdIn } from '../host/programs/process-search';
+import { allProcesses, commandLine, isSuspended } from '../host/programs/processes';
+import { signalProcesses } from '../host/programs/signals';
 import { unitProcesses } from '../host/programs/unit-processes';
 import { disableIfEnabled, killUnit, startUnit, stopUnit } from '../host/programs/units';
 import { PerResourceState } from '../host/run-state';
@@ -165,7 +167,7 @@ async function stop(kind: ServerKind, { resource = registered, deadline, log }: 
   for (const unit of units) {
     // On dead storage a clean shutdown would block in a write, and then survive even SIGKILL. Kill the server instead: it recovers its log
     // at the next start.
-    if (!storageAnswers) await killUnit(unit, deadline);
+    if (!storageAnswers) await killUnit(unit, 'the shared storage does not answer', deadline);
     await shutDownServer(kind, { unit, data: started?.data }, deadline, !storageAnswers);
   }
   try {
@@ -181,8 +183,8 @@ async function stop(kind: ServerKind, { resource = registered, deadline, log }: 
 
 /** Returns the running servers that use the management node's data. Other servers on this node are not ours. */
 function unitsOnSharedData(kind: ServerKind): string[] {
-  const inside = new Set(processesWithCwdIn(attachedPathsAndSources()));
-  return kind.runningUnits().filter((unit) => unitProcesses(unit).some((pid) => inside.has(pid)));
+  const shared = attachedPathsAndSources();
+  return kind.runningUnits().filter((unit) => unitProcesses(unit).some((pid) => hasCwdIn(pid, shared)));
 }
 
 /**
@@ -201,8 +203,9 @@ async function shutDownServer(
   if (hangs || wasKilled) await stopUnit(unit, deadline, hungMs);
   else await stopUnit(unit, deadline, deadline.remaining() * gracefulFraction, kind.immediateStopSignal);
   if (data === undefined) return;
-  const holders = () => processesWithCwdIn(pathAliases(data)).filter((pid) => kind.isServer(commandLine(pid)));
-  for (const pid of holders()) killProcess(pid);
+  const holders = () =>
+    allProcesses().filter((pid) => kind.isServer(commandLine(pid)) && hasCwdIn(pid, pathAliases(data)));
+  signalProcesses(holders(), 'SIGKILL', `${kind.name} runs in ${data} outside the unit ${unit}`);
   if (await waitUntil(() => holders().length === 0, deadline.reserving(500).within(stallTimeoutMs()))) return;
   const pids = holders().join(', ');
   throw new Failure(

@@ -1,4 +1,5 @@
-import { findProcesses, programName } from '../host/programs/processes';
+import { findProcesses } from '../host/programs/process-search';
+import { programName } from '../host/programs/processes';
 import { run } from '../host/programs/run';
 
 /** Whether Pacemaker runs on this node; also while it is just starting or stopping, when the cluster may not answer. */

@@ -3,7 +3,8 @@ import { networkInterfaces } from 'node:os';
 import { uptimeSeconds } from '../host/clock';
 import { replaceFile } from '../host/files/atomic-file';
 import { readLocalFile } from '../host/files/local-file';
-import { killProcess, processStartTime, topLevelPids } from '../host/programs/processes';
+import { processStartTime, topLevelPids } from '../host/programs/processes';
+import { signalProcesses } from '../host/programs/signals';
 import type { UnitDefinition } from '../host/programs/unit-definition';
 import { unitProcesses } from '../host/programs/unit-processes';
 import { sharedStorage } from '../host/storage/storage';
@@ -172,5 +173,6 @@ export function reloadConserverIfChanged(): void {
   const changedAt = (statSync(conserverFile, { throwIfNoEntry: false })?.mtimeMs ?? 0) / 1000;
   const bootedAt = Date.now() / 1000 - uptimeSeconds();
   const [main] = topLevelPids(conserver.units().flatMap(unitProcesses));
-  if (main !== undefined && changedAt - bootedAt > (processStartTime(main) ?? 0)) killProcess(main, 'SIGHUP');
+  if (main !== undefined && changedAt - bootedAt > (processStartTime(main) ?? 0))
+    signalProcesses([main], 'SIGHUP', `${conserverFile} has changed`);
 }

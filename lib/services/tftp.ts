@@ -3,7 +3,9 @@ import { networkInterfaces } from 'node:os';
 import { replaceFile } from '../host/files/atomic-file';
 import { readLocalFile } from '../host/files/local-file';
 import { listenerPid, listeningPorts } from '../host/network/ports';
-import { killProcess, programName } from '../host/programs/processes';
+import { hasOurDirectory } from '../host/programs/process-search';
+import { programName } from '../host/programs/processes';
+import { signalProcesses } from '../host/programs/signals';
 import { hasUnitFile } from '../host/programs/unit-files';
 import { unitProcesses } from '../host/programs/unit-processes';
 import { type Deadline, waitUntil } from '../ocf/deadline';
@@ -52,8 +54,10 @@ async function prepare(site: SiteTable, deadline: Deadline): Promise<string | un
   const holder = listenerPid('udp', tftpPort);
   if (holder !== undefined) {
     if (xcatdRunsTftp()) return 'xcatd already runs its own in.tftpd';
-    if (programName(holder) !== 'in.tftpd') return `udp port ${tftpPort} is held by ${portOwnerText('udp', tftpPort)}`;
-    killProcess(holder);
+    const isReplaceable =
+      programName(holder) === 'in.tftpd' && hasOurDirectory(holder, site.tftpDirectory ?? '/tftpboot');
+    if (!isReplaceable) return `udp port ${tftpPort} is held by ${portOwnerText('udp', tftpPort)}`;
+    signalProcesses([holder], 'SIGKILL', `unit ${unit} replaces this server on udp port ${tftpPort}`);
     await waitUntil(() => !listeningPorts().has('udp', tftpPort), deadline.within(2000), 20);
   }
   mkdirSync(directory, { recursive: true, mode: 0o755 });

@@ -2,8 +2,9 @@ import { readdirSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { Readable } from 'node:stream';
 import { parentDirs } from '../host/files/paths';
-import { findProcesses, killProcess } from '../host/programs/processes';
+import { findProcesses } from '../host/programs/process-search';
 import { type CommandResult, failureText, type RunOptions, run, runOk } from '../host/programs/run';
+import { signalProcesses } from '../host/programs/signals';
 import { bytesText, type TreeSize, treeSize } from '../host/storage/directory';
 import { type FileTree, reachablePath, runInTree } from '../host/storage/local-tree';
 import { lacksAclSupport, type Mount, mountOf, readMounts, resolveSymlinks } from '../host/storage/mounts';
@@ -110,8 +111,8 @@ export function incomingCopy(path: string, directory: string, node: string): Cop
  * arguments. @throws Failure `copy-stays` if one survives.
  */
 export async function killOrphanCopies(place: string): Promise<void> {
-  const orphans = () => findProcesses((words) => words.startsWith('rsync ') && words.includes(`${place}/`));
-  for (const pid of orphans()) killProcess(pid);
+  const orphans = () => findProcesses((words) => words.startsWith('rsync ') && words.includes(` ${place}/`), place);
+  signalProcesses(orphans(), 'SIGKILL', `an interrupted run is still copying to ${place}`);
   if (await waitUntil(() => orphans().length === 0, Deadline.in(smallMs))) return;
   throw new Failure('copy-stays', `rsync from an earlier run cannot be killed (process ${orphans().join(', ')})`);
 }

@@ -1,8 +1,8 @@
 import { hasUnixClients } from '../host/network/ports';
+import { hasOurDirectory } from '../host/programs/process-search';
 import {
   allProcesses,
   cpuAndIo,
-  findProcesses,
   mappedFiles,
   programName,
   topLevelPids,
@@ -10,7 +10,8 @@ import {
 } from '../host/programs/processes';
 import { busyProcessDetector, type DaemonActivity } from './await-answer';
 import { parseEngine } from './cfgloc';
-import { databaseServers, serverEngines } from './database-servers';
+import { databaseServers, dbServerPaths, serverEngines } from './database-servers';
+import { findXcatProcesses } from './processes';
 
 // What xcatd does while a request waits for it. Every request passes two processes that do one thing at a time: the main one, and
 // "DB Access" (docs/xcat.md, section 1).
@@ -19,7 +20,7 @@ const mainTitle = 'xcatd: SSL listener';
 
 /** The main process of each xcatd. Its children have the same title until their handshake is complete. */
 export function xcatdMainPids(): number[] {
-  return topLevelPids(findProcesses((words) => words.startsWith(mainTitle)));
+  return topLevelPids(findXcatProcesses((words) => words.startsWith(mainTitle)));
 }
 
 /** Returns a function that samples xcatd while our client `command` waits. */
@@ -32,16 +33,16 @@ export function xcatdActivity(command: string): () => DaemonActivity {
   ];
   let requests: number[] = [];
   return () => {
-    const [main, workers] = [xcatdMainPids(), findProcesses((words) => words.startsWith('xcatd: DB Access'))];
+    const [main, workers] = [xcatdMainPids(), findXcatProcesses((words) => words.startsWith('xcatd: DB Access'))];
     const before = requests;
-    requests = findProcesses((words) => words.startsWith('xcatd SSL: '));
+    requests = findXcatProcesses((words) => words.startsWith('xcatd SSL: '));
     const [pids, backlog] = [[...main, ...workers].join(), `requests: ${requests.length}`];
     // While a database call is outstanding, no request advances without the database process. That has no housekeeping: all its work counts.
     if (hasUnixClients(workers)) {
       const isWorking = isComputing([...workers, ...serverProcesses(workers)]);
       return { progress: `${pids} ${workers.map(cpuAndIo)}`, isWorking, backlog: `${backlog}, in a database call` };
     }
-    const onItsWay = findProcesses((words) => words.startsWith(mainTitle) || words.includes(command));
+    const onItsWay = findXcatProcesses((words) => words.startsWith(mainTitle) || words.includes(command));
     const signs = [
       before.some((pid) => !requests.includes(pid)),
       isPolling(main) && requests.length > 1,
@@ -55,6 +56,9 @@ export function xcatdActivity(command: string): () => DaemonActivity {
 function serverProcesses(workers: readonly number[]): number[] {
   const drivers = workers.flatMap(mappedFiles).flatMap((path) => /\/auto\/DBD\/(\w+)\//.exec(path)?.[1] ?? []);
   const engines = serverEngines.filter((engine) => drivers.length === 0 || drivers.map(parseEngine).includes(engine));
-  const programs: readonly string[] = engines.flatMap((engine) => databaseServers[engine].programs);
-  return allProcesses().filter((pid) => programs.includes(programName(pid)));
+  return engines.flatMap((engine) => {
+    const programs: readonly string[] = databaseServers[engine].programs;
+    const [home = '/'] = dbServerPaths(engine).shared;
+    return allProcesses().filter((pid) => programs.includes(programName(pid)) && hasOurDirectory(pid, home));
+  });
 }

@@ -162,9 +162,9 @@ test('an agent loads expensive modules only where it uses them', async (t) => {
 /** The folders that each monitor of depth 0 may load besides the common ones, and how many files in all. */
 const monitors = {
   'xcat-vip': { folders: ['lib/vip'], files: 42 },
-  'xcat-shareddata': { folders: ['lib/shared-data', 'lib/xcat'], files: 49 },
+  'xcat-shareddata': { folders: ['lib/shared-data', 'lib/xcat'], files: 51 },
   'xcat-db': { folders: ['lib/xcat'], files: 47 },
-  'xcat-services': { folders: ['lib/services', 'lib/saved-state', 'lib/xcat'], files: 71 },
+  'xcat-services': { folders: ['lib/services', 'lib/saved-state', 'lib/xcat'], files: 76 },
 };
 
 test('a monitor does not load what only a start, a stop or depth 10 needs', async (t) => {

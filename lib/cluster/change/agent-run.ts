@@ -1,5 +1,5 @@
 import { dirname, join } from 'node:path';
-import { findProcesses } from '../../host/programs/processes';
+import { findProcesses } from '../../host/programs/process-search';
 import { failureText, run } from '../../host/programs/run';
 import { selfPath } from '../../host/programs/self';
 import { Deadline, waitUntil } from '../../ocf/deadline';

@@ -1,5 +1,5 @@
 import { lockHolder } from '../../host/lock';
-import { findProcesses } from '../../host/programs/processes';
+import { findProcesses } from '../../host/programs/process-search';
 import { runOk } from '../../host/programs/run';
 import { selfCommand } from '../../host/programs/self';
 import { Deadline, waitUntil } from '../../ocf/deadline';

@@ -9,7 +9,7 @@ import { type Finding, listText, problem, toError } from '../../findings/finding
 import { remedy } from '../../findings/remedy';
 import { currentExports } from '../../host/exports';
 import { isBelow, trimSlash, unusedPath } from '../../host/files/paths';
-import { processesUsing } from '../../host/programs/processes';
+import { processesUsing } from '../../host/programs/process-search';
 import { runOk } from '../../host/programs/run';
 import { fileTreeAt } from '../../host/storage/local-tree';
 import { readMounts } from '../../host/storage/mounts';

@@ -1,7 +1,8 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { errorLine } from '../programs/error-line';
-import { findProcesses, killProcess } from '../programs/processes';
+import { findProcesses } from '../programs/process-search';
 import { failureCause, run } from '../programs/run';
+import { signalProcesses } from '../programs/signals';
 import { lacksAclSupport, mountOf, readMounts } from '../storage/mounts';
 import { escapeGlob, pseudoMountSubpaths } from '../storage/submounts';
 
@@ -104,7 +105,8 @@ export async function withScratchDirectory<T>(look: (top: string) => Promise<T>)
 
 /** Kills a tar that a killed run has left extracting into `top`. */
 export function killExtraction(top: string): void {
-  for (const pid of findProcesses((words) => words.startsWith('tar ') && words.includes(top))) killProcess(pid);
+  const orphans = findProcesses((words) => words.startsWith('tar ') && words.includes(top), top);
+  signalProcesses(orphans, 'SIGKILL', `an interrupted run is still extracting into ${top}`);
 }
 
 /** The SHA-256 of a file, in hexadecimal. @throws Error. */

@@ -126,24 +126,6 @@ export function isAlive(known: ProcessIdentity): boolean {
   return identityOf(known.pid)?.startTime === known.startTime;
 }
 
-/**
- * Returns the PIDs of our own user's (root's) processes whose command line satisfies `matches`. Other users' processes are ignored, because
- * anybody can fake a command line.
- */
-export function findProcesses(matches: (commandLine: string) => boolean): number[] {
-  return allProcesses().filter((pid) => pid !== process.pid && matches(commandLine(pid)) && isOwn(pid));
-}
-
-/** Compares the real UID, because /proc/PID can be owned by root for another user's process (proc(5)). */
-function isOwn(pid: number): boolean {
-  return /^Uid:\s+(\d+)/m.exec(procText(`${pid}/status`))?.[1] === String(process.getuid?.());
-}
-
-/** Returns the processes whose working directory is in one of these directories. It reads only /proc, so hung storage cannot block it. */
-export function processesWithCwdIn(directories: readonly string[]): number[] {
-  return allProcesses().filter((pid) => isBelow(procLink(`${pid}/cwd`), directories));
-}
-
 /** Returns the processes whose working directory, root, executable or open files are in one of these directories. */
 export function processesUsing(directories: readonly string[]): number[] {
   const isThere = (path: string | undefined) => isBelow(path, directories);
@@ -168,7 +150,10 @@ export function ancestors(): number[] {
   return line;
 }
 
-/** Signals a process, or a process group if `pid` is negative. Ignores one that is gone. Throws other system errors. */
+/**
+ * Signals a process, or a process group if `pid` is negative. Ignores one that is gone. Throws other system errors. It logs nothing, so use
+ * signalProcesses for any process that is not our own child.
+ */
 export function killProcess(pid: number, signal: NodeJS.Signals = 'SIGKILL'): void {
   tryCall(() => process.kill(pid, signal), 'ESRCH');
 }

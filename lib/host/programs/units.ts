@@ -4,8 +4,9 @@ import { uptimeSeconds } from '../clock';
 import { listDir, listPaths } from '../files/local-file';
 import { clearStall, runningStartOrStop, stallTimeoutMs } from '../stall';
 import { areWaitingForIoOrCpu, hasStorageStalled } from '../storage/stuck-child';
-import { hasEnded } from './processes';
+import { hasEnded, topLevelPids } from './processes';
 import { type CommandResult, failureCause, run, runOk } from './run';
+import { logSignal } from './signals';
 import { installedUnit, type Trigger, unitName } from './unit-files';
 import { unitError } from './unit-log';
 import { hasUnitEnded, unitProcesses } from './unit-processes';
@@ -153,10 +154,11 @@ export async function stopUnit(unit: string, deadline: Deadline, politeMs: numbe
   await waitWhileUnitIsBusy(unit, () => hasUnitEnded(unit), politeMs, deadline.reserving(killingMs));
   if (hurry && !hasUnitEnded(unit)) {
     const waitMs = Math.min(15_000, deadline.remaining() / 2);
+    logSignal(topLevelPids(unitProcesses(unit)), `SIG${hurry}`, `unit ${unit} has not stopped when asked to`);
     await systemctl(['kill', '-s', hurry, '--kill-who=main', `${unit}.service`], deadline);
     await waitUntil(() => hasUnitEnded(unit), deadline.within(waitMs));
   }
-  if (!hasUnitEnded(unit)) await killUnit(unit, deadline);
+  if (!hasUnitEnded(unit)) await killUnit(unit, 'it has not stopped when asked to', deadline);
   // systemd considers a unit that we killed as failed, and may restart it.
   if (code !== 0 && code !== notLoaded && !timedOut) await ask();
   await clearFailure(unit, deadline.within(2000));
@@ -200,7 +202,8 @@ const notLoaded = 5;
 const lastWaitMs = 5000;
 
 /** Kills all processes of a unit, for when a graceful stop might hang on dead storage. @throws Failure `unit-stop` if some remain. */
-export async function killUnit(unit: string, deadline: Deadline): Promise<void> {
+export async function killUnit(unit: string, reason: string, deadline: Deadline): Promise<void> {
+  logSignal(unitProcesses(unit), 'SIGKILL', `unit ${unit} is killed because ${reason}`);
   // Send SIGSTOP first, so that no process reacts to the death of another by accessing its data.
   for (const signal of ['STOP', 'KILL']) await systemctl(['kill', '-s', signal, `${unit}.service`], deadline);
   // Reserve some time for reporting the remaining processes.

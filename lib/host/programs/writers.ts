@@ -1,6 +1,7 @@
 import { lstatSync, statSync } from 'node:fs';
 import { tryCall } from '../../ocf/failure';
 import { isBelow } from '../files/paths';
+import { isHostFile } from './process-search';
 import { allProcesses, ancestors, openFiles, openFileTarget, procLink, procText, programName } from './processes';
 
 /** A process that would go on writing to a path's old content after something is mounted over the path. */
@@ -18,9 +19,12 @@ export interface Writer {
 /** The processes that have a file in these paths open for writing, or their current directory there. No storage is touched. */
 export function findWriters(paths: readonly string[]): Writer[] {
   return allProcesses().flatMap((pid) => {
-    const file = openFiles(pid).find(({ fd, target }) => isBelow(target, paths) && isWritable(pid, fd));
+    const file = openFiles(pid).find(
+      ({ fd, target }) => isBelow(target, paths) && isWritable(pid, fd) && isHostFile(pid, `fd/${fd}`),
+    );
     const place = file?.target ?? procLink(`${pid}/cwd`);
     if (place === undefined || !isBelow(place, paths)) return [];
+    if (!file && !isHostFile(pid, 'cwd')) return [];
     return [{ pid, program: programName(pid), unit: processUnit(pid), place, link: file ? `fd/${file.fd}` : 'cwd' }];
   });
 }

@@ -2,7 +2,6 @@ import { registeredParameters } from '../../cluster/state/group';
 import { configuredExports } from '../../host/exports';
 import { isBelow } from '../../host/files/paths';
 import { clientTrackingProgram } from '../../host/nfs/client-records';
-import { findProcesses } from '../../host/programs/processes';
 import { isInstalled } from '../../host/programs/run';
 import { installedUnit } from '../../host/programs/unit-files';
 import { unitProcesses } from '../../host/programs/unit-processes';
@@ -22,6 +21,7 @@ import { xcatdPsTitles } from '../../services/xcatd/service';
 import { cachingFileSystems, flushUnit } from '../../shared-data/flush';
 import { isRowEnabled, siteOf } from '../../xcat/client';
 import { unitNames } from '../../xcat/distribution';
+import { findXcatProcesses } from '../../xcat/processes';
 import { NotApplicable } from '../fact';
 import type { Cluster } from './cluster';
 import { readLocalTable } from './local-xcat';
@@ -46,7 +46,7 @@ export async function serviceListFacts(
 
 /** What protects recent writes from a power cut. Undefined unless the cluster runs xcatd on this node. */
 export function writeFlushFacts() {
-  const listeners = findProcesses((title) => title.startsWith(xcatdPsTitles[0]));
+  const listeners = findXcatProcesses((title) => title.startsWith(xcatdPsTitles[0]));
   if (listeners.length === 0 || isAnyStartRunning() || !startedState.all().some(({ hostsRestored }) => hostsRestored))
     return undefined;
   return {

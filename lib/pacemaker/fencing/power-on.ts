@@ -1,7 +1,9 @@
 import { join } from 'node:path';
 import { readLocalFile } from '../../host/files/local-file';
-import { findProcesses, killProcess } from '../../host/programs/processes';
+import { findProcesses } from '../../host/programs/process-search';
+import { killProcess } from '../../host/programs/processes';
 import { failureCause, run } from '../../host/programs/run';
+import { logSignal } from '../../host/programs/signals';
 import { type Deadline, waitUntil } from '../../ocf/deadline';
 import { errorText } from '../../ocf/failure';
 import type { Log } from '../../ocf/log';
@@ -51,7 +53,9 @@ export async function powerOn(target: string, log: Log): Promise<void> {
 export async function finishPendingPowerOn(target: string, deadline: Deadline): Promise<void> {
   const running = () => findProcesses((words) => words.trimEnd().endsWith(` internal power-on ${target}`));
   await waitUntil(() => running().length === 0, deadline, 100);
-  for (const pid of running()) killProcess(-pid);
+  const late = running();
+  logSignal(late, 'SIGKILL', `an unfinished power-on of ${target} could undo its new fencing`);
+  for (const pid of late) killProcess(-pid);
 }
 
 function deferredDevices(fencing: Fencing, target: string): Device[] {

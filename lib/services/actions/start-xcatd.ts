@@ -1,5 +1,5 @@
 import { listeningPorts } from '../../host/network/ports';
-import { killProcess } from '../../host/programs/processes';
+import { signalProcesses } from '../../host/programs/signals';
 import { readUnitJournal } from '../../host/programs/unit-log';
 import { startUnit, stopUnit } from '../../host/programs/units';
 import { clearStall, stallTimeoutMs } from '../../host/stall';
@@ -111,7 +111,7 @@ async function untilListening(port: number, isUp: Promise<void>, deadline: Deadl
  */
 async function unblockXcatdStart(isStarted: Promise<void>): Promise<void> {
   const help = () => {
-    for (const pid of orphanedTftp()) killProcess(pid);
+    signalProcesses(orphanedTftp(), 'SIGKILL', 'xcatd has died during its start, and left its TFTP server behind');
     resumeProcesses(xcatdUnit);
   };
   const look = setInterval(() => tryCall(help), 1000);

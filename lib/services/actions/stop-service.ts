@@ -1,4 +1,5 @@
-import { isSuspended, killProcess } from '../../host/programs/processes';
+import { isSuspended } from '../../host/programs/processes';
+import { signalProcesses } from '../../host/programs/signals';
 import { unitProcesses } from '../../host/programs/unit-processes';
 import { killUnit, notStoppedUnits, stopUnit } from '../../host/programs/units';
 import { clearStall, hasStalled } from '../../host/stall';
@@ -26,12 +27,15 @@ export function stopService({ name, units }: ServiceInstance, context: RetryCont
   const worksOnSharedData = name === 'xcatd' || (data !== undefined && data.directories.length > 0);
   // A service that the monitor has found hung would not react to a signal either.
   const isHurried = context.hurried || hasStalled(name);
+  const killReason = hasStalled(name)
+    ? 'it has stood still for stall_timeout'
+    : 'the shared storage or the database is not available to it';
   const work = async (deadline: Deadline) => {
     // The other units depend on the first one.
     for (const unit of [...units].reverse()) {
       // A clean stop writes to the shared data. On dead storage it would hang, and even SIGKILL would not end it.
       const isToKill = isHurried && worksOnSharedData;
-      if (isToKill) await killUnit(unit, deadline);
+      if (isToKill) await killUnit(unit, killReason, deadline);
       const isDeaf = !resumeProcesses(unit);
       const patience = isHurried || isDeaf ? hurriedMs : politeMs;
       const isStopped = stopUnit(unit, deadline, isToKill ? killedMs : patience);
@@ -49,7 +53,7 @@ export function stopService({ name, units }: ServiceInstance, context: RetryCont
  */
 export function resumeProcesses(unit: string): boolean {
   const suspended = unitProcesses(unit).filter(isSuspended);
-  for (const pid of suspended) killProcess(pid, 'SIGCONT');
+  signalProcesses(suspended, 'SIGCONT', `unit ${unit} cannot start or stop while a process is suspended`);
   return !suspended.some(isSuspended);
 }
 
@@ -59,8 +63,8 @@ export function resumeProcesses(unit: string): boolean {
  */
 async function speedUpXcatd(isStopped: Promise<void>): Promise<void> {
   const help = () => {
-    for (const pid of xcatdConsoleRequests()) killProcess(pid);
-    for (const pid of lingeringXcatdPids()) killProcess(pid, 'SIGTERM');
+    signalProcesses(xcatdConsoleRequests(), 'SIGKILL', 'a request of a console server would delay the stop of xcatd');
+    signalProcesses(lingeringXcatdPids(), 'SIGTERM', 'xcatd is stopping, and has answered all requests');
   };
   // Errors are ignored: the stop itself and the check after it deal with what is left.
   tryCall(help);
@@ -98,7 +102,7 @@ export async function stopXcatdOnLocalData(deadline: Deadline, log: Log): Promis
  * Kills any xcatd outside its unit: one started by hand, or by the init script of xCAT up to 2.17, whose stop returns 0 even on failure.
  */
 async function endStrayXcatd(deadline: Deadline): Promise<void> {
-  for (const pid of xcatdProcesses()) killProcess(pid);
+  signalProcesses(xcatdProcesses(), 'SIGKILL', 'xcatd still runs after its unit has stopped');
   if (await waitUntil(() => xcatdProcesses().length === 0, deadline.within(10_000))) return;
   throw new Failure('xcatd-stays', `processes of xcatd are left after SIGKILL: ${xcatdProcesses().join(', ')}`);
 }

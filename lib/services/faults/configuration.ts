@@ -7,7 +7,6 @@ import { readLocalFile } from '../../host/files/local-file';
 import { decodeLossless } from '../../host/files/lossless-text';
 import { isBelow } from '../../host/files/paths';
 import { errorLine } from '../../host/programs/error-line';
-import { findProcesses } from '../../host/programs/processes';
 import { run } from '../../host/programs/run';
 import { selfCommand } from '../../host/programs/self';
 import { detachedPaths } from '../../host/storage/shared-path';
@@ -16,6 +15,7 @@ import type { Deadline } from '../../ocf/deadline';
 import { type Problem, tryCall } from '../../ocf/failure';
 import { attachedPaths, dataSetInUse } from '../../xcat/attached-data';
 import type { SiteTable } from '../../xcat/client';
+import { findXcatProcesses } from '../../xcat/processes';
 import { catalogue, type ServiceName } from '../catalogue';
 import { checkConfiguration, type MainConfig } from '../data/checkers';
 import { absoluteName, parseZones, readNamedConf, zoneIncludes } from '../dns/named-conf';
@@ -159,7 +159,7 @@ export async function checkFiles(
 /** Whether xcatd is running the command that writes a service's configuration. */
 export function isGeneratorRunning(name: ServiceName): boolean {
   const commands = catalogue[name].generator?.before.map(([command]) => command) ?? [];
-  return commands.some((command) => findProcesses((words) => words.startsWith(`xcatd SSL: ${command}`)).length > 0);
+  return commands.some((command) => findXcatProcesses((words) => words.startsWith(`xcatd SSL: ${command}`)).length > 0);
 }
 
 /** Returns why named cannot load one of its zones, if so. With a `domain`, only the zones that contain it count. */

@@ -1,10 +1,11 @@
 import { uptimeSeconds } from '../../host/clock';
 import { ifValid, tryParseJson } from '../../host/files/json';
-import { commandLine, findProcesses, processStartTime, topLevelPids } from '../../host/programs/processes';
+import { commandLine, processStartTime, topLevelPids } from '../../host/programs/processes';
 import type { Deadline } from '../../ocf/deadline';
 import { succeeds } from '../../ocf/failure';
 import { printable } from '../../ocf/parameters';
 import { attributeOf, nodeAttributes, setAttribute } from '../../pacemaker/node-attributes';
+import { findXcatProcesses } from '../../xcat/processes';
 
 /** The requests that xcatd is processing, which a move would cut off. */
 export interface XcatdRequests {
@@ -23,7 +24,7 @@ const harmless = /^xcatd SSL: (Instance|lsxcatd|tabdump|get[a-z]*cons)( |:|$)/;
 
 /** The requests on this node. */
 export function runningRequests(): XcatdRequests {
-  const pids = findProcesses((words) => words.startsWith(prefix) && !harmless.test(words));
+  const pids = findXcatProcesses((words) => words.startsWith(prefix) && !harmless.test(words));
   const bootedAt = Date.now() / 1000 - uptimeSeconds();
   // The plugins of a request run in child processes with the same title.
   const requests = topLevelPids(pids)

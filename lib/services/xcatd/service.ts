@@ -2,7 +2,6 @@ import { uptimeSeconds } from '../../host/clock';
 import { type ListeningPorts, listenerPid, listenersOfPids, listeningPorts } from '../../host/network/ports';
 import {
   commandLine,
-  findProcesses,
   isSuspended,
   parentPid,
   processStartTime,
@@ -13,6 +12,7 @@ import { unitProcesses } from '../../host/programs/unit-processes';
 import { Failure } from '../../ocf/failure';
 import type { SiteTable } from '../../xcat/client';
 import { xcatdUnit } from '../../xcat/layout';
+import { findXcatProcesses } from '../../xcat/processes';
 import { type Service, unitFields } from '../service';
 
 /** How long xcatd may take to stop before it is killed, ms. It lets a running command finish, and its unit allows 30 s. */
@@ -134,8 +134,8 @@ export function isXcatdStarting(at: number): boolean {
   const since = Math.min(at, uptimeSeconds()) - startupSeconds;
   const isNew = (pid: number) => (processStartTime(pid) ?? 0) > since;
   // The process of each connection has the main one's title until its handshake is complete.
-  const main = topLevelPids(findProcesses(isMain));
-  return main.some(isNew) || findProcesses((words) => startupCommands.test(words)).length > 0;
+  const main = topLevelPids(findXcatProcesses(isMain));
+  return main.some(isNew) || findXcatProcesses((words) => startupCommands.test(words)).length > 0;
 }
 
 function isMain(words: string): boolean {
@@ -144,12 +144,12 @@ function isMain(words: string): boolean {
 
 /** Requests for the location of a node's console: only console servers send them, and they change nothing. */
 export function xcatdConsoleRequests(): number[] {
-  return findProcesses((words) => /^xcatd SSL: get[a-z]*cons( |$)/.test(words));
+  return findXcatProcesses((words) => /^xcatd SSL: get[a-z]*cons( |$)/.test(words));
 }
 
 /** The pids of all processes that call themselves xcatd, and of the in.tftpd that it starts, in its unit or not. */
 export function xcatdProcesses(): number[] {
-  return findProcesses((words) => /^xcatd( SSL)?: /.test(words) || isTftp(words));
+  return findXcatProcesses((words) => /^xcatd( SSL)?: /.test(words) || isTftp(words));
 }
 
 /** Returns the in.tftpd processes of xcatd's unit if nothing else is left in it. */

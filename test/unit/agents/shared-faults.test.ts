@@ -2,7 +2,7 @@ import { existsSync, mkdirSync, readFileSync, rmSync, symlinkSync, unlinkSync, w
 import { type Test, test } from 'tap';
 import { agent } from '../../../agents/xcat-services';
 import { agent as sharedData } from '../../../agents/xcat-shareddata';
-import { findProcesses } from '../../../lib/host/programs/processes';
+import { findProcesses } from '../../../lib/host/programs/process-search';
 import { rememberStuckChild } from '../../../lib/host/storage/stuck-child';
 import { serviceFacts } from '../../../lib/inspection/facts/host';
 import { Deadline } from '../../../lib/ocf/deadline';

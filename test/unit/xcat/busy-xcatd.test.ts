@@ -63,9 +63,12 @@ function silentXcatd(t: Test, changes = {}) {
       hasStuckStorageRequest: () => world.hasStuckStorageRequest(second()),
     },
     '../../../lib/host/network/ports': { listenersOfPids: () => [], hasUnixClients: () => world.isBlocked(second()) },
+    '../../../lib/host/programs/process-search': {
+      findProcesses: (matches) => titles().flatMap(([pid, title]) => (matches(title) ? [pid] : [])),
+      hasOurDirectory: () => true,
+    },
     '../../../lib/host/programs/processes': {
       ...processes,
-      findProcesses: (matches) => titles().flatMap(([pid, title]) => (matches(title) ? [pid] : [])),
       allProcesses: () => [main, worker, server],
       topLevelPids: (pids) => pids,
       programName: (pid) => (pid === server ? 'postgres' : 'perl'),

@@ -9,7 +9,7 @@ test('publishing the running requests is retried after a failure', async (t) => 
   const { trackXcatdRequests } = t.mockRequire(`${lib}/services/clients/client-tracker`, {
     'node:timers/promises': { setTimeout: async () => ++rounds < 5 },
     // A lab on this machine may be running xCAT requests.
-    [`${lib}/host/programs/processes`]: { findProcesses: () => [], topLevelPids: () => [] },
+    [`${lib}/host/programs/process-search`]: { findProcesses: () => [] },
     [`${lib}/pacemaker/installation`]: { pacemakerRuns: () => true },
     [`${lib}/pacemaker/node-attributes`]: {
       nodeAttributes: {},
