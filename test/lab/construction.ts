@@ -16,7 +16,7 @@ import { type InstanceRecord, instanceDirectory, machineNames, switchNamespace }
 import { copyDisks, copyTree } from './layers';
 import type { Machine } from './machine';
 import { nodeMachine, outsideMachine, sharedDirectory } from './machines';
-import { mountOverlay, unmountBelow } from './mounts';
+import { mountOverlay, removeTree, unmountBelow } from './mounts';
 import { startNameServers } from './name-servers';
 import { clusterAddress, hostsText, makeSwitch, network, nodeAddress, secondNetwork } from './network';
 import { writeNetworkUnit } from './network-unit';
@@ -30,7 +30,7 @@ import { installXcat } from './xcat';
 /** Makes the nodes of a plan, from nothing to booted. */
 export async function makeNodes(plan: Plan): Promise<void> {
   const { name, nodes, signal, log } = plan;
-  const layers = await makeLayers(plan);
+  const layers = await makeLayers(plan, join(instanceDirectory(name), 'layers'));
   signal.throwIfAborted();
   mkdirSync(sharedDirectory(name), { mode: 0o755 });
   mkdirSync(socketDirectory(name), { mode: 0o755 });
@@ -70,6 +70,19 @@ export async function makeCluster(plan: Plan): Promise<void> {
   await allOf(plan.nodes, (node) => cluster.waitActive(`fence-${node}`));
 }
 
+/** Erases the disk of a container that is off, and boots it with the plan's profile and trees, a fresh xCAT and no cluster. */
+export async function reinstallNode(node: LabNode, plan: Plan): Promise<void> {
+  if (plan.kernel || node.hasPower()) throw new Error(`${node.name}: only a container that is off can be reinstalled`);
+  const machine = nodeMachine(plan, node.name);
+  const directory = dirname(machine.root);
+  await unmountBelow(machine.root);
+  for (const part of ['upper', 'work', 'layers']) await removeTree(join(directory, part));
+  await makeDisk(machine, await makeLayers(plan, join(directory, 'layers')), plan);
+  await node.boot();
+  await installXcat(node, plan.xcatAddress, plan.signal);
+  await installFenceAgent(node);
+}
+
 /** The nodes of a lab as objects. */
 export function labNodes(lab: InstanceRecord, names: readonly string[] = lab.nodes): LabNode[] {
   return names.map((name, index) => nodeOn(driverOf(lab, name), { name, address: nodeAddress(index) }));
@@ -80,10 +93,9 @@ export function outsideNode(lab: InstanceRecord): LabNode {
   return nodeOn(containerDriver(outsideMachine(lab)), { name: 'outside', address: network.outside });
 }
 
-async function makeLayers(plan: Plan): Promise<string[]> {
-  const { name, profile, xcatTree, xcathaTree, log, signal } = plan;
+async function makeLayers(plan: Plan, directory: string): Promise<string[]> {
+  const { profile, xcatTree, xcathaTree, log, signal } = plan;
   const image = await ensureImage(profiles[profile], { log, signal });
-  const directory = join(instanceDirectory(name), 'layers');
   const layers = [...plan.layers, image];
   const { writeLayer }: Profile = profiles[profile];
   if (writeLayer) {

@@ -1,6 +1,6 @@
 import { renameSync } from 'node:fs';
 import { type Cluster, clusterOf } from './cluster';
-import { labNodes, makeCluster, makeNodes, outsideNode } from './construction';
+import { labNodes, makeCluster, makeNodes, outsideNode, reinstallNode } from './construction';
 import {
   checkName,
   type InstanceRecord,
@@ -109,6 +109,11 @@ export class Lab {
       );
     }
     return found;
+  }
+
+  /** Installs a node that is off again, under the same name and address. */
+  async reinstall(node: LabNode, software: Pick<LabOptions, 'profile' | 'xcatTree' | 'xcathaTree'>): Promise<void> {
+    await reinstallNode(node, planOf({ ...readRecord(this.name), ...software }, new AbortController().signal));
   }
 
   /** Each time that a node was fenced, as the fencing device itself knows it. */
