@@ -5,6 +5,7 @@ import { disabledResourceIds } from '../cluster/state/group';
 import { endedOperations, isProbe } from '../cluster/state/history';
 import { isInTransition } from '../cluster/state/status';
 import { pendingUpgrade } from '../database/mariadb/server';
+import { findClosedSchema } from '../database/postgresql/schema-privilege';
 import type { Finding } from '../findings/finding';
 import { localAccounts } from '../host/accounts';
 import { readLocalFile } from '../host/files/local-file';
@@ -231,6 +232,10 @@ export function factQueries(deadline: Deadline, request?: SetupOptions) {
     databaseAnswer: ofData((database, directory) => queryDatabase(database, directory, deadline)),
     /** The database clients that lack access. Collected on the active node only. */
     withoutAccess: ofXcat(async (database) => ((await isActiveHere()) ? clientsWithoutAccess(database, deadline) : [])),
+    /** The schema of PostgreSQL in which xCAT may not create its tables, if any. Collected on the active node only. */
+    closedSchema: ofData(async (database) =>
+      database === 'postgresql' && (await isActiveHere()) ? findClosedSchema(databaseContext(deadline)) : undefined,
+    ),
     /** Why the database server of this node cannot work on the shared data; undefined: it can. */
     databaseMisfit: ofData((database, directory) =>
       directory === undefined ? undefined : serverIncompatibility(database, directory, deadline),

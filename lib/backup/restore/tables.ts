@@ -2,16 +2,17 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type AgentEnvironment, runAgent } from '../../cluster/change/agent-run';
 import { shareddata } from '../../cluster/configuration/resources';
+import { allowCreatingTables } from '../../database/postgresql/schema-privilege';
 import { provisionerFor } from '../../database/provisioners';
 import { dumpTools } from '../../database/server-dumps';
 import { unpack } from '../../host/files/archive';
 import { failureCause } from '../../host/programs/run';
 import { unitProcesses } from '../../host/programs/unit-processes';
 import { readLocalTable } from '../../inspection/facts/local-xcat';
-import { stopServices } from '../../local-services';
+import { databaseContext, stopServices } from '../../local-services';
 import { Deadline } from '../../ocf/deadline';
 import { errorText } from '../../ocf/failure';
-import { type SetupContext, type Step, StepPlan } from '../../runner/step';
+import { plannedAddresses, type SetupContext, type Step, StepPlan } from '../../runner/step';
 import { attachStep, trialAgentEnvironment } from '../../setup/steps/activation';
 import { clientAddresses, xcatAccountAccess } from '../../setup/steps/database';
 import { parseTable, runXcat } from '../../xcat/client';
@@ -44,14 +45,15 @@ export const loadDumpStep: Step<{ readonly database: DatabaseEngine; readonly se
   async check(context) {
     if (context.journal.isDone('restore-database')) return StepPlan.done('loaded by an earlier run');
     const load = `start ${context.database} on ${context.directory}, and load database.sql`;
-    if (!matchesBackupVersions(context)) return StepPlan.todo(load);
+    const open = `make ${context.database} listen on ${context.address.ip}, and let xCAT's account use and create its tables`;
+    if (!matchesBackupVersions(context)) return StepPlan.todo(load, open);
     const { serverUnit, files } = restoreDetails(context).backup ?? {};
     const here = await provisionerFor(context.database)
       ?.before(Deadline.in(lookMs))
       .catch(() => undefined);
     if (files?.includes('server.tar') && here && here.unit !== serverUnit)
-      return { ...StepPlan.todo(load), warnings: [otherUnitWarning(serverUnit)] };
-    return StepPlan.todo(load, 'extract server.tar: its configuration');
+      return { ...StepPlan.todo(load, open), warnings: [otherUnitWarning(serverUnit)] };
+    return StepPlan.todo(load, 'extract server.tar: its configuration', open);
   },
 
   async run({ context, note, stop, warn }) {
@@ -77,8 +79,16 @@ export const loadDumpStep: Step<{ readonly database: DatabaseEngine; readonly se
       }
     }
     const wanted = xcatAccountAccess(address.ip, await clientAddresses(deadline));
+    // Without server.tar, the server has the configuration of a new installation, which may listen on localhost only.
+    await provision.listen(plannedAddresses(context), deadline);
     await provision.open(wanted, server, deadline);
     await provision.admit(wanted, deadline);
+    if (database === 'postgresql') {
+      // xCAT runs without this privilege, so a failure does not undo the restore.
+      await allowCreatingTables({ ...databaseContext(deadline), statementTimeoutMs: lookMs }).catch((error: unknown) =>
+        warn(`xCAT may be unable to create tables (${errorText(error)}); see the check database-schema`),
+      );
+    }
   },
 };
 

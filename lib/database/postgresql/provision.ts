@@ -54,7 +54,7 @@ export const postgresqlProvisioner: ServerProvisioner = {
       settings: 'SET standard_conforming_strings = on',
       name: (name) => `"${name}"`,
       text: sqlString,
-      sql: (statements) => sql(statements, deadline, databaseName, stop),
+      sql: (statements) => runSql(statements, deadline, databaseName, stop),
     }),
   drop,
 
@@ -67,7 +67,7 @@ export const postgresqlProvisioner: ServerProvisioner = {
 
   async rightsProblem(deadline) {
     try {
-      if ((await sql('SHOW is_superuser', deadline)) === 'on') return undefined;
+      if ((await runSql('SHOW is_superuser', deadline)) === 'on') return undefined;
       return 'the role postgres is not a superuser of PostgreSQL: make it one (ALTER ROLE postgres SUPERUSER)';
     } catch (error) {
       const advice = 'allow login without a password, with "local all postgres peer" as the first rule of pg_hba.conf';
@@ -80,7 +80,7 @@ export const postgresqlProvisioner: ServerProvisioner = {
     const { unit, data } = await localServer(deadline);
     const configured = { what: 'data directory', path: data };
     if (unitProcesses(unit).length === 0) return [configured];
-    const answer = await sql(
+    const answer = await runSql(
       `SELECT 'tablespace ' || spcname, pg_tablespace_location(oid) FROM pg_tablespace;
       SELECT name, setting FROM pg_settings WHERE name IN ('data_directory', 'config_file', 'hba_file')`,
       deadline,
@@ -102,7 +102,7 @@ export const postgresqlProvisioner: ServerProvisioner = {
 
   async open({ address, clients }, { unit }, deadline) {
     // Monitors parse the server's reason for refusing a connection, so it must be in English.
-    await sql("ALTER SYSTEM SET lc_messages = 'C'", deadline);
+    await runSql("ALTER SYSTEM SET lc_messages = 'C'", deadline);
     await grantAccess([address, ...clients], mark, deadline);
     await restartUnit(unit, deadline);
   },
@@ -115,7 +115,7 @@ export const postgresqlProvisioner: ServerProvisioner = {
   async dropAddress(address, deadline) {
     await editListeners((now) => now.filter((one) => one !== address), deadline);
     await editHbaRules(await hbaRules([address], mark, deadline), [], deadline);
-    await sql('SELECT pg_reload_conf()', deadline);
+    await runSql('SELECT pg_reload_conf()', deadline);
   },
 
   /**
@@ -133,7 +133,7 @@ export const postgresqlProvisioner: ServerProvisioner = {
     ORDER BY line_number LIMIT 1`;
     const clients = addresses.map((address) => `('${address}'::inet)`).join(', ');
     const open = `('md5', 'scram-sha-256', 'password', 'trust')`;
-    const answer = await sql(
+    const answer = await runSql(
       `SELECT host(client) FROM (VALUES ${clients}) AS them (client) WHERE COALESCE((${first}) NOT IN ${open}, true)`,
       deadline,
     );
@@ -161,14 +161,14 @@ export const postgresqlProvisioner: ServerProvisioner = {
 
   async exists(deadline) {
     const names = `SELECT datname FROM pg_database UNION SELECT rolname FROM pg_roles`;
-    return (await sql(names, deadline)).split('\n').some((name) => name === databaseName || name === account);
+    return (await runSql(names, deadline)).split('\n').some((name) => name === databaseName || name === account);
   },
 
   /** Creates the account and its database. The account must be the owner, because from PostgreSQL 15 on no other may create tables. */
   async create({ password }, deadline) {
     await drop(deadline);
-    await sql(`CREATE ROLE ${account} LOGIN PASSWORD ${sqlString(password)}`, deadline);
-    await sql(`CREATE DATABASE ${databaseName} OWNER ${account}`, deadline);
+    await runSql(`CREATE ROLE ${account} LOGIN PASSWORD ${sqlString(password)}`, deadline);
+    await runSql(`CREATE DATABASE ${databaseName} OWNER ${account}`, deadline);
   },
 };
 
@@ -197,7 +197,7 @@ async function start({ unit }: OriginalServerState, deadline: Deadline): Promise
 async function admit({ address, clients }: DatabaseSpec, deadline: Deadline): Promise<void> {
   const lines = await hbaRules([address, ...clients], mark, deadline);
   await editHbaRules(lines, lines, deadline);
-  await sql('SELECT pg_reload_conf()', deadline);
+  await runSql('SELECT pg_reload_conf()', deadline);
 }
 
 async function wantedListeners(virtual: VirtualAddresses, deadline: Deadline): Promise<string[]> {
@@ -214,21 +214,21 @@ async function wantedListeners(virtual: VirtualAddresses, deadline: Deadline): P
 
 /** The addresses that the server will listen on after its next start. */
 async function nextListeners(deadline: Deadline): Promise<string[]> {
-  return wordsOf((await before(deadline)).listens ?? (await sql('SHOW listen_addresses', deadline)));
+  return wordsOf((await before(deadline)).listens ?? (await runSql('SHOW listen_addresses', deadline)));
 }
 
 /** The value in postgresql.conf and its includes, which ALTER SYSTEM overrides. */
 async function listenersInFile(deadline: Deadline): Promise<string[]> {
   const query = `SELECT setting FROM pg_file_settings
     WHERE name = 'listen_addresses' AND sourcefile NOT LIKE '%/postgresql.auto.conf' ORDER BY seqno DESC LIMIT 1`;
-  return wordsOf(await sql(query, deadline));
+  return wordsOf(await runSql(query, deadline));
 }
 
 /** Changes the addresses that the server will listen on after its next start. */
 async function editListeners(edit: (now: string[]) => string[], deadline: Deadline): Promise<void> {
   const now = await nextListeners(deadline);
   const wanted = [...new Set(edit(now))].join(',');
-  if (wanted !== now.join(',')) await sql(`ALTER SYSTEM SET listen_addresses = ${sqlString(wanted)}`, deadline);
+  if (wanted !== now.join(',')) await runSql(`ALTER SYSTEM SET listen_addresses = ${sqlString(wanted)}`, deadline);
 }
 
 async function grantAccess(addresses: readonly string[], ours: string, deadline: Deadline): Promise<void> {
@@ -238,7 +238,7 @@ async function grantAccess(addresses: readonly string[], ours: string, deadline:
 async function hbaRules(addresses: readonly string[], ours: string, deadline: Deadline): Promise<string[]> {
   // An account that predates the current password_encryption still has an md5 password.
   const stored = `SELECT 'md5' FROM pg_authid WHERE rolname = '${account}' AND rolpassword LIKE 'md5%'`;
-  const method = (await sql(stored, deadline)) || (await sql('SHOW password_encryption', deadline));
+  const method = (await runSql(stored, deadline)) || (await runSql('SHOW password_encryption', deadline));
   if (!['md5', 'scram-sha-256'].includes(method)) {
     throw new Failure('db-provision', `PostgreSQL uses an unknown password encryption: ${truncateText(method, 40)}`);
   }
@@ -247,7 +247,7 @@ async function hbaRules(addresses: readonly string[], ours: string, deadline: De
 
 async function editHbaRules(dropped: readonly string[], added: readonly string[], deadline: Deadline): Promise<void> {
   // Edit the file as postgres: the server supplies the path, so root must not trust it.
-  const file = await sql('SHOW hba_file', deadline);
+  const file = await runSql('SHOW hba_file', deadline);
   const next = `${file}.xcatha-next`;
   const input = replaceHbaRules(`${await outputAsPostgres(['cat', file], deadline)}\n`, dropped, added);
   await outputAsPostgres(['dd', `of=${next}`, 'status=none', 'conv=fsync'], deadline, input);
@@ -303,20 +303,25 @@ function initdb({ unit, data }: Server, options: RunOptions): Promise<CommandRes
 
 /** Drops the database and the account. Open sessions, such as those left by a killed run, would prevent that and are terminated first. */
 async function drop(deadline: Deadline): Promise<void> {
-  await sql(`SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE datname = '${databaseName}'`, deadline);
-  await sql(`DROP DATABASE IF EXISTS ${databaseName}`, deadline);
-  await sql(`DROP ROLE IF EXISTS ${account}`, deadline);
+  await runSql(`SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE datname = '${databaseName}'`, deadline);
+  await runSql(`DROP DATABASE IF EXISTS ${databaseName}`, deadline);
+  await runSql(`DROP ROLE IF EXISTS ${account}`, deadline);
 }
 
 /** Reverts the settings of `listen` and `open`. If `listens` is undefined, the value in postgresql.conf applies again. */
 async function listenAt(listens: string | undefined, deadline: Deadline): Promise<void> {
   const setting = listens === undefined ? 'RESET listen_addresses' : `SET listen_addresses = '${listens}'`;
   // One call each: ALTER SYSTEM cannot run in a transaction, which two statements in one call would form.
-  for (const each of [setting, 'RESET lc_messages']) await sql(`ALTER SYSTEM ${each}`, deadline);
+  for (const each of [setting, 'RESET lc_messages']) await runSql(`ALTER SYSTEM ${each}`, deadline);
 }
 
 /** Runs statements as the server's superuser. */
-async function sql(statements: string, deadline: Deadline, database = 'postgres', stop?: AbortSignal): Promise<string> {
+export async function runSql(
+  statements: string,
+  deadline: Deadline,
+  database = 'postgres',
+  stop?: AbortSignal,
+): Promise<string> {
   const { port } = await xcatConnection(deadline);
   const flags = ['-X', '-w', '-q', '-A', '-t', '-v', 'ON_ERROR_STOP=1'];
   const words = [psqlProgram(), ...flags, '-p', String(port), '-d', database];

@@ -1,3 +1,4 @@
+import { grantCommand } from '../../database/postgresql/schema-privilege';
 import { locationsText } from '../../database/unshared-files';
 import { mergeFindings, ok, problem, warning } from '../../findings/finding';
 import { reasonsPage, remedy } from '../../findings/remedy';
@@ -54,6 +55,18 @@ export const databaseChecks: readonly Check[] = [
     const found = out.map(({ name, addresses }) => `${name} (${addresses.join(', ')})`).join(', ');
     const canMove = out.every(({ kind }) => kind === 'service');
     return (canMove ? warning : problem)(`no access: ${found}`, advice);
+  }),
+  check('database-schema', 'xCAT may create tables in PostgreSQL', (facts) => {
+    if (settingsOrSkip(facts).database !== 'postgresql') throw new NotApplicable('xCAT does not use PostgreSQL');
+    skipIfPassive(facts);
+    if (valueOrSkip(facts.databaseAnswer).problem !== undefined)
+      throw new NotApplicable('it does not answer, see database-answers');
+    const closed = valueOrSkip(facts.closedSchema);
+    if (closed === undefined) return ok('its account has the privilege');
+    return warning(
+      `${closed.user} may not create tables in the schema ${closed.schema} of ${closed.database}`,
+      remedy`xCAT cannot add the tables of a new release or a plugin; to allow that, run on the active node: ${{ command: grantCommand(closed) }}`,
+    );
   }),
   check('database-durable', 'committed transactions survive a power cut', (facts) => {
     if (settingsOrSkip(facts).database === 'sqlite') throw new NotApplicable('SQLite has no settings for it');

@@ -16,6 +16,7 @@ const skippedOnActive = [
   'drbd-replication',
   'drbd-settings',
   'database-clients',
+  'database-schema',
   'database-durable',
   'database-version',
   'site-units',
@@ -35,6 +36,7 @@ const skippedOnPassive = [
     'nodes-interfaces',
     'database-answers',
     'database-clients',
+    'database-schema',
     'database-durable',
   ],
   ...[

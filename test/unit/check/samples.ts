@@ -218,6 +218,7 @@ export async function goodFacts(changes: Partial<CheckFacts> = {}, edits: Edits 
     cfgloc: { known: { engine: 'sqlite', host: undefined, word: 'SQLite' } },
     databaseAnswer: { known: { problem: undefined, risks: [] } },
     withoutAccess: { known: [] },
+    closedSchema: { known: undefined },
     databaseMisfit: { known: undefined },
     databaseFilesOutside: { known: [] },
     xcatd: { known: { engine: 'SQLite', host: undefined } },

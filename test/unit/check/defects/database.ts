@@ -53,6 +53,16 @@ export const databaseDefects: readonly Defect[] = [
     also: others,
   },
   {
+    id: 'database-schema',
+    state: 'warning',
+    evidence: /^xcatadm may not create tables in the schema public of xcatdb$/,
+    look: (good) => ({
+      settings: good.settings && { ...good.settings, database: 'postgresql' },
+      closedSchema: { known: { schema: 'public', user: 'xcatadm', database: 'xcatdb', port: 5432 } },
+    }),
+    also: others,
+  },
+  {
     id: 'database-durable',
     state: 'warning',
     evidence: /trx_commit=0/,
