@@ -1,0 +1,4 @@
+import { testPair } from './pair';
+import { servers } from './table';
+
+testPair(servers['mariadb-11.8']);

@@ -1,0 +1,4 @@
+import { testPair } from './pair';
+import { servers } from './table';
+
+testPair(servers['postgresql-18']);

@@ -1,0 +1,4 @@
+import { testRestoreAcross } from './pair';
+import { servers } from './table';
+
+testRestoreAcross(servers['postgresql-10'], servers['postgresql-18']);
