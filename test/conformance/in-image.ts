@@ -1,6 +1,6 @@
 import { realpathSync } from 'node:fs';
-import { join } from 'node:path';
-import tap from 'tap';
+import { basename, join } from 'node:path';
+import tap, { type Test } from 'tap';
 import { ensureImage } from '../lab/image';
 import { type ProfileName, profiles } from '../lab/profiles';
 import { sourceTree } from '../unit/cluster/sources';
@@ -16,8 +16,13 @@ const enter = `mount -t tmpfs scratch "$1"; cd "$1"; mkdir upper work root
 export function testInImage(profile: ProfileName, file: string, timeoutMs: number): void {
   tap.test(`${file} on ${profile}`, { timeout: timeoutMs }, async (t) => {
     const image = await ensureImage(profiles[profile], { log: (line) => t.comment(line) });
-    const node = [realpathSync(process.execPath), ...process.execArgv];
-    const words = [t.testdir(), image, sourceTree, ...node, join(__dirname, `${file}.js`)];
-    await t.spawn('unshare', ['--mount', 'sh', '-ec', enter, 'sh', ...words], { timeout: timeoutMs }, file);
+    await spawnInImage(t, image, join(__dirname, `${file}.js`), timeoutMs);
   });
+}
+
+/** Runs a compiled test as a subtest, in a throwaway overlay of a root file system, and without a network. */
+export async function spawnInImage(t: Test, image: string, script: string, timeoutMs: number): Promise<void> {
+  const node = [realpathSync(process.execPath), ...process.execArgv];
+  const args = ['--mount', '--net', 'sh', '-ec', enter, 'sh', t.testdir(), image, sourceTree, ...node, script];
+  await t.spawn('unshare', args, { timeout: timeoutMs }, basename(script, '.js'));
 }

@@ -11,8 +11,18 @@ export interface Directive {
 /** The directives outside any section, and those directly in each virtual host. */
 export type ApacheConfiguration = Readonly<ReturnType<typeof parseApacheListing>>;
 
-/** Debian, Red Hat and SUSE. */
-const moduleDirectories = ['/usr/lib/apache2/modules', '/usr/lib64/httpd/modules', '/usr/lib64/apache2'];
+/** Debian, Red Hat and SUSE. SUSE also has a directory for each multi-processing module. */
+const moduleDirectories = [
+  '/usr/lib/apache2/modules',
+  '/usr/lib64/httpd/modules',
+  '/usr/lib64/apache2',
+  '/usr/lib64/apache2-prefork',
+  '/usr/lib64/apache2-event',
+  '/usr/lib64/apache2-worker',
+];
+
+/** SUSE's apache2ctl splits its arguments at blanks. So a directive is passed in this environment variable, which Apache expands. */
+const directiveVariable = 'XCATHA_DIRECTIVE';
 
 /**
  * Has Apache list its configuration, with includes, conditions and variables resolved. mod_info is loaded for this run only; no server is
@@ -20,8 +30,10 @@ const moduleDirectories = ['/usr/lib/apache2/modules', '/usr/lib64/httpd/modules
  */
 export async function apacheConfiguration(program: string, deadline: Deadline): Promise<ApacheConfiguration> {
   const module = moduleDirectories.map((directory) => `${directory}/mod_info.so`).find(existsSync);
-  const args = ['-t', ...(module ? ['-C', `LoadModule info_module ${module}`] : []), '-D', 'DUMP_CONFIG'];
-  const configuration = parseApacheListing((await runOk(program, args, { deadline, timeoutMs: 15_000 })).stdout);
+  const env = { [directiveVariable]: module ? `LoadModule info_module ${module}` : '' };
+  const args = ['-t', '-C', `\${${directiveVariable}}`, '-D', 'DUMP_CONFIG'];
+  const { stdout } = await runOk(program, args, { env, deadline, timeoutMs: 15_000 });
+  const configuration = parseApacheListing(stdout);
   if (configuration.main.length === 0) throw new Error(`${program} cannot list its configuration without mod_info`);
   return configuration;
 }

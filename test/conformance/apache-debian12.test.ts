@@ -1,0 +1,3 @@
+import { testInImage } from './in-image';
+
+testInImage('debian12', 'apache', 300_000);
