@@ -30,12 +30,14 @@ export async function examineCluster(site: FactQueries, options: SetupOptions, d
   );
   refuseProblems(release);
   const found = requiredCluster(answer);
+  const parameters = registeredParameters(found.cib);
+  // A pair that already runs on an old Pacemaker gets only a warning, so that the set-up can still repair it.
+  if (release && !parameters) refuseProblems({ ...release, severity: 'problem' });
   const corosync = (await site.corosync()) ?? '';
-  const unlisted = registeredParameters(found.cib) ? unlistedNodes(found, corosync) : [];
+  const unlisted = parameters ? unlistedNodes(found, corosync) : [];
   const cluster = { ...found, clusterNodes: found.clusterNodes.filter((name) => !unlisted.includes(name)) };
   const { cib } = cluster;
   const fences = requestedDevices(options, hasWatchdog(cib));
-  const parameters = registeredParameters(cib);
   refuseProblems(nodeNamesFinding(corosync));
   const { handlers, findings: ofHandlers } = await storageFeature.examineHandlers(options, cluster, deadline);
   // On a registered pair these must not block the set-up, which may be repairing something else.

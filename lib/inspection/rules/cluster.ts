@@ -15,6 +15,7 @@ import { startClusterAdvice } from '../../pacemaker/access';
 import { type Cib, clusterProperty, isBannedFrom, primitives } from '../../pacemaker/cib';
 import { corosyncNodes, missingNodeNames } from '../../pacemaker/corosync';
 import { isSameNode } from '../../pacemaker/fencing/devices';
+import { isReleaseBefore, releaseNumber } from '../../pacemaker/release';
 import { NotApplicable, valueIfKnown, valueOrSkip } from '../fact';
 import type { Cluster } from '../facts/cluster';
 import { crmHandlers } from '../facts/replication';
@@ -172,9 +173,8 @@ export function pacemakerReleaseFinding(here: string | undefined, ofDc: string |
   ] as const;
   for (const { since, severity, effect } of features) {
     for (const [place, version] of places) {
-      const release = /^\d+\.\d+\.\d+/.exec(version ?? '')?.[0];
-      if (release === undefined || release.localeCompare(since, 'en', { numeric: true }) >= 0) continue;
-      const evidence = `${place} has Pacemaker ${release}, which is older than ${since}; ${effect}`;
+      if (!isReleaseBefore(version, since)) continue;
+      const evidence = `${place} has Pacemaker ${releaseNumber(version)}, which is older than ${since}; ${effect}`;
       return { severity, evidence, remedy: 'upgrade Pacemaker to 2.1.0 or later on all nodes' };
     }
   }

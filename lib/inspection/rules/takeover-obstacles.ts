@@ -2,11 +2,12 @@ import { cleanupRemedy, groupId, remedyForResources } from '../../cluster/config
 import { groupFailures } from '../../cluster/state/failures';
 import { disabledResourceIds } from '../../cluster/state/group';
 import type { ClusterStatus, NodeStatus, ResourceStatus } from '../../cluster/state/status';
-import { addHeading, type Finding, listText, mergeFindings, problem, warning } from '../../findings/finding';
+import { addHeading, type Finding, listText, mergeFindings, problem, unknown, warning } from '../../findings/finding';
 import { onlyIfNodeGone, reasonsPage, remedy } from '../../findings/remedy';
 import { exitReasons, idOfReason, type ReasonId } from '../../ocf/exit-reasons';
 import { type Cib, clusterNodes, clusterProperty, fencingSetting, isFalse, isTrue } from '../../pacemaker/cib';
 import { corosyncValues } from '../../pacemaker/corosync';
+import { isReleaseBefore, releaseNumber } from '../../pacemaker/release';
 import { type Fact, valueIfKnown } from '../fact';
 import type { Cluster } from '../facts/cluster';
 import type { Simulation, SimulationResult } from '../facts/simulation';
@@ -43,7 +44,7 @@ export function takeoverObstacles(cluster: Cluster, forecast: Simulation, node: 
   // The scheduler does not know the state of a copy. What it makes of these causes would only repeat them.
   const known = [...general, ...copyObstacles(cluster, node)];
   const outcome = forecast.outcomeOn(node);
-  const placement = [...(known.length > 0 ? known : placementObstacles(outcome, node)), ...unstartable];
+  const placement = [...(known.length > 0 ? known : placementObstacles(cluster, outcome, node)), ...unstartable];
   const { loss } = forecast;
   if (!loss) return placement;
   const after = placement.length === 0 ? valueIfKnown(outcome)?.resources : undefined;
@@ -79,13 +80,24 @@ function reportedBy(id: string, findings: readonly (Finding | undefined)[]): Obs
   return findings.flatMap((finding) => (finding ? [{ ...finding, id }] : []));
 }
 
-function placementObstacles(outcome: Fact<SimulationResult>, node: string): Obstacle[] {
-  const id = 'group-nodes';
-  if (!('known' in outcome)) {
-    const evidence = `it is not known whether the cluster would start ${groupId} on ${node}: ${outcome.why}`;
-    const advice = remedy`look for errors in the configuration: ${{ command: 'crm_verify --live-check --verbose' }}`;
-    return [{ id, severity: 'unknown', evidence, remedy: advice, isOverridable: true }];
+/** Why the scheduler has given no answer, and what to do about it. */
+function simulationFailure({ situation: { release } }: Cluster, node: string, error: string): Finding {
+  const question = `it is not known whether the cluster would start ${groupId} on ${node}`;
+  if (isReleaseBefore(release, '2.1.0')) {
+    return unknown(
+      `${question}: the crm_simulate of Pacemaker ${releaseNumber(release)} cannot tell`,
+      'upgrade Pacemaker to 2.1.0 or later on all nodes; until then, xcatha-failover needs --force',
+    );
   }
+  return unknown(
+    `${question}: ${error}`,
+    remedy`look for errors in the configuration: ${{ command: 'crm_verify --live-check --verbose' }}`,
+  );
+}
+
+function placementObstacles(cluster: Cluster, outcome: Fact<SimulationResult>, node: string): Obstacle[] {
+  const id = 'group-nodes';
+  if (!('known' in outcome)) return [{ id, ...simulationFailure(cluster, node, outcome.why), isOverridable: true }];
   const { missing, causes, leavesAgain } = outcome.known;
   if (missing.length === 0) return [];
   const unexplained = problem(
