@@ -182,13 +182,14 @@ export async function examineFenceHandlers(
   if (drbd !== undefined && !isConfigured) {
     const [program] = fenceHandlers(Number.parseInt((await moduleVersion(deadline)) ?? '8', 10));
     const handler = readCrmHandler(program);
-    return { handlers: handler ? [handler] : [], findings: [handler && peerTimeoutFinding(cib, handler)] };
+    return { handlers: handler ? [handler] : [], findings: [handler && peerTimeoutFinding(cluster, handler)] };
   }
   const planned = { after: after && parseStorage(after).id, device };
   const replications = isRegistered ? cluster.replications : await replicationFacts(cib, deadline, planned);
   const handlers = crmHandlers(replications);
-  const obstacles = promotionObstacles({ cib, node, replications }, node);
-  return { handlers, findings: obstacles.length > 0 ? obstacles : handlers.map((one) => peerTimeoutFinding(cib, one)) };
+  const obstacles = promotionObstacles({ ...cluster, replications }, node);
+  if (obstacles.length > 0) return { handlers, findings: obstacles };
+  return { handlers, findings: handlers.map((one) => peerTimeoutFinding(cluster, one)) };
 }
 
 export function drbdNodes({ hosts }: DrbdLayout): string[] {

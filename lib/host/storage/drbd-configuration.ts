@@ -27,6 +27,8 @@ export interface CrmHandler {
   readonly needsQuorum: boolean;
   /** It understands node states that are time stamps, as Pacemaker writes them since 2.1.7. */
   readonly readsTimeStamps: boolean;
+  /** It can ask the crmadmin of Pacemaker 2.1 and later whether the other node is alive. */
+  readonly knowsNewCrmadmin: boolean;
   /** How long it waits to learn the state of the other node. */
   readonly waitSeconds: number;
   /** The resource that it bans. Undefined: it looks for a clone of the DRBD resource. */
@@ -97,8 +99,17 @@ export function readCrmHandler(
     needsQuorum: /\bfail_if_no_quorum=true/.test(code),
     // The corrected handlers translate a time stamp back into the former word.
     readsTimeStamps: !/\$crmd\b/.test(code) || /\bcrmd=['"]?online/.test(code),
+    knowsNewCrmadmin: knowsNewCrmadmin(code),
     waitSeconds: Number(argument('-t', '--timeout')) || 90,
     target: argument('-i', '--master-id'),
     usesAttribute: argument('-a', '--fencing-attribute') !== undefined,
   };
+}
+
+/** Since Pacemaker 2.1, crmadmin reads a timeout without a unit as seconds, not milliseconds, and answers ": ok" in place of "(ok)". */
+function knowsNewCrmadmin(code: string): boolean {
+  // The handlers multiply tenths of a second to get milliseconds.
+  const omitsUnit = /\bcrmadmin\s+-t\s*"?\$\(\([^)]*\*[^)]*\)\)"?\s/.test(code);
+  const expectsOldAnswer = code.includes('(ok)') && !code.includes(': ok');
+  return !omitsUnit && !expectsOldAnswer;
 }

@@ -6,6 +6,7 @@ import {
   fenceHandlers,
 } from '../../host/storage/drbd-configuration';
 import { type Cib, fencingSetting, findResource, nodeStates } from '../../pacemaker/cib';
+import { isReleaseBefore } from '../../pacemaker/release';
 import type { Cluster } from '../facts/cluster';
 import type { Replication } from '../facts/replication';
 import { drbdPackages } from './drbd-packages';
@@ -16,7 +17,7 @@ import { drbdGuide } from './replication';
 // DRBD's fence-peer handler. When a node is lost, DRBD promotes the other copy only if the handler succeeds there. The scheduler knows
 // nothing of that, and a planned move does not call the handler.
 
-type Site = Pick<Cluster, 'cib' | 'node' | 'replications'>;
+type Site = Pick<Cluster, 'cib' | 'situation' | 'node' | 'replications'>;
 
 /** Why DRBD would not be promoted on `node` after the loss of its peer. The resource and the packages are taken to be the same there. */
 export function promotionObstacles(site: Site, node: string): Finding[] {
@@ -57,7 +58,7 @@ export function handlerFindings(
     const advice = clone ? `give it --master-id ${clone.id}` : promotableCloneAdvice(resource);
     findings.push(problem(`DRBD's fence-peer handler fails, because ${lack}, so DRBD would not be promoted`, advice));
   }
-  const waiting = peerTimeoutFinding(cib, handler, clone && operationTimeoutMs(cib, clone.primitive, 'promote'));
+  const waiting = peerTimeoutFinding(site, handler, clone && operationTimeoutMs(cib, clone.primitive, 'promote'));
   return waiting ? [...findings, waiting] : findings;
 }
 
@@ -91,17 +92,37 @@ function hostFindings(node: string, command: string, configuration: DrbdConfigur
   return findings;
 }
 
+/** Why the handler would wait needlessly with this cluster's Pacemaker. */
+export function peerTimeoutFinding(site: Site, handler: CrmHandler, promoteTimeoutMs?: number): Finding | undefined {
+  const hasTimeStamps = nodeStates(site.cib).some(({ attributes }) => /^\d+$/.test(attributes.crmd ?? ''));
+  // A handler that cannot read the node states does not get as far as asking crmadmin.
+  if (hasTimeStamps && !handler.readsTimeStamps) return nodeStatesFinding(site.cib, handler, promoteTimeoutMs);
+  if (handler.knowsNewCrmadmin || isReleaseBefore(site.situation.release, '2.1.0')) return undefined;
+  return crmadminFinding(handler);
+}
+
+/** Only a warning: before a promotion the other node has been fenced, and then the handler does not ask crmadmin. */
+function crmadminFinding({ program, waitSeconds }: CrmHandler): Finding {
+  return warning(
+    `${program} is too old for the crmadmin of Pacemaker 2.1 and later, so writes stop for ${waitSeconds} s when replication breaks, and may stop for an hour when the passive node dies`,
+    `${upgradeAdvice()}, or replace only the handler: see "The fence-peer handler" in ${drbdGuide}`,
+  );
+}
+
+/** 9.28 has all corrections of the handler, but until 9.30 a shutdown can take DRBD down before Pacemaker has stopped. */
+function upgradeAdvice(): string {
+  return `install ${drbdPackages().utilities} 9.31 or later on both nodes`;
+}
+
 /** The time that a promotion needs besides the handler's wait. */
 const promotionMs = 10_000;
 
 /** A handler that cannot read the node states never sees the other node fenced, and waits for its whole timeout. */
-export function peerTimeoutFinding(cib: Cib, handler: CrmHandler, promoteTimeoutMs?: number): Finding | undefined {
-  const { program, readsTimeStamps, waitSeconds } = handler;
-  const hasTimeStamps = nodeStates(cib).some(({ attributes }) => /^\d+$/.test(attributes.crmd ?? ''));
-  if (readsTimeStamps || !hasTimeStamps || !fencingSetting(cib).enabled) return undefined;
+function nodeStatesFinding(cib: Cib, handler: CrmHandler, promoteTimeoutMs?: number): Finding | undefined {
+  const { program, waitSeconds } = handler;
+  if (!fencingSetting(cib).enabled) return undefined;
   const evidence = `${program} cannot read this Pacemaker's node states, and waits ${waitSeconds} s whenever a node is lost`;
-  // 9.28 has the corrected handler, but until 9.30 a shutdown can take DRBD down before Pacemaker has stopped.
-  const upgrade = `install ${drbdPackages().utilities} 9.31 or later on both nodes`;
+  const upgrade = upgradeAdvice();
   if (promoteTimeoutMs === undefined || promoteTimeoutMs >= waitSeconds * 1000 + promotionMs)
     return warning(`${evidence}, which delays a takeover or suspends writes`, upgrade);
   return problem(

@@ -67,3 +67,20 @@ test('a handler that cannot read the node states is a problem if the promotion w
   t.match(await findings(t, { after: 'fs' }, fileSystem + clone, code, '0'), /^problem: .*times out after 20 s/);
   t.equal(await findings(t, { drbd: '/dev/sdb' }, '', code), '');
 });
+
+test('the set-up warns of a handler that lacks either correction for the crmadmin of Pacemaker 2.1', async (t) => {
+  const asking = (timeout: string, answer: string) =>
+    `said=$(crmadmin -t ${timeout} -S $peer)\n[[ $said = *${answer} ]]`;
+  const eitherAnswer = '@("(ok)"|": ok")';
+  const outdated = [
+    asking('$(( tenths * 100 ))', '"(ok)"'),
+    asking('$(( tenths * 100 ))', eitherAnswer),
+    asking('$(( tenths * 100 ))ms', '"(ok)"'),
+  ];
+  for (const code of outdated) {
+    t.match(await findings(t, { drbd: '/dev/sdb' }, '', code), /^warning: .*crmadmin .*writes stop for 90 s/, code);
+    t.match(await findings(t, { after: 'fs' }, fileSystem + clone, code), /^warning: .*crmadmin/, code);
+  }
+  for (const timeout of ['$(( tenths * 100 ))$unit', '$(( tenths * 100 ))ms', '$(( tenths / 10 ))', '4'])
+    t.equal(await findings(t, { drbd: '/dev/sdb' }, '', asking(timeout, eitherAnswer)), '', timeout);
+});

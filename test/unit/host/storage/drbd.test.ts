@@ -106,7 +106,7 @@ test('the behaviour of a fence-peer handler is determined from its script and it
   const handler = (text: string, words = '') => readCrmHandler(`${program}${words}`, () => text);
   const compares = 'test $crmd = "online"\n';
   t.same(handler(compares), {
-    ...{ program, needsQuorum: false, readsTimeStamps: false },
+    ...{ program, needsQuorum: false, readsTimeStamps: false, knowsNewCrmadmin: true },
     ...{ waitSeconds: 90, target: undefined, usesAttribute: false },
   });
   t.has(handler(`${compares}  # crmd="online" fail_if_no_quorum=true`), { needsQuorum: false, readsTimeStamps: false });

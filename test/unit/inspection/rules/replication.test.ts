@@ -294,6 +294,17 @@ test('a fence-peer handler that works, or is never called, does not affect readi
   t.same([unused.code, unused.wrong], [0, ['drbd-settings']]);
 });
 
+test('a handler for the crmadmin of Pacemaker 2.0 gets a warning from 2.1 on, and the pair stays ready', async (t) => {
+  const handler = `${oldHandler} && crmadmin -t $(( tenths * 100 )) -S $peer`;
+  const { code, move, result } = await answers({ handler });
+  t.same({ code, move }, { code: 0, move: 'to mn1' });
+  t.match(result('drbd-settings'), { state: 'warning', evidence: /crmadmin/, advice: /9\.31 or later/ });
+  const onOldPacemaker = await answers({ handler, mon: (text) => text.replace('version="2.1.5-', 'version="2.0.5-') });
+  t.same(onOldPacemaker.wrong, ['cluster-release']);
+  const withTimeStamps = await answers({ handler, cib: stamped });
+  t.match(withTimeStamps.result('drbd-settings'), { state: 'problem' }, 'the warning hides no problem');
+});
+
 test('with auto-promote, the advice is to add a clone as well as the handler', async (t) => {
   const { result } = await answers({ cib: withoutClone, ...edit(/ (fencing|fence-peer) .*/g) });
   t.match(result('drbd-settings'), { state: 'problem', advice: /^first put r0 under a promotable clone/ });
