@@ -72,7 +72,6 @@ const commands = {
       levels.map((ids, at) => `stonith level add ${at + 1} ${node} ${ids.join(' ')}`),
     ),
   ],
-  enableSbd: (_: true) => ['cluster init sbd', 'stonith sbd enable'],
 } satisfies Record<string, (given: never) => [crm: string, pcs: string | readonly string[]]>;
 
 /**
@@ -159,7 +158,10 @@ export function commandLines(step: RemedyAction | Command, given?: ClusterShell)
   const shell = given ?? localClusterShell();
   const [[name, argument]] = Object.entries(step) as [[keyof Arguments, never]];
   const [crm, pcs] = commands[name](argument);
-  return [shell === 'crm' ? crm : pcs].flat().map((words) => `${shell} ${words}`);
+  if (shell === 'crm') return [`crm ${crm}`];
+  // Unlike crm, pcs has no default editor.
+  const program = name === 'edit' ? `EDITOR=\${EDITOR:-vi} pcs` : 'pcs';
+  return [pcs].flat().map((words) => `${program} ${words}`);
 }
 
 /** The shell of this node: crm, unless only pcs is installed. */

@@ -1,5 +1,4 @@
 import { problem, toFailure } from '../../findings/finding';
-import { remedy } from '../../findings/remedy';
 import { readSecretLine } from '../../host/files/secret-file';
 import { readTextFile } from '../../host/files/text-file';
 import { errorText, Failure } from '../../ocf/failure';
@@ -142,7 +141,7 @@ function secretFrom(file: string): string {
  */
 export function sbdDeviceSpec(read: (file: string) => string | undefined = readTextFile): FenceDeviceSpec {
   const file = sbdFiles.find((candidate) => read(candidate) !== undefined);
-  const way = remedy`configure SBD with a disk on both nodes first: ${{ enableSbd: true }}`;
+  const way = 'configure SBD with a disk on both nodes first: see "Preparing an SBD disk" in docs/guide/fencing.md';
   if (file === undefined)
     throw toFailure('fence-unknown', problem(`--sbd: there is no ${sbdFiles.join(' and no ')}`, way));
   const devices = sbdDisks(read);

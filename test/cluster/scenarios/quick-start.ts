@@ -82,7 +82,7 @@ export function quickStartTests(distribution: Distribution): void {
     await site.lab.cluster.waitQuorate();
     const settings = await mn2.run(['corosync-cmapctl']);
     t.match(settings, /^runtime\.config\.totem\.consensus .* = 600$/m);
-    t.match(settings, /\.interface\.0\.knet_ping_interval .* = 100$/m);
+    t.match(settings, /\.interface\.0\.knet_ping_interval .* = 200$/m);
   });
 
   test("a production site runs under its first host's own address", async (t) => {

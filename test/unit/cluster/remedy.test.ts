@@ -64,5 +64,5 @@ test('advice with a single action prints the command on its own line', async (t)
 
 test('advice to edit a resource opens an editor with either shell', async (t) => {
   t.equal(remedyText({ edit: 'g-xcat' }, 'crm'), 'crm configure edit g-xcat');
-  t.equal(remedyText({ edit: 'g-xcat' }, 'pcs'), 'pcs cluster edit scope=resources');
+  t.equal(remedyText({ edit: 'g-xcat' }, 'pcs'), `EDITOR=\${EDITOR:-vi} pcs cluster edit scope=resources`);
 });

@@ -1,6 +1,8 @@
+import { spawnSync } from 'node:child_process';
 import { test } from 'tap';
 import { sbdDeviceSpec } from '../../../../lib/cluster/fencing/request';
 import { sbdDisks } from '../../../../lib/cluster/fencing/traits';
+import { guideBlocks } from '../../../cluster/support/guide-commands';
 
 const configuration = (device: string) => (file: string) =>
   file === '/etc/sysconfig/sbd'
@@ -31,4 +33,16 @@ test('SBD that is not configured or has no disk is refused with advice', async (
       text,
     );
   }
+});
+
+test("the advice refers to the guide's steps, which initialise only a blank disk", async (t) => {
+  const heading = 'Preparing an SBD disk';
+  t.throws(() => sbdDeviceSpec(() => undefined), { message: new RegExp(`see "${heading}" in \\S+/fencing.md$`) });
+  const [[, initialise]] = guideBlocks('fencing.md', heading);
+  const megabyte = 2 ** 20;
+  const cwd = t.testdir({ blank: Buffer.alloc(megabyte), used: Buffer.alloc(megabyte).fill(1, 65_600, 65_608) });
+  const runOn = (disk: string) =>
+    spawnSync('sh', ['-c', `sbd() { echo sbd "$@"; }; disk=${disk}; ${initialise}`], { cwd, encoding: 'utf8' }).stdout;
+  t.equal(runOn('blank'), 'sbd -d blank create\n');
+  for (const disk of ['used', 'missing', '']) t.notMatch(runOn(disk), 'create', `disk=${disk}`);
 });
