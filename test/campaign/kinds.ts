@@ -1,6 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { xcatdPsTitles } from '../../lib/services/xcatd/service';
 import { isIdle } from '../bench/idle';
+import { beginReloadLoop } from '../cluster/faults/reload-loop';
 import type { Site } from '../cluster/support/site';
 import { DeadStorage } from '../conformance/dead-storage';
 import type { LabNode } from '../lab';
@@ -16,6 +17,19 @@ const plannedMove: Kind = {
   leavesOneWell: true,
   requestsMove: true,
   inject: beginMove,
+};
+
+const moveDuringReloads: Kind = {
+  ...plannedMove,
+  name: 'planned move while systemd reloads',
+  inject: async (scene) => {
+    const endReloads = await beginReloadLoop([scene.active, scene.passive]);
+    const move = await beginMove(scene).catch(async (error: unknown) => {
+      await endReloads();
+      throw error;
+    });
+    return { ...move, tidy: async () => move.tidy?.().finally(endReloads) };
+  },
 };
 
 /** All single faults. */
@@ -163,9 +177,10 @@ export const kinds: readonly Kind[] = [
   plannedMove,
 ];
 
-/** Draws a fault: one of a kind, two at once, or one in the middle of a move. */
+/** Draws a fault: one of a kind, two at once, one in the middle of a move, or a move while systemd reloads. */
 export function draw(random: Random): Kind {
   const chance = random.next();
+  if (chance >= 0.95) return moveDuringReloads;
   const one = chance < 0.1 ? plannedMove : pickBut(undefined, random);
   if (chance >= 0.2) return one;
   const pauseMs = one === plannedMove ? random.between(0, 6000) : 0;
