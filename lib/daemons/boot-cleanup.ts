@@ -1,3 +1,5 @@
+import { registeredParameters } from '../cluster/state/group';
+import { expectedDatabaseUnits } from '../database/expected-unit';
 import { undoNameEdits } from '../host/names/name-service';
 import { takeOverUnits } from '../host/programs/owned-units';
 import { disableIfEnabled, stopUnit } from '../host/programs/units';
@@ -15,6 +17,7 @@ import { savedFiles } from '../services/data/saved-files';
 import { cleanUpNfsAtBoot } from '../services/nfs/stop';
 import { unitsToDisable } from '../services/selection';
 import { unitsToManage } from '../services/unit-settings';
+import type { DatabaseEngine } from '../xcat/layout';
 import { activeOnlyServices } from './passive-node';
 
 /** The boot cleanup that xcatha-tidy.service runs before anything can use xCAT's data. Returns the exit code. */
@@ -22,12 +25,20 @@ export async function runBootCleanup(say: (line: string) => void): Promise<numbe
   // Leave an interrupted set-up for it to resume or roll back.
   const journal = Journal.read();
   if (journal?.unfinished && !journal.options.retire) return 0;
-  const settings = configuredSettings(await readOnDiskCib());
+  const cib = await readOnDiskCib();
+  const settings = configuredSettings(cib);
   if (!settings) return 0;
   const attachments = settings.attachments.map((attachment) => ({ ...attachment, by: settings.attach }));
-  const problems = await cleanUpAfterCrash(attachments, { ...noLog, warning: say });
+  const database = { engine: settings.database, unit: cib && registeredParameters(cib)?.['xcat-db']?.unit };
+  const problems = await cleanUpAfterCrash(attachments, { ...noLog, warning: say }, database);
   for (const problem of problems) say(`not restored: ${problem}`);
   return problems.length === 0 ? 0 : 1;
+}
+
+interface ConfiguredDatabase {
+  readonly engine: DatabaseEngine;
+  /** The parameter `unit` of xcat-db, if it is set. */
+  readonly unit?: string | undefined;
 }
 
 const limitMs = 20_000;
@@ -37,7 +48,11 @@ const limitMs = 20_000;
  * shared directory and name resolution. It also puts the units back under cluster control, since that does not outlast a reboot. The shared
  * directory is not touched. Does nothing if an agent has been active since the boot. Returns the errors of the steps that failed.
  */
-export async function cleanUpAfterCrash(attachments: readonly SharedPath[], log: Log): Promise<string[]> {
+export async function cleanUpAfterCrash(
+  attachments: readonly SharedPath[],
+  log: Log,
+  database: ConfiguredDatabase = { engine: 'sqlite' },
+): Promise<string[]> {
   // The state of the flush report remains after a clean stop, so it does not count.
   if (hasStateWithPrefix('', 'xcatha-reported')) return [];
   const deadline = Deadline.in(limitMs);
@@ -48,7 +63,7 @@ export async function cleanUpAfterCrash(attachments: readonly SharedPath[], log:
     undoNameEdits,
     () => cleanUpNfsAtBoot(places, deadline),
     // Do this now: during a takeover it is too late to reload systemd.
-    () => takeOverUnits(unitsToManage(), deadline),
+    async () => takeOverUnits([...unitsToManage(), ...expectedDatabaseUnits(database.engine, database.unit)], deadline),
     () => cancelStarts(deadline, log),
   ];
   const problems: string[] = [];

@@ -154,6 +154,23 @@ export async function run(program: string, args: readonly string[], options: Run
   };
 }
 
+/** Runs a short query for a caller that cannot await. Nothing else runs meanwhile, so the program must not access storage that may hang. */
+export function runBlocking(
+  program: string,
+  args: readonly string[],
+  timeoutMs: number,
+): Pick<CommandResult, 'stdout' | 'timedOut'> {
+  const { spawnSync } = process.getBuiltinModule('node:child_process');
+  const { stdout, error } = spawnSync(program, args, {
+    cwd: '/',
+    env: plainEnvironment,
+    encoding: 'utf8',
+    timeout: timeoutMs,
+    killSignal: 'SIGKILL',
+  });
+  return { stdout: withoutFinalNewline(stdout ?? ''), timedOut: errnoName(error) === 'ETIMEDOUT' };
+}
+
 function withoutFinalNewline(text: string): string {
   return text.replace(/\n$/, '');
 }

@@ -15,7 +15,7 @@ export interface LocalUnitGraph extends UnitGraph {
 
 /** Loads the unit graph, including these services, and the unit links. @throws Failure as runOk; system errors. */
 export async function readLocalUnitGraph(services: readonly string[], deadline: Deadline): Promise<LocalUnitGraph> {
-  return { ...(await loadUnitGraph(services.map(unitName), deadline)), links: unitLinks() };
+  return { ...(await loadUnitGraph(services.map(unitName), deadline)), links: await unitLinks(deadline) };
 }
 
 /** The starters of those `services` that are installed. They, and the `controlled` services, are left to the cluster. */

@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { dropInFiles, iniValues } from '../files/ini-file';
 import { readTextFile, textLines } from '../files/text-file';
-import { unitDirectories } from './unit-files';
+import { isGenerated, regeneratedFile, unitDirectories } from './unit-files';
 
 /** The names of xcatha's drop-ins: the one of a unit that the cluster controls, and the one that a removal leaves. */
 export const dropInNames = { runtime: '50-xcatha.conf', permanent: 'xcat.conf' } as const;
@@ -16,7 +16,7 @@ export type UnitDefinition = Readonly<ReturnType<typeof unitDefinition>>;
  */
 export function unitDefinition(name: string) {
   const paths = unitDirectories.map((directory) => join(directory, `${name}.service`));
-  const main = paths.map(readTextFile).find((text) => text !== undefined) ?? generatedUnit(name);
+  const main = paths.map(readUnitFile).find((text) => text !== undefined) ?? generatedUnit(name);
   const isOwn = (file: string) => Object.values<string>(dropInNames).includes(basename(file));
   const dropIns = dropInFiles(paths.map((path) => `${path}.d`)).filter((file) => !isOwn(file));
   const earlier = dropIns.filter((file) => basename(file) < dropInNames.runtime);
@@ -34,10 +34,18 @@ export function unitDefinition(name: string) {
   };
 }
 
-/** What systemd makes of an init script. Its own file for that is missing for a moment during each daemon-reload. */
+/** A file that its generator has created but not yet filled counts as missing. Any other empty file is a mask. */
+function readUnitFile(path: string): string | undefined {
+  const text = readTextFile(path);
+  return text === '' && isGenerated(path) ? undefined : text;
+}
+
+/** The text of a generated unit, whose file is missing for a moment during each daemon-reload. All init scripts get the same form. */
 function generatedUnit(name: string): string {
   const script = `/etc/init.d/${name}`;
-  return existsSync(script) ? `[Service]\nType=forking\nExecStart=${script} start\n` : '';
+  if (existsSync(script)) return `[Service]\nType=forking\nExecStart=${script} start\n`;
+  const file = regeneratedFile(name);
+  return (file && readTextFile(file)) ?? '';
 }
 
 /** The values of a key in [Service] since its last empty assignment, which resets it. */

@@ -1,8 +1,10 @@
-import { existsSync, mkdirSync, readlinkSync, symlinkSync } from 'node:fs';
+import { existsSync, mkdirSync, readlinkSync, statSync, symlinkSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
-import { tryCall } from '../../ocf/failure';
+import type { Deadline } from '../../ocf/deadline';
+import { Failure, tryCall } from '../../ocf/failure';
 import { listDir } from '../files/local-file';
-import { unitDirectories } from './unit-files';
+import { run } from './run';
+import { isGenerated, unitDirectories } from './unit-files';
 
 // The symbolic links that enable units.
 
@@ -22,8 +24,28 @@ export interface UnitLink extends Symlink {
 
 const configuredDirectories = ['/etc/systemd/system', '/run/systemd/system'];
 
-/** All links in the unit directories, except masks and the links that they hide. Throws system errors. */
-export function unitLinks(): UnitLink[] {
+/**
+ * All links in the unit directories, except masks and the links that they hide. A daemon-reload replaces the generated ones, so they are read
+ * again if one has interfered. @throws Failure `timeout` if that goes on until the deadline; system errors.
+ */
+export async function unitLinks(deadline: Deadline): Promise<UnitLink[]> {
+  do {
+    const before = generationTimes();
+    // systemd answers only when a running reload has finished.
+    const { timedOut } = await run('systemctl', ['is-system-running'], { deadline, timeoutMs: 10_000 });
+    const links = readLinks();
+    if (!timedOut && generationTimes() === before) return links;
+  } while (!deadline.passed());
+  throw new Failure('timeout', 'the enabled units cannot be read while systemd keeps reloading; try again later');
+}
+
+/** A text that changes with each daemon-reload. */
+function generationTimes(): string {
+  const directories = unitDirectories.filter(isGenerated);
+  return directories.map((path) => statSync(path, { throwIfNoEntry: false })?.ctimeMs).join();
+}
+
+function readLinks(): UnitLink[] {
   const links = unitDirectories.flatMap((directory) =>
     listDir(directory).flatMap((entry) => {
       const wantedBy = /^(.+)\.(wants|requires|upholds)$/.exec(entry)?.[1];

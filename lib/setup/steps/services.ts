@@ -1,4 +1,5 @@
 import { databaseFor } from '../../database/engines';
+import { expectedDatabaseUnits } from '../../database/expected-unit';
 import { journaledUnitChanges, siteUnitsToRestore } from '../../features/units/steps';
 import { type Finding, warning } from '../../findings/finding';
 import { remedy } from '../../findings/remedy';
@@ -157,8 +158,10 @@ export const servicesStep: Step<ServicesMemo> = {
     }
     if (keeps) await saveOriginalFiles(generatedFiles(context.relayed?.site ?? (await readSavedSite(savedState))));
     if (!isActiveHere(context) && !mustRunXcatHere(context)) await stopServices(context.database);
+    const isPassive = context.mode !== 'create' && !isActiveHere(context);
+    const ofDatabase = isPassive ? expectedDatabaseUnits(context.database) : [];
     // Do this now and at each boot, because reloading systemd would slow down a takeover.
-    await takeOverUnits(unitsToManage(), Deadline.in(limitMs));
+    await takeOverUnits([...unitsToManage(), ...ofDatabase], Deadline.in(limitMs));
     await updateDropIns(Deadline.in(limitMs));
     const dhcp = await dhcpToRestart(context);
     if (dhcp) await restartUnit(dhcp, Deadline.in(limitMs));

@@ -111,7 +111,10 @@ export function machine(t: Test, { files = {}, programs = {}, units = {} }: Mach
   let skippedMs = 0;
   const restorers = [
     replace(fs, filesBelow(root, isRefused)),
-    replace(childProcess, { spawn: spawner((program) => program in known, answer) }),
+    replace(childProcess, {
+      spawn: spawner((program) => program in known, answer),
+      spawnSync: blockingSpawner(answer),
+    }),
     replace(process, {
       kill: (pid: number, signal?: string) => {
         if (signal !== 'SIGHUP' && !systemd.kill(pid)) throw systemError('ESRCH', `kill ${pid}`);
@@ -291,6 +294,15 @@ function networkOf() {
   const addresses = () =>
     Object.fromEntries(held.map((one) => [one.label, [{ address: one.ip, cidr: `${one.ip}/${one.prefix}` }]]));
   return { ip, addresses };
+}
+
+/** Replaces spawnSync of node:child_process. */
+function blockingSpawner(answer: Program) {
+  return (program: string, args: readonly string[]) => {
+    const said = answer([program, ...args], '');
+    if (said === null) return { stdout: '', error: systemError('ETIMEDOUT', `spawnSync ${program}`) };
+    return typeof said === 'string' ? { stdout: said } : { stdout: '', ...said };
+  };
 }
 
 /** Replaces spawn of node:child_process. The child exits as soon as it has read its input. */

@@ -34,6 +34,8 @@ export class Systemd {
   readonly systemctl: Program = (args) => {
     const [verb = '', ...names] = args.filter((word) => !word.startsWith('-'));
     const units = names.map((name) => name.replace(/\.service$/, ''));
+    if (args.includes('--property=FragmentPath'))
+      return `FragmentPath=${units[0] in this.units ? `/lib/systemd/system/${names[0]}` : ''}`;
     if (verb === 'is-enabled') return existsSync(this.bootLink(units[0])) ? 'enabled' : { code: 1, stdout: 'disabled' };
     if (verb === 'enable') for (const unit of units) outputFileSync(this.bootLink(unit), '');
     if (verb === 'disable') for (const unit of units) removeSync(this.bootLink(unit));
