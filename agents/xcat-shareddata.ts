@@ -30,7 +30,6 @@ const parameters = {
   directory: {
     type: 'string',
     required: true,
-    uniqueGroup: 'directory',
     shortdesc: 'shared directory',
     longdesc:
       'The directory that holds the xCAT data, on storage that both nodes can access. It must be mounted before this resource starts, by another resource or at boot.',
@@ -75,6 +74,13 @@ const parameters = {
     longdesc:
       "Without fencing: how long the heartbeat of another owner must stay unchanged, by this node's clock, before start takes the data over. With fencing, start requires instead that the other node has been fenced, has rebooted or has flushed its writes; otherwise it asks Pacemaker to fence that node, and fails. Set 30s or more: the monitor writes the heartbeat every 10 s, and busy storage may take another 15 s.",
   },
+  device: {
+    type: 'string',
+    shortdesc: 'shared disk to release, instead of attaching paths',
+    longdesc:
+      'Set only on a second resource (xcat-disk), which starts before the Filesystem resource that mounts this device at the directory, and stops after it. That resource attaches nothing. Its stop ends whatever still has the disk on this node, and fails unless the device then opens exclusively.',
+    check: (text) => (text.startsWith('/') ? undefined : 'must be an absolute path'),
+  },
   stall_timeout: stallTimeoutParameter,
 } as const satisfies ParameterTable;
 
@@ -83,7 +89,8 @@ export const definition: AgentDefinition<typeof parameters> = {
   shortdesc: 'xCAT data on a shared directory',
   longdesc: `Attaches the directories of xCAT (/install, /etc/xcat, /root/.xcat, /tftpboot) on this node to their data on a shared
 directory, either all or none. It first records this node as the owner there, so that two nodes never use the data at the same time.
-Stop detaches them and restores the local directories, even when the storage does not respond.`,
+Stop detaches them and restores the local directories, even when the storage does not respond.
+With the parameter device, the resource instead makes sure that this node has let go of a shared disk before another one mounts it.`,
   parameters,
   actions: [
     // Long enough for stall_timeout, and for an NFSv4 lease.
@@ -121,6 +128,12 @@ function ownerTimeoutProblem(text: string): string | undefined {
 }
 
 async function start(values: Values, context: ActionContext): Promise<void> {
+  if (values.device === undefined) return attachData(values, context);
+  const { recordDisk } = await import('../lib/shared-data/disk-record.js');
+  recordDisk(context.instance, values.device, trimSlash(values.directory));
+}
+
+async function attachData(values: Values, context: ActionContext): Promise<void> {
   const steps = await import('../lib/shared-data/start.js');
   const { takeOwnership } = await import('../lib/shared-data/claim.js');
   const { checkPathCanBeShared } = await import('../lib/host/storage/attach-detach.js');
@@ -155,10 +168,22 @@ async function start(values: Values, context: ActionContext): Promise<void> {
   await steps.attachPaths(directory, selection, values.attach, stopLocalDaemons, context);
 }
 
-/** Needs only the local disk and the mount table. If the storage is unreachable, the owner record is left unchanged. */
+/** Stops what the start has recorded. The parameters decide only if there is no record. */
 async function stop(values: StopParameters<typeof parameters>, context: ActionContext): Promise<void> {
+  if (isStarted(context.instance)) return detachData(values, context);
+  const { describeDisk, diskRecords } = await import('../lib/shared-data/disk-record.js');
+  const { stopDisk } = await import('../lib/shared-data/disk-stop.js');
+  const { device, directory } = values;
+  const recorded = diskRecords.recall(context.instance);
+  if (recorded) return stopDisk(recorded, context);
+  if (device && directory) return stopDisk(describeDisk(device, trimSlash(directory)), context);
+  return detachData(values, context);
+}
+
+/** Needs only the local disk and the mount table. If the storage is unreachable, the owner record is left unchanged. */
+async function detachData(values: StopParameters<typeof parameters>, context: ActionContext): Promise<void> {
   const steps = await import('../lib/shared-data/stop.js');
-  const { releaseDisk } = await import('../lib/shared-data/disk.js');
+  const { isDiskResourceBelow, releaseDisk } = await import('../lib/shared-data/disk.js');
   const { deadline, log } = context;
   const known = dataSetOfResource(context.instance);
   const directory = known?.directory ?? (values.directory === undefined ? undefined : trimSlash(values.directory));
@@ -174,7 +199,7 @@ async function stop(values: StopParameters<typeof parameters>, context: ActionCo
   const taken = [...attachments, ...others.flatMap((set) => set.attachments)];
   const configured = configuredSharedPaths(directory, values.links ?? standardPaths(values.database), values.shares);
   const all = [...attachments, ...configured.filter((own) => !taken.some((other) => other.path === own.path))];
-  await steps.detachPaths(all, deadline.reserving(7000), log);
+  await steps.detachPaths(all, deadline.reserving(7000), log, () => isDiskResourceBelow(directory, deadline));
   steps.requireDetached(all);
   if (!others.some((set) => set.directory === directory)) {
     await releaseDisk(directory, all, context);
@@ -188,6 +213,11 @@ const busyMs = 5000;
 
 async function monitor(values: Values, context: ActionContext): Promise<Outcome> {
   const set = dataSetOfResource(context.instance);
+  if (!set && values.device !== undefined) {
+    const { isDiskResourceRunning } = await import('../lib/shared-data/disk-record.js');
+    const isRunning = isDiskResourceRunning(context.instance, values.device, trimSlash(values.directory));
+    return { code: isRunning ? ReturnCode.success : ReturnCode.notRunning };
+  }
   if (!set) {
     if (context.isProbe && context.node !== undefined && pacemakerRuns()) {
       const { publishFlushReport } = await import('../lib/shared-data/flush-report.js');

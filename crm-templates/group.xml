@@ -59,6 +59,26 @@
       </operations>
     </primitive>
 {{/each}}
+{{#each disks}}
+{{! Stops after the file system, and only once nothing on the node has the shared disk any more. Otherwise the node is fenced. }}
+    <primitive id="{{id}}" class="{{class}}" provider="{{provider}}" type="{{type}}">
+      <instance_attributes id="{{paramSet}}">
+{{#each params}}
+        <nvpair id="{{id}}" name="{{name}}" value="{{value}}"/>
+{{/each}}
+      </instance_attributes>
+      <meta_attributes id="{{metaSet}}">
+{{#each meta}}
+        <nvpair id="{{id}}" name="{{name}}" value="{{value}}"/>
+{{/each}}
+      </meta_attributes>
+      <operations>
+{{#each operations}}
+        <op id="{{id}}" name="{{name}}" interval="{{interval}}" timeout="{{timeout}}"/>
+{{/each}}
+      </operations>
+    </primitive>
+{{/each}}
 {{#each network}}
 {{! The network services (DNS, DHCP and others). They are outside the group, so that they do not wait for the database
     or xcatd, and can be restarted separately. }}

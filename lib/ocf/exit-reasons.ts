@@ -73,6 +73,7 @@ const table = {
   'path-mounted': permanent,
   'path-fixed': permanent,
   'path-busy': transient,
+  'disk-busy': transient,
   bind: transient,
 
   // xcat-db

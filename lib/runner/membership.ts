@@ -63,6 +63,12 @@ export function outdatedNodes({ records, node, addsLaterResources }: SetupContex
   return others.filter(({ accounts }) => accounts === undefined).map((record) => record.node);
 }
 
+/** The other nodes that may run the group, and have not shown by a set-up that their release knows xcat-disk. */
+export function nodesWithoutDiskResource(context: SetupContext): string[] {
+  const knowing = context.records.filter(({ knowsDiskResource }) => knowsDiskResource).map(({ node }) => node);
+  return allowedNodes(context).filter((name) => name !== context.node && !knowing.includes(name));
+}
+
 /** Returns a message that names the outdated nodes, or undefined if there are none. */
 export function outdatedNodesText(context: SetupContext): string | undefined {
   const names = outdatedNodes(context).join(', ');

@@ -35,15 +35,22 @@ export async function saveReplacedLinks(
   }
 }
 
-/** Detaches all paths, also when one of them fails. @throws the first failure. */
-export async function detachPaths(attachments: readonly SharedPath[], deadline: Deadline, log: Log): Promise<void> {
+/** Detaches all paths as detachPath does, also when one of them fails. @throws the first failure. */
+export async function detachPaths(
+  attachments: readonly SharedPath[],
+  deadline: Deadline,
+  log: Log,
+  isVerifiedLater?: () => Promise<boolean>,
+): Promise<void> {
   const failures: unknown[] = [];
   const attached = attachments.filter((attachment) => sharedPathState(attachment) === 'attached');
   const places = attached.flatMap(({ path, source }) => [path, source]);
   const warn = (error: unknown) => log.warning(`system logger: ${errorText(error)}`);
   await pauseLoggers(places, deadline).catch(warn);
   for (const attachment of [...attachments].reverse()) {
-    await detachPath(attachment, deadline, log.warning).catch((error: unknown) => failures.push(error));
+    await detachPath(attachment, deadline, log.warning, isVerifiedLater).catch((error: unknown) =>
+      failures.push(error),
+    );
   }
   await resumeLoggers(deadline, warn).catch(warn);
   if (failures.length > 0) throw failures[0];

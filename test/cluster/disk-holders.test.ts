@@ -1,6 +1,9 @@
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { teardown, test } from 'tap';
 import type { LabNode } from '../lab';
 import { waitUntil } from '../lab/processes';
+import { sourceTree } from '../unit/support';
 import { Site } from './support/site';
 
 // Mount namespaces that hold a disk which the cluster mounts. conformance/disk-release has the kernel's side, and this file Pacemaker's.
@@ -58,6 +61,22 @@ test('a restart in place ends no process, whether it is asked for or follows a f
   await settled();
 });
 
+test('xcat-disk is deleted as the guide says, and added again by the set-up, without a restart', async (t) => {
+  const xcatd = () => mn1.run(['systemctl', 'show', '--property=InvocationID', 'xcatd']);
+  const before = await xcatd();
+  const guide = readFileSync(join(sourceTree, 'docs/guide/storage.md'), 'utf8');
+  const [, commands] = /```sh\n(cibadmin --delete[^`]*)```/.exec(guide);
+  await mn1.run(['sh', '-ec', commands], limit);
+  t.notMatch(await mn1.run(['cibadmin', '--query', '--scope', 'configuration']), 'xcat-disk');
+  t.match(await checkOn(mn2), 'no resource xcat-disk');
+  await site.setUp('mn2');
+  await settled();
+  t.match(await mn1.run(['crm_resource', '--locate', '--resource', 'xcat-disk']), 'running on: mn1');
+  t.notMatch(await checkOn(mn1), 'xcat-disk');
+  t.equal(await xcatd(), before);
+  t.strictSame(await holdersRun(), [true, true]);
+});
+
 test('a move ends only the processes that block the unmount, and fences no node', async (t) => {
   await mn2.run(['xcatha-failover', '--activate'], limit);
   t.strictSame(await holdersRun(), [false, false]);
@@ -65,4 +84,31 @@ test('a move ends only the processes that block the unmount, and fences no node'
   t.notMatch(await mn1.run(['sh', '-c', 'cat /proc/[0-9]*/mountinfo 2>/dev/null; true']), '/dev/loop');
   t.equal(site.lab.fencings().length, 0);
   t.match(await checkOn(mn2), /hides what it has mounted at \/install\/post\/media/);
+});
+
+test('a move ends a shell whose directory was unmounted lazily', async (t) => {
+  await mn2.run([
+    'systemd-run',
+    '--unit=shell',
+    '--service-type=exec',
+    '--working-directory=/install',
+    'sleep',
+    'infinity',
+  ]);
+  await mn2.run(['umount', '--lazy', '/install']);
+  await mn2.run(['crm_resource', '--move', '--resource', 'g-xcat', '--node', 'mn1']);
+  await settled();
+  await mn1.run(['crm_resource', '--clear', '--resource', 'g-xcat']);
+  t.match(await mn1.run(['crm_resource', '--locate', '--resource', 'xcat-services']), 'running on: mn1');
+  t.not((await mn2.exec(['systemctl', 'is-active', 'shell'])).code, 0);
+  t.equal(site.lab.fencings().length, 0);
+});
+
+test('a removal deletes xcat-disk, and leaves the disk mounted', async (t) => {
+  await mn1.run(['xcatha-setup', 'remove', '--yes'], limit);
+  t.notMatch(await mn1.run(['cibadmin', '--query', '--scope', 'configuration']), 'xcat-disk');
+  await settled();
+  t.match(await mn1.run(['crm_resource', '--locate', '--resource', 'fs-xcat']), 'running on: mn1');
+  t.equal((await mn1.exec(['mountpoint', '--quiet', '/srv/xcat'])).code, 0);
+  t.equal(site.lab.fencings().length, 0);
 });

@@ -1,6 +1,6 @@
 import { execFileSync, spawnSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
-import { buildModel } from '../../lib/cluster/configuration/model';
+import { buildModel, type ClusterOptions } from '../../lib/cluster/configuration/model';
 import { render } from '../../lib/cluster/configuration/render';
 import { drbdClone } from '../../lib/features/drbd/resources';
 import { extraVipResources } from '../../lib/features/extra-vips/resources';
@@ -43,17 +43,21 @@ export function placeOf(cib: string, ids = resources): string | undefined {
   return ['mn1', 'mn2', 'mn3'].find((node) => ids.every(isOn(node)));
 }
 
-/** The management node on mn1, on DRBD, with a further address, a critical unit, fencing and --ping; and a resource of the site's own. */
-export function runningCluster(nodes = ['mn1', 'mn2']): string {
+/**
+ * The management node on mn1, with a further address, a critical unit, fencing and --ping; and a resource of the site's own. It is on DRBD,
+ * unless the options of a `sharedDisk` are given.
+ */
+export function runningCluster(nodes = ['mn1', 'mn2'], sharedDisk?: ClusterOptions): string {
   const model = buildModel(usual, {
     further: [
       ...extraVipResources([{ ip: '10.1.0.100' }]),
       ...unitResources([{ name: 'slurmctld', critical: true }]),
-      drbdClone(false),
+      ...(sharedDisk ? [] : [drbdClone(false)]),
     ],
     filesystem: { device: '/dev/drbd0', type: 'ext4' },
     fences: nodes.map((node) => ({ node, agent: 'fence_ipmilan', params: { password: 'a<&"secret' } })),
     ping: ['10.0.0.254'],
+    ...sharedDisk,
   });
   const states = nodes.map(
     (
@@ -147,16 +151,16 @@ export const smallMn2 = all(
   property('placement-strategy', 'utilization'),
 );
 
-/** Changes the result of an operation on mn2. */
+/** Changes the result of an operation on a node. */
 export const result =
-  (resource: string, operation: string, code: number): Edit =>
+  (resource: string, operation: string, code: number, node = 'mn2'): Edit =>
   (cib) => {
     writeFileSync(cibFile, cib);
     const saved = '/tmp/injected.xml';
     tool('crm_simulate', [
       '--xml-file',
       cibFile,
-      `--op-inject=${resource}_${operation}@mn2=${code}`,
+      `--op-inject=${resource}_${operation}@${node}=${code}`,
       '--save-input',
       saved,
     ]);

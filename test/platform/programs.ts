@@ -55,6 +55,7 @@ const base: readonly Package[] = [
     programs: {
       fallocate: '--length',
       logger: '-t --prio-prefix',
+      losetup: '--associated',
       mount: `-o -t --bind --internal-only --make-private --make-rprivate --make-shared --no-canonicalize --no-mtab`,
       nsenter: launcher('--mount --root --target'),
       runuser: launcher('-u'),
@@ -223,7 +224,7 @@ const services: readonly Package[] = [
   { checkedIn: 'conserver 8.2.2', programs: { conserver: '-C -S -d -p' } },
   {
     checkedIn: 'nfs-utils 2.3.3',
-    programs: { exportfs: '-au -ra', nfsdcltrack: { options: '', commands: 'init' }, 'sm-notify': '-P -f -m -v' },
+    programs: { exportfs: '-au -f -ra', nfsdcltrack: { options: '', commands: 'init' }, 'sm-notify': '-P -f -m -v' },
   },
   {
     checkedIn: 'PostgreSQL 10.6, by --help',

@@ -21,7 +21,7 @@ import { dataSetInUse } from '../../xcat/attached-data';
 /** Longer than the stop timeouts of all resources together, ms. */
 const stopMs = 900_000;
 
-const ownIds = /^xcat-(vip|shareddata|db|services|network|ping|unit)\b|^(fs|drbd)-xcat$/;
+const ownIds = /^xcat-(vip|shareddata|db|services|network|disk|ping|unit)\b|^(fs|drbd)-xcat$/;
 
 /** Stops the group. Otherwise Pacemaker would keep trying to start it, on partly restored data. */
 export const stopGroupStep: Step<{ readonly wasStopped: boolean }> = {

@@ -1,4 +1,6 @@
 import { trimSlash } from '../../host/files/paths';
+import { stallTimeoutMs } from '../../host/stall';
+import { durationMs } from '../../ocf/duration';
 import { Failure } from '../../ocf/failure';
 import {
   type Cib,
@@ -35,7 +37,7 @@ import {
   type UngroupedResource,
   ungroupedResources,
 } from '../configuration/model';
-import { services, shareddata } from '../configuration/resources';
+import { beyondStallSeconds, services, shareddata } from '../configuration/resources';
 import { arbiterResources, type CibEdits, editDevices, editFailureTimeouts, editLevels } from '../fencing/edits';
 import { isPromoted } from '../state/drbd';
 import { adaptedPingClone } from './ping-attribute';
@@ -66,7 +68,7 @@ export function mergeModel(model: ClusterModel, cib: Cib) {
   const parts = {
     resources: model.resources.map((resource) => reconcileResource(resource, cib, notes)),
     network: merge(withInheritedSettings(model.network, meta, cib)),
-    further: model.further.map(merge),
+    further: model.further.map((wanted) => merge(wanted.list === 'disks' ? withInheritedLimits(wanted, cib) : wanted)),
     filesystem: model.filesystem && merge(withInitialMeta(model.filesystem, cib)),
   };
   mergeConstraint(model.order, cib, notes);
@@ -186,6 +188,22 @@ function withInheritedSettings(network: UngroupedResource, groupMeta: NvpairSet,
   };
 }
 
+/** A site that has raised stall_timeout for its storage needs the same of a new xcat-disk, with the timeouts that go with it. */
+function withInheritedLimits(disk: UngroupedResource, cib: Cib): UngroupedResource {
+  const { resource } = disk;
+  const data = findResource(cib, shareddata.name);
+  if (!data || findResource(cib, resource.id)) return disk;
+  const { stall_timeout: limit = '' } = nvpairValues(data, 'instance_attributes');
+  const limitMs = durationMs(limit) ?? 0;
+  if (limitMs <= stallTimeoutMs()) return disk;
+  const timeout = `${Math.ceil(limitMs / 1000) + beyondStallSeconds}s`;
+  const settings = resource.params.settings.map((one) =>
+    one.name === 'stall_timeout' ? { ...one, value: limit } : one,
+  );
+  const operations = resource.operations.map((one) => (one.name === 'stop' ? { ...one, timeout } : one));
+  return { ...disk, resource: { ...resource, params: { ...resource.params, settings }, operations } };
+}
+
 /** Parameters that an administrator has set on the former resource, such as a list of services, apply to this one too. */
 function withParametersOf(resource: Resource, former: XmlElement): Resource {
   const { database: _, ...given } = nvpairValues(former, 'instance_attributes');
@@ -242,10 +260,13 @@ function isFormerInterval(id: string, interval: string): boolean {
   return /^xcat-(services|network)-monitor-20s$/.test(id) && interval === '20s';
 }
 
-/** Only a cluster without stall_timeout still has the timeouts of releases up to 0.5.0. Later, the same value is the site's choice. */
+/**
+ * Only a cluster without stall_timeout still has the timeouts of releases up to 0.5.0. Later, the same value is the site's choice. With the
+ * stop timeout that 0.6.0 gave fs-xcat, a pause shorter than stall_timeout would get the node fenced.
+ */
 function formerTimeouts(cib: Cib): Notes['formerTimeouts'] {
   const data = findResource(cib, shareddata.name);
-  if (!data || 'stall_timeout' in nvpairValues(data, 'instance_attributes')) return {};
+  if (!data || 'stall_timeout' in nvpairValues(data, 'instance_attributes')) return { 'fs-xcat-stop-0s': '100s' };
   return {
     'xcat-shareddata-start-0s': '90s',
     'xcat-shareddata-stop-0s': '60s',

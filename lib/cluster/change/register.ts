@@ -8,8 +8,10 @@ import { arbiterId, fenceId } from '../../pacemaker/fencing/devices';
 import { buildModel, type ClusterOptions, filesystemId, pingId, type UngroupedResource } from '../configuration/model';
 import { render, valueProblem } from '../configuration/render';
 import { type GroupOptions, optionProblems } from '../configuration/resources';
+import { isOnDisk } from '../configuration/storage';
 import { type CibEdits, editFailureTimeouts } from '../fencing/edits';
 import { examineFencing, type FencingRequest, verifyStoredDevices } from '../fencing/review';
+import { hasDiskResource, othersBelowFilesystem } from '../state/disk';
 import { optInProblem, registeredParameters } from '../state/group';
 import { resolveStorage, usesMasterRole } from '../state/storage';
 import { applyPatch, backUpCib, type Draft, deleteElements, draftPatch, mergeXml, verifyDraft } from './draft';
@@ -18,7 +20,7 @@ import { type MergedModel, mergeModel } from './reconcile';
 /** What is to be registered. */
 export interface RegistrationRequest
   extends FencingRequest,
-    Omit<ClusterOptions, 'storage' | 'further' | 'notOn' | 'existing'> {
+    Omit<ClusterOptions, 'storage' | 'further' | 'notOn' | 'existing' | 'withoutDisk'> {
   readonly options: GroupOptions;
   /** Builds the resources that the features add to this cluster. */
   readonly further?: ((cib: Cib) => readonly UngroupedResource[]) | undefined;
@@ -29,6 +31,8 @@ export interface RegistrationRequest
    * `unlisted` ones. If both are unset, the bans are left unchanged.
    */
   readonly allowed?: readonly string[] | undefined;
+  /** The nodes whose release may not know xcat-disk. It is not added while there is one. */
+  readonly withOlderAgent?: readonly string[] | undefined;
   /** A site's own templates. */
   readonly templates?: string | undefined;
   /** The tool that creates a new group. Default: crm if installed, else pcs, else cibadmin. */
@@ -45,6 +49,8 @@ export interface RegistrationPlan {
   readonly changes: readonly string[];
   /** The administrator's settings that differ from ours, and are kept. */
   readonly kept: readonly string[];
+  /** The nodes that must be upgraded and set up again before xcat-disk is added. */
+  readonly diskWaitsFor: readonly string[];
   /** The tool that makes the change. Undefined if nothing changes. */
   readonly shell: CibTool | undefined;
   /** The current CIB, for the backup. */
@@ -75,10 +81,11 @@ export async function planRegistration(
   const { allowed = request.nodes, unlisted = [] } = request;
   const notOn = allowed && allNodes(cib).filter((node) => ![...allowed, ...unlisted].includes(node));
   const further = request.further?.(cib) ?? [];
-  const model = buildModel(request.options, { ...request, storage, further, notOn, existing, fences });
+  const { withoutDisk, diskWaitsFor } = planDisk(request, cib);
+  const model = buildModel(request.options, { ...request, storage, further, notOn, existing, fences, withoutDisk });
   const carried = mergeModel(model, cib);
   const { changes, kept } = carried;
-  if (changes.length === 0) return { changes, kept, shell: undefined, before: cib.text, patch: '' };
+  if (changes.length === 0) return { changes, kept, diskWaitsFor, shell: undefined, before: cib.text, patch: '' };
   let shell: CibTool = 'cibadmin';
   const patch = await draftPatch(cib.text, access, async (draft) => {
     // An old schema requires the old role names. Pacemaker 3 warns about them, and crmsh 5 refuses a configuration with such warnings.
@@ -86,7 +93,7 @@ export async function planRegistration(
       (storage?.promoted && storage.oldRoles) || (further.some(({ promotable }) => promotable) && usesMasterRole(cib));
     const added = fences.filter(({ node }) => !findResource(cib, fenceId(node)));
     // Existing resources outside the group may have an administrator's settings, and pcs refuses to create them again.
-    const outside = [arbiterId, filesystemId, pingId, ...further.map(({ resource }) => resource.id)];
+    const outside = [arbiterId, filesystemId, pingId, ...model.further.map(({ resource }) => resource.id)];
     const isAllNew = carried.isNew && !outside.some((id) => findResource(cib, id));
     if (isAllNew) shell = request.shell ?? (trouble ? 'cibadmin' : await installedShell(draft.access));
     // pcs takes everything as arguments, which every user can see.
@@ -96,7 +103,15 @@ export async function planRegistration(
     await verifyDraft(draft);
     verifyStoredDevices(added, await queryCib(draft.access));
   });
-  return { changes, kept, shell, before: cib.text, patch };
+  return { changes, kept, diskWaitsFor, shell, before: cib.text, patch };
+}
+
+/** Decides whether xcat-disk may be added. Once registered, it stays. */
+function planDisk({ filesystem, withOlderAgent = [] }: RegistrationRequest, cib: Cib) {
+  if (hasDiskResource(cib)) return { withoutDisk: false, diskWaitsFor: [] };
+  const isWanted = filesystem !== undefined && isOnDisk(filesystem) && othersBelowFilesystem(cib).length === 0;
+  if (!isWanted) return { withoutDisk: true, diskWaitsFor: [] };
+  return { withoutDisk: withOlderAgent.length > 0, diskWaitsFor: withOlderAgent };
 }
 
 /**

@@ -14,11 +14,20 @@ import {
 } from '../../pacemaker/cib';
 import { isArbiterId } from '../../pacemaker/fencing/devices';
 import { type Level, levelElements, readFencing } from '../../pacemaker/fencing/topology';
-import { colocationId, groupId, locationPrefix, orderId, pingId, tuningProperties } from '../configuration/model';
+import {
+  colocationId,
+  diskId,
+  groupId,
+  locationPrefix,
+  orderId,
+  pingId,
+  tuningProperties,
+} from '../configuration/model';
 import { groupResources, network, resourceDefinitions } from '../configuration/resources';
 import { addedDeviceNvpairs, arbiterResources, levelXml } from '../fencing/edits';
 import { isArbitrated, isGeneratedLevel } from '../fencing/plan';
 import { addressResourceIds, colocatedIds } from '../state/colocated';
+import { hasDiskResource } from '../state/disk';
 import { retiredSharesId } from '../state/retired';
 import { readClusterStatus } from '../state/status';
 import { changeCib, type Draft, deleteElements, mergeXml } from './draft';
@@ -58,7 +67,8 @@ export function objectsToUnregister(cib: Cib): XmlElement[] {
   const beside = findResource(cib, network.name);
   const ping = pingResource(cib);
   const inside = ping ? [ping, ...descendants(ping, 'primitive')].flatMap(({ attributes }) => attributes.id ?? []) : [];
-  const following = colocatedIds(cib);
+  // Pacemaker stops xcat-disk once it is deleted, which leaves fs-xcat running.
+  const following = [...colocatedIds(cib), ...(hasDiskResource(cib) ? [diskId] : [])];
   const ids = new Set([groupId, ...following, ...resourceDefinitions.map((definition) => definition.name), ...inside]);
   const about = constraints(cib).filter(
     (constraint) => isOurs(constraint.attributes.id ?? '') || refersTo(constraint, group ? ids : new Set(following)),

@@ -20,6 +20,7 @@ const additions: Readonly<Record<string, Places>> = {
   '{{#each secrets}}': { pcs: [members] },
   '{{#each units}}': { crm: [locations], pcs: [pings], cib: ['</resources>', '</constraints>'] },
   '{{#each drbds}}': { crm: ['{{#each filesystems}}'], pcs: [pings], cib: [pings] },
+  '{{#each disks}}': { crm: [locations], pcs: [members], cib: ['</resources>'] },
 };
 
 /**

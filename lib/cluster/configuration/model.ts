@@ -20,7 +20,7 @@ import {
   type ResourceDefinition,
   shareddata,
 } from './resources';
-import type { FileSystemRequest, Storage } from './storage';
+import { type FileSystemRequest, isOnDisk, type Storage } from './storage';
 
 /** The site's options for the cluster, other than the parameters of the group's resources. */
 export interface ClusterOptions {
@@ -30,6 +30,8 @@ export interface ClusterOptions {
   readonly storage?: Storage | undefined;
   /** A file system to register with the group for the shared directory, instead of `storage`. */
   readonly filesystem?: FileSystemRequest | undefined;
+  /** Leaves out xcat-disk, which a file system on a shared disk otherwise gets. */
+  readonly withoutDisk?: boolean | undefined;
   /** Turns fencing off, on explicit request. */
   readonly noFencing?: boolean | undefined;
   /** Sets `tuningProperties`. */
@@ -108,7 +110,7 @@ export interface ConstrainedResource {
 /** A registration, and how the templates write it. */
 export interface UngroupedResource extends ConstrainedResource {
   /** The list of the templates that it appears in. */
-  readonly list: 'network' | 'addresses' | 'units' | 'drbds' | 'filesystems';
+  readonly list: 'network' | 'addresses' | 'units' | 'drbds' | 'filesystems' | 'disks';
   /** Its template variables, beyond those of every resource. */
   readonly variables?: Readonly<Record<string, unknown>>;
   /** It provides the device of the model's file system. */
@@ -129,6 +131,8 @@ export const locationPrefix = `${groupId}${banInfix}`;
 export const pingId = 'xcat-ping';
 /** The resource that mounts the shared directory, where xcatha-setup registers that too. */
 export const filesystemId = 'fs-xcat';
+/** The resource below it on a shared disk, whose stop succeeds only when nothing on the node has the disk any more. */
+export const diskId = 'xcat-disk';
 export const ocfProvider = 'xcat';
 
 /**
@@ -168,8 +172,10 @@ export function buildModel(options: GroupOptions, surroundings: ClusterOptions =
   const { filesystem, noFencing, notOn, prefer, fences = [], existing = defaultFencing, ping } = surroundings;
   const fencing = plannedFencing(existing, fences);
   const storage = filesystem ? { id: filesystemId, promoted: false } : surroundings.storage;
-  const { further = [] } = surroundings;
-  const device = further.find(({ providesDevice }) => providesDevice);
+  const further = [...(surroundings.further ?? [])];
+  const isReplicated = further.some(({ providesDevice }) => providesDevice);
+  if (filesystem && isOnDisk(filesystem) && !isReplicated && !surroundings.withoutDisk)
+    further.push(buildDisk(filesystem, options.directory));
   // The other resources would not run on such a node anyway, but would be probed there, and a file system that is mounted for the
   // node's set-up would be unmounted.
   const banned = [groupId, network.name, ...further.map(({ promotable, resource }) => promotable ?? resource.id)];
@@ -191,7 +197,7 @@ export function buildModel(options: GroupOptions, surroundings: ClusterOptions =
     network: buildNetwork(options),
     further,
     /** The resource that mounts the shared directory, if it is registered with the group. */
-    filesystem: filesystem && buildFilesystem(filesystem, options.directory, device !== undefined),
+    filesystem: filesystem && buildFilesystem(filesystem, options.directory, isReplicated),
     /** Starts the group after the storage. */
     order: storage && {
       id: orderId,
@@ -389,8 +395,8 @@ function buildConnectivity(addresses: readonly string[]): PingClone {
 }
 
 /**
- * Builds the resource that mounts the shared directory. The Filesystem agent has no stall_timeout, so its timeouts let a pause of 90 s pass.
- * That of the stop is the shortest, because dead storage is fenced only after it.
+ * Builds the resource that mounts the shared directory. The Filesystem agent has no stall_timeout, so its timeouts outlast the default
+ * of that. That of the stop is the shortest, because dead storage is fenced only after it.
  */
 function buildFilesystem(
   { device, type, options }: FileSystemRequest,
@@ -402,7 +408,7 @@ function buildFilesystem(
     resource: buildResource(filesystemId, 'Filesystem', params, [
       ['monitor', '20s', '180s'],
       ['start', '0s', '180s'],
-      ['stop', '0s', '100s'],
+      ['stop', '0s', '150s'],
     ]),
     meta: nvpairSet(`${filesystemId}-meta_attributes`, {
       'failure-timeout': failureMeta['failure-timeout'],
@@ -413,6 +419,35 @@ function buildFilesystem(
     constraints: [],
     addition: `add resource ${filesystemId} (Filesystem), which mounts ${device} at ${directory}`,
     list: 'filesystems',
+  };
+}
+
+/**
+ * Builds the resource below the file system. Adding it to a running pair restarts nothing: Pacemaker probes a new resource before it stops
+ * those that are ordered after it, and the probe finds this one running where the directory is mounted.
+ */
+function buildDisk({ device }: FileSystemRequest, directory: string): UngroupedResource {
+  const { type, preset } = shareddata;
+  const resource = buildResource(diskId, type, { device, directory, ...preset }, [
+    ['monitor', '120s', '180s'],
+    ['start', '0s', '180s'],
+    ['stop', '0s', '180s'],
+  ]);
+  return {
+    resource: { ...resource, initial: Object.keys(preset) },
+    hasOwnAgent: true,
+    meta: nvpairSet(`${diskId}-meta_attributes`, {
+      'failure-timeout': failureMeta['failure-timeout'],
+      // While the file system is stopped, as for a repair, balancing must not take the disk away.
+      'resource-stickiness': '1',
+    }),
+    constraints: [
+      { id: `${filesystemId}-after-disk`, first: diskId, 'first-action': 'start', next: filesystemId },
+      { id: `${filesystemId}-with-disk`, rsc: filesystemId, 'with-rsc': diskId, 'with-rsc-role': 'Started' },
+    ],
+    addition: `add resource ${diskId} below ${filesystemId}, which frees ${device} before another node mounts it`,
+    list: 'disks',
+    providesDevice: true,
   };
 }
 

@@ -28,7 +28,7 @@ const templateFiles = { crm: 'group.crm', pcs: 'group.pcs', cib: 'group.xml' } a
 export type Format = keyof typeof templateFiles;
 
 /** The lists of the templates that only some sites need. */
-const furtherLists = ['addresses', 'units', 'drbds'] as const;
+const furtherLists = ['addresses', 'units', 'drbds', 'disks'] as const;
 
 /** The formats, in the order in which messages list them. */
 export const formats = Object.keys(templateFiles) as readonly Format[];
@@ -108,7 +108,7 @@ export function checkTemplates(templates?: string, further: readonly UngroupedRe
     ping: ['10.0.0.1'],
   };
   const mounting = { ...everything, filesystem: { device: '/dev/device', type: 'type', options: 'options' } };
-  for (const surroundings of [everything, { ...mounting, further }]) {
+  for (const surroundings of [everything, { ...mounting, further, withoutDisk: true }]) {
     const model = buildModel({ ip: '10.0.0.100', directory: '/directory' }, surroundings);
     for (const format of formats) render(model, format, templates);
   }

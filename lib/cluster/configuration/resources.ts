@@ -24,6 +24,9 @@ function defineResource(
   return { ...agent, name, type: agent.name, preset: { ...preset, stall_timeout: stallTimeoutParameter.default } };
 }
 
+/** How much longer than stall_timeout a start or a stop must be allowed to take. */
+export const beyondStallSeconds = 60;
+
 export const vip = defineResource(vipAgent);
 export const shareddata = defineResource(shareddataAgent);
 export const db = defineResource(dbAgent);

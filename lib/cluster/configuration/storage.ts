@@ -32,6 +32,11 @@ export interface FileSystemRequest {
   readonly options?: string | undefined;
 }
 
+/** Whether a file system is on a disk, rather than on a server or in a directory that is bound. */
+export function isOnDisk({ device, options = '' }: Pick<FileSystemRequest, 'device' | 'options'>): boolean {
+  return /^\/[^/]/.test(device) && !options.split(',').some((option) => /^r?bind$/.test(option));
+}
+
 /** The file system options, as given. */
 type FileSystemTexts = {
   readonly [option in 'device' | 'drbd' | 'fstype' | 'mountOptions' | 'after']?: string | undefined;

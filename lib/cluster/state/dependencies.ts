@@ -1,5 +1,5 @@
 import { type Cib, constraints, descendants, findResource, type XmlElement } from '../../pacemaker/cib';
-import { groupId } from '../configuration/model';
+import { diskId, groupId } from '../configuration/model';
 
 /** A resource, and every top-level resource that it needs, directly or through others, by a mandatory order or colocation. */
 export function neededResources(cib: Cib, id: string): XmlElement[] {
@@ -40,9 +40,11 @@ export function neededPrimitives(cib: Cib, id = groupId): XmlElement[] {
   return neededResources(cib, id).flatMap(memberPrimitives);
 }
 
-/** The Filesystem and DRBD primitives that the group, or another resource, needs. */
+/** The Filesystem and DRBD primitives that the group, or another resource, needs, and xcat-disk below them. */
 export function storagePrimitives(cib: Cib, id = groupId): XmlElement[] {
-  return neededPrimitives(cib, id).filter(({ attributes: { type } }) => type === 'Filesystem' || type === 'drbd');
+  return neededPrimitives(cib, id).filter(
+    ({ attributes }) => attributes.type === 'Filesystem' || attributes.type === 'drbd' || attributes.id === diskId,
+  );
 }
 
 export function storageIds(cib: Cib): string[] {

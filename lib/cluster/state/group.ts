@@ -17,9 +17,10 @@ import {
 } from '../../pacemaker/cib';
 import { localTimeText, parseCrmTime } from '../../pacemaker/time';
 import { isUngroupedCoreId } from '../configuration/colocated';
-import { filesystemId, groupId, locationPrefix, retryAttribute } from '../configuration/model';
+import { diskId, filesystemId, groupId, locationPrefix, retryAttribute } from '../configuration/model';
 import { resourceDefinitions } from '../configuration/resources';
 import { addressResourceIds } from './colocated';
+import { hasDiskResource } from './disk';
 
 /** The parameters of the registered resources, by resource and name; undefined when the group is not registered. */
 export function registeredParameters(cib: Cib): Record<string, Record<string, string>> | undefined {
@@ -56,6 +57,7 @@ export function retryableIds(cib: Cib): string[] {
   const setting = (id: string) => metaOf(findResource(cib, id))[retryAttribute];
   if (isFalse(setting(groupId))) return [];
   return [
+    ...(hasDiskResource(cib) ? [diskId] : []),
     ...(isTrue(setting(filesystemId)) ? [filesystemId] : []),
     ...resourceDefinitions.map(({ name }) => name),
     ...addressResourceIds(cib),

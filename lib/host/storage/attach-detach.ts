@@ -12,7 +12,7 @@ import { dirname, resolve } from 'node:path';
 import type { Deadline } from '../../ocf/deadline';
 import { errnoName, Failure } from '../../ocf/failure';
 import { entryExists, isBelow, linkTarget, unusedPath } from '../files/paths';
-import { processesUsing } from '../programs/processes';
+import { processesUsing } from '../programs/process-search';
 import { failureText } from '../programs/run';
 import { isBindOf, isSingleNodeFileSystem, type Mount, mountAt, mountOf, readMounts, resolveSymlinks } from './mounts';
 import {
@@ -23,7 +23,7 @@ import {
   type SharedPath,
   sharedPathState,
 } from './shared-path';
-import { recordChildStall, rememberStuckChild, stuckChild } from './stuck-child';
+import { hasStorageStalled, recordChildStall, rememberStuckChild, stuckChild } from './stuck-child';
 import { isPseudo, mountsBelow, mountText, outermostMounts, pseudoMountsBelow } from './submounts';
 import {
   endProcessesUsing,
@@ -167,13 +167,15 @@ function putAside(path: string): void {
 
 /**
  * Detaches a path in either mode, unmounts everything below it, and restores the local original. A link or mount that is not ours is left
- * alone. Needs neither the shared storage nor free space.
+ * alone. Needs neither the shared storage nor free space. `isVerifiedLater` tells whether a later stop will make sure that the disk is free,
+ * so that a mount that stays busy may be detached lazily.
  * @throws Failure `path-busy` if the shared directory is still mounted there.
  */
 export async function detachPath(
   attachment: SharedPath,
   deadline: Deadline,
   say: LogFunction = () => undefined,
+  isVerifiedLater: () => Promise<boolean> = async () => false,
 ): Promise<void> {
   const { path, source, by } = attachment;
   // After this wait, a child that is still stuck shows that the storage hangs, and does not merely pause.
@@ -184,7 +186,7 @@ export async function detachPath(
   await waitOnStorage(hasAnsweredOrStalled, deadline);
   await unmountStrays(attachment, deadline, say);
   await unmountImages(attachment, deadline, say);
-  if (isBindMounted(readMounts(), attachment)) await unmount(attachment, deadline, say);
+  if (isBindMounted(readMounts(), attachment)) await unmount(attachment, deadline, say, isVerifiedLater);
   if (linkTarget(path) === source) unlinkSync(path);
   else if (by === 'symlink') clearPath(path, say);
   if (!entryExists(path) && entryExists(originalPath(path))) renameSync(originalPath(path), path);
@@ -215,12 +217,17 @@ async function unmountImages({ path, source }: SharedPath, deadline: Deadline, s
     say(`unmounting ${mountPoint}: its image ${image} is in the shared data`);
     const unmounted = async () => (await runMountCommand(['umount', mountPoint], deadline)).code === 0;
     if (await unmounted()) continue;
-    await endProcessesUsing(mountPoint, deadline, say);
+    await endProcessesUsing(mountPoint, deadline);
     await unmounted();
   }
 }
 
-async function unmount(attachment: SharedPath, deadline: Deadline, say: LogFunction): Promise<void> {
+async function unmount(
+  attachment: SharedPath,
+  deadline: Deadline,
+  say: LogFunction,
+  isVerifiedLater: () => Promise<boolean>,
+): Promise<void> {
   const { path } = attachment;
   const stillThere = () => isBindMounted(readMounts(), attachment);
   const tried = async (flag: '--recursive' | '--lazy'): Promise<string> => {
@@ -236,9 +243,10 @@ async function unmount(attachment: SharedPath, deadline: Deadline, say: LogFunct
   if (isolated && isolated.code !== 0) throw busy(path, failureText(isolated));
   let problem = stuckChild(path) ? 'it hangs' : await tried('--recursive');
   if (problem !== '' && forOneNode) {
-    await endProcessesUsing(path, deadline, say);
+    await endProcessesUsing(path, deadline);
     if (!stuckChild(path)) problem = await tried('--recursive');
-    if (problem !== '') await requireUnused(path, problem);
+    // Storage that has stalled would only make the later stop wait again before the node is fenced.
+    if (problem !== '' && (hasStorageStalled() || !(await isVerifiedLater()))) await requireUnused(path, problem);
   }
   // A lazy unmount works on hung storage too.
   if (problem !== '') problem = await tried('--lazy');

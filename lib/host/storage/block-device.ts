@@ -4,7 +4,7 @@ import { tryCall } from '../../ocf/failure';
 import { listDir, readLocalFile } from '../files/local-file';
 import { allProcesses, openFiles, programName } from '../programs/processes';
 import { runOk } from '../programs/run';
-import { readMounts } from './mounts';
+import { type Mount, readMounts } from './mounts';
 
 /** A disk, a partition or a logical volume. */
 export interface BlockDevice {
@@ -39,6 +39,11 @@ export function isSameDevice(path: string, { numbers }: BlockDevice): boolean {
   return tryCall(() => majorMinor(path)) === numbers;
 }
 
+/** Whether a mount is of the file system on a device. Btrfs has numbers of its own in the mount table. */
+export function isMountOf(mount: Mount, device: BlockDevice): boolean {
+  return mount.type === 'btrfs' ? isSameDevice(mount.source, device) : mount.device === device.numbers;
+}
+
 /** Finds a persistent name in /dev/disk/by-id, because kernel names depend on the order in which disks are detected. */
 function persistentLink(real: string): string | undefined {
   const directory = '/dev/disk/by-id';
@@ -49,20 +54,32 @@ function persistentLink(real: string): string | undefined {
   return name && join(directory, name);
 }
 
-/** Describes how the device is in use, as a phrase to follow its name. Returns undefined if it is free. Throws system errors. */
-export function inUseText(device: BlockDevice): string | undefined {
-  const { real, numbers } = device;
-  const sysfs = `/sys/dev/block/${numbers}`;
-  const mount = readMounts().find((one) => one.device === numbers);
+/** The devices that are built on this one, such as those of multipath, LVM or RAID. */
+export function stackedDevices({ numbers }: BlockDevice): string[] {
+  return listDir(`/sys/dev/block/${numbers}/holders`);
+}
+
+/** As inUseText, but only for a mount of the host, swap space and partitions. It does not open the device. */
+export function hostUseText(device: BlockDevice): string | undefined {
+  const sysfs = `/sys/dev/block/${device.numbers}`;
+  const mount = readMounts().find((one) => isMountOf(one, device));
   if (mount) return `is mounted at ${mount.mountPoint}`;
   const swaps = (readLocalFile('/proc/swaps') ?? '').split('\n').map((line) => line.split(/\s/)[0] ?? '');
   if (swaps.some((path) => path.startsWith('/dev/') && isSameDevice(path, device))) return 'is in use as swap space';
   const partitions = listDir(sysfs).filter((name) => existsSync(join(sysfs, name, 'partition')));
-  if (partitions.length > 0) return `has partitions (${partitions.join(', ')})`;
+  return partitions.length > 0 ? `has partitions (${partitions.join(', ')})` : undefined;
+}
+
+/** Describes how the device is in use, as a phrase to follow its name. Returns undefined if it is free. Throws system errors. */
+export function inUseText(device: BlockDevice): string | undefined {
+  const { real, numbers } = device;
+  const sysfs = `/sys/dev/block/${numbers}`;
+  const hostUse = hostUseText(device);
+  if (hostUse) return hostUse;
   const loops = listDir('/sys/block').filter(
     (name) => readLocalFile(`/sys/block/${name}/loop/backing_file`)?.trim() === real,
   );
-  const holders = [...listDir(`${sysfs}/holders`), ...loops];
+  const holders = [...stackedDevices(device), ...loops];
   if (holders.length > 0) return `is held by ${holders.join(', ')}`;
   // udev opens a disk for a moment after each write.
   const user = allProcesses().find(

@@ -3,7 +3,8 @@ import { isAbsolute, join, normalize, relative } from 'node:path';
 import { tryCall } from '../../ocf/failure';
 import { printable } from '../../ocf/parameters';
 import { decodeOctalEscapes, isBelow } from '../files/paths';
-import { allProcesses, mappedFiles, processesUsing, procLink, programName } from '../programs/processes';
+import { usedPaths } from '../programs/process-search';
+import { allProcesses, mappedFiles, procLink, programName } from '../programs/processes';
 import { dropInNames } from '../programs/unit-definition';
 import { processUnit } from '../programs/writers';
 import { isSingleNodeFileSystem, localOnlyFs, type Mount, mountOf, readMounts, resolveSymlinks } from './mounts';
@@ -12,8 +13,8 @@ import { childrenOf, isCovered, parentMount } from './submounts';
 
 // Which mounts would keep a disk in use after the host has unmounted it: those in other mount namespaces, and overlays with a layer on it.
 //
-// The kernel cannot be asked in time, because the Filesystem resource unmounts the disk after our last stop. So every mount of the disk
-// counts, unless the unmount is certain to reach it. conformance/disk-release has the kernel judge that rule on random layouts.
+// While the host has the disk mounted, the kernel cannot be asked. So every mount of the disk counts, unless the host's unmount is certain to
+// reach it. conformance/disk-release has the kernel judge that rule on random layouts.
 
 export interface Holder extends Namespace {
   /** The mounts that have to go, each with all that is mounted in it. */
@@ -31,11 +32,15 @@ export function singleNodeMount(directory: string): Mount | undefined {
   return home && isSingleNodeFileSystem(home) && !localOnlyFs(readMounts(), path) ? home : undefined;
 }
 
-/**
- * An overlay has only the names that its layers had when it was mounted. So `paths` says where the disk has been attached, and `overlays`
- * collects those that were found, for a later call after the mounts that gave them away are gone.
- */
-export async function diskHolders(disk: Mount, paths: string[] = [], overlays = new Set<string>()): Promise<Holder[]> {
+/** An overlay has only the names that its layers had when it was mounted, and the mounts behind those may be gone. */
+export interface OverlaySearch {
+  /** Where the disk has been mounted or attached. */
+  readonly paths: readonly string[];
+  /** The overlays that have a layer on the disk. Each search adds those that it finds, for the later ones. */
+  readonly overlays: Set<string>;
+}
+
+export async function diskHolders(disk: Mount, { paths, overlays }: OverlaySearch): Promise<Holder[]> {
   const namespaces = await nonHostNamespaces();
   const ours = readMounts();
   const all = [...ours, ...namespaces.flatMap(({ mounts }) => mounts)];
@@ -73,8 +78,7 @@ export async function diskHolders(disk: Mount, paths: string[] = [], overlays = 
     const users = () => {
       const members =
         namespace === host ? allProcesses().filter((pid) => isInOurNamespace('mnt', pid)) : [...new Set(pids)];
-      const working = processesUsing(points);
-      return members.filter((pid) => working.includes(pid) || mappedFiles(pid).some((file) => isBelow(file, points)));
+      return members.filter((pid) => [...usedPaths(pid), ...mappedFiles(pid)].some((path) => isBelow(path, points)));
     };
     const isLocked = kept.some((mount) => isCovered(theirs, mount)) || !isInOurNamespace('user', routeProcPath(route));
     return { ...namespace, kept, users, isLocked };
@@ -101,7 +105,7 @@ export function isInOurNamespace(namespace: 'mnt' | 'user', process: number | st
 /** Names the processes that may be ended when the disk of a directory leaves this node, because their mounts of it cannot be unmounted. */
 export async function processesToBeKilled(directory: string): Promise<string[]> {
   const disk = singleNodeMount(directory);
-  const holders = disk ? await diskHolders(disk) : [];
+  const holders = disk ? await diskHolders(disk, { paths: [], overlays: new Set() }) : [];
   const pids = new Set(holders.flatMap(({ isLocked, pids, users }) => [...(isLocked ? pids : []), ...users()]));
   return [...pids].filter((pid) => !isStoppedFirst(pid)).map((pid) => `${printable(programName(pid))} (${pid})`);
 }

@@ -1,10 +1,11 @@
 import { Deadline, waitUntil } from '../../ocf/deadline';
-import { Failure } from '../../ocf/failure';
 import { readLocalFile } from '../files/local-file';
-import { ancestors, anyThreadIs, hasEnded, killProcess, processesUsing, programName } from '../programs/processes';
+import { processesUsing } from '../programs/process-search';
+import { ancestors, anyThreadIs, programName } from '../programs/processes';
 import { type CommandResult, failureText, run } from '../programs/run';
+import { signalProcesses } from '../programs/signals';
 import { stallTimeoutMs } from '../stall';
-import { diskHolders, type Holder, isInOurNamespace } from './disk-holders';
+import { isInOurNamespace } from './disk-holders';
 import { isSingleNodeFileSystem, type Mount, mountAt, readMounts } from './mounts';
 import { type NsRoute, namespaceMounts, nonHostNamespaces, nsenterCommand } from './namespaces';
 import { hasStorageStalled, rememberStuckChild } from './stuck-child';
@@ -20,22 +21,25 @@ import { childrenOf, isMountVisible, mountText, mountTree, outermostMounts } fro
 export type LogFunction = (text: string) => void;
 
 /** What all unmounts of a stop have in common. `home` is the shared file system. */
-type Job = { readonly home: Mount; readonly deadline: Deadline; readonly say: LogFunction };
+export type Job = { readonly home: Mount; readonly deadline: Deadline; readonly say: LogFunction };
 
 /** How long a step may take once the storage is known to hang, ms. */
-const hungLimitMs = 5000;
+export const hungLimitMs = 5000;
 /** How long a process may take to end after SIGTERM, apart from the time for which it waits for the storage, ms. */
 const endingMs = 3000;
 /** How long an ended process has to stay away, ms. It lies between the usual delays of supervisors, 5 s and 10 s. */
 export const respawnWaitMs = 7000;
 /** Acts on the path as given, without looking at a file system that may hang, and without helper programs. */
-const plainly = ['--no-canonicalize', '--internal-only', '--no-mtab'];
+export const plainly = ['--no-canonicalize', '--internal-only', '--no-mtab'];
 
 let hasWaitedInVain = false;
 /** Until when a supervisor is expected to restart what this action has ended. */
 let restarts = Deadline.in(0);
-/** The holders that each round has had to remove. A stop that has failed is tried once more, and must not forget them. */
-const rounds: Holder[][] = [];
+
+/** Whether a supervisor may yet restart a process that this action has ended. */
+export function mayRespawn(): boolean {
+  return !restarts.passed();
+}
 
 /** The limit of a step that may be blocked on the storage. It outlasts a pause, and leaves time for the steps after it. */
 function patience(deadline: Deadline): Deadline {
@@ -67,13 +71,18 @@ export async function unmountAll(mounts: readonly Mount[], job: Job): Promise<vo
   const { home, deadline, say } = job;
   for (const top of outermostMounts(mounts)) {
     say(`unmounting ${mountText(top)}: it is mounted in the shared data`);
-    if (isSingleNodeFileSystem(home)) await endProcessesUsing(top.mountPoint, deadline, say);
+    if (isSingleNodeFileSystem(home)) await endProcessesUsing(top.mountPoint, deadline);
   }
   if (await unmountIn([], readMounts(), mounts, job)) await unmountInNamespaces(mounts, job);
 }
 
 /** Unmounts these mounts of a namespace with all that is mounted in them. Returns false if an unmount hangs. */
-async function unmountIn(route: NsRoute, before: readonly Mount[], tops: readonly Mount[], job: Job): Promise<boolean> {
+export async function unmountIn(
+  route: NsRoute,
+  before: readonly Mount[],
+  tops: readonly Mount[],
+  job: Job,
+): Promise<boolean> {
   const { home, deadline, say } = job;
   const left = new Set(tops.flatMap((top) => mountTree(before, top)).map(({ id }) => id));
   while (left.size > 0 && !deadline.passed()) {
@@ -113,56 +122,6 @@ export async function unmountInNamespaces(originals: readonly Mount[], job: Job)
   }
 }
 
-/**
- * Makes sure that nothing keeps a disk in use once this node has unmounted it. `paths` are where it was attached. Processes are ended only
- * where unmounting fails, and only if the disk leaves this node. @throws Failure `path-busy`.
- */
-export async function removeDiskHolders(paths: string[], stays: () => Promise<boolean>, job: Job): Promise<void> {
-  const { home: disk, deadline, say } = job;
-  const overlays = new Set<string>();
-  let holders = await diskHolders(disk, paths, overlays);
-  const unmountWhere = async (isChosen: (holder: Holder) => boolean) => {
-    for (const holder of holders.filter(isChosen)) {
-      say(`unmounting ${holderText(holder)}`);
-      await unmountIn(holder.route, holder.mounts, holder.kept, job);
-    }
-    holders = await diskHolders(disk, paths, overlays);
-  };
-  const end = (pids: () => number[]) => endProcesses(pids, disk.source, deadline, say);
-  const isFree = () => holders.length === 0 && restarts.passed();
-  if (holders.length > 0) await unmountWhere(({ isLocked, users }) => !isLocked && users().length === 0);
-  if (isFree()) return;
-  if (await stays()) {
-    for (const holder of holders)
-      say(`${disk.source} is still in use; stop this process before the disk moves: ${holderText(holder)}`);
-    return;
-  }
-  const isFreed = async () => {
-    if (holders.length > 0) {
-      rounds.push(holders);
-      await end(() => holders.flatMap(({ users }) => users()));
-      await unmountWhere(() => true);
-      await end(() => holders.flatMap(({ pids }) => pids.filter((pid) => !hasEnded(pid))));
-      for (const { route, mountPoint } of holders.flatMap(({ pins }) => pins).reverse()) {
-        say(`unmounting ${mountPoint}: it keeps a mount namespace that has ${disk.source} mounted`);
-        await runMountCommand(['umount', ...plainly, `.${mountPoint}`], deadline, route);
-      }
-    }
-    holders = await diskHolders(disk, paths, overlays);
-    return isFree();
-  };
-  if (await waitUntil(isFreed, deadline.reserving(hungLimitMs), 1000)) return;
-  // Lack of time alone fails no stop, but a holder that has returned will do so again.
-  const left = holders.length > 0 ? holders : rounds.slice(1).at(-1);
-  const text = `${disk.source} stays mounted elsewhere, or is mounted again, so no other node may mount it`;
-  if (left) throw new Failure('path-busy', `${text}: ${left.map(holderText).join('; ')}`);
-}
-
-function holderText({ kept, pids, pins: [pin] }: Holder): string {
-  const owner = processNamesText(pids.slice(0, 1)) || (pin ? `the namespace at ${pin.mountPoint}` : 'the host');
-  return `${outermostMounts(kept).map(({ mountPoint }) => mountPoint)} for ${owner}`;
-}
-
 /** Keeps an unmount of anything in this tree from spreading to the mounts that it was bound from. */
 export function makePrivate(mountPoint: string, deadline: Deadline, route?: NsRoute): Promise<CommandResult> {
   return runMountCommand(['mount', ...plainly, '--make-rprivate', mountPoint], deadline, route);
@@ -174,19 +133,18 @@ export function loopBackingFile(device: string): string | undefined {
   return loop === undefined ? undefined : readLocalFile(`/sys/block/${loop}/loop/backing_file`)?.trim();
 }
 
-export function endProcessesUsing(path: string, deadline: Deadline, say: LogFunction): Promise<void> {
-  return endProcesses(() => processesUsing([path]), path, deadline, say);
+export function endProcessesUsing(path: string, deadline: Deadline): Promise<void> {
+  return endProcesses(() => processesUsing([path]), `it still uses ${path}`, deadline);
 }
 
 /** Ends processes with SIGTERM and then SIGKILL, as the Filesystem agent does. Spares init, our ancestors and the cluster's daemons. */
-async function endProcesses(find: () => number[], used: string, deadline: Deadline, say: LogFunction): Promise<void> {
+export async function endProcesses(find: () => number[], reason: string, deadline: Deadline): Promise<void> {
   const spared = [1, ...ancestors()];
   const isOfCluster = (pid: number) =>
     /^(pacemaker|corosync|sbd$)/.test(programName(pid)) && isInOurNamespace('user', pid);
   const left = () => [...new Set(find())].filter((pid) => !spared.includes(pid) && !isOfCluster(pid));
   if (left().length === 0) return;
-  say(`ending processes that still use ${used}: ${processNamesText(left())}`);
-  for (const pid of left()) killProcess(pid, 'SIGTERM');
+  signalProcesses(left(), 'SIGTERM', reason);
   let grace = deadline.within(endingMs);
   const isGraceOver = () => {
     const pids = left();
@@ -194,7 +152,12 @@ async function endProcesses(find: () => number[], used: string, deadline: Deadli
     return pids.length === 0 || grace.passed();
   };
   await waitOnStorage(isGraceOver, deadline);
-  await waitOnStorage(() => left().map((pid) => killProcess(pid)).length === 0, deadline);
+  const areKilled = () => {
+    const pids = left();
+    signalProcesses(pids, 'SIGKILL', reason);
+    return pids.length === 0;
+  };
+  await waitOnStorage(areKilled, deadline);
   restarts = Deadline.in(respawnWaitMs);
 }
 

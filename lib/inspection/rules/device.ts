@@ -1,11 +1,21 @@
 import { devicePathOfTag, isDeviceTag } from '../../cluster/configuration/device-tag';
-import { filesystemId } from '../../cluster/configuration/model';
-import { type Finding, mergeFindings, ok, problem } from '../../findings/finding';
+import { diskId, filesystemId, retryAttribute } from '../../cluster/configuration/model';
+import { isOnDisk } from '../../cluster/configuration/storage';
+import { hasDiskResource, othersBelowFilesystem } from '../../cluster/state/disk';
+import { type Finding, mergeFindings, ok, problem, warning } from '../../findings/finding';
 import { remedy } from '../../findings/remedy';
 import { shellWord } from '../../host/programs/shell-word';
-import { type Cib, filesystemResources, findResource, nvpairValues, type XmlElement } from '../../pacemaker/cib';
-import { NotApplicable } from '../fact';
-import { check, registeredCluster, settingsOrSkip } from '../queries';
+import {
+  type Cib,
+  filesystemResources,
+  findResource,
+  metaOf,
+  nvpairValues,
+  type XmlElement,
+} from '../../pacemaker/cib';
+import { NotApplicable, valueIfKnown } from '../fact';
+import { check, type Facts, registeredCluster, settingsOrSkip } from '../queries';
+import { missingConstraints } from './registration';
 
 /** A Filesystem resource whose device is a tag (LABEL=, UUID=) runs only as long as the manual mount lasts, and cannot start again. */
 export const deviceCheck = check('group-device', 'the Filesystem resource names its device by a path', (facts) => {
@@ -13,6 +23,42 @@ export const deviceCheck = check('group-device', 'the Filesystem resource names 
   if (resources.length === 0) throw new NotApplicable('the cluster does not mount the directory');
   return mergeFindings(...resources.map(deviceFinding));
 });
+
+export const diskCheck = check('group-disk', 'a shared disk is verified to be free before it moves', (facts) => {
+  const { cib } = registeredCluster(facts);
+  const filesystem = findResource(cib, filesystemId);
+  if (!filesystem) throw new NotApplicable(`the cluster has no ${filesystemId}`);
+  const { device = '', options } = nvpairValues(filesystem, 'instance_attributes');
+  const others = othersBelowFilesystem(cib).join(', ');
+  const effect = 'a container or a lazy unmount can keep the disk in use while the other node mounts it';
+  const disk = hasDiskResource(cib) && findResource(cib, diskId);
+  if (!disk) {
+    if (others) throw new NotApplicable(`${filesystemId} depends on ${others}`);
+    if (!isOnDisk({ device, options }) || !isRegisteredBySetup(filesystem, facts))
+      throw new NotApplicable('the pair was not set up with --device and a disk');
+    const advice = 'upgrade xcatha on both nodes, then run xcatha-setup on each: that adds it without an outage';
+    return warning({ evidence: `the cluster has no resource ${diskId}`, effect }, advice);
+  }
+  const missing = missingConstraints(cib, filesystemId, diskId);
+  if (missing.length > 0) {
+    const evidence = `${missing.join(' and ')} of ${filesystemId} and ${diskId}`;
+    return problem({ evidence, effect }, 'run xcatha-setup again');
+  }
+  const released = nvpairValues(disk, 'instance_attributes').device;
+  if (released === device) return ok(`${diskId} frees ${device} after ${filesystemId} has stopped`);
+  const setParameter = { resource: diskId, name: 'device', value: device };
+  return problem(
+    { evidence: `${filesystemId} mounts ${device}, but ${diskId} has device=${released ?? ''}`, effect },
+    remedy`this restarts the management node: ${{ setParameter }}`,
+  );
+});
+
+/** A site's own resource may be called fs-xcat too. A passive node cannot read the node records. */
+function isRegisteredBySetup(filesystem: XmlElement, facts: Facts): boolean {
+  const records = valueIfKnown(facts.storage)?.records ?? [];
+  if (records.length === 0) return retryAttribute in metaOf(filesystem);
+  return records.some((record) => record.filesystem !== undefined);
+}
 
 function deviceFinding(resource: XmlElement): Finding {
   const tagged = taggedDevice(resource);

@@ -26,7 +26,7 @@ import {
   storageOrSkip,
   wasCopiedBackElsewhere,
 } from '../queries';
-import { deviceCheck } from './device';
+import { deviceCheck, diskCheck } from './device';
 import { singleNodeWarning } from './nodes';
 import { findMandatoryOrder, missingConstraints, operationProblems } from './registration';
 import { awaitedNodesFinding } from './unfinished-setup';
@@ -104,6 +104,7 @@ export const groupChecks: readonly Check[] = [
     return problem({ evidence, effect }, `run xcatha-setup again with --after ${told ?? mounted[0]?.[0]}`);
   }),
   deviceCheck,
+  diskCheck,
   check('group-nodes', 'the group may run on the nodes that are set up, at least two, and on no other', (facts) => {
     const { cib, clusterNodes } = registeredCluster(facts);
     const obstacles = obstaclesForCheck('group-nodes', facts);

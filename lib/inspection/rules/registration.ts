@@ -1,4 +1,5 @@
-import { resourceDefinitions, vip } from '../../cluster/configuration/resources';
+import { diskId } from '../../cluster/configuration/model';
+import { beyondStallSeconds, resourceDefinitions, shareddata, vip } from '../../cluster/configuration/resources';
 import type { AdvertisedAction } from '../../ocf/agent';
 import { durationMs } from '../../ocf/duration';
 import {
@@ -17,13 +18,13 @@ import {
 /** Pacemaker's default timeout of an operation. */
 const usualTimeout = '20s';
 
-/** How much longer than stall_timeout a start or a stop must be allowed to take, in seconds. */
-const beyondStall = 60;
+/** Only the stop of xcat-disk waits for anything. */
+const disk = { name: diskId, actions: shareddata.actions.filter(({ name }) => name === 'stop') };
 
 /** Lists the registered operations whose timeout is shorter than the meta-data advise or stall_timeout needs, and the missing monitors. */
 export function operationProblems(cib: Cib): { readonly resource: string; readonly fault: string }[] {
   const usual = defaultTimeout(cib);
-  return resourceDefinitions.flatMap(({ name, actions }) => {
+  return [...resourceDefinitions, disk].flatMap(({ name, actions }) => {
     const resource = findResource(cib, name);
     if (!resource) return [];
     const operations = enabledOperations(resource);
@@ -35,7 +36,8 @@ export function operationProblems(cib: Cib): { readonly resource: string; readon
       const own = operations.filter((operation) => isOperationFor(operation, action));
       if (isMonitor && own.length === 0) return [{ resource: name, fault: `has no ${what}` }];
       const timeouts = own.length === 0 ? [usual] : own.map(({ attributes }) => attributes.timeout ?? usual);
-      const needed = isMonitor || name === vip.name ? action.timeout : Math.max(action.timeout, stall + beyondStall);
+      const needed =
+        isMonitor || name === vip.name ? action.timeout : Math.max(action.timeout, stall + beyondStallSeconds);
       // A timeout of 0, or one that cannot be parsed, counts as unlimited.
       return timeouts
         .filter((timeout) => (durationMs(timeout) || Number.POSITIVE_INFINITY) < needed * 1000)

@@ -105,6 +105,7 @@ function recordOf(context: SetupContext): NodeRecord {
     prefix: address.prefix,
     nic: address.nic,
     filesystem,
+    knowsDiskResource: filesystem && true,
     extraVips: extraVipsToRecord(context),
     tuneCluster,
     units: context.units,

@@ -6,6 +6,7 @@ import {
 } from '../../cluster/change/register';
 import { pinStorage, storageRunningHere } from '../../cluster/change/storage-pin';
 import { foreignResourcesProblem, objectsToUnregister, unregister } from '../../cluster/change/unregister';
+import { diskId } from '../../cluster/configuration/model';
 import type { GroupOptions } from '../../cluster/configuration/resources';
 import { requestedDevices } from '../../cluster/fencing/request';
 import { registeredUnits } from '../../cluster/state/colocated';
@@ -22,7 +23,14 @@ import { Deadline, waitUntil } from '../../ocf/deadline';
 import { errorText } from '../../ocf/failure';
 import { queryCib, runToolOk, waitForIdleCluster } from '../../pacemaker/access';
 import type { Cib } from '../../pacemaker/cib';
-import { allowedNodes, isAwaitingNodes, isNewHost, isNoNodeAllowed, outdatedNodesText } from '../../runner/membership';
+import {
+  allowedNodes,
+  isAwaitingNodes,
+  isNewHost,
+  isNoNodeAllowed,
+  nodesWithoutDiskResource,
+  outdatedNodesText,
+} from '../../runner/membership';
 import { type RemovalStep, type SetupContext, type Step, StepPlan, type StepRun } from '../../runner/step';
 import { configuredServices } from '../../services/required/managed-services';
 import { addToManifest } from '../../xcat/records/manifest';
@@ -54,8 +62,7 @@ export const registerStep: Step<{ readonly admitsNode: true }> = {
     try {
       const plan = await planRegistration(requestOf(context), { deadline: Deadline.in(limitMs) });
       drafts.set(context, plan);
-      if (plan.changes.length === 0) return StepPlan.done('the configuration needs no change');
-      return StepPlan.todo(...plan.changes, ...plan.kept.map((kept) => `left unchanged: ${kept}`));
+      return toStepPlan(plan);
     } catch (error) {
       return StepPlan.impossible(toMessage(error));
     }
@@ -69,6 +76,20 @@ export const registerStep: Step<{ readonly admitsNode: true }> = {
     if (result.backup) say(`backup of the previous CIB: ${result.backup}`);
   },
 };
+
+function toStepPlan({ changes, kept, diskWaitsFor }: RegistrationPlan): StepPlan {
+  const plan =
+    changes.length === 0
+      ? StepPlan.done('the configuration needs no change')
+      : StepPlan.todo(...changes, ...kept.map((setting) => `left unchanged: ${setting}`));
+  if (diskWaitsFor.length === 0) return plan;
+  const advice = 'upgrade xcatha there, then run xcatha-setup there';
+  const nodes = diskWaitsFor.join(', ');
+  return {
+    ...plan,
+    warnings: [`the resource ${diskId} waits for ${nodes}, last set up with an older xcatha: ${advice}`],
+  };
+}
 
 /** The cluster also pauses between two transitions, as before it promotes DRBD. After this many looks it has given up. */
 const idleLooks = 3;
@@ -141,6 +162,7 @@ function requestOf(context: SetupContext): RegistrationRequest {
     filesystem,
     nodes: context.nodes ?? context.clusterNodes,
     allowed: allowedNodes(context),
+    withOlderAgent: nodesWithoutDiskResource(context),
     unlisted: context.unlisted,
     fences: requestedDevices(options, context.hasWatchdog),
     noFencing: !options.fencing,

@@ -75,6 +75,8 @@ export const nodeRecordShape = fields({
   /** The node's local accounts, which map UIDs and GIDs to names, and its own addresses. Earlier releases did not record them. */
   accounts: optional(accountsShape),
   addresses: optional(listOf(addressShape)),
+  /** Whether the node's agent can run xcat-disk. Recorded only with `filesystem`, and not by releases up to 0.6.0. */
+  knowsDiskResource: optional(flag),
   /** When it joined, in seconds since 1970 by its own clock. Earlier releases did not record it. */
   joined: optional(number),
 });

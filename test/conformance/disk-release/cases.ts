@@ -2,12 +2,10 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
-import tap, { type Test } from 'tap';
-import { identityOf } from '../../../lib/host/programs/processes';
+import type { Test } from 'tap';
 import { attachPath, detachPath } from '../../../lib/host/storage/attach-detach';
 import { processesToBeKilled } from '../../../lib/host/storage/disk-holders';
 import { readMounts } from '../../../lib/host/storage/mounts';
-import type { AttachMode } from '../../../lib/host/storage/shared-path';
 import { coveredMounts } from '../../../lib/inspection/facts/host';
 import { Deadline, waitUntil } from '../../../lib/ocf/deadline';
 import { clearAttachedDataSet } from '../../../lib/xcat/attached-data';
@@ -15,36 +13,9 @@ import { Random } from '../../campaign/random';
 import * as host from './host';
 import { type Anchor, install, over, places, type Step, shared, tenant, top } from './host';
 import { randomTenant } from './layouts';
+import { oldService, own, rootless, runs, seeds, service, slave, started, test } from './support';
 
-// SEED=N runs the layouts from that seed on, and COUNT= says how many.
-
-tap.setTimeout(0);
-
-function test(title: string, body: (t: Test) => Promise<void>, mode: AttachMode = 'bind'): void {
-  if (!title.match(process.env.CONFORMANCE_CASE ?? '')) return;
-  tap.test(title, { timeout: 0 }, async (t) => {
-    await host.start(mode);
-    await body(t).finally(host.reset);
-  });
-}
-
-const runs = (pid: number) => identityOf(pid) !== undefined;
-const slave: Step[] = [['unshare'], ['make', 'slave', '/']];
-const own = (...kinds: string[]): Step[] => [
-  ['unshare', ...kinds],
-  ['make', 'private', '/'],
-];
-/** As systemd sets up PrivateTmp. */
-const service: Step[] = [...slave, ['mount', 'tmpfs', places[2]], ['make', 'shared', '/']];
-/** Older releases of systemd leave the former root, with its copies, below the new one. */
-const oldService: Step[] = [...slave, ['rbind', '/', places[2]], ['move', places[2]], ['make', 'shared', '/']];
-const rootless: Step[] = [['unshare', 'user']];
-
-async function started(t: Test, steps: readonly Step[], anchor?: Anchor): Promise<number> {
-  const { pid, failed } = await tenant(steps, anchor);
-  t.strictSame(failed, [], 'the namespace is built');
-  return pid;
-}
+// The stop of xcat-shareddata on a pair without xcat-disk.
 
 /** The kernel drops the mounts of a namespace shortly after its last process. */
 async function isFreeAfterUnmount(): Promise<boolean> {
@@ -112,7 +83,7 @@ for (const [what, steps, isEnded, anchor] of cases) {
     else if (!/own bind|descriptor/.test(what)) t.equal(await named(), '');
     const log = await moves(t);
     t.equal(runs(pid), !isEnded);
-    if (isEnded) t.match(log, new RegExp(`ending .*\\(${pid}\\)`));
+    if (isEnded) t.match(log, new RegExp(`sending SIGTERM .*\\(${pid}\\)`));
   });
 }
 
@@ -154,13 +125,6 @@ test("the stop after the set-up's trial activation ends no process", async (t) =
   t.ok(runs(pid));
 });
 
-test('a restart in place unmounts an idle bind mount, since the disk may move without another stop', async (t) => {
-  host.scheduleDiskOn('mn1');
-  const pid = await started(t, [...slave, ['bind', shared, places[0]]]);
-  await moves(t, 'mn1');
-  t.ok(runs(pid));
-});
-
 test('a stop frees the disk from a namespace that is kept alive only by a mount in another namespace', async (t) => {
   await tenant([...slave, ['pin', host.newPin()]]);
   await moves(t);
@@ -192,24 +156,21 @@ test('a stop fails rather than end a daemon of the cluster, also when it is repe
   t.ok(runs(pid));
 });
 
-test('a restart in place ends no process, and leaves its mounts', async (t) => {
-  host.scheduleDiskOn('mn1');
-  const busy = await started(t, [...own(), ['chdir', shared]]);
-  const pids = [busy, await started(t, own('user')), await started(t, service)];
-  t.match(await host.stop('mn1'), { code: 0, log: new RegExp(`before the disk moves.*\\(${pids[1]}\\)`) });
-  for (const pid of pids) t.ok(existsSync(`/proc/${pid}/root${shared}/other`));
-  host.scheduleDiskOn('mn2');
-  // As after a start that has failed.
+test('the stop after a failed start frees the disk too', async (t) => {
+  const pids = [await started(t, own('user')), await started(t, service)];
   clearAttachedDataSet('data');
   await moves(t, 'mn1');
-  t.strictSame(pids.map(runs), [false, false, true]);
+  t.strictSame(pids.map(runs), [false, true]);
 });
 
-test('the disk is freed if the scheduler cannot be asked', async (t) => {
-  host.scheduleDiskOn(undefined);
-  await started(t, own('user'));
-  await moves(t, 'mn1');
-});
+for (const state of ['unordered', 'down'] as const) {
+  test(`a stop does not rely on the record of xcat-disk if the cluster is ${state}`, async (t) => {
+    host.setCluster(state);
+    await host.disk('start');
+    await started(t, own('user'));
+    await moves(t, 'mn1');
+  });
+}
 
 test('a stop waits for a frozen disk, and lets a writing process exit cleanly', async (t) => {
   const script = 'trap "echo >finished; exit" TERM; echo; while :; do echo >>written; sleep 0.1; done';
@@ -218,7 +179,7 @@ test('a stop waits for a frozen disk, and lets a writing process exit cleanly', 
   const stop = host.stop();
   try {
     t.ok(
-      await waitUntil(() => host.log().includes('ending processes'), Deadline.in(120_000)),
+      await waitUntil(() => host.log().includes('sending SIGTERM'), Deadline.in(120_000)),
       'the stop meets the pause',
     );
     // From here the pause lasts longer than a process may otherwise take to end, and than a step may take on hung storage.
@@ -252,8 +213,7 @@ for (const mode of ['bind', 'symlink'] as const) {
   );
 }
 
-const first = Number(process.env.SEED ?? 1);
-for (let seed = first; seed < first + Number(process.env.COUNT ?? 30); seed++) {
+for (const seed of seeds) {
   const random = new Random(`layout ${seed}`);
   const layout = Array.from({ length: random.between(1, 3) }, () => randomTenant(random));
   const hasImageBuild = random.next() < 0.3;

@@ -5,12 +5,14 @@ import { join } from 'node:path';
 import { agent } from '../../../agents/xcat-shareddata';
 import { allProcesses, identityOf, killProcess } from '../../../lib/host/programs/processes';
 import { setSelfCommand } from '../../../lib/host/programs/self';
+import { clearStall } from '../../../lib/host/stall';
 import { addMountDetails, attachPath } from '../../../lib/host/storage/attach-detach';
 import { readMounts } from '../../../lib/host/storage/mounts';
 import type { AttachMode } from '../../../lib/host/storage/shared-path';
 import { respawnWaitMs } from '../../../lib/host/storage/unmounting';
 import { Deadline } from '../../../lib/ocf/deadline';
 import { runAction } from '../../../lib/ocf/dispatch';
+import { diskRecords } from '../../../lib/shared-data/disk-record';
 import { clearAttachedDataSet, recordAttachedDataSet } from '../../../lib/xcat/attached-data';
 import { waitUntil } from '../../lab/processes';
 import { sourceTree } from '../../unit/support';
@@ -35,8 +37,10 @@ setSelfCommand([process.execPath, join(__dirname, '../../../xcatha.js')]);
 sh('mount', '-t', 'tmpfs', '-o', 'mode=755', 'tmpfs', '/run');
 // As systemd does. The peer groups are new, so nothing reaches the machine.
 sh('mount', '--make-rshared', '/');
-sh('mkfs.ext4', '-q', '/run/disk', '16M');
-export const device = sh('losetup', '--find', '--show', '/run/disk');
+export const image = '/run/disk';
+sh('truncate', '--size=300M', image);
+sh(`mkfs.${process.env.FSTYPE ?? 'ext4'}`, '-q', image);
+export const device = sh('losetup', '--find', '--show', image);
 // The open file keeps the detached loop device until this process exits.
 openSync(device, 'r');
 sh('losetup', '--detach', device);
@@ -82,8 +86,19 @@ export async function supervise(commands: readonly string[]): Promise<() => numb
   return starts;
 }
 
+type Environment = Readonly<Record<string, string>>;
+
 /** Runs the agent's stop, as Pacemaker does if a `node` is given. */
-export async function stop(node?: string, timeoutMs = 300_000, more: Readonly<Record<string, string>> = {}) {
+export function stop(node?: string, timeoutMs = 300_000, more: Environment = {}) {
+  return runAgent('stop', node, timeoutMs, more);
+}
+
+/** Runs an action of the resource below the file system. */
+export function disk(action: string, more: Environment = {}) {
+  return runAgent(action, 'mn1', 300_000, { OCF_RESOURCE_INSTANCE: 'xcat-disk', OCF_RESKEY_device: device, ...more });
+}
+
+async function runAgent(action: string, node: string | undefined, timeoutMs: number, more: Environment) {
   const env = {
     OCF_RESOURCE_INSTANCE: 'data',
     OCF_RESKEY_directory: shared,
@@ -98,7 +113,7 @@ export async function stop(node?: string, timeoutMs = 300_000, more: Readonly<Re
   const stderr = (text: string) => {
     reason += text;
   };
-  const code = await runAction(agent, 'stop', { env, release: 'test', uid: 0, stdout: () => undefined, stderr });
+  const code = await runAction(agent, action, { env, release: 'test', uid: 0, stdout: () => undefined, stderr });
   return { code, reason, log: log() };
 }
 
@@ -132,6 +147,8 @@ export async function reset(): Promise<void> {
   await waitUntil(haveEnded, 120_000, 'the tenants have ended');
   isSupervised = false;
   clearAttachedDataSet('data');
+  diskRecords.forget('xcat-disk');
+  clearStall('disk+xcat-disk');
   sh('umount', '--lazy', top);
   await waitUntil(isFree, 120_000, 'the disk is free');
 }
@@ -176,16 +193,12 @@ export async function tenant(steps: readonly Step[], anchor: Anchor = 'process')
   return { pid, failed };
 }
 
-/** Installs stand-ins for Pacemaker's tools, by which the scheduler leaves the disk on `node`. Without a node they fail. */
-export function scheduleDiskOn(node: string | undefined): void {
-  const directory = `<instance_attributes id="i"><nvpair name="directory" value="${shared}"/></instance_attributes>`;
-  const resources = `<resources><primitive id="fs-xcat" type="Filesystem">${directory}</primitive></resources>`;
-  const cib = `<cib><configuration>${resources}<constraints/></configuration><status/></cib>`;
-  const status = `<resources><resource id="fs-xcat" role="Started"><node name="${node}"/></resource></resources>`;
-  const report = `<r><cluster_status>${status}</cluster_status><revised_cluster_status>${status}</revised_cluster_status></r>`;
-  const scripts = { cibadmin: `echo '${cib}'`, crm_simulate: `cat >"\${4#*=}"; echo '${report}'` };
+/** Installs a stand-in for cibadmin, which says whether fs-xcat is ordered after xcat-disk, or fails. */
+export function setCluster(state: 'ordered' | 'unordered' | 'down'): void {
+  const order = state === 'ordered' ? '<rsc_order id="o" first="xcat-disk" then="fs-xcat"/>' : '';
+  const cib = `<cib><configuration><resources/><constraints>${order}</constraints></configuration><status/></cib>`;
   if (!readMounts().some(({ mountPoint }) => mountPoint === '/usr/local/sbin'))
     sh('mount', '-t', 'tmpfs', 'tmpfs', '/usr/local/sbin');
-  for (const [name, text] of Object.entries(scripts))
-    writeFileSync(`/usr/local/sbin/${name}`, `#!/bin/sh\n${node ? text : 'exit 1'}\n`, { mode: 0o755 });
+  const script = state === 'down' ? 'exit 1' : `echo '${cib}'`;
+  writeFileSync('/usr/local/sbin/cibadmin', `#!/bin/sh\n${script}\n`, { mode: 0o755 });
 }

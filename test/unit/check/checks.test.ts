@@ -12,6 +12,7 @@ import { checked, goodFacts, passiveFacts, record } from './samples';
 const skippedOnActive = [
   'group-storage',
   'group-device',
+  'group-disk',
   'storage-delegations',
   'drbd-replication',
   'drbd-settings',
@@ -28,6 +29,7 @@ const skippedOnPassive = [
   ...[
     'group-storage',
     'group-device',
+    'group-disk',
     'storage-delegations',
     'drbd-replication',
     'drbd-settings',

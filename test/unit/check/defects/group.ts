@@ -1,6 +1,10 @@
 import { record } from '../samples';
 import { constraint, type Defect, filesystem, inCib, inMon, meta, storage, swapped } from './edits';
 
+const onDevice = (id: string, type: string, device: string) =>
+  `<primitive id="${id}" class="ocf" type="${type}"><instance_attributes id="${id}-i">
+  <nvpair id="${id}-d" name="device" value="${device}"/></instance_attributes></primitive>`;
+
 export const groupDefects: readonly Defect[] = [
   { id: 'group-order', state: 'problem', evidence: /xcat-db, xcat-vip/, edits: { cib: swapped } },
   {
@@ -69,6 +73,25 @@ export const groupDefects: readonly Defect[] = [
       filesystem.replace('<nvpair', '<nvpair id="fs-v" name="device" value="LABEL=xcat"/><nvpair'),
     ),
     also: ['group-storage'],
+  },
+  {
+    id: 'group-disk',
+    state: 'warning',
+    evidence: /no resource xcat-disk/,
+    edits: inCib('</resources>', `${onDevice('fs-xcat', 'Filesystem', '/dev/sdb')}</resources>`),
+    look: storage({
+      records: ['mn1', 'mn2'].map((node) => record(node, { filesystem: { device: '/dev/sdb', type: 'xfs' } })),
+    }),
+  },
+  {
+    id: 'group-disk',
+    state: 'problem',
+    evidence: /no order and no colocation of fs-xcat and xcat-disk/,
+    edits: inCib(
+      '</resources>',
+      `${onDevice('fs-xcat', 'Filesystem', '/dev/sdb')}${onDevice('xcat-disk', 'xcat-shareddata', '/dev/sdb')}</resources>`,
+    ),
+    also: ['group-timeouts'],
   },
   {
     id: 'group-nodes',

@@ -191,6 +191,7 @@ test('the Filesystem resource is registered once, and updated to match the optio
   t.match(mergeModel(wanted(), await cib()).changes, [
     /^add group/,
     /^add resource xcat-network/,
+    /^add resource xcat-disk/,
     'add resource fs-xcat (Filesystem), which mounts /dev/a at /shared',
     'add order: start fs-xcat, then start g-xcat',
     'add colocation: g-xcat where fs-xcat is',
@@ -198,9 +199,31 @@ test('the Filesystem resource is registered once, and updated to match the optio
   const xml = render(wanted(), 'cib', templates);
   const live = await cib(sectionOf(xml, 'resources'), sectionOf(xml, 'constraints'));
   t.same(mergeModel(wanted(), live).changes, []);
-  t.same(mergeModel(wanted('/dev/b'), live).changes, ['change fs-xcat device from /dev/a to /dev/b']);
+  t.same(mergeModel(wanted('/dev/b'), live).changes, [
+    'change xcat-disk device from /dev/a to /dev/b',
+    'change fs-xcat device from /dev/a to /dev/b',
+  ]);
   const taken = await cib('<primitive id="fs-xcat" class="ocf" provider="pacemaker" type="Dummy"/>');
   t.equal(await failureOf(() => mergeModel(wanted(), taken)), 'id-taken');
+});
+
+test('a file system that is not on a disk gets no xcat-disk', async (t) => {
+  for (const filesystem of [
+    { device: 'filer:/xcat', type: 'nfs' },
+    { device: '//filer/xcat', type: 'cifs' },
+    { device: '/gpfs/xcat', type: 'none', options: 'rw,bind' },
+  ])
+    t.strictSame(buildModel(usual, { filesystem }).further, [], filesystem.device);
+});
+
+test("the stop timeout that 0.6.0 gave fs-xcat is raised above stall_timeout, and a site's own is kept", async (t) => {
+  const model = buildModel(usual, { filesystem: { device: '/dev/a', type: 'xfs' } });
+  const changesWith = async (timeout: string) => {
+    const xml = render(model, 'cib', templates).replace(/(?<=fs-xcat-stop-0s[^>]*timeout=")\w+/, timeout);
+    return mergeModel(model, await cib(sectionOf(xml, 'resources'), sectionOf(xml, 'constraints'))).changes;
+  };
+  t.strictSame(await changesWith('100s'), ['set fs-xcat stop timeout=150s']);
+  t.strictSame(await changesWith('300s'), []);
 });
 
 test('--tune-cluster sets only the properties that have no value, and leaving it out removes none', async (t) => {

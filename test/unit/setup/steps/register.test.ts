@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { test } from 'tap';
-import { outdatedNodes } from '../../../../lib/runner/membership';
+import { nodesWithoutDiskResource, outdatedNodes } from '../../../../lib/runner/membership';
 import { registerStep } from '../../../../lib/setup/steps/register';
 import { record, sampleContext } from '../samples';
 
@@ -17,6 +17,16 @@ test('nothing is registered that a node with release 3e3a6b7 cannot run', async 
     'a later release can',
   );
   t.same(outdatedNodes({ ...context, addsLaterResources: false }), [], 'other changes, such as repairs, do not wait');
+});
+
+test('xcat-disk waits for each other node that may run the group and was set up by an earlier release', async (t) => {
+  const old = { ...record, node: 'mn2' };
+  const context = sampleContext(join(t.testdir(), 'journal'), { records: [record, old], clusterNodes: ['mn1', 'mn2'] });
+  const waitsFor = (change: object) => nodesWithoutDiskResource({ ...context, ...change });
+  t.strictSame(waitsFor({}), ['mn2']);
+  t.strictSame(waitsFor({ records: [record, { ...old, knowsDiskResource: true }] }), []);
+  t.strictSame(waitsFor({ records: [record] }), [], 'a node that is not set up is banned');
+  t.strictSame(waitsFor({ clusterNodes: ['mn1', 'mn3'] }), [], 'a replaced node does not count');
 });
 
 test('the first start is reported as missing only if the status of the cluster says so', async (t) => {

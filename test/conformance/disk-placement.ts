@@ -1,0 +1,152 @@
+import { execFileSync } from 'node:child_process';
+import { cpSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { setTimeout as setFileTimeout, test } from 'tap';
+import { type RegistrationRequest, register } from '../../lib/cluster/change/register';
+import { pinStorage } from '../../lib/cluster/change/storage-pin';
+import { unregister } from '../../lib/cluster/change/unregister';
+import { setSelfCommand } from '../../lib/host/programs/self';
+import { queryCib } from '../../lib/pacemaker/access';
+import { objectsOfFormerNodes } from '../../lib/setup/steps/replacement';
+import { templates, usual } from '../unit/cluster/sources';
+import {
+  all,
+  attribute,
+  cibFile,
+  colocation,
+  type Edit,
+  location,
+  placeOf,
+  property,
+  replace,
+  resources,
+  result,
+  runningCluster,
+  setting,
+  settled,
+} from './takeover-cib';
+
+// What Pacemaker's scheduler does with xcat-disk. This runs inside a node's image: see in-image.ts.
+setFileTimeout(0);
+setSelfCommand([process.execPath, join(__dirname, '../../xcatha.js')]);
+
+const access = { cibFile };
+const current = () => readFileSync(cibFile, 'utf8');
+const filesystem = { device: '/dev/sdb', type: 'xfs' };
+const everything = [...resources, 'fs-xcat', 'xcat-disk'];
+const pair = runningCluster(undefined, { filesystem });
+const earlierPair = replace(
+  'timeout="150s"',
+  'timeout="100s"',
+)(runningCluster(undefined, { filesystem, withoutDisk: true }));
+
+async function setUpAgain(cib: string, more: Partial<RegistrationRequest> = {}) {
+  writeFileSync(cibFile, cib);
+  return (await register({ options: usual, filesystem, templates, ...more }, access, '/tmp/backups')).plan;
+}
+
+/** The next transition: its stops, and the actions that wait for an action. */
+function transition(cib: string) {
+  execFileSync('/usr/sbin/crm_simulate', ['--run', '--xml-pipe', '--save-dotfile=/tmp/graph'], {
+    input: cib,
+    env: { CIB_shadow_dir: '/tmp' },
+  });
+  const graph = readFileSync('/tmp/graph', 'utf8');
+  const edges = [...graph.matchAll(/"(.*)" -> "(.*)" \[ style = bold/g)];
+  const after = (action: string) => {
+    const found = new Set([action]);
+    for (const one of found) for (const [, first, next] of edges) if (first === one) found.add(next);
+    return found;
+  };
+  return { stops: [...graph.matchAll(/^"((?:xcat|fs)-\S+_stop_0 \w+)" \[/gm)].map(([, action]) => action), after };
+}
+
+test('adding xcat-disk to a running pair restarts nothing', async (t) => {
+  const { changes } = await setUpAgain(location('own', 'g-xcat', '50')(earlierPair));
+  t.match(changes, [/add resource xcat-disk/, /fs-xcat stop timeout=150s/]);
+  const { stops, after } = transition(current());
+  t.ok(stops.length > 0, 'a restart is planned');
+  const waiting = after('xcat-disk_monitor_0 mn1');
+  t.strictSame(
+    stops.filter((stop) => !waiting.has(stop)),
+    [],
+    'but each stop waits for the probe',
+  );
+  // An injected result lacks the digest of the parameters, which would be another reason to restart.
+  const digest = /(?<=id="xcat-disk_last[^>]*op-digest=")\w+/g;
+  const probed = all(result('xcat-disk', 'monitor_0', 0, 'mn1'), replace(digest, pair.match(digest)[0]))(current());
+  t.strictSame(transition(probed).stops, [], 'whose result ends that plan');
+  t.equal(placeOf(settled(probed), everything), 'mn1');
+});
+
+test('it is not added while a node has an older release, but stays once it is there', async (t) => {
+  t.strictSame((await setUpAgain(earlierPair, { withOlderAgent: ['mn2'] })).diskWaitsFor, ['mn2']);
+  t.notMatch(current(), 'xcat-disk');
+  const { changes, diskWaitsFor } = await setUpAgain(pair, { withOlderAgent: ['mn2'] });
+  t.strictSame([...changes, ...diskWaitsFor], []);
+});
+
+test("it is not added beside a site's own resource below fs-xcat", async (t) => {
+  await setUpAgain(colocation('own', 'fs-xcat', 'lustre')(earlierPair));
+  t.notMatch(current(), 'xcat-disk');
+});
+
+test('it inherits a raised stall_timeout', async (t) => {
+  await setUpAgain(earlierPair.replaceAll('value="120s"', 'value="4m"'));
+  t.match(
+    /<primitive id="xcat-disk".*?<\/primitive>/s.exec(current())[0],
+    /value="4m".*name="stop"[^>]*timeout="300s"/s,
+  );
+});
+
+test("it is added with a site's template that is older than it", async (t) => {
+  cpSync(templates, '/tmp/own', { recursive: true });
+  const withoutBlock = replace(/\{\{#each disks\}\}.*?(?=\{\{#each network)/s, '');
+  writeFileSync('/tmp/own/group.xml', withoutBlock(readFileSync('/tmp/own/group.xml', 'utf8')));
+  await setUpAgain(earlierPair, { templates: '/tmp/own' });
+  t.equal(placeOf(settled(current()), everything), 'mn1');
+});
+
+const failedStart = (id: string) => attribute('mn1', `fail-count-${id}#start_0`, 'INFINITY');
+const reasonsToMove: Readonly<Record<string, Edit>> = {
+  'a move': location('cli-prefer-g-xcat', 'g-xcat', 'INFINITY'),
+  'a lost gateway': replace(/(id="ping-mn1"[^>]*)10000/, '$1-1'),
+  ...Object.fromEntries(
+    ['xcat-disk', 'fs-xcat', 'xcat-vip', 'xcat-network', 'xcat-services', 'xcat-unit-slurmctld'].map((id) => [
+      `a failed start of ${id}`,
+      failedStart(id),
+    ]),
+  ),
+};
+
+for (const [reason, edit] of Object.entries(reasonsToMove)) {
+  test(`after ${reason}, xcat-disk stops between the unmount and the other node's mount`, async (t) => {
+    const { after } = transition(edit(pair));
+    t.ok(after('fs-xcat_stop_0 mn1').has('xcat-disk_stop_0 mn1'));
+    t.ok(after('xcat-disk_stop_0 mn1').has('fs-xcat_start_0 mn2'));
+    t.equal(placeOf(settled(edit(pair)), everything), 'mn2');
+  });
+}
+
+test('without fencing, a failed stop of xcat-disk keeps the other node from mounting the disk', async (t) => {
+  const moving = all(property('stonith-enabled', 'false'), reasonsToMove['a move'])(pair);
+  t.not(placeOf(settled(moving, '--op-fail=xcat-disk_stop_0@mn1=1'), ['fs-xcat']), 'mn2');
+});
+
+test('it is banned from a node that is not set up, and that ban goes with a replaced node', async (t) => {
+  await setUpAgain(pair, { nodes: ['mn1', 'mn2'], allowed: ['mn1'] });
+  const ids = objectsOfFormerNodes(await queryCib(access), ['mn2']).map(({ attributes }) => attributes.id);
+  t.ok(ids.includes('xcat-disk-not-on-mn2'));
+  await setUpAgain(current(), { nodes: ['mn1', 'mn2'] });
+  t.notMatch(current(), 'xcat-disk-not-on');
+});
+
+test('a removal deletes it, and fs-xcat keeps running', async (t) => {
+  writeFileSync(cibFile, location('own', 'fs-xcat', '50')(pair));
+  await pinStorage('mn1', access);
+  settled(setting('g-xcat', 'target-role', 'Stopped')(current()));
+  await unregister({}, access);
+  t.notMatch(current().split('<status')[0], 'xcat-disk');
+  t.notOk(transition(current()).stops.includes('fs-xcat_stop_0 mn1'));
+  t.equal(placeOf(settled(current()), ['fs-xcat']), 'mn1');
+});
