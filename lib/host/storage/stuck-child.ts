@@ -47,11 +47,22 @@ export function rememberStuckChild(directory: string, pid: number): void {
   if (child && !stuckChild(directory)) storeState(stuckChildStateName(directory), child);
 }
 
-/** Records that a child still waits, and returns its standstill. A disk that completes other writes meanwhile is only busy. */
+/** Records that a child still waits, and returns its standstill. A disk that writes other data meanwhile is only busy. */
 export function recordChildStall(directory: string, pid: number, quietSeconds = 0): StallDuration {
-  const device = anyThreadIs(pid, 'D') ? resolveMount(readMounts(), directory)?.device : undefined;
-  const [, , , , writes] = (device && readLocalFile(`/sys/dev/block/${device}/stat`)?.match(/\d+/g)) || [];
-  return recordStall(subjectOf(pid), `${identityOf(pid)?.startTime} ${cpuAndIo(pid)} ${writes}`, quietSeconds);
+  const written = anyThreadIs(pid, 'D') ? sectorsWritten(directory) : undefined;
+  return recordStall(subjectOf(pid), `${identityOf(pid)?.startTime} ${cpuAndIo(pid)} ${written}`, quietSeconds);
+}
+
+/** The position of "write sectors" in a block device's `stat` (the kernel's Documentation/block/stat.rst). */
+const writeSectorsField = 6;
+
+/**
+ * How much the disk under a directory has written; undefined if there is no disk. The number of its writes would not show progress: it
+ * includes the empty one that xcatha-flush causes each second, even on a frozen file system.
+ */
+function sectorsWritten(directory: string): string | undefined {
+  const device = resolveMount(readMounts(), directory)?.device;
+  return device && readLocalFile(`/sys/dev/block/${device}/stat`)?.match(/\d+/g)?.[writeSectorsField];
 }
 
 /** Whether some storage has stood still for `stall_timeout`. A stop then waits for nothing that may be blocked on it. */
