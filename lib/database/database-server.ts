@@ -238,7 +238,7 @@ async function monitor(
   if (connection && !facts.problem) facts = { ...facts, mistake: await pendingConfigError(connection, context) };
   const isTimed = isDiagnosisPending(facts) && !facts.lock;
   if (connection && !isTimed) clearStall('database');
-  const standstill = isTimed ? recordStall('database', progressMarker(context)) : undefined;
+  const standstill = isTimed ? recordStall('database', await progressMarker(context)) : undefined;
   const diagnosis = diagnoseDatabase({ ...facts, standstill, load: facts.problem && hostLoadText() });
   if (diagnosis?.row.monitor === 1) throw new Failure(diagnosis.id, diagnosis.message);
   return diagnosis;

@@ -122,10 +122,23 @@ export async function pendingConfigError(connection: DatabaseConnection, context
  * A text that changes when the server works. It counts megabytes, because a hung server still wakes up now and then, and forks for our own
  * queries. While the server lacks a processor or its storage, the text differs every time: a restart would not help.
  */
-export function progressMarker(context: ServerContext): string {
+export async function progressMarker(context: ServerContext): Promise<string> {
+  if (hasStuckStorageRequest() || (await keepsBeingRunnable(context))) return `at ${Date.now()}`;
   const [main, pids] = [mainProcess(context), unitProcesses(context.server.unit)];
-  if (pids.some((pid) => anyThreadIs(pid, 'R')) || hasStuckStorageRequest()) return `at ${Date.now()}`;
   // A parent inherits the counters of its children when they end.
   const workers = pids.length > 1 ? pids.filter((pid) => pid !== main) : pids;
   return `${main} ${workers.reduce((sum, pid) => sum + Math.floor(cpuAndIo(pid) / 2 ** 20), 0)}`;
+}
+
+/** A server wants a processor if it is runnable in `needed` of `count` looks. */
+const looks = { count: 10, needed: 3, apartMs: 100 };
+
+/** One look would not do: it comes just after our own query was given up, which wakes the server for a moment. */
+async function keepsBeingRunnable({ server, deadline }: ServerContext): Promise<boolean> {
+  let runnable = 0;
+  for (let look = 0; look < looks.count && runnable < looks.needed; look++) {
+    if (unitProcesses(server.unit).some((pid) => anyThreadIs(pid, 'R'))) runnable++;
+    await deadline.sleep(looks.apartMs);
+  }
+  return runnable >= looks.needed;
 }

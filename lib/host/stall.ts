@@ -25,7 +25,7 @@ export const stallTimeoutParameter = {
 } as const satisfies Parameter;
 
 /** The action of an agent that this process runs. */
-export interface RunningAction extends Pick<ActionContext, 'instance' | 'log' | 'deadline'> {
+export interface RunningAction extends Pick<ActionContext, 'instance' | 'log' | 'deadline' | 'interval'> {
   readonly name: 'start' | 'stop' | 'monitor';
   readonly stallTimeoutMs: number;
 }
@@ -78,20 +78,25 @@ interface Sightings {
   readonly progress: string;
   readonly first: number;
   readonly last: number;
+  /** The longest interval of the monitors that have seen it, in seconds. Earlier releases did not record it. */
+  readonly interval?: number;
 }
 
-/** What happened in a longer gap between two sightings is unknown, in seconds. */
-const longestGap = 600;
+/** If a sighting is overdue by this many seconds, monitoring was interrupted, and what has happened meanwhile is unknown. */
+const overdueSeconds = 600;
 
 /**
  * Records that `subject` has left a request unanswered, and returns how long it has stood still. `progress` is any text that changes when
- * the subject works or is restarted, which begins the standstill anew. The caller has seen it unchanged for `quietSeconds`. Never throws.
+ * the subject works or is restarted, which begins the standstill anew; undefined if the caller cannot tell this time. The caller has seen
+ * it unchanged for `quietSeconds`. Never throws.
  */
-export function recordStall(subject: string, progress: string, quietSeconds = 0): StallDuration {
+export function recordStall(subject: string, progress: string | undefined, quietSeconds = 0): StallDuration {
   const last = uptimeSeconds();
   const known = recentSightings(subject);
-  const first = known?.progress === progress ? known.first : last - quietSeconds;
-  tryCall(() => storeState(recordOf(subject), { progress, first, last } satisfies Sightings));
+  const current = progress ?? known?.progress ?? '';
+  const first = known?.progress === current ? known.first : last - quietSeconds;
+  const interval = Math.max(known?.interval ?? 0, (running?.interval ?? 0) / 1000);
+  tryCall(() => storeState(recordOf(subject), { progress: current, first, last, interval } satisfies Sightings));
   return { seconds: Math.round(last - first), isTooLong: (last - first) * 1000 >= stallTimeoutMs() };
 }
 
@@ -107,7 +112,9 @@ function recentSightings(subject: string): Sightings | undefined {
     first: 'number',
     last: 'number',
   });
-  return known && uptimeSeconds() - known.last < longestGap ? known : undefined;
+  if (!known) return undefined;
+  const nextDue = known.last + (known.interval ?? 0);
+  return uptimeSeconds() < nextDue + overdueSeconds ? known : undefined;
 }
 
 /** For when `subject` has answered or was stopped. Never throws. */

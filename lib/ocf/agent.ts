@@ -43,6 +43,8 @@ export interface ActionContext {
   readonly isTrial?: boolean;
   /** True for a monitor with interval 0, which Pacemaker runs before the first start and after a node joins. */
   readonly isProbe: boolean;
+  /** The interval of a recurring monitor, in ms. Otherwise 0 or undefined. */
+  readonly interval?: number;
   /** The check level: 0 or 10. */
   readonly depth: number;
   /** The reloadable parameters whose values are invalid. The action gets their defaults. */

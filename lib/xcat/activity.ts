@@ -17,6 +17,11 @@ import { findXcatProcesses } from './processes';
 // "DB Access" (docs/xcat.md, section 1).
 
 const mainTitle = 'xcatd: SSL listener';
+const requestTitle = 'xcatd SSL: ';
+/** The requests that xcatha sends, and a connection that has sent none. They also end when we give them up, which is no progress. */
+const ownRequest = /^xcatd SSL: (Instance|lsxcatd|tabdump)\b/;
+/** While all slots are taken, the main process looks for a free one ten times a second. A connection of ours wakes it less often than this. */
+const pollsPerSample = 5;
 
 /** The main process of each xcatd. Its children have the same title until their handshake is complete. */
 export function xcatdMainPids(): number[] {
@@ -25,30 +30,38 @@ export function xcatdMainPids(): number[] {
 
 /** Returns a function that samples xcatd while our client `command` waits. */
 export function xcatdActivity(command: string): () => DaemonActivity {
-  // While all slots are taken, the main process looks for a free one ten times a second. Otherwise it sleeps until a client connects.
-  const [isComputing, isPolling, isStarved] = [
-    busyProcessDetector(cpuAndIo),
-    busyProcessDetector(voluntarySwitches),
-    busyProcessDetector(),
-  ];
-  let requests: number[] = [];
+  const isComputing = busyProcessDetector(cpuAndIo);
+  const isPolling = busyProcessDetector(voluntarySwitches, pollsPerSample);
+  const isStarved = busyProcessDetector();
+  let last = { siteRequests: [] as number[], isInCall: false };
   return () => {
-    const [main, workers] = [xcatdMainPids(), findXcatProcesses((words) => words.startsWith('xcatd: DB Access'))];
-    const before = requests;
-    requests = findXcatProcesses((words) => words.startsWith('xcatd SSL: '));
-    const [pids, backlog] = [[...main, ...workers].join(), `requests: ${requests.length}`];
-    // While a database call is outstanding, no request advances without the database process. That has no housekeeping: all its work counts.
-    if (hasUnixClients(workers)) {
-      const isWorking = isComputing([...workers, ...serverProcesses(workers)]);
-      return { progress: `${pids} ${workers.map(cpuAndIo)}`, isWorking, backlog: `${backlog}, in a database call` };
+    const main = xcatdMainPids();
+    const workers = findXcatProcesses((words) => words.startsWith('xcatd: DB Access'));
+    const requests = findXcatProcesses((words) => words.startsWith(requestTitle));
+    const siteRequests = findXcatProcesses((words) => words.startsWith(requestTitle) && !ownRequest.test(words));
+    const isInCall = hasUnixClients(workers);
+    const before = last;
+    last = { siteRequests, isInCall };
+    const pids = [...main, ...workers].join();
+    const backlog = `requests: ${requests.length}`;
+
+    // While a database call is outstanding, no request advances without the database process. That has no housekeeping, so all its work
+    // counts, except for the brief calls with which each of our own connections begins.
+    if (isInCall) {
+      const mayBeOurs = !before.isInCall && siteRequests.length === 0;
+      return {
+        progress: mayBeOurs ? undefined : `${pids} ${workers.map(cpuAndIo)}`,
+        isWorking: isComputing([...workers, ...serverProcesses(workers)]),
+        backlog: `${backlog}, in a database call`,
+      };
     }
-    const onItsWay = findXcatProcesses((words) => words.startsWith(mainTitle) || words.includes(command));
-    const signs = [
-      before.some((pid) => !requests.includes(pid)),
-      isPolling(main) && requests.length > 1,
-      isStarved(onItsWay),
-    ];
-    return { progress: pids, isWorking: signs.includes(true), backlog };
+
+    const hasEndedRequest = before.siteRequests.some((pid) => !requests.includes(pid));
+    const areSlotsTaken = isPolling(main) && requests.length > 1;
+    const lacksProcessor = isStarved(
+      findXcatProcesses((words) => words.startsWith(mainTitle) || words.includes(command)),
+    );
+    return { progress: pids, isWorking: hasEndedRequest || areSlotsTaken || lacksProcessor, backlog };
   };
 }
 

@@ -87,6 +87,31 @@ test('a server that writes or waits for a CPU counts as making progress, but an 
   for (const seconds of [800, 1000]) t.match(await monitorAt(seconds), { code: 190 }, 'it is runnable');
 });
 
+test('a server that our own query wakes for a moment makes no progress', async (t) => {
+  const { server, monitorAt, pid } = await node(t);
+  const asleep = readFileSync(`/proc/${pid}/stat`, 'utf8');
+  const setThread = (stat: string) => writeFileSync(`/proc/${pid}/task/${pid}/stat`, stat);
+  server.answer = () => {
+    setThread(asleep.replace(') S', ') R'));
+    return noAnswer;
+  };
+  const sleeps = t.capture(Deadline.prototype, 'sleep', async () => setThread(asleep));
+  t.match(await monitorAt(0), { code: 190 });
+  t.match(await monitorAt(130), { code: 1, reason: /^\[db-silent\]/ });
+  sleeps.restore();
+});
+
+for (const interval of [600, 3600]) {
+  test(`with a deep monitor every ${interval} s a hang fails too, unless monitoring was interrupted`, async (t) => {
+    const { server, monitorAt } = await node(t);
+    const rarely = { CRM_meta_interval: String(interval * 1000) };
+    server.answer = () => noAnswer;
+    t.match(await monitorAt(0, rarely), { code: 190 });
+    t.match(await monitorAt(3 * interval, rarely), { code: 190 }, 'two monitors were left out');
+    t.match(await monitorAt(4 * interval + 10, rarely), { code: 1, reason: /^\[db-silent\]/ });
+  });
+}
+
 test('an error, or a dead server, fails the first monitor', async (t) => {
   const { mn1, server, monitorAt } = await node(t);
   server.answer = () => error('1030 (HY000): Got error 5 "Input/output error" from storage engine InnoDB');

@@ -10,6 +10,9 @@ const [main, worker, server, client] = [1, 2, 3, 4];
 function silentXcatd(t: Test, changes = {}) {
   const world = {
     requests: (_second: number) => [...Array(11).keys()].map((index) => 100 + index),
+    title: 'rpower to cn1',
+    /** How often our own connections wake the main process in a second. */
+    wakeUps: 0,
     isCommand: false,
     isPolling: false,
     isBlocked: (_second: number) => false,
@@ -31,7 +34,7 @@ function silentXcatd(t: Test, changes = {}) {
     [main, 'xcatd: SSL listener'],
     [worker, 'xcatd: DB Access'],
     [client, 'lsxcatd -d'],
-    ...world.requests(second()).map((pid) => [pid, 'xcatd SSL: rpower to cn1 for root@localhost']),
+    ...world.requests(second()).map((pid) => [pid, `xcatd SSL: ${world.title} for root@localhost`]),
   ];
   let attempts = 0;
   const run = () =>
@@ -75,7 +78,8 @@ function silentXcatd(t: Test, changes = {}) {
       mappedFiles: () => world.drivers.map((name) => `/usr/lib64/perl5/vendor_perl/auto/DBD/${name}/${name}.so`),
       anyThreadIs: (pid) => world.isRunnable(pid, second()),
       // Idle, it wakes up twice a minute, and for each of our requests.
-      voluntarySwitches: () => (world.isPolling ? 10 * second() : Math.floor(second() / 30) + attempts),
+      voluntarySwitches: () =>
+        world.isPolling ? 10 * second() : Math.floor(second() / 30) + attempts + world.wakeUps * second(),
       cpuAndIo: (pid) => world.work(pid, second()),
     },
   });
@@ -121,6 +125,12 @@ for (const [condition, world] of [
     { ...blocked, work: (pid, now) => (pid === server ? now >> 2 : 0) },
   ],
   ['the database server is computing for somebody else', working(server)],
+  ['only the requests of status come and go', { title: 'tabdump', requests: (now) => [100 + Math.floor(now / 8)] }],
+  ['only our own connections wake its main process', { title: 'tabdump', wakeUps: 3 }],
+  [
+    'only our own connections cause brief database calls',
+    { title: 'Instance', isBlocked: (now) => now % 11 === 0, ...working(worker) },
+  ],
   ['it aborts every TLS handshake', { answer: () => ({ afterMs: 11_000, code: 104 }) }],
 ] as const) {
   test(`an xcatd that does not answer is hung within 190 s if ${condition}`, async (t) => {
@@ -137,6 +147,8 @@ for (const [condition, world] of [
   ['its main process is waiting for a processor', starved(main)],
   ['the client is starved again and again', starved(client, (second) => second % 10 < 3)],
   ['its database process is computing', { ...blocked, ...working(worker) }],
+  ['its database process works on a long tabdump', { title: 'tabdump', ...blocked, ...working(worker) }],
+  ['other requests make brief database calls', { isBlocked: (now) => now % 11 === 0, ...working(worker) }],
   ['each flush takes 2 s', { ...blocked, work: (pid, now) => (pid === worker ? now >> 1 : 0) }],
   ['each flush takes 100 s', { ...blocked, work: (pid, now) => (pid === worker ? Math.floor(now / 100) : 0) }],
   ['its database process is waiting for a processor', { ...blocked, ...starved(worker) }],
