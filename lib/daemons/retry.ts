@@ -1,5 +1,6 @@
 import { network, shareddata } from '../cluster/configuration/resources';
 import { retryableIds } from '../cluster/state/group';
+import { endedOperations, type OperationRecord } from '../cluster/state/history';
 import { ifValid } from '../host/files/json';
 import { loadState, storeState } from '../host/run-state';
 import { exitReasons, idOfReason } from '../ocf/exit-reasons';
@@ -23,23 +24,26 @@ export interface RetryHistory {
   readonly at: number;
 }
 
-/** A fail count that has reached the migration threshold. */
+/** A failure that keeps a resource from running: its fail count has reached the migration threshold, or it is fatal. */
 export interface FailCountBan {
   readonly resource: string;
   readonly node: string;
   /** Empty where Pacemaker has none, as after a restart of the node's controller. */
   readonly exitReason: string;
   readonly at: number;
+  /** The action has returned 6, which bans the resource from all nodes, even after this one has gone into standby or left. */
+  readonly isFatal: boolean;
 }
 
 /** Clears and logs the bans that this node is due to clear. @throws Failure `cluster-refused`, ... */
 export async function retryFailedResources(log: (line: string) => void): Promise<void> {
   // With operations, crm_mon omits the fail counts of a resource that has none on record.
   const state = await clusterState(['--inactive', '--exclude=operations']).catch(() => undefined);
-  if (!state || state.failCounts.length === 0) return;
+  if (!state?.resources.some(({ role }) => role === 'Stopped')) return;
+  if (state.failCounts.length === 0 && state.nodes.every(({ online }) => online)) return;
   const [cib, node, now] = [await queryCib(), await thisNode(), Date.now() / 1000];
   const earlier = ifValid<RetryHistory>(loadState('retry'), { count: 'number', at: 'number' });
-  const { bans, count } = dueRetry(state, retryableIds(cib), node, now, earlier);
+  const { bans, count } = dueRetry(state, retryableIds(cib), node, now, earlier, endedOperations(cib));
   // A cluster that is not idle may still start the resource elsewhere.
   if (bans.length === 0 || !(await waitForIdleCluster(1000))) return;
   storeState('retry', { count, at: now } satisfies RetryHistory);
@@ -54,7 +58,7 @@ export async function retryFailedResources(log: (line: string) => void): Promise
 
 /**
  * The bans that `node` has to clear now, and the number of this retry. There are none unless one of the resources `ids`, which are in
- * start order, is stopped and banned.
+ * start order, is stopped and banned. `operations` are those in the CIB.
  */
 export function dueRetry(
   state: ClusterState,
@@ -62,11 +66,14 @@ export function dueRetry(
   node: string,
   now: number,
   earlier?: RetryHistory,
+  operations: readonly OperationRecord[] = [],
 ): { readonly bans: readonly FailCountBan[]; readonly count: number } {
   const nothing = { bans: [], count: 0 };
   const resources = ids.flatMap((id) => state.resources.find((resource) => resource.id === id) ?? []);
   if (!state.mayAct || state.maintenanceMode || resources.some(({ managed }) => !managed)) return nothing;
-  const all = bansOf(state, ids);
+  const all = [...bansOfOnlineNodes(state), ...bansOfOfflineNodes(state, operations)].filter(({ resource }) =>
+    ids.includes(resource),
+  );
   const dataNode = resources.find(({ id }) => id === shareddata.name)?.nodes[0];
   const stopped = stoppedResources(resources, dataNode !== undefined);
   if (!all.some(({ resource }) => stopped.includes(resource))) return nothing;
@@ -81,23 +88,32 @@ export function dueRetry(
   const newest = Math.max(...all.map(({ at }) => at));
   const count = earlier && newest - earlier.at < incidentSeconds ? earlier.count : 0;
   if (node !== dataNode || !isOlder(newest, Math.min(firstPause * 2 ** count, longestPause))) return nothing;
-  const inPlace = transient.filter((ban) => ban.node === node);
+  const inPlace = transient.filter((ban) => ban.node === node || ban.isFatal);
   return { bans: inPlace.length === 0 || count === 1 ? transient : inPlace, count: count + 1 };
 }
 
-/** The bans of these resources on the nodes that could run them. */
-function bansOf({ failCounts, failures, nodes }: ClusterState, ids: readonly string[]): FailCountBan[] {
-  const available = nodes.filter((one) => one.online && !one.standby && !one.maintenance && !one.unclean);
+/** The bans that matter: those on a node that could run the resource, and the fatal ones. A node in maintenance is left alone. */
+function bansOfOnlineNodes({ failCounts, failures, nodes }: ClusterState): FailCountBan[] {
   const newestFirst = failures
     .filter(({ code }) => code !== ReturnCode.degraded)
     .toSorted((one, other) => parseCrmTime(other.at) - parseCrmTime(one.at));
-  return failCounts
-    .filter(({ count, migrationThreshold }) => migrationThreshold > 0 && count >= migrationThreshold)
-    .filter(({ resource, node }) => ids.includes(resource) && available.some(({ name }) => name === node))
-    .map(({ resource, node, lastFailure }) => {
-      const failure = newestFirst.find((one) => one.resource === resource && one.node === node);
-      return { resource, node, exitReason: failure?.reason ?? '', at: parseCrmTime(lastFailure) || 0 };
-    });
+  return failCounts.flatMap(({ resource, node, count, migrationThreshold, lastFailure }) => {
+    const host = nodes.find(({ name }) => name === node);
+    if (!host?.online || host.maintenance || host.unclean) return [];
+    const failure = newestFirst.find((one) => one.resource === resource && one.node === node);
+    const isFatal = failure?.code === ReturnCode.configured;
+    const bansUsableNode = !host.standby && migrationThreshold > 0 && count >= migrationThreshold;
+    if (!isFatal && !bansUsableNode) return [];
+    return { resource, node, exitReason: failure?.reason ?? '', at: parseCrmTime(lastFailure) || 0, isFatal };
+  });
+}
+
+/** A node that has shut down has no fail counts, and crm_mon omits its failures. The scheduler still obeys the fatal ones. */
+function bansOfOfflineNodes({ nodes }: ClusterState, operations: readonly OperationRecord[]): FailCountBan[] {
+  const offline = nodes.filter((one) => !one.online && !one.maintenance && !one.unclean).map(({ name }) => name);
+  return operations
+    .filter(({ node, code }) => offline.includes(node) && code === ReturnCode.configured)
+    .map(({ resource, node, reason, ended }) => ({ resource, node, exitReason: reason, at: ended, isFatal: true }));
 }
 
 /** The resources that should run and do not, without those that only wait for another one. */

@@ -101,6 +101,31 @@ test("while DNS and DHCP run, retries are in place at growing intervals, and the
   t.same(await cleared(servicesFail, 20, { count: 30, at: failedAt - 3600 }), inPlace, 'a new incident');
 });
 
+const withoutDatabase = ours.slice(0, 3);
+const withMn1 = (xml: string, attribute: string, value: boolean) =>
+  edited(xml, new RegExp(`(<node name="mn1".*) ${attribute}="\\w+"`), `$1 ${attribute}="${value}"`);
+
+test('a failure with code 6 is also cleared on a node in standby, because it bans the resource from all nodes', async (t) => {
+  const isCleared = async (reason: string, code: number, mode: string) => {
+    const banned = stateWith(withoutDatabase, { mn1: `xcat-db [${reason}]` });
+    const xml = banned.replace(/(xcat-db_start_0" node="mn1"[^>]*) exitcode="1"/, `$1 exitcode="${code}"`);
+    return (await cleared(withMn1(xml, mode, true), 20)).includes('xcat-db on mn1 by mn2');
+  };
+  t.equal(await isCleared('db-config', 6, 'standby'), true);
+  t.equal(await isCleared('db-config', 6, 'maintenance'), false);
+  t.equal(await isCleared('bad-parameter', 6, 'standby'), false, 'a permanent failure stays');
+  t.equal(await isCleared('db-down', 1, 'standby'), false, 'so does one that bans only that node');
+});
+
+test('it is also cleared on a node that has shut down', async (t) => {
+  const state = await parseClusterState(withMn1(stateWith(withoutDatabase, {}), 'online', false));
+  const start = { resource: 'xcat-db', node: 'mn1', reason: '[db-config]', ended: failedAt };
+  const bansAfter = (code: number) =>
+    dueRetry({ ...state, failCounts: [] }, ours, 'mn2', failedAt + 20, undefined, [{ ...start, code }]).bans;
+  t.match(bansAfter(6), [{ resource: 'xcat-db', node: 'mn1' }]);
+  t.strictSame(bansAfter(1), []);
+});
+
 test('xcat-network is retried while the whole group runs', async (t) => {
   const group = ours.filter((id) => id !== 'xcat-network');
   const xml = stateWith(group, { mn1: 'xcat-network [timeout]', mn2: 'xcat-network [timeout]' });
