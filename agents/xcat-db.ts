@@ -6,7 +6,7 @@ import type { ActionContext, Agent, AgentDefinition, Outcome } from '../lib/ocf/
 import { Failure } from '../lib/ocf/failure';
 import type { ParameterTable, ParameterValues, StopParameters } from '../lib/ocf/parameters';
 import { ReturnCode } from '../lib/ocf/return-codes';
-import { requireSharedData } from '../lib/xcat/attached-data';
+import { abortOnHungStorage, requireSharedData } from '../lib/xcat/attached-data';
 import { cfglocFile, parseCfgloc, readCfgloc } from '../lib/xcat/cfgloc';
 import { type DatabaseEngine, databaseEngines } from '../lib/xcat/layout';
 
@@ -77,7 +77,9 @@ async function start(values: Values, context: ActionContext): Promise<void> {
   const earlier = startedEngine(context);
   if (earlier !== undefined && earlier !== values.database) await stop(values, context);
   memory.remember(context.instance, { database: values.database });
-  await (await load(values.database)).start(databaseContext(values, context));
+  const { announceIfSlow } = await import('../lib/host/action-waits.js');
+  const starting = (await load(values.database)).start(databaseContext(values, context));
+  await announceIfSlow(`the start of ${values.database}`, abortOnHungStorage(starting, context.deadline));
   context.log.info(`database ${values.database} is ready [Passed]`);
 }
 

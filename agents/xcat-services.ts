@@ -14,7 +14,7 @@ import {
   servicesProblem,
 } from '../lib/services/selection';
 import { readStartedState } from '../lib/services/started-services';
-import { requireSharedData } from '../lib/xcat/attached-data';
+import { abortOnHungStorage, requireSharedData } from '../lib/xcat/attached-data';
 import { type DatabaseEngine, databaseEngines } from '../lib/xcat/layout';
 
 /** The services that need neither xcatd nor its database. */
@@ -41,7 +41,7 @@ const parameters = {
     reloadable: true,
     shortdesc: 'services whose loss is a failure',
     longdesc:
-      'Services whose loss is a monitor failure, unless the cause is a mistake in the shared data, or a network service was stopped by hand and starts again. The loss of any other only makes the resource degraded, and causes no recovery.',
+      'Services whose loss is a monitor failure, unless the cause is a mistake in the shared data, or a network service was stopped by hand and starts again. The loss of any other only makes the resource degraded, and causes no recovery. A start waits only 30 s for such a service.',
     check: serviceListProblem,
   },
   retries: {
@@ -83,7 +83,7 @@ export const definition: AgentDefinition<typeof parameters> = {
   longdesc: `Runs the services of an xCAT management node: xcatd, the console server, and those that need only the shared data
 and the address (${networkServices}). Zones, leases and configuration are kept in the shared directory, so that the next
 active node gives the same answers. A start completes when every
-service answers. The compute nodes' entries in /etc/hosts and root's ssh key move with the resource. A stop verifies that no
+critical service answers. The compute nodes' entries in /etc/hosts and root's ssh key move with the resource. A stop verifies that no
 service is left running, and restores the node's own entries and key.`,
   parameters,
   actions: [
@@ -108,8 +108,12 @@ export const agent: Agent<typeof parameters> = {
 };
 
 async function start(values: Values, context: ActionContext): Promise<void> {
-  const steps = await import('../lib/services/actions/resource-start.js');
   requireSharedData(context.log);
+  await abortOnHungStorage(runStartSteps(values, context), context.deadline);
+}
+
+async function runStartSteps(values: Values, context: ActionContext): Promise<void> {
+  const steps = await import('../lib/services/actions/resource-start.js');
   const startup = await steps.prepareStart(values, context, () => whyDatabaseWaits(values.database, context));
   const isConfigPending = await steps.startServices(startup);
   await steps.generateMissingConfig(startup, isConfigPending);

@@ -6,7 +6,7 @@ import { linkReplacementAt } from '../host/storage/replaced-link';
 import { detachedPaths, type SharedPath } from '../host/storage/shared-path';
 import { sharedStorage, storageTimeoutMs } from '../host/storage/storage';
 import { stuckChild } from '../host/storage/stuck-child';
-import { Deadline } from '../ocf/deadline';
+import { Deadline, raceTimeout } from '../ocf/deadline';
 import { Failure, succeeds } from '../ocf/failure';
 import type { Log } from '../ocf/log';
 import { configurationDirectory } from './layout';
@@ -126,4 +126,26 @@ export async function isStorageResponsive(): Promise<boolean> {
   return succeeds(
     Promise.all(attachedDataSets().map(({ directory }) => sharedStorage(directory, deadline).kinds([directory]))),
   );
+}
+
+/** How often a long start tests the storage, ms. */
+const storageTestMs = 5000;
+
+/**
+ * Waits for a start, unless the storage dies first. A unit or an xCAT command that is blocked on it would use up the whole timeout, and
+ * Pacemaker recovers nothing before the start has ended. The stop that follows cleans up, as after a start that was killed.
+ * @throws Failure `storage-hung` after a standstill of `stall_timeout`; what `start` throws.
+ */
+export async function abortOnHungStorage(start: Promise<void>, deadline: Deadline): Promise<void> {
+  while ((await raceTimeout(start, storageTestMs, 'pending')) === 'pending')
+    await Promise.race([start, waitOutPause(deadline)]);
+}
+
+/** @throws Failure `storage-hung`. Other errors are left to the steps that use the storage. */
+async function waitOutPause(deadline: Deadline): Promise<void> {
+  try {
+    for (const { directory } of attachedDataSets()) await sharedStorage(directory, deadline).kinds([directory]);
+  } catch (error) {
+    if (error instanceof Failure && error.id === 'storage-hung') throw error;
+  }
 }

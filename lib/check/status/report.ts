@@ -10,8 +10,8 @@ import { unitFindings } from '../../features/units/checks';
 import { unitStates } from '../../features/units/resources';
 import { addHeading, type Finding, mergeFindings } from '../../findings/finding';
 import { remedy } from '../../findings/remedy';
+import { actionWaitTexts } from '../../host/action-waits';
 import { isActive } from '../../host/programs/units';
-import { nfsLeaseWaitTexts } from '../../host/storage/delays';
 import { fact, NotApplicable, once, runQueries, valueIfKnown, valueOrSkip } from '../../inspection/fact';
 import type { Cluster } from '../../inspection/facts/cluster';
 import { savedOrLocalSite } from '../../inspection/facts/local-xcat';
@@ -89,7 +89,8 @@ export async function statusFacts({ withBoots = false } = {}) {
     ...verdictFactQueries(site, deadline),
     /** What an agent on this node is retrying. */
     retrying: fact(currentRetryText),
-    leaseWaits: fact(nfsLeaseWaitTexts),
+    /** What the starts and stops on this node are waiting for. */
+    leaseWaits: fact(actionWaitTexts),
     isRetryTimerActive: fact(() => isActive('xcatha-retry.timer', deadline)),
     lastBackup: once(async () => {
       const directory = valueIfKnown(await storage())?.manifest && (await registered())?.directory;

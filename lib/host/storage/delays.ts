@@ -1,14 +1,13 @@
 import { type Deadline, raceTimeout, waitUntil } from '../../ocf/deadline';
-import { tryCall } from '../../ocf/failure';
+import { announceWait } from '../action-waits';
 import { runChild } from '../programs/child';
 import { anyThreadIs, identityOf, isAlive, killProcess, type ProcessIdentity } from '../programs/processes';
-import { PerResourceState } from '../run-state';
 import { hostLoadText, type RunningAction, runningStartOrStop } from '../stall';
 import { type Mount, readMounts } from './mounts';
 import { leaseSeconds } from './nfs-statistics';
 import { clearChildStall, recordChildStall } from './stuck-child';
 
-// Why a request to the storage is late, and how a start or a stop waits for it. Nothing loads this while the storage answers.
+// Why a request to the storage is late, and how a start or a stop waits for it. No monitor of depth 0 loads this while all is well.
 
 /** What holds a child up. `host`: it lacks a processor, or was stalled together with this process. */
 export type DelayCause = 'lease' | 'storage' | 'host';
@@ -61,7 +60,7 @@ export async function awaitChild(directory: string, child: ProcessIdentity, dead
   const action = runningStartOrStop();
   const isOver = () => !isAlive(child) || recordChildStall(directory, child.pid).isTooLong;
   if (action && !isOver()) {
-    const withdraw = announce(action, `waiting for the storage under ${directory} (${hostLoadText()})`);
+    const withdraw = announce(action, `the storage under ${directory} (${hostLoadText()})`);
     await waitUntil(isOver, patienceOf(action, deadline)).finally(withdraw);
   }
   return !isAlive(child);
@@ -91,7 +90,7 @@ async function awaitLease(
   const patience = patienceOf(action, deadline).within(1000 * (lease + retrySeconds));
   if (patience.passed()) return true;
   const cause = `it keeps the delegations and locks of a failed node until their lease of ${lease} s expires`;
-  const withdraw = announce(action, `waiting for the NFS server to release ${subject}: ${cause}`);
+  const withdraw = announce(action, `the NFS server to release ${subject}: ${cause}`);
   try {
     while (!(await endsWithin(patience.limit(pauseMs)))) {
       if (patience.passed()) return true;
@@ -113,31 +112,19 @@ async function acceptsWrites(mount: Mount, limitMs: number): Promise<boolean> {
   return false;
 }
 
-interface Waiting {
-  readonly process: ProcessIdentity | undefined;
-  readonly text: string;
-}
+let announcedWaits = 0;
 
-const memory = new PerResourceState<Waiting>('nfs-wait', '', { text: 'string' });
-/** What this process waits for: services start in parallel. */
-const waits: string[] = [];
-
-/** Logs a wait and records it for `status`. Returns a function that removes the record. A full /run does not fail the start. */
-function announce({ instance, log }: RunningAction, text: string): () => void {
-  const note = () => {
-    if (waits.length === 0) memory.forget(instance);
-    else memory.remember(instance, { process: identityOf(process.pid), text: `${instance} is ${waits[0]}` });
-  };
-  log.warning(text);
-  waits.push(text);
-  tryCall(note);
+/** Announces a wait for the storage. Returns a function to call when it has ended. */
+function announce(action: RunningAction, what: string): () => void {
+  const withdraw = announceWait(action, what);
+  announcedWaits++;
   return () => {
-    waits.splice(waits.indexOf(text), 1);
-    tryCall(note);
+    announcedWaits--;
+    withdraw();
   };
 }
 
-/** What the starts and stops on this node are waiting for, a sentence for each resource. */
-export function nfsLeaseWaitTexts(): string[] {
-  return memory.all().flatMap((wait) => (wait.process && isAlive(wait.process) ? [wait.text] : []));
+/** Whether the running start or stop is waiting out a pause of the storage, or an NFS lease. */
+export function isAwaitingStorage(): boolean {
+  return announcedWaits > 0;
 }

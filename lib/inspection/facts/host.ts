@@ -25,6 +25,7 @@ import { Deadline } from '../../ocf/deadline';
 import { tryCall } from '../../ocf/failure';
 import { corosyncConf, hasQuorumDevice } from '../../pacemaker/corosync';
 import { nextStartProblem } from '../../services/actions/review-config';
+import { unfinishedStartProblem } from '../../services/actions/unfinished-start';
 import { unreadableFiles } from '../../services/boot-access';
 import { catalogue } from '../../services/catalogue';
 import { diagnosesOf } from '../../services/faults/diagnosis-cache';
@@ -243,9 +244,12 @@ export async function serviceFacts() {
     const site = latestSite(known);
     return watchedServices(known).map(async (service) => {
       const { name, units } = service;
-      const loss = serviceProblem(service, { ...known, site }, listening);
+      // xcatd may also run outside its unit.
+      const stillStarting = name === 'xcatd' ? undefined : await unfinishedStartProblem(service, deadline);
+      const loss = serviceProblem(service, { ...known, site }, listening) ?? stillStarting;
       const { down, unanswered, refusal, replaced } = diagnosesOf(resource)[name] ?? {};
-      const rejection = loss && down ? down : await nextStartProblem(service, site, deadline, refusal);
+      const rejection =
+        loss && down ? (stillStarting ?? down) : await nextStartProblem(service, site, deadline, refusal);
       const found = loss ? undefined : (unanswered ?? (await unreadableFiles(service, site, deadline)));
       // A test that could not run is no problem of the service. The monitor reports it for the resource.
       const unserved = found?.id === 'service-unchecked' ? undefined : found;

@@ -19,7 +19,7 @@ import { watchForChanges } from '../data/save-state';
 import { storeNicsInTables } from '../dhcp/adopt-interfaces';
 import { reportEditBackups } from '../faults/accepted-config';
 import { readConfiguration } from '../faults/configuration';
-import { clearDiagnoses } from '../faults/diagnosis-cache';
+import { cacheDiagnosis, clearDiagnoses, hasUnfinishedStart } from '../faults/diagnosis-cache';
 import { sharedFault } from '../faults/shared-fault';
 import { nfsRuns } from '../nfs/service';
 import { prepareNfs, startWithoutNfs, takeOverNfs } from '../nfs/start';
@@ -53,6 +53,7 @@ import { saveSuccessfulStart } from './review-config';
 import { startOrFallBack, tolerateFailedStart } from './start-recovery';
 import { isNonXcatd, type NonXcatdService, startService, stopConflictingUnits } from './start-service';
 import { startXcatd } from './start-xcatd';
+import { isUnfinishedStart, unfinishedStartProblem } from './unfinished-start';
 import { retryContext } from './with-retries';
 
 // The steps of a start of xcat-services. start-service.ts has the start of a single service.
@@ -153,9 +154,26 @@ export async function startServices(startup: Startup): Promise<boolean> {
 }
 
 /** Last, because DNS and DHCP must not wait for a restart of the time service. The node keeps the time without it. */
-async function followTimeConfig({ state, savedState, context: { log } }: Startup): Promise<void> {
-  if (!savedState || !toServiceNames(state.services).includes('ntp')) return;
-  await restoreTimeConfig(savedState, log).catch(asWarning(log, 'the configuration of makentp was not installed'));
+async function followTimeConfig({ state, savedState, context }: Startup): Promise<void> {
+  const { instance, deadline, log } = context;
+  const ntp = state.services.find(({ name }) => name === 'ntp');
+  if (!savedState || !ntp) return;
+  if (hasUnfinishedStart(instance, 'ntp')) {
+    log.warning("ntp keeps this node's own configuration, because it has not finished starting");
+    return;
+  }
+  try {
+    await restoreTimeConfig(savedState, log);
+  } catch (error) {
+    log.warning(`the configuration of makentp was not installed: ${errorText(error)}`);
+    const problem = await unfinishedStartProblem(ntp, deadline);
+    if (problem) leaveToMonitor(ntp, problem, context);
+  }
+}
+
+/** Records an unfinished start. The monitors report it until the service is up, and the deep one repeats it if systemd gives up. */
+function leaveToMonitor({ name }: ServiceInstance, { id, message }: Problem, { instance }: ActionContext): void {
+  cacheDiagnosis(instance, name, { down: { id, message } });
 }
 
 /** `bootFiles` is what DHCP waits for: a server that fails or hangs does not hold it back. */
@@ -280,11 +298,14 @@ async function startAll(
 
 /** Starts a service, and records the result. If it has no configuration or zone left to start on, xCAT is to generate one. */
 async function startOne(service: NonXcatdService, startup: Startup): Promise<'lost' | undefined> {
-  const { options, context, retry, savedState, state, site } = startup;
+  const { options, context, savedState, state, site } = startup;
   const { instance, deadline } = context;
   const { name } = service;
+  const retry = { ...startup.retry, isOptional: !options.critical.includes(name) };
   const start = () =>
-    catalogue[name].generator ? startOrFallBack(service, startup) : startService(service, site, 'asItIs', retry);
+    catalogue[name].generator
+      ? startOrFallBack(service, { ...startup, retry })
+      : startService(service, site, 'asItIs', retry);
   try {
     recordStarted(
       instance,
@@ -307,6 +328,7 @@ async function startOne(service: NonXcatdService, startup: Startup): Promise<'lo
 async function giveUp(service: ServiceInstance, error: unknown, startup: Startup): Promise<void> {
   const { options, context, failed, failures } = startup;
   failed.add(service.name);
+  if (isUnfinishedStart(error)) leaveToMonitor(service, error, context);
   if (!options.critical.includes(service.name))
     context.log.warning(`${service.name} is not critical: continuing without it`);
   else if (!(await tolerateFailedStart(service, error, startup))) failures.push(errorText(error));

@@ -21,6 +21,7 @@ import { failedNodes, failureOnAllNodes, mayFailOnBoth, recordFailedStart, share
 import type { ServiceInstance } from '../selection';
 import { recordStarted } from '../started-services';
 import { type NonXcatdService, startService } from './start-service';
+import { isUnfinishedStart } from './unfinished-start';
 import type { RetryContext } from './with-retries';
 
 // What a start does about a service that does not come up.
@@ -50,6 +51,8 @@ export async function startOrFallBack(
   try {
     return await startService(service, site, 'asItIs', { ...retry, isFutile });
   } catch (error) {
+    // A start that is still under way has rejected no configuration.
+    if (isUnfinishedStart(error)) throw error;
     try {
       const started = await startOnAccepted(service, errorText(fault ?? error), conditions);
       if (started) return started;

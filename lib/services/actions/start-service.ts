@@ -12,6 +12,7 @@ import { catalogue, conflictingUnits, isClusterManaged, type ServiceName, sendHe
 import { portProblem } from '../monitor/processes';
 import type { ServiceInstance } from '../selection';
 import type { ConfigGenerator, Service } from '../service';
+import { awaitStartBriefly, isUnfinishedStart, shortWaitMs, unfinishedStartProblem } from './unfinished-start';
 import { type RetryContext, runWithRetries } from './with-retries';
 
 /** How long a started service may take to bind its ports, and an already running one to answer, ms. */
@@ -34,7 +35,7 @@ type ConfigSource = 'asItIs' | 'madeAnew';
 
 /**
  * Starts a service, and returns it with its running units. Returns undefined if it has nothing to do.
- * @throws Failure `make-failed`, `unit-start`, or the problem found after the start.
+ * @throws Failure `make-failed`, `unit-start`, or the problem found after the start; `service-waits` as awaitStartBriefly.
  */
 export async function startService(
   service: NonXcatdService,
@@ -52,10 +53,25 @@ export async function startService(
       throw error;
     }
   };
-  const nothingToDo = await runWithRetries('start', service.name, work, context);
+  const nothingToDo = await (context.isOptional
+    ? tryBriefly(service, work, context)
+    : runWithRetries('start', service.name, work, context));
   if (nothingToDo === undefined) return withRunningUnits(service);
   context.log.info(`${service.name} is not started: ${nothingToDo}`);
   return undefined;
+}
+
+/** Tries to start a service that is not critical. Each try gets the short wait, and none begins after that time. */
+function tryBriefly<T>(
+  service: NonXcatdService,
+  work: (deadline: Deadline) => Promise<T>,
+  context: RetryContext,
+): Promise<T> {
+  const trying = context.deadline.within(shortWaitMs());
+  const oneTry = (deadline: Deadline) => awaitStartBriefly(service, work(deadline), deadline);
+  const isFutile = async (error: unknown) =>
+    isUnfinishedStart(error) || (await context.isFutile?.(error)) || trying.passed();
+  return runWithRetries('start', service.name, oneTry, { ...context, isFutile });
 }
 
 /**
@@ -132,7 +148,8 @@ async function bringUp(
   // Start the companion units first: Kea sends the name of a lease to its DDNS server only once, by UDP.
   if (!generator)
     for (const other of companionUnits?.() ?? []) if (service.units.includes(other)) await startUnit(other, deadline);
-  if (unitProcesses(unit).length === 0) await startUnit(unit, deadline);
+  const isStarted = unitProcesses(unit).length > 0 && !(await unfinishedStartProblem(service, deadline));
+  if (!isStarted) await startUnit(unit, deadline);
   // A service that ran before the virtual address was added may not listen on it.
   else if (!generator && !inKernel && (await sendHealthRequest(service.name, site, deadline, answerLimitMs))) {
     await restartUnit(unit, deadline);
@@ -174,6 +191,7 @@ async function requireServing(service: NonXcatdService, site: SiteTable, deadlin
   await waitWhileUnitIsBusy(service.units[0] ?? '', isListening, visibleLimitMs, deadline);
   const answerProblem = async () => {
     const problem = await sendHealthRequest(service.name, site, deadline);
+    if (problem?.id === 'storage-hung') throw problem;
     return problem && !exitReasons[problem.id].onlyDegrades ? problem : undefined;
   };
   const found = portProblem(service, site) ?? catalogue[service.name].problem?.() ?? (await answerProblem());

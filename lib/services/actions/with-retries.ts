@@ -1,3 +1,4 @@
+import { announceIfSlow } from '../../host/action-waits';
 import { ifValid } from '../../host/files/json';
 import { identityOf, isAlive, type ProcessIdentity } from '../../host/programs/processes';
 import { dropState, loadState, storeState } from '../../host/run-state';
@@ -16,6 +17,8 @@ export interface RetryContext {
   readonly retryDelayMs: number;
   /** Stop a service with a short timeout, and try only once: a process that survives SIGKILL waits in the kernel. */
   readonly hurried?: boolean;
+  /** The service is not critical, so its start gets only a short wait. */
+  readonly isOptional?: boolean;
   /** Called when a try has failed and another will follow. */
   readonly onRetry?: () => void;
   /** Asked after each failed try. If true, no other follows. */
@@ -39,7 +42,7 @@ export async function runWithRetries<T>(
   const what = `${verb} ${service}`;
   for (let tries = 1; ; tries++) {
     try {
-      const result = await work(deadline);
+      const result = await announceIfSlow(`the ${verb} of ${service}`, work(deadline));
       log.info(`${what} [Passed]`);
       if (tries > 1) recordRetry(undefined);
       return result;

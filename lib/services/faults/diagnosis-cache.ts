@@ -5,7 +5,7 @@ import type { ServiceName } from '../catalogue';
 // What a resource's actions have found out about its services, so that a monitor of depth 0 need not run a program to report it again.
 
 export interface CachedDiagnosis {
-  /** The fault of the shared data, or the deliberate stop, that keeps the service down. */
+  /** The fault of the shared data, the deliberate stop or the unfinished start that keeps the service down. */
   readonly down?: Problem | undefined;
   /** The verdict on the last request, if that failed. */
   readonly unanswered?: Problem | undefined;
@@ -32,6 +32,11 @@ const memory = new PerResourceState<Notes>('service-faults', 'xcat-services', {}
 
 export function diagnosesOf(resource: string): Notes {
   return memory.recall(resource) ?? {};
+}
+
+/** Whether the resource's start has stopped waiting for a service, and no monitor has seen it up since. */
+export function hasUnfinishedStart(resource: string, name: ServiceName): boolean {
+  return diagnosesOf(resource)[name]?.down?.id === 'service-waits';
 }
 
 /** Never throws: on a full /run, the next monitor finds out again. */

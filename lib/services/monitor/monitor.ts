@@ -6,7 +6,8 @@ import { exitReasons } from '../../ocf/exit-reasons';
 import { type Problem, tryCall } from '../../ocf/failure';
 import { hasStuckStorageRequest } from '../../xcat/attached-data';
 import type { ServiceName } from '../catalogue';
-import { cacheDiagnosis, diagnosesOf, isSameReasonAsBefore } from '../faults/diagnosis-cache';
+import { cacheDiagnosis, diagnosesOf, hasUnfinishedStart, isSameReasonAsBefore } from '../faults/diagnosis-cache';
+import type { ServiceInstance } from '../selection';
 import { recordStarted } from '../started-services';
 import { diagnoseService, hasKnownCause, monitorOutcome, problemOf, type ResourceFacts } from './diagnosis';
 import {
@@ -59,10 +60,12 @@ async function observe(watch: MonitorTarget, hasTriedStarts: boolean, action: Ac
   const look = async (name: ServiceName, { since, known, listening } = first): Promise<Observation[]> => {
     const service = known.services.find((one) => one.name === name);
     if (!service) return [];
-    const loss = serviceProblem(service, known, listening);
+    const isCritical = critical.includes(name);
+    const stillStarting = isCritical ? undefined : await whyStillStarting(service, context);
+    const loss = stillStarting ?? serviceProblem(service, known, listening);
     const answer = ask && !loss ? (timeToAsk.passed() ? skipped : await ask(service, known)) : {};
     const remembered = loss && !hasTriedStarts ? diagnosesOf(instance)[name]?.down : undefined;
-    const symptoms = { name, service, isCritical: critical.includes(name), loss, remembered, ...answer };
+    const symptoms = { name, service, isCritical, loss, remembered, ...answer };
     if (!problemOf(symptoms) || (!ask && hasKnownCause(symptoms))) return [symptoms];
     const { investigateCause } = await import('./causes.js');
     const found = await ifInTime(investigateCause(symptoms, since, known, context), undefined, action);
@@ -75,6 +78,16 @@ async function observe(watch: MonitorTarget, hasTriedStarts: boolean, action: Ac
   };
   const seen = (await Promise.all(first.known.services.map(({ name }) => look(name)))).flat();
   return deep ? ifInTime(deep.addConfigReviews(seen, expected().site, context), seen, action) : seen;
+}
+
+/** Asks systemd about a service that the start has stopped waiting for. */
+async function whyStillStarting(
+  service: ServiceInstance,
+  { instance, deadline }: ActionContext,
+): Promise<Problem | undefined> {
+  if (!hasUnfinishedStart(instance, service.name)) return undefined;
+  const { unfinishedStartProblem } = await import('../actions/unfinished-start.js');
+  return unfinishedStartProblem(service, deadline, diagnosesOf(instance)[service.name]?.down);
 }
 
 /** Keeps what later monitors and `status` need to know of a service. Never throws. */

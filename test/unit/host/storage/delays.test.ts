@@ -3,8 +3,8 @@ import { once } from 'node:events';
 import fs from 'node:fs';
 import { join } from 'node:path';
 import { type Test, test } from 'tap';
+import { actionWaitTexts } from '../../../../lib/host/action-waits';
 import { setSelfCommand } from '../../../../lib/host/programs/self';
-import { nfsLeaseWaitTexts } from '../../../../lib/host/storage/delays';
 import { recallDatabaseDelegations, recallDelegations } from '../../../../lib/host/storage/delegations';
 import { readMounts } from '../../../../lib/host/storage/mounts';
 import { delegationReturns, leaseSeconds, nfsVersion } from '../../../../lib/host/storage/nfs-statistics';
@@ -66,7 +66,7 @@ async function hold(t: Test, path: string, what: 'lease' | 'lock'): Promise<() =
   return () => holder.stdin.end();
 }
 
-const untilWaiting = () => waitUntil(() => nfsLeaseWaitTexts().length > 0, long());
+const untilWaiting = () => waitUntil(() => actionWaitTexts().length > 0, long());
 
 test('the lease time, NFS version and count of returned delegations are read for each mount', async (t) => {
   fixture(t);
@@ -106,12 +106,12 @@ test('a start waits beyond its limit for a write that an NFS lease delays, and l
   const release = await hold(t, path, 'lease');
   const start = inStart(() => sharedStorage(shared, long(), limitMs).write(path, 'new'));
   await untilWaiting();
-  t.match(nfsLeaseWaitTexts(), [/^xcat-db is waiting for the NFS server to release .*file: .* lease of 60 s/]);
+  t.match(actionWaitTexts(), [/^xcat-db is waiting for the NFS server to release .*file: .* lease of 60 s/]);
   release();
   await start;
   t.equal(fs.readFileSync(path, 'utf8'), 'new');
   t.match(lines, [/^waiting for the NFS server/, /has released/]);
-  t.strictSame(nfsLeaseWaitTexts(), []);
+  t.strictSame(actionWaitTexts(), []);
 });
 
 test('a start whose timeout is shorter than the lease fails with that reason', async (t) => {

@@ -4,11 +4,11 @@ import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import fc from 'fast-check';
 import { type Test, test } from 'tap';
+import { actionWaitTexts } from '../../../../lib/host/action-waits';
 import { findProcesses } from '../../../../lib/host/programs/process-search';
 import { killProcess } from '../../../../lib/host/programs/processes';
 import { setSelfCommand } from '../../../../lib/host/programs/self';
 import { clearStall, hasStalled, recordStall } from '../../../../lib/host/stall';
-import { nfsLeaseWaitTexts } from '../../../../lib/host/storage/delays';
 import { sharedStorage } from '../../../../lib/host/storage/storage';
 import { hasStorageStalled, rememberStuckChild, stuckChild } from '../../../../lib/host/storage/stuck-child';
 import { Deadline, waitUntil } from '../../../../lib/ocf/deadline';
@@ -135,19 +135,19 @@ for (const action of ['start', 'stop'] as const) {
   test(`a ${action} waits out a pause, and status shows the wait`, async (t) => {
     const { fifo, storage, resume, skip } = fixture(t);
     const read = inAction(action, () => storage().read(fifo));
-    await Promise.race([waitUntil(() => nfsLeaseWaitTexts().length > 0, long()), read]);
-    t.match(nfsLeaseWaitTexts()[0], /^xcat-db is waiting for the storage under .*shared \(load/);
+    await Promise.race([waitUntil(() => actionWaitTexts().length > 0, long()), read]);
+    t.match(actionWaitTexts()[0], /^xcat-db is waiting for the storage under .*shared \(load/);
     skip(90);
     await resume();
     t.equal(await read, 'late');
-    t.strictSame(nfsLeaseWaitTexts(), []);
+    t.strictSame(actionWaitTexts(), []);
   });
 
   test(`a ${action} waits for the child that a monitor has left behind`, async (t) => {
     const { shared, storage, resume, untilWaiting } = fixture(t);
     await untilWaiting();
     const read = inAction(action, () => storage().read(join(shared, 'file')));
-    await Promise.race([waitUntil(() => nfsLeaseWaitTexts().length > 0, long()), read]);
+    await Promise.race([waitUntil(() => actionWaitTexts().length > 0, long()), read]);
     await resume();
     t.equal(await read, 'text');
   });

@@ -1,0 +1,115 @@
+import { writeFileSync } from 'node:fs';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { type Test, test } from 'tap';
+import { agent } from '../../../agents/xcat-services';
+import { agent as sharedData } from '../../../agents/xcat-shareddata';
+import { actionWaitTexts } from '../../../lib/host/action-waits';
+import { recordChildStall, rememberStuckChild } from '../../../lib/host/storage/stuck-child';
+import { serviceFacts } from '../../../lib/inspection/facts/host';
+import { Deadline, raceTimeout } from '../../../lib/ocf/deadline';
+import { awaitStartBriefly } from '../../../lib/services/actions/unfinished-start';
+import { awaitAnswer } from '../../../lib/xcat/await-answer';
+import { inAction } from '../in-action';
+import { machine, type Program } from './machine';
+
+// Starts of xcat-services in which a unit or the storage hangs.
+
+const manifest = { layout: 1, set: 'our-set', database: 'sqlite', xcatVersion: '2.17', paths: ['/etc/xcat'] };
+const files = {
+  '/etc/hosts': '127.0.0.1 localhost\n',
+  '/lib/systemd/system/resource-agents-deps.target': '',
+  '/var/lib/xcatha/set.json': '{"set":"our-set"}',
+  '/shared/.xcatha/manifest.json': JSON.stringify(manifest),
+  '/shared/etc/xcat/site.sqlite': '',
+};
+const units = {
+  apache2: { processes: ['/usr/sbin/apache2'], ports: [80] },
+  chrony: { processes: ['/usr/sbin/chronyd'] },
+};
+const parameters = { except: 'xcatd,consoles', stall_timeout: '2s' };
+const success = { code: 0, reason: '' };
+
+/** A node on which chrony gets a process, but does not finish starting while `chrony.hangs`. */
+async function node(t: Test) {
+  const chrony = { hangs: true };
+  const systemctl: Program = (args, input) => {
+    const answer = mn1.systemd.systemctl(args, input);
+    if (!args.includes('chrony.service')) return answer;
+    if (args[0] === 'start' && chrony.hangs) return null;
+    if (args[0] !== 'show' || !mn1.systemd.running().includes('chrony')) return answer;
+    return chrony.hangs ? 'ActiveState=activating\nJob=42\n' : 'ActiveState=active\nJob=\n';
+  };
+  const mn1 = machine(t, { files, units, programs: { systemctl } });
+  t.strictSame(await mn1.run(sharedData, 'start', { directory: '/shared', links: '/etc/xcat' }), success);
+  // An agent exits without waiting for the programs that it has given up on. Here their time limits would keep the test running.
+  const timers = t.capture(globalThis, 'setTimeout', setTimeout);
+  t.teardown(() => {
+    for (const { returned } of timers()) returned.unref();
+  });
+  /** A monitor has left a child behind that has waited for the storage for so long. Returns its pid. */
+  const storageStandsStill = (seconds: number) => {
+    const pid = mn1.systemd.begin('dd', 4_999_999);
+    rememberStuckChild('/shared', pid);
+    recordChildStall('/shared', pid);
+    writeFileSync('/proc/uptime', `${1000 + seconds}.00 0\n`);
+    recordChildStall('/shared', pid);
+    return pid;
+  };
+  return { mn1, chrony, storageStandsStill };
+}
+
+const faultyInStatus = async () => (await serviceFacts()).flatMap(({ name, problem }) => (problem ? name : []));
+
+test('a service that is not critical does not hold up the start, and is degraded until it is up', async (t) => {
+  const { mn1, chrony } = await node(t);
+  const degraded = { code: 190, reason: /^\[service-waits\] ntp has not finished starting/ };
+  // The time service is never stopped, so the second start finds it with a process.
+  for (const term of ['first', 'second']) {
+    await mn1.run(agent, 'stop', parameters);
+    t.strictSame(await mn1.run(agent, 'start', parameters), success, term);
+    t.ok(mn1.changes().includes('systemctl cancel 42'), 'later units no longer wait for it');
+    for (const depth of [0, 10, 0] as const) t.match(await mn1.run(agent, 'monitor', parameters, depth), degraded);
+    t.strictSame(await faultyInStatus(), ['ntp']);
+  }
+  chrony.hangs = false;
+  t.strictSame(await mn1.run(agent, 'monitor', parameters), success);
+  t.strictSame(await faultyInStatus(), []);
+});
+
+test('if systemd gives that start up, the deep monitor repeats it', async (t) => {
+  const { mn1, chrony } = await node(t);
+  await mn1.run(agent, 'start', parameters);
+  mn1.systemd.end('chrony');
+  chrony.hangs = false;
+  t.match(await mn1.run(agent, 'monitor', parameters), { code: 190 });
+  await mn1.run(agent, 'monitor', parameters, 10);
+  t.strictSame(await mn1.run(agent, 'monitor', parameters), success);
+});
+
+test('a pause of the storage does not use up the short wait', async (t) => {
+  const { storageStandsStill } = await node(t);
+  storageStandsStill(0);
+  const start = () => awaitStartBriefly({ name: 'ntp', units: ['chrony'] }, sleep(2500, 'up'), Deadline.in(60_000));
+  t.equal(await inAction('start', start, { stallMs: 1000 }), 'up');
+});
+
+test('a start waits for an answer during a pause of the storage, but only a monitor does after stall_timeout', async (t) => {
+  const { storageStandsStill } = await node(t);
+  const sample = () => ({ progress: '', isWorking: false });
+  const daemon = { name: 'named', reasons: { waits: 'service-waits', hung: 'dns-silent' }, sample } as const;
+  const ask = () => awaitAnswer(daemon, () => new Promise(() => {}), Deadline.in(100));
+  storageStandsStill(120);
+  await t.rejects(inAction('start', ask, { stallMs: 121_000 }), { id: 'service-waits' });
+  await t.rejects(inAction('start', ask), { id: 'storage-hung' });
+  await t.rejects(inAction('monitor', ask), { id: 'service-waits' });
+});
+
+test('a critical service is waited for, status says so, and the start fails when the storage dies', async (t) => {
+  const { mn1, storageStandsStill } = await node(t);
+  const start = mn1.run(agent, 'start', { ...parameters, critical: 'ntp' });
+  while (actionWaitTexts().length === 0 && (await raceTimeout(start, 200, 'waits')) === 'waits');
+  t.strictSame(actionWaitTexts(), ['xcat-services is waiting for the start of ntp']);
+  t.strictSame(await faultyInStatus(), ['ntp']);
+  storageStandsStill(2);
+  t.match(await start, { code: 1, reason: /^\[storage-hung\] the storage under \/shared/ });
+});
