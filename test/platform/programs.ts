@@ -75,7 +75,7 @@ const base: readonly Package[] = [
       systemctl: {
         options: `-s --full --job-mode=fail --job-mode=ignore-dependencies --job-mode=ignore-requirements --kill-who=main --no-block
           --no-legend --now --property --quiet`,
-        commands: `daemon-reload disable enable is-active is-enabled is-system-running kill list-jobs reset-failed restart show start
+        commands: `cancel daemon-reload disable enable is-active is-enabled is-system-running kill list-jobs reset-failed restart show start
           stop try-restart`,
         // systemd 239 has none of the last three: it leaves them out of its answer, and no unit there has such a dependency.
         properties: `Accept ActiveState BindsTo BusName DropInPaths Environment FragmentPath Id Job LoadState NRestarts Names
