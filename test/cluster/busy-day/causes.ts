@@ -19,7 +19,7 @@ export interface Scene {
 /** Makes something slow, and returns the function that ends this. That may be called twice. */
 export type Cause = (scene: Scene) => Promise<() => Promise<unknown>>;
 
-/** No node can write to the shared disk. */
+/** No node can write to the shared disk. Reads and flushes still succeed. */
 export const frozenDisk: Cause = ({ disk }) => {
   if (!disk) throw new Error('the shared directory is not on a disk of its own');
   return disk.freeze();
@@ -38,6 +38,45 @@ export const lostPath: Cause = async (scene) => {
   const unblock = await blockedPaths(scene).catch((error) => thaw().then(() => Promise.reject(error)));
   return () => thaw().then(unblock);
 };
+
+/** Every access to /home blocks, as when the site's file server is down. */
+export const hungHome: Cause = async ({ node }) => {
+  const home = await DeadStorage.at(node, '/home');
+  return () => home.resume();
+};
+
+export const standby: Cause = async ({ site, node }) => {
+  await site.setStandby(node, 'on');
+  return () => site.setStandby(node, 'off');
+};
+
+export const stoppedPacemaker: Cause = async ({ site, node }) => {
+  await node.run(['systemctl', 'stop', 'pacemaker'], { timeoutMs: 600_000 });
+  return async () => {
+    await node.run(['systemctl', 'start', 'pacemaker']);
+    await site.lab.cluster.waitQuorate();
+  };
+};
+
+/** A unit has further settings, at most until the next boot. */
+export function withDropIn(unit: string, settings: string): Cause {
+  return async ({ node }) => {
+    const directory = `/run/systemd/system/${unit}.service.d`;
+    await node.run(['mkdir', '-p', directory]);
+    await node.writeFile(`${directory}/zz-busy-day.conf`, settings);
+    await node.run(['systemctl', 'daemon-reload']);
+    const remove = `rm -f ${directory}/zz-busy-day.conf; systemctl daemon-reload`;
+    // The node may have been fenced.
+    return async () => node.hasPower() && node.exec(['sh', '-c', remove]).catch(() => undefined);
+  };
+}
+
+/** Sets a resource's target-role. Only a stop is waited for. */
+export async function setRole(node: LabNode, resource: string, role: 'Started' | 'Stopped'): Promise<void> {
+  const setting = ['--meta', '--set-parameter=target-role', `--parameter-value=${role}`];
+  await node.run(['crm_resource', `--resource=${resource}`, ...setting]);
+  if (role === 'Stopped') await node.run(['crm_resource', '--wait'], { timeoutMs: 600_000 });
+}
 
 /** Prepares `slowFlushes`, for the programs that start from now on. */
 export async function preloadSlowFlushes(site: Site, log: (line: string) => void): Promise<void> {

@@ -49,6 +49,15 @@ export async function cleanUp({ site, node }: Scene): Promise<void> {
   await waitIdle(site);
 }
 
+/** Waits until xcatha's own units run. Their flushes and requests must not be mistaken for progress. */
+export async function awaitOwnUnits({ node }: Scene): Promise<void> {
+  const units = ['xcatha-flush', 'xcatha-clients', 'xcatha-carry.path', 'xcatha-compare.timer', 'xcatha-retry.timer'];
+  for (const unit of units) {
+    const isActive = async () => (await node.exec(['systemctl', 'is-active', unit])).code === 0;
+    await waitUntil(isActive, 120_000, `${unit} is active`);
+  }
+}
+
 /** Asserts that `xcatha-setup status` comes to show a cause, and returns its output. */
 export function reports(t: Test, node: LabNode, cause: RegExp): Promise<string> {
   return statusBecomes(t, node, `status shows ${cause}`, ({ stdout }) => cause.test(stdout));

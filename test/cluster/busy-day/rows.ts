@@ -13,11 +13,14 @@ import {
   preloadSlowFlushes,
   psql,
   slowFlushes,
+  standby,
   starvation,
+  stoppedPacemaker,
 } from './causes';
 import { changedPassword, pausedMove, postgresqlTypo } from './moves';
-import { bootFencedNodes, cleanUp, impatient, registered, watchful } from './pair';
+import { awaitOwnUnits, bootFencedNodes, cleanUp, impatient, registered, watchful } from './pair';
 import { isRecovered, passes, type Row, waitsForLock } from './slowdowns';
+import { frozenStart, hungOptionalService, rareMonitor, repairedOnOtherNode } from './standstills';
 
 const storageWaits = /storage-waits/;
 const xcatdIsSlow = /xcatd-(busy|waits)/;
@@ -66,6 +69,12 @@ const rows = {
   // The opposites.
   'hung-xcatd': isRecovered({ cause: hung(() => 'xcatd'), timing: impatient }, () => 'xcatd'),
   'hung-database': isRecovered({ cause: hung(server), timing: impatient }, ({ site }) => server(site)),
+  'rare-monitor': rareMonitor,
+  'hung-optional-service': hungOptionalService,
+  'repair-after-standby': repairedOnOtherNode(standby),
+  'repair-after-shutdown': repairedOnOtherNode(stoppedPacemaker),
+  'endless-freeze': isRecovered({ cause: frozenDisk, timing: impatient, reported: /storage-(waits|hung)/ }),
+  'frozen-start': frozenStart,
   'endless-pause': isRecovered({ cause: lostPath, timing: registered, reported: storageWaits }),
 } satisfies Record<string, Row>;
 
@@ -76,6 +85,7 @@ export async function runRow(t: Test, name: RowName, site: Site, disk?: LoopDisk
   await bootFencedNodes(site);
   const scene = { site, node: await site.waitActive(), disk };
   await cleanUp(scene);
+  if (disk) await awaitOwnUnits(scene);
   await rows[name](t, scene);
 }
 

@@ -14,7 +14,11 @@ export class LoopDisk {
   ) {}
 
   /** `size` and `options` are those of mkfs.ext4. */
-  static async mount(site: Site, size: string, options: readonly string[] = []): Promise<LoopDisk> {
+  static async mount(
+    site: Pick<Site, 'lab' | 'directory'>,
+    size: string,
+    options: readonly string[] = [],
+  ): Promise<LoopDisk> {
     const file = join(site.lab.sharedDirectory, 'disk');
     await run('mkfs.ext4', ['-q', '-b', '4096', ...options, file, size]);
     const device = (await run('losetup', ['--find', '--show', file])).trim();
