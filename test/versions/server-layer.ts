@@ -11,7 +11,7 @@ import { defaultServers, type ServerVersion } from './table';
 // Another version of a database server is a layer over a profile's image. It is laid out and started as Debian's own packages are.
 
 /** Raised whenever the steps below change, so that layers made by older steps are not used. */
-const recipeVersion = 1;
+const recipeVersion = 2;
 
 /** Returns the layers that give the profile this server (`LabOptions.layers`): none, or one that is built on first use. */
 export async function ensureServerLayers(server: ServerVersion, options: ImageOptions): Promise<string[]> {
@@ -41,9 +41,9 @@ async function withOverlay(image: string, upper: string, task: (root: string) =>
 }
 
 /** The packages' scripts look for running servers, so they must not see the host's processes. */
-async function runIn(root: string, ...command: string[]): Promise<void> {
+function runIn(root: string, ...command: string[]): Promise<string> {
   const environment = ['PATH=/usr/sbin:/usr/bin', 'DEBIAN_FRONTEND=noninteractive', 'TMPDIR=/tmp'];
-  await run('unshare', ['--pid', '--fork', '--mount-proc', `--root=${root}`, 'env', ...environment, ...command]);
+  return run('unshare', ['--pid', '--fork', '--mount-proc', `--root=${root}`, 'env', ...environment, ...command]);
 }
 
 async function replaceServer(root: string, server: ServerVersion): Promise<void> {
@@ -51,8 +51,18 @@ async function replaceServer(root: string, server: ServerVersion): Promise<void>
   outputFileSync(join(root, noStarts), '#!/bin/sh\nexit 101\n', { mode: 0o755 });
   if (server.engine === 'postgresql') await replacePostgresql(root, server);
   else await replaceMariadb(root, server);
+  await requireVersion(root, server);
   await runIn(root, 'systemctl', '--quiet', 'disable', server.engine);
   await runIn(root, 'rm', noStarts);
+}
+
+async function requireVersion(root: string, { engine, version }: ServerVersion): Promise<void> {
+  const programs =
+    engine === 'postgresql' ? [`/usr/lib/postgresql/${version}/bin/postgres`, 'psql'] : ['mariadbd', 'mariadb'];
+  for (const program of programs) {
+    const answer = await runIn(root, program, '--version');
+    if (!answer.includes(` ${version}.`)) throw new Error(`${program} is not of version ${version}: ${answer.trim()}`);
+  }
 }
 
 async function replacePostgresql(root: string, { version, from }: ServerVersion): Promise<void> {
@@ -106,7 +116,8 @@ async function installFromSuite(root: string, suite: string, name: string): Prom
   const sources = `/etc/apt/sources.list.d/${suite}.list`;
   outputFileSync(join(root, sources), `deb http://deb.debian.org/debian ${suite} main\n`);
   await runIn(root, 'apt-get', 'update');
-  await runIn(root, 'apt-get', 'install', '--yes', '--no-install-recommends', '--no-remove', name);
+  // The image's release may have a transitional package of the same name.
+  await runIn(root, 'apt-get', 'install', '--yes', '--no-install-recommends', '--no-remove', `${name}/${suite}`);
   await runIn(root, 'apt-get', 'clean');
   await runIn(root, 'rm', '-r', sources, '/var/lib/apt/lists');
 }
