@@ -1,7 +1,6 @@
 import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
 import { tryCall } from '../../ocf/failure';
 import { ifValid } from '../files/json';
-import { isBelow } from '../files/paths';
 
 /** A process as /proc shows it. */
 export interface ProcessIdentity {
@@ -124,16 +123,6 @@ export function openFileTarget(pid: number, fd: string): string | undefined {
 /** Whether the identified process still runs. */
 export function isAlive(known: ProcessIdentity): boolean {
   return identityOf(known.pid)?.startTime === known.startTime;
-}
-
-/** Returns the processes whose working directory, root, executable or open files are in one of these directories. */
-export function processesUsing(directories: readonly string[]): number[] {
-  const isThere = (path: string | undefined) => isBelow(path, directories);
-  return allProcesses().filter(
-    (pid) =>
-      ['cwd', 'root', 'exe'].some((link) => isThere(procLink(`${pid}/${link}`))) ||
-      openFiles(pid).some(({ target }) => isThere(target)),
-  );
 }
 
 /** Lists all PIDs. Throws if /proc cannot be read, because an empty list would wrongly prove that nothing runs. */
