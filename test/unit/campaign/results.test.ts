@@ -40,6 +40,7 @@ test('every kind of fault is drawn, including two at once and one during a move'
   for (const { name } of kinds) t.ok(drawn.has(name), name);
   t.ok(drawn.has('two faults at once'));
   t.ok(drawn.has('a fault during a move'));
+  t.ok(drawn.has('planned move while systemd reloads'));
 });
 
 test('the report has median and worst, for all faults and for each kind', async (t) => {
