@@ -13,6 +13,9 @@ const phases: Readonly<Record<string, readonly string[]>> = {
 /** The only file of `make test` that needs the lab. */
 const smokeTest = 'cluster/smoke';
 
+/** Unit tests that take too long for `make test`. `make test-ci` runs them. */
+const slowUnitTests: readonly string[] = ['unit/agents/hosts-large'];
+
 /** Files that need another distribution than Debian 12. A new machine takes minutes to build the image of each. */
 export const otherDistributions: readonly string[] = [
   'lab/debian13',
@@ -58,6 +61,7 @@ export const extended: readonly string[] = [
   'cluster/database-files',
   'cluster/dhcp',
   'cluster/host-edits',
+  'cluster/hosts-lines',
   'cluster/local-state',
   'cluster/nodes',
   'cluster/old-address',
@@ -165,7 +169,7 @@ export function findFiles(root: string): string[] {
 
 /**
  * The files to run, in order, and the extended files that were left out. Each of `names` is a phase, a directory, a file, or `ci` for the
- * container tests that `make test` does not run. No name means the files of `make test`, or with `all` every file without a target
+ * files that `make test` does not run. No name means the files of `make test`, or with `all` every file without a target
  * of its own. Extended files run only with `all`, or when they are named. Throws for a name that matches nothing.
  */
 export function selectFiles(
@@ -173,7 +177,7 @@ export function selectFiles(
   names: readonly string[],
   all: boolean,
 ): { files: string[]; leftOut: string[] } {
-  const isQuick = (file: string) => isUnit(file) || file === smokeTest;
+  const isQuick = (file: string) => (isUnit(file) && !slowUnitTests.includes(file)) || file === smokeTest;
   const ordinary = existing.filter((file) => !hasOwnTarget(file));
   const matching = (name: string) => {
     if (name === 'ci') return ordinary.filter((file) => !isQuick(file));

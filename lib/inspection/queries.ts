@@ -25,6 +25,8 @@ import { ReturnCode } from '../ocf/return-codes';
 import type { SetupOptions } from '../options';
 import { filesystemResources, findConstraint } from '../pacemaker/cib';
 import { corosyncConf } from '../pacemaker/corosync';
+import { conflictsOnActive, conflictsOnPassive } from '../saved-state/hosts-conflicts';
+import { savedStateIn } from '../saved-state/saved-state';
 import { assumedPlatformText } from '../services/assumed-platform';
 import { runningDhcp } from '../services/dhcp/configuration';
 import { activeNodeNics } from '../services/dhcp/node-interfaces';
@@ -306,6 +308,12 @@ export function factQueries(deadline: Deadline, request?: SetupOptions) {
     ),
     selinux: fact(selinuxState),
     networkdLinks: ofSetup(async (own) => networkdLinks(own, valueOrSkip(await addresses()))),
+    hostsConflicts: ofData(async (_, directory) => {
+      if (directory === undefined) throw new NotApplicable('there is no data set');
+      const savedState = savedStateIn(directory, deadline);
+      if (await isActiveHere()) return conflictsOnActive(savedState);
+      return conflictsOnPassive(requiredValue(await siteTable()), savedState);
+    }),
     resolverObstacle: ofSetup(resolvConfConflict),
     missingKeaDdns: ofXcat(async () => {
       if ((await role()) === 'passive') throw new NotApplicable('on the passive node, see services-installed');

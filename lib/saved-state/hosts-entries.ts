@@ -117,10 +117,6 @@ export async function saveNodeNames(nodes: readonly string[]): Promise<void> {
   if (record && all.length > record.nodes.length) await writeJsonFile(hostsRecord, { ...record, nodes: all });
 }
 
-export function savedNodeNames(): readonly string[] {
-  return recordedHosts()?.nodes ?? [];
-}
-
 /** Whether /etc/hosts has gained lines since the start that may belong to nodes, which only xCAT can tell. */
 export function hasUnknownLines(): boolean {
   const record = recordedHosts();

@@ -1,27 +1,31 @@
 import { replaceFile, resolveLinks } from '../host/files/atomic-file';
 import { unusedPath } from '../host/files/paths';
 import { textLines } from '../host/files/text-file';
-import { entryIpFamily, type HostsLine, hostsFile, parseHosts, parseHostsLine } from '../host/names/hosts-file';
+import { hostsFile } from '../host/names/hosts-file';
 import { lineMatcher, removeLines } from '../host/names/line-edits';
 import type { Deadline } from '../ocf/deadline';
 import { definedNodes, runMakeCommand, type SiteTable } from '../xcat/client';
+import { type HostIdentity, hostIdentity } from './host-identity';
 import {
   editHostsPermanently,
   hostsMinusRestored,
   installSavedLines,
   readHostsFile,
   runMakehostsRecorded,
-  savedNodeNames,
   saveNodeNames,
 } from './hosts-entries';
 import {
-  extendHistory,
-  type HostIdentity,
   historyFileName,
-  hostIdentity,
-  isHostOnly,
-  outdatedLines,
+  readHistory,
+  type StartDecisions,
+  withLines,
+  withSavedList,
+  withStart,
+  withThisHost,
+  writeHistory,
 } from './hosts-history';
+import { linesOf } from './hosts-mappings';
+import { type Merge, mergeByAdding, mergeWithHistory, movingEntries } from './hosts-merge';
 import { nodeLineMatcher } from './makehosts-lines';
 import type { SavedState } from './saved-state';
 
@@ -29,6 +33,8 @@ const savedName = 'hosts';
 /** The entries that the set-up saves for the first start. */
 const firstName = 'names';
 export const hostsRecordNames = [savedName, firstName, historyFileName];
+/** How long a start waits for the cluster's configuration, ms. */
+const clusterLimitMs = 10_000;
 
 interface InitialHostsEntries {
   readonly lines: readonly string[];
@@ -53,17 +59,42 @@ export async function restoreHostsEntries(
   const { lines, isComplete, nodes } = await readSavedEntries(savedState);
   const saved = isRestored ? linesToSave(readHostsFile(), own) : lines;
   const text = hostsMinusRestored();
-  const outdated =
-    savedState && isComplete && !isRestored ? await outdatedLines(linesToSave(text, own), saved, savedState) : [];
+  const merge =
+    savedState && isComplete && !isRestored
+      ? await mergeSavedList(text, saved, own, savedState)
+      : mergeByAdding(text, saved, own);
   if (makehosts === 'always' || (makehosts === 'auto' && !isComplete)) {
-    await installSavedLines({ hidden: outdated });
+    await installSavedLines({ hidden: merge.hidden });
+    const before = hostsMinusRestored();
     await runMakehostsRecorded(nodes ?? (await definedNodes(deadline)), () => runMakeCommand(['makehosts'], deadline));
-    await installSavedLines({ restored: linesToAdd(hostsMinusRestored(), saved, own) });
+    const after = hostsMinusRestored();
+    // What makehosts has written takes precedence. A saved line that it has replaced may have had further names.
+    const written = removeLines(after, textLines(before));
+    const replaced = textLines(removeLines(before, textLines(after))).filter(lineMatcher(saved));
+    await installSavedLines({ restored: linesToAdd(written, merge.restored.concat(replaced), own) });
   } else {
-    await installSavedLines({ hidden: outdated, restored: linesToAdd(removeLines(text, outdated), saved, own) });
+    await installSavedLines(merge);
     if (nodes) await saveNodeNames(nodes);
   }
-  if (savedState) await saveHostsEntries(site, savedState, readHostsFile(), isRestored ? undefined : outdated);
+  if (savedState) await saveHostsEntries(site, savedState, readHostsFile(), isRestored ? undefined : merge);
+}
+
+async function mergeSavedList(
+  text: string,
+  saved: readonly string[],
+  own: HostIdentity,
+  savedState: SavedState,
+): Promise<Merge> {
+  const { deadline } = savedState;
+  return mergeWithHistory(text, saved, own, await readHistory(savedState), {
+    nodes: () => definedNodes(deadline),
+    clusterWords: async () => (await import('./cluster-words.js')).wordsOfCluster(deadline.within(clusterLimitMs)),
+  });
+}
+
+/** The lines that the active node has saved last; undefined before the first start. @throws Failure `storage-*`. */
+export async function readSavedList(savedState: SavedState): Promise<string[] | undefined> {
+  return asLines(await savedState.read(savedName));
 }
 
 /**
@@ -73,7 +104,7 @@ export async function restoreHostsEntries(
 async function readSavedEntries(
   savedState: SavedState | undefined,
 ): Promise<{ readonly lines: readonly string[]; readonly isComplete: boolean; readonly nodes?: readonly string[] }> {
-  const saved = asLines(await savedState?.read(savedName));
+  const saved = savedState && (await readSavedList(savedState));
   if (saved) return { lines: saved, isComplete: true };
   const first = (await savedState?.read(firstName)) as Partial<InitialHostsEntries> | undefined;
   const lines = asLines(first?.lines) ?? [];
@@ -87,18 +118,23 @@ export async function saveHostsEntries(
   site: SiteTable,
   savedState: SavedState,
   text = readHostsFile(),
-  outdated?: readonly string[],
+  start?: StartDecisions,
 ): Promise<string[]> {
-  // A makehosts that was killed has emptied the file.
-  if (text === '') return [];
+  // Nobody has deleted the entries of a file that a killed makehosts has emptied, or that an editor has saved as UTF-16.
+  if (text === '' || text.includes('\0.\0')) return [];
   const own = hostIdentity(site);
-  const before = asLines(await savedState.read(savedName));
-  // Restored lines come first in the file, so sort to get the same list on each node.
-  const after = linesToSave(text, own).sort();
-  // Write the history first: it must contain a line before the list loses it.
-  await extendHistory({ before: before ?? [], after, outdated }, savedNodeNames(), own, savedState);
-  if (before?.length !== after.length || after.some((line, at) => line !== before[at]))
-    await savedState.write(savedName, after);
+  const before = await readSavedList(savedState);
+  const after = linesToSave(text, own);
+  const isChanged = before?.length !== after.length || after.some((line, at) => line !== before[at]);
+
+  // A line in the history that the list lacks counts as deleted. To survive a crash between the writes, the history gets the old lines
+  // before the list changes, and the new ones only afterwards.
+  const stored = await readHistory(savedState);
+  const withOldLines = isChanged ? withLines(stored, before ?? []) : stored;
+  const prepared = start ? withStart(withOldLines, own, start) : withThisHost(withOldLines, own);
+  await writeHistory(prepared, stored, savedState);
+  if (isChanged) await savedState.write(savedName, after);
+  await writeHistory(withSavedList(prepared, after), prepared, savedState);
   return after;
 }
 
@@ -110,7 +146,8 @@ export async function saveInitialHostsEntries(
 ): Promise<void> {
   const own = hostIdentity(site);
   // The other host may start first, and must know which lines are this one's.
-  await extendHistory({ before: [], after: [] }, [], own, savedState);
+  const history = await readHistory(savedState);
+  await writeHistory(withThisHost(history, own), history, savedState);
   await savedState.write(firstName, {
     lines: linesToSave(readHostsFile(), own),
     fitTables,
@@ -124,12 +161,14 @@ export async function saveInitialHostsEntries(
 export async function makeHostsEntriesPermanent(site: SiteTable, savedState: SavedState): Promise<string | undefined> {
   const own = hostIdentity(site);
   const { lines, isComplete } = await readSavedEntries(savedState);
-  const text = readHostsFile();
-  const outdated = isComplete ? await outdatedLines(linesToSave(text, own), lines, savedState) : [];
-  const copy = outdated.length > 0 ? unusedPath(`${resolveLinks(hostsFile)}.xcatha-before`) : undefined;
-  if (copy) await replaceFile(copy, Buffer.from(text, 'latin1'));
   if (!isComplete) await runMakeCommand(['makehosts'], savedState.deadline);
-  await editHostsPermanently(outdated, linesToAdd(removeLines(readHostsFile(), outdated), lines, own));
+  const text = readHostsFile();
+  const { hidden, restored } = isComplete
+    ? await mergeSavedList(text, lines, own, savedState)
+    : mergeByAdding(text, lines, own);
+  const copy = hidden.length > 0 ? unusedPath(`${resolveLinks(hostsFile)}.xcatha-before`) : undefined;
+  if (copy) await replaceFile(copy, Buffer.from(text, 'latin1'));
+  await editHostsPermanently(hidden, restored);
   return copy;
 }
 
@@ -137,26 +176,12 @@ function asLines(value: unknown): string[] | undefined {
   return Array.isArray(value) ? value.map(String) : undefined;
 }
 
-/** Returns the lines that move with the management node: all entries except this host's own and those common to all hosts. */
+/** Returns the lines of a hosts text that move with the management node. */
 export function linesToSave(text: string, own: HostIdentity): string[] {
-  return textLines(text).filter((line) => {
-    const entry = parseHostsLine(line);
-    return entry !== undefined && !isHostOnly(entry, own);
-  });
+  return linesOf(movingEntries(textLines(text), own));
 }
 
 /** Returns the saved lines that are missing from a hosts text. A name that already has a local entry keeps it. */
-export function linesToAdd(text: string, saved: readonly string[], own: HostIdentity): string[] {
-  const here = text.split('\n');
-  const [isHere, isSaved] = [lineMatcher(here), lineMatcher(saved)];
-  const keyOf = (entry: HostsLine, name: string) => `${entryIpFamily(entry)} ${name.toLowerCase()}`;
-  const ownEntries = parseHosts(here.filter((line) => !isSaved(line)));
-  const known = new Set(ownEntries.flatMap((entry) => entry.names.map((name) => keyOf(entry, name))));
-  return saved.flatMap((line) => {
-    const entry = isHere(line) ? undefined : parseHostsLine(line);
-    if (!entry || isHostOnly(entry, own)) return [];
-    const lacking = entry.names.filter((name) => !known.has(keyOf(entry, name)));
-    if (lacking.length === entry.names.length) return [line];
-    return lacking.length > 0 ? [`${entry.address} ${lacking.join(' ')}`] : [];
-  });
+export function linesToAdd(text: string, saved: readonly string[], own: HostIdentity): readonly string[] {
+  return mergeByAdding(text, saved, own).restored;
 }

@@ -1,11 +1,12 @@
-import { type Finding, listText, ok, problem, warning } from '../../findings/finding';
+import { type Finding, itemList, listText, ok, problem, warning } from '../../findings/finding';
 import { onlyIf, onlyInRole, type Remedy, remedy } from '../../findings/remedy';
 import { addressesOfName, namesOfAddress } from '../../host/names/name-service';
 import { sameIp } from '../../host/network/ip-address';
+import type { HostsConflict } from '../../saved-state/hosts-conflicts';
 import { NotApplicable, valueIfKnown, valueOrSkip } from '../fact';
 import type { ResolvConfConflict } from '../facts/network-managers';
 import { type DnsQueryFacts, dnsLoopRemedy } from '../facts/resolving';
-import { type Check, check, settingsOrSkip, skipIfPassive } from '../queries';
+import { type Check, check, isNodeActive, settingsOrSkip, skipIfPassive } from '../queries';
 import { hostnameProblem } from './node-mismatches';
 
 const restart = remedy`when the whole group may restart, ${{ restart: 'xcat-vip' }}`;
@@ -60,7 +61,24 @@ export const nameChecks: readonly Check[] = [
       return warning(`site.externaldns is set, so the cluster runs no name server at ${ip}`, disableNameserver);
     return resolverFinding(ip, valueOrSkip(facts.resolverObstacle)) ?? ok('no other program overwrites it');
   }),
+  check('names-conflicts', 'a move changes no address in /etc/hosts', (facts) => {
+    const isActive = isNodeActive(facts);
+    const conflicts = valueOrSkip(facts.hostsConflicts);
+    return conflicts.length > 0 ? conflictFinding(conflicts, isActive) : ok('no conflict is known');
+  }),
 ];
+
+function conflictFinding(conflicts: readonly HostsConflict[], isActive: boolean): Finding {
+  const items = conflicts.map(({ name, own, saved }) =>
+    isActive
+      ? `${name} is ${own} here, but was ${saved} before this node became active`
+      : `${name} is ${own} here, but ${saved} on the management node`,
+  );
+  const advice = isActive
+    ? 'if the address here is wrong, correct it and update DNS; otherwise correct the other node, and this warning ends with the next move'
+    : 'correct the line on the node where it is wrong';
+  return warning(itemList('/etc/hosts has conflicting addresses', items), advice);
+}
 
 function resolvingFinding(ip: string, setNameserver: boolean, facts: DnsQueryFacts): Finding | undefined {
   const { domain, loops, reachesNamed, isGivenToResolved } = facts;

@@ -1,14 +1,10 @@
-import { readLocalFile } from '../../host/files/local-file';
 import { withNamesLock } from '../../host/names/hostname';
 import { hostsFile, namesInLine, parseHostsLine } from '../../host/names/hosts-file';
 import { appendLines } from '../../host/names/line-edits';
 import { applySetting, isApplied, type NameSetting, withoutNameEdits } from '../../host/names/name-service';
 import { editLatin1, readLatin1 } from '../../host/names/text-block';
-import { isNetworkMount, readMounts } from '../../host/storage/mounts';
 import type { Deadline } from '../../ocf/deadline';
-import { queryCib } from '../../pacemaker/access';
-import { nvpairValues, primitives } from '../../pacemaker/cib';
-import { corosyncConf } from '../../pacemaker/corosync';
+import { wordsOfCluster } from '../../saved-state/cluster-words';
 import { readHostsFile, readHostsWhenIdle } from '../../saved-state/hosts-entries';
 import { vipNameSettings, vipState, virtualAddressesHere } from '../../vip/state';
 
@@ -65,19 +61,4 @@ export async function restoreClusterHostLines(deadline: Deadline): Promise<void>
 /** The entries of a hosts text, except those that xcat-vip has added. */
 function ownLines(text: string): string[] {
   return withoutNameEdits(text).split('\n').filter(parseHostsLine);
-}
-
-/** Includes the names of the cluster's nodes, quorum device, fencing devices and file servers. */
-async function wordsOfCluster(deadline: Deadline): Promise<Set<string>> {
-  // xcatha-failover also runs the management node without Pacemaker.
-  const resources = await queryCib({ deadline }).then(primitives, () => []);
-  const texts = [
-    readLocalFile(corosyncConf)?.replace(/#.*/g, '') ?? '',
-    ...resources.flatMap((resource) => Object.values(nvpairValues(resource, 'instance_attributes'))),
-    ...readMounts()
-      .filter(isNetworkMount)
-      .map(({ source }) => source),
-  ];
-  // A word after a single slash is part of a path.
-  return new Set(texts.flatMap((one) => one.toLowerCase().match(/(?<=^|\/\/|[^\w./-])[\w.-]+/g) ?? []));
 }

@@ -96,7 +96,9 @@ export const savedFiles: readonly RoleFile[] = [
     async makePermanent(savedState) {
       const copy = await makeHostsEntriesPermanent(await readSite(savedState.deadline), savedState);
       return copy
-        ? [`/etc/hosts no longer has the lines of removed or changed nodes; the previous file is saved as ${copy}`]
+        ? [
+            `/etc/hosts no longer has the lines that were changed or deleted on the management node; the previous file is saved as ${copy}`,
+          ]
         : [];
     },
   },

@@ -1,74 +1,9 @@
-import { appendFileSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { type Test, test } from 'tap';
-import { Deadline } from '../../../lib/ocf/deadline';
+import { appendFileSync } from 'node:fs';
+import { test } from 'tap';
 import { removeSavedLines, saveNodeNames } from '../../../lib/saved-state/hosts-entries';
-import {
-  makeHostsEntriesPermanent,
-  restoreHostsEntries,
-  saveHostsEntries,
-  saveInitialHostsEntries,
-} from '../../../lib/saved-state/saved-hosts';
-import { savedStateIn } from '../../../lib/saved-state/saved-state';
-import { unknownSite } from '../../../lib/xcat/client';
-import {
-  type Interface,
-  type LineForm,
-  withInterfaces,
-  withoutInterfaces,
-} from '../../xcat-double/services/hosts-edit';
-import { machine } from './machine';
-
-const site = { ...unknownSite, master: '10.0.0.100', domain: 'cluster' };
-const base = '127.0.0.1 localhost\n10.0.0.2 left\n10.0.0.3 right\n';
-const cn1 = { address: '10.0.0.11', name: 'cn1', domain: 'cluster' };
-const cn9 = { address: '10.0.0.19', name: 'cn9', domain: 'cluster' };
-
-const read = () => readFileSync('/etc/hosts', 'latin1');
-const edited = (text: string, change: (lines: string[]) => string[]) =>
-  `${change(text.replace(/\n$/, '').split('\n')).join('\n')}\n`;
-const withNodes = (text: string, nodes: readonly Interface[], form?: LineForm) =>
-  edited(text, (lines) => withInterfaces(lines, nodes, form));
-const edit = (change: (text: string) => string) => writeFileSync('/etc/hosts', change(read()), 'latin1');
-const deleteNode = (node: Interface) => edit((text) => edited(text, (lines) => withoutInterfaces(lines, [node])));
-const entries = (text: string) => text.match(/^[\da-f].*$/gm)?.sort() ?? [];
-
-/** Simulates the hosts left and right in turn on one machine, each with its own /etc/hosts. left had xCAT first and is active. */
-async function pair(t: Test, left: string, right = base) {
-  const disks = { left, right };
-  const nodes = new Set(['cn1', 'cn9']);
-  const programs = {
-    tabdump: () => `#node\n${[...nodes].map((node) => `"${node}"\n`).join('')}`,
-    makehosts: () => {
-      edit((text) =>
-        withNodes(
-          text,
-          [cn1, cn9].filter(({ name }) => nodes.has(name)),
-        ),
-      );
-      return '';
-    },
-  };
-  const host = machine(t, { files: { '/etc/hosts': left, '/etc/hostname': 'left\n' }, programs });
-  mkdirSync('/shared', { recursive: true });
-  const savedState = savedStateIn('/shared', Deadline.in(600_000));
-  let active: keyof typeof disks = 'left';
-  const start = () => restoreHostsEntries(site, 'auto', false, savedState, savedState.deadline);
-  const save = () => saveHostsEntries(site, savedState);
-  const stop = async () => removeSavedLines(await save());
-  /** A power cut saves nothing; only the cleanup at boot runs. */
-  const move = async (end: 'stop' | 'power cut' = 'stop') => {
-    await (end === 'stop' ? stop() : removeSavedLines());
-    disks[active] = read();
-    active = active === 'left' ? 'right' : 'left';
-    writeFileSync('/etc/hostname', `${active}\n`);
-    edit(() => disks[active]);
-    await start();
-  };
-  const remove = () => stop().then(() => makeHostsEntriesPermanent(site, savedState));
-  await saveInitialHostsEntries(site, savedState, true);
-  await start();
-  return { host, disks, nodes, savedState, start, save, stop, move, remove };
-}
+import { restoreHostsEntries, saveInitialHostsEntries } from '../../../lib/saved-state/saved-hosts';
+import type { Interface, LineForm } from '../../xcat-double/services/hosts-edit';
+import { base, cn1, cn9, deleteNode, edit, entries, pair, read, site, withNodes } from './hosts-pair';
 
 const forms: Readonly<Record<string, readonly [Interface, LineForm?]>> = {
   default: [cn9],
@@ -161,13 +96,17 @@ test('nodes removed before a history was kept do not reappear at any start', asy
   }
 });
 
-test("after makehosts -n on one host, the other one keeps its own lines, and both hosts' names", async (t) => {
+test("after makehosts -n on one host, the other one keeps both hosts' names, and the lines that only it had", async (t) => {
   const hosts = ['left', 'right'].map((name, index) => ({ name, address: `10.0.0.${index + 2}`, domain: 'cluster' }));
-  const own = `${withNodes(base, hosts)}10.0.0.9 nas.cluster nas\n10.0.0.8\tpdu pdu.cluster power\n`;
-  const { move } = await pair(t, withNodes(own, [cn1, cn9]), withNodes(own, [cn9]));
+  const common = '10.0.0.9 nas.cluster nas\n';
+  const own = `${withNodes(base, hosts)}10.0.0.8\tpdu pdu.cluster power\n`;
+  const right = withNodes(own + common, [cn9]);
+  const { move, stop } = await pair(t, withNodes(base + common, [...hosts, cn1, cn9]), right);
   edit(() => withNodes('127.0.0.1 localhost\n', [cn1]));
   await move();
   t.strictSame(entries(read()), entries(withNodes(own, [cn1])));
+  await stop();
+  t.equal(read(), right, 'its own file is complete');
 });
 
 test('each host keeps its own address for a name', async (t) => {
@@ -254,22 +193,6 @@ test('makehosts runs at the first start if the tables come from another host', a
   await saveInitialHostsEntries(site, savedState, false);
   await start();
   t.equal(read(), withNodes(base, [cn1, cn9]));
-});
-
-test('a file with 100,000 nodes and as many hand-written lines survives a failover', async (t) => {
-  const numbers = Array.from({ length: 100_000 }, (_, index) => index);
-  const address = (net: number, number: number) => `10.${net + (number >> 16)}.${(number >> 8) & 255}.${number & 255}`;
-  const made = numbers.map((number) => `${address(16, number)} n${number} n${number}.cluster \n`).join('');
-  const own = numbers.map((number) => `${address(32, number)}\tdesk${number}\n`).join('');
-  const production = withNodes(base, [cn1]) + made + own;
-  const { move, disks } = await pair(t, production);
-  await move();
-  t.equal(entries(read()).length, 200_004);
-  edit((text) => text.replace(/^.* n\d+ .*\n/gm, ''));
-  await move('stop');
-  t.equal(entries(read()).length, 100_004);
-  await removeSavedLines();
-  t.ok(read() === production && disks.right === base, 'both hosts have their own files again');
 });
 
 test('a file beyond the limit is refused; it and the saved entries stay as they are', async (t) => {

@@ -275,6 +275,7 @@ export async function goodFacts(changes: Partial<CheckFacts> = {}, edits: Edits 
     ssh: { known: { state: 'serving', addresses: ['10.88.0.100'] } },
     selinux: { known: { isEnforcing: false, atBoot: undefined } },
     networkdLinks: { known: [networkdLink] },
+    hostsConflicts: { known: [] },
     resolverObstacle: { known: undefined },
     resolving: { known: resolving },
     firewalld: { known: { nic: 'eth0', zone: 'public', blocked: [], commands: [] } },

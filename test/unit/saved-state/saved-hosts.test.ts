@@ -1,6 +1,6 @@
 import { test } from 'tap';
 import { parseHostsLine } from '../../../lib/host/names/hosts-file';
-import type { HostIdentity } from '../../../lib/saved-state/hosts-history';
+import type { HostIdentity } from '../../../lib/saved-state/host-identity';
 import { linesToAdd, linesToSave } from '../../../lib/saved-state/saved-hosts';
 
 const own: HostIdentity = {

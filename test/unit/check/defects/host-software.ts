@@ -7,6 +7,7 @@ const warning = (id: string, evidence: RegExp, look: Defect['look'], more: Parti
 });
 
 const dns = { protocol: 'udp', port: 53, service: 'named' } as const;
+const conflict = () => ({ hostsConflicts: { known: [{ name: 'nas', own: '10.88.0.72', saved: '10.88.0.82' }] } });
 const enforcing = () => ({ selinux: { known: { isEnforcing: true, atBoot: undefined } } });
 
 export const hostSoftwareDefects: readonly Defect[] = [
@@ -19,6 +20,8 @@ export const hostSoftwareDefects: readonly Defect[] = [
   }),
   warning('names-resolver', /a\.conf sets rc-manager/, () => ({ resolverObstacle: { known: { override: 'a.conf' } } })),
   warning('names-resolver', /externaldns/, () => ({ externalDns: { known: true } })),
+  warning('names-conflicts', /nas is 10\.88\.0\.72 here, but was 10\.88\.0\.82 before/, conflict),
+  warning('names-conflicts', /nas is 10\.88\.0\.72 here, but 10\.88\.0\.82 on the/, conflict, { on: 'passive' }),
   warning('names-resolution', /forwards to 127\.0\.0\.53, which leads back/, () => ({
     resolving: { known: { ...resolving, loops: ['127.0.0.53'] } },
   })),
