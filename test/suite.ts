@@ -75,6 +75,7 @@ export const extended: readonly string[] = [
   'cluster/retire',
   // Further faults and maintenance on a pair, beside those of cluster/life-postgresql, cluster/comeback and the conformance tests.
   'cluster/busy-day',
+  'cluster/busy-day-device',
   'cluster/busy-day-sqlite',
   'cluster/database-mistakes',
   'cluster/disk-holders',
