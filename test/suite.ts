@@ -94,6 +94,7 @@ export const extended: readonly string[] = [
   'cluster/upgrade/from-776a1100',
   'cluster/upgrade/from-bed2fe81',
   'cluster/upgrade/between-hosts',
+  'cluster/upgrade/device',
   'cluster/npm',
   'cluster/ansible',
 ];

@@ -1,15 +1,10 @@
-import { readFileSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { type Test, teardown, test } from 'tap';
 import type { LabNode } from '../../lab';
-import { waitUntil } from '../../lab/processes';
-import { makePackage } from '../../packaging/made';
-import { type Release, releasePackage } from '../../packaging/releases';
+import type { Release } from '../../packaging/releases';
 import { getLease, namesOnly } from '../clients/dhcp-client';
 import { problemsOf } from '../support/check-results';
-import { members, Site, type SiteChoices } from '../support/site';
-
-const limitMs = 300_000;
+import { members, type Site, type SiteChoices } from '../support/site';
+import { idle, install, invocations, limitMs, resourceIds, siteWithRelease } from './steps';
 
 /** A pair that a release has set up is upgraded one node at a time, and used at each stage. */
 export function upgradeFrom(release: Release, choices: SiteChoices): void {
@@ -22,19 +17,8 @@ export function upgradeFrom(release: Release, choices: SiteChoices): void {
   teardown(() => site?.lab.down());
 
   test(`a pair is set up with ${release}`, async (t) => {
-    const packages = {
-      old: readFileSync(await releasePackage(release)),
-      new: readFileSync(await makePackage('deb', 'bun')),
-    };
-    site = await Site.fresh(`upgrade-${release}`, (line) => t.comment(line), {
-      ...choices,
-      tuned: false,
-      withoutXcatha: true,
-    });
+    site = await siteWithRelease(t, `upgrade-${release}`, release, choices);
     [mn1, mn2] = [site.lab.node('mn1'), site.lab.node('mn2')];
-    for (const [age, bytes] of Object.entries(packages))
-      writeFileSync(join(site.lab.sharedDirectory, `${age}.deb`), bytes);
-    for (const node of [mn1, mn2]) await install(node, 'old');
     for (const node of [mn1, mn2]) await site.setUp(node.name);
     await moveTo(t, mn1);
   });
@@ -46,19 +30,19 @@ export function upgradeFrom(release: Release, choices: SiteChoices): void {
   });
 
   test('the new set-up registers nothing that the other node cannot run', async (t) => {
-    const [before, running] = [await resourceIds(), await invocations(mn1)];
+    const [before, running] = [await resourceIds(mn1), await invocations(site, mn1)];
     const { code, stdout, stderr } = await mn2.exec(site.setupCommand, { timeoutMs: limitMs });
     t.comment(`exit code ${code}\n${stdout}${stderr}`);
-    t.strictSame(await resourceIds(), before);
+    t.strictSame(await resourceIds(mn1), before);
     await idle(mn1);
-    t.equal(await invocations(mn1), running, 'and restarts nothing');
+    t.equal(await invocations(site, mn1), running, 'and restarts nothing');
     if (release === '3e3a6b7') t.match(stdout + stderr, /mn1.*(older|earlier|upgrade)/i, 'it names the node');
     await moveTo(t, mn2);
     await moveTo(t, mn1);
   });
 
   test('the management node is upgraded and set up while it serves, and only DHCP restarts', async (t) => {
-    const before = await invocations(mn1);
+    const before = await invocations(site, mn1);
     await install(mn1, 'new');
     await editStartTimeout('777s');
     for (const node of [mn1, mn2]) await node.run(['xcatha-setup'], { timeoutMs: limitMs });
@@ -67,7 +51,7 @@ export function upgradeFrom(release: Release, choices: SiteChoices): void {
     t.match(await operationOfData('start'), 'timeout="777s"', "the site's timeout stays");
     t.match(await operationOfData('stop'), 'timeout="180s"', "the release's timeout is raised");
     t.equal(await site.lab.cluster.activeNode('xcat-network'), 'mn1');
-    t.equal(await invocations(mn1), before);
+    t.equal(await invocations(site, mn1), before);
     t.equal((await mn1.run(['pgrep', '--count', '--exact', 'dhcpd'])).trim(), '1', 'the old dhcpd has ended');
     namesOnly(t, await getLease(site, '52:54:00:00:00:11'), site.lab.vip, 'to name the virtual address');
     for (const node of [mn1, mn2]) t.strictSame(await problemsOf(node), [], `check on ${node.name}`);
@@ -75,12 +59,12 @@ export function upgradeFrom(release: Release, choices: SiteChoices): void {
   });
 
   test('a stall_timeout that the site sets restarts nothing, and the set-up keeps it', async (t) => {
-    const before = await invocations(mn1);
+    const before = await invocations(site, mn1);
     await mn1.run(['crm_resource', '--resource=xcat-shareddata', '--set-parameter=stall_timeout', '-v', '130s']);
     await mn1.run(['xcatha-setup'], { timeoutMs: limitMs });
     await idle(mn1);
     t.equal(await stallTimeout('xcat-shareddata'), '130s');
-    t.equal(await invocations(mn1), before);
+    t.equal(await invocations(site, mn1), before);
   });
 
   test('after a power cut of the upgraded active node, the other node takes over', async (t) => {
@@ -103,13 +87,6 @@ export function upgradeFrom(release: Release, choices: SiteChoices): void {
     await hasAllWrites(t, mn2);
     t.equal((await mn2.exec(['systemctl', 'is-enabled', 'xcatd'])).code, 0);
   });
-
-  async function install(node: LabNode, age: 'old' | 'new'): Promise<void> {
-    // dpkg skips a package whose version is not higher than the installed one.
-    const command = ['dpkg', '--install', '--skip-same-version', '--refuse-downgrade', `/shared/${age}.deb`];
-    const output = await node.run(command, { timeoutMs: limitMs });
-    if (!output.includes('Setting up xcatha')) throw new Error(`dpkg has skipped the ${age} package`);
-  }
 
   /** With the command of the release that the target node has. */
   async function moveTo(t: Test, node: LabNode): Promise<void> {
@@ -155,18 +132,4 @@ export function upgradeFrom(release: Release, choices: SiteChoices): void {
     const input = (await operationOfData('start')).replace(/ timeout="[^"]+"/, ` timeout="${timeout}"`);
     await mn1.run(['cibadmin', '--modify', '--xml-pipe'], { input });
   }
-
-  async function resourceIds(): Promise<string[]> {
-    return (await mn1.run(['crm_resource', '--list-raw'])).trim().split('\n').sort();
-  }
-
-  function invocations(node: LabNode): Promise<string> {
-    const units = ['xcatd', site.names.named, ...(site.engine.server ? [site.engine.server.unit] : [])];
-    return node.run(['systemctl', 'show', '--property=Id,InvocationID', ...units]);
-  }
-}
-
-async function idle(node: LabNode): Promise<void> {
-  const isIdle = async () => (await node.exec(['crm_resource', '--wait', '--timeout=60s'])).code === 0;
-  await waitUntil(isIdle, limitMs, 'the cluster is idle');
 }
