@@ -3,10 +3,14 @@ import { errorLine } from '../host/programs/error-line';
 import { sharedStorage } from '../host/storage/storage';
 import type { Deadline } from '../ocf/deadline';
 import { dbConfigDirectories, dbServerPaths, type ServerEngine } from '../xcat/database-servers';
+import { translatedHbaComplaint } from './postgresql/translated-log';
 
 // Recognises a mistake in a server's shared configuration, from what the server's own programs say about it.
 
-/** The complaints that keep a server from starting. Each gives `what` is wrong, and the `line` or else the `word` that is on that line. */
+/** What a server objects to. It gives the `line`, or else a `word` that is on that line. */
+type Complaint = Readonly<Partial<Record<'what' | 'file' | 'line' | 'word', string>>>;
+
+/** The complaints that keep a server from starting. The groups are the fields of Complaint. */
 const complaints: Readonly<Record<ServerEngine, readonly RegExp[]>> = {
   postgresql: [
     /LOG: +(?<what>.*) in file "(?<file>.+?)" line (?<line>\d+)(?=[\s\S]*FATAL: .* contains errors)/,
@@ -26,6 +30,9 @@ const complaints: Readonly<Record<ServerEngine, readonly RegExp[]>> = {
 /** A plugin, locale, time zone or limit, which the other host may have. */
 const dependsOnHost = /open shared library|parameter "(lc_\w+|\w*timezone|max_stack_depth)"/i;
 
+/** A file or directory that a complaint names, between the quotation marks of any language. After a colon stands a rejected value. */
+const quotedPath = /(?<=(?<!: )["«»] ?)\/[^"«»]+/g;
+
 /** Returns "FILE:LINE: error" if `said` blames a file that both nodes share, and nothing in it depends on this host. @throws Failure `storage-*`. */
 export async function sharedConfigError(
   engine: ServerEngine,
@@ -33,15 +40,20 @@ export async function sharedConfigError(
   deadline: Deadline,
 ): Promise<string | undefined> {
   const { shared } = dbServerPaths(engine);
-  const found = complaints[engine].map((complaint) => complaint.exec(said)?.groups).find(Boolean);
+  const found = findComplaint(engine, said);
   if (!found || dependsOnHost.test(said)) return undefined;
   const { what = '', word = '', file, line } = found;
   // An included file of this host's own.
-  const paths = [file ?? [], what.match(/(?<=file "|directory ")\/[^"]+/g) ?? []].flat();
+  const paths = [file ?? [], what.match(quotedPath) ?? []].flat();
   if (!paths.every((path) => isBelow(path, shared))) return undefined;
   const files = file ? [file] : dbConfigDirectories(engine);
   const place = line ? `${file}:${line}` : ((await lastLineWith(word, files, deadline)) ?? file);
   return place && `${place}: ${errorLine(what)}`;
+}
+
+function findComplaint(engine: ServerEngine, said: string): Complaint | undefined {
+  const inEnglish = complaints[engine].map((complaint) => complaint.exec(said)?.groups).find(Boolean);
+  return inEnglish ?? (engine === 'postgresql' ? translatedHbaComplaint(said) : undefined);
 }
 
 /** The last line outside comments that has this word. In the name of an option, - and _ are the same. */

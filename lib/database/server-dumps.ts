@@ -7,7 +7,7 @@ import { redact } from '../ocf/secrets';
 import { dbConfigDirectories, type ServerEngine } from '../xcat/database-servers';
 import { mariadbDumpProblem, portableMariadbDump, postgresqlDumpProblem } from './dump-compatibility';
 import { runSql as mariadbSql } from './mariadb/provision';
-import { mariadbProgram, runMariadb } from './mariadb/server';
+import { mariadbProgram, optionalTls, runMariadb } from './mariadb/server';
 import { pgdgProgram, pgdgVersionOf, psqlProgram } from './postgresql/installed-servers';
 import { localServer, runAsPostgres, xcatConnection } from './postgresql/provision';
 
@@ -92,7 +92,7 @@ async function dumpMariadb(directory: string, stop: AbortSignal): Promise<void> 
   // MariaDB shows a directory such as lost+found under this prefix.
   const databases = all.filter((name) => !systemDatabases.includes(name) && !name.startsWith('#mysql50#'));
   const flags = ['--single-transaction', '--routines', '--events', '--hex-blob', '--no-tablespaces'];
-  const args = ['--protocol=socket', ...flags, '--add-drop-database', '--databases', '--', ...databases];
+  const args = ['--protocol=socket', optionalTls, ...flags, '--add-drop-database', '--databases', '--', ...databases];
   const options = { outputFile: join(directory, dumpName), timeoutMs: dumpMs, stop };
   const program = mariadbProgram('dump');
   requireSuccess(`${program} failed`, await run(program, args, options));

@@ -70,9 +70,13 @@ export interface ServerKind extends Pick<Database, 'version' | 'runningUnits'> {
   /** The query that lists settings under which a power cut or a kill loses committed transactions. */
   readonly riskySettingsQuery: string;
   /** Text that the client adds to its error messages and that explains nothing. */
-  readonly errorBoilerplate?: RegExp;
-  /** Maps error messages to failure ids. Any other message counts as `db-silent`. */
-  readonly errorPatterns: readonly (readonly [RegExp, ReasonId])[];
+  readonly errorBoilerplate: RegExp;
+  /** What the error of a failed `query` means. Undefined counts as `db-silent`. Never throws. */
+  readonly classifyError: (
+    stderr: string,
+    connection: DatabaseConnection,
+    context: DatabaseContext,
+  ) => Promise<ReasonId | undefined>;
 }
 
 /** Reads a row of xCAT's site table over the connection, and returns why that failed. @throws Failure `missing-program` (5). */
@@ -87,10 +91,10 @@ export async function querySiteTable(
   if (result.missing) throw notInstalledFailure(kind.client.names[0] ?? '');
   if (result.code === 0 && result.stdout.trim() === '1') return undefined;
   if (result.code === 0) return { id: 'db-tables', message: `table site of database ${database} is empty` };
-  const known = kind.errorPatterns.find(([meant]) => meant.test(result.stderr))?.[1] ?? 'db-silent';
-  const id = result.code === undefined ? 'db-waits' : known;
+  const known = result.code === undefined ? 'db-waits' : await kind.classifyError(result.stderr, connection, context);
+  const id = known ?? 'db-silent';
   // Drop the client's boilerplate, because Pacemaker truncates exit reasons.
-  const words = failureCause({ ...result, stderr: result.stderr.replace(kind.errorBoilerplate ?? '', '') });
+  const words = failureCause({ ...result, stderr: result.stderr.replace(kind.errorBoilerplate, '') });
   const said = id === 'db-waits' ? `no answer within ${context.statementTimeoutMs} ms` : words;
   return { id, message: `${kind.name} at ${host}: ${said}` };
 }

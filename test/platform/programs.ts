@@ -231,7 +231,7 @@ const services: readonly Package[] = [
     programs: {
       initdb: '-D --auth',
       pg_dumpall: '--clean --if-exists --no-password --port',
-      postgres: '-C -D --version',
+      postgres: '-C -D -c --version',
       psql: '-A -U -X -c -d -h -p -q -t -v -w',
     },
   },
@@ -239,9 +239,9 @@ const services: readonly Package[] = [
     checkedIn: 'MariaDB 10.3.24',
     programs: {
       'mariadb mysql': `-P -e -h --batch --connect-timeout --defaults-file --force --max-allowed-packet --protocol --raw
-      --skip-column-names`,
+      --skip-column-names --skip-ssl-verify-server-cert`,
       'mariadb-dump mysqldump': `--add-drop-database --databases --events --hex-blob --no-tablespaces --protocol --routines
-      --single-transaction`,
+      --single-transaction --skip-ssl-verify-server-cert`,
       'mariadbd mysqld': '--datadir --help --skip-log-bin --verbose --version',
       my_print_defaults: '--mysqld',
     },

@@ -4,12 +4,14 @@ import { type CommandResult, isInstalled, type RunOptions, run } from '../../hos
 import { installedUnit } from '../../host/programs/unit-files';
 import { runningUnits } from '../../host/programs/unit-processes';
 import { sharedStorage } from '../../host/storage/storage';
+import type { Deadline } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
 import { ReturnCode } from '../../ocf/return-codes';
 import { databaseServers, dbConfigDirectories, dbServerPaths } from '../../xcat/database-servers';
 import { type UnitNames, unitNames } from '../../xcat/distribution';
 import type { DatabaseContext } from '../database';
 import { type AskServer, isOlderVersion, type ServerKind } from '../server-kind';
+import { classifyError, errorBoilerplate } from './errors';
 import { configuredErrorLog } from './locations';
 
 const namesOfUnit: UnitNames = {
@@ -61,14 +63,8 @@ export const mariadb: ServerKind = {
   // The latest writes are lost in a crash if the log is not flushed at each commit, or if a table does not use InnoDB.
   riskySettingsQuery: `SELECT CONCAT('innodb_flush_log_at_trx_commit=', @@innodb_flush_log_at_trx_commit) FROM DUAL WHERE @@innodb_flush_log_at_trx_commit = 0 OR @@innodb_flush_log_at_trx_commit = 2
     UNION ALL SELECT CONCAT('table ', table_name, ' has ENGINE=', engine) FROM information_schema.tables WHERE table_schema = DATABASE() AND engine <> 'InnoDB'`,
-  // Matched by error number, because the messages may be translated.
-  errorPatterns: [
-    [/ERROR 20\d\d .*\b110\b\)?$/m, 'db-waits'], // ETIMEDOUT
-    [/ERROR (1205|1969)\b/, 'db-busy'],
-    [/ERROR (1040|1203|1226)\b/, 'db-connections'],
-    [/ERROR (1044|1045|1049|1130|1142|1698)\b/, 'db-access'],
-    [/ERROR 1146\b/, 'db-tables'],
-  ],
+  errorBoilerplate,
+  classifyError,
 
   /** Requires a server at least as new as the data. It can upgrade older data, but must never open that of a newer version. */
   async requireFittingVersion({ data }, context) {
@@ -187,7 +183,17 @@ function versionIn(text: string): string | undefined {
 }
 
 async function installedVersion({ deadline }: DatabaseContext): Promise<string | undefined> {
-  return versionIn((await run(mariadbProgram('server'), ['--version'], { deadline, timeoutMs: 5000 })).stdout);
+  return versionIn(await versionBanner(deadline));
+}
+
+/** The series of MySQL, if that is installed in place of MariaDB. Its programs and units have MariaDB's former names. */
+export async function installedMysqlVersion(deadline: Deadline): Promise<string | undefined> {
+  const banner = await versionBanner(deadline);
+  return /mariadb/i.test(banner) ? undefined : versionIn(banner);
+}
+
+async function versionBanner(deadline: Deadline): Promise<string> {
+  return (await run(mariadbProgram('server'), ['--version'], { deadline, timeoutMs: 5000 })).stdout;
 }
 
 /** Quotes a text for SQL. */
@@ -195,8 +201,12 @@ export function sqlString(value: string): string {
   return `'${value.replace(/[\\']/g, '\\$&')}'`;
 }
 
+/** From 11.4 on, the clients refuse a server without TLS, even at its socket. With this option they use TLS if it is offered, as before. */
+export const optionalTls = '--skip-ssl-verify-server-cert';
+
 export function runMariadb(args: readonly string[], options: RunOptions): Promise<CommandResult> {
-  return run(mariadbProgram('client'), args, options);
+  // The first place is kept for --defaults-file.
+  return run(mariadbProgram('client'), args.toSpliced(1, 0, optionalTls), options);
 }
 
 /** Quotes a value for an option file (MariaDB's documentation, "Configuring MariaDB with Option Files"). */

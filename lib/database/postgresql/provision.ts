@@ -101,7 +101,7 @@ export const postgresqlProvisioner: ServerProvisioner = {
   },
 
   async open({ address, clients }, { unit }, deadline) {
-    // Monitors parse the server's reason for refusing a connection, so it must be in English.
+    // Exit reasons quote the server, and the monitors of releases up to 0.6.0 understand only English.
     await runSql("ALTER SYSTEM SET lc_messages = 'C'", deadline);
     await grantAccess([address, ...clients], mark, deadline);
     await restartUnit(unit, deadline);

@@ -15,6 +15,7 @@ import { databaseServers, dbServerPaths } from '../../xcat/database-servers';
 import { sharedConfigError } from '../config-errors';
 import type { DatabaseContext } from '../database';
 import type { Server, ServerKind } from '../server-kind';
+import { classifyError, errorBoilerplate } from './errors';
 import { chooseServer, pgdgProgram, pgdgVersionOf, psqlProgram, serverOfUnit, serverUnits } from './installed-servers';
 
 const template = 'postgresql';
@@ -41,31 +42,19 @@ export const postgresql: ServerKind = {
   mistakesQuery: `SELECT COALESCE(to_json(r)->>'file_name', current_setting('hba_file')) || ':' || line_number || ': ' || error
     FROM pg_hba_file_rules r WHERE type IS NULL`,
   // A session that waits during its login is not yet in pg_stat_activity. Only a superuser sees the state of other accounts' sessions.
+  // In version 10, an empty result of pg_blocking_pids does not equal '{}'.
   lockQuery: ({ user }) => `WITH RECURSIVE chain(pid) AS (
       SELECT unnest(pg_blocking_pids(pid)) FROM pg_locks
         WHERE NOT granted AND pid NOT IN (SELECT pid FROM pg_stat_activity WHERE usename <> ${sqlString(user)})
       UNION SELECT unnest(pg_blocking_pids(pid)) FROM chain)
     SELECT concat_ws(' ', pid, replace(substring(state FROM '^idle|^active'), 'active', 'busy'), 'session of', COALESCE(usename, 'PostgreSQL'))
-    FROM chain JOIN pg_stat_activity USING (pid) WHERE pg_blocking_pids(pid) = '{}' ORDER BY xact_start LIMIT 1`,
+    FROM chain JOIN pg_stat_activity USING (pid) WHERE cardinality(pg_blocking_pids(pid)) = 0 ORDER BY xact_start LIMIT 1`,
   endSessionCommand: (id, { port }) =>
     `runuser -u postgres -- psql${port === databaseServers.postgresql.port ? '' : ` -p ${port}`} -c 'SELECT pg_terminate_backend(${id})'`,
   keyColumn: '"key"',
   riskySettingsQuery: `SELECT name || '=off' FROM pg_settings WHERE name IN ('fsync', 'synchronous_commit', 'full_page_writes') AND setting = 'off'`,
-  // Parts of psql's errors that only name the server and the password file.
-  errorBoilerplate:
-    /psql: error: |connection to server at "[^"]*"( \([^)]*\))?, port \d+ failed: |password retrieved from file "[^"]*"/g,
-  // These match English messages. The server uses the language in lc_messages.
-  errorPatterns: [
-    [/timeout expired|timed out/i, 'db-waits'],
-    [/due to (statement|lock) timeout/i, 'db-busy'],
-    [/too many clients|too many connections|remaining connection slots/i, 'db-connections'],
-    [/is starting up|shutting down|not yet accepting|in recovery mode/i, 'db-starting'],
-    [/relation "site" does not exist/i, 'db-tables'],
-    [
-      /authentication failed|no pg_hba.conf entry|(role|database) "[^"]*" does not exist|permission denied/i,
-      'db-access',
-    ],
-  ],
+  errorBoilerplate,
+  classifyError,
 
   bootUnits(unit) {
     // Debian's postgresql unit starts all clusters at boot, and an administrator may also have enabled this cluster's own unit. Other
@@ -140,13 +129,14 @@ export const postgresql: ServerKind = {
     await sharedStorage(data, deadline).remove(path);
   },
 
-  /** With -C first, the server also runs as root, and only reads its settings. */
+  /** With -C first, the server also runs as root, and only reads its settings. Its complaints are parsed, so they must be English. */
   async checkConfig({ unit, data }, deadline) {
     const { program, configuration = data } = programOf(unit);
-    return (await run(program, ['-C', 'port', '-D', configuration], { deadline, timeoutMs: 5000 })).stderr;
+    const words = ['-C', 'port', '-D', configuration, '-c', 'lc_messages=C'];
+    return (await run(program, words, { deadline, timeoutMs: 5000 })).stderr;
   },
 
-  /** Runs a read-only query over xCAT's connection, with a timeout. */
+  /** Runs a read-only query over xCAT's connection, with a timeout. A verbose error includes its SQLSTATE. */
   query(question, connection, context) {
     const { deadline, statementTimeoutMs } = context;
     const { host, port, user, database, password } = connection;
@@ -154,7 +144,7 @@ export const postgresql: ServerKind = {
     const settings = `-c statement_timeout=${statementTimeoutMs} -c default_transaction_read_only=on`;
     const secret = `*:*:*:*:${password.replace(/[\\:]/g, '\\$&')}\n`;
     return withSecretFile(secret, (file) =>
-      run(queryProgram(), [...words, '-c', question], {
+      run(queryProgram(), [...words, '-v', 'VERBOSITY=verbose', '-c', question], {
         deadline,
         timeoutMs: statementTimeoutMs + 1000,
         env: { PGPASSFILE: file, PGOPTIONS: settings, PGCONNECT_TIMEOUT: String(Math.ceil(statementTimeoutMs / 1000)) },
