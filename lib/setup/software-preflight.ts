@@ -1,3 +1,4 @@
+import { installedMysqlVersion } from '../database/mariadb/server';
 import { provisionerFor } from '../database/provisioners';
 import { isProblem, type Message } from '../findings/finding';
 import { databaseTool, dbiDriver, moduleFacts, requiredTools, rsync, tar, toolFacts } from '../inspection/facts/tools';
@@ -15,6 +16,11 @@ export async function softwareProblems(
   cfgloc: DatabaseLocation | undefined,
   deadline: Deadline,
 ): Promise<Message[]> {
+  const mysql = database === 'mariadb' ? await installedMysqlVersion(deadline) : undefined;
+  if (mysql !== undefined) {
+    const advice = "use MariaDB or PostgreSQL for xCAT's tables, on both nodes";
+    return [`this node has MySQL ${mysql} in place of MariaDB, and xcatha does not support MySQL: ${advice}`];
+  }
   const tools = [...requiredTools, rsync, ...(restore?.backup ? [tar] : [])];
   const installed = toolFacts();
   if (database !== 'sqlite') {

@@ -14,14 +14,17 @@ import { options } from './samples';
 const usualPrograms = ['ip', 'hostname', 'mount', 'rsync', 'tar', 'sqlite3', 'psql', 'pg_lsclusters', 'mariadb'];
 
 /** Makes a Debian node with both servers and these Perl modules. Returns a function that gives the problems of a set-up there. */
-function node(t: Test, modules: readonly string[], without: readonly string[] = []) {
+function node(t: Test, modules: readonly string[], without: readonly string[] = [], banner = '') {
   const programs = usualPrograms.filter((name) => !without.includes(name));
   const perl: Program = (args) => {
     const name = args.at(-1) ?? '';
     return `${modules.includes(name) ? `#loaded ${name}` : `#failed ${name} Can't locate it`}\n#done\n`;
   };
   const files = Object.fromEntries(programs.map((name) => [`/usr/bin/${name}`, '']));
-  machine(t, { files: { ...files, '/lib/systemd/system/mariadb.service': '' }, programs: { perl } });
+  machine(t, {
+    files: { ...files, '/lib/systemd/system/mariadb.service': '' },
+    programs: { perl, mysqld: () => banner },
+  });
   return async (asked: Partial<SetupOptions>, cfgloc?: string | null) => {
     const location = cfgloc === undefined ? undefined : parseCfgloc(cfgloc);
     return new Refusal(await softwareProblems({ ...options, ...asked }, location, Deadline.in(60_000))).problems.map(
@@ -58,6 +61,19 @@ test("MariaDB's data in Ubuntu 26.04's new place must be moved first", async (t)
   mkdirSync('/var/lib/mariadb/mysql', { recursive: true });
   t.match(await problems({ database: 'mariadb' }, null), [/ datadir=.* mv -T \/var\/lib\/mariadb \/var\/lib\/mysql$/]);
   renameSync('/var/lib/mariadb', '/var/lib/mysql');
+  t.same(await problems({ database: 'mariadb' }, null), []);
+});
+
+test('MySQL is refused by its name, unless xCAT is to use another database', async (t) => {
+  const problems = node(t, ['DBD::Pg'], [], '/usr/sbin/mysqld  Ver 8.0.33 for Linux on x86_64 (conda-forge)');
+  t.same(await problems({ database: 'mariadb' }, null), [
+    "this node has MySQL 8.0 in place of MariaDB, and xcatha does not support MySQL: use MariaDB or PostgreSQL for xCAT's tables, on both nodes",
+  ]);
+  for (const database of ['postgresql', 'sqlite'] as const) t.same(await problems({ database }, null), []);
+});
+
+test('MariaDB under the name mysqld is not taken for MySQL', async (t) => {
+  const problems = node(t, ['DBD::mysql'], [], '/usr/libexec/mysqld  Ver 10.3.39-MariaDB for Linux on x86_64');
   t.same(await problems({ database: 'mariadb' }, null), []);
 });
 
