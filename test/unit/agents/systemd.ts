@@ -92,7 +92,9 @@ export class Systemd {
   }
 
   private groupFile(unit: string): string {
-    return join(this.root, 'sys/fs/cgroup/system.slice', `${unit}.service`, 'cgroup.procs');
+    // The instances of a template share a slice.
+    const slice = unit.includes('@') ? `system-${unit.split('@')[0].replaceAll('-', '\\x2d')}.slice` : '';
+    return join(this.root, 'sys/fs/cgroup/system.slice', slice, `${unit}.service`, 'cgroup.procs');
   }
 
   private noteListeners(): void {
