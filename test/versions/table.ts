@@ -27,3 +27,11 @@ export const defaultServers = {
   postgresql: { engine: 'postgresql', version: '15', profile: 'debian12' },
   mariadb: { engine: 'mariadb', version: '10.11', profile: 'debian12' },
 } as const satisfies Record<ServerEngine, ServerVersion>;
+
+/** What the program runs on, besides aarch64. All are from conda-forge. */
+export const runtimes = {
+  /** That of Enterprise Linux 8. */
+  glibc: '2.28',
+  /** For RUNTIME=node. */
+  node: ['22', '24'],
+} as const;
