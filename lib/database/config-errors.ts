@@ -30,8 +30,11 @@ const complaints: Readonly<Record<ServerEngine, readonly RegExp[]>> = {
 /** A plugin, locale, time zone or limit, which the other host may have. */
 const dependsOnHost = /open shared library|parameter "(lc_\w+|\w*timezone|max_stack_depth)"/i;
 
-/** A file or directory that a complaint names, between the quotation marks of any language. After a colon stands a rejected value. */
-const quotedPath = /(?<=(?<!: )["«»] ?)\/[^"«»]+/g;
+/**
+ * A file or directory that a complaint names, between the quotation marks of any language. Rejected values are quoted too, but they stand
+ * after a colon or, like the netmask "/24", have no letter.
+ */
+const quotedPath = /(?<=(?<!: )["«»] ?)\/[^"«»]*\p{L}[^"«»]*/gu;
 
 /** Returns "FILE:LINE: error" if `said` blames a file that both nodes share, and nothing in it depends on this host. @throws Failure `storage-*`. */
 export async function sharedConfigError(

@@ -29,6 +29,14 @@ test('the line of a rejected setting is looked up in the shared file', async (t)
   t.equal(await mistake(), `${file}:2: invalid value for parameter "work_mem": "4 XB"`);
 });
 
+test('a rejected netmask is a mistake in the shared file, but a missing file of this host is not', async (t) => {
+  const { file } = fixture(t);
+  const mistake = (what: string) => sharedConfigError('postgresql', `${file}:7: ${what}`, Deadline.in(120_000));
+  const netmask = 'invalid IP mask "/24": Name or service not known';
+  t.equal(await mistake(netmask), `${file}:7: ${netmask}`);
+  t.equal(await mistake('could not open file "/users": No such file or directory'), undefined);
+});
+
 test('a search for a configuration error on hung storage fails with storage-waits', async (t) => {
   const { file, mistake } = fixture(t);
   // A FIFO stands in for storage that hangs.
