@@ -7,6 +7,7 @@ import { appendLines, lineMatcher, reinsertLines, removeLines } from '../host/na
 import { editLatin1, isMarker, prependBlock, readLatin1, revertBlock } from '../host/names/text-block';
 import { findWriters } from '../host/programs/writers';
 import { type Deadline, waitUntil } from '../ocf/deadline';
+import { linesOf, MappingSet, mappingsOf, parseEntries } from './hosts-mappings';
 import { looksGenerated, mayBeGenerated, nodeLineMatcher } from './makehosts-lines';
 
 // Edits this host's /etc/hosts while it is the management node, and reverts the edits afterwards. Every function throws system errors, and
@@ -142,10 +143,30 @@ export async function removeSavedLines(saved?: readonly string[]): Promise<void>
   removeTemporaryFile(hostsRecord);
   const recorded = recordedHosts();
   if (recorded === undefined) return editLatin1(hostsFile, withoutRestored);
-  const record = afterMakehosts(recorded);
+  const record = withoutEditedLines(afterMakehosts(recorded));
   const text = repairedText(recorded) ?? hostsMinusRestored(recorded);
   await editLatin1(hostsFile, () => withoutNodeLines(text, record, safeToRemove(saved, record.nodes)));
   rmSync(hostsRecord, { force: true });
+}
+
+/**
+ * A start hides a line of the host if a restored one says the same in another spelling or position. If the administrator has since changed
+ * or deleted that one, the edit is meant for the hidden line too, so it must not return.
+ */
+function withoutEditedLines(record: HostsRecord): HostsRecord {
+  const { hidden = [], restored = [] } = record;
+  if (hidden.length === 0) return record;
+  const text = readHostsFile();
+  // Without the block, the file was overwritten, or the start did not finish.
+  if (revertBlock(text, blockOwner) === text) return record;
+  const lines = text.split('\n');
+  const isThere = lineMatcher(lines);
+  const edited = MappingSet.of(parseEntries(restored.filter((line) => !isThere(line))));
+  const affected = parseEntries(hidden).filter((entry) => mappingsOf(entry).every((one) => edited.has(one)));
+  if (affected.length === 0) return record;
+  const present = MappingSet.of(parseEntries(lines));
+  const isGone = lineMatcher(linesOf(affected.filter((entry) => !mappingsOf(entry).every((one) => present.has(one)))));
+  return { ...record, hidden: hidden.filter((line) => !isGone(line)) };
 }
 
 /**

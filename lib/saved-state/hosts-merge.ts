@@ -24,6 +24,8 @@ import { looksGenerated } from './makehosts-lines';
 export interface Merge extends StartDecisions {
   /** The host's lines to take out. */
   readonly hidden: readonly string[];
+  /** Those of them that were changed or deleted on the management node. The others differ only in spelling or position. */
+  readonly outdated: readonly string[];
   /** The lines to add. */
   readonly restored: readonly string[];
 }
@@ -47,7 +49,12 @@ export function movingEntries(lines: readonly string[], own: HostIdentity): Entr
 
 /** Adds what a hosts text lacks, and takes nothing out of it. */
 export function mergeByAdding(text: string, savedLines: readonly string[], own: HostIdentity): Merge {
-  return { hidden: [], staleNodeLines: [], ...additions(textLines(text), movingEntries(savedLines, own), []) };
+  return {
+    hidden: [],
+    outdated: [],
+    staleNodeLines: [],
+    ...additions(textLines(text), movingEntries(savedLines, own), []),
+  };
 }
 
 /** Also takes out what was changed or deleted on the management node. @throws what the `queries` throw. */
@@ -72,11 +79,9 @@ export async function mergeWithHistory(
 
   const current = MappingSet.of(related);
   const isOwn = (mapping: Mapping) => !current.has(mapping) && !outdated.has(mapping);
+  const isOutdated = (entry: Entry) => mappingsOf(entry).some((mapping) => outdated.has(mapping));
   // A line with nothing of the host's own gives way too, so that a changed comment or order of names follows.
-  const replaced = unsaved.filter((entry) => {
-    const mappings = mappingsOf(entry);
-    return mappings.some((mapping) => outdated.has(mapping)) || !mappings.some(isOwn);
-  });
+  const replaced = unsaved.filter((entry) => isOutdated(entry) || !mappingsOf(entry).some(isOwn));
   const ownRemainders = linesOf(filterNames(replaced, isOwn));
   const misordered = history.isOrdered ? misorderedEntries(lines, saved.filter(mayBeHidden)) : [];
   const hidden = replaced.concat(misordered);
@@ -86,6 +91,7 @@ export async function mergeWithHistory(
   const { restored, overridden } = additions(staying, saved, hidden);
   return {
     hidden: linesOf(hidden),
+    outdated: linesOf(replaced.filter(isOutdated)),
     restored: restored.concat(ownRemainders),
     overridden,
     staleNodeLines: linesOf(staleNodes),

@@ -1,9 +1,10 @@
 import { replaceFile, resolveLinks } from '../host/files/atomic-file';
 import { unusedPath } from '../host/files/paths';
-import { textLines } from '../host/files/text-file';
+import { lineWords, textLines } from '../host/files/text-file';
 import { hostsFile } from '../host/names/hosts-file';
 import { lineMatcher, removeLines } from '../host/names/line-edits';
 import type { Deadline } from '../ocf/deadline';
+import { type Log, noLog } from '../ocf/log';
 import { definedNodes, runMakeCommand, type SiteTable } from '../xcat/client';
 import { type HostIdentity, hostIdentity } from './host-identity';
 import {
@@ -33,8 +34,8 @@ const savedName = 'hosts';
 /** The entries that the set-up saves for the first start. */
 const firstName = 'names';
 export const hostsRecordNames = [savedName, firstName, historyFileName];
-/** How long a start waits for the cluster's configuration, ms. */
-const clusterLimitMs = 10_000;
+/** How many outdated lines the log quotes. */
+const mostLogged = 20;
 
 interface InitialHostsEntries {
   readonly lines: readonly string[];
@@ -54,6 +55,7 @@ export async function restoreHostsEntries(
   isRestored: boolean,
   savedState: SavedState | undefined,
   deadline: Deadline,
+  log: Log = noLog,
 ): Promise<void> {
   const own = hostIdentity(site);
   const { lines, isComplete, nodes } = await readSavedEntries(savedState);
@@ -63,6 +65,7 @@ export async function restoreHostsEntries(
     savedState && isComplete && !isRestored
       ? await mergeSavedList(text, saved, own, savedState)
       : mergeByAdding(text, saved, own);
+  logOutdated(merge.outdated, log);
   if (makehosts === 'always' || (makehosts === 'auto' && !isComplete)) {
     await installSavedLines({ hidden: merge.hidden });
     const before = hostsMinusRestored();
@@ -79,6 +82,15 @@ export async function restoreHostsEntries(
   if (savedState) await saveHostsEntries(site, savedState, readHostsFile(), isRestored ? undefined : merge);
 }
 
+function logOutdated(lines: readonly string[], log: Log): void {
+  if (lines.length === 0) return;
+  const quoted = lines.slice(0, mostLogged).map((line) => `"${lineWords(line).join(' ')}"`);
+  const more = lines.length > mostLogged ? ` and ${lines.length - mostLogged} more` : '';
+  log.info(
+    `leaving out of ${hostsFile} what was changed or deleted on the management node: ${quoted.join(', ')}${more}`,
+  );
+}
+
 async function mergeSavedList(
   text: string,
   saved: readonly string[],
@@ -88,7 +100,7 @@ async function mergeSavedList(
   const { deadline } = savedState;
   return mergeWithHistory(text, saved, own, await readHistory(savedState), {
     nodes: () => definedNodes(deadline),
-    clusterWords: async () => (await import('./cluster-words.js')).wordsOfCluster(deadline.within(clusterLimitMs)),
+    clusterWords: async () => (await import('./cluster-words.js')).wordsOfCluster(deadline),
   });
 }
 

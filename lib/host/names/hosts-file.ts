@@ -29,11 +29,6 @@ export function namesInLine(line: string): string[] {
   return parseHostsLine(line.toLowerCase())?.names.slice() ?? [];
 }
 
-/** The resolver looks a name up in each family on its own. */
-export function entryIpFamily({ address }: HostsLine): 4 | 6 {
-  return address.includes(':') ? 6 : 4;
-}
-
 type Host = { readonly ip: string; readonly hostname: string };
 
 /** Gives the entries of a host another address and name. Its aliases, domains and comments stay. */

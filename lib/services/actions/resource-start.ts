@@ -372,7 +372,7 @@ async function startXcatdAndConsoles(pending: Promise<readonly ServiceName[]>, s
   if (savedState) await saveSite(site, savedState);
   await updateTftp(site, deadline).catch(asWarning(log));
   const makehosts = hasWrongMaster || startup.failed.has('xcatd') ? 'never' : options.regenerate;
-  const names = restoreHostsEntries(site, makehosts, state.hostsRestored === true, savedState, deadline);
+  const names = restoreHostsEntries(site, makehosts, state.hostsRestored === true, savedState, deadline, log);
   const [hostsRestored] = await Promise.all([restoreOrWarn('names in /etc/hosts', names, warnings), consoles]);
   updateStartedState(instance, ({ restoreWarnings = [] }) => ({
     hostsRestored,

@@ -1,5 +1,6 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { test } from 'tap';
+import { noLog } from '../../../lib/ocf/log';
 import { conflictsOnActive, conflictsOnPassive } from '../../../lib/saved-state/hosts-conflicts';
 import type { History } from '../../../lib/saved-state/hosts-history';
 import { restoreHostsEntries } from '../../../lib/saved-state/saved-hosts';
@@ -33,6 +34,32 @@ test("a changed address takes the other host's long name with it, but not its ow
   changeAddress();
   await move();
   t.strictSame(linesFor('(nas|backup)'), [newLine, '10.0.0.72 backup', 'fd00::72 nas']);
+  await stop();
+  t.equal(read(), right);
+});
+
+test("an edit also applies to the active host's own spelling of the line", async (t) => {
+  const others = '10.0.0.4\tbmc\n10.0.0.8\tpdu\n';
+  const { move, stop } = await pair(t, withNas + others, (withNas + others).replaceAll('\t', ' '));
+  await move();
+  changeAddress();
+  edit((text) => text.replace('10.0.0.4\tbmc\n', ''));
+  await stop();
+  t.strictSame(linesFor('(nas|bmc|pdu)'), [newLine, '10.0.0.8 pdu']);
+});
+
+test('a start logs the outdated lines, and they all return if the file is overwritten', async (t) => {
+  const right = `${withNas}10.0.0.8 pdu\n`;
+  const { stop, switchHost, savedState } = await pair(t, `${withNas}10.0.0.8\tpdu\n`, right);
+  changeAddress();
+  await stop().then(switchHost);
+  const logged: string[] = [];
+  await restoreHostsEntries(site, 'auto', false, savedState, savedState.deadline, {
+    ...noLog,
+    info: (text) => logged.push(text),
+  });
+  t.match(logged, [/deleted on the management node: "10\.0\.0\.72 nas"$/]);
+  edit(() => production);
   await stop();
   t.equal(read(), right);
 });
