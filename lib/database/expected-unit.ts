@@ -18,14 +18,12 @@ export function expectedDatabaseUnits(engine: DatabaseEngine, named?: string): O
   return units.length === 1 ? units.map((unit) => ({ unit, settings })) : [];
 }
 
-/** The clusters of each installed version. Where the set-up has moved them to the shared directory, the package's default is assumed. */
+/** The default cluster of each installed version. None if the site has created others here, since any of them may be xCAT's. */
 function debianClusterUnits(): string[] {
   const versions = listDir('/usr/lib/postgresql').filter((version) =>
     existsSync(`/usr/lib/postgresql/${version}/bin/postgres`),
   );
-  const local = versions.flatMap((version) =>
-    listDir(`/etc/postgresql/${version}`).map((name) => `${version}-${name}`),
-  );
-  const clusters = local.length > 0 ? local : versions.map((version) => `${version}-main`);
-  return clusters.map((cluster) => `postgresql@${cluster}`);
+  const localNames = versions.flatMap((version) => listDir(`/etc/postgresql/${version}`));
+  if (localNames.some((name) => name !== 'main')) return [];
+  return versions.map((version) => `postgresql@${version}-main`);
 }

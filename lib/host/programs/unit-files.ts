@@ -2,6 +2,7 @@ import { existsSync, realpathSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { Deadline } from '../../ocf/deadline';
 import { tryCall } from '../../ocf/failure';
+import { type RunningAction, runningAction } from '../stall';
 import { runBlocking } from './run';
 
 // Unit names and unit files. Each daemon-reload deletes the files of generated units and writes them again, so systemd is asked before such
@@ -73,10 +74,17 @@ function existingFile(name: string, directories: readonly string[]): string | un
 export function regeneratedFile(name: string): string | undefined {
   const traces = [`/etc/init.d/${name}`, `/run/systemd/system/${name}.service.d`];
   if (!traces.some((path) => existsSync(path))) return undefined;
+  const action = runningAction();
+  if (action && deniedDuring.get(name) === action) return undefined;
   const file = loadedFile(name) ?? `/run/systemd/generator.late/${name}.service`;
   // Until its next reload, systemd also remembers the file of a package that has been removed.
-  return isGenerated(file) ? file : undefined;
+  if (isGenerated(file)) return file;
+  if (action) deniedDuring.set(name, action);
+  return undefined;
 }
+
+/** For each unit, the action in which systemd has said that no generator writes it. An action looks a unit up many times. */
+const deniedDuring = new Map<string, RunningAction>();
 
 /** How long to wait for the end of a reload, ms. */
 const reloadMs = 3000;

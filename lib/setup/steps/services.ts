@@ -1,3 +1,4 @@
+import { registeredParameters } from '../../cluster/state/group';
 import { databaseFor } from '../../database/engines';
 import { expectedDatabaseUnits } from '../../database/expected-unit';
 import { journaledUnitChanges, siteUnitsToRestore } from '../../features/units/steps';
@@ -17,6 +18,7 @@ import {
   clusterManagedUnits,
   hasOutdatedDropIns,
   installDropIn,
+  type OwnedUnit,
   releaseUnits,
   takeOverUnits,
   updateDropIns,
@@ -38,6 +40,7 @@ import { bootUnits, runningServices, stoppedPerNodeUnits, stopServices } from '.
 import { Deadline } from '../../ocf/deadline';
 import { errorText } from '../../ocf/failure';
 import { type Log, noLog } from '../../ocf/log';
+import { readOnDiskCib } from '../../pacemaker/access';
 import { hostMentionPlan, runningServiceConfigs } from '../../readdressing/service-files';
 import { isActiveHere, isFormerXcatHost, mustRunXcatHere } from '../../runner/membership';
 import {
@@ -158,8 +161,7 @@ export const servicesStep: Step<ServicesMemo> = {
     }
     if (keeps) await saveOriginalFiles(generatedFiles(context.relayed?.site ?? (await readSavedSite(savedState))));
     if (!isActiveHere(context) && !mustRunXcatHere(context)) await stopServices(context.database);
-    const isPassive = context.mode !== 'create' && !isActiveHere(context);
-    const ofDatabase = isPassive ? expectedDatabaseUnits(context.database) : [];
+    const ofDatabase = await passiveDatabaseUnits(context);
     // Do this now and at each boot, because reloading systemd would slow down a takeover.
     await takeOverUnits([...unitsToManage(), ...ofDatabase], Deadline.in(limitMs));
     await updateDropIns(Deadline.in(limitMs));
@@ -215,6 +217,13 @@ async function dhcpToRestart(context: SetupContext): Promise<string | undefined>
  */
 function needsConfigBackup({ set }: SetupContext): boolean {
   return !hasOriginalFiles() && localSetId() !== set;
+}
+
+/** The database's unit on a passive node. On the first node and on the active one, the start of xcat-db takes it over. */
+async function passiveDatabaseUnits(context: SetupContext): Promise<OwnedUnit[]> {
+  if (context.mode === 'create' || isActiveHere(context)) return [];
+  const cib = await readOnDiskCib();
+  return expectedDatabaseUnits(context.database, cib && registeredParameters(cib)?.['xcat-db']?.unit);
 }
 
 /** Returns the running services that the cluster does not control. On the first node, other steps stop them. */

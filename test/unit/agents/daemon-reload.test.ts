@@ -8,6 +8,7 @@ import { Deadline } from '../../../lib/ocf/deadline';
 import { noLog } from '../../../lib/ocf/log';
 import { chooseDhcp } from '../../../lib/services/dhcp/dhcpd';
 import { ownedUnits } from '../../../lib/services/unit-settings';
+import { inAction } from '../in-action';
 import { machine } from './machine';
 
 // A daemon-reload deletes the generated units and writes them again. A takeover has to survive one, and should cause none.
@@ -64,6 +65,15 @@ test('systemd is not asked about a unit that has its file, or that has left no t
   t.strictSame(questions, []);
 });
 
+test('each action asks once about a unit that systemd does not have', async (t) => {
+  const questions = nodeWith(t, script, '');
+  const lookTwice = async () => [installedUnit([dhcpd]), installedUnit([dhcpd])];
+  for (const count of [1, 2]) {
+    t.strictSame(await inAction('monitor', lookTwice), [undefined, undefined]);
+    t.equal(questions.length, count);
+  }
+});
+
 test('the link that enables an init script is found although a reload removes it for a moment', async (t) => {
   const wants = '/run/systemd/generator.late/multi-user.target.wants';
   let answers = 0;
@@ -88,7 +98,7 @@ const twoClusters = { ...cluster('main'), ...cluster('xcat') };
 for (const [what, files, database, units] of [
   ['MariaDB', { '/lib/systemd/system/mariadb.service': '' }, { engine: 'mariadb' }, ['mariadb']],
   ["Debian's default cluster", server, { engine: 'postgresql' }, ['postgresql@15-main']],
-  ['the only cluster', cluster('xcat'), { engine: 'postgresql' }, ['postgresql@15-xcat']],
+  ['no cluster that the site has created', cluster('other'), { engine: 'postgresql' }, []],
   [
     'the named one of two clusters',
     twoClusters,
