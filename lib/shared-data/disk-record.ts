@@ -1,4 +1,5 @@
 import { statSync } from 'node:fs';
+import { dirname } from 'node:path';
 import { readLocalFile } from '../host/files/local-file';
 import { PerResourceState } from '../host/run-state';
 import { type BlockDevice, blockDevice, hostUseText } from '../host/storage/block-device';
@@ -15,7 +16,7 @@ export interface DiskRecord {
   readonly path: string;
   /** Where the path has led. udev may remove or change a link while the disk is mounted. */
   readonly seen?: SeenDevice | undefined;
-  /** What the host was using the device for before the start. A name such as /dev/sdb may lead to a local disk after a reboot. */
+  /** What the host was using the device for before the start. Only for a name such as /dev/sdb, which may lead to a local disk. */
   readonly otherUse?: string | undefined;
   /** The overlays that had a layer on the disk when the paths were detached. */
   readonly overlays?: readonly string[];
@@ -50,7 +51,8 @@ export function isDiskResourceRunning(resource: string, path: string, directory:
 
 export function describeDisk(path: string, directory: string): DiskRecord {
   const device = blockDevice(path);
-  const otherUse = device && !hostMountAt(directory) ? hostUseText(device) : undefined;
+  const isKernelName = dirname(path) === '/dev';
+  const otherUse = device && isKernelName && !hostMountAt(directory) ? hostUseText(device) : undefined;
   return { directory, path, seen: seenAt(path), otherUse };
 }
 

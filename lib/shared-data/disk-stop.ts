@@ -1,10 +1,10 @@
 import { existsSync } from 'node:fs';
-import { readLocalFile } from '../host/files/local-file';
 import { run } from '../host/programs/run';
 import { clearStall, recordStall, stallTimeoutMs } from '../host/stall';
 import { type BlockDevice, stackedDevices } from '../host/storage/block-device';
 import { devicesAt, isDeviceFree } from '../host/storage/device-use';
 import { removeDeviceHolders } from '../host/storage/disk-release';
+import { sectorsWrittenTo } from '../host/storage/stuck-child';
 import type { ActionContext } from '../ocf/agent';
 import type { Deadline } from '../ocf/deadline';
 import { Failure } from '../ocf/failure';
@@ -47,7 +47,8 @@ async function freeDisk(record: DiskRecord, context: ActionContext): Promise<voi
   let device = await busyDevice(record, lookDeadline);
   for (let pauseMs = firstPauseMs; device; pauseMs = Math.min(2 * pauseMs, longestPauseMs)) {
     say(`${device.real} is still in use after the unmount of ${record.directory}`);
-    const { isTooLong } = recordStall(stallSubject(instance), sectorsWritten(device));
+    // The kernel may still be writing back a file system whose last holder has gone.
+    const { isTooLong } = recordStall(stallSubject(instance), sectorsWrittenTo(device.numbers) ?? '');
     await flushExportCache(deadline);
     const left = await removeDeviceHolders(device, search, deadline, say);
     await deadline.sleep(pauseMs);
@@ -74,11 +75,6 @@ async function busyDevice(record: DiskRecord, deadline: Deadline): Promise<Block
 /** The NFS server's caches keep a mount that it has exported. It fills them again as its clients need. */
 async function flushExportCache(deadline: Deadline): Promise<void> {
   if (existsSync('/proc/net/rpc/nfsd.export')) await run('exportfs', ['-f'], { deadline, timeoutMs: 5000 });
-}
-
-/** It grows while the kernel writes back a file system whose last holder has gone. */
-function sectorsWritten({ numbers }: BlockDevice): string {
-  return readLocalFile(`/sys/dev/block/${numbers}/stat`)?.match(/\d+/g)?.[6] ?? '';
 }
 
 function stallSubject(resource: string): string {

@@ -54,10 +54,10 @@ test('a pair on MariaDB and --device is restored', async (t) => {
 
   const [stop = '', ...commands] = guideCommands('The hosts are still set up');
   const isMounted = async () => (await mn2.exec(['mountpoint', '-q', directory])).code === 0;
-  await type(mn2, `${stop}; crm resource stop fs-xcat`);
+  await type(mn2, `${stop}; crm resource stop xcat-disk`);
   await waitUntil(async () => !(await isMounted()), 300_000, 'the device is unmounted');
   t.match(await mn1.exec(elsewhere, limit), { code: 2, stderr: /fs-xcat does not run/ });
-  await type(mn2, `mkfs.ext4 -qF ${disk}; crm resource start fs-xcat; crm_resource --wait`);
+  await type(mn2, `mkfs.ext4 -qF ${disk}; crm resource start xcat-disk; crm_resource --wait`);
   const node = (await isMounted()) ? mn2 : mn1;
   t.match(await site.other(node).exec(elsewhere, limit), { code: 2, stderr: `mounted the storage on ${node.name}` });
   if (node === mn1) await type(mn1, `cp -aT /shared/backups ${backups}`);

@@ -73,8 +73,9 @@ test('adding xcat-disk to a running pair restarts nothing', async (t) => {
     'but each stop waits for the probe',
   );
   // An injected result lacks the digest of the parameters, which would be another reason to restart.
-  const digest = /(?<=id="xcat-disk_last[^>]*op-digest=")\w+/g;
-  const probed = all(result('xcat-disk', 'monitor_0', 0, 'mn1'), replace(digest, pair.match(digest)[0]))(current());
+  const [, digest] = /id="xcat-disk_last[^>]*(op-digest="\w+")/.exec(pair);
+  const withDigest = replace(/<lrm_rsc_op id="xcat-disk_\w+"/g, `$& ${digest}`);
+  const probed = all(result('xcat-disk', 'monitor_0', 0, 'mn1'), withDigest)(current());
   t.strictSame(transition(probed).stops, [], 'whose result ends that plan');
   t.equal(placeOf(settled(probed), everything), 'mn1');
 });

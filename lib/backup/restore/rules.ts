@@ -1,5 +1,6 @@
-import { groupId } from '../../cluster/configuration/model';
+import { diskId, groupId } from '../../cluster/configuration/model';
 import { shareddata } from '../../cluster/configuration/resources';
+import { hasDiskResource } from '../../cluster/state/disk';
 import { disabledResourceIds, registeredParameters } from '../../cluster/state/group';
 import { isStarted } from '../../cluster/state/status';
 import { filesystemIdChains } from '../../cluster/state/storage';
@@ -77,6 +78,11 @@ function unmountedProblem({ options, cluster, storage, hadDrbd }: RestoreTarget)
     .filter((one) => one.id === resource && isStarted(one))
     .flatMap((one) => one.nodes);
   if (node !== undefined) return problem(evidence, `${resource} has mounted the storage on ${node}: run this there`);
+  if (hasDiskResource(cib)) {
+    // A stop of xcat-disk would fail while mkfs has the device.
+    const steps = remedy`run ${{ stop: diskId }}; give ${diskId} and ${resource} a device with an empty file system; run ${{ start: diskId }} ${{ cleanup: resource }}, and restore on the node where it starts`;
+    return problem(`${evidence}, and ${resource} does not run`, steps);
+  }
   const advice = readDrbdRecord(cib)
     ? remedy`if both DRBD disks are lost, run on both nodes: ${{ command: 'xcatha-setup remove --without-storage' }}; then restore with --drbd and a blank disk; if a disk is up to date, keep DRBD: run ${{ start: resource }} ${{ cleanup: resource }}, and restore on the node where it starts`
     : remedy`give it a device with an empty file system, run ${{ cleanup: resource }}, and restore on the node where it starts`;

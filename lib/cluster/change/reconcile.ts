@@ -39,6 +39,7 @@ import {
 } from '../configuration/model';
 import { beyondStallSeconds, services, shareddata } from '../configuration/resources';
 import { arbiterResources, type CibEdits, editDevices, editFailureTimeouts, editLevels } from '../fencing/edits';
+import { hasDiskResource } from '../state/disk';
 import { isPromoted } from '../state/drbd';
 import { adaptedPingClone } from './ping-attribute';
 
@@ -261,10 +262,11 @@ function isFormerInterval(id: string, interval: string): boolean {
 }
 
 /**
- * Only a cluster without stall_timeout still has the timeouts of releases up to 0.5.0. Later, the same value is the site's choice. With the
- * stop timeout that 0.6.0 gave fs-xcat, a pause shorter than stall_timeout would get the node fenced.
+ * Only a cluster without stall_timeout still has the timeouts of releases up to 0.5.0. Later, the same value is the site's choice. The stop
+ * timeout that 0.6.0 gave fs-xcat is shorter than stall_timeout, and is replaced in any cluster without xcat-disk.
  */
 function formerTimeouts(cib: Cib): Notes['formerTimeouts'] {
+  if (hasDiskResource(cib)) return {};
   const data = findResource(cib, shareddata.name);
   if (!data || 'stall_timeout' in nvpairValues(data, 'instance_attributes')) return { 'fs-xcat-stop-0s': '100s' };
   return {

@@ -62,7 +62,12 @@ const writeSectorsField = 6;
  */
 function sectorsWritten(directory: string): string | undefined {
   const device = resolveMount(readMounts(), directory)?.device;
-  return device && readLocalFile(`/sys/dev/block/${device}/stat`)?.match(/\d+/g)?.[writeSectorsField];
+  return device && sectorsWrittenTo(device);
+}
+
+/** The same for a device, given as major:minor. */
+export function sectorsWrittenTo(device: string): string | undefined {
+  return readLocalFile(`/sys/dev/block/${device}/stat`)?.match(/\d+/g)?.[writeSectorsField];
 }
 
 /** Whether some storage has stood still for `stall_timeout`. A stop then waits for nothing that may be blocked on it. */

@@ -46,6 +46,11 @@ export const diskCheck = check('group-disk', 'a shared disk is verified to be fr
   }
   const released = nvpairValues(disk, 'instance_attributes').device;
   if (released === device) return ok(`${diskId} frees ${device} after ${filesystemId} has stopped`);
+  if (isDeviceTag(device)) throw new NotApplicable(`${filesystemId} names its device by a tag`);
+  if (!isOnDisk({ device, options })) {
+    const advice = `delete the constraints of ${diskId}, and then that resource: the guide to storage has the commands`;
+    return warning(`${filesystemId} mounts ${device}, which is no disk, and still depends on ${diskId}`, advice);
+  }
   const setParameter = { resource: diskId, name: 'device', value: device };
   return problem(
     { evidence: `${filesystemId} mounts ${device}, but ${diskId} has device=${released ?? ''}`, effect },

@@ -91,13 +91,16 @@ test('the stop of a deleted xcat-disk leaves the mounted disk alone, but not on 
   t.ok(runs(pid) && mountAt(readMounts(), shared));
 });
 
-test('a disk that the host was using before the start is left alone', async (t) => {
+test('a disk that the host was using before the start is left alone, unless it has a persistent name', async (t) => {
   await host.unmountDisk();
   host.sh('mount', device, places[0]);
   const pid = await started(t, [['chdir', places[0]]]);
   await host.disk('start');
   t.match(await host.disk('stop'), { code: 0, log: /left alone/ });
   t.ok(runs(pid));
+  symlinkSync(device, `${top}/link`);
+  await host.disk('start', { OCF_RESKEY_device: `${top}/link` });
+  await stopDisk(t);
 });
 
 test('a program that only reads the device, as udev does, neither delays the stop nor is ended', async (t) => {

@@ -5,6 +5,16 @@ const onDevice = (id: string, type: string, device: string) =>
   `<primitive id="${id}" class="ocf" type="${type}"><instance_attributes id="${id}-i">
   <nvpair id="${id}-d" name="device" value="${device}"/></instance_attributes></primitive>`;
 
+/** fs-xcat has been given another device than xcat-disk below it. */
+function withOtherDevice(device: string) {
+  const resources = onDevice('fs-xcat', 'Filesystem', device) + onDevice('xcat-disk', 'xcat-shareddata', '/dev/sdb');
+  const constraints = `<rsc_order id="disk-o" first="xcat-disk" then="fs-xcat"/>
+    <rsc_colocation id="disk-c" rsc="fs-xcat" with-rsc="xcat-disk" score="INFINITY"/>`;
+  return {
+    cib: (text: string) => text.replace('</resources>', `${resources}$&`).replace('</constraints>', `${constraints}$&`),
+  };
+}
+
 export const groupDefects: readonly Defect[] = [
   { id: 'group-order', state: 'problem', evidence: /xcat-db, xcat-vip/, edits: { cib: swapped } },
   {
@@ -91,6 +101,20 @@ export const groupDefects: readonly Defect[] = [
       '</resources>',
       `${onDevice('fs-xcat', 'Filesystem', '/dev/sdb')}${onDevice('xcat-disk', 'xcat-shareddata', '/dev/sdb')}</resources>`,
     ),
+    also: ['group-timeouts'],
+  },
+  {
+    id: 'group-disk',
+    state: 'problem',
+    evidence: /xcat-disk has device=.dev.sdb/,
+    edits: withOtherDevice('/dev/sdc'),
+    also: ['group-timeouts'],
+  },
+  {
+    id: 'group-disk',
+    state: 'warning',
+    evidence: /which is no disk/,
+    edits: withOtherDevice('filer:/xcat'),
     also: ['group-timeouts'],
   },
   {

@@ -217,13 +217,14 @@ test('a file system that is not on a disk gets no xcat-disk', async (t) => {
 });
 
 test("the stop timeout that 0.6.0 gave fs-xcat is raised above stall_timeout, and a site's own is kept", async (t) => {
-  const model = buildModel(usual, { filesystem: { device: '/dev/a', type: 'xfs' } });
-  const changesWith = async (timeout: string) => {
+  const changesWith = async (timeout: string, withoutDisk = true) => {
+    const model = buildModel(usual, { filesystem: { device: '/dev/a', type: 'xfs' }, withoutDisk });
     const xml = render(model, 'cib', templates).replace(/(?<=fs-xcat-stop-0s[^>]*timeout=")\w+/, timeout);
     return mergeModel(model, await cib(sectionOf(xml, 'resources'), sectionOf(xml, 'constraints'))).changes;
   };
   t.strictSame(await changesWith('100s'), ['set fs-xcat stop timeout=150s']);
   t.strictSame(await changesWith('300s'), []);
+  t.strictSame(await changesWith('100s', false), []);
 });
 
 test('--tune-cluster sets only the properties that have no value, and leaving it out removes none', async (t) => {
