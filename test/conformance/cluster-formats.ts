@@ -49,6 +49,7 @@ export async function testFormats(t: Test, lab: Lab, { crmTakesOldRoles }: Shell
         ],
       }),
     ],
+    ['a shared disk', buildModel(usual, { filesystem: { device: '/dev/sdb', type: 'xfs' }, notOn: ['mn2'] })],
     ['DRBD in an upgraded cluster', onDrbd(false)],
     ['all options', fullModel(oldDrbd)],
     ['all options, in an upgraded cluster', fullModel(newDrbd)],
