@@ -17,6 +17,7 @@ const firstPause = 15;
 const longestPause = 600;
 /** A failure this many seconds after the last retry belongs to a new incident. */
 const incidentSeconds = 900;
+const toolMs = 30_000;
 
 /** The retries of this incident, and the time of the last one in seconds since 1970. */
 export interface RetryHistory {
@@ -50,10 +51,25 @@ export async function retryFailedResources(log: (line: string) => void): Promise
   for (const ban of bans) {
     const reason = ban.exitReason || 'no exit reason on record';
     log(`clearing the fail count of ${ban.resource} on ${ban.node}; the failure may be transient: ${reason}`);
-    // Without --force, the fail counts of the whole group would be cleared, permanent ones too.
-    const args = ['--cleanup', '--force', '--resource', ban.resource, '--node', ban.node];
-    await runToolOk('crm_resource', args, {}, { timeoutMs: 30_000 });
+    const isOnline = state.nodes.some(({ name, online }) => name === ban.node && online);
+    await (isOnline ? cleanUp(ban) : eraseFatalResult(ban));
   }
+}
+
+async function cleanUp({ resource, node }: FailCountBan): Promise<void> {
+  // Without --force, the fail counts of the whole group would be cleared, permanent ones too.
+  const args = ['--cleanup', '--force', '--resource', resource, '--node', node];
+  await runToolOk('crm_resource', args, {}, { timeoutMs: toolMs });
+}
+
+/**
+ * The cleanup for a node on which Pacemaker is stopped. While corosync still runs there, crm_resource would wait in vain for that node's
+ * controller. The rest of the history must stay: without it, the start would wait for a probe on that node.
+ */
+async function eraseFatalResult({ resource, node }: FailCountBan): Promise<void> {
+  const history = `//node_state[@uname='${node}']//lrm_resource[@id='${resource}']`;
+  const result = `${history}/lrm_rsc_op[@rc-code='${ReturnCode.configured}']`;
+  await runToolOk('cibadmin', ['--delete', '--xpath', result], {}, { timeoutMs: toolMs });
 }
 
 /**
@@ -108,7 +124,7 @@ function bansOfOnlineNodes({ failCounts, failures, nodes }: ClusterState): FailC
   });
 }
 
-/** A node that has shut down has no fail counts, and crm_mon omits its failures. The scheduler still obeys the fatal ones. */
+/** A node that has shut down has no fail counts, and crm_mon may omit its failures. The scheduler still obeys the fatal ones. */
 function bansOfOfflineNodes({ nodes }: ClusterState, operations: readonly OperationRecord[]): FailCountBan[] {
   const offline = nodes.filter((one) => !one.online && !one.maintenance && !one.unclean).map(({ name }) => name);
   return operations
