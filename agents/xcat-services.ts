@@ -41,7 +41,7 @@ const parameters = {
     reloadable: true,
     shortdesc: 'services whose loss is a failure',
     longdesc:
-      'Services whose loss is a monitor failure, unless the cause is a mistake in the shared data, or a network service was stopped by hand and starts again. The loss of any other only makes the resource degraded, and causes no recovery. A start waits only 30 s for such a service.',
+      'Services whose loss is a monitor failure, unless the cause is a mistake in the shared data, or a network service was stopped by hand and starts again. The loss of any other only makes the resource degraded, and causes no recovery. A start waits only 30 s for such a service, and stall_timeout for nfs.',
     check: serviceListProblem,
   },
   retries: {

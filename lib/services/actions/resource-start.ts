@@ -23,7 +23,7 @@ import { cacheDiagnosis, clearDiagnoses, hasUnfinishedStart } from '../faults/di
 import { sharedFault } from '../faults/shared-fault';
 import { nfsRuns } from '../nfs/service';
 import { prepareNfs, startWithoutNfs, takeOverNfs } from '../nfs/start';
-import { restoreTimeConfig } from '../ntp/time-config';
+import { lacksTimeConfig, restoreTimeConfig } from '../ntp/time-config';
 import { saveAndReportServices } from '../required/reports';
 import { missingAtStart, missingServicesText, readServiceRecord } from '../required/required-services';
 import {
@@ -158,17 +158,20 @@ async function followTimeConfig({ state, savedState, context }: Startup): Promis
   const { instance, deadline, log } = context;
   const ntp = state.services.find(({ name }) => name === 'ntp');
   if (!savedState || !ntp) return;
-  if (hasUnfinishedStart(instance, 'ntp')) {
-    log.warning("ntp keeps this node's own configuration, because it has not finished starting");
-    return;
-  }
   try {
-    await restoreTimeConfig(savedState, log);
+    if (!hasUnfinishedStart(instance, 'ntp')) await restoreTimeConfig(savedState, log);
+    else if (await lacksTimeConfig(savedState)) reportMissingTimeConfig(context);
   } catch (error) {
     log.warning(`the configuration of makentp was not installed: ${errorText(error)}`);
     const problem = await unfinishedStartProblem(ntp, deadline);
     if (problem) leaveToMonitor(ntp, problem, context);
   }
+}
+
+/** Compute nodes get no time without that configuration, so the resource stays degraded after the service has come up. */
+function reportMissingTimeConfig({ instance }: ActionContext): void {
+  const warning = `the configuration of makentp, because ntp started late; restart ${instance}`;
+  updateStartedState(instance, ({ restoreWarnings = [] }) => ({ restoreWarnings: [...restoreWarnings, warning] }));
 }
 
 /** Records an unfinished start. The monitors report it until the service is up, and the deep one repeats it if systemd gives up. */

@@ -67,7 +67,7 @@ function tryBriefly<T>(
   work: (deadline: Deadline) => Promise<T>,
   context: RetryContext,
 ): Promise<T> {
-  const trying = context.deadline.within(shortWaitMs());
+  const trying = context.deadline.within(shortWaitMs(service));
   const oneTry = (deadline: Deadline) => awaitStartBriefly(service, work(deadline), deadline);
   const isFutile = async (error: unknown) =>
     isUnfinishedStart(error) || (await context.isFutile?.(error)) || trying.passed();

@@ -16,12 +16,15 @@ const systemctlMs = 5000;
 const pending = Symbol();
 
 /** How long a start waits for a service that is not critical. */
-export function shortWaitMs(): number {
+export function shortWaitMs({ name }: ServiceInstance): number {
+  // NFS clients are told to reclaim their locks when the wait ends, and may lose them if the server is not up by then.
+  if (name === 'nfs') return stallTimeoutMs();
   return Math.min(shortWaitSeconds * 1000, stallTimeoutMs());
 }
 
 /**
  * Gives the start of a service the short wait. A pause of the shared storage does not count, because it holds up all other services too.
+ * That excuses at most `stall_timeout`: exportfs also seems to wait for the shared storage if another exported path hangs.
  * @throws Failure `service-waits` if the start is still under way then; what `start` throws.
  */
 export async function awaitStartBriefly<T>(
@@ -30,10 +33,13 @@ export async function awaitStartBriefly<T>(
   deadline: Deadline,
 ): Promise<T> {
   let seconds = 0;
-  while (seconds * 1000 < shortWaitMs()) {
+  let excusedSeconds = 0;
+  while ((seconds - excusedSeconds) * 1000 < shortWaitMs(service)) {
     const result = await raceTimeout(start, 1000, pending);
     if (result !== pending) return result;
-    if (!isAwaitingStorage() && !hasStuckStorageRequest()) seconds++;
+    seconds++;
+    const isPaused = isAwaitingStorage() || hasStuckStorageRequest();
+    if (isPaused && excusedSeconds * 1000 < stallTimeoutMs()) excusedSeconds++;
   }
   await releaseLaterUnits(service, deadline);
   const advice = `see systemctl status ${service.units[0]}`;

@@ -67,6 +67,13 @@ export async function restoreTimeConfig(savedState: SavedState, log: Log): Promi
   }
 }
 
+/** Whether restoreTimeConfig has a configuration to install. @throws Failure `storage-*`. */
+export async function lacksTimeConfig(savedState: SavedState): Promise<boolean> {
+  const service = timeService();
+  const text = (await readSaved(savedState))?.text ?? '';
+  return service !== undefined && text !== '' && text !== readLocalFile(service.path);
+}
+
 async function install(saved: Saved, { daemon, unit, path }: TimeService, deadline: Deadline, log: Log): Promise<void> {
   if (saved.daemon !== daemon) {
     log.warning(`makentp configured ${saved.daemon}, but this node has ${daemon}: install the same one on both nodes`);

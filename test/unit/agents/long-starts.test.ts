@@ -1,5 +1,4 @@
 import { writeFileSync } from 'node:fs';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { type Test, test } from 'tap';
 import { agent } from '../../../agents/xcat-services';
 import { agent as sharedData } from '../../../agents/xcat-shareddata';
@@ -7,7 +6,8 @@ import { actionWaitTexts } from '../../../lib/host/action-waits';
 import { recordChildStall, rememberStuckChild } from '../../../lib/host/storage/stuck-child';
 import { serviceFacts } from '../../../lib/inspection/facts/host';
 import { Deadline, raceTimeout } from '../../../lib/ocf/deadline';
-import { awaitStartBriefly } from '../../../lib/services/actions/unfinished-start';
+import { openSavedState } from '../../../lib/saved-state/saved-state';
+import { awaitStartBriefly, shortWaitMs } from '../../../lib/services/actions/unfinished-start';
 import { awaitAnswer } from '../../../lib/xcat/await-answer';
 import { inAction } from '../in-action';
 import { machine, type Program } from './machine';
@@ -86,11 +86,25 @@ test('if systemd gives that start up, the deep monitor repeats it', async (t) =>
   t.strictSame(await mn1.run(agent, 'monitor', parameters), success);
 });
 
-test('a pause of the storage does not use up the short wait', async (t) => {
+test('a time service that came up too late for the configuration of makentp leaves the resource degraded', async (t) => {
+  const { mn1, chrony } = await node(t);
+  const savedState = await openSavedState('mn1', Deadline.in(60_000));
+  await savedState.write('time-config', { daemon: 'chronyd', text: 'allow all\n' });
+  t.strictSame(await mn1.run(agent, 'start', parameters), success);
+  chrony.hangs = false;
+  t.match(await mn1.run(agent, 'monitor', parameters), { code: 190, reason: /^\[luggage-lost\].*makentp/ });
+});
+
+test('a pause of the storage extends the short wait, by at most stall_timeout', async (t) => {
   const { storageStandsStill } = await node(t);
   storageStandsStill(0);
-  const start = () => awaitStartBriefly({ name: 'ntp', units: ['chrony'] }, sleep(2500, 'up'), Deadline.in(60_000));
-  t.equal(await inAction('start', start, { stallMs: 1000 }), 'up');
+  const start = () => awaitStartBriefly({ name: 'ntp', units: ['chrony'] }, new Promise(() => {}), Deadline.in(60_000));
+  await t.rejects(inAction('start', start, { stallMs: 1000 }), { message: /has not finished starting in 2 s/ });
+});
+
+test("NFS is waited for longer than other services, for the sake of its clients' locks", async (t) => {
+  t.equal(shortWaitMs({ name: 'nfs', units: [] }), 120_000);
+  t.equal(shortWaitMs({ name: 'http', units: [] }), 30_000);
 });
 
 test('a start waits for an answer during a pause of the storage, but only a monitor does after stall_timeout', async (t) => {
