@@ -11,7 +11,7 @@ interface WaitRecord {
   readonly text: string;
 }
 
-const memory = new PerResourceState<WaitRecord>('nfs-wait', '', { text: 'string' });
+const memory = new PerResourceState<WaitRecord>('action-wait', '', { text: 'string' });
 /** What this process waits for: services start in parallel. */
 const waits: string[] = [];
 

@@ -85,7 +85,7 @@ async function printedBy(
   const renamed = (xml: string) => `${xml.replaceAll('mn1', node)}\n`;
   const mon = (xml: string) => renamed(xml.replace('</resources>', `</resources><failures>${failure}</failures>`));
   const facts = await goodFacts(changes, { cib: renamed, mon });
-  const ofStatus = { log: emptyLog, readiness: [], retrying: {}, leaseWaits: { known: [] }, isRetryTimerActive: {} };
+  const ofStatus = { log: emptyLog, readiness: [], retrying: {}, actionWaits: { known: [] }, isRetryTimerActive: {} };
   let printed = '';
   let work: (flags: object) => Promise<number>;
   const { addStatusCommand, addCheckCommand } = t.mockRequire(`${lib}/cli/${name}`, {

@@ -90,7 +90,7 @@ export async function statusFacts({ withBoots = false } = {}) {
     /** What an agent on this node is retrying. */
     retrying: fact(currentRetryText),
     /** What the starts and stops on this node are waiting for. */
-    leaseWaits: fact(actionWaitTexts),
+    actionWaits: fact(actionWaitTexts),
     isRetryTimerActive: fact(() => isActive('xcatha-retry.timer', deadline)),
     lastBackup: once(async () => {
       const directory = valueIfKnown(await storage())?.manifest && (await registered())?.directory;
@@ -198,7 +198,7 @@ export function buildStatusReport(found: StatusFacts) {
       ...interruptedRun(found),
       ...(missing.length > 0 ? [{ evidence: `this node lacks ${packagesText(missing)}` }] : []),
       ...(retrying === undefined ? [] : [{ evidence: `the agent on this node is retrying: ${retrying}` }]),
-      ...(valueIfKnown(found.leaseWaits) ?? []).map((evidence) => ({ evidence })),
+      ...(valueIfKnown(found.actionWaits) ?? []).map((evidence) => ({ evidence })),
       ...(facts ? notesOf(facts, found) : []),
     ],
   };

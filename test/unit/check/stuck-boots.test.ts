@@ -45,7 +45,7 @@ async function shown(rows, { minutes = 60, nodestatus = '', node = 'mn1' } = {})
     ...facts,
     log: emptyLog,
     retrying: { known: undefined },
-    leaseWaits: { known: [] },
+    actionWaits: { known: [] },
     isRetryTimerActive: { known: true },
   });
   return {

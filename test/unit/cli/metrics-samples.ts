@@ -29,7 +29,7 @@ export async function sampleMetrics() {
       readiness: [ready],
       lastBackup: { created: '1970-01-01T00:10:00Z', node: 'mn2', path: '/backup' },
       retrying: { known: undefined },
-      leaseWaits: { known: [] },
+      actionWaits: { known: [] },
       isRetryTimerActive: { known: true },
       ...changes,
     });

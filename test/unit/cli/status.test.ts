@@ -18,7 +18,7 @@ async function report(
   changes: Partial<CheckFacts> = {},
   edits: Edits = {},
   retrying?: string,
-  leaseWaits: string[] = [],
+  actionWaits: string[] = [],
 ): Promise<StatusReport> {
   return buildStatusReport({
     ...(await goodFacts({}, edits)),
@@ -26,7 +26,7 @@ async function report(
     log: emptyLog,
     readiness: [],
     retrying: { known: retrying },
-    leaseWaits: { known: leaseWaits },
+    actionWaits: { known: actionWaits },
     isRetryTimerActive: { known: true },
   });
 }
@@ -81,7 +81,7 @@ test('a failure that "degraded" has overwritten in the CIB is shown from the log
       ...(await goodFacts({}, edits)),
       log: { ...emptyLog, operations },
       retrying: { known: undefined },
-      leaseWaits: { known: [] },
+      actionWaits: { known: [] },
       readiness: [],
       isRetryTimerActive: { known: true },
     }).failures;

@@ -81,7 +81,7 @@ async function statusKeys(): Promise<string[]> {
         ...facts,
         log: emptyLog,
         retrying: { known: undefined },
-        leaseWaits: { known: [] },
+        actionWaits: { known: [] },
         readiness: [],
         isRetryTimerActive: { known: true },
       }),

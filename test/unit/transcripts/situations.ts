@@ -284,7 +284,7 @@ export async function outputOf(situation: Situation): Promise<{ status: string; 
     ...facts,
     log: { operations: [], notices: notices.map((one) => ({ ...one, exact: false })) },
     retrying: { known: undefined },
-    leaseWaits: { known: [] },
+    actionWaits: { known: [] },
     lastBackup: undefined,
     moves: new Map(),
     isRetryTimerActive: { known: true },

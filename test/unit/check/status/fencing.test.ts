@@ -14,7 +14,7 @@ async function status(edits: Edits): Promise<{ code: number; text: string }> {
     log: emptyLog,
     readiness: judgeReadiness(cluster, lossForecast(cluster), { verdicts, testing: [] }, 10),
     retrying: { known: undefined },
-    leaseWaits: { known: [] },
+    actionWaits: { known: [] },
     isRetryTimerActive: { known: true },
   });
   const terminal = { write: () => {}, interactive: false, colour: false, columns: 80 };

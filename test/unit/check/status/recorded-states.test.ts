@@ -38,7 +38,7 @@ async function reportsOn(cluster) {
     log: emptyLog,
     readiness: [],
     retrying: { known: undefined },
-    leaseWaits: { known: [] },
+    actionWaits: { known: [] },
     isRetryTimerActive: { known: true },
   });
   const metrics = statusAsMetrics(report, new Date());

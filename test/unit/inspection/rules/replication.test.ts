@@ -15,7 +15,7 @@ async function answers(pair: Pair) {
     ...facts,
     log: emptyLog,
     retrying: { known: undefined },
-    leaseWaits: { known: [] },
+    actionWaits: { known: [] },
     readiness: [],
     isRetryTimerActive: { known: true },
   });
