@@ -49,25 +49,32 @@ export function rememberStuckChild(directory: string, pid: number): void {
 
 /** Records that a child still waits, and returns its standstill. A disk that writes other data meanwhile is only busy. */
 export function recordChildStall(directory: string, pid: number, quietSeconds = 0): StallDuration {
-  const written = anyThreadIs(pid, 'D') ? sectorsWritten(directory) : undefined;
+  const disk = anyThreadIs(pid, 'D') ? resolveMount(readMounts(), directory)?.device : undefined;
+  // A disk that has stopped reading may still take writes, such as our own heartbeat.
+  if (disk && hasStoppedReading(disk)) return recordStall(subjectOf(pid), undefined, quietSeconds);
+  const written = disk && sectorsWrittenTo(disk);
   return recordStall(subjectOf(pid), `${identityOf(pid)?.startTime} ${cpuAndIo(pid)} ${written}`, quietSeconds);
 }
 
-/** The position of "write sectors" in a block device's `stat` (the kernel's Documentation/block/stat.rst). */
-const writeSectorsField = 6;
-
-/**
- * How much the disk under a directory has written; undefined if there is no disk. The number of its writes would not show progress: it
- * includes the empty one that xcatha-flush causes each second, even on a frozen file system.
- */
-function sectorsWritten(directory: string): string | undefined {
-  const device = resolveMount(readMounts(), directory)?.device;
-  return device && sectorsWrittenTo(device);
+/** Whether a device has reads under way, and has completed none since an earlier look found the same. */
+function hasStoppedReading(device: string): boolean {
+  const pendingReads = Number.parseInt(readLocalFile(`/sys/dev/block/${device}/inflight`) ?? '0', 10);
+  return pendingReads > 0 && recordStall(`disk-reads+${device}`, diskCounter(device, 'sectorsRead')).seconds > 0;
 }
 
-/** The same for a device, given as major:minor. */
+/**
+ * How much a device, given as major:minor, has written; undefined if it is no disk. The number of its writes would not show progress: it
+ * includes the empty one that xcatha-flush causes each second, even on a frozen file system.
+ */
 export function sectorsWrittenTo(device: string): string | undefined {
-  return readLocalFile(`/sys/dev/block/${device}/stat`)?.match(/\d+/g)?.[writeSectorsField];
+  return diskCounter(device, 'sectorsWritten');
+}
+
+/** Positions in a block device's `stat` (the kernel's Documentation/block/stat.rst). */
+const statFields = { sectorsRead: 2, sectorsWritten: 6 } as const;
+
+function diskCounter(device: string, name: keyof typeof statFields): string | undefined {
+  return readLocalFile(`/sys/dev/block/${device}/stat`)?.match(/\d+/g)?.[statFields[name]];
 }
 
 /** Whether some storage has stood still for `stall_timeout`. A stop then waits for nothing that may be blocked on it. */
