@@ -26,6 +26,7 @@ const badByName: Readonly<Record<string, readonly string[]>> = {
   hostname: ['a_b', '-a', 'a..b', 'x'.repeat(65), '10.0.0.1', 'a;b'],
   hosts_entry: ['a_b', '-a', 'a..b', 'x'.repeat(65), '10.0.0.1', 'a;b'],
   directory: ['relative', '/', '/a//b', '/a/../b', '/a b'],
+  device: ['relative', 'UUID=x'],
   links: ['relative', '/a /a', '/a /a/b', '/', '/a/../b'],
   shares: ['relative', '/a /a', '/a /a/b', '/', '/a/../b'],
   services: ['frobd', 'xcatd,frobd', 'XCATD', 'conserver,goconserver'],
