@@ -1,5 +1,6 @@
 import { isBelow } from '../host/files/paths';
-import { processStartTime } from '../host/programs/processes';
+import { awaitedChildren } from '../host/programs/child';
+import { killProcess, processStartTime } from '../host/programs/processes';
 import { bootId, PerResourceState } from '../host/run-state';
 import { runningStartOrStop } from '../host/stall';
 import { linkReplacementAt } from '../host/storage/replaced-link';
@@ -146,6 +147,9 @@ async function waitOutPause(deadline: Deadline): Promise<void> {
   try {
     for (const { directory } of attachedDataSets()) await sharedStorage(directory, deadline).kinds([directory]);
   } catch (error) {
-    if (error instanceof Failure && error.id === 'storage-hung') throw error;
+    if (!(error instanceof Failure) || error.id !== 'storage-hung') return;
+    // A request of the abandoned start must not write when the storage returns, because another node may be active by then.
+    for (const pid of awaitedChildren()) killProcess(pid);
+    throw error;
   }
 }

@@ -50,6 +50,13 @@ async function startChild(
   return { pid: child.pid, exited };
 }
 
+const unfinished = new Set<number>();
+
+/** The children that have neither ended nor been abandoned. */
+export function awaitedChildren(): number[] {
+  return [...unfinished];
+}
+
 /**
  * Runs a small program and returns its output. If it has not ended within `limitMs`, it is abandoned and its PID is returned. Its streams
  * are files in memory rather than pipes: Node's streams are slow to load, and a pipe could be left open. `overtime` is called when the
@@ -65,8 +72,12 @@ export async function runChild(
   const stdin = input === undefined ? 'ignore' : openScratchFile(input);
   const stdout = openScratchFile();
   const stderr = (errorFile && tryCall(() => openSync(errorFile, 'w+', 0o600))) || openScratchFile();
+  let pid: number | undefined;
   try {
-    const { pid, exited } = await startChild(words, [stdin, stdout, stderr]);
+    const child = await startChild(words, [stdin, stdout, stderr]);
+    const { exited } = child;
+    pid = child.pid;
+    if (pid !== undefined) unfinished.add(pid);
     let code = await raceTimeout(exited, limitMs, 'late');
     if (code === 'late' && pid !== undefined && overtime)
       code = await overtime(pid, exited).then(() => raceTimeout(exited, 0, 'late'));
@@ -74,6 +85,7 @@ export async function runChild(
     if (errorFile) rmSync(errorFile, { force: true });
     return { code, stdout: readOpenFile(stdout), stderr: code === 0 ? '' : readOpenFile(stderr) };
   } finally {
+    if (pid !== undefined) unfinished.delete(pid);
     for (const file of [stdin, stdout, stderr]) if (typeof file === 'number') closeSync(file);
   }
 }
