@@ -23,7 +23,7 @@ import { cacheDiagnosis, clearDiagnoses, hasUnfinishedStart } from '../faults/di
 import { sharedFault } from '../faults/shared-fault';
 import { nfsRuns } from '../nfs/service';
 import { prepareNfs, startWithoutNfs, takeOverNfs } from '../nfs/start';
-import { lacksTimeConfig, restoreTimeConfig } from '../ntp/time-config';
+import { restoreTimeConfig, skipTimeConfig } from '../ntp/time-config';
 import { saveAndReportServices } from '../required/reports';
 import { missingAtStart, missingServicesText, readServiceRecord } from '../required/required-services';
 import {
@@ -160,7 +160,7 @@ async function followTimeConfig({ state, savedState, context }: Startup): Promis
   if (!savedState || !ntp) return;
   try {
     if (!hasUnfinishedStart(instance, 'ntp')) await restoreTimeConfig(savedState, log);
-    else if (await lacksTimeConfig(savedState)) reportMissingTimeConfig(context);
+    else if (await skipTimeConfig(savedState)) reportMissingTimeConfig(context);
   } catch (error) {
     log.warning(`the configuration of makentp was not installed: ${errorText(error)}`);
     const problem = await unfinishedStartProblem(ntp, deadline);

@@ -145,7 +145,7 @@ export const resourceDiagnoses: readonly Row<ResourceFacts>[] = [
     reason: ({ outdated, notRestored }) => outdated.length > 0 && [...outdated, ...notRestored].join('; '),
   },
   {
-    when: 'The start could not restore a key, names or exports',
+    when: 'The start could not restore a key, names, exports or the time configuration',
     ids: ['luggage-lost'],
     reason: ({ notRestored }) =>
       notRestored.length > 0 && `could not be restored on this node: ${notRestored.join('; ')}`,

@@ -67,11 +67,17 @@ export async function restoreTimeConfig(savedState: SavedState, log: Log): Promi
   }
 }
 
-/** Whether restoreTimeConfig has a configuration to install. @throws Failure `storage-*`. */
-export async function lacksTimeConfig(savedState: SavedState): Promise<boolean> {
+/**
+ * Replaces restoreTimeConfig for a service that cannot be restarted now. A later makentp is still saved. Returns whether the node lacks the
+ * saved configuration. @throws Failure `storage-*`; system errors.
+ */
+export async function skipTimeConfig(savedState: SavedState): Promise<boolean> {
   const service = timeService();
-  const text = (await readSaved(savedState))?.text ?? '';
-  return service !== undefined && text !== '' && text !== readLocalFile(service.path);
+  const saved = await readSaved(savedState);
+  if (!service || !saved) return false;
+  const text = readLocalFile(service.path) ?? '';
+  storeState(recordName, text);
+  return saved.text !== '' && saved.text !== text;
 }
 
 async function install(saved: Saved, { daemon, unit, path }: TimeService, deadline: Deadline, log: Log): Promise<void> {
