@@ -80,7 +80,7 @@ function unmountedProblem({ options, cluster, storage, hadDrbd }: RestoreTarget)
   if (node !== undefined) return problem(evidence, `${resource} has mounted the storage on ${node}: run this there`);
   if (hasDiskResource(cib)) {
     // A stop of xcat-disk would fail while mkfs has the device.
-    const steps = remedy`run ${{ stop: diskId }}; give ${diskId} and ${resource} a device with an empty file system; run ${{ start: diskId }} ${{ cleanup: resource }}, and restore on the node where it starts`;
+    const steps = remedy`run ${{ stop: diskId }} ${{ command: 'crm_resource --wait' }}; give ${diskId} and ${resource} a device with an empty file system; run ${{ start: diskId }} ${{ cleanup: resource }}, and restore on the node where it starts`;
     return problem(`${evidence}, and ${resource} does not run`, steps);
   }
   const advice = readDrbdRecord(cib)

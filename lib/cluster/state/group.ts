@@ -47,9 +47,9 @@ export function isBannedEverywhere(cib: Cib): boolean {
 /** The ids of the group and its resources. */
 const ownIds: readonly string[] = [groupId, ...resourceDefinitions.map(({ name }) => name)];
 
-/** The group and those of its resources that are stopped by target-role. */
+/** Which of xcat-disk, the group and its resources are stopped by target-role. */
 export function disabledResourceIds(cib: Cib): string[] {
-  return [...ownIds, ...addressResourceIds(cib)].filter((id) => isStoppedByRole(findResource(cib, id)));
+  return [diskId, ...ownIds, ...addressResourceIds(cib)].filter((id) => isStoppedByRole(findResource(cib, id)));
 }
 
 /** The resources whose fail counts xcatha-retry.timer may clear, in start order. None where it is turned off. */

@@ -182,8 +182,9 @@ export const removeGroupStep: RemovalStep = {
     const objects = objectsToUnregister(cib);
     if (objects.length === 0) return StepPlan.done('the cluster has no group g-xcat');
     const storage = takesData ? await storageRunningHere(cib, node) : [];
+    const staying = storage.map(({ attributes }) => attributes.id).filter((id) => id !== diskId);
     return StepPlan.todo(
-      ...storage.map(({ attributes }) => `keep ${attributes.id} on ${node} until the data is copied`),
+      ...staying.map((id) => `keep ${id} on ${node} until the data is copied`),
       'stop g-xcat',
       ...wrap(`delete ${objects.map(({ attributes }) => attributes.id).join(', ')}`, '', stepTextWidth),
     );

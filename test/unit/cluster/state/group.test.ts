@@ -33,6 +33,15 @@ test('if two meta attribute sets disagree on target-role, the first one wins', a
   t.same(disabledResourceIds(await live(1, 0)), []);
 });
 
+test('a stopped xcat-disk counts as a stop of the management node', async (t) => {
+  const disk = (role: string) =>
+    cib(`<resources><primitive id="xcat-disk" class="ocf" provider="xcat" type="xcat-shareddata">
+      <meta_attributes id="meta"><nvpair id="role" name="target-role" value="${role}"/></meta_attributes>
+    </primitive></resources>`);
+  t.strictSame(disabledResourceIds(await disk('Stopped')), ['xcat-disk']);
+  t.strictSame(disabledResourceIds(await disk('Started')), []);
+});
+
 test('node and resource states are parsed from crm_mon of Pacemaker 2.1.5', async (t) => {
   const status = await parseSituation(expected('crm_mon-started.xml'));
   t.same(status.nodes, [
