@@ -17,7 +17,8 @@ teardown(() => site?.lab.down());
 /** Starts a process with this title in a mount namespace of its own, after the shell commands `prepare`. Returns its PID. */
 async function startAs(node: LabNode, unit: string, title: string, prepare: string): Promise<string> {
   const script = `${prepare}; exec -a '${title}' sleep 9999`;
-  await node.run(['systemd-run', `--unit=${unit}`, 'unshare', '--mount', 'bash', '-ec', script]);
+  // A private namespace would keep its copies of the shared disk's mounts, which a container does not have, and be ended for that.
+  await node.run(['systemd-run', `--unit=${unit}`, 'unshare', '--mount', '--propagation=slave', 'bash', '-ec', script]);
   const pid = (await node.run(['systemctl', 'show', '--property=MainPID', '--value', unit])).trim();
   await waitUntil(
     async () => (await node.run(['cat', `/proc/${pid}/cmdline`])).startsWith(title),
