@@ -23,6 +23,7 @@ export const otherDistributions: readonly string[] = [
   'conformance/contract-debian13',
   'conformance/takeover-debian13',
   'cluster/life-debian13',
+  'cluster/next-distribution',
   'cluster/records',
   'cluster/pcs-move',
   'lab/rhel9',
