@@ -183,6 +183,15 @@ function misorderedEntries(lines: readonly string[], saved: readonly Entry[]): E
   return competing.filter(({ line }) => isHere(line));
 }
 
+/** Whether two lists differ at most in an order that the resolver ignores. A start changes that, because restored lines come first. */
+export function areEquivalent(one: readonly string[], other: readonly string[]): boolean {
+  if (one.length !== other.length) return false;
+  if (one.every((line, at) => line === other[at])) return true;
+  const sorted = (lines: readonly string[]) => lines.toSorted().join('\n');
+  const competing = (lines: readonly string[]) => linesOf(competingEntries(parseEntries(lines))).join('\n');
+  return sorted(one) === sorted(other) && competing(one) === competing(other);
+}
+
 /** The entries that share a name or the address with another one. */
 function competingEntries(entries: readonly Entry[]): Entry[] {
   const firstWith = new Map<string, Entry>();

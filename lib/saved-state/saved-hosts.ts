@@ -26,7 +26,7 @@ import {
   writeHistory,
 } from './hosts-history';
 import { linesOf } from './hosts-mappings';
-import { type Merge, mergeByAdding, mergeWithHistory, movingEntries } from './hosts-merge';
+import { areEquivalent, type Merge, mergeByAdding, mergeWithHistory, movingEntries } from './hosts-merge';
 import { nodeLineMatcher } from './makehosts-lines';
 import type { SavedState } from './saved-state';
 
@@ -137,7 +137,7 @@ export async function saveHostsEntries(
   const own = hostIdentity(site);
   const before = await readSavedList(savedState);
   const after = linesToSave(text, own);
-  const isChanged = before?.length !== after.length || after.some((line, at) => line !== before[at]);
+  const isChanged = before === undefined || !areEquivalent(before, after);
 
   // A line in the history that the list lacks counts as deleted. To survive a crash between the writes, the history gets the old lines
   // before the list changes, and the new ones only afterwards.
