@@ -33,15 +33,17 @@ async function main(): Promise<number> {
     case 'fence_xcatha':
       return runFencing(args);
     case 'xcatha-setup':
-      return (await import('./lib/cli/setup.js')).runSetup(args);
+      return (await import('./lib/commands/cli/setup.js')).runSetup(args);
     case 'xcatha-failover':
       // Cron jobs ask this often, so it does not load the command line's parser.
       if (args.join() === '--is-active')
-        return (await import('./lib/failover/is-active.js')).runIsActive(process.getuid?.(), (line) => write(2, line));
-      return (await import('./lib/cli/failover.js')).runFailover(args);
+        return (await import('./lib/commands/failover/is-active.js')).runIsActive(process.getuid?.(), (line) =>
+          write(2, line),
+        );
+      return (await import('./lib/commands/cli/failover.js')).runFailover(args);
     default:
       if (args[0] === 'internal')
-        return (await import('./lib/daemons/internal-commands.js')).runInternalCommand(args.slice(1), (text) =>
+        return (await import('./lib/commands/daemons/internal-commands.js')).runInternalCommand(args.slice(1), (text) =>
           write(1, text),
         );
       if (args[0] === '--version') {
@@ -95,7 +97,7 @@ function isRunByPacemaker(): boolean {
 
 /** The agent with a monitor that waits out the loss of DRBD's peer. */
 async function onDrbd<T extends ParameterTable>({ definition, actions }: Agent<T>): Promise<Agent<T>> {
-  const { degradeIfSuspended } = await import('./lib/shared-data/suspension.js');
+  const { degradeIfSuspended } = await import('./lib/resources/shared-data/suspension.js');
   const monitor: typeof actions.monitor = (values, context) =>
     degradeIfSuspended(actions.monitor(values, context), context.deadline);
   return { definition, actions: { ...actions, monitor } };

@@ -1,4 +1,3 @@
-import type { Database, DatabaseContext } from '../lib/database/database';
 import { unitNameProblem } from '../lib/host/programs/unit-files';
 import { PerResourceState } from '../lib/host/run-state';
 import { stallTimeoutParameter, trackActions } from '../lib/host/stall';
@@ -6,6 +5,7 @@ import type { ActionContext, Agent, AgentDefinition, Outcome } from '../lib/ocf/
 import { Failure } from '../lib/ocf/failure';
 import type { ParameterTable, ParameterValues, StopParameters } from '../lib/ocf/parameters';
 import { ReturnCode } from '../lib/ocf/return-codes';
+import type { Database, DatabaseContext } from '../lib/resources/database/database';
 import { abortOnHungStorage, requireSharedData } from '../lib/xcat/attached-data';
 import { cfglocFile, parseCfgloc, readCfgloc } from '../lib/xcat/cfgloc';
 import { type DatabaseEngine, databaseEngines } from '../lib/xcat/layout';
@@ -124,8 +124,8 @@ async function monitor(values: Values, context: ActionContext): Promise<Outcome>
 
 /** Loads the engine's module. SQLite is loaded separately, to avoid loading the code for database servers. */
 async function load(engine: DatabaseEngine): Promise<Database> {
-  if (engine === 'sqlite') return (await import('../lib/database/sqlite/database.js')).sqlite;
-  return (await import('../lib/database/engines.js')).databaseFor(engine);
+  if (engine === 'sqlite') return (await import('../lib/resources/database/sqlite/database.js')).sqlite;
+  return (await import('../lib/resources/database/engines.js')).databaseFor(engine);
 }
 
 function startedEngine({ instance }: ActionContext): DatabaseEngine | undefined {

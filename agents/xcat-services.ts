@@ -3,17 +3,17 @@ import type { ActionContext, Agent, AgentDefinition, Outcome } from '../lib/ocf/
 import { type Problem, succeeds } from '../lib/ocf/failure';
 import type { ParameterTable, ParameterValues, StopParameters } from '../lib/ocf/parameters';
 import { ReturnCode } from '../lib/ocf/return-codes';
-import { catalogue, serviceNames } from '../lib/services/catalogue';
-import { monitorServices } from '../lib/services/monitor/monitor';
-import { monitoredState } from '../lib/services/monitor/processes';
+import { catalogue, serviceNames } from '../lib/resources/services/catalogue';
+import { monitorServices } from '../lib/resources/services/monitor/monitor';
+import { monitoredState } from '../lib/resources/services/monitor/processes';
 import {
   exceptParameterProblem,
   isNetworkService,
   serviceListProblem,
   servicesForAction,
   servicesProblem,
-} from '../lib/services/selection';
-import { readStartedState } from '../lib/services/started-services';
+} from '../lib/resources/services/selection';
+import { readStartedState } from '../lib/resources/services/started-services';
 import { abortOnHungStorage, requireSharedData } from '../lib/xcat/attached-data';
 import { type DatabaseEngine, databaseEngines } from '../lib/xcat/layout';
 
@@ -113,7 +113,7 @@ async function start(values: Values, context: ActionContext): Promise<void> {
 }
 
 async function runStartSteps(values: Values, context: ActionContext): Promise<void> {
-  const steps = await import('../lib/services/actions/resource-start.js');
+  const steps = await import('../lib/resources/services/actions/resource-start.js');
   const startup = await steps.prepareStart(values, context, () => whyDatabaseWaits(values.database, context));
   const isConfigPending = await steps.startServices(startup);
   await steps.generateMissingConfig(startup, isConfigPending);
@@ -121,7 +121,7 @@ async function runStartSteps(values: Values, context: ActionContext): Promise<vo
 }
 
 async function stop(values: StopParameters<typeof parameters>, context: ActionContext): Promise<void> {
-  const steps = await import('../lib/services/actions/resource-stop.js');
+  const steps = await import('../lib/resources/services/actions/resource-stop.js');
   const shutdown = await steps.prepareStop(values, context);
   await steps.stopServices(shutdown, () => isDatabaseLost(values.database, context));
   await steps.finishStop(shutdown);
@@ -131,7 +131,7 @@ async function monitor(values: Values, context: ActionContext): Promise<Outcome>
   const state = readStartedState(context.instance);
   const asked = servicesForAction(values, context, state?.asked);
   if (context.isProbe)
-    await (await import('../lib/services/required/reports.js')).reportServices(state, asked, context);
+    await (await import('../lib/resources/services/required/reports.js')).reportServices(state, asked, context);
   if (!state) return { code: ReturnCode.notRunning };
   const watch = {
     expected: () => monitoredState(readStartedState(context.instance) ?? state, asked, values.database),
@@ -147,13 +147,13 @@ async function whyDatabaseWaits(
   engine: DatabaseEngine,
   { deadline, log }: ActionContext,
 ): Promise<Problem | undefined> {
-  const { databaseFor } = await import('../lib/database/engines.js');
+  const { databaseFor } = await import('../lib/resources/database/engines.js');
   return databaseFor(engine).whyWaiting({ deadline, log, statementTimeoutMs: 2000 });
 }
 
 /** Whether the database server is gone, stopped, or has been found hung. One that is only slow is not. */
 async function isDatabaseLost(engine: DatabaseEngine, { deadline, log }: ActionContext): Promise<boolean> {
-  const { databaseFor } = await import('../lib/database/engines.js');
+  const { databaseFor } = await import('../lib/resources/database/engines.js');
   const isRunning = () => succeeds(databaseFor(engine).check({ deadline, log, statementTimeoutMs: 0 }));
   return engine !== 'sqlite' && (hasStalled('database') || !(await isRunning()));
 }

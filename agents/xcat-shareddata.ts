@@ -14,8 +14,8 @@ import {
   refillReserve,
   stalledStorageOutcome,
   unsharedPathOutcome,
-} from '../lib/shared-data/monitor';
-import { actionOwnerId, renewOwnership, requireOwnership } from '../lib/shared-data/owner';
+} from '../lib/resources/shared-data/monitor';
+import { actionOwnerId, renewOwnership, requireOwnership } from '../lib/resources/shared-data/owner';
 import {
   type AttachedData,
   attachedDataSets,
@@ -129,18 +129,18 @@ function ownerTimeoutProblem(text: string): string | undefined {
 
 async function start(values: Values, context: ActionContext): Promise<void> {
   if (values.device === undefined) return attachData(values, context);
-  const { recordDisk } = await import('../lib/shared-data/disk-record.js');
+  const { recordDisk } = await import('../lib/resources/shared-data/disk-record.js');
   recordDisk(context.instance, values.device, trimSlash(values.directory));
 }
 
 async function attachData(values: Values, context: ActionContext): Promise<void> {
-  const steps = await import('../lib/shared-data/start.js');
-  const { takeOwnership } = await import('../lib/shared-data/claim.js');
+  const steps = await import('../lib/resources/shared-data/start.js');
+  const { takeOwnership } = await import('../lib/resources/shared-data/claim.js');
   const { checkPathCanBeShared } = await import('../lib/host/storage/attach-detach.js');
-  const { logAssumedPlatform } = await import('../lib/services/assumed-platform.js');
-  const { databaseFor, serverKinds } = await import('../lib/database/engines.js');
-  const { withdrawFlushReport } = await import('../lib/shared-data/flush-report.js');
-  const { stopXcatdOnLocalData } = await import('../lib/services/actions/stop-service.js');
+  const { logAssumedPlatform } = await import('../lib/resources/services/assumed-platform.js');
+  const { databaseFor, serverKinds } = await import('../lib/resources/database/engines.js');
+  const { withdrawFlushReport } = await import('../lib/resources/shared-data/flush-report.js');
+  const { stopXcatdOnLocalData } = await import('../lib/resources/services/actions/stop-service.js');
   const { database } = values;
   const { deadline, log } = context;
   if (values.owner_timeout < shortOwnerTimeoutMs) {
@@ -171,8 +171,8 @@ async function attachData(values: Values, context: ActionContext): Promise<void>
 /** Stops what the start has recorded. The parameters decide only if there is no record. */
 async function stop(values: StopParameters<typeof parameters>, context: ActionContext): Promise<void> {
   if (isStarted(context.instance)) return detachData(values, context);
-  const { describeDisk, diskRecords } = await import('../lib/shared-data/disk-record.js');
-  const { stopDisk } = await import('../lib/shared-data/disk-stop.js');
+  const { describeDisk, diskRecords } = await import('../lib/resources/shared-data/disk-record.js');
+  const { stopDisk } = await import('../lib/resources/shared-data/disk-stop.js');
   const { device, directory } = values;
   const recorded = diskRecords.recall(context.instance);
   if (recorded) return stopDisk(recorded, context);
@@ -182,8 +182,8 @@ async function stop(values: StopParameters<typeof parameters>, context: ActionCo
 
 /** Needs only the local disk and the mount table. If the storage is unreachable, the owner record is left unchanged. */
 async function detachData(values: StopParameters<typeof parameters>, context: ActionContext): Promise<void> {
-  const steps = await import('../lib/shared-data/stop.js');
-  const { isDiskResourceBelow, releaseDisk } = await import('../lib/shared-data/disk.js');
+  const steps = await import('../lib/resources/shared-data/stop.js');
+  const { isDiskResourceBelow, releaseDisk } = await import('../lib/resources/shared-data/disk.js');
   const { deadline, log } = context;
   const known = dataSetOfResource(context.instance);
   const directory = known?.directory ?? (values.directory === undefined ? undefined : trimSlash(values.directory));
@@ -214,19 +214,19 @@ const busyMs = 5000;
 async function monitor(values: Values, context: ActionContext): Promise<Outcome> {
   const set = dataSetOfResource(context.instance);
   if (!set && values.device !== undefined) {
-    const { isDiskResourceRunning } = await import('../lib/shared-data/disk-record.js');
+    const { isDiskResourceRunning } = await import('../lib/resources/shared-data/disk-record.js');
     const isRunning = isDiskResourceRunning(context.instance, values.device, trimSlash(values.directory));
     return { code: isRunning ? ReturnCode.success : ReturnCode.notRunning };
   }
   if (!set) {
     if (context.isProbe && context.node !== undefined && pacemakerRuns()) {
-      const { publishFlushReport } = await import('../lib/shared-data/flush-report.js');
+      const { publishFlushReport } = await import('../lib/resources/shared-data/flush-report.js');
       await publishFlushReport(trimSlash(values.directory));
     }
     return { code: ReturnCode.notRunning };
   }
   if (context.isProbe)
-    await (await import('../lib/shared-data/start.js')).refuseUnfinishedDataSet(set.directory, context);
+    await (await import('../lib/resources/shared-data/start.js')).refuseUnfinishedDataSet(set.directory, context);
   return examine(set, values, context).catch((error: unknown) =>
     stalledStorageOutcome(error, set.directory, context.deadline),
   );

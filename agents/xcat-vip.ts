@@ -7,8 +7,8 @@ import type { ActionContext, Agent, AgentDefinition, Outcome } from '../lib/ocf/
 import { Failure, tryCall } from '../lib/ocf/failure';
 import type { ParameterTable, ParameterValues, StopParameters } from '../lib/ocf/parameters';
 import { ReturnCode } from '../lib/ocf/return-codes';
-import { addressConflict, addressProblem, expectedNic, namesDriftOutcome } from '../lib/vip/monitor';
-import { vipState } from '../lib/vip/state';
+import { addressConflict, addressProblem, expectedNic, namesDriftOutcome } from '../lib/resources/vip/monitor';
+import { vipState } from '../lib/resources/vip/state';
 
 const parameters = {
   ip: {
@@ -147,10 +147,10 @@ function validate({ ip, cidr_netmask: netmask }: Values): string | undefined {
 }
 
 async function start(values: Values, context: ActionContext): Promise<void> {
-  const { planAddress, bringUpAddress, applyVipNames } = await import('../lib/vip/start.js');
-  const { suppressPortRefusals, fixUdpReplySource } = await import('../lib/vip/packet-rules.js');
-  const { blockUntilExported } = await import('../lib/services/nfs/block-clients.js');
-  const { stopStrayXcatd } = await import('../lib/services/actions/stop-service.js');
+  const { planAddress, bringUpAddress, applyVipNames } = await import('../lib/resources/vip/start.js');
+  const { suppressPortRefusals, fixUdpReplySource } = await import('../lib/resources/vip/packet-rules.js');
+  const { blockUntilExported } = await import('../lib/resources/services/nfs/block-clients.js');
+  const { stopStrayXcatd } = await import('../lib/resources/services/actions/stop-service.js');
   const ip = canonicalIp(values.ip);
   const earlier = vipState.recall(context.instance);
   if (earlier && earlier.address.ip !== ip) await stop(values, context);
@@ -170,9 +170,9 @@ async function start(values: Values, context: ActionContext): Promise<void> {
  * have it.
  */
 async function stop(values: StopParameters<typeof parameters>, context: ActionContext): Promise<void> {
-  const { revertVipNames, resetConnections, takeDownAddress } = await import('../lib/vip/stop.js');
-  const { removeRules } = await import('../lib/vip/packet-rules.js');
-  const { releaseNfsClients } = await import('../lib/services/nfs/block-clients.js');
+  const { revertVipNames, resetConnections, takeDownAddress } = await import('../lib/resources/vip/stop.js');
+  const { removeRules } = await import('../lib/resources/vip/packet-rules.js');
+  const { releaseNfsClients } = await import('../lib/resources/services/nfs/block-clients.js');
   const state = vipState.recall(context.instance);
   // The parameter may have changed since the start.
   const ip = state?.address.ip ?? (values.ip === undefined ? undefined : canonicalIp(values.ip));

@@ -1,6 +1,4 @@
 import { statSync } from 'node:fs';
-import type { DatabaseContext } from './database/database';
-import { databaseFor } from './database/engines';
 import { resolveLinks } from './host/files/atomic-file';
 import { isBelow } from './host/files/paths';
 import { unitProcesses } from './host/programs/unit-processes';
@@ -8,9 +6,18 @@ import { restartUnit, startUnit, stopUnit } from './host/programs/units';
 import { findWriters } from './host/programs/writers';
 import { Deadline } from './ocf/deadline';
 import { noLog } from './ocf/log';
-import { startService } from './services/actions/start-service';
-import { catalogue, groupUnits, isClusterManaged, type ServiceName, serviceNames, unitsOf } from './services/catalogue';
-import { daemonConfigs } from './services/data/daemon-configs';
+import type { DatabaseContext } from './resources/database/database';
+import { databaseFor } from './resources/database/engines';
+import { startService } from './resources/services/actions/start-service';
+import {
+  catalogue,
+  groupUnits,
+  isClusterManaged,
+  type ServiceName,
+  serviceNames,
+  unitsOf,
+} from './resources/services/catalogue';
+import { daemonConfigs } from './resources/services/data/daemon-configs';
 import { parseEngine } from './xcat/cfgloc';
 import { databaseInUse, type SiteTable } from './xcat/client';
 import { type DatabaseEngine, xcatdUnit } from './xcat/layout';

@@ -1,3 +1,5 @@
+import type { SharedDirectoryInfo } from '../changes/runner/relay/protocol';
+import type { PreparationStep, SetupContext } from '../changes/runner/step';
 import type { ClusterOptions, UngroupedResource } from '../cluster/configuration/model';
 import type { RetiredItems, retiredButRegistered } from '../cluster/state/retired';
 import type { Finding, Message } from '../findings/finding';
@@ -12,13 +14,11 @@ import type { Log } from '../ocf/log';
 import { printable } from '../ocf/parameters';
 import type { Options, OptionTexts, SetupOptions } from '../options';
 import type { Cib } from '../pacemaker/cib';
-import type { SharedDirectoryInfo } from '../runner/relay/protocol';
-import type { PreparationStep, SetupContext } from '../runner/step';
 import type { NodeRecord } from '../xcat/records/node-record';
 
 /**
  * What the commands do alike for every feature. A feature's options.ts exports it. Checks and steps have a fixed place in their order, so
- * lib/check/inspect.ts lists those of checks.ts, and lib/setup/plan.ts those of steps.ts.
+ * lib/commands/check/inspect.ts lists those of checks.ts, and lib/commands/setup/plan.ts those of steps.ts.
  */
 export interface Feature {
   /** Validates its options without examining the system. Returns one message for each problem, naming the option. */
@@ -89,7 +89,7 @@ export function valueProblems(option: string, text: string, problem: string | un
 
 /**
  * An option whose values `xcatha-setup retire` can take out of the pair. A feature's retire.ts exports it, and the steps that
- * lib/setup/retire/plan.ts lists.
+ * lib/commands/setup/retire/plan.ts lists.
  */
 export interface RetirableOption {
   readonly option: keyof RetiredItems;

@@ -1,4 +1,4 @@
-/** What this process is waiting for, oldest first. A command shows it on a terminal (lib/cli/terminal.ts). */
+/** What this process is waiting for, oldest first. A command shows it on a terminal (lib/commands/cli/terminal.ts). */
 const pending = new Set<{ readonly what: string }>();
 
 /** Runs `work`, and meanwhile lists `what` as being waited for. */

@@ -4,8 +4,6 @@ import { registeredUnits } from '../cluster/state/colocated';
 import { disabledResourceIds } from '../cluster/state/group';
 import { endedOperations, isProbe } from '../cluster/state/history';
 import { isInTransition } from '../cluster/state/status';
-import { pendingUpgrade } from '../database/mariadb/server';
-import { findClosedSchema } from '../database/postgresql/schema-privilege';
 import type { Finding } from '../findings/finding';
 import { localAccounts } from '../host/accounts';
 import { readLocalFile } from '../host/files/local-file';
@@ -25,12 +23,14 @@ import { ReturnCode } from '../ocf/return-codes';
 import type { SetupOptions } from '../options';
 import { filesystemResources, findConstraint } from '../pacemaker/cib';
 import { corosyncConf } from '../pacemaker/corosync';
-import { conflictsOnActive, conflictsOnPassive } from '../saved-state/hosts-conflicts';
-import { savedStateIn } from '../saved-state/saved-state';
-import { assumedPlatformText } from '../services/assumed-platform';
-import { runningDhcp } from '../services/dhcp/configuration';
-import { activeNodeNics } from '../services/dhcp/node-interfaces';
-import { sshState } from '../services/ssh';
+import { pendingUpgrade } from '../resources/database/mariadb/server';
+import { findClosedSchema } from '../resources/database/postgresql/schema-privilege';
+import { conflictsOnActive, conflictsOnPassive } from '../resources/saved-state/hosts-conflicts';
+import { savedStateIn } from '../resources/saved-state/saved-state';
+import { assumedPlatformText } from '../resources/services/assumed-platform';
+import { runningDhcp } from '../resources/services/dhcp/configuration';
+import { activeNodeNics } from '../resources/services/dhcp/node-interfaces';
+import { sshState } from '../resources/services/ssh';
 import { dataSetInUse } from '../xcat/attached-data';
 import { certificateFacts } from '../xcat/certificates';
 import { cfglocFile, parseCfgloc, readCfgloc } from '../xcat/cfgloc';
@@ -83,7 +83,7 @@ export type NodeSetupState = 'active' | 'passive' | 'plain';
 
 /**
  * The facts that can be collected about the site from this node. Collecting them changes nothing. To add one, add a line to the list at the
- * end, with one of the `factWrappers`. A higher layer builds its own questions on these: see allFactQueries in lib/check/inspect.ts.
+ * end, with one of the `factWrappers`. A higher layer builds its own questions on these: see allFactQueries in lib/commands/check/inspect.ts.
  *
  * With a `request`, the facts are for the options of that set-up instead of the registered ones.
  */

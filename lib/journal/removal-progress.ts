@@ -1,6 +1,6 @@
 import { removeFile, replaceFile } from '../host/files/atomic-file';
 import { readLocalFile } from '../host/files/local-file';
-import type { ServiceName } from '../services/catalogue';
+import type { ServiceName } from '../resources/services/catalogue';
 import { forgetListings } from '../xcat/records/listings';
 import { writeLocalSetId } from '../xcat/records/local-data-set';
 

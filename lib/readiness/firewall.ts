@@ -8,10 +8,10 @@ import { fact, NotApplicable, type Results, valueIfKnown, valueOrSkip } from '..
 import { localSiteTable } from '../inspection/facts/local-xcat';
 import { type Check, check, type FactQueries, settingsOrSkip } from '../inspection/queries';
 import type { Deadline } from '../ocf/deadline';
-import { catalogue } from '../services/catalogue';
-import { isConsoleServer } from '../services/consoles';
-import { chooseServices, requestedServices } from '../services/selection';
-import { startedState } from '../services/started-services';
+import { catalogue } from '../resources/services/catalogue';
+import { isConsoleServer } from '../resources/services/consoles';
+import { chooseServices, requestedServices } from '../resources/services/selection';
+import { startedState } from '../resources/services/started-services';
 import { unknownSite } from '../xcat/client';
 import type { ServicePort } from './messages';
 import { publicPorts, readRequirements, servicePorts, uniquePorts } from './requirements';

@@ -5,7 +5,7 @@ import { ipAsBits, ipFamily, ipProblem, sameNetwork } from '../host/network/ip-a
 import { failureText } from '../host/programs/run';
 import type { Deadline } from '../ocf/deadline';
 import { corosyncNodes } from '../pacemaker/corosync';
-import { virtualAddressesHere } from '../vip/state';
+import { virtualAddressesHere } from '../resources/vip/state';
 import { type Row, readTable, runXcat } from '../xcat/client';
 import { groupBy } from '../xcat/references/change';
 import { enabledRows, isExpression, readSeveralTables, type TableRows } from '../xcat/references/rows';

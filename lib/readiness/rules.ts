@@ -7,7 +7,7 @@ import { clusterOrSkip, settingsOrSkip } from '../inspection/queries';
 import { promotionObstacles } from '../inspection/rules/fence-peer';
 import { clockAdvice, clockToleranceSeconds, versionProblems } from '../inspection/rules/node-mismatches';
 import { interfaceFinding } from '../inspection/rules/vip';
-import { isConsoleServer } from '../services/consoles';
+import { isConsoleServer } from '../resources/services/consoles';
 import type { ReadinessFacts } from './facts';
 import { portsText } from './firewall';
 import { staleSeconds } from './messages';

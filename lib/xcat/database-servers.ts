@@ -10,7 +10,7 @@ export interface DbServerPaths {
   readonly shared: readonly string[];
 }
 
-/** The basic properties of a database server that xCAT can use. lib/database has the code that runs it. */
+/** The basic properties of a database server that xCAT can use. lib/resources/database has the code that runs it. */
 interface DatabaseServer {
   /** For messages. */
   readonly title: string;

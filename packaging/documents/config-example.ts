@@ -1,5 +1,5 @@
 import type { Command, Option } from 'commander';
-import { configFile, settableOptions } from '../../lib/cli/config-file';
+import { configFile, settableOptions } from '../../lib/commands/cli/config-file';
 import { sizeLimit } from '../../lib/host/files/text-file';
 import { bold, entry, italic, type Page, plain } from './roff';
 

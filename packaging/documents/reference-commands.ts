@@ -1,5 +1,5 @@
 import type { Command, Option } from 'commander';
-import { settableOptions } from '../../lib/cli/config-file';
+import { settableOptions } from '../../lib/commands/cli/config-file';
 import { configRules } from './config-example';
 import { type HelpBlock, helpBlocks, sentence, splitExitCodes } from './help-text';
 import { code, inline, linkTo, list, paragraph, table } from './markdown';

@@ -1,7 +1,7 @@
 import { definition as fencing } from '../../agents/fence_xcatha';
-import { failoverCommand } from '../../lib/cli/failover';
-import { setupCommand } from '../../lib/cli/setup';
 import { agentDefinitions } from '../../lib/cluster/configuration/resources';
+import { failoverCommand } from '../../lib/commands/cli/failover';
+import { setupCommand } from '../../lib/commands/cli/setup';
 import { sentence } from './help-text';
 import { inline, linkTo, paragraph, table } from './markdown';
 import { agentSection, describedParameters } from './reference-agents';

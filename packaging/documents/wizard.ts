@@ -1,9 +1,9 @@
 import { buildModel, groupId } from '../../lib/cluster/configuration/model';
 import { render } from '../../lib/cluster/configuration/render';
 import { type GroupOptions, givenParameters, resourceDefinitions } from '../../lib/cluster/configuration/resources';
+import { optionKey } from '../../lib/commands/setup/read-options';
 import type { Parameter } from '../../lib/ocf/parameters';
 import { optionTable } from '../../lib/options';
-import { optionKey } from '../../lib/setup/read-options';
 
 /** Options of the set-up that the wizard asks for. */
 const asked = ['ip', 'directory', 'nic', 'hostname', 'netmask', 'database', 'attach'] as const;

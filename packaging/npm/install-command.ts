@@ -1,5 +1,5 @@
 import { resolve } from 'node:path';
-import { ExitCode, newProgram, runProgram } from '../../lib/cli/command';
+import { ExitCode, newProgram, runProgram } from '../../lib/commands/cli/command';
 import { errorText } from '../../lib/ocf/failure';
 import { release } from '../../lib/release';
 import { Installation, Refusal } from './installation';

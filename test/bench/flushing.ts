@@ -1,4 +1,4 @@
-import { flushHookFile } from '../../lib/services/xcatd/flush-hook';
+import { flushHookFile } from '../../lib/resources/services/xcatd/flush-hook';
 import { defineImage, image } from '../cluster/sites/diskless-image';
 import type { Site } from '../cluster/support/site';
 import { defineComputeNodes } from './compute-nodes';

@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { xcatdPsTitles } from '../../lib/services/xcatd/service';
+import { xcatdPsTitles } from '../../lib/resources/services/xcatd/service';
 import { isIdle } from '../bench/idle';
 import { beginReloadLoop } from '../cluster/faults/reload-loop';
 import type { Site } from '../cluster/support/site';

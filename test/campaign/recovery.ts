@@ -1,4 +1,4 @@
-import { xcatdPsTitles } from '../../lib/services/xcatd/service';
+import { xcatdPsTitles } from '../../lib/resources/services/xcatd/service';
 import type { Observation } from '../cluster/clients/observer';
 import { members, type Site } from '../cluster/support/site';
 import type { LabNode } from '../lab';

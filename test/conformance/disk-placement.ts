@@ -5,9 +5,9 @@ import { setTimeout as setFileTimeout, test } from 'tap';
 import { type RegistrationRequest, register } from '../../lib/cluster/change/register';
 import { pinStorage } from '../../lib/cluster/change/storage-pin';
 import { unregister } from '../../lib/cluster/change/unregister';
+import { objectsOfFormerNodes } from '../../lib/commands/setup/steps/replacement';
 import { setSelfCommand } from '../../lib/host/programs/self';
 import { queryCib } from '../../lib/pacemaker/access';
-import { objectsOfFormerNodes } from '../../lib/setup/steps/replacement';
 import { templates, usual } from '../unit/cluster/sources';
 import {
   all,

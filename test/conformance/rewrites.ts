@@ -3,9 +3,9 @@ import fc from 'fast-check';
 import { test } from 'tap';
 import { Deadline } from '../../lib/ocf/deadline';
 import { noLog } from '../../lib/ocf/log';
-import { checkConfiguration, checkNewConfig } from '../../lib/services/data/checkers';
-import { readdressDaemon } from '../../lib/services/data/daemon-configs';
-import { readdressIfValid } from '../../lib/services/data/peer-addresses';
+import { checkConfiguration, checkNewConfig } from '../../lib/resources/services/data/checkers';
+import { readdressDaemon } from '../../lib/resources/services/data/daemon-configs';
+import { readdressIfValid } from '../../lib/resources/services/data/peer-addresses';
 import { unknownSite } from '../../lib/xcat/client';
 import { rewritten, servers, spellings } from '../unit/services/data/rewrite-samples';
 

@@ -2,10 +2,14 @@ import { spawn } from 'node:child_process';
 import { existsSync, mkdtempSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as setFileTimeout, type Test, test } from 'tap';
-import { finishCopy } from '../../lib/transfer/copy';
-import { isUpdatedInPlace, skippedMountWarnings, updateInPlace } from '../../lib/transfer/local-copy';
-import { localSpaceProblem } from '../../lib/transfer/space';
-import { mergeHiddenWrites, recordLocalListing, writersUnderMount } from '../../lib/transfer/switch/hidden-writes';
+import { finishCopy } from '../../lib/changes/transfer/copy';
+import { isUpdatedInPlace, skippedMountWarnings, updateInPlace } from '../../lib/changes/transfer/local-copy';
+import { localSpaceProblem } from '../../lib/changes/transfer/space';
+import {
+  mergeHiddenWrites,
+  recordLocalListing,
+  writersUnderMount,
+} from '../../lib/changes/transfer/switch/hidden-writes';
 import { waitUntil } from '../lab/processes';
 import { sourceTree } from '../unit/support';
 import { filesIn, startWriter, switchedPath } from '../unit/transfer/switch/support';

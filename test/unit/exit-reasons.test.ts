@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'tap';
-import { isTransientFailure } from '../../lib/daemons/retry';
+import { isTransientFailure } from '../../lib/commands/daemons/retry';
 import { exitReasons } from '../../lib/ocf/exit-reasons';
 import { sourceTree } from './support';
 

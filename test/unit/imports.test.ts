@@ -7,25 +7,25 @@ import { sourceTree } from './support';
 /** The tree of docs/design.md. A folder imports only from the lines below its own. */
 const layers: readonly (readonly string[])[] = [
   ['xcatha.ts'],
-  ['lib/cli', 'lib/daemons'],
-  ['lib/backup'],
-  ['lib/setup', 'lib/check', 'lib/failover'],
+  ['lib/commands/cli', 'lib/commands/daemons'],
+  ['lib/commands/backup'],
+  ['lib/commands/setup', 'lib/commands/check', 'lib/commands/failover'],
   ['lib/features/features.ts'],
   // Adding a share pauses the site's units.
   ['lib/features/shares'],
   ['lib/features/extra-vips', 'lib/features/units', 'lib/features/drbd'],
   ['lib/features/feature.ts'],
   ['lib/readiness'],
-  ['lib/transfer', 'lib/readdressing'],
-  ['lib/runner'],
+  ['lib/changes/transfer', 'lib/changes/readdressing'],
+  ['lib/changes/runner'],
   ['lib/inspection'],
   ['lib/journal', 'lib/local-services.ts'],
   ['lib/options.ts'],
   ['lib/cluster'],
   ['agents'],
-  ['lib/services', 'lib/database'],
-  ['lib/saved-state'],
-  ['lib/vip', 'lib/shared-data'],
+  ['lib/resources/services', 'lib/resources/database'],
+  ['lib/resources/saved-state'],
+  ['lib/resources/vip', 'lib/resources/shared-data'],
   ['lib/xcat'],
   ['lib/pacemaker'],
   ['lib/findings'],
@@ -37,17 +37,17 @@ const layers: readonly (readonly string[])[] = [
 
 /** The folders that may use each package. */
 const packages: Readonly<Record<string, readonly string[]>> = {
-  commander: ['lib/cli'],
+  commander: ['lib/commands/cli'],
   execa: ['lib/host'],
   'fs-extra': [
-    'lib/cli',
-    'lib/backup',
-    'lib/setup',
-    'lib/check',
-    'lib/failover',
+    'lib/commands/cli',
+    'lib/commands/backup',
+    'lib/commands/setup',
+    'lib/commands/check',
+    'lib/commands/failover',
     'lib/features',
-    'lib/transfer',
-    'lib/runner',
+    'lib/changes/transfer',
+    'lib/changes/runner',
     'lib/inspection',
     'lib/cluster',
   ],
@@ -161,10 +161,10 @@ test('an agent loads expensive modules only where it uses them', async (t) => {
 
 /** The folders that each monitor of depth 0 may load besides the common ones, and how many files in all. */
 const monitors = {
-  'xcat-vip': { folders: ['lib/vip'], files: 42 },
-  'xcat-shareddata': { folders: ['lib/shared-data', 'lib/xcat'], files: 51 },
+  'xcat-vip': { folders: ['lib/resources/vip'], files: 42 },
+  'xcat-shareddata': { folders: ['lib/resources/shared-data', 'lib/xcat'], files: 51 },
   'xcat-db': { folders: ['lib/xcat'], files: 47 },
-  'xcat-services': { folders: ['lib/services', 'lib/saved-state', 'lib/xcat'], files: 76 },
+  'xcat-services': { folders: ['lib/resources/services', 'lib/resources/saved-state', 'lib/xcat'], files: 76 },
 };
 
 test('a monitor does not load what only a start, a stop or depth 10 needs', async (t) => {

@@ -2,8 +2,8 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { test } from 'tap';
-import { describeDrill } from '../../lib/cli/drill';
-import { describePlan } from '../../lib/cli/plan';
+import { describeDrill } from '../../lib/commands/cli/drill';
+import { describePlan } from '../../lib/commands/cli/plan';
 import { sampleContext } from './setup/samples';
 import { sourceTree } from './support';
 
@@ -70,7 +70,7 @@ test("the example plan has the set-up's steps, in their order and format", async
     }),
   );
   t.equal(example, describePlan(steps));
-  const { setupPlan } = t.mockRequire('../../lib/setup/plan', {
+  const { setupPlan } = t.mockRequire('../../lib/commands/setup/plan', {
     '../../lib/host/names/static-hostname': { staticHostname: () => 'mn1' },
   });
   const context = sampleContext(join(t.testdir(), 'journal'), {

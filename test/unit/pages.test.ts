@@ -1,8 +1,8 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { dirname, join, normalize } from 'node:path';
 import { test } from 'tap';
-import { failoverCommand } from '../../lib/cli/failover';
-import { setupCommand } from '../../lib/cli/setup';
+import { failoverCommand } from '../../lib/commands/cli/failover';
+import { setupCommand } from '../../lib/commands/cli/setup';
 import { guideBlocks, quickStart } from '../cluster/support/guide-commands';
 import { sourceTree } from './support';
 

@@ -11,10 +11,10 @@ import { sourceTree } from './support';
 /** The programs that get a file's options, where the file does not name them itself. */
 const passesOptionsTo: Readonly<Record<string, string>> = {
   'lib/cluster/state/status.ts': 'crm_mon',
-  'lib/daemons/retry.ts': 'crm_mon',
-  'lib/database/postgresql/provision.ts': 'psql',
-  'lib/database/postgresql/server.ts': 'psql',
-  'lib/database/server-dumps.ts': 'psql mariadb-dump',
+  'lib/commands/daemons/retry.ts': 'crm_mon',
+  'lib/resources/database/postgresql/provision.ts': 'psql',
+  'lib/resources/database/postgresql/server.ts': 'psql',
+  'lib/resources/database/server-dumps.ts': 'psql mariadb-dump',
   'lib/features/drbd/steps.ts': 'mkfs.ext4 mkfs.xfs',
   'lib/host/programs/apache.ts': 'httpd',
   'lib/readiness/comparison/file-remedies.ts': 'rsync',
@@ -24,18 +24,18 @@ const passesOptionsTo: Readonly<Record<string, string>> = {
 /** Words that look like a program, an option or a directive, and that xcatha neither runs nor writes. */
 const notUsed: Readonly<Record<string, string>> = {
   // xcatha's own arguments.
-  'lib/cli/command.ts': '--version',
-  'lib/daemons/internal-commands.ts': '--now --once',
+  'lib/commands/cli/command.ts': '--version',
+  'lib/commands/daemons/internal-commands.ts': '--now --once',
   'lib/features/drbd/preflight.ts': '--drbd-address --fstype --mount-options',
   'lib/readiness/comparison/facts.ts': 'compare --now',
-  'lib/services/xcatd/flush-hook.ts': '--once',
+  'lib/resources/services/xcatd/flush-hook.ts': '--once',
   // Text for the administrator.
   'lib/host/network/firewalld.ts': '--add-port= --add-service=',
-  'lib/setup/steps/data.ts': '--delete',
+  'lib/commands/setup/steps/data.ts': '--delete',
   // What xcatha only reads or looks for.
   'lib/host/storage/drbd-configuration.ts': '-a -i -t --fencing-attribute --master-id --timeout',
   'lib/readiness/facts.ts': 'true',
-  'lib/services/dhcp/node-interfaces.ts': 'brctl',
+  'lib/resources/services/dhcp/node-interfaces.ts': 'brctl',
   'lib/inspection/rules/host.ts': 'NTPSynchronized=yes',
   'lib/xcat/database-servers.ts': 'pg_ctlcluster',
   // Values.

@@ -3,10 +3,10 @@ import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Command } from 'commander';
 import { type Test, test } from 'tap';
-import * as inspect from '../../lib/check/inspect';
-import * as report from '../../lib/check/status/report';
-import * as terminal from '../../lib/cli/terminal';
 import { emptyLog } from '../../lib/cluster/state/log';
+import * as inspect from '../../lib/commands/check/inspect';
+import * as report from '../../lib/commands/check/status/report';
+import * as terminal from '../../lib/commands/cli/terminal';
 import { errorLine } from '../../lib/host/programs/error-line';
 import { openLog } from '../../lib/ocf/log';
 import * as secrets from '../../lib/ocf/secrets';
@@ -57,7 +57,7 @@ test('an exit reason has no key', async (t) => {
 test("a command's output and its system log have no key", async (t) => {
   const script = `
     require('node:child_process').spawn = () => ({ on() {}, unref() {}, stdin: { on() {}, write: console.log } });
-    const session = new (require('${join(sourceTree, 'build/js/lib/cli/session.js')}').Session)('xcatha-setup');
+    const session = new (require('${join(sourceTree, 'build/js/lib/commands/cli/session.js')}').Session)('xcatha-setup');
     for (const write of [session.say, session.stdout.write, session.syslog]) write(process.argv[1]);`;
   const { stdout, stderr } = spawnSync(process.execPath, ['-e', script, stored], { env: {} });
   t.equal(`${stdout}${stderr}`.split(masked).length - 1, 3);
@@ -88,13 +88,13 @@ async function printedBy(
   const ofStatus = { log: emptyLog, readiness: [], retrying: {}, actionWaits: { known: [] }, isRetryTimerActive: {} };
   let printed = '';
   let work: (flags: object) => Promise<number>;
-  const { addStatusCommand, addCheckCommand } = t.mockRequire(`${lib}/cli/${name}`, {
+  const { addStatusCommand, addCheckCommand } = t.mockRequire(`${lib}/commands/cli/${name}`, {
     [`${lib}/ocf/secrets`]: secrets,
-    [`${lib}/cli/command`]: { addReadOnlyCommand: (...args) => (work = args.at(-1)) },
-    [`${lib}/cli/terminal`]: { ...terminal, print: (text) => (printed += text) },
+    [`${lib}/commands/cli/command`]: { addReadOnlyCommand: (...args) => (work = args.at(-1)) },
+    [`${lib}/commands/cli/terminal`]: { ...terminal, print: (text) => (printed += text) },
     [`${lib}/cluster/state/joining`]: { awaitJoin: async () => {} },
-    [`${lib}/check/inspect`]: { ...inspect, gatherSiteFacts: async () => facts },
-    [`${lib}/check/status/report`]: { ...report, statusFacts: async () => ({ ...facts, ...ofStatus }) },
+    [`${lib}/commands/check/inspect`]: { ...inspect, gatherSiteFacts: async () => facts },
+    [`${lib}/commands/check/status/report`]: { ...report, statusFacts: async () => ({ ...facts, ...ofStatus }) },
   });
   (addStatusCommand ?? addCheckCommand)(new Command());
   await work(flags);

@@ -1,3 +1,4 @@
+import type { ExtraVip } from '../../changes/runner/step';
 import { registeredExtraVips } from '../../cluster/state/colocated';
 import { registeredParameters } from '../../cluster/state/group';
 import { type Finding, isProblem, problem } from '../../findings/finding';
@@ -10,8 +11,7 @@ import { netmaskWarning } from '../../inspection/rules/prerequisites';
 import { bootAddressFinding, interfaceFinding } from '../../inspection/rules/vip';
 import type { SetupOptions } from '../../options';
 import type { Cib } from '../../pacemaker/cib';
-import type { ExtraVip } from '../../runner/step';
-import { virtualAddressesHere } from '../../vip/state';
+import { virtualAddressesHere } from '../../resources/vip/state';
 import type { NodeRecord } from '../../xcat/records/node-record';
 
 /** The facts about the node and the cluster against which the addresses are checked. */

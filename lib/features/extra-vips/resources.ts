@@ -1,3 +1,4 @@
+import type { ExtraVip, SetupContext } from '../../changes/runner/step';
 import { addressResourceId } from '../../cluster/configuration/colocated';
 import {
   advertisedOperations,
@@ -9,7 +10,6 @@ import { db, network, type ResourceDefinition, vip } from '../../cluster/configu
 import { addressResources } from '../../cluster/state/colocated';
 import { findVipInNetwork, parseVirtualAddress, type VirtualAddress } from '../../host/network/virtual-address';
 import { type Cib, nvpairValues } from '../../pacemaker/cib';
-import type { ExtraVip, SetupContext } from '../../runner/step';
 import type { NodeRecord } from '../../xcat/records/node-record';
 
 /** The parameters of the further addresses' resources, by resource and name. */

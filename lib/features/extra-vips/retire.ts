@@ -1,8 +1,21 @@
+import {
+  hostMentionPlan,
+  readdressDnsAndDhcp,
+  readdressProblems,
+  runningServiceConfigs,
+} from '../../changes/readdressing/service-files';
+import {
+  type CorrectionsUndo,
+  correctionPlan,
+  correctWithUndo,
+  type StaleReferences,
+  undoCorrections,
+} from '../../changes/readdressing/tables';
+import { type Step, StepPlan } from '../../changes/runner/step';
 import { enableResources, setTargetRoleAndWait } from '../../cluster/change/resource-settings';
 import { isAddressId } from '../../cluster/configuration/colocated';
 import { groupId } from '../../cluster/configuration/model';
 import { registeredExtraVips } from '../../cluster/state/colocated';
-import { provisionerFor } from '../../database/provisioners';
 import { itemList, type Message, problem, toError } from '../../findings/finding';
 import { crmMonCommand } from '../../findings/remedy';
 import { nicAddresses } from '../../host/network/addresses';
@@ -12,25 +25,12 @@ import { clusterAddresses, readAddressing, readPairNetwork } from '../../inspect
 import { allVirtualAddresses } from '../../inspection/facts/settings';
 import { Deadline } from '../../ocf/deadline';
 import { errorText } from '../../ocf/failure';
-import {
-  hostMentionPlan,
-  readdressDnsAndDhcp,
-  readdressProblems,
-  runningServiceConfigs,
-} from '../../readdressing/service-files';
-import {
-  type CorrectionsUndo,
-  correctionPlan,
-  correctWithUndo,
-  type StaleReferences,
-  undoCorrections,
-} from '../../readdressing/tables';
-import { type Step, StepPlan } from '../../runner/step';
-import { changedSettings } from '../../services/data/settings';
-import { correctDnsConfiguration } from '../../services/dns/addresses';
-import { findRecordsToHosts } from '../../services/dns/host-records';
-import { firstLabel, removeVipRecords } from '../../services/dns/vip-records';
-import { setSshAddresses, sshAddresses, sshDirectory, sshSocket } from '../../services/ssh';
+import { provisionerFor } from '../../resources/database/provisioners';
+import { changedSettings } from '../../resources/services/data/settings';
+import { correctDnsConfiguration } from '../../resources/services/dns/addresses';
+import { findRecordsToHosts } from '../../resources/services/dns/host-records';
+import { firstLabel, removeVipRecords } from '../../resources/services/dns/vip-records';
+import { setSshAddresses, sshAddresses, sshDirectory, sshSocket } from '../../resources/services/ssh';
 import { dataSetInUse } from '../../xcat/attached-data';
 import { readSite, readTable, type SiteTable, siteOf } from '../../xcat/client';
 import { bootFilePaths, findBootFiles } from '../../xcat/references/boot-files';

@@ -1,3 +1,5 @@
+import { Refusal } from '../../changes/runner/refusal';
+import type { SharesAndUnits } from '../../changes/runner/step';
 import { shareddata } from '../../cluster/configuration/resources';
 import { registeredParameters } from '../../cluster/state/group';
 import { registeredShares, retireCommand, staleSharesByNode } from '../../cluster/state/retired';
@@ -12,8 +14,6 @@ import type { Journal } from '../../journal/journal';
 import type { Deadline } from '../../ocf/deadline';
 import { wordsOf } from '../../ocf/parameters';
 import type { SetupOptions } from '../../options';
-import { Refusal } from '../../runner/refusal';
-import type { SharesAndUnits } from '../../runner/step';
 import { customSharedPaths, standardPaths } from '../../xcat/layout';
 import type { Manifest } from '../../xcat/records/manifest';
 import type { NodeRecord } from '../../xcat/records/node-record';

@@ -1,4 +1,29 @@
 import { join } from 'node:path';
+import { type Step, StepPlan, type StepRun } from '../../changes/runner/step';
+import { dropListing } from '../../changes/transfer/changed-files';
+import {
+  existsOnStorage,
+  finishCopy,
+  flushStorage,
+  killOrphanCopies,
+  moveTree,
+  preCopy,
+  removeEmptyParents,
+} from '../../changes/transfer/copy';
+import {
+  backupPath,
+  isUpdatedInPlace,
+  replacedFilesDirectory,
+  skippedMountWarnings,
+  stagedCopies,
+  stagingPath,
+  swapIntoPlace,
+  updateInPlace,
+} from '../../changes/transfer/local-copy';
+import { localSpaceProblem, sizeText, totalSize } from '../../changes/transfer/space';
+import { recordLocalListing } from '../../changes/transfer/switch/hidden-writes';
+import { recordListing } from '../../changes/transfer/switch/listing';
+import { listWriters, requireNoWriters, writerProblems, writerWaitMs } from '../../changes/transfer/switch/writers';
 import { applyPatch, type Draft, draftPatch } from '../../cluster/change/draft';
 import { writeParameter } from '../../cluster/change/resource-settings';
 import { shareddata } from '../../cluster/configuration/resources';
@@ -20,32 +45,7 @@ import { xcatPaths } from '../../inspection/facts/unshared-paths';
 import { Deadline, waitUntil } from '../../ocf/deadline';
 import { queryCib } from '../../pacemaker/access';
 import type { Cib } from '../../pacemaker/cib';
-import { type Step, StepPlan, type StepRun } from '../../runner/step';
-import { detachCustomPath } from '../../shared-data/stop';
-import { dropListing } from '../../transfer/changed-files';
-import {
-  existsOnStorage,
-  finishCopy,
-  flushStorage,
-  killOrphanCopies,
-  moveTree,
-  preCopy,
-  removeEmptyParents,
-} from '../../transfer/copy';
-import {
-  backupPath,
-  isUpdatedInPlace,
-  replacedFilesDirectory,
-  skippedMountWarnings,
-  stagedCopies,
-  stagingPath,
-  swapIntoPlace,
-  updateInPlace,
-} from '../../transfer/local-copy';
-import { localSpaceProblem, sizeText, totalSize } from '../../transfer/space';
-import { recordLocalListing } from '../../transfer/switch/hidden-writes';
-import { recordListing } from '../../transfer/switch/listing';
-import { listWriters, requireNoWriters, writerProblems, writerWaitMs } from '../../transfer/switch/writers';
+import { detachCustomPath } from '../../resources/shared-data/stop';
 import { readTable } from '../../xcat/client';
 import { recordsDirectory } from '../../xcat/layout';
 import { forgetListings } from '../../xcat/records/listings';

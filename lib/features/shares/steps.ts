@@ -1,4 +1,28 @@
 import { join } from 'node:path';
+import { type SetupContext, type Step, type StepIo, StepPlan, type StepRun } from '../../changes/runner/step';
+import { dropListing } from '../../changes/transfer/changed-files';
+import {
+  existsOnStorage,
+  finishCopy,
+  flushStorage,
+  incomingCopy,
+  incomingDirectory,
+  killOrphanCopies,
+  makeParents,
+  moveTree,
+  preCopyToStaging,
+  removeStagingDirectory,
+} from '../../changes/transfer/copy';
+import { localSize, outageEstimateText, sizeText, spaceProblem } from '../../changes/transfer/space';
+import { mergeHiddenWrites, mergeIntoShared, recordLocalListing } from '../../changes/transfer/switch/hidden-writes';
+import {
+  awaitWriters,
+  listWriters,
+  requireNoWriters,
+  type UnitsAndDatabase,
+  unmanagedWriters,
+  writerWaitMs,
+} from '../../changes/transfer/switch/writers';
 import { setParameter, setTargetRoleAndWait } from '../../cluster/change/resource-settings';
 import { shareddata } from '../../cluster/configuration/resources';
 import { registeredUnits } from '../../cluster/state/colocated';
@@ -13,31 +37,7 @@ import { accountDifferences, findOwnersCommand, parseOwners } from '../../inspec
 import { Deadline } from '../../ocf/deadline';
 import { wordsOf } from '../../ocf/parameters';
 import { queryCib } from '../../pacemaker/access';
-import { type SetupContext, type Step, type StepIo, StepPlan, type StepRun } from '../../runner/step';
-import { attachCustomPath } from '../../shared-data/start';
-import { dropListing } from '../../transfer/changed-files';
-import {
-  existsOnStorage,
-  finishCopy,
-  flushStorage,
-  incomingCopy,
-  incomingDirectory,
-  killOrphanCopies,
-  makeParents,
-  moveTree,
-  preCopyToStaging,
-  removeStagingDirectory,
-} from '../../transfer/copy';
-import { localSize, outageEstimateText, sizeText, spaceProblem } from '../../transfer/space';
-import { mergeHiddenWrites, mergeIntoShared, recordLocalListing } from '../../transfer/switch/hidden-writes';
-import {
-  awaitWriters,
-  listWriters,
-  requireNoWriters,
-  type UnitsAndDatabase,
-  unmanagedWriters,
-  writerWaitMs,
-} from '../../transfer/switch/writers';
+import { attachCustomPath } from '../../resources/shared-data/start';
 import { dataSetOfResource } from '../../xcat/attached-data';
 import { customSharedPaths } from '../../xcat/layout';
 import { forgetListings } from '../../xcat/records/listings';

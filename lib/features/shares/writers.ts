@@ -1,11 +1,11 @@
+import { listWriters, type UnitsAndDatabase } from '../../changes/transfer/switch/writers';
 import { db } from '../../cluster/configuration/resources';
-import { databaseFor } from '../../database/engines';
 import { loggerUnits } from '../../host/programs/loggers';
 import type { Writer } from '../../host/programs/writers';
-import { catalogue, unitsOf } from '../../services/catalogue';
-import { startedState } from '../../services/started-services';
-import { xcatdProcesses } from '../../services/xcatd/service';
-import { listWriters, type UnitsAndDatabase } from '../../transfer/switch/writers';
+import { databaseFor } from '../../resources/database/engines';
+import { catalogue, unitsOf } from '../../resources/services/catalogue';
+import { startedState } from '../../resources/services/started-services';
+import { xcatdProcesses } from '../../resources/services/xcatd/service';
 import { xcatdUnit } from '../../xcat/layout';
 
 // While the management node runs, a path is switched by stopping only what writes to it. The plan and the run both ask here, so that the

@@ -1,8 +1,8 @@
+import type { Reporter } from '../../changes/runner/reporter';
 import type { SiteUnit } from '../../cluster/configuration/colocated';
 import { startUnit, stopUnit } from '../../host/programs/units';
 import { Deadline } from '../../ocf/deadline';
 import { errorText } from '../../ocf/failure';
-import type { Reporter } from '../../runner/reporter';
 import { localUnitStates, unitTimeouts } from './resources';
 
 // The site's own units in a failover without Pacemaker: they start after the management node, and stop before it.

@@ -2,7 +2,7 @@ import { type SiteUnit, unitResourceId } from '../../cluster/configuration/coloc
 import { registeredUnits } from '../../cluster/state/colocated';
 import { loggerUnits } from '../../host/programs/loggers';
 import { type Cib, primitives } from '../../pacemaker/cib';
-import { catalogue, serviceNames, unitsOf } from '../../services/catalogue';
+import { catalogue, serviceNames, unitsOf } from '../../resources/services/catalogue';
 import { type DatabaseEngine, toEngine } from '../../xcat/layout';
 import { type Feature, valueProblems } from '../feature';
 import { unitResources } from './resources';

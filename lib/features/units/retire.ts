@@ -1,4 +1,5 @@
 import { basename } from 'node:path';
+import { type Step, StepPlan } from '../../changes/runner/step';
 import { unitResourceId } from '../../cluster/configuration/colocated';
 import { registeredUnits } from '../../cluster/state/colocated';
 import { registeredShares } from '../../cluster/state/retired';
@@ -12,7 +13,6 @@ import { findWriters } from '../../host/programs/writers';
 import type { Journal } from '../../journal/journal';
 import { Deadline } from '../../ocf/deadline';
 import type { Cib } from '../../pacemaker/cib';
-import { type Step, StepPlan } from '../../runner/step';
 import { attachedPaths } from '../../xcat/attached-data';
 import type { RetirableOption, RetireFacts } from '../feature';
 import { parseUnit } from './options';

@@ -1,4 +1,12 @@
 import { rmSync } from 'node:fs';
+import { isActiveHere, isFormerXcatHost } from '../../changes/runner/membership';
+import {
+  type RemovalContext,
+  type RemovalStep,
+  type SetupContext,
+  type Step,
+  StepPlan,
+} from '../../changes/runner/step';
 import { distinct, listText } from '../../findings/finding';
 import {
   bindSocketToService,
@@ -16,8 +24,6 @@ import type { Journal } from '../../journal/journal';
 import { lastCopyProgress } from '../../journal/removal-progress';
 import { Deadline } from '../../ocf/deadline';
 import { errorText } from '../../ocf/failure';
-import { isActiveHere, isFormerXcatHost } from '../../runner/membership';
-import { type RemovalContext, type RemovalStep, type SetupContext, type Step, StepPlan } from '../../runner/step';
 
 const lookMs = 60_000;
 /** systemd's own default limit for a start or stop is 90 s. */

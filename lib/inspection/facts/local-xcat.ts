@@ -1,10 +1,10 @@
 import { statSync } from 'node:fs';
-import { databaseFor } from '../../database/engines';
 import { listPaths, readLocalFile } from '../../host/files/local-file';
 import { unitProcesses } from '../../host/programs/unit-processes';
 import { Deadline } from '../../ocf/deadline';
-import { readSavedSite } from '../../saved-state/saved-site';
-import { savedStateIn } from '../../saved-state/saved-state';
+import { databaseFor } from '../../resources/database/engines';
+import { readSavedSite } from '../../resources/saved-state/saved-site';
+import { savedStateIn } from '../../resources/saved-state/saved-state';
 import { cfglocFile, parseCfgloc } from '../../xcat/cfgloc';
 import { type Row, readTable, readTableFile, type SiteTable, siteOf, unknownSite } from '../../xcat/client';
 import { configurationDirectory, type DatabaseEngine, xcatdUnit } from '../../xcat/layout';

@@ -4,7 +4,7 @@ import { pruneArguments } from '../../host/files/find';
 import { sameNetwork } from '../../host/network/ip-address';
 import { shellWord } from '../../host/programs/shell-word';
 import { pseudoMountSubpaths } from '../../host/storage/submounts';
-import { bareNicName, type InterfaceEntry, parseInterfaceEntries } from '../../services/dhcp/interfaces';
+import { bareNicName, type InterfaceEntry, parseInterfaceEntries } from '../../resources/services/dhcp/interfaces';
 import type { Row } from '../../xcat/client';
 import type { FileOwners, TableInterfaces } from '../../xcat/records/data-set-origin';
 import type { NodeAddress } from '../../xcat/records/node-record';

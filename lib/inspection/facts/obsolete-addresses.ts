@@ -5,7 +5,7 @@ import { isIPv4, sameNetwork } from '../../host/network/ip-address';
 import { findDuplicateHost } from '../../host/network/neighbours';
 import { failureText, run } from '../../host/programs/run';
 import type { Deadline } from '../../ocf/deadline';
-import { daemonConfigs, readdressedFiles } from '../../services/data/daemon-configs';
+import { daemonConfigs, readdressedFiles } from '../../resources/services/data/daemon-configs';
 import { siteOf } from '../../xcat/client';
 import type { NodeRecord } from '../../xcat/records/node-record';
 import type { Addressing } from '../../xcat/references/addressing';

@@ -10,8 +10,8 @@ import { commandLine, programName } from '../../host/programs/processes';
 import type { Deadline } from '../../ocf/deadline';
 import { Failure, tryCall } from '../../ocf/failure';
 import { wordsOf } from '../../ocf/parameters';
-import { parseForwarders, readNamedConf } from '../../services/dns/named-conf';
-import { startedState } from '../../services/started-services';
+import { parseForwarders, readNamedConf } from '../../resources/services/dns/named-conf';
+import { startedState } from '../../resources/services/started-services';
 import { isRowEnabled, type SiteTable } from '../../xcat/client';
 import { readLocalTable } from './local-xcat';
 

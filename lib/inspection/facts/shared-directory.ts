@@ -4,7 +4,7 @@ import { delegationReturns, leaseSeconds, nfsVersion } from '../../host/storage/
 import { findNfs4Mount, sharedStorage } from '../../host/storage/storage';
 import type { Deadline } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
-import { readOwner } from '../../shared-data/owner';
+import { readOwner } from '../../resources/shared-data/owner';
 import { recordsDirectory, standardPaths } from '../../xcat/layout';
 import { type DataSetOrigin, dataSetOriginFile, type FileOwners } from '../../xcat/records/data-set-origin';
 import { type Manifest, manifestFile } from '../../xcat/records/manifest';

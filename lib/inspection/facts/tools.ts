@@ -1,6 +1,6 @@
-import { serverKinds } from '../../database/engines';
 import { isInstalled } from '../../host/programs/run';
 import type { Deadline } from '../../ocf/deadline';
+import { serverKinds } from '../../resources/database/engines';
 import { databaseServers, type ServerEngine } from '../../xcat/database-servers';
 import type { PackageNames } from '../../xcat/distribution';
 import { type DatabaseEngine, databaseEngines } from '../../xcat/layout';

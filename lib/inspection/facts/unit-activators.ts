@@ -1,8 +1,8 @@
-import { databaseFor } from '../../database/engines';
 import { findActivators, readLocalUnitGraph, type UnitActivators } from '../../host/programs/unit-activators';
 import { bootUnits } from '../../local-services';
 import type { Deadline } from '../../ocf/deadline';
-import { unitsOf } from '../../services/catalogue';
+import { databaseFor } from '../../resources/database/engines';
+import { unitsOf } from '../../resources/services/catalogue';
 import type { DatabaseEngine } from '../../xcat/layout';
 
 /** What can start the units that the cluster controls on this node. */

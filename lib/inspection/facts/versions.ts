@@ -1,7 +1,7 @@
-import { databaseFor } from '../../database/engines';
 import { osRelease } from '../../host/os-release';
 import { databaseContext } from '../../local-services';
 import type { Deadline } from '../../ocf/deadline';
+import { databaseFor } from '../../resources/database/engines';
 import { xcatVersion } from '../../xcat/installation';
 import type { DatabaseEngine } from '../../xcat/layout';
 import type { NodeRecord } from '../../xcat/records/node-record';

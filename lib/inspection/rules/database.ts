@@ -1,8 +1,8 @@
-import { grantCommand } from '../../database/postgresql/schema-privilege';
-import { locationsText } from '../../database/unshared-files';
 import { mergeFindings, ok, problem, warning } from '../../findings/finding';
 import { reasonsPage, remedy } from '../../findings/remedy';
 import { sameIp } from '../../host/network/ip-address';
+import { grantCommand } from '../../resources/database/postgresql/schema-privilege';
+import { locationsText } from '../../resources/database/unshared-files';
 import { NotApplicable, valueIfKnown, valueOrSkip } from '../fact';
 import { type Check, check, registeredCluster, settingsOrSkip, skipIfPassive, skipIfSetupUnfinished } from '../queries';
 import { exitReasonObstacle } from './takeover-obstacles';

@@ -1,6 +1,6 @@
 import { type Finding, mergeFindings, ok, warning } from '../../findings/finding';
 import type { Remedy } from '../../findings/remedy';
-import { gatewayFixes, interfaceFixes } from '../../services/dhcp/attributes';
+import { gatewayFixes, interfaceFixes } from '../../resources/services/dhcp/attributes';
 import { commandText } from '../../xcat/references/change';
 import { enabledRows } from '../../xcat/references/rows';
 import { type AttributeChange, networkContains } from '../../xcat/tables';

@@ -12,8 +12,8 @@ import { type Finding, listText, mergeFindings, ok, problem, warning } from '../
 import { remedy } from '../../findings/remedy';
 import { wordsOf } from '../../ocf/parameters';
 import { type Cib, childrenOf, findConstraint, findResource } from '../../pacemaker/cib';
-import type { ServiceName } from '../../services/catalogue';
-import { requestedServices } from '../../services/selection';
+import type { ServiceName } from '../../resources/services/catalogue';
+import { requestedServices } from '../../resources/services/selection';
 import { NotApplicable, valueIfKnown, valueOrSkip } from '../fact';
 import {
   type Check,

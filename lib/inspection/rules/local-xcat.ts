@@ -1,10 +1,10 @@
-import { databaseName } from '../../database/provision';
-import { provisionerFor } from '../../database/provisioners';
 import { type Finding, problem } from '../../findings/finding';
 import { remedy } from '../../findings/remedy';
 import { addressesOfName } from '../../host/names/name-service';
 import type { NicAddress } from '../../host/network/addresses';
 import { isIPv4 } from '../../host/network/ip-address';
+import { databaseName } from '../../resources/database/provision';
+import { provisionerFor } from '../../resources/database/provisioners';
 import { cfglocFile, parseCfgloc, parseConnection } from '../../xcat/cfgloc';
 import type { DatabaseEngine } from '../../xcat/layout';
 

@@ -2,7 +2,7 @@ import { type Finding, itemList, listText, ok, problem, warning } from '../../fi
 import { onlyIf, onlyInRole, type Remedy, remedy } from '../../findings/remedy';
 import { addressesOfName, namesOfAddress } from '../../host/names/name-service';
 import { sameIp } from '../../host/network/ip-address';
-import type { HostsConflict } from '../../saved-state/hosts-conflicts';
+import type { HostsConflict } from '../../resources/saved-state/hosts-conflicts';
 import { NotApplicable, valueIfKnown, valueOrSkip } from '../fact';
 import type { ResolvConfConflict } from '../facts/network-managers';
 import { type DnsQueryFacts, dnsLoopRemedy } from '../facts/resolving';

@@ -1,9 +1,9 @@
 import { type Finding, listText, mergeFindings, ok, problem, warning } from '../../findings/finding';
 import { commandAfterBackup, onlyInRole, reasonsPage, remedy } from '../../findings/remedy';
 import { isNfs } from '../../host/storage/mounts';
-import { packagesText } from '../../services/required/required-services';
-import { flushHookFile } from '../../services/xcatd/flush-hook';
-import { flushUnit } from '../../shared-data/flush';
+import { packagesText } from '../../resources/services/required/required-services';
+import { flushHookFile } from '../../resources/services/xcatd/flush-hook';
+import { flushUnit } from '../../resources/shared-data/flush';
 import { NotApplicable, valueIfKnown, valueOrSkip } from '../fact';
 import { type Check, check, isNodeActive, settingsOrSkip, storageOrSkip } from '../queries';
 import { dhcpFinding, keaDdnsFinding } from './dhcp';

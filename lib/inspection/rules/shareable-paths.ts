@@ -1,6 +1,6 @@
 import { absolutePathProblem, isBelow, trimSlash } from '../../host/files/paths';
-import { catalogue } from '../../services/catalogue';
-import { logrotateFile } from '../../services/consoles';
+import { catalogue } from '../../resources/services/catalogue';
+import { logrotateFile } from '../../resources/services/consoles';
 import { type DatabaseEngine, standardPaths } from '../../xcat/layout';
 
 const below = (top: string, names: string): string[] => names.split(' ').map((name) => `${top}/${name}`);

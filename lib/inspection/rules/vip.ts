@@ -5,7 +5,7 @@ import { ipListText } from '../../host/network/addresses';
 import { sameIp } from '../../host/network/ip-address';
 import type { VirtualAddress } from '../../host/network/virtual-address';
 import { shellWord } from '../../host/programs/shell-word';
-import { sshSocket } from '../../services/ssh';
+import { sshSocket } from '../../resources/services/ssh';
 import { NotApplicable, valueOrSkip } from '../fact';
 import { allVirtualAddresses } from '../facts/settings';
 import { type Check, check, isNodeActive, settingsOrSkip, skipIfSetupUnfinished } from '../queries';

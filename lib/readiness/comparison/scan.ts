@@ -17,9 +17,9 @@ import { pathsThatFailOver } from '../../inspection/facts/unshared-paths';
 import type { Deadline } from '../../ocf/deadline';
 import { errorText, tryCall } from '../../ocf/failure';
 import { corosyncNodes } from '../../pacemaker/corosync';
-import { ntp } from '../../services/ntp/service';
-import { isFromMakentp, timeConfigFiles } from '../../services/ntp/time-config';
-import { virtualAddressesHere } from '../../vip/state';
+import { ntp } from '../../resources/services/ntp/service';
+import { isFromMakentp, timeConfigFiles } from '../../resources/services/ntp/time-config';
+import { virtualAddressesHere } from '../../resources/vip/state';
 import { homeDirectories } from '../../xcat/files/users';
 import { parseXcatVersion, versionFile } from '../../xcat/layout';
 import {

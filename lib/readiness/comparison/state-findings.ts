@@ -12,7 +12,7 @@ import {
 import { type Remedy, remedy } from '../../findings/remedy';
 import { type Route, routeFinder } from '../../host/network/routes';
 import { NotApplicable } from '../../inspection/fact';
-import { timeConfigFiles } from '../../services/ntp/time-config';
+import { timeConfigFiles } from '../../resources/services/ntp/time-config';
 import { groupBy } from '../../xcat/references/change';
 import { ignoreFile } from './compared-paths';
 import type { Job } from './jobs';

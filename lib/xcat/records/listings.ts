@@ -4,7 +4,7 @@ import { listDir, readLocalFile } from '../../host/files/local-file';
 import { tryCall } from '../../ocf/failure';
 import { listingsDirectory } from '../layout';
 
-// While a path is switched, this node's disk has a listing of the side that is left (lib/transfer/switch). It is named after that side: the
+// While a path is switched, this node's disk has a listing of the side that is left (lib/changes/transfer/switch). It is named after that side: the
 // local path, or its source in the shared directory.
 
 export function listingFiles(side: string): Record<'directory' | 'entries' | 'ignored' | 'report', string> {

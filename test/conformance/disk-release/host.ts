@@ -12,7 +12,7 @@ import type { AttachMode } from '../../../lib/host/storage/shared-path';
 import { respawnWaitMs } from '../../../lib/host/storage/unmounting';
 import { Deadline } from '../../../lib/ocf/deadline';
 import { runAction } from '../../../lib/ocf/dispatch';
-import { diskRecords } from '../../../lib/shared-data/disk-record';
+import { diskRecords } from '../../../lib/resources/shared-data/disk-record';
 import { clearAttachedDataSet, recordAttachedDataSet } from '../../../lib/xcat/attached-data';
 import { waitUntil } from '../../lab/processes';
 import { sourceTree } from '../../unit/support';

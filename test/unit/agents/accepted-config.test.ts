@@ -4,12 +4,12 @@ import { agent as sharedData } from '../../../agents/xcat-shareddata';
 import type { ActionContext } from '../../../lib/ocf/agent';
 import { Deadline } from '../../../lib/ocf/deadline';
 import { Failure } from '../../../lib/ocf/failure';
-import { savedStateIn } from '../../../lib/saved-state/saved-state';
-import { reviewConfiguration, saveSuccessfulStart } from '../../../lib/services/actions/review-config';
-import { startOrFallBack } from '../../../lib/services/actions/start-recovery';
-import type { RetryContext } from '../../../lib/services/actions/with-retries';
-import { readAcceptedConfig, saveAcceptedConfig } from '../../../lib/services/faults/accepted-config';
-import { startedState } from '../../../lib/services/started-services';
+import { savedStateIn } from '../../../lib/resources/saved-state/saved-state';
+import { reviewConfiguration, saveSuccessfulStart } from '../../../lib/resources/services/actions/review-config';
+import { startOrFallBack } from '../../../lib/resources/services/actions/start-recovery';
+import type { RetryContext } from '../../../lib/resources/services/actions/with-retries';
+import { readAcceptedConfig, saveAcceptedConfig } from '../../../lib/resources/services/faults/accepted-config';
+import { startedState } from '../../../lib/resources/services/started-services';
 import { unknownSite as site } from '../../../lib/xcat/client';
 import { machine } from './machine';
 
@@ -44,7 +44,7 @@ async function node(t: Test, file = '/etc/named.conf') {
     },
   });
   // Red Hat's unit refuses to start if any zone does not load.
-  t.intercept(require('../../../lib/services/actions/start-service'), 'startService', {
+  t.intercept(require('../../../lib/resources/services/actions/start-service'), 'startService', {
     value: async (_service: unknown, _site: unknown, _basis: unknown, { isFutile }: RetryContext) => {
       if (!lacksZone()) return named;
       const failure = new Failure('unit-start', '_default/lab/IN: file not found');

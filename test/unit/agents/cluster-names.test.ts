@@ -3,7 +3,7 @@ import { type Test, test } from 'tap';
 import { agent as vip } from '../../../agents/xcat-vip';
 import { addressesOfName } from '../../../lib/host/names/name-service';
 import { Deadline } from '../../../lib/ocf/deadline';
-import { restoreClusterHostLines, restoreVirtualNames } from '../../../lib/services/data/cluster-names';
+import { restoreClusterHostLines, restoreVirtualNames } from '../../../lib/resources/services/data/cluster-names';
 import { type Machine, machine } from './machine';
 
 const address = { ip: '10.0.0.100', hostname: 'xcatmn' };

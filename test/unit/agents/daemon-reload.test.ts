@@ -1,13 +1,13 @@
 import { chmodSync, mkdirSync, rmSync, symlinkSync } from 'node:fs';
 import { type Test, test } from 'tap';
-import { cleanUpAfterCrash } from '../../../lib/daemons/boot-cleanup';
+import { cleanUpAfterCrash } from '../../../lib/commands/daemons/boot-cleanup';
 import { clusterManagedUnits } from '../../../lib/host/programs/owned-units';
 import { installedUnit } from '../../../lib/host/programs/unit-files';
 import { unitLinks } from '../../../lib/host/programs/unit-links';
 import { Deadline } from '../../../lib/ocf/deadline';
 import { noLog } from '../../../lib/ocf/log';
-import { chooseDhcp } from '../../../lib/services/dhcp/dhcpd';
-import { ownedUnits } from '../../../lib/services/unit-settings';
+import { chooseDhcp } from '../../../lib/resources/services/dhcp/dhcpd';
+import { ownedUnits } from '../../../lib/resources/services/unit-settings';
 import { inAction } from '../in-action';
 import { machine } from './machine';
 

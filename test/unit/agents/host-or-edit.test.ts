@@ -6,15 +6,15 @@ import { unitProcesses } from '../../../lib/host/programs/unit-processes';
 import { serviceFacts } from '../../../lib/inspection/facts/host';
 import { Deadline } from '../../../lib/ocf/deadline';
 import { Failure } from '../../../lib/ocf/failure';
-import { savedStateIn } from '../../../lib/saved-state/saved-state';
-import { catalogue } from '../../../lib/services/catalogue';
-import { saveChanges } from '../../../lib/services/data/save-state';
-import { saveAcceptedConfig } from '../../../lib/services/faults/accepted-config';
-import { readConfiguration } from '../../../lib/services/faults/configuration';
-import { cacheDiagnosis } from '../../../lib/services/faults/diagnosis-cache';
-import { sharedFault } from '../../../lib/services/faults/shared-fault';
-import { startedState } from '../../../lib/services/started-services';
-import { xcatdPsTitles } from '../../../lib/services/xcatd/service';
+import { savedStateIn } from '../../../lib/resources/saved-state/saved-state';
+import { catalogue } from '../../../lib/resources/services/catalogue';
+import { saveChanges } from '../../../lib/resources/services/data/save-state';
+import { saveAcceptedConfig } from '../../../lib/resources/services/faults/accepted-config';
+import { readConfiguration } from '../../../lib/resources/services/faults/configuration';
+import { cacheDiagnosis } from '../../../lib/resources/services/faults/diagnosis-cache';
+import { sharedFault } from '../../../lib/resources/services/faults/shared-fault';
+import { startedState } from '../../../lib/resources/services/started-services';
+import { xcatdPsTitles } from '../../../lib/resources/services/xcatd/service';
 import { siteOf } from '../../../lib/xcat/client';
 import { type Machine, machine, type Program, unshareFor } from './machine';
 
@@ -175,7 +175,7 @@ test('a failure to listen is attributed to an edit only if the edit changed the 
   writeFileSync('/etc/named.conf', conf('10.9.9.9'));
   t.equal(await blamed(named, 'named does not listen on 10.0.0.1'), 'edit');
 
-  t.intercept(require('../../../lib/services/dhcp/interface-names'), 'localInterfaces', {
+  t.intercept(require('../../../lib/resources/services/dhcp/interface-names'), 'localInterfaces', {
     value: () => ({ names: ['eth0'], addresses: [{ nic: 'eth0', ip: '10.0.0.1', prefix: 24 }] }),
   });
   await accept(dhcpd);
@@ -366,7 +366,7 @@ async function withNamed(t: Test, conf: string, outcome = {}) {
   const { mn1, run } = await node(t, {}, programs, { named: { processes: ['named'], ports: [53] } });
   // The simulated machine has neither UDP nor bind mounts.
   for (const field of ['udp', 'ask', 'afterStart']) t.intercept(catalogue.named, field, { value: undefined });
-  t.intercept(require('../../../lib/services/data/directories'), 'serviceSharedPaths', { value: () => [] });
+  t.intercept(require('../../../lib/resources/services/data/directories'), 'serviceSharedPaths', { value: () => [] });
   write();
   t.strictSame([await run('start'), await run('stop')], [success, success]);
   mn1.changes();

@@ -1,9 +1,9 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { test } from 'tap';
 import { noLog } from '../../../lib/ocf/log';
-import { conflictsOnActive, conflictsOnPassive } from '../../../lib/saved-state/hosts-conflicts';
-import type { History } from '../../../lib/saved-state/hosts-history';
-import { restoreHostsEntries } from '../../../lib/saved-state/saved-hosts';
+import { conflictsOnActive, conflictsOnPassive } from '../../../lib/resources/saved-state/hosts-conflicts';
+import type { History } from '../../../lib/resources/saved-state/hosts-history';
+import { restoreHostsEntries } from '../../../lib/resources/saved-state/saved-hosts';
 import { base, cn1, edit, linesFor, pair, read, site, spellings, withNodes } from './hosts-pair';
 
 // Lines of /etc/hosts that an administrator edits, and that belong to no node of xCAT.

@@ -1,7 +1,7 @@
 import { appendFileSync } from 'node:fs';
 import { test } from 'tap';
-import { removeSavedLines, saveNodeNames } from '../../../lib/saved-state/hosts-entries';
-import { restoreHostsEntries, saveInitialHostsEntries } from '../../../lib/saved-state/saved-hosts';
+import { removeSavedLines, saveNodeNames } from '../../../lib/resources/saved-state/hosts-entries';
+import { restoreHostsEntries, saveInitialHostsEntries } from '../../../lib/resources/saved-state/saved-hosts';
 import type { Interface, LineForm } from '../../xcat-double/services/hosts-edit';
 import { base, cn1, cn9, deleteNode, edit, entries, pair, read, site, withNodes } from './hosts-pair';
 

@@ -1,5 +1,5 @@
 import { test } from 'tap';
-import { removeSavedLines } from '../../../lib/saved-state/hosts-entries';
+import { removeSavedLines } from '../../../lib/resources/saved-state/hosts-entries';
 import { base, cn1, edit, entries, pair, read, withNodes } from './hosts-pair';
 
 // A quadratic algorithm would exceed the timeout of a test file.

@@ -1,14 +1,14 @@
 import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import type { Test } from 'tap';
 import { Deadline } from '../../../lib/ocf/deadline';
-import { hostsRecord, removeSavedLines } from '../../../lib/saved-state/hosts-entries';
+import { hostsRecord, removeSavedLines } from '../../../lib/resources/saved-state/hosts-entries';
 import {
   makeHostsEntriesPermanent,
   restoreHostsEntries,
   saveHostsEntries,
   saveInitialHostsEntries,
-} from '../../../lib/saved-state/saved-hosts';
-import { savedStateIn } from '../../../lib/saved-state/saved-state';
+} from '../../../lib/resources/saved-state/saved-hosts';
+import { savedStateIn } from '../../../lib/resources/saved-state/saved-state';
 import { unknownSite } from '../../../lib/xcat/client';
 import {
   type Interface,

@@ -1,7 +1,7 @@
 import { deepStrictEqual, equal, match } from 'node:assert/strict';
 import { type Test, test } from 'tap';
-import { conflictsOnActive } from '../../../lib/saved-state/hosts-conflicts';
-import { hostsRecord, removeSavedLines } from '../../../lib/saved-state/hosts-entries';
+import { conflictsOnActive } from '../../../lib/resources/saved-state/hosts-conflicts';
+import { hostsRecord, removeSavedLines } from '../../../lib/resources/saved-state/hosts-entries';
 import { Random } from '../../campaign/random';
 import { base, cn1, edit, linesFor, pair, read, spellings, withNodes } from './hosts-pair';
 

@@ -1,7 +1,7 @@
 import { rmSync, writeFileSync } from 'node:fs';
 import { test } from 'tap';
 import { agent } from '../../../agents/xcat-shareddata';
-import { runIsActive } from '../../../lib/failover/is-active';
+import { runIsActive } from '../../../lib/commands/failover/is-active';
 import { machine } from './machine';
 
 const manifest = { layout: 1, set: 'our-set', database: 'sqlite', xcatVersion: '2.17', paths: ['/etc/xcat'] };

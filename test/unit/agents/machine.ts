@@ -13,7 +13,7 @@ import type { Agent } from '../../../lib/ocf/agent';
 import { Deadline } from '../../../lib/ocf/deadline';
 import { runAction } from '../../../lib/ocf/dispatch';
 import type { ParameterTable } from '../../../lib/ocf/parameters';
-import { configReaderMain } from '../../../lib/services/faults/configuration';
+import { configReaderMain } from '../../../lib/resources/services/faults/configuration';
 import { sourceTree } from '../support';
 import { Systemd, type Units } from './systemd';
 

@@ -7,8 +7,8 @@ import { agent as vip } from '../../../agents/xcat-vip';
 import { configuredExports } from '../../../lib/host/exports';
 import { placeholderClient } from '../../../lib/host/nfs/client-records';
 import { Deadline } from '../../../lib/ocf/deadline';
-import { nfsChangeSaver } from '../../../lib/services/nfs/saved-clients';
-import { cleanUpNfsAtBoot } from '../../../lib/services/nfs/stop';
+import { nfsChangeSaver } from '../../../lib/resources/services/nfs/saved-clients';
+import { cleanUpNfsAtBoot } from '../../../lib/resources/services/nfs/stop';
 import { type Machine, machine, type Program } from './machine';
 
 const success = { code: 0, reason: '' };

@@ -2,7 +2,7 @@ import { mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'nod
 import { type Test, test } from 'tap';
 import { agent } from '../../../agents/xcat-services';
 import { agent as sharedData } from '../../../agents/xcat-shareddata';
-import { xcatdPsTitles } from '../../../lib/services/xcatd/service';
+import { xcatdPsTitles } from '../../../lib/resources/services/xcatd/service';
 import { type Machine, machine } from './machine';
 
 // xcat-services after a package was removed, after a typo in a parameter, and after an upgrade of xcatha.

@@ -7,12 +7,12 @@ import { rememberStuckChild } from '../../../lib/host/storage/stuck-child';
 import { serviceFacts } from '../../../lib/inspection/facts/host';
 import { Deadline } from '../../../lib/ocf/deadline';
 import { Failure } from '../../../lib/ocf/failure';
-import { savedStateIn } from '../../../lib/saved-state/saved-state';
-import { execStartPostHook } from '../../../lib/services/actions/review-config';
-import { catalogue } from '../../../lib/services/catalogue';
-import { saveChanges } from '../../../lib/services/data/save-state';
-import { sharedFault } from '../../../lib/services/faults/shared-fault';
-import { xcatdPsTitles } from '../../../lib/services/xcatd/service';
+import { savedStateIn } from '../../../lib/resources/saved-state/saved-state';
+import { execStartPostHook } from '../../../lib/resources/services/actions/review-config';
+import { catalogue } from '../../../lib/resources/services/catalogue';
+import { saveChanges } from '../../../lib/resources/services/data/save-state';
+import { sharedFault } from '../../../lib/resources/services/faults/shared-fault';
+import { xcatdPsTitles } from '../../../lib/resources/services/xcatd/service';
 import { siteOf } from '../../../lib/xcat/client';
 import { type Machine, machine, type Program, unshareFor } from './machine';
 
@@ -140,7 +140,7 @@ test('a known configuration error is checked and logged once, and hides no failu
 
 test('a crashed service fails the monitor even if the search for a cause times out', async (t) => {
   const { mn1, world, run } = await node(t);
-  t.intercept(require('../../../lib/services/faults/shared-fault'), 'sharedFault', {
+  t.intercept(require('../../../lib/resources/services/faults/shared-fault'), 'sharedFault', {
     value: (_service, _problem, _site, { deadline }) => deadline.reserving(2900).sleep(60_000),
   });
   mn1.systemd.end('apache2');

@@ -2,8 +2,8 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { type Test, test } from 'tap';
 import { agent } from '../../../agents/xcat-services';
 import { agent as sharedData } from '../../../agents/xcat-shareddata';
-import { sqlite } from '../../../lib/database/sqlite/database';
-import { xcatdPsTitles } from '../../../lib/services/xcatd/service';
+import { sqlite } from '../../../lib/resources/database/sqlite/database';
+import { xcatdPsTitles } from '../../../lib/resources/services/xcatd/service';
 import { machine, type Program } from './machine';
 
 // What the monitor and the start make of a request that xcatd does not answer.

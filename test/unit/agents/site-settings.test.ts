@@ -2,8 +2,8 @@ import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { type Test, test } from 'tap';
 import { agent } from '../../../agents/xcat-services';
 import { agent as sharedData } from '../../../agents/xcat-shareddata';
-import { saveChanges } from '../../../lib/services/data/save-state';
-import { xcatdPsTitles } from '../../../lib/services/xcatd/service';
+import { saveChanges } from '../../../lib/resources/services/data/save-state';
+import { xcatdPsTitles } from '../../../lib/resources/services/xcatd/service';
 import { clientEnvironment, siteOf } from '../../../lib/xcat/client';
 import { machine } from './machine';
 

@@ -1,7 +1,7 @@
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { type Test, test } from 'tap';
 import { agent } from '../../../agents/xcat-shareddata';
-import { flushPendingWrites, publishFlushReport } from '../../../lib/shared-data/flush-report';
+import { flushPendingWrites, publishFlushReport } from '../../../lib/resources/shared-data/flush-report';
 import { type Machine, machine, type Program } from './machine';
 
 const manifest = { layout: 1, set: 'our-set', database: 'sqlite', xcatVersion: '2.17', paths: [] };

@@ -1,9 +1,9 @@
 import { chmodSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { type Test, test } from 'tap';
-import { cleanUpAfterCrash } from '../../../lib/daemons/boot-cleanup';
+import { cleanUpAfterCrash } from '../../../lib/commands/daemons/boot-cleanup';
 import { noLog } from '../../../lib/ocf/log';
-import { chooseDhcp } from '../../../lib/services/dhcp/dhcpd';
-import { ownedUnits } from '../../../lib/services/unit-settings';
+import { chooseDhcp } from '../../../lib/resources/services/dhcp/dhcpd';
+import { ownedUnits } from '../../../lib/resources/services/unit-settings';
 import { machine } from './machine';
 
 // The cluster's drop-ins for units that have one name and different forms. A boot writes them all.

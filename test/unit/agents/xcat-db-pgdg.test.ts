@@ -1,10 +1,10 @@
 import { existsSync, readdirSync, readFileSync, statSync, utimesSync } from 'node:fs';
 import { type Test, test } from 'tap';
 import { agent } from '../../../agents/xcat-db';
-import { postgresqlProvisioner } from '../../../lib/database/postgresql/provision';
-import { postgresql } from '../../../lib/database/postgresql/server';
 import { databaseContext } from '../../../lib/local-services';
 import { Deadline } from '../../../lib/ocf/deadline';
+import { postgresqlProvisioner } from '../../../lib/resources/database/postgresql/provision';
+import { postgresql } from '../../../lib/resources/database/postgresql/server';
 import { type Machine, machine } from './machine';
 
 const parameters = { database: 'postgresql' };

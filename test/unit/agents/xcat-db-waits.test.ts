@@ -1,11 +1,11 @@
 import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { type Test, test } from 'tap';
 import { agent } from '../../../agents/xcat-db';
-import { databaseFor } from '../../../lib/database/engines';
 import { startUnit } from '../../../lib/host/programs/units';
 import { queryDatabase } from '../../../lib/inspection/facts/database';
 import { Deadline } from '../../../lib/ocf/deadline';
 import { noLog } from '../../../lib/ocf/log';
+import { databaseFor } from '../../../lib/resources/database/engines';
 import { machine, type Program } from './machine';
 
 const parameters = { database: 'mariadb' };

@@ -6,9 +6,9 @@ import { agent as sharedData } from '../../../agents/xcat-shareddata';
 import { agent as vip } from '../../../agents/xcat-vip';
 import { unitFacts } from '../../../lib/inspection/facts/host';
 import { Deadline } from '../../../lib/ocf/deadline';
-import { flushAfterCommand } from '../../../lib/services/data/save-state';
-import { startedState } from '../../../lib/services/started-services';
-import { flushHookFile } from '../../../lib/services/xcatd/flush-hook';
+import { flushAfterCommand } from '../../../lib/resources/services/data/save-state';
+import { startedState } from '../../../lib/resources/services/started-services';
+import { flushHookFile } from '../../../lib/resources/services/xcatd/flush-hook';
 import { checked, goodFacts } from '../check/samples';
 import { type Machine, machine } from './machine';
 

@@ -4,7 +4,7 @@ import { agent } from '../../../agents/xcat-services';
 import { agent as sharedData } from '../../../agents/xcat-shareddata';
 import { serviceFacts } from '../../../lib/inspection/facts/host';
 import { encodedRecord } from '../../../lib/pacemaker/attribute-records';
-import { isXcatdStarting, xcatdPsTitles } from '../../../lib/services/xcatd/service';
+import { isXcatdStarting, xcatdPsTitles } from '../../../lib/resources/services/xcatd/service';
 import { machine, type Program } from './machine';
 
 // When an xcatd that refuses requests keeps running, and when it is restarted.

@@ -1,10 +1,10 @@
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'tap';
-import { pathsByArchive } from '../../../lib/backup/contents';
-import { deleteOldBackups, sharedDirOverlap } from '../../../lib/backup/destination';
-import { type BackupIndex, writeIndexAndChecksums } from '../../../lib/backup/format';
-import { openSource } from '../../../lib/backup/restore/source';
+import { pathsByArchive } from '../../../lib/commands/backup/contents';
+import { deleteOldBackups, sharedDirOverlap } from '../../../lib/commands/backup/destination';
+import { type BackupIndex, writeIndexAndChecksums } from '../../../lib/commands/backup/format';
+import { openSource } from '../../../lib/commands/backup/restore/source';
 import { pack, unpack } from '../../../lib/host/files/archive';
 import { parseMounts } from '../../../lib/host/storage/mounts';
 import { standardPaths } from '../../../lib/xcat/layout';
@@ -147,15 +147,17 @@ test('a restore does not choose between the backups of several management nodes'
 test('DNS journals that cannot be listed do not count as unchanged', async (t) => {
   const directory = t.testdir({});
   const warningsWith = async (codes: number[]) => {
-    const { saveContents } = t.mockRequire('../../../lib/backup/contents', {
+    const { saveContents } = t.mockRequire('../../../lib/commands/backup/contents', {
       '../../../lib/host/programs/run': { run: async () => ({ code: codes.shift() ?? 1, stdout: '' }) },
       '../../../lib/host/files/archive': { pack: async () => undefined },
-      '../../../lib/database/server-dumps': { dumpTools: { mariadb: { dump() {}, configuration: () => [] } } },
-      '../../../lib/saved-state/saved-site': { readSavedSite: () => ({}) },
-      '../../../lib/services/data/directories': { sharedServiceDirectories: () => ['/var/named'] },
-      '../../../lib/transfer/copy': { existsOnStorage: () => false },
+      '../../../lib/resources/database/server-dumps': {
+        dumpTools: { mariadb: { dump() {}, configuration: () => [] } },
+      },
+      '../../../lib/resources/saved-state/saved-site': { readSavedSite: () => ({}) },
+      '../../../lib/resources/services/data/directories': { sharedServiceDirectories: () => ['/var/named'] },
+      '../../../lib/changes/transfer/copy': { existsOnStorage: () => false },
       '../../../lib/xcat/files/table-files': { readFileTables: async () => ({}) },
-      '../../../lib/backup/site-files': { saveSiteFiles() {} },
+      '../../../lib/commands/backup/site-files': { saveSiteFiles() {} },
     });
     const warnings: string[] = [];
     const manifest = { database: 'mariadb', paths: [] };

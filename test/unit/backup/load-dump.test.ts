@@ -21,14 +21,14 @@ async function loadOlderDump(t: Test, database: string, grantError?: Error) {
     if (grantError) throw grantError;
     calls.push('grant');
   };
-  const { loadDumpStep } = t.mockRequire(`${lib}/backup/restore/tables`, {
+  const { loadDumpStep } = t.mockRequire(`${lib}/commands/backup/restore/tables`, {
     [`${lib}/cluster/change/agent-run`]: { runAgent: async () => 0 },
-    [`${lib}/database/postgresql/schema-privilege`]: { allowCreatingTables },
-    [`${lib}/database/provisioners`]: { provisionerFor: () => provisioner },
-    [`${lib}/database/server-dumps`]: { dumpTools: { [database]: { load } } },
+    [`${lib}/resources/database/postgresql/schema-privilege`]: { allowCreatingTables },
+    [`${lib}/resources/database/provisioners`]: { provisionerFor: () => provisioner },
+    [`${lib}/resources/database/server-dumps`]: { dumpTools: { [database]: { load } } },
     [`${lib}/local-services`]: { stopServices: async () => {}, databaseContext: () => ({}) },
-    [`${lib}/setup/steps/activation`]: { trialAgentEnvironment: () => ({}) },
-    [`${lib}/setup/steps/database`]: { clientAddresses: async () => [], xcatAccountAccess: () => ({}) },
+    [`${lib}/commands/setup/steps/activation`]: { trialAgentEnvironment: () => ({}) },
+    [`${lib}/commands/setup/steps/database`]: { clientAddresses: async () => [], xcatAccountAccess: () => ({}) },
   });
   const backup = { files: ['server.tar'], versions: { databaseVersion: '10' } };
   const context = {

@@ -1,5 +1,5 @@
 import { type Test, test } from 'tap';
-import { xcatdPsTitles } from '../../../lib/services/xcatd/service';
+import { xcatdPsTitles } from '../../../lib/resources/services/xcatd/service';
 import { bannedResources } from '../../campaign/bans';
 import type { Observation } from '../../cluster/clients/observer';
 import type { Site } from '../../cluster/support/site';

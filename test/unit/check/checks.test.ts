@@ -1,5 +1,5 @@
 import { type Test, test } from 'tap';
-import { worstExitCode } from '../../../lib/check/inspect';
+import { worstExitCode } from '../../../lib/commands/check/inspect';
 import type { Severity } from '../../../lib/findings/finding';
 import { remedyText } from '../../../lib/findings/remedy';
 import { valueOrSkip } from '../../../lib/inspection/fact';
@@ -289,7 +289,7 @@ test('the facts are dated when the last has been read, so that no report read me
     lastRead = Date.now();
     return atStart;
   };
-  const { gatherSiteFacts } = t.mockRequire('../../../lib/check/inspect', {
+  const { gatherSiteFacts } = t.mockRequire('../../../lib/commands/check/inspect', {
     '../../../lib/inspection/fact': { ...require('../../../lib/inspection/fact'), runQueries },
   });
   t.ok((await gatherSiteFacts()).now.getTime() >= lastRead);

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'tap';
-import { checkGroups } from '../../../lib/check/inspect';
+import { checkGroups } from '../../../lib/commands/check/inspect';
 import { sourceTree } from '../support';
 
 /** Parses the table rows of docs/checks.md. The group comes from the preceding heading. */

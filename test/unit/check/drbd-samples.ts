@@ -1,4 +1,4 @@
-import type { CheckFacts } from '../../../lib/check/inspect';
+import type { CheckFacts } from '../../../lib/commands/check/inspect';
 import { parseDrbdStates } from '../../../lib/host/storage/drbd';
 import { parseDrbdOptions, readCrmHandler } from '../../../lib/host/storage/drbd-configuration';
 import { groupReplications } from '../../../lib/inspection/facts/replication';

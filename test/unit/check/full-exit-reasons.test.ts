@@ -29,7 +29,7 @@ test('a query of the cluster does not search the log', async (t) => {
 });
 
 test('one search within the deadline completes the failures and the logged operations', async (t) => {
-  const { searches, withFullExitReasons } = withLog(t, '../../../lib/check/full-exit-reasons');
+  const { searches, withFullExitReasons } = withLog(t, '../../../lib/commands/check/full-exit-reasons');
   const deadline = Deadline.in(60_000);
   const known = { node: 'mn1', situation: { failures: [failure] } };
   const { cluster, log } = await withFullExitReasons({ cluster: { known }, log: { operations: [failure] } }, deadline);

@@ -1,6 +1,6 @@
 import { spawnSync } from 'node:child_process';
 import { test } from 'tap';
-import { describeResults } from '../../../lib/cli/check';
+import { describeResults } from '../../../lib/commands/cli/check';
 import { countedList, mergeFindings, warning } from '../../../lib/findings/finding';
 import { commandLines, remedySteps } from '../../../lib/findings/remedy';
 import { render, wrap } from '../../../lib/findings/render';

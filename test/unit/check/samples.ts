@@ -1,9 +1,9 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { type CheckFacts, runChecks } from '../../../lib/check/inspect';
-import { withAdvice } from '../../../lib/cli/check';
 import { buildModel, tuningProperties } from '../../../lib/cluster/configuration/model';
 import { render } from '../../../lib/cluster/configuration/render';
+import { type CheckFacts, runChecks } from '../../../lib/commands/check/inspect';
+import { withAdvice } from '../../../lib/commands/cli/check';
 import type { Cluster } from '../../../lib/inspection/facts/cluster';
 import { configuredSettings } from '../../../lib/inspection/facts/settings';
 import type { NodeLoss, Simulation, SimulationResult } from '../../../lib/inspection/facts/simulation';

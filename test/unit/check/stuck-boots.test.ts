@@ -1,8 +1,8 @@
 import { mkdirSync } from 'node:fs';
 import tap, { test } from 'tap';
-import { buildStatusReport, statusCode } from '../../../lib/check/status/report';
-import { describeStatus, statusAsJson } from '../../../lib/cli/status';
 import { emptyLog } from '../../../lib/cluster/state/log';
+import { buildStatusReport, statusCode } from '../../../lib/commands/check/status/report';
+import { describeStatus, statusAsJson } from '../../../lib/commands/cli/status';
 import * as timeZone from '../../../lib/host/time-zone';
 import { fact, NotApplicable } from '../../../lib/inspection/fact';
 import { Deadline } from '../../../lib/ocf/deadline';
@@ -12,7 +12,7 @@ import { parseSituation } from '../crm-mon';
 import { remedyLines } from '../printed';
 import { checked, clusterOf, goodFacts, recorded } from './samples';
 
-const { findStuckBoots } = tap.mockRequire('../../../lib/check/stuck-boots', {
+const { findStuckBoots } = tap.mockRequire('../../../lib/commands/check/stuck-boots', {
   '../../../lib/host/time-zone': { ...timeZone, daemonTimeZone: () => 'UTC' },
   // A second copy of the class would not be recognised.
   '../../../lib/inspection/fact': { NotApplicable },

@@ -1,7 +1,7 @@
 import { test } from 'tap';
-import { worstExitCode } from '../../../lib/check/inspect';
-import { describeResults, resultsAsJson } from '../../../lib/cli/check';
-import type { Terminal } from '../../../lib/cli/terminal';
+import { worstExitCode } from '../../../lib/commands/check/inspect';
+import { describeResults, resultsAsJson } from '../../../lib/commands/cli/check';
+import type { Terminal } from '../../../lib/commands/cli/terminal';
 import { type Remedy, remedy, remedyText } from '../../../lib/findings/remedy';
 import { checked, goodFacts } from './samples';
 

@@ -2,8 +2,8 @@ import { spawnSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'tap';
-import { runProgram } from '../../../lib/cli/command';
-import { setupCommand } from '../../../lib/cli/setup';
+import { runProgram } from '../../../lib/commands/cli/command';
+import { setupCommand } from '../../../lib/commands/cli/setup';
 import { templates } from '../cluster/sources';
 
 function run(program: string, ...args: string[]) {

@@ -1,13 +1,13 @@
 import { join } from 'node:path';
 import { test } from 'tap';
-import type { CheckFacts } from '../../../lib/check/inspect';
-import { describeResults, resultsAsJson } from '../../../lib/cli/check';
-import { JsonReporter, planAsJson, runAsJson } from '../../../lib/cli/json';
+import { StepPlan } from '../../../lib/changes/runner/step';
+import type { CheckFacts } from '../../../lib/commands/check/inspect';
+import { describeResults, resultsAsJson } from '../../../lib/commands/cli/check';
+import { JsonReporter, planAsJson, runAsJson } from '../../../lib/commands/cli/json';
+import { setupPlan } from '../../../lib/commands/setup/plan';
+import type { PreparedSetup } from '../../../lib/commands/setup/setup';
 import { type Severity as State, severities as states } from '../../../lib/findings/finding';
 import { valueOrSkip } from '../../../lib/inspection/fact';
-import { StepPlan } from '../../../lib/runner/step';
-import { setupPlan } from '../../../lib/setup/plan';
-import type { PreparedSetup } from '../../../lib/setup/setup';
 import type { NodeRecord } from '../../../lib/xcat/records/node-record';
 import {
   constraint,

@@ -2,9 +2,9 @@ import { execFileSync, spawnSync } from 'node:child_process';
 import { truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'tap';
-import { parseSettings, permissionProblem, settableOptions } from '../../../lib/cli/config-file';
-import { setupCommand } from '../../../lib/cli/setup';
-import { Refusal } from '../../../lib/runner/refusal';
+import { Refusal } from '../../../lib/changes/runner/refusal';
+import { parseSettings, permissionProblem, settableOptions } from '../../../lib/commands/cli/config-file';
+import { setupCommand } from '../../../lib/commands/cli/setup';
 import { templates } from '../cluster/sources';
 import { savedForms } from '../saved-forms';
 

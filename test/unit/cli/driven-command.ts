@@ -1,13 +1,13 @@
 import { appendFileSync, existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { type AffectedDir, affectedDirs } from '../../../lib/cli/caller-directories';
-import { ChangeRunner } from '../../../lib/cli/change-runner';
-import { removalAsJson, removalPlanAsJson } from '../../../lib/cli/json';
+import type { Reporter } from '../../../lib/changes/runner/reporter';
+import { runStage } from '../../../lib/changes/runner/runner';
+import { type AffectedDir, affectedDirs } from '../../../lib/commands/cli/caller-directories';
+import { ChangeRunner } from '../../../lib/commands/cli/change-runner';
+import { removalAsJson, removalPlanAsJson } from '../../../lib/commands/cli/json';
 import { runChild } from '../../../lib/host/programs/child';
 import { run } from '../../../lib/host/programs/run';
 import { Deadline, waitUntil } from '../../../lib/ocf/deadline';
-import type { Reporter } from '../../../lib/runner/reporter';
-import { runStage } from '../../../lib/runner/runner';
 
 // A command for the driver's tests: driven-command DIRECTORY WORD... It notes what it does in DIRECTORY/events, and switches
 // DIRECTORY/install. Its children wait until DIRECTORY/go exists; with the word "slow-plan", so does its planning.

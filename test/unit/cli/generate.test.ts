@@ -2,14 +2,14 @@ import { spawnSync } from 'node:child_process';
 import { openSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'tap';
-import { generate } from '../../../lib/cli/generate';
+import { generate } from '../../../lib/commands/cli/generate';
 import type { OptionTexts } from '../../../lib/options';
 import { expected, templates } from '../cluster/sources';
 
 /** A program like xcatha-setup, whose own flags are those of generate. */
 const program = `
   const { Command } = require('commander');
-  const { addGenerateCommand } = require(${JSON.stringify(join(__dirname, '../../../lib/cli/generate.js'))});
+  const { addGenerateCommand } = require(${JSON.stringify(join(__dirname, '../../../lib/commands/cli/generate.js'))});
   const program = new Command('xcatha-setup').option('-p, --shared-directory <directory>').option('--no-fencing').action(() => console.log('set-up'));
   addGenerateCommand(program);
   program.parseAsync(['node', 'xcatha-setup', ...process.argv.slice(1)]);`;

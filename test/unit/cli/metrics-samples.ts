@@ -1,6 +1,6 @@
-import { buildStatusReport, type StatusFacts } from '../../../lib/check/status/report';
-import { statusAsMetrics } from '../../../lib/cli/metrics';
 import { emptyLog } from '../../../lib/cluster/state/log';
+import { buildStatusReport, type StatusFacts } from '../../../lib/commands/check/status/report';
+import { statusAsMetrics } from '../../../lib/commands/cli/metrics';
 import type { Verdict } from '../../../lib/readiness/messages';
 import { judgeReadiness } from '../../../lib/readiness/verdict';
 import { drbdFacts } from '../check/drbd-samples';

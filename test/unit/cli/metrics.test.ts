@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'tap';
-import { writeMetricsFile } from '../../../lib/cli/metrics';
+import { writeMetricsFile } from '../../../lib/commands/cli/metrics';
 import { sourceTree } from '../support';
 import { sampleMetrics } from './metrics-samples';
 

@@ -1,9 +1,9 @@
 import { test } from 'tap';
-import { describePlan } from '../../../lib/cli/plan';
-import { ProgressReporter } from '../../../lib/cli/progress';
-import type { Terminal } from '../../../lib/cli/terminal';
+import { StepPlan } from '../../../lib/changes/runner/step';
+import { describePlan } from '../../../lib/commands/cli/plan';
+import { ProgressReporter } from '../../../lib/commands/cli/progress';
+import type { Terminal } from '../../../lib/commands/cli/terminal';
 import { warning } from '../../../lib/findings/finding';
-import { StepPlan } from '../../../lib/runner/step';
 
 function fakeTerminal(changes: Partial<Terminal> = {}): Terminal & { text(): string } {
   let written = '';

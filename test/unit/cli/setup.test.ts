@@ -1,7 +1,7 @@
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { test } from 'tap';
-import { optionKey, optionRowsHaving } from '../../../lib/setup/read-options';
+import { optionKey, optionRowsHaving } from '../../../lib/commands/setup/read-options';
 
 /** Runs xcatha-setup in a child process, without a cluster. Only suitable for testing argument handling. */
 function runSetup(...args: string[]) {

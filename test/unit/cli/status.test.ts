@@ -1,9 +1,14 @@
 import { test } from 'tap';
-import type { CheckFacts } from '../../../lib/check/inspect';
-import { buildStatusReport, type StatusReport, statusCode, statusFacts } from '../../../lib/check/status/report';
-import { describeStatus, statusAsJson } from '../../../lib/cli/status';
-import type { Terminal } from '../../../lib/cli/terminal';
 import { emptyLog } from '../../../lib/cluster/state/log';
+import type { CheckFacts } from '../../../lib/commands/check/inspect';
+import {
+  buildStatusReport,
+  type StatusReport,
+  statusCode,
+  statusFacts,
+} from '../../../lib/commands/check/status/report';
+import { describeStatus, statusAsJson } from '../../../lib/commands/cli/status';
+import type { Terminal } from '../../../lib/commands/cli/terminal';
 import { countedList, mergeFindings, problem, warning } from '../../../lib/findings/finding';
 import { valueOrSkip } from '../../../lib/inspection/fact';
 import { machine } from '../agents/machine';

@@ -1,10 +1,10 @@
 import { type Test, test } from 'tap';
-import { ProgressReporter } from '../../../lib/cli/progress';
-import { waitingLine } from '../../../lib/cli/terminal';
+import { checkPlan } from '../../../lib/changes/runner/runner';
+import { StepPlan } from '../../../lib/changes/runner/step';
+import { ProgressReporter } from '../../../lib/commands/cli/progress';
+import { waitingLine } from '../../../lib/commands/cli/terminal';
 import { trackWait } from '../../../lib/host/waiting';
 import { runQueries } from '../../../lib/inspection/fact';
-import { checkPlan } from '../../../lib/runner/runner';
-import { StepPlan } from '../../../lib/runner/step';
 
 const erase = '\r\x1b[K';
 

@@ -1,4 +1,4 @@
-import { runFailover } from '../../../lib/cli/failover';
+import { runFailover } from '../../../lib/commands/cli/failover';
 
 /** xcatha-failover as a program of its own, for tests. */
 runFailover(process.argv.slice(2)).then(

@@ -1,4 +1,4 @@
-import { runSetup } from '../../../lib/cli/setup';
+import { runSetup } from '../../../lib/commands/cli/setup';
 
 /** xcatha-setup as a program of its own, for tests. */
 runSetup(process.argv.slice(2)).then(

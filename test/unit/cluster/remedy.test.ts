@@ -1,10 +1,10 @@
 import { spawnSync } from 'node:child_process';
 import { test } from 'tap';
-import { describeError } from '../../../lib/cli/errors';
+import { Refusal } from '../../../lib/changes/runner/refusal';
+import { describeError } from '../../../lib/commands/cli/errors';
 import { warning } from '../../../lib/findings/finding';
 import { onlyOnNode, remedy, remedyText } from '../../../lib/findings/remedy';
 import { render } from '../../../lib/findings/render';
-import { Refusal } from '../../../lib/runner/refusal';
 import { remedyLines } from '../printed';
 
 test('advice with several commands prints each on its own line, without punctuation', async (t) => {

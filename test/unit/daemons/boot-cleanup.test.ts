@@ -1,5 +1,5 @@
 import { type Test, test } from 'tap';
-import { runBootCleanup } from '../../../lib/daemons/boot-cleanup';
+import { runBootCleanup } from '../../../lib/commands/daemons/boot-cleanup';
 import { machine } from '../agents/machine';
 import { recorded } from '../check/samples';
 

@@ -11,7 +11,7 @@ test("a run in which every part reaches its deadline still ends before its unit'
   const clock = fakeClock(t);
   const exhaust = (deadline: Deadline) => deadline.sleep(Number.POSITIVE_INFINITY);
   let forComparison = 0;
-  const { runCompareTimer } = t.mockRequire(`${lib}/daemons/compare-timer`, {
+  const { runCompareTimer } = t.mockRequire(`${lib}/commands/daemons/compare-timer`, {
     // The module that the fake clock has patched, not a fresh copy.
     [`${lib}/ocf/deadline`]: require(`${lib}/ocf/deadline`),
     'node:fs': { ...require('node:fs'), mkdirSync: () => {} },
@@ -37,7 +37,7 @@ test('a node that has just become active waits for the first request of the pass
   fakeClock(t);
   const pollsAfter = async (activeSeconds: number) => {
     let polls = 0;
-    const { runCompareTimer } = t.mockRequire(`${lib}/daemons/compare-timer`, {
+    const { runCompareTimer } = t.mockRequire(`${lib}/commands/daemons/compare-timer`, {
       [`${lib}/ocf/deadline`]: require(`${lib}/ocf/deadline`),
       'node:fs': { ...require('node:fs'), mkdirSync: () => {} },
       [`${lib}/host/clock`]: { uptimeSeconds: () => 1000 + activeSeconds },

@@ -1,8 +1,8 @@
 import { readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { type Test, test } from 'tap';
 import { agent as vip } from '../../../agents/xcat-vip';
-import { runDhcpCondition } from '../../../lib/daemons/dhcp-condition';
-import { runInternalCommand } from '../../../lib/daemons/internal-commands';
+import { runDhcpCondition } from '../../../lib/commands/daemons/dhcp-condition';
+import { runInternalCommand } from '../../../lib/commands/daemons/internal-commands';
 import { takeLock } from '../../../lib/host/lock';
 import { lockFile } from '../../../lib/journal/journal';
 import { machine } from '../agents/machine';

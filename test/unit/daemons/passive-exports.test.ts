@@ -1,6 +1,6 @@
 import { readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { type Test, test } from 'tap';
-import { runInternalCommand } from '../../../lib/daemons/internal-commands';
+import { runInternalCommand } from '../../../lib/commands/daemons/internal-commands';
 import { configuredExports, currentExports } from '../../../lib/host/exports';
 import { takeLock } from '../../../lib/host/lock';
 import { lockFile } from '../../../lib/journal/journal';

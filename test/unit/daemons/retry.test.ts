@@ -1,6 +1,6 @@
 import { test } from 'tap';
 import { retryableIds } from '../../../lib/cluster/state/group';
-import { dueRetry } from '../../../lib/daemons/retry';
+import { dueRetry } from '../../../lib/commands/daemons/retry';
 import { parseClusterState } from '../../../lib/pacemaker/crm-mon';
 import { parseCrmTime } from '../../../lib/pacemaker/time';
 import { recorded } from '../check/samples';

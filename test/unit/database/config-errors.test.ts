@@ -2,11 +2,11 @@ import { execFileSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Test, test } from 'tap';
-import { sharedConfigError } from '../../../lib/database/config-errors';
 import { findProcesses } from '../../../lib/host/programs/process-search';
 import { killProcess } from '../../../lib/host/programs/processes';
 import { rememberStuckChild } from '../../../lib/host/storage/stuck-child';
 import { Deadline } from '../../../lib/ocf/deadline';
+import { sharedConfigError } from '../../../lib/resources/database/config-errors';
 import { dbServerPaths } from '../../../lib/xcat/database-servers';
 import { inAction } from '../in-action';
 

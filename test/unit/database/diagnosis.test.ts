@@ -2,10 +2,10 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { test } from 'tap';
-import { type DatabaseFacts, diagnoseDatabase, diagnosisTable } from '../../../lib/database/diagnosis';
-import { riskySettings } from '../../../lib/database/server-kind';
 import { run } from '../../../lib/host/programs/run';
 import { exitReasons } from '../../../lib/ocf/exit-reasons';
+import { type DatabaseFacts, diagnoseDatabase, diagnosisTable } from '../../../lib/resources/database/diagnosis';
+import { riskySettings } from '../../../lib/resources/database/server-kind';
 import { sourceTree } from '../support';
 
 const evidence = ['db-down', 'db-hung', 'db-disk-full', 'db-silent', 'db-tables'];

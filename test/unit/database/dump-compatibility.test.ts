@@ -3,10 +3,10 @@ import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { test } from 'tap';
-import type { BackupIndex } from '../../../lib/backup/format';
-import { dumpVersionProblems } from '../../../lib/backup/restore/request';
-import { portableMariadbDump } from '../../../lib/database/dump-compatibility';
+import type { BackupIndex } from '../../../lib/commands/backup/format';
+import { dumpVersionProblems } from '../../../lib/commands/backup/restore/request';
 import { run } from '../../../lib/host/programs/run';
+import { portableMariadbDump } from '../../../lib/resources/database/dump-compatibility';
 
 test('a dump of MariaDB is loaded without the lines that older versions reject', async (t) => {
   const file = join(t.testdir(), 'database.sql');

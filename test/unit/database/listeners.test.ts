@@ -1,8 +1,8 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { type Test, test } from 'tap';
-import { mariadbProvisioner } from '../../../lib/database/mariadb/provision';
-import { postgresqlProvisioner } from '../../../lib/database/postgresql/provision';
 import { Deadline } from '../../../lib/ocf/deadline';
+import { mariadbProvisioner } from '../../../lib/resources/database/mariadb/provision';
+import { postgresqlProvisioner } from '../../../lib/resources/database/postgresql/provision';
 import { machine } from '../agents/machine';
 
 const virtual = ['10.0.0.100', '10.1.0.100', '10.2.0.100'].map((ip) => ({ ip, prefix: 24 }));

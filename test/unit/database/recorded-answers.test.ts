@@ -2,9 +2,9 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Test, test } from 'tap';
 import { agent } from '../../../agents/xcat-db';
-import { databaseFor } from '../../../lib/database/engines';
 import { Deadline } from '../../../lib/ocf/deadline';
 import { noLog } from '../../../lib/ocf/log';
+import { databaseFor } from '../../../lib/resources/database/engines';
 import {
   identify,
   nameOf,

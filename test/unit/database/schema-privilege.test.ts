@@ -1,8 +1,12 @@
 import { execFileSync } from 'node:child_process';
 import { type Test, test } from 'tap';
-import { allowCreatingTables, findClosedSchema, grantCommand } from '../../../lib/database/postgresql/schema-privilege';
 import { databaseContext } from '../../../lib/local-services';
 import { Deadline } from '../../../lib/ocf/deadline';
+import {
+  allowCreatingTables,
+  findClosedSchema,
+  grantCommand,
+} from '../../../lib/resources/database/postgresql/schema-privilege';
 import { machine } from '../agents/machine';
 
 const context = () => databaseContext(Deadline.in(600_000));

@@ -11,7 +11,7 @@ for (const [client, dumper] of [
     const directory = t.testdir();
     writeFileSync(join(directory, client), '#!/bin/sh\ncat >/dev/null; echo xcatdb\n', { mode: 0o755 });
     writeFileSync(join(directory, dumper), `#!/bin/sh\necho dump of ${dumper}\n`, { mode: 0o755 });
-    const { dumpTools } = t.mockRequire('../../../lib/database/server-dumps', {
+    const { dumpTools } = t.mockRequire('../../../lib/resources/database/server-dumps', {
       '../../../lib/host/programs/run': {
         ...programs,
         isInstalled: (name) => programs.isInstalled(join(directory, name)),
@@ -26,7 +26,7 @@ for (const [client, dumper] of [
 test('rejected accounts are a warning, and a load of the accounts that breaks off is an error', async (t) => {
   const directory = t.testdir({ 'database.sql': '', 'accounts.sql': '' });
   const load = (script: string) => {
-    const { dumpTools } = t.mockRequire('../../../lib/database/server-dumps', {
+    const { dumpTools } = t.mockRequire('../../../lib/resources/database/server-dumps', {
       '../../../lib/host/programs/run': {
         ...programs,
         run: (_name, args) => programs.run('sh', ['-c', args.includes('--force') ? script : '']),

@@ -9,7 +9,7 @@ import * as layout from '../../../lib/xcat/layout';
 test('the printed command ends the process that locks a table, but not once it has released the lock', async (t) => {
   const table = `${t.testdir({})}/nodelist.sqlite`;
   outputFileSync(table, '');
-  const { lockHolder } = t.mockRequire('../../../lib/database/sqlite/locks', {
+  const { lockHolder } = t.mockRequire('../../../lib/resources/database/sqlite/locks', {
     '../../../lib/xcat/attached-data': { pathAliases: () => [t.testdirName] },
   });
   // Each line of input takes or releases a POSIX lock: F_SETLK with F_WRLCK or F_UNLCK.
@@ -37,7 +37,7 @@ function soundTables(t: Test, command = (words: string[]) => words) {
     const { status, stdout, stderr } = spawnSync(program, args, { encoding: 'utf8' });
     return { code: status, stdout, stderr };
   };
-  const { sqlite } = t.mockRequire('../../../lib/database/sqlite/database', {
+  const { sqlite } = t.mockRequire('../../../lib/resources/database/sqlite/database', {
     '../../../lib/xcat/layout': { ...layout, configurationDirectory: directory },
     '../../../lib/host/storage/storage': { sharedStorage: () => ({ run, kinds: async () => Array(3).fill('file') }) },
   });

@@ -1,5 +1,5 @@
 import { test } from 'tap';
-import { insertStatements, lostRows, rowCountQuery } from '../../../lib/database/sqlite-migration';
+import { insertStatements, lostRows, rowCountQuery } from '../../../lib/resources/database/sqlite-migration';
 
 const spelling = { name: (name: string) => `"${name}"`, text: (text: string) => `'${text.replaceAll("'", "''")}'` };
 

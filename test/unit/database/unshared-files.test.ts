@@ -1,15 +1,15 @@
 import { join } from 'node:path';
 import { test } from 'tap';
-import { parseOptionPaths, parseVariablePaths } from '../../../lib/database/mariadb/locations';
-import type { FileLocation } from '../../../lib/database/provision';
+import { Deadline } from '../../../lib/ocf/deadline';
+import { parseOptionPaths, parseVariablePaths } from '../../../lib/resources/database/mariadb/locations';
+import type { FileLocation } from '../../../lib/resources/database/provision';
 import {
   type DatabaseLink,
   linksBelow,
   locationsText,
   unsharedFiles,
   unsharedLocations,
-} from '../../../lib/database/unshared-files';
-import { Deadline } from '../../../lib/ocf/deadline';
+} from '../../../lib/resources/database/unshared-files';
 
 const data = '/var/lib/postgresql/15/main';
 const sharedPaths = ['/etc/xcat', '/var/lib/postgresql', '/var/lib/mysql'];

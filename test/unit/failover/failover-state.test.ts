@@ -2,14 +2,14 @@ import { test } from 'tap';
 import { buildModel } from '../../../lib/cluster/configuration/model';
 import { render } from '../../../lib/cluster/configuration/render';
 import { registeredParameters } from '../../../lib/cluster/state/group';
-import { classifyMoves, recordConstraint } from '../../../lib/failover/constraint';
+import { classifyMoves, recordConstraint } from '../../../lib/commands/failover/constraint';
 import {
   conflictingMoves,
   type FailoverState,
   isAlreadyDone,
   requireTargetNodes,
-} from '../../../lib/failover/failover-state';
-import type { FailoverAction } from '../../../lib/failover/plan';
+} from '../../../lib/commands/failover/failover-state';
+import type { FailoverAction } from '../../../lib/commands/failover/plan';
 import type { SimulationResult } from '../../../lib/inspection/facts/simulation';
 import { clusterNodes } from '../../../lib/pacemaker/cib';
 import { localTimeText } from '../../../lib/pacemaker/time';

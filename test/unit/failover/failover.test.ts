@@ -1,6 +1,6 @@
 import { test } from 'tap';
-import { conflictingOptions } from '../../../lib/failover/failover';
-import { agentParameters } from '../../../lib/failover/without-pacemaker';
+import { conflictingOptions } from '../../../lib/commands/failover/failover';
+import { agentParameters } from '../../../lib/commands/failover/without-pacemaker';
 import { record } from '../setup/samples';
 
 const parameters = agentParameters(record);

@@ -1,6 +1,6 @@
 import { test } from 'tap';
 import type { ClusterStatus } from '../../../lib/cluster/state/status';
-import { failedStopsAndFencing, requireNoFailedStop } from '../../../lib/failover/incidents';
+import { failedStopsAndFencing, requireNoFailedStop } from '../../../lib/commands/failover/incidents';
 import { clusterOf } from '../check/samples';
 
 const fenced = (at: string, status = 'success', day = '2999-12-01') =>

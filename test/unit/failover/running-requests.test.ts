@@ -1,5 +1,5 @@
 import { test } from 'tap';
-import { requestsText } from '../../../lib/services/xcatd/requests';
+import { requestsText } from '../../../lib/resources/services/xcatd/requests';
 
 const request = (title: string) => ({ pid: 1, title, began: 0 });
 const noRequests = { count: 0, oldest: [] };
@@ -9,8 +9,8 @@ const plan = { stops: { node: 'mn1', isHere: false } };
 /** The module, with an active node that gives these answers in turn, and then the last one. */
 function withAnswers(t, ...answers: unknown[]) {
   const publishedRequests = async () => (answers.length > 1 ? answers.shift() : answers[0]);
-  return t.mockRequire('../../../lib/failover/running-requests', {
-    '../../../lib/services/xcatd/requests': { publishedRequests, requestsText },
+  return t.mockRequire('../../../lib/commands/failover/running-requests', {
+    '../../../lib/resources/services/xcatd/requests': { publishedRequests, requestsText },
   });
 }
 
@@ -33,7 +33,7 @@ test('a move warns of the processes that it may end on the node to be stopped', 
     ['mn1', ['sleep (700)']],
     ['mn2', []],
   ]);
-  const { killedProcessesWarning } = t.mockRequire('../../../lib/failover/running-requests', {
+  const { killedProcessesWarning } = t.mockRequire('../../../lib/commands/failover/running-requests', {
     '../../../lib/pacemaker/attribute-records': { readRecords: async () => published },
   });
   t.match(await killedProcessesWarning(plan), /^on mn1, a move may end sleep \(700\), /);

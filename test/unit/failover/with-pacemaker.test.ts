@@ -1,5 +1,5 @@
 import { test } from 'tap';
-import { waitingText } from '../../../lib/failover/with-pacemaker';
+import { waitingText } from '../../../lib/commands/failover/with-pacemaker';
 import { clusterOf } from '../check/samples';
 
 test('a slow move names the resources that it waits for', async (t) => {

@@ -4,9 +4,9 @@ import { type Test, test } from 'tap';
 import { lockdRuns } from '../../../lib/host/nfs/ports';
 import { isActive } from '../../../lib/host/programs/units';
 import { Deadline } from '../../../lib/ocf/deadline';
-import { http } from '../../../lib/services/http';
-import { nfsRuns } from '../../../lib/services/nfs/service';
-import { sshState } from '../../../lib/services/ssh';
+import { http } from '../../../lib/resources/services/http';
+import { nfsRuns } from '../../../lib/resources/services/nfs/service';
+import { sshState } from '../../../lib/resources/services/ssh';
 import { machine } from '../agents/machine';
 
 // A question that gets no answer is not answered with "no".

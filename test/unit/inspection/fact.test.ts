@@ -1,5 +1,5 @@
 import { test } from 'tap';
-import { runCheck } from '../../../lib/check/inspect';
+import { runCheck } from '../../../lib/commands/check/inspect';
 import { ok } from '../../../lib/findings/finding';
 import { fact, NotApplicable, once, runQueries, valueIfKnown, valueOrSkip } from '../../../lib/inspection/fact';
 import { goodFacts } from '../check/samples';

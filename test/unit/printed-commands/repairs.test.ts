@@ -7,7 +7,7 @@ import { selinuxFinding } from '../../../lib/inspection/rules/host';
 import { accessFindings } from '../../../lib/inspection/rules/storage';
 import { nodeFinding } from '../../../lib/inspection/rules/takeover-obstacles';
 import { notReportingFinding } from '../../../lib/readiness/verdict';
-import { policyDenialCause } from '../../../lib/services/xcatd/policy';
+import { policyDenialCause } from '../../../lib/resources/services/xcatd/policy';
 import { checked, goodFacts, passiveFacts } from '../check/samples';
 import { printedCommands } from '../printed';
 import { sourceTree } from '../support';
@@ -117,7 +117,7 @@ function xcatDouble(t: Test) {
     chtab: `#!/bin/sh\nexec "$BUN" "$TOP/chtab.ts" "$@"\n`,
     'chtab.ts': `import { changeTable } from ${from('commands/chtab')};
       process.exitCode = await changeTable(process.argv.slice(2));`,
-    'policy.ts': `import { openDatabase } from ${from('database/database')};
+    'policy.ts': `import { openDatabase } from ${from('resources/database/database')};
       import { isAllowed } from ${from('protocol/policy')};
       const database = openDatabase();
       if (process.argv[2]) await database.replace('policy', JSON.parse(process.argv[2]));

@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { readFileSync, rmSync, utimesSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Test } from 'tap';
-import { provisionerFor } from '../../../lib/database/provisioners';
+import { dhcpWarning } from '../../../lib/commands/setup/steps/attributes';
 import { diskNotBlankProblem, setupModeProblem } from '../../../lib/features/drbd/prerequisites';
 import { bootId } from '../../../lib/host/run-state';
 import { accountDifferences } from '../../../lib/inspection/facts/node-differences';
@@ -11,7 +11,7 @@ import { mountProblems, remountAdvice } from '../../../lib/inspection/rules/moun
 import { resolverFinding } from '../../../lib/inspection/rules/names';
 import { nodeFinding } from '../../../lib/inspection/rules/takeover-obstacles';
 import { passiveWritesFinding } from '../../../lib/readiness/comparison/passive-writes-finding';
-import { dhcpWarning } from '../../../lib/setup/steps/attributes';
+import { provisionerFor } from '../../../lib/resources/database/provisioners';
 import { xcatInstallationProblems } from '../../../lib/xcat/installation';
 import { drbdFacts } from '../check/drbd-samples';
 import { checked, goodFacts } from '../check/samples';
@@ -269,7 +269,7 @@ export const rows: Readonly<Record<string, Row>> = {
     alsoActs: ['twice'],
   },
   'regenerating the DHCP configuration': {
-    source: { 'lib/setup/steps/attributes.ts': ['makedhcp -n && makedhcp -a'] },
+    source: { 'lib/commands/setup/steps/attributes.ts': ['makedhcp -n && makedhcp -a'] },
     print: () => linesOf(dhcpWarning),
     on: 'mn1',
     prepare(hosts) {
@@ -292,7 +292,7 @@ export const rows: Readonly<Record<string, Row>> = {
     alsoActs: ['after a move'],
   },
   "moving MariaDB's data": {
-    source: { 'lib/database/mariadb/provision.ts': ['mv -T'] },
+    source: { 'lib/resources/database/mariadb/provision.ts': ['mv -T'] },
     print: (t) =>
       onHost(
         t,
@@ -320,7 +320,7 @@ export const rows: Readonly<Record<string, Row>> = {
     alsoActs: ['after a move'],
   },
   'resetting stuck compute nodes': {
-    source: { 'lib/check/stuck-boots.ts': ['rpower … boot'] },
+    source: { 'lib/commands/check/stuck-boots.ts': ['rpower … boot'] },
     async print() {
       const nodes = ['cn1', 'cn2', 'cn4'].map((name) => ({ name, status: 'netbooting', mayBeWorking: false }));
       return adviceOf(await goodFacts({ stuckBoots: { known: { nodes, backAt: 0 } } }), 'boots-finished');

@@ -17,7 +17,7 @@ function activeNode(t: Test, tables, { hosts = '', dns = {}, computed = (_node) 
   const asked = { nodes: [], names: [] };
   const { readScope } = t.mockRequire(`${lib}/readiness/comparison/scope`, {
     [`${lib}/host/storage/storage`]: { ...storage, sharedStorage: () => ({ run: async () => ({ stdout: '' }) }) },
-    [`${lib}/vip/state`]: { virtualAddressesHere: () => [{ ip: '10.88.0.100', prefix: 24 }] },
+    [`${lib}/resources/vip/state`]: { virtualAddressesHere: () => [{ ip: '10.88.0.100', prefix: 24 }] },
     [`${lib}/host/names/resolver`]: {
       async resolveHosts(names) {
         asked.names.push(...names);

@@ -1,7 +1,7 @@
 import { test } from 'tap';
-import { checkById } from '../../../lib/check/inspect';
 import { endedOperations } from '../../../lib/cluster/state/history';
-import { isReadinessTestDue } from '../../../lib/daemons/compare-timer';
+import { checkById } from '../../../lib/commands/check/inspect';
+import { isReadinessTestDue } from '../../../lib/commands/daemons/compare-timer';
 import { findingText } from '../../../lib/findings/finding';
 import { pendingComparisonResult, reasonsNotReady, type TestFacts } from '../../../lib/readiness/judge';
 import type { Verdict } from '../../../lib/readiness/messages';

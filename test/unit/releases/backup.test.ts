@@ -1,12 +1,12 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'tap';
-import { restoreFilesStep } from '../../../lib/backup/restore/files';
-import { restorePlan, restoreWarnings } from '../../../lib/backup/restore/plan';
-import { openSource } from '../../../lib/backup/restore/source';
+import type { OwnerLease } from '../../../lib/changes/runner/owner-lease';
+import { restoreFilesStep } from '../../../lib/commands/backup/restore/files';
+import { restorePlan, restoreWarnings } from '../../../lib/commands/backup/restore/plan';
+import { openSource } from '../../../lib/commands/backup/restore/source';
 import { unpack } from '../../../lib/host/files/archive';
 import { setSelfCommand } from '../../../lib/host/programs/self';
-import type { OwnerLease } from '../../../lib/runner/owner-lease';
 import { standardPaths, toSharedPaths } from '../../../lib/xcat/layout';
 import { writeFiles } from '../backup/lived-in-files';
 import { options, recordingReporter, sampleContext } from '../setup/samples';

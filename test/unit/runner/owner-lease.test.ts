@@ -1,19 +1,19 @@
 import { type Test, test } from 'tap';
+import type * as Lease from '../../../lib/changes/runner/owner-lease';
 import * as deadline from '../../../lib/ocf/deadline';
 import * as failure from '../../../lib/ocf/failure';
 import { noLog } from '../../../lib/ocf/log';
-import type * as Lease from '../../../lib/runner/owner-lease';
 import { fakeClock } from '../fake-clock';
 
 /** A lease whose first heartbeat has timed out. `later` gives the id with which each further one fails. */
 async function afterSlowHeartbeat(t: Test, later: (count: number) => string | undefined) {
   fakeClock(t);
   let count = 0;
-  const { OwnerLease } = t.mockRequire<typeof Lease>('../../../lib/runner/owner-lease', {
+  const { OwnerLease } = t.mockRequire<typeof Lease>('../../../lib/changes/runner/owner-lease', {
     '../../../lib/ocf/deadline': deadline,
     '../../../lib/ocf/failure': failure,
-    '../../../lib/shared-data/claim': { takeOwnership: async () => {} },
-    '../../../lib/shared-data/owner': {
+    '../../../lib/resources/shared-data/claim': { takeOwnership: async () => {} },
+    '../../../lib/resources/shared-data/owner': {
       nodeOwnerId: (node: string) => ({ node }),
       requireOwnership: async () => {},
       renewOwnership: async () => {

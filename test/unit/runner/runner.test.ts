@@ -1,13 +1,13 @@
 import { existsSync, mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'tap';
-import { describeError } from '../../../lib/cli/errors';
+import { Interrupted, Refusal, SetupFailure } from '../../../lib/changes/runner/refusal';
+import { checkPlan, hasWork, performPlan, performRemoval, performSteps } from '../../../lib/changes/runner/runner';
+import { type RemovalContext, type RemovalStep, type Step, StepPlan } from '../../../lib/changes/runner/step';
+import { describeError } from '../../../lib/commands/cli/errors';
 import { problem, toError } from '../../../lib/findings/finding';
 import { render } from '../../../lib/findings/render';
 import { Journal, type StepId } from '../../../lib/journal/journal';
-import { Interrupted, Refusal, SetupFailure } from '../../../lib/runner/refusal';
-import { checkPlan, hasWork, performPlan, performRemoval, performSteps } from '../../../lib/runner/runner';
-import { type RemovalContext, type RemovalStep, type Step, StepPlan } from '../../../lib/runner/step';
 import { recordingReporter, sampleContext } from '../setup/samples';
 
 /** A step that records its run and undo in `events`. */

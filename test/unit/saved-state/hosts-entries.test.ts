@@ -1,5 +1,5 @@
 import { test } from 'tap';
-import { withoutNodeLines } from '../../../lib/saved-state/hosts-entries';
+import { withoutNodeLines } from '../../../lib/resources/saved-state/hosts-entries';
 
 const before = '127.0.0.1 localhost\n\n10.0.0.1 mn1\n';
 const made = '10.0.0.11 cn1 cn1.cluster \n10.0.0.12 cn2 cn2.cluster \n';

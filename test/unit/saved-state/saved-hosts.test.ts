@@ -1,7 +1,7 @@
 import { test } from 'tap';
 import { parseHostsLine } from '../../../lib/host/names/hosts-file';
-import type { HostIdentity } from '../../../lib/saved-state/host-identity';
-import { linesToAdd, linesToSave } from '../../../lib/saved-state/saved-hosts';
+import type { HostIdentity } from '../../../lib/resources/saved-state/host-identity';
+import { linesToAdd, linesToSave } from '../../../lib/resources/saved-state/saved-hosts';
 
 const own: HostIdentity = {
   addresses: ['127.0.0.1', '10.0.0.1', '10.0.0.100'],

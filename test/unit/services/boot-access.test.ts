@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { type Test, test } from 'tap';
 import { exitReasonFinding } from '../../../lib/inspection/rules/group-state';
 import { Deadline } from '../../../lib/ocf/deadline';
-import type * as BootAccess from '../../../lib/services/boot-access';
+import type * as BootAccess from '../../../lib/resources/services/boot-access';
 import { unknownSite } from '../../../lib/xcat/client';
 import { printedCommands } from '../printed';
 
@@ -23,7 +23,7 @@ function site(t: Test, tftpFlags?: string, prefix = 'xcatha-boot-') {
   execFileSync('chmod', ['-R', 'a+rX', top]);
   const statuses = { '1/status': 'Uid:\t0\t0\nGid:\t0\t0\n', '2/status': `Uid:\t${nobody}\t0\nGid:\t${webGroup}\t0\n` };
   const mounts = [{ mountPoint: '/', device: '8:1' }];
-  const { unreadableFiles } = t.mockRequire<typeof BootAccess>('../../../lib/services/boot-access', {
+  const { unreadableFiles } = t.mockRequire<typeof BootAccess>('../../../lib/resources/services/boot-access', {
     '../../../lib/host/programs/unit-processes': { unitProcesses: () => [1, 2] },
     '../../../lib/host/storage/mounts': { ...require('../../../lib/host/storage/mounts'), readMounts: () => mounts },
     '../../../lib/host/programs/processes': {

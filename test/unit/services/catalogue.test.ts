@@ -3,14 +3,14 @@ import { join } from 'node:path';
 import { test } from 'tap';
 import { clearStall, recordStall } from '../../../lib/host/stall';
 import { Deadline } from '../../../lib/ocf/deadline';
-import { currentRetryText, runWithRetries } from '../../../lib/services/actions/with-retries';
-import { catalogue, serviceNames } from '../../../lib/services/catalogue';
+import { currentRetryText, runWithRetries } from '../../../lib/resources/services/actions/with-retries';
+import { catalogue, serviceNames } from '../../../lib/resources/services/catalogue';
 import {
   exceptParameterProblem,
   requestedServices,
   serviceListProblem,
   servicesProblem,
-} from '../../../lib/services/selection';
+} from '../../../lib/resources/services/selection';
 import { recordsDirectory, toSharedPaths } from '../../../lib/xcat/layout';
 import { fakeClock } from '../fake-clock';
 import { recordingLog, sourceTree } from '../support';
@@ -107,8 +107,8 @@ test('a service list accepts only known names', async (t) => {
   t.match(serviceListProblem('Named'), /"Named"/);
 });
 
-test('every defined service is listed in lib/services/catalogue.ts', async (t) => {
-  const folder = join(sourceTree, 'lib/services');
+test('every defined service is listed in lib/resources/services/catalogue.ts', async (t) => {
+  const folder = join(sourceTree, 'lib/resources/services');
   const texts = readdirSync(folder, { recursive: true, encoding: 'utf8' })
     .filter((file) => file.endsWith('.ts'))
     .map((file) => readFileSync(join(folder, file), 'utf8'));

@@ -1,7 +1,7 @@
 import { test } from 'tap';
-import { addTrustedAddresses } from '../../../lib/services/consoles';
-import { conserverSettings } from '../../../lib/services/data/console-conf';
-import { replaceHostsInText } from '../../../lib/services/data/settings';
+import { addTrustedAddresses } from '../../../lib/resources/services/consoles';
+import { conserverSettings } from '../../../lib/resources/services/data/console-conf';
+import { replaceHostsInText } from '../../../lib/resources/services/data/settings';
 
 const file = (access: string) => `access * {\n${access}}\ndefault * {\n  master localhost;\n}\n`;
 

@@ -4,7 +4,7 @@ import { outputFileSync } from 'fs-extra';
 import { type Test, test } from 'tap';
 import { trackActions } from '../../../lib/host/stall';
 import { Deadline } from '../../../lib/ocf/deadline';
-import { sendHealthRequest } from '../../../lib/services/catalogue';
+import { sendHealthRequest } from '../../../lib/resources/services/catalogue';
 import { unknownSite } from '../../../lib/xcat/client';
 
 // The web server stands for every service that has a request.

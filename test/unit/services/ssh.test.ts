@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { test } from 'tap';
 import { parseSshdSettings } from '../../../lib/host/sshd';
-import { loadSshNftRules, sshDirectory, sshFiles, sshNftRules } from '../../../lib/services/ssh';
+import { loadSshNftRules, sshDirectory, sshFiles, sshNftRules } from '../../../lib/resources/services/ssh';
 import { machine } from '../agents/machine';
 
 function taken(addresses: string[], ...listeners: string[]): string[] {

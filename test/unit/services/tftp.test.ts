@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import os from 'node:os';
 import { test } from 'tap';
 import { Deadline } from '../../../lib/ocf/deadline';
-import { tftp } from '../../../lib/services/tftp';
+import { tftp } from '../../../lib/resources/services/tftp';
 import { unknownSite } from '../../../lib/xcat/client';
 import { machine } from '../agents/machine';
 

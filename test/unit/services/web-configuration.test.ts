@@ -15,8 +15,8 @@ test("only the site's own Apache includes are listed", async (t) => {
   const listing = ['Included configuration files:', `  (*) ${top}/httpd.conf`, ...includes].join('\n');
   const modifiedOrUnownedFiles = async (paths: readonly string[]) =>
     paths.filter((path) => path !== `${top}/available/charset.conf`);
-  const { customApacheFiles } = t.mockRequire(`${lib}/services/web-configuration`, {
-    [`${lib}/services/catalogue`]: { unitsOf: () => ['httpd'] },
+  const { customApacheFiles } = t.mockRequire(`${lib}/resources/services/web-configuration`, {
+    [`${lib}/resources/services/catalogue`]: { unitsOf: () => ['httpd'] },
     [`${lib}/host/programs/run`]: { isInstalled: () => true, run: async () => ({ code: 0, stdout: listing }) },
     [`${lib}/host/packages`]: { modifiedOrUnownedFiles },
   });

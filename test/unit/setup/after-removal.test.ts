@@ -2,8 +2,8 @@ import { execFileSync } from 'node:child_process';
 import { chmodSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Test, test } from 'tap';
+import type * as AfterRemoval from '../../../lib/commands/setup/after-removal';
 import { render } from '../../../lib/findings/render';
-import type * as AfterRemoval from '../../../lib/setup/after-removal';
 import { machine } from '../agents/machine';
 import { sourceTree } from '../support';
 
@@ -17,7 +17,7 @@ async function warnings(
   name = 'mn1',
   read = async () => [{ file: serverFile, names: [name] }],
 ): Promise<string> {
-  const { manualCleanupWarnings } = t.mockRequire<typeof AfterRemoval>('../../../lib/setup/after-removal', {
+  const { manualCleanupWarnings } = t.mockRequire<typeof AfterRemoval>('../../../lib/commands/setup/after-removal', {
     '../../../lib/xcat/certificates': { certificateFacts: read },
   });
   return (await manualCleanupWarnings({ ...context, ...changes })).flatMap((one) => render(one)).join('\n');
@@ -63,7 +63,7 @@ test('each cron job from the guide is reported, and a passive node gets no other
     '/etc/cron.d/unrelated': '0 3 * * * root tabprune auditlog -d 90',
     '/etc/systemd/system/own.service': 'ExecCondition=/usr/sbin/xcatha-failover --is-active',
   };
-  const { manualCleanupWarnings } = require('../../../lib/setup/after-removal');
+  const { manualCleanupWarnings } = require('../../../lib/commands/setup/after-removal');
   machine(t, { files });
   const found = await manualCleanupWarnings({ ...context, takesData: false });
   t.strictSame(

@@ -1,8 +1,8 @@
 import { join } from 'node:path';
 import { test } from 'tap';
+import { allowedNodes, mustRunXcatHere, nodesNotSetUp } from '../../../lib/changes/runner/membership';
+import { removalPlan, setupPlan } from '../../../lib/commands/setup/plan';
 import { Journal } from '../../../lib/journal/journal';
-import { allowedNodes, mustRunXcatHere, nodesNotSetUp } from '../../../lib/runner/membership';
-import { removalPlan, setupPlan } from '../../../lib/setup/plan';
 import { options, record, sampleContext } from './samples';
 
 test('the data is copied first, the copy is changed, and DNS and DHCP are stopped last', async (t) => {
@@ -112,9 +112,9 @@ test('the deactivation warns of processes that block the unmount, and may end th
   const stub = (name: string, functions: object) => ({
     [`../../../lib/${name}`]: { ...require(`../../../lib/${name}`), ...functions },
   });
-  const { deactivateStep } = t.mockRequire('../../../lib/setup/steps/activation', {
+  const { deactivateStep } = t.mockRequire('../../../lib/commands/setup/steps/activation', {
     ...stub('host/storage/disk-holders', { processesToBeKilled: async () => ['sleep (700)'] }),
-    ...stub('setup/steps/merge-writes', { awaitSharedWriters: async () => undefined }),
+    ...stub('commands/setup/steps/merge-writes', { awaitSharedWriters: async () => undefined }),
     ...stub('local-services', { stopServices: async () => undefined }),
     ...stub('features/extra-vips/steps', { stopExtraVips: async () => undefined }),
     ...stub('cluster/change/agent-run', {

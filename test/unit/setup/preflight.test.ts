@@ -1,9 +1,9 @@
 import { test } from 'tap';
+import { Refusal } from '../../../lib/changes/runner/refusal';
+import { localNodesWarnings, preflight } from '../../../lib/commands/setup/preflight';
 import { findingText } from '../../../lib/findings/finding';
 import type { NicAddress } from '../../../lib/host/network/addresses';
 import { netmaskWarning, vipPlacementProblem } from '../../../lib/inspection/rules/prerequisites';
-import { Refusal } from '../../../lib/runner/refusal';
-import { localNodesWarnings, preflight } from '../../../lib/setup/preflight';
 import { printed, recordingLog } from '../support';
 import { options } from './samples';
 

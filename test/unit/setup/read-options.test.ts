@@ -1,8 +1,8 @@
 import { test } from 'tap';
+import { Refusal } from '../../../lib/changes/runner/refusal';
 import { parseFileSystem } from '../../../lib/cluster/configuration/storage';
+import { canonicalCommandLine, readOptions } from '../../../lib/commands/setup/read-options';
 import type { OptionTexts } from '../../../lib/options';
-import { Refusal } from '../../../lib/runner/refusal';
-import { canonicalCommandLine, readOptions } from '../../../lib/setup/read-options';
 
 const good: OptionTexts = { directory: '/shared/', nic: 'eth0', ip: '10.0.0.100' };
 

@@ -1,7 +1,7 @@
 import { test } from 'tap';
+import type { RemovalContext } from '../../../lib/changes/runner/step';
+import { copyBackStep } from '../../../lib/commands/setup/steps/copy-back';
 import { isDataSetSuperseded, type RemovalState, removalProblem } from '../../../lib/inspection/rules/removal';
-import type { RemovalContext } from '../../../lib/runner/step';
-import { copyBackStep } from '../../../lib/setup/steps/copy-back';
 import { printed } from '../support';
 import { sampleContext } from './samples';
 

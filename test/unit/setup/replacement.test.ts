@@ -1,9 +1,9 @@
 import { test } from 'tap';
+import { objectsOfFormerNodes } from '../../../lib/commands/setup/steps/replacement';
 import { unlistedNodes } from '../../../lib/inspection/rules/cluster';
 import { withoutRemovedNodes } from '../../../lib/inspection/rules/node-mismatches';
 import { probeFinding } from '../../../lib/inspection/rules/placement-causes';
 import { parseCib } from '../../../lib/pacemaker/cib';
-import { objectsOfFormerNodes } from '../../../lib/setup/steps/replacement';
 import { printed } from '../support';
 import { record } from './samples';
 

@@ -1,9 +1,9 @@
 import { test } from 'tap';
-import { setupOptionsForRestore } from '../../../lib/backup/backup';
+import { setupOptionsForRestore } from '../../../lib/commands/backup/backup';
+import { optionRowsHaving } from '../../../lib/commands/setup/read-options';
+import { optionMismatches, recordedOptions, resolveOptions } from '../../../lib/commands/setup/resolve-options';
 import { requestedSettings } from '../../../lib/inspection/facts/settings';
 import type { SetupOptions } from '../../../lib/options';
-import { optionRowsHaving } from '../../../lib/setup/read-options';
-import { optionMismatches, recordedOptions, resolveOptions } from '../../../lib/setup/resolve-options';
 import { printed } from '../support';
 import { options, record } from './samples';
 

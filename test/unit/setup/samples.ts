@@ -1,9 +1,9 @@
+import { OwnerLease } from '../../../lib/changes/runner/owner-lease';
+import type { Reporter } from '../../../lib/changes/runner/reporter';
+import type { SetupContext } from '../../../lib/changes/runner/step';
 import { Journal } from '../../../lib/journal/journal';
 import type { Log } from '../../../lib/ocf/log';
 import type { SetupOptions } from '../../../lib/options';
-import { OwnerLease } from '../../../lib/runner/owner-lease';
-import type { Reporter } from '../../../lib/runner/reporter';
-import type { SetupContext } from '../../../lib/runner/step';
 import type { NodeRecord } from '../../../lib/xcat/records/node-record';
 
 /** Sample set-up options. */

@@ -1,11 +1,11 @@
 import { mkdirSync, renameSync } from 'node:fs';
 import { type Test, test } from 'tap';
+import { Refusal } from '../../../lib/changes/runner/refusal';
+import { softwareProblems } from '../../../lib/commands/setup/software-preflight';
 import { findingText } from '../../../lib/findings/finding';
 import { dbiDriver } from '../../../lib/inspection/facts/tools';
 import { Deadline } from '../../../lib/ocf/deadline';
 import type { SetupOptions } from '../../../lib/options';
-import { Refusal } from '../../../lib/runner/refusal';
-import { softwareProblems } from '../../../lib/setup/software-preflight';
 import { parseCfgloc } from '../../../lib/xcat/cfgloc';
 import { packageName, parseDistribution } from '../../../lib/xcat/distribution';
 import { machine, type Program } from '../agents/machine';

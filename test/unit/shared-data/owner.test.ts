@@ -5,7 +5,7 @@ import { uptimeSeconds } from '../../../lib/host/clock';
 import { setSelfCommand } from '../../../lib/host/programs/self';
 import { SharedStorage } from '../../../lib/host/storage/storage';
 import { Deadline } from '../../../lib/ocf/deadline';
-import { takeOwnership } from '../../../lib/shared-data/claim';
+import { takeOwnership } from '../../../lib/resources/shared-data/claim';
 import {
   actionOwnerId,
   nodeOwnerId,
@@ -14,7 +14,7 @@ import {
   releaseOwnership,
   renewOwnership,
   requireOwnership,
-} from '../../../lib/shared-data/owner';
+} from '../../../lib/resources/shared-data/owner';
 import { manifestFile, readManifest } from '../../../lib/xcat/records/manifest';
 import { fakeClock } from '../fake-clock';
 import { compiledProgram, failureFrom, recordingLog } from '../support';

@@ -5,7 +5,7 @@ import {
   needsReservedBlocks,
   reserveTarget,
   spaceForTakeover,
-} from '../../../lib/shared-data/reserve';
+} from '../../../lib/resources/shared-data/reserve';
 
 const mib = 1024 * 1024;
 const gib = 1024 * mib;

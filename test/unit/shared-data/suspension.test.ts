@@ -2,7 +2,7 @@ import { test } from 'tap';
 import { parseDrbdStates } from '../../../lib/host/storage/drbd';
 import { Deadline } from '../../../lib/ocf/deadline';
 import { Failure } from '../../../lib/ocf/failure';
-import { degradeIfSuspended, whyDrbdBlocksWrites } from '../../../lib/shared-data/suspension';
+import { degradeIfSuspended, whyDrbdBlocksWrites } from '../../../lib/resources/shared-data/suspension';
 import { fakeClock } from '../fake-clock';
 
 const state = ({ role = 'Primary', suspended = 'no', connection = 'Connected', pending = 0, sent = 0 }) =>

@@ -3,9 +3,9 @@ import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Test, test } from 'tap';
+import { dropListing } from '../../../lib/changes/transfer/changed-files';
+import { copyProgress, finishCopy, preCopy, rsyncCopyFlags } from '../../../lib/changes/transfer/copy';
 import { parseMounts } from '../../../lib/host/storage/mounts';
-import { dropListing } from '../../../lib/transfer/changed-files';
-import { copyProgress, finishCopy, preCopy, rsyncCopyFlags } from '../../../lib/transfer/copy';
 
 test("rsync's progress is reported as bytes, rate and time left", async (t) => {
   const piece =

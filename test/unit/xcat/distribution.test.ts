@@ -1,6 +1,6 @@
 import { test } from 'tap';
 import { parseOsRelease } from '../../../lib/host/os-release';
-import { catalogue } from '../../../lib/services/catalogue';
+import { catalogue } from '../../../lib/resources/services/catalogue';
 import { dbServerPaths, findMariadb, findPostgresql } from '../../../lib/xcat/database-servers';
 import { type Distribution, packageName, parseDistribution } from '../../../lib/xcat/distribution';
 import { standardPaths } from '../../../lib/xcat/layout';

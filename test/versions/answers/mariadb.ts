@@ -1,6 +1,6 @@
 import { execFileSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
-import { mariadb } from '../../../lib/database/mariadb/server';
+import { mariadb } from '../../../lib/resources/database/mariadb/server';
 import { Observer, ServerProcess, withSessions, withText } from './observer';
 import type { Recording, Subject } from './recording';
 

@@ -1,11 +1,11 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
-import { tryLogin } from '../../../lib/database/postgresql/login';
-import { pendingConfigError, queryAndFindLocks } from '../../../lib/database/server-facts';
-import type { Server, ServerKind } from '../../../lib/database/server-kind';
 import { Deadline, waitUntil } from '../../../lib/ocf/deadline';
 import { noLog } from '../../../lib/ocf/log';
+import { tryLogin } from '../../../lib/resources/database/postgresql/login';
+import { pendingConfigError, queryAndFindLocks } from '../../../lib/resources/database/server-facts';
+import type { Server, ServerKind } from '../../../lib/resources/database/server-kind';
 import type { DatabaseConnection } from '../../../lib/xcat/cfgloc';
 import { identify, type Recording, type Situation } from './recording';
 

@@ -1,7 +1,7 @@
 import { execFileSync } from 'node:child_process';
 import { appendFileSync, existsSync, writeFileSync } from 'node:fs';
-import { postgresql } from '../../../lib/database/postgresql/server';
 import { readLocalFile } from '../../../lib/host/files/local-file';
+import { postgresql } from '../../../lib/resources/database/postgresql/server';
 import { Observer, ServerProcess, withSessions, withText } from './observer';
 import type { Recording, Subject } from './recording';
 

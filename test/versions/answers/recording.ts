@@ -1,5 +1,5 @@
 import { basename } from 'node:path';
-import type { LoginResult } from '../../../lib/database/postgresql/login';
+import type { LoginResult } from '../../../lib/resources/database/postgresql/login';
 import { defaultServers, type ServerVersion, servers } from '../table';
 
 // What the recorder writes, and test/unit/database/recorded-answers.test.ts replays.

@@ -2,8 +2,8 @@ import { execFileSync } from 'node:child_process';
 import { linkSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'tap';
-import { plannedReinstallWarning, reinstallWarning } from '../../../../lib/backup/restore/boot-files';
-import type { RestoreDetails } from '../../../../lib/backup/restore/source';
+import { plannedReinstallWarning, reinstallWarning } from '../../../../lib/commands/backup/restore/boot-files';
+import type { RestoreDetails } from '../../../../lib/commands/backup/restore/source';
 import { findingText } from '../../../../lib/findings/finding';
 
 const install = '#!gpxe\n#install rhels9-x86_64-compute\n';

@@ -2,8 +2,8 @@ import { execFileSync } from 'node:child_process';
 import { existsSync, linkSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'tap';
-import { renewBootFiles } from '../../../../lib/backup/restore/boot-files';
-import { CsvScanner } from '../../../../lib/backup/restore/source';
+import { renewBootFiles } from '../../../../lib/commands/backup/restore/boot-files';
+import { CsvScanner } from '../../../../lib/commands/backup/restore/source';
 import { pack } from '../../../../lib/host/files/archive';
 import { findPaths } from '../../../../lib/host/files/find';
 import { writeFiles } from '../lived-in-files';
@@ -27,7 +27,7 @@ test('a dump larger than the heap limit can be checked', async (t) => {
     '--max-old-space-size=24',
     '-e',
     script,
-    require.resolve('../../../../lib/backup/restore/source'),
+    require.resolve('../../../../lib/commands/backup/restore/source'),
     directory,
   ];
   t.equal(execFileSync(process.execPath, words, { encoding: 'utf8' }), `${directory}\n`);

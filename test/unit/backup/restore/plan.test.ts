@@ -1,13 +1,13 @@
 import { join } from 'node:path';
 import { test } from 'tap';
-import { setupOptionsForRestore } from '../../../../lib/backup/backup';
-import { restorePlan, restoreWarnings } from '../../../../lib/backup/restore/plan';
-import { type RestoreTarget, restoreProblem } from '../../../../lib/backup/restore/rules';
+import { setupOptionsForRestore } from '../../../../lib/commands/backup/backup';
+import { restorePlan, restoreWarnings } from '../../../../lib/commands/backup/restore/plan';
+import { type RestoreTarget, restoreProblem } from '../../../../lib/commands/backup/restore/rules';
+import { canonicalCommandLine, readOptions } from '../../../../lib/commands/setup/read-options';
 import type { DrbdContext } from '../../../../lib/features/drbd/preflight';
 import { findingText } from '../../../../lib/findings/finding';
 import { requestedSettings } from '../../../../lib/inspection/facts/settings';
 import { Journal } from '../../../../lib/journal/journal';
-import { canonicalCommandLine, readOptions } from '../../../../lib/setup/read-options';
 import { clusterOf } from '../../check/samples';
 import { options, record, sampleContext } from '../../setup/samples';
 import { printed } from '../../support';

@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { chmodSync, existsSync, lchownSync, readFileSync, realpathSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Test, test } from 'tap';
-import { diffExtracted, installFiles, rollBackFiles } from '../../../../lib/backup/restore/install-files';
+import { diffExtracted, installFiles, rollBackFiles } from '../../../../lib/commands/backup/restore/install-files';
 import { writeFiles } from '../lived-in-files';
 
 const stop = new AbortController().signal;

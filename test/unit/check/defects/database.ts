@@ -1,4 +1,4 @@
-import type { CheckFacts } from '../../../../lib/check/inspect';
+import type { CheckFacts } from '../../../../lib/commands/check/inspect';
 import type { Defect } from './edits';
 
 /** Other checks that report a mismatch when the SQLite sample's group is given a database server. */

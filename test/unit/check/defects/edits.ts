@@ -1,4 +1,4 @@
-import type { CheckFacts } from '../../../../lib/check/inspect';
+import type { CheckFacts } from '../../../../lib/commands/check/inspect';
 import type { TableFacts } from '../../../../lib/inspection/facts/xcat';
 import type { Edits } from '../samples';
 

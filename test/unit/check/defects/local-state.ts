@@ -1,4 +1,4 @@
-import type { CheckFacts } from '../../../../lib/check/inspect';
+import type { CheckFacts } from '../../../../lib/commands/check/inspect';
 import { comparison } from '../reports';
 import type { Defect } from './edits';
 

@@ -1,4 +1,4 @@
-import type { CheckFacts } from '../../../../lib/check/inspect';
+import type { CheckFacts } from '../../../../lib/commands/check/inspect';
 import { type Defect, goodAddresses, inCib } from './edits';
 
 /** A pair with a further IPv6 address, which this node does not hold. */

@@ -1,9 +1,9 @@
 import { test } from 'tap';
-import type * as Moves from '../../../../lib/check/status/last-move';
-import { elapsedSeconds, type LastMove, lastMove, recordedMove } from '../../../../lib/check/status/last-move';
 import { endedOperations, type OperationRecord } from '../../../../lib/cluster/state/history';
 import { mergeHistory, parseLog } from '../../../../lib/cluster/state/log';
 import type { FencingEvent } from '../../../../lib/cluster/state/status';
+import type * as Moves from '../../../../lib/commands/check/status/last-move';
+import { elapsedSeconds, type LastMove, lastMove, recordedMove } from '../../../../lib/commands/check/status/last-move';
 import { Deadline } from '../../../../lib/ocf/deadline';
 import { parseCib } from '../../../../lib/pacemaker/cib';
 import { parseCrmTime } from '../../../../lib/pacemaker/time';
@@ -510,7 +510,7 @@ test('an unknown cause is published with the name of the node, and counts for a 
   const cluster = { cib: await parseCib(recorded('cib-fenced.xml')), node: 'mn1', situation };
   const log = { operations: [], notices: [{ what: 'began', subject: '', at: at - 1, exact: true }] };
   const published: LastMove[] = [];
-  const { publishMove } = t.mockRequire<typeof Moves>('../../../../lib/check/status/last-move', {
+  const { publishMove } = t.mockRequire<typeof Moves>('../../../../lib/commands/check/status/last-move', {
     '../../../../lib/inspection/facts/cluster': { queryCluster: async () => cluster },
     '../../../../lib/cluster/state/log': { ...require('../../../../lib/cluster/state/log'), clusterLog: () => log },
     '../../../../lib/pacemaker/attribute-records': { publishRecord: (_name, move) => published.push(move) },

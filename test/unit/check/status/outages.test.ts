@@ -1,5 +1,5 @@
 import { test } from 'tap';
-import { outagesSince } from '../../../../lib/check/stuck-boots';
+import { outagesSince } from '../../../../lib/commands/check/stuck-boots';
 
 const operation = (resource, task, since, ended = since + 1, node = 'mn1') => ({
   ...{ node, resource, task, since, ended },

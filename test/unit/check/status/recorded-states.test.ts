@@ -1,13 +1,13 @@
 import { type Test, test } from 'tap';
-import { buildStatusReport, statusCode } from '../../../../lib/check/status/report';
-import { statusAsMetrics } from '../../../../lib/cli/metrics';
-import { statusAsJson } from '../../../../lib/cli/status';
 import { groupFailures } from '../../../../lib/cluster/state/failures';
 import { emptyLog } from '../../../../lib/cluster/state/log';
 import type * as Situations from '../../../../lib/cluster/state/status';
+import { buildStatusReport, statusCode } from '../../../../lib/commands/check/status/report';
+import { statusAsMetrics } from '../../../../lib/commands/cli/metrics';
+import { statusAsJson } from '../../../../lib/commands/cli/status';
+import { duplicateAddressStep } from '../../../../lib/commands/setup/steps/activation';
 import { nodeRunningGroup } from '../../../../lib/inspection/rules/prerequisites';
 import { parseCib } from '../../../../lib/pacemaker/cib';
-import { duplicateAddressStep } from '../../../../lib/setup/steps/activation';
 import { checked, type Edits, goodFacts, recorded } from '../samples';
 
 const same = (text: string) => text;

@@ -1,7 +1,7 @@
 import { test } from 'tap';
-import { generate } from '../../../../lib/cli/generate';
 import { fileSystemProblems, mountCommand, parseFileSystem } from '../../../../lib/cluster/configuration/storage';
-import { optionMismatches, resolveOptions } from '../../../../lib/setup/resolve-options';
+import { generate } from '../../../../lib/commands/cli/generate';
+import { optionMismatches, resolveOptions } from '../../../../lib/commands/setup/resolve-options';
 import { options, record } from '../../setup/samples';
 import { templates } from '../sources';
 

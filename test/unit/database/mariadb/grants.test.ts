@@ -1,5 +1,5 @@
 import { test } from 'tap';
-import { missingPrivileges } from '../../../../lib/database/mariadb/grants';
+import { missingPrivileges } from '../../../../lib/resources/database/mariadb/grants';
 
 function missing(...grants: string[]): string[] {
   return missingPrivileges(grants.join('\n'));

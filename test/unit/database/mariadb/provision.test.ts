@@ -1,5 +1,5 @@
 import { test } from 'tap';
-import { addressesWithoutAccess } from '../../../../lib/database/mariadb/provision';
+import { addressesWithoutAccess } from '../../../../lib/resources/database/mariadb/provision';
 
 const [mn1, mn2, vip] = ['10.88.0.1', '10.88.0.2', '10.88.0.100'];
 

@@ -1,8 +1,8 @@
 import { type Test, test } from 'tap';
-import { classifyError } from '../../../../lib/database/postgresql/errors';
-import { scramResponse } from '../../../../lib/database/postgresql/login';
 import { Deadline } from '../../../../lib/ocf/deadline';
 import { noLog } from '../../../../lib/ocf/log';
+import { classifyError } from '../../../../lib/resources/database/postgresql/errors';
+import { scramResponse } from '../../../../lib/resources/database/postgresql/login';
 import { message, mockServer, refusal, welcome } from './mock-server';
 
 const translated = 'psql: FATAL:  zu viele Verbindungen von Rolle »xcatadm«';

@@ -1,5 +1,5 @@
 import { test } from 'tap';
-import { hbaRule, replaceHbaRules } from '../../../../lib/database/postgresql/provision';
+import { hbaRule, replaceHbaRules } from '../../../../lib/resources/database/postgresql/provision';
 
 const mark = ' # ours';
 

@@ -1,5 +1,5 @@
 import { test } from 'tap';
-import { translatedHbaComplaint } from '../../../../lib/database/postgresql/translated-log';
+import { translatedHbaComplaint } from '../../../../lib/resources/database/postgresql/translated-log';
 
 const file = '/var/lib/pgsql/16/data/pg_hba.conf';
 const complaint = ['LOG:  ungültige Methode', `ZUSAMMENHANG:  Zeile 7 in Konfigurationsdatei »${file}«`];

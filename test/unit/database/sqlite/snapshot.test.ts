@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Test, test } from 'tap';
-import { snapshotTables } from '../../../../lib/database/sqlite/snapshot';
+import { snapshotTables } from '../../../../lib/resources/database/sqlite/snapshot';
 
 const never = new AbortController().signal;
 

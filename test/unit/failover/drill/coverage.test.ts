@@ -1,6 +1,6 @@
 import { type Test, test } from 'tap';
-import { describeDrill } from '../../../../lib/cli/drill';
-import { servicesToTest } from '../../../../lib/failover/drill/coverage';
+import { describeDrill } from '../../../../lib/commands/cli/drill';
+import { servicesToTest } from '../../../../lib/commands/failover/drill/coverage';
 import { Deadline } from '../../../../lib/ocf/deadline';
 import { machine } from '../../agents/machine';
 

@@ -5,7 +5,12 @@ import { createServer as createHttpServer } from 'node:http';
 import type { AddressInfo, Server } from 'node:net';
 import { createServer as createTlsServer } from 'node:tls';
 import { type Test, test } from 'tap';
-import { type ServedUrl, servedPorts, servedUrls, testService } from '../../../../lib/failover/drill/service-tests';
+import {
+  type ServedUrl,
+  servedPorts,
+  servedUrls,
+  testService,
+} from '../../../../lib/commands/failover/drill/service-tests';
 import { askTftpServer, askTimeServer } from '../../../../lib/host/network/datagrams';
 import { Deadline } from '../../../../lib/ocf/deadline';
 import { type SiteTable, unknownSite } from '../../../../lib/xcat/client';

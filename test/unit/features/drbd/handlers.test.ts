@@ -1,11 +1,11 @@
 import { type Test, test } from 'tap';
+import { readOptions } from '../../../../lib/commands/setup/read-options';
 import type * as Preflight from '../../../../lib/features/drbd/preflight';
 import { parseDrbdStates } from '../../../../lib/host/storage/drbd';
 import * as configuration from '../../../../lib/host/storage/drbd-configuration';
 import { quorumFinding } from '../../../../lib/inspection/rules/node-loss';
 import { Deadline } from '../../../../lib/ocf/deadline';
 import { parseCib } from '../../../../lib/pacemaker/cib';
-import { readOptions } from '../../../../lib/setup/read-options';
 import { clusterOf } from '../../check/samples';
 
 // What the set-up finds out about DRBD's fence-peer handler before the group is registered.

@@ -1,8 +1,10 @@
 import { test } from 'tap';
-import { generate } from '../../../../lib/cli/generate';
 import { mergeModel } from '../../../../lib/cluster/change/reconcile';
 import { buildModel } from '../../../../lib/cluster/configuration/model';
 import { render } from '../../../../lib/cluster/configuration/render';
+import { generate } from '../../../../lib/commands/cli/generate';
+import { lacksFencingDevice } from '../../../../lib/commands/setup/early-fencing';
+import { readOptions } from '../../../../lib/commands/setup/read-options';
 import { drbdFileSystem } from '../../../../lib/features/drbd/options';
 import {
   diskSizeProblem,
@@ -14,8 +16,6 @@ import { drbdRecordValues, readDrbdRecord } from '../../../../lib/features/drbd/
 import { isWrittenForDataSet, replaceDisk, resourceText } from '../../../../lib/features/drbd/resource-file';
 import { drbdClone, drbdObjects } from '../../../../lib/features/drbd/resources';
 import { parseCib } from '../../../../lib/pacemaker/cib';
-import { lacksFencingDevice } from '../../../../lib/setup/early-fencing';
-import { readOptions } from '../../../../lib/setup/read-options';
 import { cibText, failureOf, sectionOf, templates, usual } from '../../cluster/sources';
 
 const hosts = [

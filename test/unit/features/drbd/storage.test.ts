@@ -1,9 +1,9 @@
 import { test } from 'tap';
+import { readOptions } from '../../../../lib/commands/setup/read-options';
 import type { DrbdSetup } from '../../../../lib/features/drbd/preflight';
 import { providedStorage } from '../../../../lib/features/drbd/storage';
 import { storageFeature } from '../../../../lib/features/features';
 import { Deadline } from '../../../../lib/ocf/deadline';
-import { readOptions } from '../../../../lib/setup/read-options';
 import { clusterOf } from '../../check/samples';
 
 // What the set-up's preflight learns from DRBD about the shared directory.

@@ -17,7 +17,7 @@ async function undoWith(t: Test, queryCib: () => Promise<unknown>, readOnDiskCib
     ...replacing('pacemaker/access', { queryCib, readOnDiskCib }),
     ...replacing('cluster/change/agent-run', { runAgent: async (_agent, action) => actions.push(action) }),
     ...replacing('host/network/addresses', { nicAddresses: async () => [] }),
-    ...replacing('vip/state', { vipState: { recall: () => ({}) } }),
+    ...replacing('resources/vip/state', { vipState: { recall: () => ({}) } }),
   });
   await extraVipsStep.undo({ memo: { node: 'mn1', ids: [id], before: [] } });
   return actions;

@@ -1,8 +1,8 @@
 import { test } from 'tap';
+import { canonicalCommandLine, readOptions } from '../../../../lib/commands/setup/read-options';
 import { localPathProblem, mountPointProblem, sharesFeature } from '../../../../lib/features/shares/options';
 import { unitsFeature } from '../../../../lib/features/units/options';
 import type { Options } from '../../../../lib/options';
-import { canonicalCommandLine, readOptions } from '../../../../lib/setup/read-options';
 
 const usual = { directory: '/srv/shared', nic: 'eth0', ip: '10.0.0.100' };
 

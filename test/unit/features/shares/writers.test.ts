@@ -24,12 +24,14 @@ async function planWith(t: Test, program: string, unit: string | undefined) {
     ...replacing('host/programs/writers', {
       findWriters: () => [{ pid: 7, program, unit, place: path, link: 'fd/3' }],
     }),
-    ...replacing('services/xcatd/service', { xcatdProcesses: () => (program.startsWith('xcatd:') ? [7] : []) }),
-    ...replacing('services/catalogue', {
+    ...replacing('resources/services/xcatd/service', {
+      xcatdProcesses: () => (program.startsWith('xcatd:') ? [7] : []),
+    }),
+    ...replacing('resources/services/catalogue', {
       unitsOf: (name) => [name],
       groupUnits: () => ['xcatd', 'goconserver', 'named'],
     }),
-    ...replacing('services/started-services', {
+    ...replacing('resources/services/started-services', {
       startedState: { resources: () => Object.keys(started), recall: (id) => started[id] },
     }),
     ...replacing('xcat/attached-data', { dataSetOfResource: () => ({ since: 1 }) }),

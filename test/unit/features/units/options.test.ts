@@ -1,6 +1,6 @@
 import { resolve } from 'node:path';
 import { test } from 'tap';
-import { generate } from '../../../../lib/cli/generate';
+import { generate } from '../../../../lib/commands/cli/generate';
 import { unitsFeature, whyUnitIsRefused } from '../../../../lib/features/units/options';
 import { setSelfCommand } from '../../../../lib/host/programs/self';
 import { parseCib } from '../../../../lib/pacemaker/cib';

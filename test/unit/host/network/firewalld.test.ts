@@ -4,7 +4,7 @@ import { type Test, test } from 'tap';
 import { askFirewalld } from '../../../../lib/host/network/firewalld';
 import { Deadline } from '../../../../lib/ocf/deadline';
 import { servicePorts } from '../../../../lib/readiness/requirements';
-import { serviceNames } from '../../../../lib/services/catalogue';
+import { serviceNames } from '../../../../lib/resources/services/catalogue';
 import { unknownSite } from '../../../../lib/xcat/client';
 import { machine, type Program } from '../../agents/machine';
 import { sourceTree } from '../../support';

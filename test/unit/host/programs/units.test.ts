@@ -7,7 +7,7 @@ import { pauseLoggers, resumeLoggers } from '../../../../lib/host/programs/logge
 import { installedUnit } from '../../../../lib/host/programs/unit-files';
 import { isUnitInTransition, stopUnit } from '../../../../lib/host/programs/units';
 import { Deadline } from '../../../../lib/ocf/deadline';
-import { detachPaths } from '../../../../lib/shared-data/stop';
+import { detachPaths } from '../../../../lib/resources/shared-data/stop';
 import { machine } from '../../agents/machine';
 
 test('a unit in transition is distinguished from one that is down', async (t) => {

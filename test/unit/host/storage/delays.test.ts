@@ -13,7 +13,7 @@ import { stuckChild } from '../../../../lib/host/storage/stuck-child';
 import { Deadline, waitUntil } from '../../../../lib/ocf/deadline';
 import { Failure } from '../../../../lib/ocf/failure';
 import { noLog } from '../../../../lib/ocf/log';
-import { startDuringNfsRecall } from '../../../../lib/services/actions/start-service';
+import { startDuringNfsRecall } from '../../../../lib/resources/services/actions/start-service';
 import { unknownSite } from '../../../../lib/xcat/client';
 import { inAction } from '../../in-action';
 import { compiledProgram, failureFrom } from '../../support';

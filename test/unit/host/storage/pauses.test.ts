@@ -13,9 +13,9 @@ import { sharedStorage } from '../../../../lib/host/storage/storage';
 import { hasStorageStalled, rememberStuckChild, stuckChild } from '../../../../lib/host/storage/stuck-child';
 import { Deadline, waitUntil } from '../../../../lib/ocf/deadline';
 import { noLog } from '../../../../lib/ocf/log';
-import { takeOwnership } from '../../../../lib/shared-data/claim';
-import { stalledStorageOutcome } from '../../../../lib/shared-data/monitor';
-import { nodeOwnerId, ownsData } from '../../../../lib/shared-data/owner';
+import { takeOwnership } from '../../../../lib/resources/shared-data/claim';
+import { stalledStorageOutcome } from '../../../../lib/resources/shared-data/monitor';
+import { nodeOwnerId, ownsData } from '../../../../lib/resources/shared-data/owner';
 import { inAction, skippableUptime } from '../../in-action';
 import { compiledProgram, failureFrom } from '../../support';
 

@@ -1,9 +1,9 @@
 import { test } from 'tap';
+import { mountFilters, mountPlanLines } from '../../../../lib/changes/transfer/copy';
+import { inPlaceCopies } from '../../../../lib/changes/transfer/local-copy';
 import { strayMounts } from '../../../../lib/host/storage/attach-detach';
 import { fileTreeAt } from '../../../../lib/host/storage/local-tree';
 import { parseMounts } from '../../../../lib/host/storage/mounts';
-import { mountFilters, mountPlanLines } from '../../../../lib/transfer/copy';
-import { inPlaceCopies } from '../../../../lib/transfer/local-copy';
 
 const host = `1 0 8:1 / / rw - ext4 /dev/sda1 rw
 2 1 8:16 / /shared rw - xfs /dev/sdb rw

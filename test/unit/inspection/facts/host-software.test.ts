@@ -1,7 +1,6 @@
 import { createHash } from 'node:crypto';
 import { existsSync, readFileSync, statSync, utimesSync } from 'node:fs';
 import { test } from 'tap';
-import { pendingUpgrade } from '../../../../lib/database/mariadb/server';
 import { autoUpgradedPackages } from '../../../../lib/host/packages';
 import { selinuxState } from '../../../../lib/host/selinux';
 import { packagedFileFacts } from '../../../../lib/inspection/facts/packaged-files';
@@ -9,7 +8,12 @@ import { missingKeaDdns } from '../../../../lib/inspection/facts/services';
 import { Deadline } from '../../../../lib/ocf/deadline';
 import { noLog } from '../../../../lib/ocf/log';
 import { firewallCheck } from '../../../../lib/readiness/firewall';
-import { installedServices, missingServices, packagesText } from '../../../../lib/services/required/required-services';
+import { pendingUpgrade } from '../../../../lib/resources/database/mariadb/server';
+import {
+  installedServices,
+  missingServices,
+  packagesText,
+} from '../../../../lib/resources/services/required/required-services';
 import { machine, type Program } from '../../agents/machine';
 import { checked, goodFacts, networkdLink, passiveFacts } from '../../check/samples';
 import { remedyLines } from '../../printed';

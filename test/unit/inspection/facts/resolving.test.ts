@@ -95,7 +95,9 @@ for (const [title, addresses] of [
 ] as const) {
   test(title, async (t) => {
     const { dnsQueryFacts } = t.mockRequire<typeof Resolving>('../../../../lib/inspection/facts/resolving', {
-      '../../../../lib/services/started-services': { startedState: { all: () => [{ services: [{ name: 'named' }] }] } },
+      '../../../../lib/resources/services/started-services': {
+        startedState: { all: () => [{ services: [{ name: 'named' }] }] },
+      },
       '../../../../lib/host/network/service-requests': {
         askZonePrimary: async () => undefined,
         askNameServer: async () => addresses,

@@ -1,7 +1,7 @@
 import { writeFileSync } from 'node:fs';
 import { test } from 'tap';
 import { agent as xcatDb } from '../../../../agents/xcat-db';
-import type { CheckFacts } from '../../../../lib/check/inspect';
+import type { CheckFacts } from '../../../../lib/commands/check/inspect';
 import { staticHostname } from '../../../../lib/host/names/static-hostname';
 import { fact } from '../../../../lib/inspection/fact';
 import { backupJobFiles, hostnameFacts } from '../../../../lib/inspection/facts/host';

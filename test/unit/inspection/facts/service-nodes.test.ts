@@ -1,5 +1,5 @@
 import { test } from 'tap';
-import { testServiceNodes } from '../../../../lib/failover/drill/service-tests';
+import { testServiceNodes } from '../../../../lib/commands/failover/drill/service-tests';
 import { askServiceNode, locateServiceNodes } from '../../../../lib/inspection/facts/service-nodes';
 import { Deadline } from '../../../../lib/ocf/deadline';
 import { unknownSite } from '../../../../lib/xcat/client';

@@ -1,11 +1,11 @@
 import { chmodSync, symlinkSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { type Test, test } from 'tap';
+import { databasePassword } from '../../../../lib/commands/setup/database-preflight';
 import { inventoryText } from '../../../../lib/inspection/facts/local-xcat';
 import { unsharedPaths } from '../../../../lib/inspection/facts/unshared-paths';
 import { joinDirectionProblem, remoteDatabaseProblem } from '../../../../lib/inspection/rules/local-xcat';
 import { Deadline } from '../../../../lib/ocf/deadline';
-import { databasePassword } from '../../../../lib/setup/database-preflight';
 import { printed } from '../../support';
 
 test('the plan summarises the adopted xCAT data in one line', async (t) => {

@@ -1,8 +1,8 @@
 import { test } from 'tap';
-import { requireTargetNodes } from '../../../../lib/failover/failover-state';
+import { requireTargetNodes } from '../../../../lib/commands/failover/failover-state';
+import { examineCluster } from '../../../../lib/commands/setup/cluster-preflight';
 import { pacemakerReleaseFinding } from '../../../../lib/inspection/rules/cluster';
 import { Deadline } from '../../../../lib/ocf/deadline';
-import { examineCluster } from '../../../../lib/setup/cluster-preflight';
 import { clusterOf } from '../../check/samples';
 import { cib } from '../../cluster/sources';
 import { options } from '../../setup/samples';

@@ -1,9 +1,9 @@
 import { test } from 'tap';
-import { buildStatusReport, statusCode } from '../../../../lib/check/status/report';
-import { describeStatus, statusAsJson } from '../../../../lib/cli/status';
 import { retryableIds } from '../../../../lib/cluster/state/group';
 import { emptyLog } from '../../../../lib/cluster/state/log';
-import { requireTargetNodes } from '../../../../lib/failover/failover-state';
+import { buildStatusReport, statusCode } from '../../../../lib/commands/check/status/report';
+import { describeStatus, statusAsJson } from '../../../../lib/commands/cli/status';
+import { requireTargetNodes } from '../../../../lib/commands/failover/failover-state';
 import { requiredCluster } from '../../../../lib/inspection/facts/cluster';
 import { drbdFacts, fenced, type Pair } from '../../check/drbd-samples';
 import { checked, moveForecast } from '../../check/samples';

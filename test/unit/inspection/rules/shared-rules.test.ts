@@ -1,6 +1,6 @@
 import { test } from 'tap';
-import type { CheckFacts } from '../../../../lib/check/inspect';
 import { requestedDevices } from '../../../../lib/cluster/fencing/request';
+import type { CheckFacts } from '../../../../lib/commands/check/inspect';
 import { exportsFinding } from '../../../../lib/inspection/rules/services';
 import { storage } from '../../check/defects/edits';
 import { checked, goodFacts, passiveFacts } from '../../check/samples';

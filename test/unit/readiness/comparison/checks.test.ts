@@ -1,6 +1,6 @@
 import { test } from 'tap';
-import { type CheckFacts, worstExitCode } from '../../../../lib/check/inspect';
-import { describeResults } from '../../../../lib/cli/check';
+import { type CheckFacts, worstExitCode } from '../../../../lib/commands/check/inspect';
+import { describeResults } from '../../../../lib/commands/cli/check';
 import { whyComparisonPending } from '../../../../lib/readiness/comparison/checks';
 import { compareSection, makePair } from '../../../../lib/readiness/comparison/pair';
 import { comparison, listing } from '../../check/reports';

@@ -9,7 +9,7 @@ import {
   messageText,
   newKeys,
   splitMessage,
-} from '../../../../lib/runner/relay/encryption';
+} from '../../../../lib/changes/runner/relay/encryption';
 import { projectRoot } from '../../../lab/paths';
 
 const own = 'xcatha-relay-mn2-message';
@@ -50,7 +50,7 @@ function cluster(t: Test) {
     const stdout = answer(program, words, options?.input);
     return { code: stdout === undefined ? 105 : 0, stdout: stdout ?? '' };
   };
-  const channel = t.mockRequire('../../../../lib/runner/relay/channel', {
+  const channel = t.mockRequire('../../../../lib/changes/runner/relay/channel', {
     '../../../../lib/ocf/deadline': { Deadline: { in: (ms: number) => until(now + ms) } },
     '../../../../lib/pacemaker/corosync': { corosyncNodes: () => [{ name: 'mn1' }, { name: 'mn2' }] },
     '../../../../lib/host/programs/run': { ...require('../../../../lib/host/programs/run'), run, runOk: run },

@@ -6,7 +6,7 @@ test('publishing the running requests is retried after a failure', async (t) => 
   const stop = new AbortController();
   let attempts = 0;
   let rounds = 0;
-  const { trackXcatdRequests } = t.mockRequire(`${lib}/services/clients/client-tracker`, {
+  const { trackXcatdRequests } = t.mockRequire(`${lib}/resources/services/clients/client-tracker`, {
     'node:timers/promises': { setTimeout: async () => ++rounds < 5 },
     // A lab on this machine may be running xCAT requests.
     [`${lib}/host/programs/process-search`]: { findProcesses: () => [] },
@@ -25,7 +25,7 @@ test('publishing the running requests is retried after a failure', async (t) => 
 test("the processes that block the disk's unmount are published when the list changes", async (t) => {
   const rounds = [[], [], ['sleep (700)'], ['sleep (700)'], []];
   const published: unknown[] = [];
-  const { trackDiskHolders } = t.mockRequire(`${lib}/services/clients/client-tracker`, {
+  const { trackDiskHolders } = t.mockRequire(`${lib}/resources/services/clients/client-tracker`, {
     'node:timers/promises': { setTimeout: async () => rounds.length > 0 },
     [`${lib}/host/storage/disk-holders`]: { processesToBeKilled: async () => rounds.shift() },
     [`${lib}/pacemaker/installation`]: { pacemakerRuns: () => true },
@@ -39,7 +39,7 @@ test('a failed search for those processes leaves the published list as it is', a
   const rounds = [undefined, ['sleep (700)'], undefined, ['sleep (700)'], []];
   const published: unknown[] = [];
   const processesToBeKilled = async () => rounds.shift() ?? Promise.reject(new Error('EMFILE'));
-  const { trackDiskHolders } = t.mockRequire(`${lib}/services/clients/client-tracker`, {
+  const { trackDiskHolders } = t.mockRequire(`${lib}/resources/services/clients/client-tracker`, {
     'node:timers/promises': { setTimeout: async () => rounds.length > 0 },
     [`${lib}/host/storage/disk-holders`]: { processesToBeKilled },
     [`${lib}/pacemaker/installation`]: { pacemakerRuns: () => true },

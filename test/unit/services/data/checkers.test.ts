@@ -1,5 +1,5 @@
 import tap from 'tap';
-import { parseCheckerResult } from '../../../../lib/services/data/checkers';
+import { parseCheckerResult } from '../../../../lib/resources/services/data/checkers';
 
 const verdict = (code: number | undefined, stderr: string, stdout = '') =>
   parseCheckerResult({ command: 'check', code, stdout, stderr, timedOut: false, missing: false }, '/etc/main');

@@ -1,6 +1,6 @@
 import { type Test, test } from 'tap';
-import { hostMentionPlan, readdressPlan, readdressProblems } from '../../../../lib/readdressing/service-files';
-import { daemonConfigs, includedFiles, readdressedFiles } from '../../../../lib/services/data/daemon-configs';
+import { hostMentionPlan, readdressPlan, readdressProblems } from '../../../../lib/changes/readdressing/service-files';
+import { daemonConfigs, includedFiles, readdressedFiles } from '../../../../lib/resources/services/data/daemon-configs';
 import { unknownSite } from '../../../../lib/xcat/client';
 import { machine } from '../../agents/machine';
 import { hosts } from './rewrite-samples';

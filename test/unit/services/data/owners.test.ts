@@ -2,8 +2,8 @@ import { writeFileSync } from 'node:fs';
 import { type Test, test } from 'tap';
 import { Deadline } from '../../../../lib/ocf/deadline';
 import { noLog } from '../../../../lib/ocf/log';
-import { savedStateIn } from '../../../../lib/saved-state/saved-state';
-import { restoreServiceData } from '../../../../lib/services/data/restore';
+import { savedStateIn } from '../../../../lib/resources/saved-state/saved-state';
+import { restoreServiceData } from '../../../../lib/resources/services/data/restore';
 import { unknownSite } from '../../../../lib/xcat/client';
 import { machine } from '../../agents/machine';
 

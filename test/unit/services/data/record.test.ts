@@ -1,7 +1,7 @@
 import { type Test, test } from 'tap';
 import { Deadline } from '../../../../lib/ocf/deadline';
-import { savedStateIn } from '../../../../lib/saved-state/saved-state';
-import { readDataRecord, saveServiceFiles } from '../../../../lib/services/data/record';
+import { savedStateIn } from '../../../../lib/resources/saved-state/saved-state';
+import { readDataRecord, saveServiceFiles } from '../../../../lib/resources/services/data/record';
 import { machine } from '../../agents/machine';
 
 const record = {

@@ -1,9 +1,9 @@
 import fc from 'fast-check';
-import { readdressConfig } from '../../../../lib/services/data/peer-addresses';
-import { replaceHostsInText } from '../../../../lib/services/data/settings';
-import { dhcpConfigForVips as correctedDhcp } from '../../../../lib/services/dhcp/configuration';
-import { namedConfigForVips as correctedDns } from '../../../../lib/services/dns/addresses';
-import { namedSettings } from '../../../../lib/services/dns/listen-on';
+import { readdressConfig } from '../../../../lib/resources/services/data/peer-addresses';
+import { replaceHostsInText } from '../../../../lib/resources/services/data/settings';
+import { dhcpConfigForVips as correctedDhcp } from '../../../../lib/resources/services/dhcp/configuration';
+import { namedConfigForVips as correctedDns } from '../../../../lib/resources/services/dns/addresses';
+import { namedSettings } from '../../../../lib/resources/services/dns/listen-on';
 
 // A configuration for each server, with blanks between all tokens. «old→new» marks what a rewrite changes.
 

@@ -2,8 +2,8 @@ import { spawnSync } from 'node:child_process';
 import fc from 'fast-check';
 import { test } from 'tap';
 import { tokenize } from '../../../../lib/host/files/config-tokens';
-import { goconserverSettings } from '../../../../lib/services/data/console-conf';
-import { replaceHostsInText } from '../../../../lib/services/data/settings';
+import { goconserverSettings } from '../../../../lib/resources/services/data/console-conf';
+import { replaceHostsInText } from '../../../../lib/resources/services/data/settings';
 import { hosts, remark, rewritten, servers, spellings, tokensOfSample, vip } from './rewrite-samples';
 
 const holds =
@@ -50,6 +50,6 @@ test('the leases of 50,000 hosts are rewritten in a heap of six times their size
     const text = require(process.argv[1]).readdressConfig(process.argv[2].repeat(50000), { servers }, 'dhcpd');
     process.stdout.write(text.slice(-99));`;
   const heap = `--max-old-space-size=${Math.round((6 * 50_000 * host.length) / 2 ** 20)}`;
-  const module = require.resolve('../../../../lib/services/data/peer-addresses');
+  const module = require.resolve('../../../../lib/resources/services/data/peer-addresses');
   t.match(spawnSync(process.execPath, [heap, '-e', script, module, host], { encoding: 'utf8' }).stdout, vip);
 });

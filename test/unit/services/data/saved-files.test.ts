@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'tap';
-import { savedFiles } from '../../../../lib/services/data/saved-files';
+import { savedFiles } from '../../../../lib/resources/services/data/saved-files';
 import { sourceTree } from '../../support';
 
 test('xcatha-carry.path watches exactly the files of the saved state', async (t) => {

@@ -1,6 +1,6 @@
 import { test } from 'tap';
-import { gatewayFixes, interfaceFixes, singleHostFixes } from '../../../../lib/services/dhcp/attributes';
-import { type NodeNics, xcatprobeInterface } from '../../../../lib/services/dhcp/node-interfaces';
+import { gatewayFixes, interfaceFixes, singleHostFixes } from '../../../../lib/resources/services/dhcp/attributes';
+import { type NodeNics, xcatprobeInterface } from '../../../../lib/resources/services/dhcp/node-interfaces';
 import type { Row } from '../../../../lib/xcat/client';
 import type { AttributeChange } from '../../../../lib/xcat/tables';
 

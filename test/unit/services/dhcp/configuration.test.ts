@@ -1,6 +1,6 @@
 import { test } from 'tap';
-import { dhcpConfigForVips } from '../../../../lib/services/dhcp/configuration';
-import { isKeaText } from '../../../../lib/services/dhcp/kea-conf';
+import { dhcpConfigForVips } from '../../../../lib/resources/services/dhcp/configuration';
+import { isKeaText } from '../../../../lib/resources/services/dhcp/kea-conf';
 
 const address = (ip: string) => ({ ip, prefix: 24 });
 const virtual = ['10.0.0.100', '10.1.0.100'].map(address);

@@ -1,5 +1,5 @@
 import { type Test, test } from 'tap';
-import { readdressConfig } from '../../../../lib/services/data/peer-addresses';
+import { readdressConfig } from '../../../../lib/resources/services/data/peer-addresses';
 import { type DhcpBackend, parseDistribution } from '../../../../lib/xcat/distribution';
 
 function usual(id: string, version: string): DhcpBackend {
@@ -22,9 +22,9 @@ function chooserOn(t: Test, distribution: { name: string; dhcp: DhcpBackend }, i
   const lib = '../../../../lib';
   const backendOf = (names: unknown) => (JSON.stringify(names).includes('kea') ? 'kea' : 'isc');
   const installedUnits = (names: unknown) => installed.filter((backend) => backend === backendOf(names));
-  return t.mockRequire(`${lib}/services/dhcp/dhcpd`, {
+  return t.mockRequire(`${lib}/resources/services/dhcp/dhcpd`, {
     [`${lib}/xcat/distribution`]: { thisDistribution: () => distribution },
-    [`${lib}/services/service`]: { installedUnits },
+    [`${lib}/resources/services/service`]: { installedUnits },
   }).chooseDhcp;
 }
 

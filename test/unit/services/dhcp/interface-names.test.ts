@@ -5,7 +5,7 @@ import {
   interfacesAfterRenaming,
   nicRenaming,
   renameInterfaces,
-} from '../../../../lib/services/dhcp/interface-names';
+} from '../../../../lib/resources/services/dhcp/interface-names';
 
 /** Describes a node by the third byte of each interface's network. */
 function node(networks: Readonly<Record<string, number>>): Interfaces {

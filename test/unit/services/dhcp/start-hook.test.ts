@@ -12,11 +12,11 @@ const configuration = (domain: string) => `subnet 10.0.0.0 netmask 255.255.255.0
 /** Runs the hook of dhcpd's unit on a file for old.test, and returns its text afterwards. */
 async function afterHook(t: Test, whileChecking: (path: string) => void): Promise<string> {
   const path = join(t.testdir({ 'dhcpd.conf': configuration('old.test') }), 'dhcpd.conf');
-  const { correctDhcpConfiguration } = t.mockRequire(`${lib}/services/dhcp/configuration`, {
-    [`${lib}/services/dhcp/dhcpd`]: { iscConfPaths: [path] },
-    [`${lib}/vip/state`]: { virtualAddressesHere: () => [{ ip: '10.0.0.100', prefix: 24 }] },
+  const { correctDhcpConfiguration } = t.mockRequire(`${lib}/resources/services/dhcp/configuration`, {
+    [`${lib}/resources/services/dhcp/dhcpd`]: { iscConfPaths: [path] },
+    [`${lib}/resources/vip/state`]: { virtualAddressesHere: () => [{ ip: '10.0.0.100', prefix: 24 }] },
     [`${lib}/host/network/addresses`]: { nicAddresses: async () => [{ ip: '10.0.0.1', prefix: 24 }] },
-    [`${lib}/services/data/checkers`]: { checkNewConfig: async () => whileChecking(path) },
+    [`${lib}/resources/services/data/checkers`]: { checkNewConfig: async () => whileChecking(path) },
   });
   await correctDhcpConfiguration('isc');
   return readFileSync(path, 'utf8');

@@ -1,5 +1,5 @@
 import { test } from 'tap';
-import { unusableInterfaces } from '../../../../lib/services/dhcp/unusable-interfaces';
+import { unusableInterfaces } from '../../../../lib/resources/services/dhcp/unusable-interfaces';
 
 const node = {
   names: ['eth0', 'eth1'],

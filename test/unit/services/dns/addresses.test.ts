@@ -1,5 +1,5 @@
 import { test } from 'tap';
-import { makednsInterfaces, namedConfigForVips, parseIpRoutes } from '../../../../lib/services/dns/addresses';
+import { makednsInterfaces, namedConfigForVips, parseIpRoutes } from '../../../../lib/resources/services/dns/addresses';
 
 const virtual = ['10.0.0.100', '10.1.0.100'].map((ip) => ({ ip, prefix: 24 }));
 const onLink = (net: string) => ({ dst: `${net}.0/24`, prefsrc: `${net}.1` });

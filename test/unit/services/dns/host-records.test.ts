@@ -1,6 +1,6 @@
 import { test } from 'tap';
-import { recordsPointingToHosts } from '../../../../lib/services/dns/host-records';
-import { parseDnsRecords } from '../../../../lib/services/dns/vip-records';
+import { recordsPointingToHosts } from '../../../../lib/resources/services/dns/host-records';
+import { parseDnsRecords } from '../../../../lib/resources/services/dns/vip-records';
 
 const hosts = new Map(['10.0.0.1', 'mn1', 'mn1.cluster'].map((host) => [host, '10.0.0.100']));
 const zones = [

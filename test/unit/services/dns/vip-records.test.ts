@@ -5,7 +5,7 @@ import {
   nsTakeoverUpdates,
   parseDnsRecords,
   updateVipRecords,
-} from '../../../../lib/services/dns/vip-records';
+} from '../../../../lib/resources/services/dns/vip-records';
 import { unknownSite } from '../../../../lib/xcat/client';
 import { machine, type Program } from '../../agents/machine';
 

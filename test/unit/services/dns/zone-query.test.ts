@@ -2,8 +2,8 @@ import { createSocket } from 'node:dgram';
 import { EventEmitter, once } from 'node:events';
 import { test } from 'tap';
 import { Deadline } from '../../../../lib/ocf/deadline';
-import { named } from '../../../../lib/services/dns/named';
-import { queryZoneSoa } from '../../../../lib/services/dns/zone-query';
+import { named } from '../../../../lib/resources/services/dns/named';
+import { queryZoneSoa } from '../../../../lib/resources/services/dns/zone-query';
 
 for (const [what, flags, expected] of [
   ['an authoritative answer', [0x84, 0], 'served'],

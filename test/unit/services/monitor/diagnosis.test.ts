@@ -10,7 +10,7 @@ import {
   resourceDiagnoses,
   type ServiceFacts,
   serviceDiagnoses,
-} from '../../../../lib/services/monitor/diagnosis';
+} from '../../../../lib/resources/services/monitor/diagnosis';
 import { sourceTree } from '../../support';
 
 let state = 20_240_607;

@@ -3,7 +3,7 @@ import { type Test, test } from 'tap';
 import { configuredExports } from '../../../../lib/host/exports';
 import { nfsSetting } from '../../../../lib/host/nfs/settings';
 import { Deadline } from '../../../../lib/ocf/deadline';
-import { type SavedState, savedStateIn } from '../../../../lib/saved-state/saved-state';
+import { type SavedState, savedStateIn } from '../../../../lib/resources/saved-state/saved-state';
 import {
   installExports,
   makeExportsPermanent,
@@ -11,8 +11,8 @@ import {
   saveExports,
   saveInitialExports,
   withdrawExports,
-} from '../../../../lib/services/nfs/exports';
-import { exportsOnlyShared } from '../../../../lib/services/nfs/service';
+} from '../../../../lib/resources/services/nfs/exports';
+import { exportsOnlyShared } from '../../../../lib/resources/services/nfs/service';
 import { recordAttachedDataSet } from '../../../../lib/xcat/attached-data';
 import { machine } from '../../agents/machine';
 

@@ -1,6 +1,6 @@
 import { type Test, test } from 'tap';
 import { exportsWithoutFsid } from '../../../../lib/inspection/facts/host';
-import { nfs } from '../../../../lib/services/nfs/service';
+import { nfs } from '../../../../lib/resources/services/nfs/service';
 import { recordAttachedDataSet } from '../../../../lib/xcat/attached-data';
 import { machine } from '../../agents/machine';
 

@@ -2,7 +2,7 @@ import { spawnSync } from 'node:child_process';
 import { mkdirSync, symlinkSync, utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Test, test } from 'tap';
-import { flushHookText } from '../../../../lib/services/xcatd/flush-hook';
+import { flushHookText } from '../../../../lib/resources/services/xcatd/flush-hook';
 
 // The module runs in Perl, inside minimal imitations of xCAT's programs that print each event in order.
 

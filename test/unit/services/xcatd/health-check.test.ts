@@ -1,5 +1,5 @@
 import { test } from 'tap';
-import { databaseProblem } from '../../../../lib/services/xcatd/health-check';
+import { databaseProblem } from '../../../../lib/resources/services/xcatd/health-check';
 import { parseCfgloc } from '../../../../lib/xcat/cfgloc';
 
 function problem(engine: string, host: string | undefined, cfgloc: string, database: string) {

@@ -1,5 +1,5 @@
 import { test } from 'tap';
-import { policyDenialCause } from '../../../../lib/services/xcatd/policy';
+import { policyDenialCause } from '../../../../lib/resources/services/xcatd/policy';
 
 const root = { priority: '2', name: 'root', rule: 'allow' };
 

@@ -1,7 +1,7 @@
 import { spawnSync } from 'node:child_process';
 import { chmodSync } from 'node:fs';
 import { type Test, test } from 'tap';
-import { flushHookText } from '../../../../lib/services/xcatd/flush-hook';
+import { flushHookText } from '../../../../lib/resources/services/xcatd/flush-hook';
 
 const plugin =
   'package xCAT_plugin::AAsn; sub stop_TFTP { print "stopped " } sub init { &stop_TFTP(); print "started" } 1;';

@@ -1,6 +1,6 @@
 import { type Test, test } from 'tap';
+import { handleRequest } from '../../../../lib/commands/setup/relay/requests';
 import { resourceFile, resourceText } from '../../../../lib/features/drbd/resource-file';
-import { handleRequest } from '../../../../lib/setup/relay/requests';
 import { recordAttachedDataSet } from '../../../../lib/xcat/attached-data';
 import { machine } from '../../agents/machine';
 import { recordOf, releases } from '../../releases/recorded';
@@ -66,7 +66,7 @@ test('valid requests are carried out, also with the fields of a later release', 
 });
 
 test("the active node's reply is validated, and the records of every release are accepted", async (t) => {
-  const { directoryInfoShape } = await import('../../../../lib/runner/relay/protocol.js');
+  const { directoryInfoShape } = await import('../../../../lib/changes/runner/relay/protocol.js');
   for (const release of releases) {
     const stored = (name: string) =>
       JSON.parse(JSON.parse(recordOf(release, 'files.json'))[`/shared/.xcatha/${name}.json`]);

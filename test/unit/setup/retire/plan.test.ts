@@ -1,8 +1,8 @@
 import { join } from 'node:path';
 import { type Test, test } from 'tap';
+import type * as Plan from '../../../../lib/commands/setup/retire/plan';
+import { journalWithoutRetired } from '../../../../lib/commands/setup/retire/steps';
 import { Journal } from '../../../../lib/journal/journal';
-import type * as Plan from '../../../../lib/setup/retire/plan';
-import { journalWithoutRetired } from '../../../../lib/setup/retire/steps';
 import { clusterOf } from '../../check/samples';
 import { recordingLog } from '../../support';
 import { options } from '../samples';
@@ -35,8 +35,8 @@ test('a path, unit or address to retire is refused only if the pair has never ha
     units: ['munge', 'slurmctld', 'typo'],
     extraVips: ['10.1.0.100', '10.9.0.100'],
   });
-  const { prepareRetirement } = t.mockRequire<typeof Plan>(`${lib}/setup/retire/plan`, {
-    [`${lib}/setup/retire/context`]: { retirementPreflight: async () => context },
+  const { prepareRetirement } = t.mockRequire<typeof Plan>(`${lib}/commands/setup/retire/plan`, {
+    [`${lib}/commands/setup/retire/context`]: { retirementPreflight: async () => context },
   });
   const refusal = await prepareRetirement({}, recordingLog()).catch((error) => error);
   t.strictSame(refusal.problems, [

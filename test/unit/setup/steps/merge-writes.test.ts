@@ -1,19 +1,23 @@
 import { existsSync, lstatSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Test, test } from 'tap';
-import { reportUnmergedFiles } from '../../../../lib/daemons/unmerged-files';
-import { fileTreeAt } from '../../../../lib/host/storage/local-tree';
-import { Journal } from '../../../../lib/journal/journal';
-import { preCopyBackStep } from '../../../../lib/setup/steps/copy-back';
+import { swapIntoPlace } from '../../../../lib/changes/transfer/local-copy';
+import {
+  localChangesText,
+  mergeIntoShared,
+  recordLocalListing,
+} from '../../../../lib/changes/transfer/switch/hidden-writes';
+import { excludeFromRollback, recordListing } from '../../../../lib/changes/transfer/switch/listing';
+import { reportUnmergedFiles } from '../../../../lib/commands/daemons/unmerged-files';
+import { preCopyBackStep } from '../../../../lib/commands/setup/steps/copy-back';
 import {
   mergeablePaths,
   mergeLocalWrites,
   mergeLocalWritesStep,
   mergeToLocal,
-} from '../../../../lib/setup/steps/merge-writes';
-import { swapIntoPlace } from '../../../../lib/transfer/local-copy';
-import { localChangesText, mergeIntoShared, recordLocalListing } from '../../../../lib/transfer/switch/hidden-writes';
-import { excludeFromRollback, recordListing } from '../../../../lib/transfer/switch/listing';
+} from '../../../../lib/commands/setup/steps/merge-writes';
+import { fileTreeAt } from '../../../../lib/host/storage/local-tree';
+import { Journal } from '../../../../lib/journal/journal';
 import { pathsWithListing, unmergedFilesText } from '../../../../lib/xcat/records/listings';
 import { filesIn, startWriter, switchedPath, withoutWaiting } from '../../transfer/switch/support';
 import { sampleContext } from '../samples';
@@ -225,7 +229,9 @@ test('copying data back to the local disk merges the later writes of both sides,
 });
 
 test('database files are never merged, even if they are below a --share path', async (t) => {
-  t.capture(require('../../../../lib/database/unshared-files'), 'unsharedFiles', async () => [{ path: '/srv/db/wal' }]);
+  t.capture(require('../../../../lib/resources/database/unshared-files'), 'unsharedFiles', async () => [
+    { path: '/srv/db/wal' },
+  ]);
   const shares = ['/srv/db', '/srv/jobs', '/var/log/xcat'];
   const attachments = ['/install', '/etc/xcat', ...shares].map((path) => ({ path, source: `/shared${path}` }));
   const context = sampleContext(join(t.testdir(), 'journal.json'), { attachments, shares });
@@ -237,9 +243,9 @@ test('a removal does not merge local changes that were made before it began', as
   job('printf stale >file');
   link();
   for (const [module, name, result] of [
-    ['transfer/copy', 'preCopy', undefined],
-    ['transfer/space', 'localSpaceProblem', undefined],
-    ['shared-data/owner', 'readOwner', undefined],
+    ['changes/transfer/copy', 'preCopy', undefined],
+    ['changes/transfer/space', 'localSpaceProblem', undefined],
+    ['resources/shared-data/owner', 'readOwner', undefined],
     ['pacemaker/access', 'queryCib', undefined],
     ['cluster/state/colocated', 'registeredUnits', []],
   ] as const)

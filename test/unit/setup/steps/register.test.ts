@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { test } from 'tap';
-import { nodesWithoutDiskResource, outdatedNodes } from '../../../../lib/runner/membership';
-import { registerStep } from '../../../../lib/setup/steps/register';
+import { nodesWithoutDiskResource, outdatedNodes } from '../../../../lib/changes/runner/membership';
+import { registerStep } from '../../../../lib/commands/setup/steps/register';
 import { record, sampleContext } from '../samples';
 
 test('nothing is registered that a node with release 3e3a6b7 cannot run', async (t) => {
@@ -35,10 +35,10 @@ test('the first start is reported as missing only if the status of the cluster s
     const replacing = (module: string, members: object) => ({
       [`${lib}/${module}`]: { ...require(`${lib}/${module}`), ...members },
     });
-    const { firstStartStep } = t.mockRequire(`${lib}/setup/steps/register`, {
+    const { firstStartStep } = t.mockRequire(`${lib}/commands/setup/steps/register`, {
       ...replacing('cluster/state/status', { readClusterStatus }),
       ...replacing('ocf/deadline', { waitUntil: async () => true }),
-      ...replacing('setup/steps/merge-writes', { mergeLocalWrites: async () => {} }),
+      ...replacing('commands/setup/steps/merge-writes', { mergeLocalWrites: async () => {} }),
     });
     const warnings: string[] = [];
     await firstStartStep.run({ stop: new AbortController().signal, warn: (text: string) => warnings.push(text) });

@@ -1,9 +1,9 @@
 import { join } from 'node:path';
 import { type Test, test } from 'tap';
+import type { RemovalContext } from '../../../../lib/changes/runner/step';
+import { removalPlan } from '../../../../lib/commands/setup/plan';
+import { originalUnitStates, restoreUnitsStep } from '../../../../lib/commands/setup/steps/services';
 import { Journal } from '../../../../lib/journal/journal';
-import type { RemovalContext } from '../../../../lib/runner/step';
-import { removalPlan } from '../../../../lib/setup/plan';
-import { originalUnitStates, restoreUnitsStep } from '../../../../lib/setup/steps/services';
 import { machine } from '../../agents/machine';
 
 /** The set-up's memo for a node that ran xCAT standalone, with named stopped. */

@@ -4,7 +4,7 @@ import { lstatSync, mkdtempSync, readdirSync, readFileSync, readlinkSync } from 
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Test } from 'tap';
-import { writerWaitMs } from '../../../../lib/transfer/switch/writers';
+import { writerWaitMs } from '../../../../lib/changes/transfer/switch/writers';
 
 /** The files of a tree, links as `-> target`. */
 export function filesIn(directory: string, prefix = ''): Record<string, string> {

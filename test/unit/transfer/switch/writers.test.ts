@@ -4,7 +4,7 @@ import {
   requireNoWriters,
   unmanagedWriters,
   writerProblems,
-} from '../../../../lib/transfer/switch/writers';
+} from '../../../../lib/changes/transfer/switch/writers';
 import { startWriter, switchedPath, withoutWaiting } from './support';
 
 for (const [title, script, place] of [
@@ -33,7 +33,7 @@ test('a reader does not hinder a switch', async (t) => {
 
 test("the command's own shell and pipeline do not hinder a switch, but that shell's background job does", async (t) => {
   const { path, shell } = switchedPath(t);
-  const module = require.resolve('../../../../lib/transfer/switch/writers');
+  const module = require.resolve('../../../../lib/changes/transfer/switch/writers');
   const script = `require("${module}").listWriters([process.cwd()]).map((one) => one.program).join()`;
   t.equal(shell(`sleep 600 & '${process.execPath}' -p '${script}' | cat | cat; kill $!`, path), 'sleep\n');
 });

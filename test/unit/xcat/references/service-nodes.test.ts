@@ -1,5 +1,5 @@
 import { test } from 'tap';
-import { nodeUpdateCommands } from '../../../../lib/readdressing/tables';
+import { nodeUpdateCommands } from '../../../../lib/changes/readdressing/tables';
 import { attributeFixes } from '../../../../lib/xcat/references/corrections';
 import { changedTables, type TableRows } from '../../../../lib/xcat/references/rows';
 import { networksBypassingServiceNodes, serviceNodeRange } from '../../../../lib/xcat/references/service-nodes';

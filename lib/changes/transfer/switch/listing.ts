@@ -1,0 +1,120 @@
+import { appendFileSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { shortListText } from '../../../findings/finding';
+import { pruneArguments } from '../../../host/files/find';
+import { readLocalFile } from '../../../host/files/local-file';
+import { isBelow } from '../../../host/files/paths';
+import { failureText, runOk } from '../../../host/programs/run';
+import { type FileTree, runInTree } from '../../../host/storage/local-tree';
+import type { SharedPath } from '../../../host/storage/shared-path';
+import { Failure } from '../../../ocf/failure';
+import { hasListing, listingFiles } from '../../../xcat/records/listings';
+import { walkTimeoutMs } from '../changed-files';
+
+// Two listings of a tree show what has changed in it. Times alone do not: a file keeps them when a directory above it is renamed.
+
+/** A file or directory in a listing. */
+export interface ListingEntry {
+  /** Relative to the tree, with a leading slash. Decoded as latin1, which preserves every byte. */
+  readonly name: string;
+  readonly isDirectory: boolean;
+  readonly inode: string;
+  readonly size: number;
+  readonly mtimeMs: number;
+  readonly ctimeMs: number;
+}
+
+/** The entries that only the earlier listing has, and those that only the later one has. A changed file is in both. */
+export type ListingDiff = Readonly<Record<'before' | 'now', readonly ListingEntry[]>>;
+
+/** Records the present state of a side, replacing any earlier listing. @throws Failure as runOk; system errors. */
+export function recordListing(side: string, tree: FileTree): Promise<void> {
+  return withNewListing(side, tree, (listing) => keep(listing, side));
+}
+
+/**
+ * Passes the changes since a side was listed to `work`. Once it calls `accept`, they are not reported again.
+ * @throws Failure as runOk; system errors.
+ */
+export function withListingDiff<T>(
+  side: string,
+  tree: FileTree,
+  work: (changes: ListingDiff, accept: () => Promise<void>) => Promise<T>,
+): Promise<T> {
+  const files = listingFiles(side);
+  const ignored = new Set(readLocalFile(files.ignored, 'latin1')?.split('\0'));
+  const counts = ({ name, isDirectory }: ListingEntry) =>
+    isDirectory ? name !== '/' : !ignored.has(name) && !name.endsWith('.xcatha-new');
+  return withNewListing(side, tree, async (listing) => {
+    const only = async (columns: string) => {
+      const outputFile = listing + columns;
+      await runOk('comm', ['-z', columns, files.entries, listing], { outputFile, timeoutMs: walkTimeoutMs });
+      const entries = readFileSync(outputFile, 'latin1').split('\0').slice(0, -1).map(parseEntry);
+      return entries.filter(counts);
+    };
+    return work({ before: await only('-23'), now: await only('-13') }, () => keep(listing, side));
+  });
+}
+
+/** Marks files that the set-up itself rewrites in the shared copy, so that a rollback does not copy them back. Throws system errors. */
+export function excludeFromRollback(attachments: readonly SharedPath[], files: readonly string[]): void {
+  for (const { path, source } of attachments.filter((one) => hasListing(one.source))) {
+    const names = [path, source].flatMap((top) =>
+      files.flatMap((file) => (isBelow(file, [top]) ? `${file.slice(top.length) || '/'}\0` : [])),
+    );
+    appendFileSync(listingFiles(source).ignored, names.join(''));
+  }
+}
+
+/** Names some of the entries of the tree at `path`, for a message. */
+export function entriesText(path: string, entries: readonly ListingEntry[]): string {
+  return shortListText(entries.map(({ name }) => entryPath(path, name).toString()).sort());
+}
+
+export function entryPath(top: string, name: string): Buffer {
+  return Buffer.concat([Buffer.from(top), Buffer.from(name === '/' ? '' : name, 'latin1')]);
+}
+
+async function withNewListing<T>(side: string, tree: FileTree, work: (listing: string) => Promise<T>): Promise<T> {
+  const { directory } = listingFiles(side);
+  mkdirSync(directory, { recursive: true, mode: 0o700 });
+  const scratch = mkdtempSync(join(directory, 'new-'));
+  const listing = join(scratch, 'entries');
+  try {
+    const found = await runInTree(tree, 'find', findArguments(tree), { outputFile: listing, timeoutMs: walkTimeoutMs });
+    const haveVanished = found.stderr.split('\n').every((line) => line.endsWith('No such file or directory'));
+    if (found.code !== 0 && !haveVanished) throw new Failure('command-failed', failureText(found));
+    const words = ['-z', '--buffer-size=16M', `--temporary-directory=${scratch}`, `--output=${listing}`, listing];
+    await runOk('sort', words, { timeoutMs: walkTimeoutMs });
+    return await work(listing);
+  } finally {
+    rmSync(scratch, { recursive: true, force: true });
+  }
+}
+
+/** A listing that a power cut has truncated would show old files as new. */
+async function keep(listing: string, side: string): Promise<void> {
+  const { entries, report } = listingFiles(side);
+  await runOk('sync', [listing], { timeoutMs: walkTimeoutMs });
+  renameSync(listing, entries);
+  rmSync(report, { force: true });
+}
+
+function findArguments({ path, mounts }: FileTree): string[] {
+  const pruned = pruneArguments(mounts.filter(({ isOwnDisk }) => !isOwnDisk).map(({ name }) => path + name));
+  // A directory's size and times only reflect its entries.
+  const directory = ['-type', 'd', '-printf', 'd:%m:%U:%G %i 0 0 0 /%P\\0'];
+  return ['-H', path, ...pruned, ...directory, '-o', '-printf', '%y %i %s %T@ %C@ /%P\\0'];
+}
+
+function parseEntry(line: string): ListingEntry {
+  const [type = '', inode = '', size, mtime, ctime] = line.split(' ', 5);
+  return {
+    name: line.slice(line.indexOf('/')),
+    isDirectory: type.startsWith('d'),
+    inode,
+    size: Number(size),
+    mtimeMs: Number(mtime) * 1000,
+    ctimeMs: Number(ctime) * 1000,
+  };
+}

@@ -1,0 +1,154 @@
+import { join } from 'node:path';
+import { ensureDirSync, removeSync } from 'fs-extra';
+import { existsOnStorage } from '../../changes/transfer/copy';
+import { pack } from '../../host/files/archive';
+import { outermostPaths } from '../../host/files/paths';
+import { run } from '../../host/programs/run';
+import { Deadline } from '../../ocf/deadline';
+import { errorText } from '../../ocf/failure';
+import { dumpTools } from '../../resources/database/server-dumps';
+import { snapshotTables } from '../../resources/database/sqlite/snapshot';
+import { readSavedSite } from '../../resources/saved-state/saved-site';
+import { savedStateDirectory, savedStateIn } from '../../resources/saved-state/saved-state';
+import { sharedServiceDirectories } from '../../resources/services/data/directories';
+import { named } from '../../resources/services/dns/named';
+import { readTable, readTableFile, type SiteTable } from '../../xcat/client';
+import { readFileTables } from '../../xcat/files/table-files';
+import { configurationDirectory, standardPaths } from '../../xcat/layout';
+import { type Manifest, manifestFile } from '../../xcat/records/manifest';
+import type { TableRows } from '../../xcat/references/rows';
+import type { BackupIndex, FileArchive, TreeArchive } from './format';
+import { type BackupJob, saveSiteFiles } from './site-files';
+
+// What goes into a backup, and how each part is saved while it is in use.
+//
+// A backup holds no lock that could delay xCAT for long or outlive it: SQLite's files and the DNS journals are saved again until none has
+// changed meanwhile.
+
+const lookMs = 60_000;
+const tableMs = 300_000;
+const filePasses = 3;
+const zonePasses = 10;
+const savedState = savedStateDirectory('/');
+
+/** Assigns the paths of a data set and the directories of its `services` to archives. A database server's data directory goes into none. */
+export function pathsByArchive(
+  { database, paths }: Pick<Manifest, 'database' | 'paths'>,
+  services: readonly string[],
+  { installDirectory, tftpDirectory, zoneDirectories = [] }: Partial<SiteTable>,
+): Record<Exclude<TreeArchive, 'sqlite.tar'>, string[]> {
+  const outermost = outermostPaths([...paths, ...services]);
+  const large = ['/install', '/tftpboot', installDirectory, tftpDirectory];
+  const zones = [...(named.data?.directories ?? []), ...zoneDirectories];
+  const install = outermost.filter((path) => large.includes(path));
+  const dns = outermost.filter((path) => zones.includes(path) && !install.includes(path));
+  const rest = outermost.filter((path) => !install.includes(path) && !dns.includes(path));
+  return {
+    'xcat.tar': rest.filter((path) => standardPaths('sqlite').includes(path) || services.includes(path)),
+    'dns.tar': dns,
+    'shares.tar': rest.filter((path) => !standardPaths(database).includes(path) && !services.includes(path)),
+    'install.tar': install,
+  };
+}
+
+/** Writes the archives and the database dump. Returns their entries for the index. @throws Error; Failure `storage-*`. */
+export async function saveContents(saving: BackupJob): Promise<Pick<BackupIndex, 'trees' | 'siteFiles'>> {
+  const { directory, manifest, withInstall, say } = saving;
+  const deadline = Deadline.in(lookMs);
+  const site = await readSavedSite(savedStateIn(directory, deadline));
+  const services = await sharedServiceDirectories(directory, deadline);
+  const sorted = pathsByArchive(manifest, services, site);
+  const { 'dns.tar': dns, 'shares.tar': shares, 'install.tar': install } = sorted;
+  const hasRoleState = await existsOnStorage(directory, directory + savedState);
+  const own = [...sorted['xcat.tar'], ...(hasRoleState ? [savedState] : [])];
+  const isSqlite = manifest.database === 'sqlite';
+
+  await saveDatabase(saving);
+  const tables = isSqlite ? ['', '-*'].map((end) => `${configurationDirectory}/*.sqlite${end}`) : [];
+  const excluded = [...tables, `${savedState}/*connections*`];
+  // makedhcp and dhcpd replace their files, so retry if something changed. Leases may be appended at any time, so the last pass is accepted
+  // anyway.
+  for (let count = 0; count < filePasses; count++)
+    if ((await save('xcat.tar', [...own, manifestFile('/').path], saving, excluded)) === undefined) break;
+  await saveZones(dns, saving);
+  const changes = [await save('shares.tar', shares, saving)];
+  if (withInstall) changes.push(await save('install.tar', install, saving));
+  const layout = { shared: [...manifest.paths, ...services], install };
+  const siteFiles = await saveSiteFiles(await readTables(saving), layout, saving);
+  for (const change of changes) if (change !== undefined) say(`saved while it was being written: ${change}`);
+  return {
+    trees: {
+      'xcat.tar': own,
+      ...(isSqlite && { 'sqlite.tar': [configurationDirectory] }),
+      ...(dns.length > 0 && { 'dns.tar': dns }),
+      ...(shares.length > 0 && { 'shares.tar': shares }),
+      ...(withInstall && { 'install.tar': install }),
+    },
+    siteFiles,
+  };
+}
+
+/** Reads the tables, bypassing xcatd if it fails: that is when a backup is needed most. */
+async function readTables({ warn, stop }: BackupJob): Promise<TableRows> {
+  const readWith = (read: typeof readTable) =>
+    readFileTables((table) => {
+      stop.throwIfAborted();
+      return read(table, Deadline.in(tableMs));
+    });
+  try {
+    return await readWith(readTable).catch(() => readWith(readTableFile));
+  } catch (error) {
+    stop.throwIfAborted();
+    warn(`media and images are saved too, but no files outside the shared data: ${errorText(error)}`);
+    return {};
+  }
+}
+
+/** Writes one archive. Returns a description of what changed while it was being written, if anything did. */
+async function save(
+  name: TreeArchive | FileArchive,
+  paths: readonly string[],
+  { directory, target, stop }: BackupJob,
+  excluded: readonly string[] = [],
+): Promise<string | undefined> {
+  if (paths.length === 0) return undefined;
+  return pack(join(target, name), { top: directory, paths, excluded }, stop);
+}
+
+async function saveDatabase(saving: BackupJob): Promise<void> {
+  const { directory, manifest, target, warn, stop } = saving;
+  if (manifest.database !== 'sqlite') {
+    const server = dumpTools[manifest.database];
+    await server.dump(target, stop);
+    await save('server.tar', await server.configuration(), saving);
+    return;
+  }
+  const top = join(target, 'tables');
+  const snapshot = top + configurationDirectory;
+  ensureDirSync(snapshot);
+  const { copied, restless } = await snapshotTables(directory + configurationDirectory, snapshot, stop);
+  if (restless.length > 0)
+    warn(`${restless.join(', ')} kept changing, and may be a moment older than the other tables`);
+  const paths = copied.map((name) => join(configurationDirectory, name));
+  await pack(join(target, 'sqlite.tar'), { top, paths }, stop);
+  removeSync(top);
+}
+
+/**
+ * Saves the DNS zones, retrying until no journal changes during a pass: named does not load a zone whose journal belongs to another version
+ * of its file. `rndc freeze` is avoided because it makes xCAT's updates fail, permanently if this process is killed.
+ */
+async function saveZones(paths: readonly string[], saving: BackupJob): Promise<void> {
+  if (paths.length === 0) return;
+  const { directory, warn, stop } = saving;
+  const search = [...paths.map((path) => directory + path), '-name', '*.jnl', '-printf', '%p %i %s %T@\n'];
+  for (let count = 0; count < zonePasses; count++) {
+    const before = await run('find', search, { stop });
+    await save('dns.tar', paths, saving);
+    const after = await run('find', search, { stop });
+    if (before.code === 0 && after.code === 0 && after.stdout === before.stdout) return;
+  }
+  warn(
+    'the DNS zones kept changing or could not be listed: if named does not load one after a restore, makedns -n rebuilds them from the tables alone',
+  );
+}

@@ -1,0 +1,96 @@
+import { existsSync, mkdirSync, readdirSync, realpathSync, renameSync, statSync } from 'node:fs';
+import { basename, dirname, join, relative } from 'node:path';
+import { ensureDirSync, removeSync } from 'fs-extra';
+import { Refusal } from '../../changes/runner/refusal';
+import { flushStorage } from '../../changes/transfer/copy';
+import { syncDirectory } from '../../host/files/atomic-file';
+import { isBelow } from '../../host/files/paths';
+import { type Mount, mountOf, readMounts } from '../../host/storage/mounts';
+import { errorText, tryCall } from '../../ocf/failure';
+import { type BackupIndex, listBackups, readIndex } from './format';
+
+// The directory that holds the backups. A backup is written under a hidden name and renamed when it is complete.
+
+/** Returns the device of a path and its location within that file system, independent of the mount point. */
+function fileSystemLocation(
+  path: string,
+  mounts: readonly Mount[],
+): { readonly device: string | undefined; readonly path: string } {
+  const { device, root = '/', mountPoint = '/' } = mountOf(mounts, path) ?? {};
+  return { device, path: join(root, relative(mountPoint, path)) };
+}
+
+/** Returns how a destination overlaps with the shared directory. Both paths must be free of symbolic links. */
+export function sharedDirOverlap(
+  destination: string,
+  directory: string,
+  mounts: readonly Mount[],
+): 'inside' | 'same-file-system' | undefined {
+  const [own, shared] = [fileSystemLocation(destination, mounts), fileSystemLocation(directory, mounts)];
+  if (own.device !== shared.device) return undefined;
+  return shared.path === '/' || isBelow(own.path, [shared.path]) ? 'inside' : 'same-file-system';
+}
+
+/** Follows the links in the part of a path that exists. */
+function realPath(path: string): string {
+  return existsSync(path) ? realpathSync(path) : join(realPath(dirname(path)), basename(path));
+}
+
+/** Warns if the destination is on the shared file system. @throws Refusal if it is inside the shared directory. */
+export function checkDestination(destination: string, directory: string, warn: (text: string) => void): void {
+  const overlap = sharedDirOverlap(realPath(destination), realPath(directory), readMounts());
+  const advice = 'give a directory on other storage';
+  if (overlap === 'inside')
+    throw new Refusal([`${destination} is in the shared directory ${directory}, and would be lost with it: ${advice}`]);
+  if (overlap) warn(`${destination} is on the same file system as ${directory}, and may be lost with it: ${advice}`);
+}
+
+/** The prefix of an incomplete backup. It includes the data set's id, because other pairs may use the same destination. */
+function partialPrefix(set: string): string {
+  return `.xcatha-partial-${set}-`;
+}
+
+/** Makes the directory for a new backup, and removes what killed runs have left. @throws Refusal. */
+export function beginBackup(destination: string, set: string): string {
+  const partial = join(destination, `${partialPrefix(set)}${crypto.randomUUID().slice(0, 8)}`);
+  try {
+    ensureDirSync(destination, 0o700);
+    for (const name of readdirSync(destination).filter((one) => one.startsWith(partialPrefix(set))))
+      discardPartialBackup(join(destination, name));
+    mkdirSync(partial, { mode: 0o700 });
+  } catch (error) {
+    throw new Refusal([`cannot write to ${destination}: ${errorText(error)}`]);
+  }
+  if ((statSync(partial).mode & 0o077) === 0) return partial;
+  discardPartialBackup(partial);
+  throw new Refusal([`${destination} ignores file modes, so other users could read the keys: give another directory`]);
+}
+
+/** Deletes an incomplete backup. Errors are ignored, since the next backup tries again. */
+export function discardPartialBackup(partial: string): void {
+  tryCall(() => removeSync(partial));
+}
+
+/** Flushes a backup to disk and renames it to its final name. @throws Failure as runOk; system errors. */
+export async function finishBackup(partial: string, path: string): Promise<void> {
+  await flushStorage(partial);
+  renameSync(partial, path);
+  syncDirectory(dirname(path));
+}
+
+/**
+ * Deletes all but `keep` of the backups of the same kind as `newest`: those of the same data set that likewise include or omit /install.
+ * Nightly backups thus do not displace weekly ones. Throws system errors.
+ */
+export function deleteOldBackups(newest: string, keep: number): void {
+  const kindOf = ({ set, trees }: BackupIndex) => `${set} ${trees['install.tar'] !== undefined}`;
+  const own = readIndex(newest);
+  const isLike = (path: string) => path !== newest && tryCall(() => kindOf(readIndex(path))) === kindOf(own);
+  const older = listBackups(dirname(newest)).filter(isLike);
+  for (const path of older.slice(keep - 1)) {
+    // Rename it first, so that a partly deleted backup never has a valid name.
+    const aside = join(dirname(path), `${partialPrefix(own.set)}${basename(path)}`);
+    renameSync(path, aside);
+    removeSync(aside);
+  }
+}

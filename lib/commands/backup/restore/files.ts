@@ -1,0 +1,218 @@
+import { statSync } from 'node:fs';
+import { join } from 'node:path';
+import { attachmentPaths, type SetupContext, type Step, StepPlan, type StepRun } from '../../../changes/runner/step';
+import {
+  existsOnStorage,
+  flushStorage,
+  incomingDirectory,
+  makeParents,
+  moveTree,
+  removeEmptyParents,
+  removeFromStorage,
+  removeStagingDirectory,
+} from '../../../changes/transfer/copy';
+import { localSize, spaceProblem } from '../../../changes/transfer/space';
+import { killExtraction, tarTimeoutMs, unpack } from '../../../host/files/archive';
+import { isBelow } from '../../../host/files/paths';
+import { runOk } from '../../../host/programs/run';
+import { Deadline } from '../../../ocf/deadline';
+import { errorText } from '../../../ocf/failure';
+import { savedStateDirectory } from '../../../resources/saved-state/saved-state';
+import { readOwner } from '../../../resources/shared-data/owner';
+import { dataSetInUse } from '../../../xcat/attached-data';
+import { recordsDirectory } from '../../../xcat/layout';
+import { manifestFile } from '../../../xcat/records/manifest';
+import { nodeRecordFile } from '../../../xcat/records/node-record';
+import { copyDataStep, type DataUndo, isDataCreatedHere, newManifest } from '../../setup/steps/data';
+import { plannedReinstallWarning, renewBootFiles } from './boot-files';
+import { type RestoreDetails, restoredPaths } from './source';
+
+// The files of a restored data set: those of the backup, and this node's own in place of what the backup lacks.
+
+const smallMs = 30_000;
+
+export function restoreDetails({ options }: SetupContext): RestoreDetails {
+  if (!options.restore) throw new Error('this run is not a restore');
+  return options.restore as RestoreDetails;
+}
+
+/** Returns the context restricted to the paths that are copied from this node. */
+export function localPathsContext(context: SetupContext): SetupContext {
+  const restore = restoreDetails(context);
+  const isOwn = (path: string) => !isBelow(path, [...restoredPaths(restore), ...restore.kept]);
+  const attachments = context.attachments.filter(({ path }) => isOwn(path));
+  return { ...context, attachments, shares: context.shares.filter(isOwn) };
+}
+
+/**
+ * The step "data" for the paths copied from this node. They include a database server's data directory, into whose copy the dump is loaded.
+ */
+export const copyLocalDataStep: Step<DataUndo> = {
+  ...copyDataStep,
+  title: ({ node, directory }) => `paths not in the backup are copied from ${node} to ${directory}`,
+
+  async check(context) {
+    const own = localPathsContext(context);
+    const found = await copyDataStep.check(own);
+    if (found.state !== 'todo') return found;
+    const { directory } = context;
+    const hasRecords = await existsOnStorage(directory, savedStateDirectory(directory));
+    return StepPlan.todo(
+      ...(hasRecords ? [`keep the remaining old records in ${recordsDirectory(directory)}/kept`] : []),
+      `stop xCAT's services on ${context.node}`,
+      ...own.attachments.map(({ path, source }) => `copy ${path} to ${source}`),
+      ...restoreDetails(context).kept.map((path) => `leave ${context.directory}${path} as it is`),
+    );
+  },
+
+  async run(work) {
+    const { context, memo, say } = work;
+    const { directory } = context;
+    // The step would delete the saved state directory, which may hold the only copy of root's ssh key.
+    if (memo === undefined && (await existsOnStorage(directory, savedStateDirectory(directory)))) {
+      const kept = join(recordsDirectory(directory), 'kept', `luggage-${Date.now()}`);
+      await moveTree(savedStateDirectory(directory), kept);
+      say(`the remaining old records are kept in ${kept}`);
+    }
+    await copyDataStep.run?.({ ...work, context: localPathsContext(context) });
+  },
+};
+
+interface FilesMemo {
+  readonly directory: string;
+  readonly node: string;
+  /** Paths that have been, or are being, moved into place. */
+  readonly placed: readonly string[];
+}
+
+/** Extracts the archives into a staging directory, and then renames each path into place. */
+export const restoreFilesStep: Step<FilesMemo> = {
+  id: 'restore-files',
+  name: 'the files of the backup',
+  title: ({ directory }) => `the data set on ${directory} is complete`,
+
+  async check(context) {
+    const { directory, journal, node } = context;
+    const restore = restoreDetails(context);
+    const reinstall = await plannedReinstallWarning(restore, directory).catch(
+      (error: unknown) => `cannot tell yet whether nodes are set to install: ${errorText(error)}`,
+    );
+    const warnings = reinstall === undefined ? [] : [reinstall];
+    if (journal.isDone('restore-files')) return { ...StepPlan.done('done by an earlier run'), warnings };
+    const plan = Object.entries(restore.backup?.trees ?? {}).map(
+      ([name, paths]) => `extract ${name}: ${paths.join(', ')}`,
+    );
+    const problems = journal.entry('restore-files') ? [] : await problemsOf(context);
+    if (problems.length > 0) return StepPlan.impossible(...problems);
+    const records = restore.records.filter((record) => record.node !== node);
+    const todo = StepPlan.todo(
+      ...plan,
+      ...(restore.backup?.files.includes('boot.tar') ? [`extract boot.tar: ${bootArchiveText(restore)}`] : []),
+      ...records.map((record) => `write ${nodeRecordFile(directory, record.node).path}`),
+      `write ${directory}/.xcatha/manifest.json`,
+    );
+    return { ...todo, warnings };
+  },
+
+  async run(work) {
+    const { context, note } = work;
+    const { directory, node, hold } = context;
+    const restore = restoreDetails(context);
+    const staging = stagingPlace(directory, node);
+    let memo = work.memo ?? { directory, node, placed: [] };
+    await note(memo);
+    await hold.take();
+    const missing: string[] = [];
+    for (const path of restoredPaths(restore))
+      if (!(memo.placed.includes(path) && (await existsOnStorage(directory, directory + path)))) missing.push(path);
+    await extract(missing, staging, work);
+    for (const path of missing) {
+      await hold.require();
+      if (await existsOnStorage(directory, directory + path)) throw new Error(inTheWay(directory + path));
+      memo = { ...memo, placed: [...new Set([...memo.placed, path])] };
+      await note(memo);
+      await makeParents(path, directory);
+      await moveTree(staging + path, directory + path);
+    }
+    const copied = attachmentPaths(localPathsContext(context));
+    await renewBootFiles(restore, { directory, copied, xcatVersion: context.versions.xcatVersion }, work);
+    await removeStaging(staging);
+    for (const record of restore.records)
+      await nodeRecordFile(directory, record.node).write(record, Deadline.in(smallMs));
+    await flushStorage(directory);
+    await manifestFile(directory).write({ ...newManifest(context), unfinishedOn: node }, Deadline.in(smallMs));
+  },
+
+  /** Keeps the files if xCAT may have used them. Otherwise deleting is safe: the backup still has them. */
+  async undo({ memo: { directory, node, placed }, warn }) {
+    if (!(await isDataCreatedHere({ directory, node, moved: placed }))) return;
+    // Remove the manifest first, so that nothing starts on the partial data that a killed rollback leaves.
+    await removeFromStorage(manifestFile(directory).path);
+    const wasAttached = (await readOwner(directory, Deadline.in(smallMs)))?.byCluster;
+    if (dataSetInUse()) throw new Error(`${directory} is still attached`);
+    if (wasAttached) await setAside(directory, placed, warn);
+    await removeStaging(stagingPlace(directory, node));
+    for (const path of placed) {
+      await removeTree(directory + path);
+      await removeEmptyParents(path, directory);
+    }
+  },
+};
+
+function bootArchiveText({ backup }: RestoreDetails): string {
+  const trees = backup?.siteFiles?.trees;
+  return trees ? `${trees.join(', ')}, except for media and generated images` : 'the postscripts and boot files';
+}
+
+function inTheWay(place: string): string {
+  return `${place}: already exists, and a restore never overwrites data: move it away`;
+}
+
+async function problemsOf(context: SetupContext): Promise<string[]> {
+  const { directory } = context;
+  const restore = restoreDetails(context);
+  const problems: string[] = [];
+  for (const place of restoredPaths(restore).map((path) => directory + path))
+    if (place !== savedStateDirectory(directory) && (await existsOnStorage(directory, place)))
+      problems.push(inTheWay(place));
+  const own = await localSize(context.journal.isDone('data') ? [] : localPathsContext(context).attachments);
+  const sizes = (restore.backup?.files ?? []).map((name) => statSync(join(restore.path, name)).size);
+  const shortage = await spaceProblem(context, { ...own, bytes: sizes.reduce((sum, size) => sum + size, own.bytes) });
+  return shortage === undefined ? problems : [...problems, shortage];
+}
+
+function stagingPlace(directory: string, node: string): string {
+  return incomingDirectory(directory, `${node}.restore`);
+}
+
+async function extract(paths: readonly string[], staging: string, work: StepRun<FilesMemo>): Promise<void> {
+  const { path, backup } = restoreDetails(work.context);
+  const needed = Object.entries(backup?.trees ?? {}).filter(([, trees]) => trees.some((one) => paths.includes(one)));
+  await removeStaging(staging);
+  await runOk('mkdir', ['-p', staging]);
+  for (const [name] of needed) await unpack(join(path, name), staging, 'numbers', work.stop);
+}
+
+async function removeStaging(staging: string): Promise<void> {
+  killExtraction(staging);
+  await removeTree(staging);
+  await removeStagingDirectory([], staging);
+}
+
+async function removeTree(place: string): Promise<void> {
+  await runOk('rm', ['-rf', '--one-file-system', '--', place], { timeoutMs: tarTimeoutMs });
+}
+
+/**
+ * Keeps the restored files aside. The run's xcatd has answered at the virtual address, and still does after a kill, so someone may have
+ * changed them.
+ */
+async function setAside(directory: string, paths: readonly string[], warn: (text: string) => void): Promise<void> {
+  const kept = join(recordsDirectory(directory), 'kept', `restore-${Date.now()}`);
+  // Without the directories above them, such as /root, the paths might be readable by others.
+  await runOk('mkdir', ['-p', '-m', '700', kept], { timeoutMs: smallMs });
+  for (const path of paths) {
+    if (await existsOnStorage(directory, directory + path)) await moveTree(directory + path, kept + path);
+  }
+  warn(`xCAT has run on the restored files, so they are kept in ${kept}; remove it if nobody has worked with them`);
+}

@@ -1,0 +1,117 @@
+import { lstatSync, readdirSync, readlinkSync, renameSync, rmSync, type Stats, statSync } from 'node:fs';
+import { basename, dirname, join } from 'node:path';
+import { ensureDirSync, removeSync } from 'fs-extra';
+import { flushStorage, removeEmptyParents } from '../../../changes/transfer/copy';
+import { sha256, tarTimeoutMs } from '../../../host/files/archive';
+import { findPaths } from '../../../host/files/find';
+import { leadsIntoAny } from '../../../host/files/path-lookup';
+import { entryExists, isBelow } from '../../../host/files/paths';
+import { run, runOk } from '../../../host/programs/run';
+
+// Installs extracted files among the host's own, and rolls that back. The `staging` and `copies` directories hold each file under its
+// absolute path. Copies are not kept beside the originals, where a wildcard or a *.d directory would pick them up.
+
+export interface FileChanges {
+  /** Files, links and whole directories that the host lacks. */
+  readonly created: string[];
+  readonly replaced: string[];
+  /** Paths that differ from the backup but are left unchanged. */
+  readonly refused: string[];
+}
+
+export interface ProtectedPaths {
+  /** Nothing is replaced below these. */
+  readonly fixed: readonly string[];
+  /** Nothing is touched below these. */
+  readonly skipped: readonly string[];
+}
+
+/** Compares the extracted files with the host's. Only files and links are replaced; a directory keeps its owner and mode. @throws Error. */
+export async function diffExtracted(staging: string, { fixed, skipped }: ProtectedPaths): Promise<FileChanges> {
+  const changes: FileChanges = { created: [], replaced: [], refused: [] };
+  const compare = async (path: string): Promise<void> => {
+    if (leadsIntoAny(dirname(path), skipped) || isBelow(path, skipped)) return void changes.refused.push(path);
+    const [saved, own] = [lstatSync(staging + path), lstatSync(path, { throwIfNoEntry: false })];
+    if (!own) changes.created.push(path);
+    else if (saved.isDirectory() && (own.isDirectory() || isTrustedLink(path, own, skipped)))
+      for (const name of readdirSync(staging + path)) await compare(join(path, name));
+    else if (await isSame(staging + path, saved, path, own)) return;
+    else if (own.isDirectory() || saved.isDirectory() || isBelow(path, fixed)) changes.refused.push(path);
+    else changes.replaced.push(path);
+  };
+  for (const name of readdirSync(staging)) await compare(`/${name}`);
+  return changes;
+}
+
+/** Only root's own links are followed. Another user's link could make root write that user's files into any directory. */
+function isTrustedLink(path: string, own: Stats, skipped: readonly string[]): boolean {
+  if (!own.isSymbolicLink() || own.uid !== process.getuid?.()) return false;
+  return leadsIntoAny(path, skipped) || (statSync(path, { throwIfNoEntry: false })?.isDirectory() ?? false);
+}
+
+async function isSame(savedPath: string, saved: Stats, path: string, own: Stats): Promise<boolean> {
+  if (saved.isSymbolicLink()) return own.isSymbolicLink() && readlinkSync(savedPath) === readlinkSync(path);
+  if ((['mode', 'uid', 'gid', 'size'] as const).some((field) => saved[field] !== own[field])) return false;
+  return !saved.isFile() || (await sha256(savedPath)) === (await sha256(path));
+}
+
+/** Installs each file atomically, after a copy of the file that it replaces has been flushed to disk. @throws Error. */
+export async function installFiles(
+  { created, replaced }: FileChanges,
+  staging: string,
+  copies: string,
+  stop: AbortSignal,
+): Promise<void> {
+  for (const path of replaced) {
+    ensureDirSync(dirname(copies + path), 0o700);
+    await copy(path, copies + path, '--archive', stop);
+  }
+  if (replaced.length > 0) await flushStorage(copies);
+  // The SELinux label is not copied, since it depends on the new location.
+  for (const path of [...created, ...replaced])
+    await copy(staging + path, path, '--preserve=mode,ownership,timestamps,links', stop);
+  const fileSystems = new Map([...created, ...replaced].map((path) => [lstatSync(path).dev, dirname(path)]));
+  for (const directory of fileSystems.values()) await flushStorage(directory);
+}
+
+/**
+ * Rolls back a complete or partial installFiles. Returns the paths that are left alone because they were modified after `since`. @throws
+ * Error.
+ */
+export async function rollBackFiles(
+  { created, replaced }: FileChanges,
+  copies: string,
+  since: string,
+): Promise<string[]> {
+  const modified: string[] = [];
+  const isModified = async (path: string) => {
+    removeSync(temporaryName(path));
+    const found = (await findPaths([path], { tests: ['-newermt', since] })).length > 0;
+    if (found) modified.push(path);
+    return found;
+  };
+  for (const path of created) if (!(await isModified(path))) removeSync(path);
+  for (const path of replaced) {
+    rmSync(temporaryName(copies + path), { force: true });
+    if (entryExists(copies + path) && !(await isModified(path))) {
+      await copy(copies + path, path, '--archive');
+      await flushStorage(dirname(path));
+      rmSync(copies + path);
+    }
+    await removeEmptyParents(path, copies);
+  }
+  await run('rmdir', [copies]);
+  return modified;
+}
+
+function temporaryName(path: string): string {
+  return join(dirname(path), `.${basename(path).slice(0, 60)}.xcatha-new`);
+}
+
+async function copy(from: string, to: string, preserve: string, stop?: AbortSignal): Promise<void> {
+  const temporary = temporaryName(to);
+  removeSync(temporary);
+  const flags = ['--recursive', '--no-dereference', '--no-target-directory', preserve];
+  await runOk('cp', [...flags, from, temporary], { timeoutMs: tarTimeoutMs, stop });
+  renameSync(temporary, to);
+}

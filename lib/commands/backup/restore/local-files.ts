@@ -1,0 +1,146 @@
+import { rmSync, statSync } from 'node:fs';
+import { basename, dirname, join } from 'node:path';
+import { ensureDirSync, removeSync } from 'fs-extra';
+import { type SetupContext, type Step, type StepIo, StepPlan } from '../../../changes/runner/step';
+import { type Message, shortListText, warning } from '../../../findings/finding';
+import { remedy } from '../../../findings/remedy';
+import { killExtraction, unpack, withScratchDirectory } from '../../../host/files/archive';
+import { listDir } from '../../../host/files/local-file';
+import { entryExists, unusedPath } from '../../../host/files/paths';
+import { runOk } from '../../../host/programs/run';
+import { shellWord } from '../../../host/programs/shell-word';
+import { bytesText, freeSpace } from '../../../host/storage/directory';
+import { Deadline } from '../../../ocf/deadline';
+import { errorText } from '../../../ocf/failure';
+import { webDirectories } from '../../../resources/services/web-configuration';
+import { foreignMounts } from '../../../xcat/files/table-files';
+import { homesOf } from '../../../xcat/files/users';
+import { systemPaths } from '../selection';
+import { restoreDetails } from './files';
+import { diffExtracted, type FileChanges, installFiles, type ProtectedPaths, rollBackFiles } from './install-files';
+
+const stateDirectory = '/var/lib/xcatha';
+const staging = join(stateDirectory, 'restoring');
+const lookMs = 60_000;
+
+const shortList = (paths: readonly string[]) => shortListText(paths, 50);
+
+interface LocalMemo {
+  /** Where the files that were replaced are kept. */
+  readonly copies: string;
+  /** When the first file was written, in ISO 8601. */
+  readonly since: string;
+  readonly changes: FileChanges;
+}
+
+/** The files that xCAT uses outside the shared data. They go onto this node's own disk. */
+export const restoreLocalFilesStep: Step<LocalMemo> = {
+  id: 'restore-local',
+  name: 'the files outside the shared directory',
+  title: ({ node }) => `${node} has the files that xCAT uses outside the shared directory`,
+  applies: (context) => restoreDetails(context).backup?.files.includes('local.tar') ?? false,
+
+  async check(context) {
+    if (context.journal.isDone('restore-local')) return StepPlan.done('done by an earlier run');
+    const { path, backup } = restoreDetails(context);
+    const { size } = statSync(join(path, 'local.tar'));
+    const free = await freeSpace(dirname(stateDirectory), Deadline.in(lookMs));
+    if (free.bytes < size && !entryExists(staging))
+      return StepPlan.impossible(
+        `${stateDirectory} has ${bytesText(free.bytes)} free, local.tar needs ${bytesText(size)}: free some space`,
+      );
+    const plan = StepPlan.todo(
+      `extract local.tar: ${shortList(backup?.siteFiles?.local ?? [])}`,
+      `keep each file that it replaces in ${copiesPlace(context)}`,
+    );
+    const warnings: Message[] = [];
+    const io = { stop: new AbortController().signal, warn: (text: Message) => void warnings.push(text) };
+    await withScratchDirectory((top) => extractAndCompare(top, context, io)).catch((error: unknown) =>
+      io.warn(`cannot tell yet which files local.tar replaces: ${errorText(error)}`),
+    );
+    return { ...plan, warnings };
+  },
+
+  async run(work) {
+    const { context, memo, note, progress, warn, stop } = work;
+    if (memo) await restoreLocalFilesStep.undo?.({ memo, progress, warn });
+    const begun = { copies: copiesPlace(context), since: new Date().toISOString() };
+    await note({ ...begun, changes: { created: [], replaced: [], refused: [] } });
+    ensureDirSync(staging, 0o700);
+    const changes = await extractAndCompare(staging, context, work);
+    await note({ ...begun, changes });
+    await installFiles(changes, staging, begun.copies, stop);
+    removeStaging();
+  },
+
+  async undo({ memo: { changes, copies, since }, warn }) {
+    removeStaging();
+    const modified = await rollBackFiles(changes, copies, since);
+    if (modified.length === 0) return;
+    const former = entryExists(copies) ? `; the former files are in ${copies}` : '';
+    warn(`modified since they were restored, and left as they are: ${shortList(modified)}${former}`);
+  },
+};
+
+/** Extracts local.tar into `top`, and returns and reports how it differs from this node's files. @throws Error. */
+async function extractAndCompare(
+  top: string,
+  context: SetupContext,
+  { stop, warn }: Pick<StepIo, 'stop' | 'warn'>,
+): Promise<FileChanges> {
+  const { node } = context;
+  const archive = join(restoreDetails(context).path, 'local.tar');
+  await unpack(archive, top, 'names', stop);
+  dropRootKeys(top);
+  await disownUnknownUsers(top, context, warn);
+  const changes = await diffExtracted(top, limitsOf(context));
+  const { created, replaced, refused } = changes;
+  if (replaced.length > 0) warn(`replaced on ${node}, with copies in ${copiesPlace(context)}: ${shortList(replaced)}`);
+  if (refused.length > 0)
+    warn(`not replaced on ${node}, although ${archive} has another version: ${shortList(refused)}`);
+  if (created.length + replaced.length > 0)
+    warn(`restored on ${node} only; copy them to the other node: ${shortList([...created, ...replaced])}`);
+  return changes;
+}
+
+function copiesPlace(context: SetupContext): string {
+  return unusedPath(join(stateDirectory, `replaced-by-${basename(restoreDetails(context).path)}`));
+}
+
+/**
+ * Returns the paths that a restore must not change. /opt/xcat is restored only onto the same xCAT release: a site may have edited its
+ * templates, but those of another release would not work. Another host's version of a web server file may not work here either.
+ */
+function limitsOf(context: SetupContext): ProtectedPaths {
+  const { directory, attachments, versions } = context;
+  const isSameXcat = restoreDetails(context).backup?.versions.xcatVersion === versions.xcatVersion;
+  return {
+    fixed: [...systemPaths.filter((path) => path !== '/opt/xcat' || !isSameXcat), '/usr/share', ...webDirectories],
+    skipped: [...foreignMounts(directory), ...attachments.map(({ path }) => path)],
+  };
+}
+
+/** Drops root's ssh keys, which a synclist or zone may name. They move with the management node and are restored from its records. */
+function dropRootKeys(top: string): void {
+  const directory = join(top, 'root/.ssh');
+  for (const name of listDir(directory)) if (/^\.?id_(rsa|ecdsa|ed25519)\b/.test(name)) rmSync(join(directory, name));
+}
+
+/** Gives root the files of users who have no account on this host, where their saved UID may belong to someone else. */
+async function disownUnknownUsers(top: string, context: SetupContext, warn: StepIo['warn']): Promise<void> {
+  const homes = Object.entries(restoreDetails(context).backup?.siteFiles?.homes ?? {});
+  const known = await homesOf(
+    homes.map(([user]) => user),
+    warn,
+  );
+  for (const [user, home] of homes.filter(([name, place]) => !known.has(name) && entryExists(top + place))) {
+    await runOk('chown', ['--recursive', '--no-dereference', 'root:root', top + home]);
+    const advice = remedy`create the account, then run ${{ command: `chown -R ${shellWord(`${user}:`)} ${shellWord(home)}` }}`;
+    warn(warning(`${context.node} has no account ${user}, so root owns ${home}/.xcat`, advice));
+  }
+}
+
+function removeStaging(): void {
+  killExtraction(staging);
+  removeSync(staging);
+}

@@ -1,0 +1,106 @@
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { mustRunXcatHere } from '../../../changes/runner/membership';
+import { type SetupContext, type Step, StepPlan } from '../../../changes/runner/step';
+import { isBelow } from '../../../host/files/paths';
+import { Deadline } from '../../../ocf/deadline';
+import { errorText } from '../../../ocf/failure';
+import { readTable } from '../../../xcat/client';
+import {
+  missingAdvice,
+  missingFileLines,
+  missingFiles,
+  type NeededFile,
+  neededFiles,
+} from '../../../xcat/files/missing';
+import { readFileTables } from '../../../xcat/files/table-files';
+import { excludedPathTexts } from '../format';
+import { restoreDetails } from './files';
+import { type RestoreDetails, restoredPaths } from './source';
+import { dumpTableReader } from './tables';
+
+// What a restore cannot bring back.
+
+const lookMs = 600_000;
+
+/** Returns the plan's warnings about what the backup lacks. `copied` are the paths that come from the disk of `node`. */
+export function missingDataWarnings(
+  { path, backup, kept }: RestoreDetails,
+  copied: readonly string[],
+  node: string,
+): string[] {
+  const { trees = [], leftOut = [] } = backup?.siteFiles ?? {};
+  const taken = (what: string, paths: readonly string[]) =>
+    paths.length === 0 ? [] : [`${what}not in the backup, and taken from the disk of ${node}: ${paths.join(', ')}`];
+  const absent = copied.filter((one) => !trees.includes(one));
+  const incomplete = copied.filter((one) => trees.includes(one));
+  return [
+    ...taken('', absent),
+    ...taken('media and generated images are ', incomplete),
+    ...excludedPathTexts(leftOut).map((text) => `the backup has left out ${text}`),
+    ...kept.map((one) =>
+      trees.includes(one)
+        ? `used as it is on the storage: ${one}; its files from the backup stay in ${join(path, 'boot.tar')}`
+        : `not in the backup, and used as it is on the storage: ${one}`,
+    ),
+  ];
+}
+
+/** Lists missing files while xCAT runs on the restored data. It only warns, since the rest of the data is needed anyway. */
+export const listMissingFilesStep: Step = {
+  id: 'restore-missing',
+  name: 'the search for missing files',
+  title: () => 'missing files are listed',
+
+  async check(context) {
+    if (!mustRunXcatHere(context)) return StepPlan.done('listed by an earlier run; see xcatha-setup check');
+    const willExist = willExistAfter(context);
+    const needed = (await neededBy(context).catch(() => undefined))?.filter(({ path }) => !willExist(path));
+    const unknown = 'the plan cannot tell which files will be missing: the run lists them';
+    return {
+      ...StepPlan.todo('look for the files that images, tables and boot files name'),
+      warnings: [...remakeWarnings(context, willExist), ...(needed ? missingWarnings(needed) : [unknown])],
+    };
+  },
+
+  async run({ context, warn }) {
+    for (const text of remakeWarnings(context, existsSync)) warn(text);
+    const deadline = Deadline.in(lookMs);
+    try {
+      const tables = await readFileTables((table) => readTable(table, deadline));
+      for (const text of missingWarnings(await missingFiles(tables, context.directory, deadline))) warn(text);
+    } catch (error) {
+      warn(`cannot look for missing files: ${errorText(error)}; afterwards, run xcatha-setup check on the active node`);
+    }
+  },
+};
+
+/** The files that xCAT will need and that the restore does not bring. Undefined for a backup of an earlier release. @throws Error. */
+async function neededBy(context: SetupContext): Promise<readonly NeededFile[] | undefined> {
+  const { backup } = restoreDetails(context);
+  if (backup) return backup.siteFiles?.needed;
+  const [read, deadline] = [dumpTableReader(context), Deadline.in(lookMs)];
+  return neededFiles(await readFileTables((table) => read(table, deadline)), context.directory, deadline);
+}
+
+/** Returns a test for whether a path that the backup lacks will come from this node's disk, or from the storage. */
+function willExistAfter(context: SetupContext): (path: string) => boolean {
+  const restore = restoreDetails(context);
+  const { trees = [], leftOut = [] } = restore.backup?.siteFiles ?? {};
+  const spared = leftOut.flatMap(({ path, isReproducible }) => (isReproducible ? path : []));
+  const replaced = [...restoredPaths(restore), ...trees];
+  return (path) => {
+    if (isBelow(path, restore.kept)) return existsSync(context.directory + path);
+    return (isBelow(path, spared) || !isBelow(path, replaced)) && existsSync(path);
+  };
+}
+
+function remakeWarnings(context: SetupContext, exists: (path: string) => boolean): string[] {
+  const leftOut = restoreDetails(context).backup?.siteFiles?.leftOut ?? [];
+  const absent = leftOut.filter(({ path, isReproducible }) => isReproducible && !exists(path));
+  return excludedPathTexts(absent).map((text) => `make this again: ${text}`);
+}
+
+function missingWarnings(files: readonly NeededFile[]): string[] {
+  return files.length === 0 ? [] : [...missingFileLines(files), missingAdvice];
+}

@@ -1,0 +1,116 @@
+import { mustRunXcatHere } from '../../../changes/runner/membership';
+import { mayDataHaveChanged, overwriteProblem } from '../../../changes/runner/rollback-safety';
+import { attachmentPaths, type SetupContext, type Step, StepPlan } from '../../../changes/runner/step';
+import { features } from '../../../features/features';
+import { type Message, warning } from '../../../findings/finding';
+import { remedy } from '../../../findings/remedy';
+import type { StepId } from '../../../journal/journal';
+import { isDatabaseServerPath } from '../../../xcat/layout';
+import { setupPlan } from '../../setup/plan';
+import type { PlanBuilder } from '../../setup/setup';
+import { addressChangePlan } from '../../setup/steps/address-change';
+import { planAttributes } from '../../setup/steps/attributes';
+import { copyLocalDataStep, localPathsContext, restoreDetails, restoreFilesStep } from './files';
+import { lostResourceWarnings, startGroupStep, stopGroupStep } from './group';
+import { restoreLocalFilesStep } from './local-files';
+import { listMissingFilesStep, missingDataWarnings } from './missing-data';
+import { dumpTableReader, loadCsvStep, loadDumpStep, matchesBackupVersions } from './tables';
+
+// A server's dump is loaded into a copy of the node's own data directory, which fits the installed version. A registered pair keeps its
+// data set id and its cluster configuration.
+
+const isNewPair = ({ registered }: SetupContext) => !registered;
+const isFromDump = (context: SetupContext) => restoreDetails(context).backup === undefined;
+
+function onlyIf(condition: (context: SetupContext) => boolean, step: Step): Step {
+  return { ...step, applies: (context) => condition(context) && (step.applies?.(context) ?? true) };
+}
+
+/** Wraps a step, so that `amend` has the last word on the result of its check. */
+function amended(step: Step, amend: (found: StepPlan, context: SetupContext) => StepPlan | Promise<StepPlan>): Step {
+  return { ...step, check: async (context) => amend(await step.check(context), context) };
+}
+
+/** Refuses a step that replaces the tables, once a management node has used them. */
+async function unlessUsed(found: StepPlan, { journal, directory }: SetupContext): Promise<StepPlan> {
+  const overwrites = found.state === 'todo' && (await mayDataHaveChanged(journal));
+  return overwrites ? StepPlan.impossible(overwriteProblem(directory)) : found;
+}
+
+/** The steps that replace set-up steps in a restore. */
+const variants: Partial<Record<StepId, (step: Step) => readonly Step[]>> = {
+  // Until it is stopped, the group itself may hold the address.
+  'vip-free': (step) => [onlyIf(isNewPair, step), stopGroupStep],
+  // Little is copied, and "data" does that.
+  'pre-copy': () => [],
+  data: () => [copyLocalDataStep, restoreFilesStep, restoreLocalFilesStep],
+  shares: () => [],
+  // No other node is active.
+  admission: () => [],
+  links: (step) => [amended(loadDumpStep, unlessUsed), step, amended(loadCsvStep, unlessUsed), listMissingFilesStep],
+  // A backup's tables name the virtual addresses already, and come back unchanged.
+  attributes: (step) => [
+    { ...onlyIf(isFromDump, step), check: (context) => planAttributes(context, dumpTableReader(context)) },
+  ],
+  database: (step) => [amended(step, withAccess)],
+  ssh: withSavedKeys,
+  register: (step) => [onlyIf(isNewPair, amended(step, withUnrestoredResources))],
+};
+
+/** The set-up of a first node, with the data of a backup. Where the group is registered, it is stopped first and started last. */
+export const restorePlan: readonly Step[] = [
+  ...setupPlan.flatMap((step) => variants[step.id]?.(step) ?? [step]),
+  startGroupStep,
+];
+
+/** Chooses between a set-up and a restore. Every command that may meet an interrupted run has to know both. */
+export const setupOrRestorePlan: PlanBuilder = ({ restore, former }) =>
+  restore ? { steps: restorePlan, warnings: restoreWarnings } : { steps: former ? addressChangePlan : setupPlan };
+
+/**
+ * Corrects the result of the step "database", which checked this node's own server. The restored server has yet to admit the service nodes,
+ * which only xcatd knows.
+ */
+function withAccess(found: StepPlan, context: SetupContext): StepPlan {
+  const isPending = context.database !== 'sqlite' && mustRunXcatHere(context) && !context.journal.isDone('database');
+  if (!isPending || found.state === 'impossible' || isFromDump(context)) return found;
+  return StepPlan.todo(`grant the nodes and service nodes access to ${context.database}`);
+}
+
+async function withUnrestoredResources(found: StepPlan, context: SetupContext): Promise<StepPlan> {
+  return { ...found, warnings: [...(found.warnings ?? []), ...(await lostResourceWarnings(context))] };
+}
+
+/** Makes the step use the host keys in the shared directory, as on a joining node. */
+function withSavedKeys(step: Step): Step[] {
+  const run: Step['run'] = async (work) => step.run?.({ ...work, context: { ...work.context, mode: 'join' } });
+  return [{ ...step, run }];
+}
+
+/** What a restore does not bring back, or brings back differently. */
+export function restoreWarnings(context: SetupContext): Message[] {
+  const { node, database, versions } = context;
+  const { backup } = restoreDetails(context);
+  const own = attachmentPaths(localPathsContext(context)).filter((path) => !isDatabaseServerPath(path, database));
+  const warnings: Message[] = missingDataWarnings(restoreDetails(context), own, node);
+  if (!backup) {
+    return [
+      ...warnings,
+      `a dump has only the tables: the certificates and ssh keys are those of ${node}, which compute and service nodes may not know; DNS and DHCP are regenerated, without leases, dynamic records and manual changes; text outside ASCII has become question marks`,
+    ];
+  }
+  warnings.push(...features.toReversed().flatMap((one) => one.notRestored?.(backup, context) ?? []));
+  const { xcatVersion, databaseVersion, distribution } = backup.versions;
+  if (xcatVersion !== versions.xcatVersion)
+    warnings.push(
+      warning(
+        `the backup was made with xCAT ${xcatVersion}, ${node} has ${versions.xcatVersion}`,
+        remedy`afterwards, run ${{ command: 'xcatconfig -u' }}`,
+      ),
+    );
+  if (database !== 'sqlite' && !matchesBackupVersions(context))
+    warnings.push(
+      `not restored: the configuration of ${database} ${databaseVersion} on ${distribution}; it is in server.tar`,
+    );
+  return warnings;
+}

@@ -1,0 +1,165 @@
+import { errorToRefusal, Refusal } from '../../../changes/runner/refusal';
+import { existsOnStorage } from '../../../changes/transfer/copy';
+import { groupId } from '../../../cluster/configuration/model';
+import { shareddata } from '../../../cluster/configuration/resources';
+import { registeredParameters } from '../../../cluster/state/group';
+import { filterInstalledUnits } from '../../../features/units/preflight';
+import { type Finding, type Message, toObservation, warning } from '../../../findings/finding';
+import { remedy } from '../../../findings/remedy';
+import { isBelow, trimSlash } from '../../../host/files/paths';
+import { type Fact, requiredValue } from '../../../inspection/fact';
+import { type Cluster, requiredCluster } from '../../../inspection/facts/cluster';
+import type { Versions } from '../../../inspection/facts/versions';
+import { factQueries } from '../../../inspection/queries';
+import { Journal } from '../../../journal/journal';
+import { Deadline, waitUntil } from '../../../ocf/deadline';
+import { wordsOf } from '../../../ocf/parameters';
+import type { OptionTexts, SetupOptions } from '../../../options';
+import { dumpTools } from '../../../resources/database/server-dumps';
+import { sharedServiceDirectories } from '../../../resources/services/data/directories';
+import { dataSetInUse } from '../../../xcat/attached-data';
+import { standardPaths } from '../../../xcat/layout';
+import { completeOptions, type InheritedOptions, inheritedOptionsText } from '../../setup/inherited-options';
+import { optionKey, optionRowsHaving, readOptions } from '../../setup/read-options';
+import { closeFinishedRun } from '../../setup/setup';
+import type { BackupIndex } from '../format';
+import { setupOrRestorePlan } from './plan';
+import { groupRunningProblem, restoreProblem } from './rules';
+import { type RestoreDetails, type RestoreSource, restoredPaths } from './source';
+
+// A restore is a set-up of the first node whose data comes from a backup. This turns its command line into the options of that set-up.
+
+const lookMs = 60_000;
+const failureMs = 120_000;
+
+/** Returns the set-up options for a restore. `say` is told which options were filled in. @throws Refusal. */
+export async function restoreOptions(
+  source: RestoreSource,
+  given: OptionTexts,
+  say: (message: Message) => void,
+): Promise<SetupOptions> {
+  try {
+    const cluster = await clusterNow();
+    // Somebody has started the group on the complete data of a restore that was killed at its end.
+    if (groupRunningProblem(cluster)) await closeFinishedRun(setupOrRestorePlan);
+    const { texts, taken } = await completeOptions(given, await otherOptions(source, given, cluster));
+    for (const one of taken) say(toObservation(inheritedOptionsText(one)));
+    const options = readOptions(texts);
+    const journal = Journal.read();
+    const restore = journal?.unfinished ? await resume(source, options, journal) : await examine(source, options);
+    return { ...options, restore };
+  } catch (error) {
+    throw errorToRefusal(error);
+  }
+}
+
+async function clusterNow(): Promise<Cluster> {
+  return requiredCluster(await factQueries(Deadline.in(lookMs)).cluster());
+}
+
+/** Waits for the cluster to notice that the data is lost and to detach it, since it hides this node's local data. @throws Refusal. */
+async function awaitFailure(options: SetupOptions): Promise<void> {
+  const { manifest, ownFileSystem } = requiredValue(await factQueries(Deadline.in(lookMs), options).storage());
+  if (manifest || ownFileSystem !== undefined) return;
+  const isDown = async () => !dataSetInUse() && !groupRunningProblem(await clusterNow());
+  if ((await waitUntil(isDown, Deadline.in(failureMs), 2000)) || !dataSetInUse()) return;
+  throw new Refusal([
+    warning('the lost data is still attached on this node', remedy`stop it first: ${{ stop: groupId }}`),
+  ]);
+}
+
+/** Returns the fallback options. A registered pair keeps its own; new hosts get those of the backup. */
+async function otherOptions(
+  { backup }: RestoreSource,
+  given: OptionTexts,
+  { cib }: Cluster,
+): Promise<InheritedOptions | undefined> {
+  const registered = registeredParameters(cib)?.[shareddata.name];
+  // The node records in a backup supply the remaining options.
+  if (registered)
+    return backup ? undefined : { source: shareddata.name, texts: { attach: registered.attach ?? 'symlink' } };
+  if (!backup) return undefined;
+  const { drbd, drbdAddresses, after, device, fstype, mountOptions, units = [], ...texts } = backup.options;
+  const isSameDirectory = trimSlash(given.directory ?? texts.directory ?? '') === texts.directory;
+  // A disk is formatted only if the administrator names it.
+  const isSameStorage = isSameDirectory && (drbd === undefined) === (given.drbd === undefined) && !given.device;
+  const storage = isSameStorage ? Object.entries({ drbdAddresses, after, device, fstype, mountOptions }) : [];
+  // Skip units that are not installed, so that xCAT can be restored before the site's other software.
+  const installed = await filterInstalledUnits(units, Deadline.in(lookMs));
+  return {
+    source: 'the backup',
+    texts: { ...texts, ...Object.fromEntries(storage), ...(installed.length > 0 && { units: installed }) },
+  };
+}
+
+/** Returns what an interrupted restore determined. The set-up refuses to resume it with a different source. @throws as examine. */
+async function resume(source: RestoreSource, options: SetupOptions, journal: Journal): Promise<RestoreDetails> {
+  const site = factQueries(Deadline.in(lookMs), options);
+  const [cluster, storage] = [requiredCluster(await site.cluster()), requiredValue(await site.storage())];
+  // The node may have rebooted since.
+  if (storage.ownFileSystem !== undefined && (options.drbd === undefined || registeredParameters(cluster.cib))) {
+    const advice = 'have it mounted on this node again, then continue';
+    throw new Refusal([
+      `a run was interrupted, and ${options.directory} is on ${storage.ownFileSystem} now: ${advice}`,
+    ]);
+  }
+  return { shares: [], kept: [], records: [], ...(journal.options.restore as RestoreDetails | undefined), ...source };
+}
+
+/** @throws Refusal; Failure `storage-*`. */
+async function examine(source: RestoreSource, options: SetupOptions): Promise<RestoreDetails> {
+  await awaitFailure(options);
+  const { backup } = source;
+  const { directory, database } = options;
+  const deadline = Deadline.in(lookMs);
+  const site = factQueries(deadline, options);
+  const cluster = requiredCluster(await site.cluster());
+  const registered = registeredParameters(cluster.cib)?.[shareddata.name];
+  const set = requiredValue(await site.ownSet()) ?? (registered && backup?.set);
+  const finish = remedy`finish it with ${{ command: 'xcatha-setup remove --without-storage' }}`;
+  if (requiredValue(await site.removing()))
+    throw new Refusal([warning('a removal on this node was interrupted', finish)]);
+  const storage = requiredValue(await site.storage());
+  const leftovers = (await sharedServiceDirectories(directory, deadline)).map((path) => directory + path);
+  const problem = restoreProblem({ options, cluster, storage, leftovers, hadDrbd: backup?.options.drbd !== undefined });
+  const problems: (Finding | string)[] = problem ? [problem] : [];
+  if (backup) problems.push(...differences(backup, options));
+  if (backup?.database === database) problems.push(...(await dumpVersionProblems(source, site.versions)));
+  if (registered && set === undefined)
+    problems.push(`${cluster.node} is not set up: run this on a node of ${groupId} that is`);
+  if (problems.length > 0) throw new Refusal(problems);
+
+  const listed = [...wordsOf(registered?.shares), ...wordsOf(registered?.links)].map(trimSlash);
+  // A registered pair keeps its own paths: it may have retired one since the backup.
+  const shares = [...new Set(registered ? listed : (backup?.shares ?? []))].filter(
+    (path) => !standardPaths(database).includes(path),
+  );
+  const kept: string[] = [];
+  for (const path of ['/install', '/tftpboot', ...shares])
+    if (!isBelow(path, restoredPaths(source)) && (await existsOnStorage(directory, directory + path))) kept.push(path);
+  const records = registered && set ? (backup?.records ?? []).map((record) => ({ ...record, set, directory })) : [];
+  return { ...source, set, shares, kept, records };
+}
+
+/** Checks that the installed server can load the dump. Called before the first change, which may be formatting a disk. @throws Error. */
+export async function dumpVersionProblems(
+  { path, backup }: RestoreSource,
+  versions: () => Promise<Fact<Versions>>,
+): Promise<string[]> {
+  const saved = backup?.versions.databaseVersion;
+  if (!backup || backup.database === 'sqlite' || saved === undefined) return [];
+  const { databaseVersion: installed } = requiredValue(await versions());
+  const problem = installed && (await dumpTools[backup.database].problem(path, saved, installed));
+  return problem ? [`the database dump in ${path} cannot be loaded: ${problem}`] : [];
+}
+
+/** Refuses changes to the options that the backup's data depends on. */
+function differences({ options: saved }: BackupIndex, options: SetupOptions): string[] {
+  return optionRowsHaving('inData')
+    .map(([name]) => name)
+    .filter((name) => options[name] !== undefined && options[name] !== saved[name])
+    .map(
+      (name) =>
+        `the backup is from a management node with --${optionKey(name)} ${saved[name]}, not ${options[name]}: give the right backup; a restore cannot change this option`,
+    );
+}

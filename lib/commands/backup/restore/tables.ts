@@ -1,0 +1,161 @@
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { plannedAddresses, type SetupContext, type Step, StepPlan } from '../../../changes/runner/step';
+import { type AgentEnvironment, runAgent } from '../../../cluster/change/agent-run';
+import { shareddata } from '../../../cluster/configuration/resources';
+import { unpack } from '../../../host/files/archive';
+import { failureCause } from '../../../host/programs/run';
+import { unitProcesses } from '../../../host/programs/unit-processes';
+import { readLocalTable } from '../../../inspection/facts/local-xcat';
+import { databaseContext, stopServices } from '../../../local-services';
+import { Deadline } from '../../../ocf/deadline';
+import { errorText } from '../../../ocf/failure';
+import { allowCreatingTables } from '../../../resources/database/postgresql/schema-privilege';
+import { provisionerFor } from '../../../resources/database/provisioners';
+import { dumpTools } from '../../../resources/database/server-dumps';
+import { parseTable, runXcat } from '../../../xcat/client';
+import { type DatabaseEngine, xcatdUnit } from '../../../xcat/layout';
+import type { TableReader } from '../../../xcat/references/corrections';
+import { logTables, tableNames } from '../../../xcat/tables';
+import { attachStep, trialAgentEnvironment } from '../../setup/steps/activation';
+import { clientAddresses, xcatAccountAccess } from '../../setup/steps/database';
+import { restoreDetails } from './files';
+import { CsvScanner, dumpedTables, requiredTables } from './source';
+
+const lookMs = 60_000;
+const serverMs = 1_800_000;
+const tableMs = 3600_000;
+
+/** Whether this node has the same distribution and database version as the backup, so that the saved server configuration applies. */
+export function matchesBackupVersions(context: SetupContext): boolean {
+  const here = context.versions;
+  // Earlier releases recorded no version of MariaDB on Enterprise Linux 8.
+  const { distribution, databaseVersion = here.databaseVersion } = restoreDetails(context).backup?.versions ?? {};
+  return distribution === here.distribution && databaseVersion === here.databaseVersion;
+}
+
+/** Loads a backup's dump into a server that runs on the copy of this node's data directory. xcatd does not start without it. */
+export const loadDumpStep: Step<{ readonly database: DatabaseEngine; readonly setting: AgentEnvironment }> = {
+  ...attachStep,
+  id: 'restore-database',
+  name: 'the database of the backup',
+  title: ({ database }) => `the dump is loaded into ${database}`,
+  applies: (context) => context.database !== 'sqlite' && restoreDetails(context).backup !== undefined,
+
+  async check(context) {
+    if (context.journal.isDone('restore-database')) return StepPlan.done('loaded by an earlier run');
+    const load = `start ${context.database} on ${context.directory}, and load database.sql`;
+    const open = `make ${context.database} listen on ${context.address.ip}, and let xCAT's account use and create its tables`;
+    if (!matchesBackupVersions(context)) return StepPlan.todo(load, open);
+    const { serverUnit, files } = restoreDetails(context).backup ?? {};
+    const here = await provisionerFor(context.database)
+      ?.before(Deadline.in(lookMs))
+      .catch(() => undefined);
+    if (files?.includes('server.tar') && here && here.unit !== serverUnit)
+      return { ...StepPlan.todo(load, open), warnings: [otherUnitWarning(serverUnit)] };
+    return StepPlan.todo(load, 'extract server.tar: its configuration', open);
+  },
+
+  async run({ context, note, stop, warn }) {
+    const { database, directory, address } = context;
+    const { path, backup } = restoreDetails(context);
+    if (database === 'sqlite') return;
+    const [provision, setting] = [provisionerFor(database), trialAgentEnvironment(context)];
+    await note({ database, setting });
+    // This also ends a load left running by a killed run.
+    await stopServices(database);
+    await runAgent(shareddata, 'start', setting);
+    const server = await provision.before(Deadline.in(serverMs));
+    await provision.start(server, Deadline.in(serverMs));
+    for (const omission of await dumpTools[database].load(path, stop)) warn(omission);
+
+    const deadline = Deadline.in(serverMs);
+    if (backup?.files.includes('server.tar') && matchesBackupVersions(context)) {
+      if (backup.serverUnit !== server.unit) warn(otherUnitWarning(backup.serverUnit));
+      else {
+        await stopServices(database);
+        await unpack(join(path, 'server.tar'), directory, 'names', stop);
+        await provision.start(server, deadline);
+      }
+    }
+    const wanted = xcatAccountAccess(address.ip, await clientAddresses(deadline));
+    // Without server.tar, the server has the configuration of a new installation, which may listen on localhost only.
+    await provision.listen(plannedAddresses(context), deadline);
+    await provision.open(wanted, server, deadline);
+    await provision.admit(wanted, deadline);
+    if (database === 'postgresql') {
+      // xCAT runs without this privilege, so a failure does not undo the restore.
+      await allowCreatingTables({ ...databaseContext(deadline), statementTimeoutMs: lookMs }).catch((error: unknown) =>
+        warn(`xCAT may be unable to create tables (${errorText(error)}); see the check database-schema`),
+      );
+    }
+  },
+};
+
+function otherUnitWarning(saved: string | undefined): string {
+  return `not restored: the configuration of ${saved}`;
+}
+
+/** Loads the files of dumpxCATdb into the xCAT that runs on the copy. restorexCATdb would exit with 0 however many of them fail. */
+export const loadCsvStep: Step = {
+  id: 'restore-tables',
+  name: 'the tables of the dump',
+  title: (context) => `xCAT has the tables of ${restoreDetails(context).path}`,
+  applies: (context) => restoreDetails(context).backup === undefined,
+
+  async check(context) {
+    if (context.journal.isDone('restore-tables')) return StepPlan.done('loaded by an earlier run');
+    const plan = StepPlan.todo(
+      `tabrestore ${dumpedTables(restoreDetails(context).path).size} tables, and count their rows`,
+    );
+    const warnings = await tableDifferences(context).catch((error: unknown) => [
+      `cannot tell yet which tables the dump lacks: ${errorText(error)}`,
+    ]);
+    return { ...plan, warnings };
+  },
+
+  async run({ context, stop, warn }) {
+    for (const difference of await tableDifferences(context)) warn(difference);
+    for (const [table, file] of dumpedTables(restoreDetails(context).path)) {
+      await restoreTable(table, file, stop).catch((error: unknown) => {
+        const text = `table ${table} was not restored: ${errorText(error)}`;
+        if (stop.aborted || requiredTables.includes(table)) throw new Error(text);
+        warn(text);
+      });
+    }
+  },
+};
+
+/** Describes the tables that only the dump has, or only this node's xCAT. @throws as tableNames. */
+async function tableDifferences(context: SetupContext): Promise<string[]> {
+  const dumped = dumpedTables(restoreDetails(context).path);
+  const known = await tableNames(Deadline.in(tableMs), unitProcesses(xcatdUnit).length === 0);
+  const absent = known.filter((table) => !dumped.has(table));
+  const unknown = [...dumped.keys()].filter((table) => ![...known, ...logTables].includes(table));
+  return [
+    absent.length > 0 && `not in the dump, and taken from the xCAT of ${context.node}: ${absent.join(', ')}`,
+    unknown.length > 0 && `the xCAT of ${context.node} has no table for these files: ${unknown.join('.csv, ')}.csv`,
+  ].flatMap((text) => text || []);
+}
+
+/** Returns a reader of the tables as they will be: from the dump, or else from this node's xCAT. */
+export function dumpTableReader(context: SetupContext): TableReader {
+  const dumped = dumpedTables(restoreDetails(context).path);
+  return async (table, deadline) => {
+    const file = dumped.get(table);
+    return file === undefined ? readLocalTable(table, deadline) : parseTable(readFileSync(file, 'utf8'));
+  };
+}
+
+/** Restores a table and verifies its row count, because tabrestore does not check its COMMIT (docs/xcat.md, section 2). */
+async function restoreTable(table: string, file: string, stop: AbortSignal): Promise<void> {
+  const limits = { deadline: Deadline.in(tableMs), timeoutMs: tableMs, stop };
+  const result = await runXcat('tabrestore', [file], limits);
+  if (result.code !== 0) throw new Error(failureCause(result));
+  const { rows } = await CsvScanner.ofFile(file);
+  if (rows === 0) return;
+  const arrived = new CsvScanner();
+  const dump = await runXcat('tabdump', [table], { ...limits, onOutput: (piece) => arrived.add(piece) });
+  if (dump.code !== 0) throw new Error(`its rows cannot be counted: ${failureCause(dump)}`);
+  if (arrived.rows < rows) throw new Error(`it has ${arrived.rows} of ${rows} rows`);
+}

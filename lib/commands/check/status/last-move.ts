@@ -1,0 +1,394 @@
+import {
+  endedOperations,
+  groupStartRecords,
+  latestOperation,
+  type OperationRecord,
+} from '../../../cluster/state/history';
+import { type ClusterLog, clusterLog, type LogEvent, logDelaySeconds, mergeHistory } from '../../../cluster/state/log';
+import type { FencingEvent } from '../../../cluster/state/status';
+import { fields, flag, listOf, number, optional, safeName, textLine } from '../../../host/files/validator';
+import { type Cluster, queryCluster } from '../../../inspection/facts/cluster';
+import type { Deadline } from '../../../ocf/deadline';
+import { publishRecord, readRecords } from '../../../pacemaker/attribute-records';
+import { distinctEvents, isManualFence } from '../../../pacemaker/fencing/history';
+import { nodeAttributes } from '../../../pacemaker/node-attributes';
+import { crmTimeText, localTimeText, parseCrmTime } from '../../../pacemaker/time';
+import { withFullExitReasons } from '../full-exit-reasons';
+
+/** One event in the timeline of a move. */
+export interface MoveEvent {
+  /**
+   * The first event is `lost` (a node left the cluster), `failed` (a resource failed), `asked` (the first stop began) or `begun` (nothing
+   * is known before the first start). Then come `fenced`, `stopped`, and each part that is up again: `address`, `data`, `DNS`, `database`,
+   * `xcatd`.
+   */
+  readonly event: string;
+  /** Unix time. Undefined if the cluster no longer has it, for example because the resource has been restarted since. */
+  readonly at?: number | undefined;
+  /** Whether `at` has sub-second precision. */
+  readonly exact: boolean;
+}
+
+/** How the management node came to run on the active node. */
+export interface LastMove {
+  /** Unix time at which the group's first resource was started there. */
+  readonly at: number;
+  /** The previous active node. Undefined if it is unknown, or there was none. */
+  readonly from?: string | undefined;
+  readonly to: string;
+  readonly why: string;
+  /** The timeline of the move. */
+  readonly course: readonly MoveEvent[];
+}
+
+const first = 'xcat-vip';
+const last = 'xcat-services';
+/** An event longer than this before a start is not its cause: stopping the whole group takes minutes at most. */
+const windowSeconds = 900;
+/**
+ * The longest delay from a fencing to the start that it causes. Nothing is left to stop, so the group starts as soon as its storage is up.
+ */
+const fencingSeconds = 300;
+/** The longest delay from a failure or a move request to the first stop. The cluster reacts immediately. */
+const causeSeconds = 30;
+/** The reasons why a healthy group leaves a node, by kind of log notice. */
+const departures: Partial<Record<LogEvent['what'], string>> = {
+  standby: 'was put in standby',
+  leaving: 'was shut down cleanly, or Pacemaker was stopped there',
+  unreachable: 'could not reach the network',
+};
+
+/** Publishes how the group came to this node, for a node that was down meanwhile. @throws Failure as queryCluster and runOk. */
+export async function publishMove(deadline: Deadline): Promise<void> {
+  const cluster = await queryCluster({ deadline });
+  const facts = { cluster: { known: cluster }, log: await clusterLog(cluster.cib, new Date()) };
+  const { log } = await withFullExitReasons(facts, deadline);
+  const move = recordedMove(cluster, log, cluster.node);
+  if (move) await publishRecord(nodeAttributes.lastMove, move, deadline);
+}
+
+export function publishedMoves(deadline: Deadline): Promise<Map<string, LastMove>> {
+  const course = listOf(fields<MoveEvent>({ event: safeName, at: optional(number), exact: flag }));
+  const shape = fields<LastMove>({ at: number, from: optional(safeName), to: safeName, why: textLine, course });
+  return readRecords(nodeAttributes.lastMove, shape, deadline);
+}
+
+/** Returns how the group came to `node`: as that node has published it in `moves`, or else according to the cluster and this node's log. */
+export function recordedMove(cluster: Cluster, log: ClusterLog, node: string, moves?: Map<string, LastMove>) {
+  const { cib, situation } = cluster;
+  const isNode = (target: string) => situation.nodes.some(({ name }) => name === target);
+  const move = lastMove(
+    mergeHistory(endedOperations(cib), log),
+    distinctEvents(situation.fencing).filter(({ target }) => isNode(target)),
+    node,
+    log.notices.filter(({ what, subject }) => what !== 'fenced' || isNode(subject)),
+    situation.resources.map(({ id }) => id),
+    cluster.node,
+  );
+  const published = moves?.get(node);
+  if (!move || !published || Math.abs(published.at - move.at) >= logDelaySeconds) return move;
+  // A node that was up at the time may know the cause that the active node has missed.
+  const wasDown = log.notices.some(({ what, at }) => what === 'began' && at > move.at);
+  return wasDown || !published.why.includes('cause unknown') ? { ...move, ...published, from: published.from } : move;
+}
+
+/**
+ * Reconstructs how the management node came to the active node, from the failures, fencings and requests between its previous start and
+ * this one. `members` lists the group's resources, including the site's own. `notices` are from the log of `logNode`. Returns undefined if
+ * no successful start is on record.
+ */
+export function lastMove(
+  history: readonly OperationRecord[],
+  fencing: readonly FencingEvent[],
+  active: string,
+  notices: readonly LogEvent[] = [],
+  members: readonly string[] = [],
+  logNode = 'this node',
+): LastMove | undefined {
+  const start = groupStartRecords(history, active)[0];
+  if (start?.code !== 0) return undefined;
+  const { since: at, exact = false } = start;
+  const own = history.filter(
+    ({ resource }) => members.includes(resource) || milestones.some(([id]) => id === resource),
+  );
+  const is = (one: OperationRecord, task: string, resource: string) => one.task === task && one.resource === resource;
+  // The log has a gap before Pacemaker started on this node, during which the group may have run anywhere.
+  const began = notices.findLast((one) => one.what === 'began' && one.at <= at && one.at >= at - windowSeconds);
+  const previous = latestOperation(own.filter((one) => is(one, 'start', first) && one.code === 0 && one.ended < at));
+  // If this node was down at the time of the start, the active node may have been restarted too.
+  const rejoin = notices.find((one) => one.what === 'began' && one.at > at);
+  const restart = (rejoin && unloggedJoin(active, at, history, notices)) ?? 0;
+  const isRecent = (time: number) => time <= at && time >= Math.max(began?.at ?? at - windowSeconds, restart);
+  const registered = notices.findLast(
+    (one) => one.what === 'registered' && isRecent(one.at) && one.at >= (previous?.since ?? 0),
+  );
+  const before = (time: number) => isRecent(time) && time >= (registered?.at ?? previous?.since ?? 0);
+  const failures = own.filter((one) => hasFailed(one) && before(one.since));
+  // A node on which the group started only in part was never the active one.
+  const wasThere = (node: string) => {
+    const ends = own.filter((one) => one.resource === last && one.node === node);
+    return ends.length === 0 || ends.some((one) => one.task === 'stop' && isRecent(one.since));
+  };
+  const move = (from: string | undefined, why: string, beginning: readonly MoveEvent[]): LastMove => {
+    const begun = beginning.length > 0 ? beginning : [{ event: 'begun', at, exact }];
+    return { at, from, to: active, why, course: [...begun, ...milestonesOf(history, active, at)] };
+  };
+  // After a longer pause the group may have run on a node whose history is gone.
+  const mayCount = ({ node, ended }: OperationRecord) => node !== active || ended >= at - pauseSeconds;
+  const stop = latestOperation(
+    own.filter((one) => is(one, 'stop', first) && before(one.since) && wasThere(one.node) && mayCount(one)),
+  );
+  const here = latestOperation(failures.filter((one) => one.node === active && one.task !== 'start' && mayCount(one)));
+  // A stop or a failure after a fencing shows that the group has run again since, so that fencing is not the cause.
+  const since = Math.max(at - fencingSeconds, previous?.since ?? 0, stop?.since ?? 0, here?.since ?? 0);
+  const hasJoinedAfter = (time: number) => notices.some((one) => one.what === 'began' && one.at > time);
+  // The fencing of a passive node explains nothing.
+  const mayHaveBeenActive = (target: string, fencedAt: number): boolean => {
+    // The log of a node that has joined since does not cover this start.
+    if (rejoin) return previous?.node === target && previous.since >= restart && fencedAt >= at - pauseSeconds;
+    if (!previous || previous.node === target || hasJoinedAfter(previous.since)) return true;
+    return own.some((one) => is(one, 'stop', first) && one.since > previous.since && one.since <= at);
+  };
+  const fenced = [...fencing, ...loggedFencing(notices)].find(({ target, status, at: text }) => {
+    const ended = parseCrmTime(text);
+    // If the target has run an operation since it was fenced, it had rejoined, and this start was not a takeover from it.
+    const isBack = history.some((one) => one.node === target && one.since > ended && one.since <= at);
+    return (
+      target !== active &&
+      status === 'success' &&
+      ended <= at &&
+      ended >= since &&
+      !isBack &&
+      mayHaveBeenActive(target, ended)
+    );
+  });
+  if (fenced) return move(...explainFencing(fenced, history, notices));
+  // What happened while the group was disabled did not cause its start.
+  const lastEvent = Math.max(since, ...failures.map((one) => one.since));
+  if (notices.some((one) => one.what === 'enabled' && before(one.at) && one.at >= lastEvent)) {
+    const beginning = stop ? explainDeparture(stop, active, own, failures, notices)[1] : [];
+    return move(stop?.node, 'started by an administrator or by a restore', beginning);
+  }
+  // A failure here after the last stop means that the group had already arrived, and was then restarted in place.
+  const restarted = here !== undefined && here.since > (stop?.since ?? 0);
+  const elsewhere = latestOperation(failures.filter(({ node }) => node !== active));
+  // The group left this node, and came back because it could not start on the other one.
+  const cameBack = stop?.node === active && elsewhere !== undefined && elsewhere.since > stop.since;
+  if (stop && !restarted && !cameBack) {
+    const [why, beginning] = explainDeparture(stop, active, own, failures, notices);
+    return move(stop.node, stop.node === active ? `restarted in place: ${why}` : why, beginning);
+  }
+  if (here) return move(active, `restarted in place: ${failureText(here)}`, [failed(here)]);
+  if (elsewhere) return move(undefined, failureText(elsewhere), [failed(elsewhere)]);
+  if (registered) return withoutDnsEvent(move(undefined, 'first start after the set-up', []));
+  const logStart = rejoin ?? began;
+  const gap = logStart
+    ? `before Pacemaker started on ${logNode} (${localTimeText(logStart.at)})`
+    : 'that led to this start';
+  return move(undefined, `cause unknown: nothing is on record ${gap}`, []);
+}
+
+/**
+ * Returns when Pacemaker started on a node, if that was before `at` and this node's log has missed it. The CIB keeps the probes of that
+ * moment for the resources that have not run there since, such as the node's own fencing device.
+ */
+function unloggedJoin(
+  node: string,
+  at: number,
+  history: readonly OperationRecord[],
+  notices: readonly LogEvent[],
+): number | undefined {
+  // The log adds earlier probes of xcatha's own resources.
+  const probes = history.filter(
+    (one) => one.node === node && one.task === 'monitor' && one.interval === 0 && !one.resource.startsWith('xcat-'),
+  );
+  const probed = Math.min(...probes.map(({ since }) => since));
+  const isLogged = notices.some(
+    (one) => one.what === 'joined' && one.subject === node && one.at <= probed + 1 && one.at >= probed - pauseSeconds,
+  );
+  return probed <= at && !isLogged ? probed : undefined;
+}
+
+/**
+ * Removes the DNS event. Starting xcat-network provides no DNS if named is not in use, nor at the first start, before xCAT has configured
+ * it.
+ */
+export function withoutDnsEvent(move: LastMove): LastMove {
+  return { ...move, course: move.course.filter(({ event }) => event !== 'DNS') };
+}
+
+/** Returns the fencing events in the log, newest first. The log keeps those that `stonith_admin --cleanup --history` removes. */
+function loggedFencing(notices: readonly LogEvent[]): FencingEvent[] {
+  return notices
+    .toReversed()
+    .flatMap(({ what, subject: target, at, details: [action = '', by = '', client = ''] = [] }) =>
+      what === 'fenced' && action !== 'on'
+        ? [{ target, action, status: 'success', by, client, at: localTimeText(at) }]
+        : [],
+    );
+}
+
+/** Whether an operation failed. "Degraded" (190) is not a failure, nor is "not running" (7) from a probe. */
+function hasFailed({ code, interval }: OperationRecord): boolean {
+  return code !== 0 && code !== 190 && !(code === 7 && interval === 0);
+}
+
+const failed = (failure: OperationRecord) => moveEventOf('failed', failure);
+
+/** Pacemaker's own daemons. The fencer appears as the client of a request that it relays for the target, whoever made it. */
+const controller = /^(pacemaker-controld|crmd)$/;
+const relay = /^(pacemaker-fenced|stonith-ng|)$/;
+/** The scheduler's reasons for fencing a node that has left, and one that has not appeared since the cluster started. */
+const lostReason = /^peer is no longer part of the cluster/;
+const unseenReason = 'peer has not been seen by the cluster';
+/** Its reason after maintenance mode. It names whichever resource of the absent node it meets first. */
+const activeReason = /^\S+ is thought to be active there.*/;
+
+/** Returns the previous active node, why it was fenced, and the events before the takeover. */
+function explainFencing(
+  event: FencingEvent,
+  history: readonly OperationRecord[],
+  notices: readonly LogEvent[],
+): [from: string | undefined, why: string, beginning: readonly MoveEvent[]] {
+  const { target, action, by, client } = event;
+  const whole = parseCrmTime(event.at);
+  const logged = notices.find((one) => one.what === 'fenced' && one.subject === target && Math.abs(one.at - whole) < 2);
+  const at = logged?.at ?? whole;
+  const ofTarget = notices.filter((one) => one.subject === target && one.at <= at);
+  // A confirmation may come hours after the loss.
+  const joined = ofTarget.findLast(({ what }) => what === 'joined')?.at ?? 0;
+  const isRelated = (time: number) => (isManualFence(event) ? time > joined : isShortlyBefore(time, at));
+  const noticeOf = (what: LogEvent['what']) => ofTarget.findLast((one) => one.what === what && isRelated(one.at));
+  const failure = failureBehind(target, at, history);
+  const reason = wasUnseen(target, at, notices) ? unseenReason : noticeOf('unclean')?.details?.[0];
+  // Every fenced node is logged as lost, so that is the cause only if nothing else is on record, and the node did not ask itself.
+  const hasLeft = reason === undefined ? !relay.test(client) : lostReason.test(reason);
+  const lost = hasLeft ? noticeOf('lost') : undefined;
+  const stated = reason?.replace(activeReason, 'it had left the cluster while resources ran on it') ?? 'cause unknown';
+  const ownReason = failure ? failureText(failure) : lost ? 'contact with it was lost' : stated;
+  const isRequested = !(controller.test(client) || relay.test(client) || isManualFence(event));
+  const why = isRequested ? `${client} asked for it` : ownReason;
+  const what = isManualFence(event)
+    ? `was confirmed to be off by an administrator (${crmTimeText(event.at)})`
+    : `was fenced (${action}${by === '' ? '' : ` by ${by}`}, ${crmTimeText(event.at)})`;
+  const beginning = failure ? [failed(failure)] : lost ? [{ event: 'lost', at: lost.at, exact: lost.exact }] : [];
+  const course = [...beginning, { event: 'fenced', at, exact: logged?.exact ?? false }];
+  if (reason === unseenReason) return [undefined, `the cluster started without ${target}, which ${what}`, course];
+  return [target, `${target} ${what}: ${why}`, course];
+}
+
+/** Whether a node had not joined between the start of Pacemaker here and time `at`. The scheduler does not always log that reason. */
+function wasUnseen(node: string, at: number, notices: readonly LogEvent[]): boolean {
+  const before = notices.filter((one) => one.at <= at);
+  const began = before.findLast(({ what }) => what === 'began');
+  const lost = before.findLast((one) => one.what === 'lost' && one.subject === node && one.at >= (began?.at ?? 0));
+  if (lost?.details?.[0] === 'unknown' && isShortlyBefore(lost.at, at)) return true;
+  // The controller logs the first members just before it logs its start.
+  const since = (began?.at ?? 0) - causeSeconds;
+  return began !== undefined && !before.some((one) => one.what === 'joined' && one.subject === node && one.at >= since);
+}
+
+/** The failure for which a node was fenced at time `at`: a stop of any resource there, or a start that asked for the fencing. */
+function failureBehind(target: string, at: number, history: readonly OperationRecord[]): OperationRecord | undefined {
+  const isCause = ({ node, task, reason }: OperationRecord) =>
+    (node === target && task === 'stop') || reason.startsWith(`[owned] ${target} may still write`);
+  // The fencing history has whole seconds.
+  return latestOperation(history.filter((one) => hasFailed(one) && isCause(one) && isShortlyBefore(one.ended, at + 1)));
+}
+
+function isShortlyBefore(time: number, fencedAt: number): boolean {
+  return time <= fencedAt && time >= fencedAt - fencingSeconds;
+}
+
+/** Returns why the group left a node that was not fenced, and the events before the next start. */
+function explainDeparture(
+  stop: OperationRecord,
+  to: string,
+  history: readonly OperationRecord[],
+  failures: readonly OperationRecord[],
+  notices: readonly LogEvent[],
+): [why: string, beginning: readonly MoveEvent[]] {
+  const asked = firstStopOf(history, stop);
+  // The cause lies just before the first stop: a later event cannot have triggered it, and an older one had already been handled.
+  const isCause = (time: number) => time <= asked.since + 1 && time >= asked.since - causeSeconds;
+  const failure = latestOperation(failures.filter(({ node, ended }) => node === stop.node && isCause(ended)));
+  const request = notices.findLast((one) => isCause(one.at) && requestText(one, stop.node, to) !== undefined);
+  const stopped = moveEventOf('stopped', stop);
+  if (failure && !(request && request.at > failure.ended)) return [failureText(failure), [failed(failure), stopped]];
+  return [
+    (request && requestText(request, stop.node, to)) ?? `cause unknown: it was stopped cleanly on ${stop.node}`,
+    [moveEventOf('asked', { ...asked, ended: asked.since }), stopped],
+  ];
+}
+
+/** Returns the first stop in the unbroken sequence of stops that ends with `next`. */
+function firstStopOf(history: readonly OperationRecord[], next: OperationRecord): OperationRecord {
+  const own = history.filter(({ node }) => node === next.node);
+  const before = latestOperation(
+    own.filter(({ task, since }) => since < next.since && (task === 'stop' || task === 'start')),
+  );
+  return before?.task === 'stop' && next.since - before.ended < causeSeconds ? firstStopOf(history, before) : next;
+}
+
+/** Describes how a notice explains a move. Returns undefined if it does not. */
+function requestText({ what, subject }: LogEvent, from: string, to: string): string | undefined {
+  const leadsAway = (subject.startsWith('cli-prefer-') && from !== to) || subject.endsWith(`-on-${from}`);
+  if (what === 'constraint') return leadsAway ? `moved by an administrator (${subject})` : undefined;
+  if (what === 'joined') return subject === to ? `${to} had just come back` : undefined;
+  return subject === from && departures[what] ? `${from} ${departures[what]}` : undefined;
+}
+
+/** Without the advice that may follow the first clause of the reason: the failure is past. */
+function failureText({ resource, task, node, reason, code }: OperationRecord): string {
+  return `${task} of ${resource} failed on ${node}: ${reason.split('; ')[0] || `return code ${code}`}`;
+}
+
+/** What the start of each resource restores for clients. */
+const milestones: readonly (readonly [resource: string, event: string])[] = [
+  ['xcat-vip', 'address'],
+  ['xcat-shareddata', 'data'],
+  ['xcat-network', 'DNS'],
+  ['xcat-db', 'database'],
+  ['xcat-services', 'xcatd'],
+];
+/** The resources that start in sequence. xcat-network waits only for the data. */
+const chain = milestones.map(([id]) => id).filter((id) => id !== 'xcat-network');
+
+/** The longest gap between consecutive starts, for the scheduler and the previous resource's first monitor. A later start is a restart. */
+const pauseSeconds = 60;
+
+/** Returns when each part came up, after the group began to start on `node` at `at`. */
+function milestonesOf(history: readonly OperationRecord[], node: string, at: number): MoveEvent[] {
+  // In releases without xcat-network, xcat-services also ran DNS.
+  const hasNetwork = history.some(({ resource }) => resource === 'xcat-network');
+  const starts = history
+    .filter((one) => one.node === node && one.task === 'start' && one.code === 0 && one.since >= Math.floor(at))
+    .sort((one, other) => one.since - other.since);
+  const startOf = (id: string) =>
+    starts.find(({ resource }) => resource === (id === 'xcat-network' && !hasNetwork ? 'xcat-services' : id));
+  // Pacemaker records a reload as a start. It can be recognized by being later than the start of a dependent resource.
+  const isReload = ({ since }: OperationRecord, id: string) =>
+    chain.slice(chain.indexOf(id) + 1).some((next) => chain.includes(id) && since > (startOf(next)?.since ?? since));
+  let lastUp = at;
+  const moments = milestones.map(([id, event]): MoveEvent => {
+    const start = startOf(id);
+    if (!start || start.since > lastUp + pauseSeconds || isReload(start, id))
+      return { event, at: undefined, exact: false };
+    lastUp = Math.max(lastUp, start.ended);
+    return moveEventOf(event, start);
+  });
+  const place = (one: MoveEvent) => one.at ?? Number.MAX_VALUE;
+  return moments.sort((one, other) => place(one) - place(other));
+}
+
+/** Returns an event at the time when the operation ended. */
+function moveEventOf(event: string, { ended, exact = false }: Pick<OperationRecord, 'ended' | 'exact'>): MoveEvent {
+  return { event, at: ended, exact };
+}
+
+/** Returns the seconds from the first event to each event, with a decimal only if all known times have sub-second precision. */
+export function elapsedSeconds(course: readonly MoveEvent[]): (string | undefined)[] {
+  const isExact = course.every(({ at, exact }) => exact || at === undefined);
+  const start = course[0]?.at ?? 0;
+  return course.map(({ at }) => (at === undefined ? undefined : (at - start).toFixed(isExact ? 1 : 0)));
+}

@@ -1,0 +1,368 @@
+import { isUngroupedCoreId } from '../../../cluster/configuration/colocated';
+import { type FencingGap, fencingGap } from '../../../cluster/fencing/gaps';
+import { storageIds } from '../../../cluster/state/dependencies';
+import { groupFailures } from '../../../cluster/state/failures';
+import { type MoveConstraint, movesInEffect, retryableIds } from '../../../cluster/state/group';
+import {
+  endedOperations,
+  groupStartRecords,
+  latestOperation,
+  type OperationRecord,
+} from '../../../cluster/state/history';
+import { clusterLog, emptyLog, mergeHistory } from '../../../cluster/state/log';
+import { failedActionText, isInTransition, type NodeStatus, whyStateUnknown } from '../../../cluster/state/status';
+import { unitFindings } from '../../../features/units/checks';
+import { unitStates } from '../../../features/units/resources';
+import { addHeading, type Finding, mergeFindings } from '../../../findings/finding';
+import { remedy } from '../../../findings/remedy';
+import { actionWaitTexts } from '../../../host/action-waits';
+import { isActive } from '../../../host/programs/units';
+import { fact, NotApplicable, once, runQueries, valueIfKnown, valueOrSkip } from '../../../inspection/fact';
+import type { Cluster } from '../../../inspection/facts/cluster';
+import { savedOrLocalSite } from '../../../inspection/facts/local-xcat';
+import { requireXcatd } from '../../../inspection/facts/xcat';
+import { factQueries, isGroupInTransition, isMountedElsewhere, settingsOrSkip } from '../../../inspection/queries';
+import { notInCorosyncFinding, unlistedNodes } from '../../../inspection/rules/cluster';
+import { failedDeviceFindings } from '../../../inspection/rules/failed-devices';
+import { groupCleanupAdvice } from '../../../inspection/rules/group-state';
+import { type SetupRunFacts, setupRunFinding } from '../../../inspection/rules/host';
+import { probeFinding } from '../../../inspection/rules/placement-causes';
+import {
+  onlineReplicaFindings,
+  outdatedReplicaFinding,
+  replicationReport,
+} from '../../../inspection/rules/replication';
+import {
+  failoverTargets,
+  nodeFinding,
+  shutdownLockFinding,
+  takeoverObstacles,
+} from '../../../inspection/rules/takeover-obstacles';
+import { groupStartObstacles, unfinishedSetupFinding } from '../../../inspection/rules/unfinished-setup';
+import { Deadline } from '../../../ocf/deadline';
+import { ReturnCode } from '../../../ocf/return-codes';
+import { fencingSetting } from '../../../pacemaker/cib';
+import { distinctEvents, isManualFence } from '../../../pacemaker/fencing/history';
+import { readFencing } from '../../../pacemaker/fencing/topology';
+import { crmTimeText, localTimeText } from '../../../pacemaker/time';
+import { verdictFactQueries } from '../../../readiness/check';
+import { currentRetryText } from '../../../resources/services/actions/with-retries';
+import { packagesText } from '../../../resources/services/required/required-services';
+import { unbootedNodes } from '../../../xcat/client';
+import { lastBackupFile } from '../../../xcat/records/last-backup';
+import { withFullExitReasons } from '../full-exit-reasons';
+import { findStuckBoots, stuckBootReport } from '../stuck-boots';
+import { publishedMoves, recordedMove, withoutDnsEvent } from './last-move';
+
+/** The overall timeout for gathering the status. */
+const statusMs = 45_000;
+const backupRecordMs = 5000;
+/** A busy or hung xcatd delays the status by no more than this. `check` waits longer. */
+const nodelistMs = 8000;
+
+/** `running`: all resources are started on one node. `partly`: some are. `unknown`: no cluster answers, or their node has left it. */
+export type GroupState = 'running' | 'partly' | 'stopped' | 'unregistered' | 'unknown';
+
+/** Something that blocks the cluster, and what to do about it. */
+type Note = Pick<Finding, 'evidence' | 'remedy'>;
+
+/** Everything that `status` shows. */
+export type StatusReport = ReturnType<typeof buildStatusReport>;
+
+/** The facts from which the report is built. */
+export type StatusFacts = Awaited<ReturnType<typeof statusFacts>>;
+
+/** Gathers the facts for the status, and changes nothing. Only `withBoots` sends a request to xcatd. Never throws. */
+export async function statusFacts({ withBoots = false } = {}) {
+  const deadline = Deadline.in(statusMs);
+  const site = factQueries(deadline);
+  const { cluster, registered, storage } = site;
+  /** The cluster's log on this node. */
+  const log = once(async () => {
+    const here = valueIfKnown(await cluster());
+    return here ? clusterLog(here.cib, new Date()) : emptyLog;
+  });
+  const facts = await runQueries({
+    cluster,
+    settings: registered,
+    storage,
+    role: site.role,
+    services: site.services,
+    roleServices: site.roleServices,
+    atWork: site.atWork,
+    unfinished: site.unfinished,
+    removing: site.removing,
+    corosync: site.corosync,
+    fenceTraits: site.fenceTraits,
+    forecast: site.forecast,
+    ...verdictFactQueries(site, deadline),
+    /** What an agent on this node is retrying. */
+    retrying: fact(currentRetryText),
+    /** What the starts and stops on this node are waiting for. */
+    actionWaits: fact(actionWaitTexts),
+    isRetryTimerActive: fact(() => isActive('xcatha-retry.timer', deadline)),
+    lastBackup: once(async () => {
+      const directory = valueIfKnown(await storage())?.manifest && (await registered())?.directory;
+      if (!directory) return undefined;
+      return lastBackupFile(directory)
+        .read(Deadline.in(backupRecordMs))
+        .catch(() => undefined);
+    }),
+    log,
+    moves: once(async () => valueIfKnown(await cluster()) && publishedMoves(deadline)),
+    stuckBoots: fact(async () => {
+      if (!withBoots) throw new NotApplicable('xCAT was not asked');
+      return findStuckBoots(valueIfKnown(await cluster()), {
+        log,
+        async site() {
+          // Start no second child on storage that hangs.
+          valueOrSkip(await storage());
+          return savedOrLocalSite(settingsOrSkip({ settings: await registered() }).directory, deadline);
+        },
+        nodelist() {
+          requireXcatd();
+          return unbootedNodes(deadline.within(nodelistMs));
+        },
+      });
+    }),
+  });
+  return withFullExitReasons(facts, deadline);
+}
+
+/** Builds the report from the facts. Never throws. */
+export function buildStatusReport(found: StatusFacts) {
+  const { cluster, settings, log, storage } = found;
+  const facts = valueIfKnown(cluster);
+  const retrying = valueIfKnown(found.retrying);
+  const owner = valueIfKnown(storage)?.owner;
+  const history = mergeHistory(facts ? endedOperations(facts.cib) : [], log);
+  const situation = facts?.situation;
+  // `since` is the Unix time at which the resource finished starting on its current node. It is undefined if a reload hides the start.
+  const members = (situation?.resources ?? []).map(({ id, role, nodes: [node], managed }) => {
+    const isSettled = node !== undefined && role !== 'Unknown' && !isInTransition({ role });
+    return { id, role, node, since: isSettled ? startOf(history, id, node) : undefined, managed };
+  });
+  const activeNode = situation?.activeNode;
+  // The group's node, even if not all resources are started.
+  const place = activeNode ?? members[0]?.node;
+  const doubt = situation && whyStateUnknown(situation);
+  const fencing = distinctEvents(situation?.fencing ?? []);
+  const starts = members.flatMap(({ since }) => since ?? []);
+  const state = doubt ? 'unknown' : groupStateOf(facts);
+  const noAnswer = 'known' in cluster ? (facts ? undefined : 'no cluster software on this node') : cluster.why;
+  const { failed = [], degraded = [] } = facts ? groupFailures(facts) : {};
+  const { running, missing = [] } = valueIfKnown(found.roleServices) ?? {};
+  const isStaying = facts && place !== undefined && !isLeaving(facts, place, history);
+  const move = isStaying ? recordedMove(facts, log, place, found.moves) : undefined;
+  return {
+    /** This node's name in the cluster. */
+    thisNode: facts?.node,
+    state,
+    /** Why the state is unknown, if it is. */
+    clusterProblem: doubt ?? noAnswer,
+    activeNode,
+    /** Unix time at which the first resource was started on the active node. `members` shows later restarts. */
+    since: state === 'running' && starts.length > 0 ? Math.min(...starts) : undefined,
+    address: settings?.ip,
+    hostname: settings?.hostname,
+    nodes: (situation?.nodes ?? []).map((node) => ({ name: node.name, state: nodeState(node) })),
+    /** Whether each passive node can take over. */
+    readiness: found.readiness,
+    canFailOver: state === 'running' && found.readiness.some((one) => one.state === 'ready'),
+    members,
+    /** The site's own units. */
+    units: (facts ? unitStates(facts.cib, facts.situation) : []).map(({ id, name, critical, role, node }) => ({
+      id,
+      unit: name,
+      critical,
+      role,
+      node,
+    })),
+    /** This node's services, if it is the active node. */
+    services: valueIfKnown(found.services) ?? [],
+    directory: settings?.directory,
+    owner: owner && { node: owner.node, state: owner.state },
+    /** Pacemaker mounts the directory on the active node only, so this one sees neither the data nor its owner. */
+    mountedElsewhere: isMountedElsewhere(found),
+    replication: facts?.replications.map((one) => replicationReport(facts, one)) ?? [],
+    /** Why the shared directory cannot be read, if it cannot. */
+    storageProblem: settings && !('known' in storage) ? storage.why : undefined,
+    lastMove: move && running && !running.some(({ name }) => name === 'named') ? withoutDnsEvent(move) : move,
+    /** Compute nodes that the last outage may have left stuck. They are no fault of the management node, and leave the exit code alone. */
+    stuckBoots: stuckBootReport(found.stuckBoots),
+    /** Known only if this node can read the shared directory. */
+    lastBackup: found.lastBackup,
+    retry: facts && members.length > 0 ? retryState(facts, found) : undefined,
+    /** The cluster's fencing history, newest first. */
+    fencing,
+    /** Resources that run and report that they are degraded. */
+    degraded: degraded.map(({ resource, node, reason }) => `${resource} on ${node}: ${reason}`),
+    /** Actions that have failed since the last cleanup. */
+    failures: [
+      ...failed.map((one) => `${crmTimeText(one.at)}: ${failedActionText(one)}`),
+      ...(facts ? overwrittenFailures(facts, history) : []),
+    ],
+    /** What blocks the cluster, such as an agent that is retrying or an administrator's setting. */
+    notes: [
+      ...interruptedRun(found),
+      ...(missing.length > 0 ? [{ evidence: `this node lacks ${packagesText(missing)}` }] : []),
+      ...(retrying === undefined ? [] : [{ evidence: `the agent on this node is retrying: ${retrying}` }]),
+      ...(valueIfKnown(found.actionWaits) ?? []).map((evidence) => ({ evidence })),
+      ...(facts ? notesOf(facts, found) : []),
+    ],
+  };
+}
+
+/** Whether xcatha-retry.timer clears transient failures. `inactive`: not turned off, but not running here. Undefined: systemd does not say. */
+function retryState({ cib }: Cluster, { isRetryTimerActive }: StatusFacts): 'on' | 'off' | 'inactive' | undefined {
+  if (retryableIds(cib).length === 0) return 'off';
+  const runs = valueIfKnown(isRetryTimerActive);
+  if (runs === undefined) return undefined;
+  return runs ? 'on' : 'inactive';
+}
+
+/** Whether the group's node is gone, or a resource is stopping, or has stopped since the group came to that node. */
+function isLeaving({ situation }: Cluster, node: string, history: readonly OperationRecord[]): boolean {
+  if (whyStateUnknown(situation) || situation.absentNode) return true;
+  const arrival = groupStartRecords(history, node)[0]?.since ?? 0;
+  const stops = history.filter((one) => one.node === node && one.task === 'stop' && one.since > arrival);
+  const hasStopped = (id: string) => stops.some(({ resource }) => resource === id);
+  return situation.resources.some(({ id, role }) => role === 'Stopping' || (role === 'Stopped' && hasStopped(id)));
+}
+
+/** The log still has what a fail count without a failed action stands for. */
+function overwrittenFailures(cluster: Cluster, history: readonly OperationRecord[]): string[] {
+  const failures = history.filter(({ reason, code }) => reason !== '' && code !== ReturnCode.degraded);
+  const lines = groupFailures(cluster).counts.flatMap(({ resource, node }) => {
+    const last = latestOperation(failures.filter((one) => one.resource === resource && one.node === node));
+    return last ? [`${localTimeText(last.since)}: ${last.task} of ${resource} on ${node}: ${last.reason}`] : [];
+  });
+  return [...new Set(lines)];
+}
+
+/** An interrupted run of xcatha-setup, which continues only when it is started again. */
+function interruptedRun(runs: SetupRunFacts): Note[] {
+  if (runs.atWork !== undefined || !('known' in runs.removing && 'known' in runs.unfinished)) return [];
+  const finding = setupRunFinding(runs);
+  return finding ? [finding] : [];
+}
+
+function startOf(history: readonly OperationRecord[], resource: string, node: string): number | undefined {
+  const isOwnStart = (one: OperationRecord) => one.resource === resource && one.node === node && one.task === 'start';
+  const start = isUngroupedCoreId(resource) ? latestOperation(history.filter(isOwnStart)) : undefined;
+  return (start ?? groupStartRecords(history, node).find((one) => one.resource === resource))?.ended;
+}
+
+function groupStateOf(cluster: Cluster | undefined): GroupState {
+  if (!cluster) return 'unknown';
+  const { resources, activeNode, absentNode } = cluster.situation;
+  if (resources.length === 0) return 'unregistered';
+  if (activeNode !== undefined) return 'running';
+  return !absentNode && resources.some(({ nodes }) => nodes.length > 0) ? 'partly' : 'stopped';
+}
+
+function nodeState({ online, standby, maintenance, unclean, isUnseen }: NodeStatus): string {
+  const words = [
+    unclean ? `${isUnseen ? 'offline' : 'failed'}, not yet known to be off` : online ? 'online' : 'offline',
+  ];
+  return [...words, ...(standby ? ['in standby'] : []), ...(maintenance ? ['in maintenance'] : [])].join(', ');
+}
+
+function notesOf(cluster: Cluster, found: StatusFacts): Note[] {
+  const { resources, activeNode, absentNode } = cluster.situation;
+  const { failed } = groupFailures(cluster);
+  const hasGivenUp =
+    !(activeNode ?? absentNode) &&
+    !isGroupInTransition(cluster) &&
+    failed.length > 0 &&
+    !outdatedReplicaFinding(cluster);
+  const givenUp = {
+    evidence: 'not all resources are started, after failures',
+    remedy: remedy`repair the cause; then, to let the cluster try again, clear the fail counts: ${groupCleanupAdvice(cluster)}`,
+  };
+  const general = [
+    ...groupStartObstacles(cluster, found),
+    ...unlistedNodes(cluster, found.corosync ?? '').map(notInCorosyncFinding),
+    ...fencingGaps(cluster, found),
+    ...failedDeviceFindings(cluster),
+  ];
+  const stuck = whyNoSuccessor(cluster, found, general);
+  const lock = resources.length > 0 ? shutdownLockFinding(cluster.cib) : undefined;
+  return [
+    ...general,
+    ...(lock ? [lock] : []),
+    ...unitFindings(cluster),
+    ...(hasGivenUp && !unfinishedSetupFinding(cluster, found) ? [givenUp] : []),
+    ...(activeNode !== undefined ? [] : cluster.clusterNodes.flatMap((node) => probeFinding(cluster.cib, node) ?? [])),
+    ...movesInEffect(cluster.cib).map((constraint) => moveNote(constraint, cluster)),
+    ...(stuck ? [stuck] : []),
+    ...storageNotes(cluster, stuck),
+    ...confirmationNotes(cluster),
+    ...cluster.situation.nodes.flatMap((node) => (node.unclean ? (nodeFinding(node.name, node) ?? []) : [])),
+  ];
+}
+
+/** Why no node can take over from the active one, apart from what has been `said`. */
+function whyNoSuccessor(cluster: Cluster, { forecast }: StatusFacts, said: readonly Note[]): Finding | undefined {
+  const { activeNode } = cluster.situation;
+  if (activeNode === undefined || !forecast) return undefined;
+  const isNew = ({ evidence }: Finding) => !said.some((note) => note.evidence === evidence);
+  const { fit, why } = failoverTargets(cluster, activeNode, (node) =>
+    takeoverObstacles(cluster, forecast, node).filter(isNew),
+  );
+  if (fit.length > 0) return undefined;
+  const verdict = why.severity === 'unknown' ? 'may be unable to fail over' : 'cannot fail over';
+  return addHeading(`the management node ${verdict}`, why);
+}
+
+/**
+ * Reports that the group is waiting for its storage, or else the problems of the online nodes' DRBD copies, except those already in `said`.
+ */
+function storageNotes(cluster: Cluster, said: Finding | undefined): Note[] {
+  const { allResources, activeNode } = cluster.situation;
+  const starting = allResources.filter(
+    ({ id, role }) => /^(Starting|Promoting)$/.test(role) && storageIds(cluster.cib).includes(id),
+  );
+  // While the storage is starting, DRBD's state does not show what the group is waiting for.
+  if (activeNode === undefined && starting.length > 0) {
+    const texts = starting.map(({ id, role, nodes }) => `${id} is ${role.toLowerCase()} on ${nodes.join(' and ')}`);
+    return [{ evidence: `it starts when its storage is up: ${texts.join(', ')}` }];
+  }
+  const findings = onlineReplicaFindings(cluster).filter(({ evidence }) => !said?.evidence.includes(evidence));
+  return findings.length > 0 ? [mergeFindings(...findings)] : [];
+}
+
+/** `stonith_admin --confirm` does not end the attempt that is under way, and Pacemaker starts nothing until that has ended. */
+function confirmationNotes({ situation: { resources, fencing } }: Cluster): Note[] {
+  if (resources.some(({ nodes }) => nodes.length > 0)) return [];
+  const confirmed = new Set(fencing.filter(isManualFence).map(({ target }) => target));
+  return [...confirmed]
+    .filter((node) => fencing.some(({ target, status }) => target === node && status === 'pending'))
+    .map((node) => ({
+      evidence: `it starts when the current attempt to fence ${node} has ended, which takes a minute if its BMC is dead`,
+    }));
+}
+
+/** A node that cannot be fenced blocks the failover when it is lost. */
+function fencingGaps({ cib, clusterNodes }: Cluster, { corosync = '', fenceTraits }: StatusFacts): FencingGap[] {
+  const fencing = readFencing(cib, valueIfKnown(fenceTraits));
+  return fencingSetting(cib).enabled ? clusterNodes.flatMap((node) => fencingGap(fencing, node, corosync) ?? []) : [];
+}
+
+/** Describes a move constraint. A ban does not show whether a move or an administrator has set it. */
+function moveNote({ id, resource, way, node, ends }: MoveConstraint, cluster: Cluster): Note {
+  const effect = way === 'to' ? `holds ${resource} on ${node}` : `bans ${resource} from ${node}`;
+  const evidence = `${id} ${effect}${ends === undefined ? '' : ` until ${localTimeText(ends)}`}`;
+  if (isGroupInTransition(cluster))
+    return { evidence: way === 'to' ? `a move to ${node} is under way (${id})` : evidence };
+  return { evidence, remedy: remedy`to let it run anywhere again, ${{ clear: resource }}` };
+}
+
+/** Exit code: 0 the management node runs, 1 it runs with problems, 2 it does not run, or that is unknown. */
+export function statusCode(report: StatusReport): 0 | 1 | 2 {
+  const { state, degraded, failures, notes, services, storageProblem, readiness } = report;
+  if (state !== 'running') return 2;
+  const isDegraded = services.some(({ problem }) => problem !== undefined) || storageProblem !== undefined;
+  const isUnready = readiness.some(({ reasons }) => reasons.length > 0);
+  return degraded.length + failures.length + notes.length > 0 || isDegraded || isUnready ? 1 : 0;
+}

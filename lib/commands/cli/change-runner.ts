@@ -1,0 +1,172 @@
+import { Interrupted, Refusal } from '../../changes/runner/refusal';
+import type { Reporter } from '../../changes/runner/reporter';
+import { findingText, type Message, summaryOf, toObservation } from '../../findings/finding';
+import { staticHostname } from '../../host/names/static-hostname';
+import { maskKeys } from '../../ocf/secrets';
+import type { Options } from '../../options';
+import { withSetupLock } from '../setup/setup';
+import { type AffectedDir, callerCwdWarnings } from './caller-directories';
+import { describeError, type ErrorReport } from './errors';
+import { JsonReporter } from './json';
+import { ProgressReporter } from './progress';
+import { Session } from './session';
+import { print } from './terminal';
+
+/** A change of this node that has been planned. A command carries out several if one can only be planned after another. */
+export interface PlannedChange {
+  /** What messages call it, such as "the removal". */
+  readonly name: string;
+  /** The plan as text, for --dry-run and the confirmation. */
+  readonly plan: string;
+  readonly warnings?: readonly Message[];
+  /** Those of the warnings that are acted on after the change. A run shows their remedies at its end. */
+  readonly afterwards?: readonly Message[];
+  readonly switches?: readonly AffectedDir[];
+  /** Without a question, the change needs no confirmation. */
+  readonly question?: string | undefined;
+  /** Set if the node is in the wanted state: the text to print instead of any progress. `run` is still called. */
+  readonly nothingToDo?: string | undefined;
+  /** The first line of the progress. */
+  readonly opening?: string;
+  run(reporter: Reporter, stop: AbortSignal): Promise<unknown>;
+  /** The last line of the progress after a success. */
+  readonly closing?: string | undefined;
+  /** Formats the plan for --json. */
+  planAsJson?(warnings: readonly Message[]): string;
+  /** The result for --json. A change that has none shows its progress on standard error. */
+  readonly result?: JsonResult | undefined;
+}
+
+interface JsonResult {
+  /** The ids of the steps, in order. */
+  readonly ids: readonly string[];
+  asJson(reporter: JsonReporter, error: unknown, warnings: readonly Message[]): string;
+}
+
+type Flags = Pick<Options, 'dryRun' | 'yes' | 'json'>;
+
+/** The one way in which a command changes a node: warnings, plan, confirmation, run and result, as text or JSON. */
+export class ChangeRunner {
+  /** Shows progress as text, and keeps its lines in the system log. */
+  progress: ProgressReporter;
+  private readonly stepIds: string[] = [];
+  private readonly collected: JsonReporter;
+  private hasBegun = false;
+  /** Returns what is printed last, given the error that has ended the command, if any. */
+  private result: (error?: unknown) => string = () => '';
+
+  private constructor(
+    readonly session: Session,
+    private readonly flags: Flags,
+  ) {
+    this.progress = this.newProgress();
+    this.collected = new JsonReporter(this.stepIds, session.syslog);
+  }
+
+  /** Runs a command. If it throws, reports the error and sets the exit code. */
+  static async run(
+    program: string,
+    flags: Flags,
+    command: (driver: ChangeRunner) => Promise<unknown>,
+    describe: (error: unknown, hasBegun: boolean) => ErrorReport = describeError,
+  ): Promise<void> {
+    const session = new Session(program);
+    const driver = new ChangeRunner(session, flags);
+    const report = (error: unknown): unknown => {
+      const { exitCode, messages } = describe(error, driver.hasBegun);
+      process.exitCode = exitCode;
+      for (const message of messages) session.say(message);
+      if (driver.hasBegun) session.syslog(messages.map(findingText).join('\n'));
+      return error;
+    };
+    const error = await command(driver).then(() => undefined, report);
+    await session.close();
+    try {
+      print(maskKeys(driver.result(error)));
+    } catch (unwritten) {
+      report(unwritten);
+      await session.close();
+    }
+  }
+
+  /** Runs `work` as root, and while no other xcatha-setup runs on this node. @throws Refusal. */
+  exclusively(work: (stop: AbortSignal) => Promise<unknown>): Promise<unknown> {
+    if (process.getuid?.() !== 0) throw new Refusal(['this command changes the host and the cluster: run it as root']);
+    const stop = this.session.catchInterruptions();
+    return withSetupLock(() => work(stop));
+  }
+
+  /** Shows a change, and makes it unless this is a dry run. @throws Refusal if it is not confirmed; what `change.run` throws. */
+  async carryOut(change: PlannedChange): Promise<void> {
+    const { session, flags } = this;
+    const { nothingToDo, result, switches = [] } = change;
+    const warnings = [...(change.warnings ?? []), ...(nothingToDo === undefined ? callerCwdWarnings(switches) : [])];
+    const deferred = (!flags.dryRun && !flags.json && change.afterwards) || [];
+    for (const one of warnings) session.say(toObservation(deferred.includes(one) ? summaryOf(one) : one), 'warning: ');
+    if (flags.dryRun) {
+      this.printLast((flags.json && change.planAsJson?.(warnings)) || change.plan);
+    } else if (flags.json && result) {
+      await this.runForJson(change, result, warnings);
+    } else if (nothingToDo !== undefined) {
+      await change.run(new JsonReporter([], () => {}), session.catchInterruptions());
+      this.printLast(nothingToDo);
+    } else {
+      await this.confirm(change);
+      await this.runWithProgress(change, warnings);
+    }
+  }
+
+  /** Adds a text below the progress, such as what to do next. With --json it goes only to the system log. */
+  conclude(text: string): void {
+    if (this.flags.dryRun) return;
+    this.session.syslog(text.trim());
+    if (!this.flags.json) this.session.stdout.write(text);
+  }
+
+  /** Sets the command's result. Unlike the progress, it makes the command fail if it cannot be written. */
+  printLast(text: string): void {
+    this.result = () => text;
+  }
+
+  private async confirm({ plan, question }: PlannedChange): Promise<void> {
+    const { session, flags } = this;
+    if (question === undefined || flags.yes || flags.json || !session.hasTerminal) return;
+    if (!(await session.confirm(plan + question))) throw new Refusal(['not confirmed: nothing was changed']);
+  }
+
+  private async runWithProgress(change: PlannedChange, warnings: readonly Message[]): Promise<void> {
+    const { session } = this;
+    const progress = this.newProgress();
+    this.progress = progress;
+    if (change.opening) progress.line(change.opening);
+    if (!this.hasBegun && (session.hasTerminal || process.env.SSH_CONNECTION)) {
+      const where = `to see its output on ${staticHostname() ?? 'this host'}:\n  journalctl -t ${session.program}`;
+      progress.line(`${change.name} goes on if this session ends; ${where}`);
+    }
+    this.hasBegun = true;
+    progress.expectWarnings(warnings);
+    await change.run(progress, session.catchInterruptions());
+    // Only a change that is confirmed has a plan and steps that scroll its warnings away.
+    if (change.question !== undefined) progress.repeatWarnings(change.afterwards);
+    if (change.closing) progress.line(change.closing);
+  }
+
+  /** The document covers the earlier changes of this command too. There is none after an error before the first step. */
+  private async runForJson(change: PlannedChange, result: JsonResult, warnings: readonly Message[]): Promise<void> {
+    const { session } = this;
+    this.stepIds.push(...result.ids);
+    this.result = (error) =>
+      error === undefined || error instanceof Interrupted || this.collected.begun
+        ? result.asJson(this.collected, error, warnings)
+        : '';
+    this.hasBegun = true;
+    for (const warning of warnings) this.collected.warn(warning);
+    await change.run(this.collected, session.catchInterruptions());
+    if (change.closing && change.nothingToDo === undefined) session.syslog(change.closing);
+  }
+
+  private newProgress(): ProgressReporter {
+    const { stdout, stderr, syslog } = this.session;
+    return new ProgressReporter(this.flags.json ? stderr : stdout, syslog);
+  }
+}

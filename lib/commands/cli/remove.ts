@@ -1,0 +1,172 @@
+import { resolve } from 'node:path';
+import type { Command } from 'commander';
+import { checkPlan, hasWork, performRemoval, plannedWarnings } from '../../changes/runner/runner';
+import { attachmentPaths, type RemovalContext } from '../../changes/runner/step';
+import { type RetiredItems, retireCommand } from '../../cluster/state/retired';
+import type { RetireFacts } from '../../features/feature';
+import { retirableOptions } from '../../features/features';
+import { Journal } from '../../journal/journal';
+import type { Options } from '../../options';
+import { dataSetInUse } from '../../xcat/attached-data';
+import { setupOrRestorePlan } from '../backup/restore/plan';
+import { manualCleanupWarnings } from '../setup/after-removal';
+import { removalPlan } from '../setup/plan';
+import { optionKey } from '../setup/read-options';
+import { dataLossLines, prepareRemoval } from '../setup/removal';
+import { performRetirement, prepareRetirement } from '../setup/retire/plan';
+import { closeFinishedRun, requireUndoable, rollBack, unfinishedSteps } from '../setup/setup';
+import { type AffectedDir, affectedDirs, dirsAffectedByStop } from './caller-directories';
+import { ChangeRunner, type PlannedChange } from './change-runner';
+import { addSubcommand } from './command';
+import { configuredValues } from './config-file';
+import { removalAsJson, removalPlanAsJson } from './json';
+import { confirmationPrompt, describePlan, type PlanLine, planLines } from './plan';
+
+/** Adds `xcatha-setup rollback` and `xcatha-setup remove`. */
+export function addRemoveCommands(program: Command): void {
+  const add = (name: 'rollback' | 'remove', about: string, work: typeof remove) =>
+    addSubcommand(program, name, about).action((flags: Options) => {
+      const options = { ...program.opts<Options>(), ...flags };
+      return ChangeRunner.run(program.name(), options, (driver) =>
+        driver.exclusively(async () => {
+          await closeFinishedRun(setupOrRestorePlan);
+          await requireUndoable(setupOrRestorePlan);
+          await work(driver, options);
+        }),
+      );
+    });
+  add('rollback', 'roll back an interrupted run', undo);
+  add('remove', 'remove the set-up: the data is copied back to the local disk of the active node', remove);
+}
+
+function undo(driver: ChangeRunner): Promise<void> {
+  const unfinished = unfinishedSteps(setupOrRestorePlan);
+  return driver.carryOut(unfinished ? rollback(unfinished) : noChange('nothing to do: there is no interrupted run\n'));
+}
+
+async function remove(driver: ChangeRunner, { dryRun, withoutStorage }: Options): Promise<void> {
+  const unfinished = unfinishedSteps(setupOrRestorePlan);
+  if (unfinished) await driver.carryOut(rollback(unfinished));
+  // The rest cannot be planned before the rollback.
+  if (unfinished && dryRun) return;
+  const context = await prepareRemoval(driver.session.log, withoutStorage);
+  if (context) await driver.carryOut(await removal(context));
+  else await driver.carryOut(noChange(`${unfinished ? 'done' : 'nothing to do'}: this node is not set up\n`));
+}
+
+/** The JSON output of a removal or a retirement. That of a rollback has no node and no steps, and lists what it `takesBack`. */
+function removalJson(
+  node: string | null,
+  lines: readonly PlanLine[],
+  takesBack?: readonly string[],
+): Pick<PlannedChange, 'planAsJson' | 'result'> {
+  return {
+    planAsJson: (warnings) => removalPlanAsJson(node, lines, takesBack, warnings),
+    result: { ids: lines.map(({ id }) => id), asJson: (reporter, error) => removalAsJson(node, reporter, error) },
+  };
+}
+
+function noChange(text: string): PlannedChange {
+  return { name: 'the removal', plan: text, nothingToDo: text, run: async () => {}, ...removalJson(null, []) };
+}
+
+function rollback(steps: readonly string[]): PlannedChange {
+  return {
+    name: 'the rollback',
+    plan: `a run of the set-up was interrupted, to be rolled back: ${steps.join(', ')}\n`,
+    switches: switchedByRollback(Journal.read()),
+    question: 'Roll it back?',
+    run: (reporter) => rollBack(setupOrRestorePlan, reporter),
+    closing: 'the interrupted run has been rolled back',
+    ...removalJson(null, [], steps),
+  };
+}
+
+function switchedByRollback(journal: Journal | undefined): AffectedDir[] {
+  if (journal?.entry('main-address')) return dirsAffectedByStop('pacemaker');
+  return journal?.entry('links') ? dirsAffectedByStop('command') : [];
+}
+
+async function removal(context: RemovalContext): Promise<PlannedChange> {
+  const { node, withoutStorage, takesData, isElsewhere, others } = context;
+  const checked = await checkPlan(removalPlan, context);
+  const lines = planLines(checked, context);
+  const left = await manualCleanupWarnings(context);
+  const replaced = takesData ? attachmentPaths(context) : [];
+  const isLast = isElsewhere && others.length <= 1;
+  const command = `xcatha-setup remove${withoutStorage ? ' --without-storage' : ''}`;
+  return {
+    name: 'the removal',
+    plan: describePlan(lines),
+    warnings: [...(withoutStorage ? dataLossLines(context) : []), ...plannedWarnings(checked), ...left],
+    afterwards: left,
+    switches: dataSetInUse() ? dirsAffectedByStop('pacemaker') : affectedDirs('left-behind', replaced),
+    question: confirmationPrompt,
+    opening: `removing the set-up from ${node}`,
+    run: (reporter, stop) => performRemoval(checked, context, reporter, stop),
+    closing: isLast ? 'done' : `done; if the other node is still set up, run this there too:\n  ${command}`,
+    ...removalJson(node, lines),
+  };
+}
+
+const retireHelp = `
+Examples:
+  First on the active node, then on the other:
+    xcatha-setup retire --unit slurmctld --share /var/spool/slurmctld --dry-run
+    xcatha-setup retire --unit slurmctld --share /var/spool/slurmctld
+    xcatha-setup retire --extra-vip 10.1.0.100
+  Continue an interrupted run:
+    xcatha-setup retire
+
+The management node keeps running. What is retired is never read from the configuration file.
+
+Exit codes: 0 done, or nothing to do; 1 a step failed, or the run was interrupted; 2 refused, nothing was changed.`;
+
+type RetireFlags = Options & { readonly config?: string };
+
+/** Adds `xcatha-setup retire`. */
+export function addRetireCommand(program: Command): void {
+  addSubcommand(program, 'retire', 'take a --share, --unit or --extra-vip out of a running pair')
+    .addHelpText('after', retireHelp)
+    .action((flags: RetireFlags) => {
+      const configFile = flags.config && resolve(flags.config);
+      return ChangeRunner.run(program.name(), flags, (driver) =>
+        driver.exclusively(() => retire(driver, flags, configFile)),
+      );
+    });
+}
+
+async function retire(driver: ChangeRunner, options: Options, configFile: string | undefined): Promise<void> {
+  const prepared = await prepareRetirement(options, driver.session.log);
+  const { context, checked } = prepared;
+  const { node, journal, registered, paths } = context;
+  const lines = planLines(checked, context);
+  const isNeeded = hasWork(checked) || journal.unfinished;
+  await driver.carryOut({
+    name: 'the retirement',
+    plan: describePlan(lines),
+    warnings: [...plannedWarnings(checked), ...configWarnings(context.request, configFile)],
+    switches: affectedDirs(registered.shares.length > 0 ? 'obstacle' : 'left-behind', paths),
+    question: confirmationPrompt,
+    nothingToDo: isNeeded ? undefined : `nothing to do: neither the cluster nor ${node} has anything to retire\n`,
+    run: async (reporter, stop) => isNeeded && performRetirement(prepared, reporter, stop),
+    closing: closingText(context),
+    ...removalJson(node, lines),
+  });
+}
+
+/** The lines of the configuration file with which the next set-up would add something again. */
+function configWarnings(request: RetiredItems, file: string | undefined): string[] {
+  const isRetired = (key: string, value: string) =>
+    retirableOptions.some(({ option, nameOf }) => optionKey(option) === key && request[option].includes(nameOf(value)));
+  return configuredValues(file)
+    .filter(({ key, value }) => isRetired(key, value))
+    .map(
+      ({ key, value, place }) => `${place}: the next xcatha-setup would add ${key} ${value} again: delete that line`,
+    );
+}
+
+function closingText({ request, isActive, others }: RetireFacts): string {
+  if (!isActive || others.length === 0) return 'done';
+  return `done; unless you already have, run this on ${others.join(', ')} too:\n  ${retireCommand(request)}`;
+}

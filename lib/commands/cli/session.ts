@@ -1,0 +1,118 @@
+import { write } from 'node:fs';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { isatty } from 'node:tty';
+import { promisify } from 'node:util';
+import type { Message } from '../../findings/finding';
+import { useSeparateProcessGroups } from '../../host/programs/run';
+import { openSyslog } from '../../host/syslog';
+import { errnoName } from '../../ocf/failure';
+import { type Log, noLog } from '../../ocf/log';
+import { maskKeys } from '../../ocf/secrets';
+import { formatMessage, standardTerminal, type Terminal, waitingLine } from './terminal';
+
+const interruptions = ['SIGINT', 'SIGTERM'] as const;
+/** The delay before retrying a write to a full pipe. */
+const pauseMs = 50;
+
+/**
+ * The administrator's session, for a command that has to outlive it. Stopping the management node cuts off ssh sessions to the virtual
+ * address, and may end the processes that work in the shared data. So the command and its children ignore a hangup, leave the working
+ * directory, and never wait for their output.
+ */
+export class Session {
+  readonly stdout: Terminal;
+  readonly stderr: Terminal;
+  readonly syslog: (line: string) => void;
+  /** Determined at the start: a terminal that has hung up looks like none, and the plan would then run unconfirmed. */
+  readonly hasTerminal = isatty(0) && isatty(1);
+  /** Resolves once all output so far has been written, or its reader has gone. */
+  private written = Promise.resolve();
+  private readonly hangup = new AbortController();
+  private interruption: AbortController | undefined;
+
+  /** Relative paths must have been resolved before. */
+  constructor(readonly program: string) {
+    process.on('SIGHUP', () => this.hangup.abort());
+    process.chdir('/');
+    useSeparateProcessGroups();
+    const queued = (stream: NodeJS.WriteStream, descriptor: number): Terminal => ({
+      ...standardTerminal(stream),
+      write: (text) => {
+        waitingLine.beforeOutput(text);
+        this.enqueue(descriptor, maskKeys(text));
+      },
+    });
+    this.stdout = queued(process.stdout, 1);
+    this.stderr = queued(process.stderr, 2);
+    waitingLine.showOn({ ...this.stderr, write: (text) => this.enqueue(2, text) });
+    this.syslog = openSyslog(program);
+  }
+
+  /** Writes a message to standard error. */
+  readonly say = (message: Message, kind = ''): void => {
+    this.stderr.write(formatMessage(message, `${this.program}: ${kind}`, this.stderr));
+  };
+
+  /** Shows only warnings and errors, such as the rare but important ones about the owner record. */
+  readonly log: Log = { ...noLog, warning: (text) => this.say(text, 'warning: '), error: this.say };
+
+  /** From the first call on, Ctrl-C and kill abort the returned signal instead of ending the program. */
+  catchInterruptions(): AbortSignal {
+    if (!this.interruption) for (const signal of interruptions) process.on(signal, this.interrupt);
+    this.interruption ??= new AbortController();
+    return this.interruption.signal;
+  }
+
+  /** Asks a question on the terminal. A hangup or an interruption, even an earlier one, counts as no. */
+  async confirm(question: string): Promise<boolean> {
+    const { createInterface } = await import('node:readline');
+    const signal = AbortSignal.any([this.hangup.signal, this.catchInterruptions()]);
+    if (signal.aborted) return false;
+    this.stdout.write(`${question} [y/N] `);
+    // Terminal mode is off, so that Ctrl-C still raises SIGINT.
+    const lines = createInterface({ input: process.stdin, terminal: false });
+    const answer = await new Promise<string>((resolve) => {
+      const unanswered = () => resolve('');
+      lines.once('line', resolve).once('close', unanswered).on('error', unanswered);
+      process.stdin.on('error', unanswered);
+      signal.addEventListener('abort', unanswered);
+    });
+    lines.close();
+    waitingLine.beforeOutput(`${answer}\n`);
+    return !signal.aborted && /^y(es)?$/i.test(answer.trim());
+  }
+
+  /** Waits for a slow reader to take the rest of the output. The work is over, so Ctrl-C and kill end the program again. */
+  close(): Promise<void> {
+    for (const signal of interruptions) process.off(signal, this.interrupt);
+    waitingLine.showOn(undefined);
+    return this.written;
+  }
+
+  /**
+   * Writes in order and in the background. process.stdout would block the whole program on a terminal or pipe that nobody reads, such as an
+   * ssh session to an address that has gone.
+   */
+  private enqueue(descriptor: number, text: string): void {
+    this.written = this.written.then(() => writeOrDrop(descriptor, text));
+  }
+
+  private readonly interrupt = (signal: NodeJS.Signals): void => {
+    if (this.interruption?.signal.aborted) return;
+    const text = `${signal}: stopping after the current step has finished or been undone`;
+    this.say(text);
+    this.syslog(text);
+    this.interruption?.abort();
+  };
+}
+
+async function writeOrDrop(descriptor: number, text: string): Promise<void> {
+  for (let rest = Buffer.from(text); rest.length > 0; ) {
+    try {
+      rest = rest.subarray((await promisify(write)(descriptor, rest)).bytesWritten);
+    } catch (error) {
+      if (errnoName(error) !== 'EAGAIN') return;
+      await sleep(pauseMs);
+    }
+  }
+}

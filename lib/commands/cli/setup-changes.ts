@@ -1,0 +1,149 @@
+import { isAwaitingNodes, nodesNotSetUp, outdatedNodesText } from '../../changes/runner/membership';
+import { Refusal, XcatMissing } from '../../changes/runner/refusal';
+import { hasWork, performPlan } from '../../changes/runner/runner';
+import { attachmentPaths, type PreparationStep, StepPlan } from '../../changes/runner/step';
+import { groupId } from '../../cluster/configuration/model';
+import { toObservation } from '../../findings/finding';
+import { type Remedy, remedy } from '../../findings/remedy';
+import { remedyLines } from '../../findings/render';
+import { remountAdvice } from '../../inspection/rules/mounts';
+import type { SetupOptions } from '../../options';
+import { dataSetInUse } from '../../xcat/attached-data';
+import { installCommand } from '../../xcat/installation';
+import { setupOrRestorePlan } from '../backup/restore/plan';
+import { hasNoComputeNodes, installMissingXcat, installTitle, type PreparedSetup, prepareSetup } from '../setup/setup';
+import { type AffectedDir, affectedDirs, dirsAffectedByStop } from './caller-directories';
+import type { ChangeRunner, PlannedChange } from './change-runner';
+import { firstStepAsJson, outcomeAsJson, planAsJson, runAsJson } from './json';
+import { confirmationPrompt, describePlan, planLines } from './plan';
+import { formatMessage, proseWidth } from './terminal';
+
+/**
+ * Plans and runs a set-up or a restore. Its steps can only be planned once xCAT is installed and the shared directory is mounted, so each
+ * of those may come first as a change of its own. A dry run then shows only that.
+ */
+export async function performSetup(driver: ChangeRunner, options: SetupOptions): Promise<void> {
+  const makePlan = () => prepareSetup(options, setupOrRestorePlan, driver.session.log);
+  const first = await makePlan().catch(async (error: unknown) => {
+    if (!(error instanceof XcatMissing) || options.xcatInstall === undefined) throw error;
+    await driver.carryOut(installation(installCommand(options.xcatInstall)));
+    return options.dryRun ? undefined : makePlan();
+  });
+  if (!first) return;
+  if (!('perform' in first)) return runSteps(driver, first);
+  await driver.carryOut(preliminaryStep(first, options.directory));
+  if (options.dryRun) return;
+  if (first.conclusion !== undefined) return driver.conclude(`${first.conclusion}\n`);
+  try {
+    const prepared = await makePlan();
+    if ('perform' in prepared) throw new Refusal([`${options.directory} is still not mounted: see findmnt`]);
+    await runSteps(driver, prepared);
+  } catch (error) {
+    throw error instanceof Refusal ? await first.abandon(error, driver.progress) : error;
+  }
+}
+
+function installation(words: readonly string[]): PlannedChange {
+  const line = { id: 'xcat-install', title: installTitle, finding: StepPlan.todo(words.join(' ')) };
+  const rest = 'the remaining steps are planned after xCAT is installed';
+  return {
+    name: 'the installation',
+    plan: `${describePlan([line])}${rest}\n`,
+    question: 'Install it?',
+    run: (reporter, stop) => installMissingXcat(words, reporter, stop),
+    planAsJson: () => firstStepAsJson(line, rest),
+  };
+}
+
+function preliminaryStep(step: PreparationStep, directory: string): PlannedChange {
+  const { id, node, conclusion, finding } = step;
+  const rest = conclusion ?? `the remaining steps are planned after ${directory} is mounted`;
+  const { warnings = [] } = finding;
+  const outcome = { node, mode: 'join', warnings: [rest, ...warnings], waitingFor: [], inventory: undefined } as const;
+  return {
+    name: 'the set-up',
+    plan: `${describePlan([step])}${rest}\n`,
+    warnings,
+    question: finding.state === 'todo' ? 'Run this step?' : undefined,
+    run: (reporter, stop) => step.perform(reporter, stop),
+    planAsJson: () => firstStepAsJson(step, rest, node),
+    result:
+      conclusion === undefined
+        ? undefined
+        : { ids: [id], asJson: (reporter, error) => outcomeAsJson(outcome, reporter, error) },
+  };
+}
+
+async function runSteps(driver: ChangeRunner, prepared: PreparedSetup): Promise<void> {
+  const { checked, context } = prepared;
+  const { stdout } = driver.session;
+  const next = `\n${remedyLines(nextSteps(prepared), { label: 'Next: ', width: proseWidth(stdout) }).join('\n')}\n`;
+  await driver.carryOut({
+    name: context.options.restore ? 'the restore' : 'the set-up',
+    plan:
+      describePlan(planLines(checked, context)) +
+      prepared.notes.map((note) => formatMessage(toObservation(note), '   note: ', stdout)).join(''),
+    warnings: prepared.warnings,
+    switches: switchedPaths(prepared),
+    question: questionOf(prepared),
+    nothingToDo: hasWork(checked) ? undefined : `nothing to do: ${context.node} is set up\n${next}`,
+    opening: `${nodeRoleText(context)} of the management node ${context.hostname} (${context.address.ip})`,
+    // With nothing to do, this still completes the journal of a run that was killed after its last step.
+    run: (reporter, stop) => performPlan(checked, context, reporter, stop),
+    planAsJson: (warnings) => planAsJson({ ...prepared, warnings }),
+    result: {
+      ids: checked.map(({ step }) => step.id),
+      asJson: (reporter, error, warnings) => runAsJson({ ...prepared, warnings }, reporter, error),
+    },
+  });
+  if (hasWork(checked)) driver.conclude(next);
+}
+
+function switchedPaths({ context }: PreparedSetup): AffectedDir[] {
+  const { options, mode, newShares } = context;
+  if (options.former) return dirsAffectedByStop('pacemaker');
+  if (mode !== 'create') return affectedDirs('left-behind', newShares);
+  // An interrupted run may have left the data attached.
+  if (dataSetInUse()) return dirsAffectedByStop('command');
+  return affectedDirs('left-behind', attachmentPaths(context));
+}
+
+function questionOf({ context }: PreparedSetup): string {
+  if (!hasNoComputeNodes(context)) return confirmationPrompt;
+  return `xCAT on ${context.node} has no nodes defined. Use its data for the management node anyway? ${confirmationPrompt}`;
+}
+
+function nodeRoleText({ node, mode, records, options, isNew }: PreparedSetup['context']): string {
+  if (options.restore) return `${node} restores the data`;
+  if (records.some((record) => record.node === node))
+    return `${node} ${isNew ? 'replaces the former host as' : 'is'} a node`;
+  return `${node} becomes ${mode === 'create' ? 'the first node' : 'an additional node'}`;
+}
+
+/** What the administrator does next. */
+function nextSteps({ context }: PreparedSetup): Remedy {
+  const names = nodesNotSetUp(context).join(', ');
+  if (context.options.restore && context.registered) {
+    const watch = remedy`the cluster starts the management node; watch it with ${{ command: 'xcatha-setup status' }}`;
+    return [watch, names && `then run xcatha-setup on ${names}`];
+  }
+  if (isAwaitingNodes(context)) {
+    return [
+      `xCAT, DNS and DHCP are off until ${names} has been set up too: run xcatha-setup there`,
+      context.filesystem ? remountAdvice(context.filesystem, context.directory) : [],
+      remedy`to start them now, and leave the storage to the cluster: ${{ command: 'xcatha-setup --serve-at-once' }}`,
+    ];
+  }
+  if (names) return `${names} cannot take over until it has been set up: run xcatha-setup there`;
+  return (
+    outdatedNodesText(context) ?? [
+      ['show the active node', { status: true }],
+      ['on the active node, check that xCAT responds', { command: 'lsxcatd -a' }],
+      ['on each node, list what still needs attention', { command: 'xcatha-setup check' }],
+      ['on the active node, move the management node to the other node', { command: 'xcatha-failover --deactivate' }],
+      ['or, without a warning about running xCAT commands', { move: groupId }],
+      // From 0.11 on, pcs clears the constraint itself.
+      ['after that command, allow failover again', { clear: groupId }],
+    ]
+  );
+}

@@ -1,0 +1,103 @@
+import { readFileSync } from 'node:fs';
+import { maskKeys } from '../../ocf/secrets';
+
+interface RoleIo {
+  readonly args: readonly string[];
+  /** Writes to standard output. */
+  readonly write: (text: string) => void;
+  /** Writes a line to standard output, which is the journal for a unit. */
+  readonly say: (line: string) => void;
+}
+
+/** Returns the exit code; nothing means 0. Each role loads its own code, so that the others cost it nothing. */
+type Role = (io: RoleIo) => Promise<number> | Promise<void>;
+
+/** The roles of `xcatha internal NAME`. Units and hooks on installed nodes call them by name, so a name never changes. */
+const roles: Readonly<Record<string, Role>> = {
+  // Started by an agent.
+  /** Answers one request about the shared directory, in a process that may hang. */
+  async storage({ write }) {
+    const { serveStorageRequest } = await import('../../host/storage/storage-child.js');
+    write(serveStorageRequest(readFileSync(0, 'utf8')));
+  },
+  /** Reads a service's configuration, in a process that may hang. */
+  async 'read-config'({ args: [request = ''], write }) {
+    write((await import('../../resources/services/faults/configuration.js')).configReaderMain(request));
+  },
+  /** Announces a virtual address after the start of xcat-vip has returned. */
+  async announce({ args }) {
+    await (await import('../../host/network/neighbours.js')).announcerMain(args);
+  },
+  /** Reports when this node has flushed its writes, after a stop that could not release the owner record. */
+  async written({ args: [directory = '', node = ''] }) {
+    await (await import('../../resources/shared-data/flush-report.js')).flushPendingWrites(directory, node);
+  },
+  /** Powers a fenced node on, after the arbiter has returned. */
+  async 'power-on'({ args: [target = ''] }) {
+    const log = (await import('../../ocf/log.js')).openLog(`fence_xcatha[${process.pid}]`, process.env);
+    await (await import('../../pacemaker/fencing/power-on.js')).powerOn(target, log);
+    await log.flush();
+  },
+
+  // Started by the unit xcatha-NAME.
+  async carry() {
+    return (await import('../../resources/services/data/save-state.js')).saveChanges();
+  },
+  async clients({ say }) {
+    const stop = new AbortController();
+    process.on('SIGTERM', () => stop.abort());
+    await (await import('../../resources/services/clients/client-tracker.js')).trackClients(stop.signal, say);
+  },
+  /** With `--now`, `check` asks for a fresh report. */
+  async compare({ args, write, say }) {
+    if (args[0] !== '--now') return (await import('./compare-timer.js')).runCompareTimer(say);
+    const { refreshReport } = await import('../../readiness/comparison/refresh.js');
+    write(JSON.stringify((await refreshReport(JSON.parse(readFileSync(0, 'utf8')))) ?? null));
+  },
+  /** With `--once COMMAND`, an xCAT command saves its result before it returns. */
+  async flush({ args, say }) {
+    if (args[0] === '--once')
+      return (await import('../../resources/services/data/save-state.js')).flushAfterCommand(say, args[1]);
+    await (await import('../../resources/shared-data/flush.js')).runFlushLoop(say);
+    return 0;
+  },
+  async retry({ say }) {
+    await (await import('./retry.js')).retryFailedResources(say);
+  },
+  async ssh() {
+    await (await import('../../resources/services/ssh.js')).loadSshNftRules();
+  },
+  async tidy({ say }) {
+    return (await import('./boot-cleanup.js')).runBootCleanup(say);
+  },
+
+  // Started by hooks in the units of the DHCP, DNS and console servers.
+  async dhcp({ args, say }) {
+    const { correctDhcpConfiguration } = await import('../../resources/services/dhcp/configuration.js');
+    for (const line of await correctDhcpConfiguration(args[0])) say(line);
+  },
+  async 'dhcp-condition'({ args, say }) {
+    return (await import('./dhcp-condition.js')).runDhcpCondition(say, args[0]);
+  },
+  async dns({ say }) {
+    for (const line of await (await import('../../resources/services/dns/addresses.js')).correctRunningDns()) say(line);
+  },
+  async 'unit-started'({ args: [unit = ''] }) {
+    await (await import('../../resources/services/actions/review-config.js')).execStartPostHook(unit);
+  },
+
+  // Started by a drill, to clean up if the drill is killed.
+  async 'drill-guard'({ say }) {
+    await (await import('../failover/drill/cleanup-unit.js')).cleanUpAfterDrill(say);
+  },
+};
+
+/** Runs the role that the first word names. Returns its exit code, or 2 for an unknown role. */
+export async function runInternalCommand(
+  [name = '', ...args]: readonly string[],
+  write: RoleIo['write'],
+): Promise<number> {
+  const role = Object.hasOwn(roles, name) ? roles[name] : undefined;
+  if (!role) return 2;
+  return (await role({ args, write, say: (line) => write(`${maskKeys(line)}\n`) })) ?? 0;
+}

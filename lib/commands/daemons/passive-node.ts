@@ -1,0 +1,26 @@
+import { registeredParameters } from '../../cluster/state/group';
+import { lockHolder } from '../../host/lock';
+import { isEnabledAtBoot } from '../../host/programs/units';
+import { sharedPathState } from '../../host/storage/shared-path';
+import { configuredSettings } from '../../inspection/facts/settings';
+import { lockFile } from '../../journal/journal';
+import { Deadline } from '../../ocf/deadline';
+import { readOnDiskCib } from '../../pacemaker/access';
+import { pacemakerRuns } from '../../pacemaker/installation';
+import type { ServiceName } from '../../resources/services/catalogue';
+import { serviceResources, surelyRequested } from '../../resources/services/required/managed-services';
+import { dataSetInUse } from '../../xcat/attached-data';
+import { isSetUp } from '../../xcat/records/local-data-set';
+
+/** The services that the cluster runs elsewhere, if this is a passive node. Works before Pacemaker has started. Throws system errors. */
+export async function activeOnlyServices(select = surelyRequested): Promise<ServiceName[]> {
+  if (dataSetInUse() !== undefined || !isSetUp()) return [];
+  // A rollback or removal restarts the node's own services.
+  if (lockHolder(lockFile) !== undefined) return [];
+  if (!pacemakerRuns() && !(await isEnabledAtBoot('pacemaker', Deadline.in(10_000)))) return [];
+  const cib = await readOnDiskCib();
+  // Check the mounts and links too, because the agents' run state is in another directory if Pacemaker sets HA_RSCTMP.
+  if (configuredSettings(cib)?.attachments.some((one) => sharedPathState(one) === 'attached')) return [];
+  const parameters = (cib && registeredParameters(cib)) ?? {};
+  return serviceResources.flatMap((id) => (id in parameters ? select(parameters[id]) : []));
+}

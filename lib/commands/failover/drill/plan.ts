@@ -1,0 +1,109 @@
+import { groupId } from '../../../cluster/configuration/model';
+import { isStarted } from '../../../cluster/state/status';
+import { addHeading, listText, mergeFindings, toFailure } from '../../../findings/finding';
+import { isIPv4 } from '../../../host/network/ip-address';
+import { isInstalled } from '../../../host/programs/run';
+import { trackWait } from '../../../host/waiting';
+import { configuredSettings, type Settings } from '../../../inspection/facts/settings';
+import { simulateMove } from '../../../inspection/facts/simulation';
+import { Deadline } from '../../../ocf/deadline';
+import { Failure } from '../../../ocf/failure';
+import { pacemakerRuns } from '../../../pacemaker/installation';
+import { readReadiness, retestReadiness } from '../../../readiness/exchange';
+import { readVerdicts } from '../../../readiness/messages';
+import { readRequirements } from '../../../readiness/requirements';
+import { readinessText, withoutFailedDrill } from '../../../readiness/verdict';
+import { type ServiceName, serviceNames } from '../../../resources/services/catalogue';
+import { managedServices } from '../../../resources/services/required/managed-services';
+import { type FailoverState, readFailoverState, requireTargetNodes } from '../failover-state';
+import { requireFreeSpace } from '../free-space';
+import type { FailoverOptions } from '../plan';
+import { answersNtp, servedPorts } from './service-tests';
+
+/** A drill that has passed its preconditions. Nothing has been changed yet. */
+export type DrillPlan = Awaited<ReturnType<typeof planDrill>>;
+
+const lookMs = 300_000;
+
+/**
+ * Runs the passive node's readiness test and finds the services in use. With `dryRun`, `force` or `isTested`, the last test result is used.
+ * @throws Failure `cluster-down`, `not-running`, `standby-not-ready`; as readFailoverState, requireTargetNodes and requireFreeSpace.
+ */
+export async function planDrill({ force, dryRun }: FailoverOptions, isTested: boolean) {
+  if (!pacemakerRuns()) throw new Failure('cluster-down', 'a drill needs Pacemaker, which does not run on this node');
+  const deadline = Deadline.in(lookMs);
+  const before = await readFailoverState(deadline);
+  // Fail at once if no move is possible, without waiting for the readiness test.
+  const tested = listText((await nodesOf(before, force, deadline)).candidates);
+  const ask = dryRun || force || isTested ? readReadiness : retestReadiness;
+  const verdicts = await trackWait(`the readiness test of ${tested} (about a minute)`, () => ask(before, deadline));
+  const found = await readFailoverState(deadline);
+  const { home, candidates } = await nodesOf(found, force, deadline);
+  const ofCandidates = verdicts.filter(({ node }) => candidates.includes(node)).map(withoutFailedDrill);
+  const verdict = ofCandidates.find(({ state }) => state === 'ready') ?? ofCandidates[0];
+  const passive = verdict?.node ?? candidates[0] ?? '';
+  const readiness = verdict ? readinessText(verdict) : `${passive} has not tested its readiness`;
+  const isReady = verdict !== undefined && (dryRun ? verdict.reasons.length === 0 : verdict.state === 'ready');
+  if (!isReady && !force) {
+    const refusal = `nothing was moved: ${readiness}`;
+    if (verdict?.reasons.length)
+      throw toFailure('standby-not-ready', addHeading(refusal, mergeFindings(...verdict.reasons)));
+    throw new Failure('standby-not-ready', [refusal, ...(verdict?.remarks ?? [])].join('; '));
+  }
+  const { node, cib, parameters, situation } = found;
+  if (!force) await requireFreeSpace(found, deadline);
+  const { ip, extraVips, directory, database } = configuredSettings(cib) as Settings;
+  const { web, serviceNodes } = (await readRequirements(home, deadline)) ?? {};
+  const closedPorts = (await readVerdicts(deadline)).get(passive)?.closedPorts;
+  return {
+    ...{ found, parameters, ip, directory },
+    /** The active node, and the one that is to take over. */
+    home,
+    passive,
+    /** The result of the passive node's readiness test, as a sentence. */
+    readiness,
+    stops: { node: home, isHere: home === node },
+    extraIps: extraVips.map((extra) => extra.ip).filter(isIPv4),
+    services: await servicesInUse(found, ip, directory, deadline),
+    /** The URLs that compute nodes are given, if the active node has reported them. */
+    web,
+    /** Undefined if the active node has not reported them. */
+    serviceNodes: database === 'sqlite' ? [] : serviceNodes,
+    /** The web server's other ports that clients reach now. */
+    webPorts: await servedPorts(ip, web, closedPorts),
+    /** The ids of the running resources of the site's units. */
+    units: situation.units.filter(isStarted).map(({ id }) => id),
+  };
+}
+
+/** Returns the active node and the possible targets. A drill that is run on a passive node targets that node. */
+async function nodesOf(found: FailoverState, force: boolean | undefined, deadline: Deadline) {
+  const home = found.situation.activeNode;
+  if (home === undefined) {
+    throw new Failure('not-running', `${groupId} is not completely started on one node: see xcatha-setup status`);
+  }
+  const isHome = home === found.node;
+  const to = isHome ? found.clusterNodes.filter((node) => node !== home) : [found.node];
+  const forecast = await simulateMove(found, { to, isHeld: true }, deadline);
+  return { home, candidates: requireTargetNodes(found, isHome ? 'deactivate' : 'activate', forecast, force) };
+}
+
+/** @throws Failure `services-unknown`. */
+async function servicesInUse(
+  found: FailoverState,
+  ip: string,
+  directory: string,
+  deadline: Deadline,
+): Promise<ServiceName[]> {
+  const { activeNode } = found.situation;
+  const services = await managedServices(found.parameters, activeNode, directory, deadline);
+  if (!services) {
+    throw new Failure('services-unknown', `${activeNode} does not report its services: run the drill on that node`);
+  }
+  const names = new Set(services.running.map(({ name }) => name));
+  // TFTP is never reported as running, because xcatd starts a server itself if xcatha does not.
+  if (services.asked.includes('tftp') && isInstalled('in.tftpd')) names.add('tftp');
+  // Most hosts run a time service only as a client.
+  if (names.has('ntp') && !(await answersNtp(ip))) names.delete('ntp');
+  return serviceNames.filter((name) => names.has(name));
+}

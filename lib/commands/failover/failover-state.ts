@@ -1,0 +1,100 @@
+import { groupId } from '../../cluster/configuration/model';
+import { disabledResourceIds, type MoveConstraint, registeredParameters } from '../../cluster/state/group';
+import { addHeading, mergeFindings, toFailure } from '../../findings/finding';
+import { runQueries, valueIfKnown } from '../../inspection/fact';
+import { type Cluster, requiredCluster } from '../../inspection/facts/cluster';
+import type { Simulation } from '../../inspection/facts/simulation';
+import { factQueries } from '../../inspection/queries';
+import {
+  exitReasonObstacle,
+  failoverTargets,
+  groupObstacles,
+  type Obstacle,
+  takeoverObstacles,
+} from '../../inspection/rules/takeover-obstacles';
+import { groupStartObstacles, type SetupStateFacts } from '../../inspection/rules/unfinished-setup';
+import type { Deadline } from '../../ocf/deadline';
+import { Failure } from '../../ocf/failure';
+import { queryCib } from '../../pacemaker/access';
+import { alreadyOnNodeFailure, type ClassifiedMoves, classifyMoves, refuseMoveConflict } from './constraint';
+import type { FailoverAction } from './plan';
+
+/** The cluster's state, move constraints and resource parameters before a failover. */
+export interface FailoverState extends Cluster, ClassifiedMoves {
+  readonly parameters: Record<string, Record<string, string>>;
+  /** The state of the data set. Looked at only if the group is down or was stopped. */
+  readonly data?: SetupStateFacts | undefined;
+  /** What a query of the database server has just shown. Its monitor may take another minute to report it. */
+  readonly database?: Obstacle | undefined;
+}
+
+/** Slow storage must not use up the time for the cluster. */
+const databaseMs = 20_000;
+
+/** Queries the cluster. @throws Failure `cluster-down`, `cluster-refused`, `not-set-up` if the group is not registered. */
+export async function readFailoverState(deadline: Deadline): Promise<FailoverState> {
+  const site = factQueries(deadline);
+  const cluster = requiredCluster(await site.cluster());
+  const parameters = registeredParameters(cluster.cib);
+  if (!parameters) {
+    throw new Failure('not-set-up', `the cluster has no group ${groupId}: run xcatha-setup on both nodes first`);
+  }
+  const { role, settings, storage, unfinished } = site;
+  const isDown = cluster.situation.resources.every(({ nodes }) => nodes.length === 0);
+  const data =
+    isDown || disabledResourceIds(cluster.cib).length > 0
+      ? await runQueries({ cluster: site.cluster, role, settings, storage, unfinished })
+      : undefined;
+  const hasServer = cluster.situation.activeNode !== undefined && (await settings())?.database !== 'sqlite';
+  const answer = hasServer ? valueIfKnown(await factQueries(deadline.within(databaseMs)).databaseAnswer()) : undefined;
+  const database = exitReasonObstacle(answer?.id, answer?.problem ?? '');
+  // Read the constraints last, so that a move that already shows in the resource states is reported as a move.
+  return { ...cluster, parameters, data, database, ...classifyMoves(await queryCib({ deadline })) };
+}
+
+/** Returns other users' move constraints that conflict with the requested direction. */
+export function conflictingMoves({ node, others }: FailoverState, direction: FailoverAction): MoveConstraint[] {
+  const wantsItHere = (constraint: MoveConstraint) => (constraint.way === 'to') === (constraint.node === node);
+  return others.filter((constraint) => wantsItHere(constraint) !== (direction === 'activate'));
+}
+
+/** Whether there is nothing to do: all resources run on this node (activate), or none does (deactivate). */
+export function isAlreadyDone({ node, situation }: FailoverState, direction: FailoverAction): boolean {
+  if (direction === 'activate') return situation.activeNode === node;
+  return situation.resources.every((resource) => !resource.nodes.includes(node));
+}
+
+/**
+ * Checks that the cluster can move the group, and returns the possible target nodes. `forecast` is that of this move.
+ * @throws Failure `move-under-way`, `already-there`, `no-quorum`, `group-unmanaged`, `group-stopped`, `node-unfit`, `no-other-node`.
+ */
+export function requireTargetNodes(
+  found: FailoverState,
+  direction: FailoverAction,
+  forecast: Simulation,
+  force = false,
+): readonly string[] {
+  refuseMoveConflict(found.others);
+  const { node, situation } = found;
+  const [obstacle] = found.data ? groupStartObstacles(found, found.data) : groupObstacles(found);
+  if (obstacle) {
+    const id = groupObstacles(found)[0]?.id ?? 'group-stopped';
+    throw toFailure(id satisfies 'no-quorum' | 'group-unmanaged' | 'group-stopped', obstacle);
+  }
+  const obstaclesOf = (name: string) =>
+    [...takeoverObstacles(found, forecast, name), ...(found.database ? [found.database] : [])].filter(
+      (one) => !(force && one.isOverridable),
+    );
+  if (direction === 'deactivate') {
+    const { fit, why } = failoverTargets(found, node, obstaclesOf);
+    if (fit.length > 0) return fit;
+    throw toFailure('no-other-node', addHeading('no other node can become the management node', why));
+  }
+  const why = obstaclesOf(node);
+  if (why.length > 0)
+    throw toFailure('node-unfit', addHeading(`${node} cannot become the management node`, mergeFindings(...why)));
+  // crm_resource refuses to move a group to its current node, even if the group is only partly started.
+  const places = new Set(situation.resources.flatMap(({ nodes }) => nodes));
+  if (places.size === 1 && places.has(node)) throw alreadyOnNodeFailure(node, situation.resources);
+  return [node];
+}

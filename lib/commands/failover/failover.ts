@@ -1,0 +1,62 @@
+import {
+  type GroupOptions,
+  givenParameters,
+  type RawGroupOptions,
+  resourceDefinitions,
+} from '../../cluster/configuration/resources';
+import { trimSlash } from '../../host/files/paths';
+import { withLock } from '../../host/lock';
+import { prefixLength } from '../../host/network/ip-address';
+import { Deadline } from '../../ocf/deadline';
+import { Failure } from '../../ocf/failure';
+import { pacemakerRuns } from '../../pacemaker/installation';
+import type { FailoverAction, FailoverOptions, FailoverPlan } from './plan';
+import { planWithPacemaker } from './with-pacemaker';
+import { planWithoutPacemaker } from './without-pacemaker';
+
+/** Failures that occur before a failover has changed anything, because somebody else moved the group first. */
+export const lostRaceFailureIds: readonly string[] = ['move-under-way', 'already-there'];
+
+export const lockFile = '/run/xcatha-failover.lock';
+const lookMs = 60_000;
+
+/**
+ * Plans a failover, with or without Pacemaker. It may trigger a probe on another node, but changes nothing else.
+ * @throws Failure as planWithPacemaker and planWithoutPacemaker.
+ */
+export async function planFailover(direction: FailoverAction, options: FailoverOptions = {}): Promise<FailoverPlan> {
+  const deadline = Deadline.in(lookMs);
+  return pacemakerRuns()
+    ? planWithPacemaker(direction, deadline, options)
+    : planWithoutPacemaker(direction, deadline, options);
+}
+
+/** Runs `work` while holding this node's failover lock. @throws Failure `locked`, `not-root` (4). */
+export async function withFailoverLock<T>(work: () => Promise<T>): Promise<T> {
+  if (process.getuid?.() !== 0) {
+    throw new Failure('not-root', 'this command moves the management node: run it as root');
+  }
+  return withLock(lockFile, work);
+}
+
+/**
+ * Describes the given options that differ from the configured parameters; a failover never reconfigures the management node. A parameter
+ * that is not set and has no default matches any value.
+ */
+export function conflictingOptions(texts: RawGroupOptions, parameters: FailoverPlan['parameters']): string[] {
+  const options: GroupOptions = { ...texts, ip: texts.ip ?? '', directory: texts.directory ?? '' };
+  const found = resourceDefinitions.flatMap((definition) =>
+    givenParameters(definition, options).flatMap(({ name, value }) => {
+      const set = parameters[definition.name]?.[name] ?? definition.parameters[name]?.default;
+      if (set === undefined || plain(name, set) === plain(name, value)) return [];
+      return [`${value} was given, but the management node has ${name} ${set}`];
+    }),
+  );
+  return [...new Set(found)];
+}
+
+/** Normalises a parameter value for comparison. */
+function plain(parameter: string, value: string): string {
+  if (parameter === 'cidr_netmask') return String(prefixLength(value));
+  return parameter === 'directory' ? trimSlash(value) : value;
+}

@@ -1,0 +1,70 @@
+import { problem, toFailure } from '../../findings/finding';
+import { remedy } from '../../findings/remedy';
+import { listOf, textLine } from '../../host/files/validator';
+import { processesToBeKilled } from '../../host/storage/disk-holders';
+import { killedProcessesText } from '../../inspection/rules/data';
+import { Deadline, pollUntil } from '../../ocf/deadline';
+import { Failure } from '../../ocf/failure';
+import { readRecords } from '../../pacemaker/attribute-records';
+import { nodeAttributes } from '../../pacemaker/node-attributes';
+import {
+  publishedRequests,
+  requestsText,
+  runningRequests,
+  type XcatdRequests,
+} from '../../resources/services/xcatd/requests';
+import { dataSetInUse } from '../../xcat/attached-data';
+import type { FailoverPlan } from './plan';
+
+/** The active node publishes its requests every second. */
+const everyMs = 1000;
+
+type Stopping = NonNullable<FailoverPlan['stops']>;
+
+/** The xCAT requests that the move would cut off; undefined where the active node does not report them. */
+async function requestsOn({ node, isHere }: Stopping): Promise<XcatdRequests | undefined> {
+  return isHere ? runningRequests() : publishedRequests(node, Deadline.in(5000));
+}
+
+/** The warning for a move that would cut off requests, if it would. */
+export async function abortedRequestsWarning({ stops }: Pick<FailoverPlan, 'stops'>): Promise<string | undefined> {
+  const requests = stops && (await requestsOn(stops));
+  if (!stops || !requests?.count) return undefined;
+  const effect =
+    'the move aborts requests that still run 30 s after xcatd is told to stop; --wait-for-requests waits first';
+  return `${stops.node} is running ${requestsText(requests)}; ${effect}`;
+}
+
+/** The warning for a move that may end processes to free the shared disk, if it may. */
+export async function killedProcessesWarning({ stops }: Pick<FailoverPlan, 'stops'>): Promise<string | undefined> {
+  if (!stops) return undefined;
+  const directory = stops.isHere ? dataSetInUse()?.directory : undefined;
+  const processes = directory
+    ? await processesToBeKilled(directory)
+    : (await readRecords(nodeAttributes.diskHolders, listOf(textLine), Deadline.in(5000))).get(stops.node);
+  return processes?.length ? `on ${stops.node}, ${killedProcessesText(processes)}` : undefined;
+}
+
+/**
+ * Waits up to `limitMs` until the active node runs no request. With `force` the move goes ahead in any case.
+ * @throws Failure `requests-running`, `requests-unknown`.
+ */
+export async function waitForRequests(
+  { stops }: Pick<FailoverPlan, 'stops'>,
+  limitMs: number,
+  force: boolean,
+  say: (line: string) => void,
+): Promise<void> {
+  if (!stops) return;
+  const ask = () => requestsOn(stops);
+  const first = await ask();
+  if (first?.count) say(`waiting up to ${limitMs / 1000} s: ${stops.node} is running ${requestsText(first)}`);
+  const requests = first?.count ? await pollUntil(ask, (now) => !now?.count, Deadline.in(limitMs), everyMs) : first;
+  if (force || requests?.count === 0) return;
+  if (!requests) {
+    const advice = remedy`run on ${stops.node}: ${{ command: 'xcatha-failover --deactivate' }}; or add --force`;
+    throw toFailure('requests-unknown', problem(`${stops.node} does not report its xCAT requests`, advice));
+  }
+  const text = `after ${limitMs / 1000} s, ${stops.node} is still running ${requestsText(requests)}`;
+  throw new Failure('requests-running', `${text}; nothing was moved: try again later, or add --force`);
+}

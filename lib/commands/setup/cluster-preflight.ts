@@ -1,0 +1,70 @@
+import { refuseProblems } from '../../changes/runner/refusal';
+import { network } from '../../cluster/configuration/resources';
+import { requestedDevices } from '../../cluster/fencing/request';
+import { reviewFencing } from '../../cluster/fencing/review';
+import { bannedNodes, registeredParameters } from '../../cluster/state/group';
+import { resolveStorage } from '../../cluster/state/storage';
+import { storageFeature } from '../../features/features';
+import type { AttachMode } from '../../host/storage/shared-path';
+import { valueIfKnown } from '../../inspection/fact';
+import { requiredCluster } from '../../inspection/facts/cluster';
+import { clusterAddresses } from '../../inspection/facts/host-addresses';
+import type { FactQueries } from '../../inspection/queries';
+import { cibConflicts, nodeNamesFinding, pacemakerReleaseFinding, unlistedNodes } from '../../inspection/rules/cluster';
+import { unsafeRepairProblem } from '../../inspection/rules/device';
+import { quorumFinding } from '../../inspection/rules/node-loss';
+import { nodeNamesProblem, nodeRunningGroup } from '../../inspection/rules/prerequisites';
+import { startupFencingFinding } from '../../inspection/rules/takeover-obstacles';
+import type { Deadline } from '../../ocf/deadline';
+import type { SetupOptions } from '../../options';
+import { findResource } from '../../pacemaker/cib';
+import { arbiterId, hasWatchdog } from '../../pacemaker/fencing/devices';
+
+/** @throws Refusal; Failure where the cluster does not answer, has no fencing or no resource for --after, or --fence cannot be read. */
+export async function examineCluster(site: FactQueries, options: SetupOptions, deadline: Deadline) {
+  const answer = await site.cluster();
+  // Check the release first, since the output of an old crm_mon cannot be parsed.
+  const release = pacemakerReleaseFinding(
+    valueIfKnown(await site.pacemakerRelease()),
+    valueIfKnown(answer)?.situation.release,
+  );
+  refuseProblems(release);
+  const found = requiredCluster(answer);
+  const parameters = registeredParameters(found.cib);
+  // A pair that already runs on an old Pacemaker gets only a warning, so that the set-up can still repair it.
+  if (release && !parameters) refuseProblems({ ...release, severity: 'problem' });
+  const corosync = (await site.corosync()) ?? '';
+  const unlisted = parameters ? unlistedNodes(found, corosync) : [];
+  const cluster = { ...found, clusterNodes: found.clusterNodes.filter((name) => !unlisted.includes(name)) };
+  const { cib } = cluster;
+  const fences = requestedDevices(options, hasWatchdog(cib));
+  refuseProblems(nodeNamesFinding(corosync));
+  const { handlers, findings: ofHandlers } = await storageFeature.examineHandlers(options, cluster, deadline);
+  // On a registered pair these must not block the set-up, which may be repairing something else.
+  const safety = [
+    quorumFinding(cib, corosync, handlers),
+    ...ofHandlers,
+    options.fencing ? startupFencingFinding(cib) : undefined,
+  ];
+  if (!parameters)
+    refuseProblems(...safety, ...cibConflicts(cib, options.database, options.nodes ?? cluster.clusterNodes));
+  if (options.after !== undefined) resolveStorage(options.after, cib, parameters ? undefined : options.directory);
+  const fenced = fences.map(({ node }) => node);
+  refuseProblems(nodeNamesProblem(options, fenced, cluster), unsafeRepairProblem(cib, nodeRunningGroup(cluster)));
+  return {
+    cluster,
+    /** The part of the set-up's context that follows from the cluster alone. */
+    ofCluster: {
+      clusterAddresses: clusterAddresses(cib),
+      unlisted,
+      registered: parameters !== undefined,
+      banned: bannedNodes(cib),
+      registeredAttach: parameters?.['xcat-shareddata']?.attach as AttachMode | undefined,
+      findsOwnNic: parameters !== undefined && parameters['xcat-vip']?.nic === undefined,
+      hasWatchdog: hasWatchdog(cib),
+    },
+    findings: [release, ...safety],
+    addsLaterResources: [network.name, ...(fences.length > 0 ? [arbiterId] : [])].some((id) => !findResource(cib, id)),
+    fencingWarnings: await reviewFencing(cib, fences, { ...options, unlisted }, deadline),
+  };
+}

@@ -1,0 +1,437 @@
+import { randomUUID } from 'node:crypto';
+import { isNewHost } from '../../changes/runner/membership';
+import { OwnerLease } from '../../changes/runner/owner-lease';
+import { errorToRefusal, Refusal, refuseProblems, XcatMissing } from '../../changes/runner/refusal';
+import { askForSharedDirectory } from '../../changes/runner/relay/active-node';
+import type { SharedDirectoryInfo } from '../../changes/runner/relay/protocol';
+import type { PreparationStep, SetupContext } from '../../changes/runner/step';
+import { checkTemplates } from '../../cluster/configuration/render';
+import { isBannedEverywhere } from '../../cluster/state/group';
+import { findPeerMount } from '../../cluster/state/storage';
+import { examineExtraVips } from '../../features/extra-vips/preflight';
+import type { ProvidedStorage } from '../../features/feature';
+import { storageFeature } from '../../features/features';
+import { resolveSharesAndUnits } from '../../features/shares/preflight';
+import { type Finding, isProblem, type Message } from '../../findings/finding';
+import { renameHost } from '../../host/names/hosts-file';
+import { resolveInterface } from '../../host/network/add-address';
+import type { NicAddress } from '../../host/network/addresses';
+import { isIPv4, sameNetwork } from '../../host/network/ip-address';
+import { mountAt } from '../../host/storage/mounts';
+import { requiredValue, valueIfKnown, valueOrSkip } from '../../inspection/fact';
+import type { StorageFacts } from '../../inspection/facts/shared-directory';
+import { optionalTools } from '../../inspection/facts/tools';
+import { localVersions } from '../../inspection/facts/versions';
+import { setupFactQueries } from '../../inspection/queries';
+import { quorumDeviceFinding } from '../../inspection/rules/cluster';
+import { unsharedFindings } from '../../inspection/rules/data';
+import { keaDdnsFinding } from '../../inspection/rules/dhcp';
+import { selinuxFinding, toolFinding } from '../../inspection/rules/host';
+import { engineProblem, joinDirectionProblem } from '../../inspection/rules/local-xcat';
+import {
+  absentDeviceProblems,
+  mountProblems,
+  peerMountProblem,
+  secondMountProblem,
+} from '../../inspection/rules/mounts';
+import { resolverFinding } from '../../inspection/rules/names';
+import {
+  accountWarnings,
+  databaseProblem,
+  hostnameProblem,
+  joinProblems,
+  nodeListProblem,
+  withoutRemovedNodes,
+} from '../../inspection/rules/node-mismatches';
+import {
+  dataSetMismatch,
+  interfaceStateProblem,
+  netmaskWarning,
+  nodeRunningGroup,
+  notMountedProblem,
+  notSetUpProblem,
+  vipPlacementProblem,
+} from '../../inspection/rules/prerequisites';
+import { bindConflictFinding, exportsFinding } from '../../inspection/rules/services';
+import { accessFindings, directoryFinding, symlinkFinding } from '../../inspection/rules/storage';
+import { bootAddressFinding } from '../../inspection/rules/vip';
+import { Journal } from '../../journal/journal';
+import { Deadline } from '../../ocf/deadline';
+import type { Log } from '../../ocf/log';
+import { directoryLocationProblem, type ResolvedOptions, type SetupOptions } from '../../options';
+import { firewallWarnings } from '../../readiness/firewall';
+import { notInstalledReason } from '../../xcat/installation';
+import { configuredSharedPaths, standardPaths } from '../../xcat/layout';
+import type { NodeAddress } from '../../xcat/records/node-record';
+import { examineCluster } from './cluster-preflight';
+import { databasePassword } from './database-preflight';
+import { preliminaryFencingStep, storageAwaitsFencing } from './early-fencing';
+import { optionMismatches, resolveOptions } from './resolve-options';
+import { softwareProblems } from './software-preflight';
+
+const lookMs = 60_000;
+
+type Site = ReturnType<typeof setupFactQueries>;
+
+/** Collects problems, so that one refusal names as many as possible. */
+class Problems {
+  readonly found: Message[] = [];
+
+  get any(): boolean {
+    return this.found.length > 0;
+  }
+
+  add(...problems: readonly (Message | undefined)[]): void {
+    this.found.push(...problems.filter((one) => one !== undefined));
+  }
+
+  /** Returns the result of a check. If it throws, adds its problems and returns undefined. */
+  async attempt<T>(check: () => T | Promise<T>): Promise<T | undefined> {
+    try {
+      return await check();
+    } catch (error) {
+      this.add(...errorToRefusal(error).problems);
+      return undefined;
+    }
+  }
+
+  refusal(): Refusal {
+    return new Refusal(this.found);
+  }
+}
+
+/** What every phase of the preflight works with. */
+interface Survey {
+  readonly options: SetupOptions;
+  readonly earlier: Journal | undefined;
+  readonly relayed: SharedDirectoryInfo | undefined;
+  readonly site: Site;
+  readonly deadline: Deadline;
+  readonly problems: Problems;
+}
+
+/** Each phase adds its results to those of the phase before. */
+type Host = Awaited<ReturnType<typeof examineHost>> & { readonly storage: StorageFacts };
+type Member = ReturnType<typeof withMembership>;
+
+/**
+ * Checks the node, the cluster and the shared directory without changing anything, and builds the context of the set-up. If a preliminary
+ * step must first make the shared directory available, returns that step instead.
+ * @throws XcatMissing if that is the only problem; otherwise Refusal with every problem found. Checks that depend on a failed one are
+ * skipped.
+ */
+export async function preflight(
+  options: SetupOptions,
+  earlier: Journal | undefined,
+  log: Log,
+): Promise<SetupContext | PreparationStep> {
+  const relayed = await askForSharedDirectory(options);
+  const deadline = Deadline.in(lookMs);
+  const site = setupFactQueries(deadline, options);
+  const host = await examineHost({ options, earlier, relayed, site, deadline, problems: new Problems() });
+  const { cluster, provided, storage, problems } = host;
+  problems.add(...(await softwareProblems(options, valueIfKnown(await site.cfgloc()), deadline)));
+  if (storage) return admit({ ...host, storage }, log);
+  if (problems.any) throw problems.refusal();
+  return provided ? provided.preliminaryStep(log) : preliminaryFencingStep(options, cluster);
+}
+
+/** Checks what does not depend on the data set. `storage` is undefined if a preliminary step must mount it. @throws XcatMissing; Refusal. */
+async function examineHost(survey: Survey) {
+  const { options, relayed, site, deadline, problems } = survey;
+  const examined = await problems.attempt(() => examineCluster(site, options, deadline));
+  const placed = await problems.attempt(() => placeVip(site, options));
+  const isProvided = storageFeature.isRequested(options);
+  await problems.attempt(() => checkTemplates(options.templates, isProvided ? [storageFeature.sampleResource()] : []));
+  const provided = examined && (await problems.attempt(() => storageFeature.examine({ ...survey, ...examined })));
+  const needsFencing = examined !== undefined && (await storageAwaitsFencing(site, options, examined.cluster));
+  const isUnmounted = needsFencing || (isProvided && !provided?.canBeExamined);
+  const storage =
+    relayed?.storage ??
+    (isUnmounted ? undefined : await problems.attempt(() => usableStorage(site, options.directory, provided)));
+  const missing = await site.missingOfXcat();
+  const installable = notInstalledReason() !== undefined;
+  if (!problems.any && installable) throw new XcatMissing(missing);
+  // What this run installs itself is not a problem.
+  if (!installable || options.xcatInstall === undefined) problems.add(...missing);
+  if (!examined || !placed || problems.any) throw problems.refusal();
+  return { ...survey, ...examined, ...placed, provided, storage };
+}
+
+/** Checks that this node can create the data set, or join it, and builds the context. @throws Refusal. */
+async function admit(host: Host, log: Log): Promise<SetupContext> {
+  const { options, earlier, site, deadline, problems } = host;
+  const { directory, database, restore } = options;
+  const { cluster, ofCluster, storage, provided, address } = host;
+  const { node, clusterNodes } = cluster;
+  const { manifest, origin } = storage;
+  const member = withMembership(host, requiredValue(await site.ownSet()));
+  const { records, interrupted } = member;
+  const former = options.former ?? member.ownRecord?.former;
+  const { hosts: found } = valueOrSkip(await site.names());
+  // As the step "hosts-entry" will leave it.
+  const hosts = former
+    ? renameHost(found, former, { ip: options.ip, hostname: options.hostname ?? former.hostname })
+    : found;
+
+  const engines = await examineDatabase(host, hosts);
+  const resolved = await problems.attempt(() => resolveOptions(provided?.options ?? options, member.living, hosts));
+  // An xcatd that is still starting does not answer; the versions then come from the node's record.
+  const versions = problems.any
+    ? undefined
+    : await problems.attempt(() => localVersions(database, deadline, records[0]?.databaseVersion, member.ownRecord));
+  if (!resolved || !versions) throw problems.refusal();
+
+  const outside = member.takesData ? await site.outside() : { known: [] };
+  const needed = (valueIfKnown(outside) ?? []).flatMap(({ path, found }) => (found === 'data' ? [path] : []));
+  const extras = await resolveSharesAndUnits(
+    { options, cluster, manifest, realDirectory: storage.real, records, interrupted, needed },
+    deadline,
+  );
+  await checkAgreement(member, resolved, hosts);
+  await checkStorage(member, resolved);
+  const further = await examineExtraVips(options, {
+    ...cluster,
+    main: { ip: options.ip, hostname: resolved.hostname },
+    records: member.others,
+    isNew: member.isNew,
+    held: host.held,
+    hosts,
+    link: site.link,
+  });
+  const { extraVips } = further;
+  problems.add(...further.problems);
+  if (manifest && member.isNew) problems.add(...joinProblems(options, manifest, versions, member.others));
+  if (problems.any) throw problems.refusal();
+  const ofLocalNodes = await localNodesWarnings(member);
+
+  const set = manifest?.set ?? provided?.set ?? restore?.set ?? randomUUID();
+  const journal = earlier?.unfinished
+    ? earlier
+    : Journal.begin({ options, mode: manifest ? 'join' : 'create', node, set }, member.former);
+  const accounts = valueOrSkip(await site.accounts());
+  const findings = [
+    ...(await hostWarnings(host, further.warnings)),
+    ...accountWarnings(origin, records, { node, accounts }, directory),
+  ];
+  const inventory = manifest || restore ? undefined : await site.inventory();
+  // Last, because without xcatd each table takes seconds to read.
+  if (member.takesData && !manifest) {
+    const virtual = [{ ...address, hostname: resolved.hostname }, ...extraVips] as const;
+    const nodes = resolved.nodes ?? clusterNodes;
+    const unshared = {
+      outside,
+      hostFiles: await site.hostFiles(),
+      hostCredentials: await site.hostCredentials(),
+      webFiles: await site.webFiles(),
+      mentions: await site.mentions({ virtual, nodes, records, clusterAddresses: ofCluster.clusterAddresses }),
+    };
+    findings.push(...unsharedFindings(unshared, { directory, database, shares: extras.shares }));
+  }
+  return {
+    ...ofCluster,
+    ...resolved,
+    ...extras,
+    ...engines,
+    ...provided?.context,
+    options,
+    address,
+    former,
+    extraVips,
+    ownAddresses: ownAddressesOf(host.held, [address, ...extraVips]),
+    // Once a data set exists, the step "shares" handles the site's own paths.
+    attachments: configuredSharedPaths(directory, standardPaths(database), manifest ? [] : extras.shares),
+    node,
+    clusterNodes,
+    addsLaterResources: host.addsLaterResources || further.addsResources,
+    manifest,
+    origin,
+    owner: storage.owner,
+    fileSystem: storage.type,
+    ownFileSystem: storage.ownFileSystem,
+    relayed: host.relayed,
+    records,
+    activeOn: member.activeOn,
+    isNew: member.isNew,
+    departed: member.departed,
+    versions,
+    accounts,
+    inventory,
+    journal,
+    mode: journal.mode,
+    set: manifest?.set ?? journal.set,
+    hold: new OwnerLease(directory, node, log),
+    warnings: [
+      ...ofLocalNodes,
+      ...findings.flatMap((one) => (one?.remedy ? [one] : [])),
+      ...(await firewallWarnings(site, deadline)),
+      ...host.fencingWarnings,
+      ...extras.warnings,
+    ],
+  };
+}
+
+/** Determines this node's place in the data set. `localSet` is the set that this node belongs to, if any. */
+function withMembership(host: Host, localSet: string | undefined) {
+  const { options, earlier, cluster, ofCluster, storage } = host;
+  const { restore } = options;
+  const { node, clusterNodes } = cluster;
+  const { manifest } = storage;
+  const recorded = manifest ? storage.records.filter(({ set }) => set === manifest.set) : (restore?.records ?? []);
+  const records = clusterNodes.flatMap((name) => recorded.filter((one) => one.node === name));
+  const ownRecord = records.find((record) => record.node === node);
+  // The journal of a removal that was killed at its very end no longer describes this node.
+  const former = localSet === undefined ? undefined : earlier;
+  const isReplacing = ofCluster.registered && (former === undefined || isNewHost({ journal: former }));
+  const departed = isReplacing
+    ? storage.records.flatMap(({ node: name }) => (clusterNodes.includes(name) ? [] : name))
+    : [];
+  // The storage is mounted before a node is admitted to the data set.
+  const hasBegun = earlier?.unfinished && earlier.entries.some(({ step }) => step !== storageFeature.stepId);
+  const interrupted = hasBegun ? earlier : undefined;
+  const isUnattached = localSet === undefined && !interrupted;
+  // A restore stops the group first.
+  const activeOn = restore ? undefined : nodeRunningGroup(cluster);
+  return {
+    ...host,
+    localSet,
+    former,
+    interrupted,
+    records,
+    ownRecord,
+    others: records.filter((record) => record.node !== node),
+    /** The records, without the nodes that have left the cluster. */
+    living: records.map((record) => withoutRemovedNodes(record, clusterNodes, departed.length > 0 ? node : undefined)),
+    departed,
+    activeOn,
+    /** This node belongs to no data set, and has not begun to join one. */
+    isUnattached,
+    // The record may belong to replaced hardware with the same name.
+    isNew: !ownRecord || isUnattached,
+    // Only the first node, and later the active one, has the tables and the data that they name.
+    takesData: !restore && (manifest ? activeOn === node : !interrupted?.isDone('data')),
+  };
+}
+
+/** Checks that the requested database can be used. Returns the present engine, and the password if the tables are to be migrated. */
+async function examineDatabase({ options, site, problems, storage, held }: Host, hosts: string) {
+  const { database, ip, restore } = options;
+  const usesOwnTables = !storage.manifest && !restore?.backup;
+  const engine = usesOwnTables ? await site.ownEngine() : database;
+  const migrates = engine === 'sqlite' && database !== 'sqlite';
+  if (usesOwnTables && !migrates) problems.add(engineProblem(database, ip, await site.ownCfgloc(), { held, hosts }));
+  const password = migrates
+    ? await problems.attempt(() => databasePassword(database, options.databasePasswordFile))
+    : undefined;
+  return { engine: engine === 'other' ? database : engine, databasePassword: password };
+}
+
+/** Checks that this node and its options fit the other nodes and the registered group. */
+async function checkAgreement(member: Member, resolved: ResolvedOptions, hosts: string): Promise<void> {
+  const { options, site, problems, cluster, storage, address, localSet, records, living } = member;
+  const { directory, ip, restore } = options;
+  if (!restore)
+    problems.add(dataSetMismatch(directory, storage.manifest, cluster, localSet, valueOrSkip(await site.removing())));
+  const compared = options.former ? records.map((one) => ({ ...one, ip, hostname: resolved.hostname })) : records;
+  problems.add(
+    hostnameProblem(resolved.hostname, ip, cluster.clusterNodes, hosts),
+    ...optionMismatches(resolved, address.prefix, compared),
+    nodeListProblem(cluster.node, resolved.nodes, living),
+  );
+}
+
+/** Checks that the shared directory is provided as the options say, and that this node can attach its data. */
+async function checkStorage(member: Member, { after, attach, filesystem }: ResolvedOptions): Promise<void> {
+  const { options, site, problems, cluster, storage, provided, relayed, activeOn } = member;
+  const { registered, registeredAttach, banned } = member.ofCluster;
+  const { directory } = options;
+  const { manifest } = storage;
+  if (after && !manifest && storage.ownFileSystem && !activeOn) problems.add(notMountedProblem(directory, after));
+  problems.add(
+    bindConflictFinding(valueIfKnown(await site.namedVariants()) ?? []),
+    symlinkFinding(directory, storage, registeredAttach ?? attach),
+  );
+  if (provided) problems.add(manifest ? undefined : provided.emptyProblem);
+  else if (filesystem) {
+    const mounts = await site.mounts();
+    // A removal leaves fs-xcat in the cluster.
+    const peerMount = registered || mountAt(mounts, directory) ? undefined : findPeerMount(cluster, directory);
+    if (peerMount) problems.add(peerMountProblem(directory, peerMount, cluster.node));
+    else if (!registered || isBannedEverywhere(cluster.cib))
+      problems.add(...mountProblems(filesystem, directory, mounts));
+    else if (banned.includes(cluster.node)) problems.add(secondMountProblem(directory, mounts));
+    if (relayed) problems.add(...absentDeviceProblems(filesystem));
+  }
+  if (!manifest) return;
+  problems.add(databaseProblem(options, manifest));
+  if (member.isUnattached) {
+    const attached = valueOrSkip(await site.paths()).flatMap(({ path, state }) => (state === 'attached' ? [path] : []));
+    problems.add(notSetUpProblem(attached, directory, cluster));
+  }
+}
+
+/**
+ * Warns if the local xCAT of a node that the pair has been waiting for has more nodes than the shared data began with, or may have.
+ * @throws Refusal if it has far more.
+ */
+export async function localNodesWarnings(member: Member): Promise<string[]> {
+  const { options, site, cluster, ofCluster, ownRecord, interrupted } = member;
+  const { origin } = member.storage;
+  const isAwaited = !ownRecord && (!ofCluster.registered || ofCluster.banned.includes(cluster.node));
+  if (origin?.nodes === undefined || !isAwaited || interrupted || options.giveUpOwnData) return [];
+  const unused = "the local data stays on this node's disk, unused";
+  const count = (await site.inventory())?.nodes;
+  if (count === undefined)
+    return [
+      `the local xCAT does not answer, and may define more nodes than the data on ${options.directory} (${origin.nodes}): ${unused}`,
+    ];
+  const from = cluster.clusterNodes.includes(origin.node) ? origin.node : undefined;
+  refuseProblems(joinDirectionProblem(count, origin.nodes, options.directory, from));
+  if (count <= origin.nodes) return [];
+  return [`the local xCAT defines ${count} nodes, the data on ${options.directory} only ${origin.nodes}: ${unused}`];
+}
+
+/** Returns what may be corrected after the set-up, and so does not stop it. `ofAddresses` is listed after the main address's findings. */
+async function hostWarnings(
+  { options: { ip }, site, findings, address, held, storage }: Host,
+  ofAddresses: readonly (Finding | undefined)[],
+): Promise<(Finding | undefined)[]> {
+  return [
+    ...findings,
+    netmaskWarning(address, held),
+    bootAddressFinding(ip, valueIfKnown(await site.persistent()) ?? []),
+    ...ofAddresses,
+    resolverFinding(ip, valueIfKnown(await site.resolverObstacle())),
+    toolFinding(valueOrSkip(await site.tools()), optionalTools, false),
+    selinuxFinding(valueIfKnown(await site.selinux())),
+    storage.manifest ? undefined : keaDdnsFinding(valueIfKnown(await site.missingKeaDdns())),
+    quorumDeviceFinding(valueIfKnown(await site.clusterUnits()) ?? []),
+    exportsFinding(valueIfKnown(await site.exportsWithoutFsid()) ?? [], storage.type),
+  ];
+}
+
+/** Determines the interface and prefix of the virtual address on this node. @throws Refusal. */
+async function placeVip(site: Site, { ip, nic, netmask }: SetupOptions) {
+  const link = await site.link(nic);
+  const held = valueOrSkip(await site.addresses());
+  refuseProblems(interfaceStateProblem(link.nic, link.state) ?? vipPlacementProblem(ip, link.nic, netmask, held));
+  return { address: resolveInterface(ip, link.text, netmask, held), held };
+}
+
+/** This node's first address in each network. The kernel's primary one may be a former address of the host that becomes virtual. */
+function ownAddressesOf(held: readonly NicAddress[], virtual: readonly { readonly ip: string }[]): NodeAddress[] {
+  const own = held.filter(({ ip, nic }) => nic !== 'lo' && isIPv4(ip) && !virtual.some((one) => one.ip === ip));
+  const firstBeside = ({ nic, ip, prefix }: NicAddress) =>
+    own.find((other) => other.nic === nic && other.prefix === prefix && sameNetwork(other.ip, ip, prefix));
+  return own.filter((address) => firstBeside(address) === address).map(({ nic, ip, prefix }) => ({ nic, ip, prefix }));
+}
+
+/** @throws Refusal where the shared directory is missing or unusable; Failure `storage-*`. */
+async function usableStorage(site: Site, directory: string, provided: ProvidedStorage | undefined) {
+  const storage: StorageFacts = { ...requiredValue(await site.storage()), ...provided?.expected };
+  refuseProblems(directoryFinding(directory, storage));
+  const place = storage.real === directory ? undefined : directoryLocationProblem(storage.real);
+  if (place) throw new Refusal([`${directory} leads to ${storage.real}, which ${place}`]);
+  refuseProblems(accessFindings(directory, storage).find(isProblem));
+  return storage;
+}

@@ -1,0 +1,168 @@
+import { OwnerLease } from '../../changes/runner/owner-lease';
+import { errorToRefusal, Refusal } from '../../changes/runner/refusal';
+import type { RemovalContext } from '../../changes/runner/step';
+import { existsOnStorage } from '../../changes/transfer/copy';
+import { shareddata } from '../../cluster/configuration/resources';
+import { registeredExtraVips } from '../../cluster/state/colocated';
+import { registeredParameters } from '../../cluster/state/group';
+import { retireCommand, staleSharesByNode } from '../../cluster/state/retired';
+import { findPeerMount } from '../../cluster/state/storage';
+import { recordedExtraVips } from '../../features/extra-vips/preflight';
+import { problem } from '../../findings/finding';
+import { remedy, rollbackCmd } from '../../findings/remedy';
+import { isBelow, outermostPaths, trimSlash } from '../../host/files/paths';
+import { requiredValue } from '../../inspection/fact';
+import { requiredCluster } from '../../inspection/facts/cluster';
+import { factQueries } from '../../inspection/queries';
+import {
+  discardDataProblem,
+  isDataSetSuperseded,
+  lostStorageAdvice,
+  type RemovalState,
+  removalProblem,
+} from '../../inspection/rules/removal';
+import { Journal } from '../../journal/journal';
+import { lastCopyProgress } from '../../journal/removal-progress';
+import { Deadline } from '../../ocf/deadline';
+import { Failure } from '../../ocf/failure';
+import type { Log } from '../../ocf/log';
+import { wordsOf } from '../../ocf/parameters';
+import { type Cib, nvpairValues, primitives } from '../../pacemaker/cib';
+import { sharedServiceDirectories } from '../../resources/services/data/directories';
+import { attachedPaths } from '../../xcat/attached-data';
+import { standardPaths, toSharedPaths } from '../../xcat/layout';
+import type { Manifest } from '../../xcat/records/manifest';
+
+const lookMs = 60_000;
+
+/**
+ * Checks that the set-up of this node can be removed, without changing anything. Returns undefined if the node is not set up. @throws
+ * Refusal.
+ */
+export function prepareRemoval(log: Log, withoutStorage = false): Promise<RemovalContext | undefined> {
+  return contextOf(log, withoutStorage).catch((error: unknown) => {
+    if (!(error instanceof Failure)) throw error;
+    const isOfStorage = /^(storage-|bad-manifest$)/.test(error.id);
+    throw isOfStorage ? new Refusal([problem(error.message, lostStorageAdvice)]) : errorToRefusal(error);
+  });
+}
+
+/** Describes what a removal with --without-storage loses, and what this node is left with, one line each. */
+export function dataLossLines({ node, directory, set, journal }: RemovalContext): string[] {
+  const copied = lastCopyProgress(set)?.paths ?? [];
+  const wasFirst = journal.pastMemo('data') !== undefined;
+  const ownData = wasFirst
+    ? 'the data that it had when the pair was set up'
+    : 'its own data, without the nodes of the pair';
+  return [
+    `nothing is copied from ${directory}, and nothing there is changed`,
+    'lost, unless you have a backup: all changes since the set-up to tables, certificates, /install, /tftpboot, DNS, DHCP and other shared paths',
+    `xCAT on ${node} is left with ${ownData}`,
+    ...(copied.length > 0
+      ? [`copied back by an earlier removal, and still using the virtual address: ${copied.join(', ')}`]
+      : []),
+    'no host answers at the virtual address until you set the pair up again, or run xcatha-setup restore',
+  ];
+}
+
+async function contextOf(log: Log, withoutStorage: boolean): Promise<RemovalContext | undefined> {
+  const deadline = Deadline.in(lookMs);
+  const journal = Journal.read();
+  const site = factQueries(deadline, journal?.options);
+  const set = requiredValue(await site.ownSet());
+  // This applies even if the node has not joined yet: the run has already changed its names, links and services.
+  if (journal?.unfinished) {
+    throw new Refusal([problem('a run of the set-up was interrupted', remedy`roll it back first with ${rollbackCmd}`)]);
+  }
+  if (set === undefined) return undefined;
+  if (!journal)
+    throw new Refusal(['there is no journal of the set-up (/var/lib/xcatha/journal.json): undo it by hand']);
+  const { directory, ip, hostname, database } = journal.options;
+  const { cib, node, clusterNodes, situation } = requiredCluster(await site.cluster());
+  const registered = registeredParameters(cib) !== undefined;
+  const others = clusterNodes.filter((name) => name !== node);
+  const common = { node, others, directory, set, database, ip, journal, hold: new OwnerLease(directory, node, log) };
+  const main = { ip, hostname };
+  if (withoutStorage) {
+    const obstacle = discardDataProblem(situation.activeNode);
+    if (obstacle) throw new Refusal([obstacle]);
+    const configured = (await site.settings())?.attachments ?? [];
+    const attachments = [...configured, ...attachedPaths()].map(({ path }) => path);
+    return {
+      ...common,
+      ...{ manifest: undefined, isElsewhere: false, replacedBy: undefined, claim: undefined, linked: [] },
+      virtual: [main, ...registeredExtraVips(cib)],
+      attachments: toSharedPaths(directory, outermostPaths(attachments)),
+      takesData: false,
+      withoutStorage,
+    };
+  }
+  const { manifest, owner, records } = requiredValue(await site.storage());
+  // A node of a former cluster cannot take the data.
+  const lastOwner = clusterNodes.find((name) => name === owner?.node);
+  const active = registered ? situation.activeNode : undefined;
+  const copiedBack = manifest?.set === set ? undefined : requiredValue(await site.copiedBack());
+  const noted = lastCopyProgress(set);
+  // Another node has used the data since and copied it back, so a removal begun on this node is obsolete.
+  const isElsewhere = copiedBack === set && noted?.claim !== owner?.claim;
+  const progress = isElsewhere ? undefined : noted;
+  const paths = manifest ? await pathsOf(manifest, directory, cib) : standardPaths(database);
+  const copied = progress?.paths;
+  const peerMount = findPeerMount({ cib, situation, node }, directory);
+  const place: RemovalState = {
+    node,
+    directory,
+    set,
+    found: manifest?.set,
+    copiedBack,
+    registered,
+    copyingBack: copied !== undefined && paths.some((path) => !copied.includes(path)),
+    active,
+    lastOwner,
+    peerMount,
+  };
+  const obstacle = removalProblem(place);
+  if (obstacle !== undefined) throw new Refusal([obstacle]);
+  const replacedBy = isDataSetSuperseded(place) ? manifest?.set : undefined;
+  const own = replacedBy === undefined ? manifest : undefined;
+  const holder = active ?? lastOwner ?? node;
+  const shares = staleSharesByNode(cib)[node];
+  if (own && shares)
+    throw new Refusal([
+      problem(`${node} still has its old content of ${shares.join(', ')}`, { command: retireCommand({ shares }) }),
+    ]);
+  if (holder === node && records.some((record) => record.node === node && record.former))
+    throw new Refusal([`the virtual address has changed since ${node} was set up: first run xcatha-setup here`]);
+  const services = own ? await sharedServiceDirectories(directory, deadline) : [];
+  return {
+    ...common,
+    virtual: [main, ...(registered ? registeredExtraVips(cib) : recordedExtraVips(records))],
+    manifest: own,
+    isElsewhere,
+    replacedBy,
+    peerMount,
+    claim: owner?.claim,
+    isUnused: owner?.bySetup,
+    // Once everything has been copied, the shared directory is no longer needed.
+    takesData: own === undefined ? manifest === undefined && progress?.claim !== undefined : holder === node,
+    attachments: toSharedPaths(directory, outermostPaths([...(own ? paths : standardPaths(database)), ...services])),
+    linked: own ? paths.filter((path) => !own.paths.includes(path)) : [],
+  };
+}
+
+/** All paths whose data is on the shared directory, also those that an administrator has added to the parameter `links` by hand. */
+async function pathsOf(manifest: Manifest, directory: string, cib: Cib): Promise<string[]> {
+  const links = primitives(cib)
+    .filter(({ attributes }) => attributes.type === shareddata.type)
+    .map((resource) => nvpairValues(resource, 'instance_attributes'))
+    .filter((parameters) => trimSlash(parameters.directory ?? '') === directory)
+    .flatMap((parameters) => wordsOf(parameters.links).map(trimSlash));
+  const standard = standardPaths(manifest.database);
+  // DIRECTORY/etc, for example, exists without being a copy of /etc.
+  const added = links.filter((path) => !standard.some((own) => isBelow(own, [path])));
+  const paths: string[] = [];
+  for (const path of new Set([...manifest.paths, ...added])) {
+    if (standard.includes(path) || (await existsOnStorage(directory, `${directory}${path}`))) paths.push(path);
+  }
+  return paths;
+}

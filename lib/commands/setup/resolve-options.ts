@@ -1,0 +1,90 @@
+import { Refusal } from '../../changes/runner/refusal';
+import { parseFileSystem, resolveDeviceTag } from '../../cluster/configuration/storage';
+import { registeredParameters } from '../../cluster/state/group';
+import { type Finding, problem } from '../../findings/finding';
+import { shortNameOfAddress } from '../../host/names/name-service';
+import { changeAddressAdvice, removeFirstAdvice } from '../../inspection/rules/node-mismatches';
+import { Journal } from '../../journal/journal';
+import type { OptionName, Options, ResolvedOptions, SetupOptions } from '../../options';
+import { queryCib } from '../../pacemaker/access';
+import type { NodeRecord } from '../../xcat/records/node-record';
+import { optionKey, optionRowsHaving } from './read-options';
+
+// The options in the nodes' records: what a node stores, what a later one inherits, and what must agree.
+
+type Values = { readonly [Name in OptionName]?: unknown };
+
+/** Picks the `recorded` options from a record or a context. */
+export function recordedOptions<T extends Values>(
+  source: T,
+): Pick<T, keyof T & Exclude<keyof ResolvedOptions, 'filesystem'>> {
+  return Object.fromEntries(optionRowsHaving('recorded').map(([name]) => [name, source[name]])) as T;
+}
+
+/**
+ * Fills in the options that were not given from the records of earlier nodes, or else with their defaults. `hosts` is the text of
+ * /etc/hosts. @throws Error if the virtual address has no name.
+ */
+export function resolveOptions(given: SetupOptions, records: readonly NodeRecord[], hosts = ''): ResolvedOptions {
+  const first = records[0];
+  const inherited: Values = first ?? {};
+  const resolved: Options = Object.fromEntries(
+    optionRowsHaving('recorded').map(([name, row]) => [name, given[name] ?? inherited[name] ?? row.default]),
+  );
+  const mounted = first?.filesystem && resolveDeviceTag(first.filesystem);
+  return {
+    ...(resolved as ResolvedOptions),
+    hostname: resolved.hostname ?? nameFromHosts(given.ip, hosts),
+    nodes: given.nodes ?? widestNodes(records),
+    // --device registers the storage resource and --after names an existing one, so giving either overrides the other's recorded value.
+    after: given.device ? given.after : resolved.after,
+    filesystem: parseFileSystem(given) ?? (given.after === undefined ? mounted : undefined),
+  };
+}
+
+/**
+ * Adds the present address and name to the options if --change-address asks for others, or an interrupted run did. @throws Refusal;
+ * Failure as queryCib.
+ */
+export async function addFormerAddress(options: SetupOptions): Promise<SetupOptions> {
+  if (!options.changeAddress) return options;
+  const journal = Journal.read();
+  if (journal?.unfinished) return { ...options, former: journal.options.former };
+  const { ip, hostname = ip && shortNameOfAddress(ip) } = registeredParameters(await queryCib())?.['xcat-vip'] ?? {};
+  if (!ip || !hostname)
+    throw new Refusal([`--change-address needs a registered management node: ${removeFirstAdvice}`]);
+  const isSame = options.ip === ip && (options.hostname ?? hostname) === hostname;
+  return isSame ? options : { ...options, hostname: options.hostname ?? hostname, former: { ip, hostname } };
+}
+
+/** A list of nodes can grow: the longest is the one that was given last. */
+function widestNodes(records: readonly NodeRecord[]): readonly string[] | undefined {
+  return records.flatMap(({ nodes }) => (nodes ? [nodes] : [])).sort((one, other) => other.length - one.length)[0];
+}
+
+function nameFromHosts(ip: string, hosts: string): string {
+  const name = shortNameOfAddress(ip, hosts);
+  if (name) return name;
+  throw new Error(`${ip} has no host name: give one with --hostname, or add a line for it to /etc/hosts`);
+}
+
+/** Returns a problem for each option that must agree, and differs from another node's. `prefix` is that of the virtual address here. */
+export function optionMismatches(resolved: ResolvedOptions, prefix: number, records: readonly NodeRecord[]): Finding[] {
+  return optionRowsHaving('mustAgree').flatMap(([name, row]) => {
+    const textIn = (source: Compared) => String(comparedValues(source)[name] ?? row.default ?? 'not given');
+    const here = textIn({ ...resolved, prefix });
+    const other = records.find((record) => textIn(record) !== here);
+    if (!other) return [];
+    const both = `${here} here and was ${textIn(other)} on ${other.node}`;
+    const advice = name === 'ip' || name === 'hostname' ? changeAddressAdvice : removeFirstAdvice;
+    return [problem(`--${optionKey(name)} is ${both}`, `give the same on all nodes; ${advice}`)];
+  });
+}
+
+type Compared = Values & Pick<NodeRecord, 'prefix' | 'filesystem'>;
+
+/** Adds the two options that a record has in another form. */
+function comparedValues({ prefix, filesystem, ...values }: Compared): Values {
+  const device = filesystem && [resolveDeviceTag(filesystem).device, filesystem.type, filesystem.options ?? ''];
+  return { ...values, netmask: prefix, device: device?.join(' ').trim() };
+}

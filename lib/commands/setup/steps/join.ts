@@ -1,0 +1,146 @@
+import { isDeepStrictEqual } from 'node:util';
+import { askActiveNode } from '../../../changes/runner/relay/active-node';
+import { type RemovalStep, type SetupContext, type Step, StepPlan } from '../../../changes/runner/step';
+import { removeFromStorage } from '../../../changes/transfer/copy';
+import { leaveSharedDirectory } from '../../../changes/transfer/leaving';
+import { unpinStorage } from '../../../cluster/change/storage-pin';
+import { deleteDataSetProperties } from '../../../cluster/property-set';
+import { extraVipsToRecord } from '../../../features/extra-vips/steps';
+import { discardOriginalFiles } from '../../../host/files/original-files';
+import { isActive, startTrigger, stopTrigger } from '../../../host/programs/units';
+import { clearDataSetMembership } from '../../../journal/removal-progress';
+import { Deadline } from '../../../ocf/deadline';
+import { errorText } from '../../../ocf/failure';
+import { queryNodeGuarantee } from '../../../pacemaker/fencing/node-state';
+import { compareTimer, stopComparing } from '../../../readiness/comparison/refresh';
+import { clearFailedDrill } from '../../../readiness/failed-drill';
+import { localSetId, writeLocalSetId } from '../../../xcat/records/local-data-set';
+import { type NodeRecord, nodeRecordFile } from '../../../xcat/records/node-record';
+import { pendingSetupId } from '../compat/pending-options';
+import { putNodeRecord } from '../node-records';
+import { recordedOptions } from '../resolve-options';
+
+const limitMs = 30_000;
+
+/** Retries failed resources and fencing, on every node that is set up. */
+const retryTimer = 'xcatha-retry.timer';
+const timers = [retryTimer, compareTimer] as const;
+
+interface JoinMemo {
+  readonly record: string;
+  /** What was recorded of this node before, by an earlier set-up. */
+  readonly before?: NodeRecord | undefined;
+  /** The set that this node belonged to before. */
+  readonly set: string | undefined;
+  /** This node's name, if the active node writes the record on its behalf. */
+  readonly relayedFor?: string | undefined;
+}
+
+/** Records this node as one of the set's nodes, on the shared directory and on its own disk. */
+export const joinDataSetStep: Step<JoinMemo> = {
+  id: 'join',
+  name: 'the node record',
+  title: ({ node, set, mode }) => `${node} has joined ${mode === 'create' ? 'the new data set' : `data set ${set}`}`,
+
+  async check(context) {
+    const { records, node, set, owner, registered, mode, clusterNodes } = context;
+    // A node of a former cluster can neither be running a set-up nor be fenced. The first start checks whether it is still alive.
+    const isKnown = owner !== undefined && clusterNodes.includes(owner.node);
+    const isAtWork = isKnown && (owner.state === 'held' || !records.some((record) => record.node === owner.node));
+    const owned = mode === 'join' && !registered && isAtWork && owner.node !== node;
+    if (owned && !(await queryNodeGuarantee(owner.node, 'dead', Deadline.in(limitMs)))) {
+      return StepPlan.impossible(
+        `xcatha-setup is still running on ${owner.node}, or was killed there: let it finish there first; if that host is lost, try again when the cluster has fenced it`,
+      );
+    }
+    const { joined: _when, ...found } = records.find((record) => record.node === node) ?? {};
+    const wanted: unknown = JSON.parse(JSON.stringify(recordOf(context)));
+    const isEntered = isDeepStrictEqual(found, wanted) && localSetId() === set;
+    const areActive = await Promise.all(timers.map((timer) => isActive(timer, Deadline.in(limitMs))));
+    const stopped = timers.filter((_timer, index) => !areActive[index]);
+    if (isEntered && stopped.length === 0)
+      return StepPlan.done(`${nodeRecordFile(context.directory, node).path} is up to date`);
+    return StepPlan.todo(
+      ...(isEntered ? [] : [`write ${nodeRecordFile(context.directory, node).path} and /var/lib/xcatha/set.json`]),
+      ...stopped.map((timer) => `systemctl start ${timer}`),
+    );
+  },
+
+  async run({ context, note, memo }) {
+    const { directory, node, relayed } = context;
+    const before = context.records.find((record) => record.node === node);
+    await note(
+      memo ?? { record: nodeRecordFile(directory, node).path, before, set: localSetId(), relayedFor: relayed && node },
+    );
+    await writeLocalSetId(context.set);
+    const record = { ...recordOf(context), joined: Math.floor(Date.now() / 1000) };
+    await (relayed ? askActiveNode(node, 'record', { record }) : putNodeRecord(directory, node, record));
+    // At boot they start together with Pacemaker.
+    for (const timer of timers) await startTrigger(timer, Deadline.in(limitMs));
+  },
+
+  async undo({ memo: { record, before, set, relayedFor }, warn }) {
+    const keep = (error: unknown) => warn(`${record} may stay as this run wrote it: ${errorText(error)}`);
+    if (relayedFor !== undefined) await askActiveNode(relayedFor, 'record', { record: before }).catch(keep);
+    else if (before) await nodeRecordFile(before.directory, before.node).write(before, Deadline.in(limitMs));
+    else await removeFromStorage(record);
+    await writeLocalSetId(set);
+    if (set === undefined) await stopTimers();
+  },
+};
+
+async function stopTimers(): Promise<void> {
+  await stopTrigger(retryTimer, Deadline.in(limitMs));
+  await stopComparing(Deadline.in(limitMs));
+}
+
+function recordOf(context: SetupContext): NodeRecord {
+  const { node, set, versions, address, filesystem } = context;
+  const tuneCluster = context.options.tuneCluster ?? context.records.find((one) => one.node === node)?.tuneCluster;
+  return {
+    node,
+    set,
+    ...versions,
+    ...recordedOptions(context),
+    prefix: address.prefix,
+    nic: address.nic,
+    filesystem,
+    knowsDiskResource: filesystem && true,
+    extraVips: extraVipsToRecord(context),
+    tuneCluster,
+    units: context.units,
+    accounts: context.accounts,
+    addresses: context.ownAddresses,
+  };
+}
+
+/** This node leaves its data set. Where the data was copied back, the copy on the shared directory no longer counts as a set. */
+export const leaveDataSetStep: RemovalStep = {
+  id: 'leave',
+  title: ({ node, set }) => `${node} has left data set ${set}`,
+
+  async check({ directory, node, withoutStorage, takesData }) {
+    if (localSetId() === undefined) return StepPlan.done('this node belongs to no data set');
+    return StepPlan.todo(
+      `remove ${withoutStorage ? '' : `${nodeRecordFile(directory, node).path} and `}/var/lib/xcatha/set.json`,
+      ...(takesData ? [copyNotice(directory)] : []),
+    );
+  },
+
+  async run({ context, say }) {
+    const { directory, journal } = context;
+    if (await leaveSharedDirectory(context)) say(copyNotice(directory));
+    await unpinStorage(context.node);
+    await deleteDataSetProperties(pendingSetupId, context.set);
+    await stopTimers();
+    await clearFailedDrill(context.node);
+    discardOriginalFiles();
+    await clearDataSetMembership();
+    // Remove the journal last: a removal killed here has nothing left to do, and a new set-up does not need it.
+    journal.remove();
+  },
+};
+
+function copyNotice(directory: string): string {
+  return `${directory} keeps its copy of the data: delete it once you have verified xCAT on this node`;
+}

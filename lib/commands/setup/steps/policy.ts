@@ -1,0 +1,83 @@
+import { isActiveHere } from '../../../changes/runner/membership';
+import { type SetupContext, type Step, StepPlan } from '../../../changes/runner/step';
+import { staticHostname } from '../../../host/names/static-hostname';
+import { tableInterfaces } from '../../../inspection/facts/node-differences';
+import { Deadline } from '../../../ocf/deadline';
+import { savedStateIn } from '../../../resources/saved-state/saved-state';
+import { savedFiles } from '../../../resources/services/data/saved-files';
+import { readSite, readTable } from '../../../xcat/client';
+import { dataSetOriginFile } from '../../../xcat/records/data-set-origin';
+import { addTrustRule, missingTrustRules, untrustedNames } from '../../../xcat/tables';
+
+const limitMs = 120_000;
+
+/**
+ * Makes xCAT trust both nodes and the management node's name. While xcatd is running, it also saves what other nodes need besides the data.
+ */
+export const policyStep: Step<{ readonly directory: string }> = {
+  id: 'policy',
+  name: 'the policy rules',
+  title: (context) => `xCAT trusts ${namesOf(context).join(', ')}`,
+
+  async check(context) {
+    if (context.mode === 'join')
+      return isActiveHere(context) ? trustHere(context) : StepPlan.unneeded('it is in the shared data');
+    if (context.journal.isDone('policy')) return StepPlan.done('trusted by an earlier run');
+    const names = namesOf(context);
+    return StepPlan.todo(
+      ...names.map((name) => `chdef -t policy -o 1.x name=${name} rule=trusted, if missing`),
+      "save /etc/hosts entries and root's ssh key for the other nodes",
+    );
+  },
+
+  async run({ context, note }) {
+    // On the active node no memo is needed: nothing is started, and a rule for a cluster node need not be rolled back.
+    if (isActiveHere(context)) return addMissingTrustRules(namesOf(context));
+    const { directory } = context;
+    await note({ directory });
+    await addMissingTrustRules(namesOf(context));
+    const deadline = Deadline.in(limitMs);
+    const origin = await dataSetOriginFile(directory).read(deadline);
+    // Only earlier releases read the interfaces, when a node joins.
+    const interfaces = tableInterfaces(await readTable('site', deadline), await readTable('networks', deadline));
+    if (origin) await dataSetOriginFile(directory).write({ ...origin, interfaces }, deadline);
+    // Save the saved state for the first start of the management node, which may be on another node.
+    const savedState = savedStateIn(directory, deadline);
+    const site = await readSite(deadline);
+    for (const { saveInitial } of savedFiles)
+      await saveInitial?.(site, savedState, context.options.restore === undefined);
+  },
+
+  /** The rules exist only in the copy and need no undo. The saved state, with root's key, is outside it. */
+  async undo({ memo: { directory } }) {
+    const savedState = savedStateIn(directory, Deadline.in(limitMs));
+    for (const name of savedFiles.flatMap(({ records = [] }) => records)) await savedState.remove(name);
+  },
+};
+
+/** On the running management node: whether nodes that were added later are trusted too. */
+async function trustHere(context: SetupContext): Promise<StepPlan> {
+  const names = namesOf(context);
+  const deadline = Deadline.in(limitMs);
+  // Where xcatd does not answer, check and status report it.
+  const missing = await readTable('policy', deadline).then(
+    (rows) => missingTrustRules(rows, names),
+    () => [],
+  );
+  const plan = missing.map(({ priority, name }) => `chdef -t policy -o ${priority} name=${name} rule=trusted`);
+  return StepPlan.todoOr(plan, StepPlan.unneeded('it is in the shared data'));
+}
+
+/** Adds the missing rules to the policy table. @throws Failure `xcat-table`; Error. */
+export async function addMissingTrustRules(names: readonly string[]): Promise<void> {
+  const deadline = Deadline.in(limitMs);
+  for (const rule of missingTrustRules(await readTable('policy', deadline), names)) await addTrustRule(rule, deadline);
+  const left = untrustedNames(await readTable('policy', deadline), names);
+  if (left.length > 0) throw new Error(`xCAT has no policy rule for ${left.join(', ')} although chdef succeeded`);
+}
+
+/** Returns the names to trust: all cluster nodes, this node's static host name, and the management node's. */
+function namesOf({ clusterNodes, hostname }: SetupContext): string[] {
+  const own = staticHostname()?.split('.')[0];
+  return [...new Set([...clusterNodes, ...(own ? [own] : []), hostname.split('.')[0] ?? hostname])];
+}

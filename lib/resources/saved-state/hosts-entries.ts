@@ -1,0 +1,224 @@
+import { rmSync, statSync } from 'node:fs';
+import { readJsonFile, removeTemporaryFile, resolveLinks, writeJsonFile } from '../../host/files/atomic-file';
+import { ifValid } from '../../host/files/json';
+import { checkSizeLimit } from '../../host/files/local-file';
+import { hostsFile, namesInLine, parseHostsLine } from '../../host/names/hosts-file';
+import { appendLines, lineMatcher, reinsertLines, removeLines } from '../../host/names/line-edits';
+import { editLatin1, isMarker, prependBlock, readLatin1, revertBlock } from '../../host/names/text-block';
+import { findWriters } from '../../host/programs/writers';
+import { type Deadline, waitUntil } from '../../ocf/deadline';
+import { linesOf, MappingSet, mappingsOf, parseEntries } from './hosts-mappings';
+import { looksGenerated, mayBeGenerated, nodeLineMatcher } from './makehosts-lines';
+
+// Edits this host's /etc/hosts while it is the management node, and reverts the edits afterwards. Every function throws system errors, and
+// an Error if the file exceeds the size limit.
+
+/** Records the original /etc/hosts while this node has the management node's lines. */
+export const hostsRecord = '/var/lib/xcatha/hosts-before.json';
+/** The owner of the block that holds the restored lines. */
+const blockOwner = 'xcat-services';
+/** How long to wait for a program that is writing /etc/hosts, ms. */
+const writingMs = 5000;
+/** About 800,000 lines. Processing them must fit into the stop timeout. */
+const sizeLimitMiB = 32;
+
+/** Written before the change that it describes, so that a crash in between loses nothing. Older releases have the first four fields only. */
+interface HostsRecord {
+  /** /etc/hosts as it was. */
+  readonly lines: readonly string[];
+  /** The nodes whose lines makehosts may have changed since. */
+  readonly nodes: readonly string[];
+  /** The lines that makehosts wrote during a start. */
+  readonly made?: readonly string[];
+  /** The lines just before that makehosts, set while it runs. Any difference is attributed to makehosts, even if the agent is killed. */
+  readonly making?: readonly string[];
+  /** The lines that a start has removed. If undefined, any line of a node may have been removed. */
+  readonly hidden?: readonly string[];
+  /** The lines that a start has put into the block. Any other line in it was added by somebody else. */
+  readonly restored?: readonly string[];
+}
+
+/** The text of /etc/hosts. */
+export function readHostsFile(): string {
+  checkSizeLimit(hostsFile, statSync(hostsFile, { throwIfNoEntry: false })?.size ?? 0, sizeLimitMiB);
+  return readLatin1(hostsFile) ?? '';
+}
+
+/** Returns the text of /etc/hosts once no program is writing it, because makehosts empties the file first. */
+export async function readHostsWhenIdle(deadline: Deadline): Promise<string> {
+  let text = '';
+  const isFinished = () => {
+    text = readHostsFile();
+    return findWriters([resolveLinks(hostsFile)]).length === 0 && text === readHostsFile();
+  };
+  await waitUntil(isFinished, deadline.within(writingMs));
+  return text;
+}
+
+/** Returns the text of /etc/hosts without the restored lines. */
+export function hostsMinusRestored(record = recordedHosts()): string {
+  return withoutRestored(readHostsFile(), record) ?? '';
+}
+
+function withoutRestored(text: string | undefined, { restored }: Partial<HostsRecord> = {}): string | undefined {
+  const isRestored = restored && lineMatcher(restored);
+  return revertBlock(text, blockOwner, isRestored && ((line) => !isRestored(line)));
+}
+
+/**
+ * Removes the `hidden` lines from /etc/hosts until the stop, and replaces any lines restored earlier by the `restored` ones. A record left
+ * by a crash is extended, so its original lines are kept.
+ */
+export async function installSavedLines({
+  hidden = [],
+  restored = [],
+}: Pick<HostsRecord, 'hidden' | 'restored'>): Promise<void> {
+  const earlier = recordedHosts();
+  const now = hostsMinusRestored(earlier);
+  const size = restored.reduce((bytes, line) => bytes + line.length + 1, removeLines(now, hidden).length);
+  checkSizeLimit(`${hostsFile} with the saved entries`, size, sizeLimitMiB);
+  const record = earlier ? afterMakehosts(earlier) : { lines: now.split('\n'), nodes: [], hidden: [] };
+  await writeJsonFile(hostsRecord, {
+    ...record,
+    hidden: record.hidden && union(record.hidden, hidden),
+    restored: union(earlier?.restored ?? [], restored),
+  });
+  await editLatin1(hostsFile, (text) => {
+    const own = withoutRestored(text, earlier);
+    const rest = own && removeLines(own, hidden);
+    return restored.length > 0 ? prependBlock(rest, blockOwner, restored) : rest;
+  });
+}
+
+/** Runs makehosts after `installSavedLines`, and records which lines it writes and replaces, for the stop. Also throws what `makehosts` throws. */
+export async function runMakehostsRecorded(nodes: readonly string[], makehosts: () => Promise<void>): Promise<void> {
+  const making = hostsMinusRestored().split('\n');
+  const earlier = recordedHosts() ?? { lines: making, nodes: [] };
+  const record = { ...earlier, nodes: union(earlier.nodes, nodes), making };
+  await writeJsonFile(hostsRecord, record);
+  await makehosts();
+  await writeJsonFile(hostsRecord, afterMakehosts(record));
+}
+
+/** Returns the record updated with the changes that makehosts has made since the `making` snapshot. */
+function afterMakehosts({ making, ...record }: HostsRecord): HostsRecord {
+  if (!making) return record;
+  const now = hostsMinusRestored(record).split('\n');
+  const [wasThere, isThere] = [lineMatcher(making), lineMatcher(now)];
+  const written = now.filter((line) => !wasThere(line) && addressOf(line) !== '');
+  const replaced = making.filter((line) => !isThere(line));
+  const made = union(record.made ?? [], written);
+  return { ...record, made, ...(record.hidden && { hidden: union(record.hidden, replaced) }) };
+}
+
+/** Records the nodes that xCAT knows now. Their lines belong to the management node, whoever wrote them. */
+export async function saveNodeNames(nodes: readonly string[]): Promise<void> {
+  const record = recordedHosts();
+  const all = union(record?.nodes ?? [], nodes);
+  if (record && all.length > record.nodes.length) await writeJsonFile(hostsRecord, { ...record, nodes: all });
+}
+
+/** Whether /etc/hosts has gained lines since the start that may belong to nodes, which only xCAT can tell. */
+export function hasUnknownLines(): boolean {
+  const record = recordedHosts();
+  if (!record) return false;
+  const isExplained = lineMatcher(record.lines.concat(afterMakehosts(record).made ?? []));
+  const lines = hostsMinusRestored(record)
+    .split('\n')
+    .filter((line) => !isExplained(line) && !looksGenerated(line));
+  const namesNode = nodeLineMatcher(record.nodes);
+  return lines.some((line) => addressOf(line) !== '' && !namesNode(line));
+}
+
+/** Removes and appends lines, without a record. */
+export function editHostsPermanently(removed: readonly string[], added: readonly string[]): Promise<void> {
+  return editLatin1(hostsFile, (text = '') => appendLines(removeLines(text, removed), added));
+}
+
+/**
+ * Removes the management node's lines: the restored ones, and those of xCAT's nodes. `saved` are the lines that the next node is known to
+ * get; it is undefined after a crash. A line that is not among them is removed only if makehosts can write it again.
+ */
+export async function removeSavedLines(saved?: readonly string[]): Promise<void> {
+  removeTemporaryFile(hostsRecord);
+  const recorded = recordedHosts();
+  if (recorded === undefined) return editLatin1(hostsFile, withoutRestored);
+  const record = withoutEditedLines(afterMakehosts(recorded));
+  const text = repairedText(recorded) ?? hostsMinusRestored(recorded);
+  await editLatin1(hostsFile, () => withoutNodeLines(text, record, safeToRemove(saved, record.nodes)));
+  rmSync(hostsRecord, { force: true });
+}
+
+/**
+ * A start hides a line of the host if a restored one says the same in another spelling or position. If the administrator has since changed
+ * or deleted that one, the edit is meant for the hidden line too, so it must not return.
+ */
+function withoutEditedLines(record: HostsRecord): HostsRecord {
+  const { hidden = [], restored = [] } = record;
+  if (hidden.length === 0) return record;
+  const text = readHostsFile();
+  // Without the block, the file was overwritten, or the start did not finish.
+  if (revertBlock(text, blockOwner) === text) return record;
+  const lines = text.split('\n');
+  const isThere = lineMatcher(lines);
+  const edited = MappingSet.of(parseEntries(restored.filter((line) => !isThere(line))));
+  const affected = parseEntries(hidden).filter((entry) => mappingsOf(entry).every((one) => edited.has(one)));
+  if (affected.length === 0) return record;
+  const present = MappingSet.of(parseEntries(lines));
+  const isGone = lineMatcher(linesOf(affected.filter((entry) => !mappingsOf(entry).every((one) => present.has(one)))));
+  return { ...record, hidden: hidden.filter((line) => !isGone(line)) };
+}
+
+/**
+ * A power cut during makehosts leaves the file empty or truncated, possibly padded with zeros. In that case, returns the text from before
+ * the start plus the surviving new lines. Returns undefined if the file is intact.
+ */
+function repairedText({ lines, restored = [], made = [] }: HostsRecord): string | undefined {
+  const text = readHostsFile();
+  const left = text.split('\n');
+  const end = left.pop() ?? '';
+  const known = lines.concat(restored, made);
+  const isCut =
+    end === '' ? text === '' : end.endsWith('\0') || known.some((line) => line !== end && line.startsWith(end));
+  if (!isCut) return undefined;
+  const isKnown = lineMatcher(known);
+  const survivors = left.filter((line) => !isKnown(line) && !isMarker(line));
+  return appendLines(lines.join('\n'), survivors);
+}
+
+function safeToRemove(saved: readonly string[] | undefined, nodes: readonly string[]): (line: string) => boolean {
+  const [isSaved, namesNode] = [lineMatcher(saved ?? []), nodeLineMatcher(nodes)];
+  return (line) => isSaved(line) || (mayBeGenerated(line) && (saved === undefined || namesNode(line)));
+}
+
+function recordedHosts(): HostsRecord | undefined {
+  const whole = (value: unknown) => ifValid<HostsRecord>(value, { lines: 'list', nodes: 'list' });
+  return readJsonFile(hostsRecord, whole, `take the lines of xCAT's nodes out of ${hostsFile} by hand, then delete it`);
+}
+
+/**
+ * Returns the hosts text without the lines that name one of `nodes`, are in `made` or look generated, and puts back the lines of `before`
+ * that they replaced. Other changes made in the meantime are kept. `isSafe`: whether a line can be removed without losing information.
+ */
+export function withoutNodeLines(
+  text: string,
+  { lines: before, nodes, made = [], hidden }: HostsRecord,
+  isSafe = (_line: string) => true,
+): string {
+  const [namesNode, isOriginal, isMade] = [nodeLineMatcher(nodes), lineMatcher(before), lineMatcher(made)];
+  const isNodeLine = (line: string) => isMade(line) || ((looksGenerated(line) || namesNode(line)) && isSafe(line));
+  const going = text.split('\n').filter((line) => !isOriginal(line) && isNodeLine(line));
+  const isHidden = hidden ? lineMatcher(hidden) : (line: string) => looksGenerated(line) || namesNode(line);
+  const taken = new Set(going.flatMap((line) => [addressOf(line), ...namesInLine(line)]));
+  const wasReplaced = (line: string) =>
+    isHidden(line) || [addressOf(line), ...namesInLine(line)].some((word) => taken.has(word));
+  return reinsertLines(removeLines(text, going), before, wasReplaced);
+}
+
+function addressOf(line: string): string {
+  return parseHostsLine(line)?.address ?? '';
+}
+
+function union(one: readonly string[], other: readonly string[]): string[] {
+  return [...new Set(one.concat(other))];
+}

@@ -1,0 +1,103 @@
+import { hostname } from 'node:os';
+import { ifValid } from '../../host/files/json';
+import { staticHostname } from '../../host/names/static-hostname';
+import type { HostIdentity } from './host-identity';
+import { filterNames, linesOf, type Mapping, MappingSet, parseEntries } from './hosts-mappings';
+import type { SavedState } from './saved-state';
+
+/*
+ * A host's own /etc/hosts may have a line that the saved list lacks. Either the management node never had it, or it was changed or deleted
+ * there. To tell these apart, the history keeps every line that was ever saved.
+ */
+
+export const historyFileName = 'hosts-history';
+/** The oldest lines beyond this number are forgotten. */
+const mostLines = 1_000_000;
+
+/** Releases up to 0.6.0 add only the lines of xCAT's nodes, and drop the optional fields whenever they save. */
+export interface History {
+  readonly lines: readonly string[];
+  /** The hosts that have been the management node. The saved list lacks a host's own lines, although nobody has removed them. */
+  readonly hosts: Readonly<Record<string, KnownHost>>;
+  /** The saved list is in the order of the file. Earlier releases sort it. */
+  readonly isOrdered?: boolean;
+  /** The saved mappings that the host of the last start left out, because it has its own addresses for their names. */
+  readonly overridden?: { readonly host: string; readonly mappings: readonly Mapping[] } | undefined;
+}
+
+interface KnownHost extends HostIdentity {
+  /** A start on this host has already added the lines of its /etc/hosts that predate the history. */
+  readonly isChecked: boolean;
+}
+
+/** What the history must remember of a start. */
+export interface StartDecisions {
+  /** The host's outdated lines of xCAT's nodes. Once such a node is removed, only the history can identify them. */
+  readonly staleNodeLines: readonly string[];
+  /** The saved mappings that are left out, because the host has its own addresses for their names. */
+  readonly overridden: readonly Mapping[];
+}
+
+/** @throws Failure `storage-*`. */
+export async function readHistory(savedState: SavedState): Promise<History> {
+  const history = ifValid<History>(await savedState.read(historyFileName), { lines: 'list', hosts: 'object' });
+  return history ?? { lines: [], hosts: {} };
+}
+
+/** Writes the history, unless it equals the `stored` one. @throws Failure `storage-*`. */
+export async function writeHistory(history: History, stored: History, savedState: SavedState): Promise<void> {
+  const otherFields = (one: History) => JSON.stringify({ ...one, lines: undefined });
+  if (history.lines === stored.lines && otherFields(history) === otherFields(stored)) return;
+  await savedState.write(historyFileName, history);
+}
+
+export function isFirstStartHere(history: History): boolean {
+  return !history.hosts[thisHost()]?.isChecked;
+}
+
+/** The mappings that this host has left out since the management node came to it. */
+export function overriddenHere({ overridden }: History): readonly Mapping[] {
+  return overridden?.host === thisHost() ? overridden.mappings : [];
+}
+
+export function withThisHost(history: History, own: HostIdentity, isChecked = !isFirstStartHere(history)): History {
+  return { ...history, hosts: { ...history.hosts, [thisHost()]: { ...own, isChecked } } };
+}
+
+export function withLines(history: History, lines: readonly string[]): History {
+  if (lines.length === 0) return history;
+  const all = new Set(history.lines);
+  const known = all.size;
+  for (const line of lines) all.add(line);
+  return all.size === known ? history : { ...history, lines: [...all].slice(-mostLines) };
+}
+
+/** Records a start. The overridden mappings are taken out of the lines: they leave the saved list, but nobody has deleted them. */
+export function withStart(
+  history: History,
+  own: HostIdentity,
+  { staleNodeLines, overridden }: StartDecisions,
+): History {
+  const started = withThisHost(withLines(history, staleNodeLines), own, true);
+  if (overridden.length === 0) return started;
+  const leftOut = new MappingSet(overridden);
+  const isOther = (mapping: Mapping) => !leftOut.has(mapping);
+  return {
+    ...started,
+    lines: [...new Set(linesOf(filterNames(parseEntries(started.lines), isOther)))],
+    overridden: { host: thisHost(), mappings: overriddenHere(history).filter(isOther).concat(overridden) },
+  };
+}
+
+/** Records the list that this host has saved. A mapping that is back in the list is no longer overridden. */
+export function withSavedList(history: History, lines: readonly string[]): History {
+  const extended = { ...withLines(history, lines), isOrdered: true };
+  const overridden = overriddenHere(history);
+  if (overridden.length === 0) return { ...extended, overridden: undefined };
+  const saved = MappingSet.of(parseEntries(lines));
+  return { ...extended, overridden: { host: thisHost(), mappings: overridden.filter((one) => !saved.has(one)) } };
+}
+
+function thisHost(): string {
+  return staticHostname() ?? hostname();
+}

@@ -1,0 +1,166 @@
+import { rmSync } from 'node:fs';
+import { join } from 'node:path';
+import {
+  type FileOverride,
+  makeOverridesPermanent,
+  overrideFiles,
+  overridesRecordPath,
+  restoreOriginals,
+} from '../../host/files/file-override';
+import { readLocalFile } from '../../host/files/local-file';
+import { sharedStorage } from '../../host/storage/storage';
+import type { Log } from '../../ocf/log';
+import { attachedPaths, dataSetInUse } from '../../xcat/attached-data';
+import { readSavedSite } from './saved-site';
+import type { SavedState } from './saved-state';
+
+const directory = '/root/.ssh';
+const keyNames = ['id_rsa', 'id_ecdsa', 'id_ed25519'] as const;
+/** The keys that compute nodes accept for root. xcatconfig adds the key of the node that it runs on. */
+const authorizedKeys = 'postscripts/_ssh/authorized_keys';
+const savedName = 'root-keys';
+/** Keys that compute nodes do not accept yet. */
+const pendingName = 'root-keys-coming';
+export const rootKeyRecordNames = [savedName, pendingName];
+const overrideName = 'ssh-before';
+/** Records which of this node's own keys are set aside while the management node's keys replace them. */
+export const keyOverridesPath = overridesRecordPath(overrideName);
+
+/** Has ssh offer this node's own keys too while they are set aside, because the other host and the site's servers may accept only those. */
+const clientConfiguration = '/etc/ssh/ssh_config.d/xcatha.conf';
+const asideOf = (file: string) => join(directory, `.${file}.xcatha-local`);
+
+/** The key files, the places where this node's own are set aside, and the configuration that names those. */
+export const rootKeyPaths = keyNames
+  .flatMap((name) => [name, `${name}.pub`])
+  .flatMap((file) => [join(directory, file), asideOf(file)])
+  .concat(clientConfiguration);
+
+/** The contents of a private key file and its .pub file. */
+interface KeyPair {
+  readonly private: string;
+  readonly public: string;
+}
+
+type KeyName = (typeof keyNames)[number];
+type KeyPairs = Readonly<Partial<Record<KeyName, KeyPair>>>;
+
+/**
+ * Compute nodes accept only the root key of the node on which xCAT was first configured (docs/xcat.md, section 6), so that key moves with
+ * the management node. The node that has it saves it; on the other node it replaces root's own key while that node is active. A key that
+ * compute nodes already accept is left alone.
+ * @throws Failure `storage-*`; system errors.
+ */
+export async function restoreRootKeys(savedState: SavedState, log: Log): Promise<void> {
+  if (keysAreShared()) return;
+  const admits = await authorizedKeyMatcher(savedState);
+  const saved = await Promise.all([savedName, pendingName].map((name) => readSaved(savedState, name)));
+  const admitted = (name: KeyName) => saved.map((pairs) => pairs[name]).find(admits);
+  const standIns = keyNames.filter((name) => admitted(name) !== undefined && !admits(localKeyPair(name)));
+  const files = standIns.flatMap((name) => filesOf(name, admitted(name)));
+  const obstacles = files.length > 0 ? await overrideFiles(overrideName, [...files, offeringOwnKeys()]) : [];
+  for (const path of obstacles) log.warning(`root's ssh key was not replaced: ${path} is in the way`);
+  if (obstacles.length === 0)
+    for (const name of standIns) log.info(`${join(directory, name)} is now the management node's key`);
+  await saveRootKeys(savedState);
+  if (!keyNames.map(localKeyPair).some(admits)) {
+    log.warning(
+      `none of root's ssh keys is in ${authorizedKeys} of site.installdir: this node cannot log in to compute nodes`,
+    );
+  }
+}
+
+/** Saves the keys of this node that compute nodes accept, for the other nodes. @throws Failure `storage-*`. */
+export async function saveRootKeys(savedState: SavedState): Promise<void> {
+  if (keysAreShared()) return;
+  const admits = await authorizedKeyMatcher(savedState);
+  const saved = await readSaved(savedState, savedName);
+  const fresh = localKeyPairs().filter(([name, own]) => admits(own) && !admits(saved[name]));
+  if (fresh.length > 0) await savedState.write(savedName, { ...saved, ...Object.fromEntries(fresh) });
+}
+
+/**
+ * Saves new keys of the management node that compute nodes do not accept yet. `updatenode -k` distributes them later, without changing any
+ * local file that could trigger a save. @throws Failure `storage-*`.
+ */
+export async function savePendingRootKeys(savedState: SavedState): Promise<void> {
+  if (keysAreShared()) return;
+  const admits = await authorizedKeyMatcher(savedState);
+  const coming = localKeyPairs().filter(([, own]) => !admits(own));
+  if (coming.length > 0) await savedState.write(pendingName, Object.fromEntries(coming));
+}
+
+/** Restores this node's own keys, byte for byte. Throws system errors. */
+export async function revertRootKeys(log: Log): Promise<void> {
+  for (const path of await restoreOriginals(overrideName)) {
+    log.warning(
+      `root's ssh key was changed while this node was the management node and is kept; the node's original key is ${path}`,
+    );
+  }
+}
+
+/**
+ * Makes the accepted key permanent on a node that keeps running xCAT on its own disk. Returns the paths where its previous key is kept.
+ * @throws Failure `storage-*`; system errors.
+ */
+export async function makeRootKeysPermanent(savedState: SavedState, log: Log): Promise<string[]> {
+  await restoreRootKeys(savedState, log);
+  rmSync(clientConfiguration, { force: true });
+  return makeOverridesPermanent(overrideName);
+}
+
+/** Returns a test for whether compute nodes accept a key. */
+async function authorizedKeyMatcher(savedState: SavedState): Promise<(pair: KeyPair | undefined) => boolean> {
+  const { installDirectory = '/install' } = await readSavedSite(savedState);
+  const words = new Set<string>();
+  // xcatconfig writes below /install unless told otherwise, whatever the site table says.
+  for (const top of new Set(['/install', installDirectory])) {
+    const text = await sharedStorage(dataSetInUse()?.directory ?? top, savedState.deadline).read(
+      join(top, authorizedKeys),
+    );
+    for (const word of text?.split(/\s+/) ?? []) words.add(word);
+  }
+  // Compare only the key data: the options, type and comment around it may differ.
+  const keyOf = (pair: KeyPair) => pair.public.trim().split(/\s+/)[1] ?? '';
+  return (pair) => pair !== undefined && keyOf(pair) !== '' && words.has(keyOf(pair));
+}
+
+/** A site may have put /root/.ssh itself on the shared data. */
+function keysAreShared(): boolean {
+  return attachedPaths().some(({ path }) => `${directory}/`.startsWith(`${path}/`));
+}
+
+async function readSaved(savedState: SavedState, name: string): Promise<KeyPairs> {
+  return ((await savedState.read(name)) ?? {}) as KeyPairs;
+}
+
+function localKeyPairs(): (readonly [KeyName, KeyPair])[] {
+  return keyNames.flatMap((name) => {
+    const own = localKeyPair(name);
+    return own ? [[name, own] as const] : [];
+  });
+}
+
+function localKeyPair(name: string): KeyPair | undefined {
+  const [own, other] = [name, `${name}.pub`].map((file) => readLocalFile(join(directory, file)));
+  return own === undefined || other === undefined ? undefined : { private: own, public: other };
+}
+
+/** Once it is given any key, ssh no longer tries its default ones, so they come first. It passes over those that do not exist. */
+function offeringOwnKeys(): FileOverride {
+  const defaults = [...keyNames, 'id_ecdsa_sk', 'id_ed25519_sk', 'id_dsa'].map((name) => join(directory, name));
+  const keys = [...defaults, ...keyNames.map(asideOf)].map((path) => `  IdentityFile ${path}\n`).join('');
+  return {
+    path: clientConfiguration,
+    text: `# Written by xcatha while this node is active.\nMatch localuser root\n${keys}`,
+    mode: 0o644,
+  };
+}
+
+function filesOf(name: string, pair: KeyPair | undefined) {
+  if (!pair) return [];
+  return [
+    { path: join(directory, name), text: pair.private, mode: 0o600 },
+    { path: join(directory, `${name}.pub`), text: pair.public, mode: 0o644 },
+  ];
+}

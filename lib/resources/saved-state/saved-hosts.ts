@@ -1,0 +1,199 @@
+import { replaceFile, resolveLinks } from '../../host/files/atomic-file';
+import { unusedPath } from '../../host/files/paths';
+import { lineWords, textLines } from '../../host/files/text-file';
+import { hostsFile } from '../../host/names/hosts-file';
+import { lineMatcher, removeLines } from '../../host/names/line-edits';
+import type { Deadline } from '../../ocf/deadline';
+import { type Log, noLog } from '../../ocf/log';
+import { definedNodes, runMakeCommand, type SiteTable } from '../../xcat/client';
+import { type HostIdentity, hostIdentity } from './host-identity';
+import {
+  editHostsPermanently,
+  hostsMinusRestored,
+  installSavedLines,
+  readHostsFile,
+  runMakehostsRecorded,
+  saveNodeNames,
+} from './hosts-entries';
+import {
+  historyFileName,
+  readHistory,
+  type StartDecisions,
+  withLines,
+  withSavedList,
+  withStart,
+  withThisHost,
+  writeHistory,
+} from './hosts-history';
+import { linesOf } from './hosts-mappings';
+import { areEquivalent, type Merge, mergeByAdding, mergeWithHistory, movingEntries } from './hosts-merge';
+import { nodeLineMatcher } from './makehosts-lines';
+import type { SavedState } from './saved-state';
+
+const savedName = 'hosts';
+/** The entries that the set-up saves for the first start. */
+const firstName = 'names';
+export const hostsRecordNames = [savedName, firstName, historyFileName];
+/** How many outdated lines the log quotes. */
+const mostLogged = 20;
+
+interface InitialHostsEntries {
+  readonly lines: readonly string[];
+  /** The lines come from the host on which the tables were in use, and include those of makehosts. */
+  readonly fitTables?: boolean;
+}
+
+/**
+ * Restores the entries in /etc/hosts, both those from makehosts and the administrator's. DNS and DHCP take all names from there, and
+ * silently drop a missing one (docs/xcat.md, section 5). With `auto`, makehosts runs only if no complete list was saved. `isRestored`
+ * means that the entries were already restored here, and this node has been active since.
+ * @throws Failure `make-failed`, `storage-*`; Error for too large a file; system errors.
+ */
+export async function restoreHostsEntries(
+  site: SiteTable,
+  makehosts: 'always' | 'auto' | 'never',
+  isRestored: boolean,
+  savedState: SavedState | undefined,
+  deadline: Deadline,
+  log: Log = noLog,
+): Promise<void> {
+  const own = hostIdentity(site);
+  const { lines, isComplete, nodes } = await readSavedEntries(savedState);
+  const saved = isRestored ? linesToSave(readHostsFile(), own) : lines;
+  const text = hostsMinusRestored();
+  const merge =
+    savedState && isComplete && !isRestored
+      ? await mergeSavedList(text, saved, own, savedState)
+      : mergeByAdding(text, saved, own);
+  logOutdated(merge.outdated, log);
+  if (makehosts === 'always' || (makehosts === 'auto' && !isComplete)) {
+    await installSavedLines({ hidden: merge.hidden });
+    const before = hostsMinusRestored();
+    await runMakehostsRecorded(nodes ?? (await definedNodes(deadline)), () => runMakeCommand(['makehosts'], deadline));
+    const after = hostsMinusRestored();
+    // What makehosts has written takes precedence. A saved line that it has replaced may have had further names.
+    const written = removeLines(after, textLines(before));
+    const replaced = textLines(removeLines(before, textLines(after))).filter(lineMatcher(saved));
+    await installSavedLines({ restored: linesToAdd(written, merge.restored.concat(replaced), own) });
+  } else {
+    await installSavedLines(merge);
+    if (nodes) await saveNodeNames(nodes);
+  }
+  if (savedState) await saveHostsEntries(site, savedState, readHostsFile(), isRestored ? undefined : merge);
+}
+
+function logOutdated(lines: readonly string[], log: Log): void {
+  if (lines.length === 0) return;
+  const quoted = lines.slice(0, mostLogged).map((line) => `"${lineWords(line).join(' ')}"`);
+  const more = lines.length > mostLogged ? ` and ${lines.length - mostLogged} more` : '';
+  log.info(
+    `leaving out of ${hostsFile} what was changed or deleted on the management node: ${quoted.join(', ')}${more}`,
+  );
+}
+
+async function mergeSavedList(
+  text: string,
+  saved: readonly string[],
+  own: HostIdentity,
+  savedState: SavedState,
+): Promise<Merge> {
+  const { deadline } = savedState;
+  return mergeWithHistory(text, saved, own, await readHistory(savedState), {
+    nodes: () => definedNodes(deadline),
+    clusterWords: async () => (await import('./cluster-words.js')).wordsOfCluster(deadline),
+  });
+}
+
+/** The lines that the active node has saved last; undefined before the first start. @throws Failure `storage-*`. */
+export async function readSavedList(savedState: SavedState): Promise<string[] | undefined> {
+  return asLines(await savedState.read(savedName));
+}
+
+/**
+ * Returns the saved lines, whether they include those of xCAT's nodes, and the nodes if xCAT had to be asked. makehosts is avoided on a
+ * site that already has its nodes in /etc/hosts: it would reformat their lines, and bring back those that `makehosts -d` removed.
+ */
+async function readSavedEntries(
+  savedState: SavedState | undefined,
+): Promise<{ readonly lines: readonly string[]; readonly isComplete: boolean; readonly nodes?: readonly string[] }> {
+  const saved = savedState && (await readSavedList(savedState));
+  if (saved) return { lines: saved, isComplete: true };
+  const first = (await savedState?.read(firstName)) as Partial<InitialHostsEntries> | undefined;
+  const lines = asLines(first?.lines) ?? [];
+  if (!savedState || !first?.fitTables) return { lines, isComplete: false };
+  const nodes = await definedNodes(savedState.deadline);
+  return { lines, isComplete: lines.some(nodeLineMatcher(nodes)), nodes };
+}
+
+/** Saves the present names for the next node, and returns the saved lines. @throws as restoreHostsEntries. */
+export async function saveHostsEntries(
+  site: SiteTable,
+  savedState: SavedState,
+  text = readHostsFile(),
+  start?: StartDecisions,
+): Promise<string[]> {
+  // Nobody has deleted the entries of a file that a killed makehosts has emptied, or that an editor has saved as UTF-16.
+  if (text === '' || text.includes('\0.\0')) return [];
+  const own = hostIdentity(site);
+  const before = await readSavedList(savedState);
+  const after = linesToSave(text, own);
+  const isChanged = before === undefined || !areEquivalent(before, after);
+
+  // A line in the history that the list lacks counts as deleted. To survive a crash between the writes, the history gets the old lines
+  // before the list changes, and the new ones only afterwards.
+  const stored = await readHistory(savedState);
+  const withOldLines = isChanged ? withLines(stored, before ?? []) : stored;
+  const prepared = start ? withStart(withOldLines, own, start) : withThisHost(withOldLines, own);
+  await writeHistory(prepared, stored, savedState);
+  if (isChanged) await savedState.write(savedName, after);
+  await writeHistory(withSavedList(prepared, after), prepared, savedState);
+  return after;
+}
+
+/** Saves the names of a host with xCAT that has not been the cluster's management node yet. @throws as saveHostsEntries. */
+export async function saveInitialHostsEntries(
+  site: SiteTable,
+  savedState: SavedState,
+  fitTables = false,
+): Promise<void> {
+  const own = hostIdentity(site);
+  // The other host may start first, and must know which lines are this one's.
+  const history = await readHistory(savedState);
+  await writeHistory(withThisHost(history, own), history, savedState);
+  await savedState.write(firstName, {
+    lines: linesToSave(readHostsFile(), own),
+    fitTables,
+  } satisfies InitialHostsEntries);
+}
+
+/**
+ * Writes the management node's entries permanently on a node that keeps running xCAT on its own disk. If outdated lines are removed,
+ * returns the path of a copy of the previous file. @throws as restoreHostsEntries.
+ */
+export async function makeHostsEntriesPermanent(site: SiteTable, savedState: SavedState): Promise<string | undefined> {
+  const own = hostIdentity(site);
+  const { lines, isComplete } = await readSavedEntries(savedState);
+  if (!isComplete) await runMakeCommand(['makehosts'], savedState.deadline);
+  const text = readHostsFile();
+  const { hidden, restored } = isComplete
+    ? await mergeSavedList(text, lines, own, savedState)
+    : mergeByAdding(text, lines, own);
+  const copy = hidden.length > 0 ? unusedPath(`${resolveLinks(hostsFile)}.xcatha-before`) : undefined;
+  if (copy) await replaceFile(copy, Buffer.from(text, 'latin1'));
+  await editHostsPermanently(hidden, restored);
+  return copy;
+}
+
+function asLines(value: unknown): string[] | undefined {
+  return Array.isArray(value) ? value.map(String) : undefined;
+}
+
+/** Returns the lines of a hosts text that move with the management node. */
+export function linesToSave(text: string, own: HostIdentity): string[] {
+  return linesOf(movingEntries(textLines(text), own));
+}
+
+/** Returns the saved lines that are missing from a hosts text. A name that already has a local entry keeps it. */
+export function linesToAdd(text: string, saved: readonly string[], own: HostIdentity): readonly string[] {
+  return mergeByAdding(text, saved, own).restored;
+}

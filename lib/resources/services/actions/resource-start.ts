@@ -1,0 +1,385 @@
+import { takeOverUnits } from '../../../host/programs/owned-units';
+import { identityOf } from '../../../host/programs/processes';
+import { unitProcesses } from '../../../host/programs/unit-processes';
+import { disableIfEnabled } from '../../../host/programs/units';
+import type { ActionContext } from '../../../ocf/agent';
+import { raceTimeout } from '../../../ocf/deadline';
+import { errorText, Failure, type Problem } from '../../../ocf/failure';
+import { asWarning } from '../../../ocf/log';
+import { readSite, type SiteTable } from '../../../xcat/client';
+import { restoreRootKeys } from '../../saved-state/root-keys';
+import { restoreHostsEntries } from '../../saved-state/saved-hosts';
+import { readSavedSite, saveSite } from '../../saved-state/saved-site';
+import { openSavedState, restoreOrWarn } from '../../saved-state/saved-state';
+import { catalogue, groupUnits, type ServiceName, unitsOf } from '../catalogue';
+import { startClientTracking } from '../clients/client-tracker-unit';
+import { saveConsoleServer } from '../consoles';
+import { restoreServiceData } from '../data/restore';
+import { watchForChanges } from '../data/save-state';
+import { storeNicsInTables } from '../dhcp/adopt-interfaces';
+import { reportEditBackups } from '../faults/accepted-config';
+import { readConfiguration } from '../faults/configuration';
+import { cacheDiagnosis, clearDiagnoses, hasUnfinishedStart } from '../faults/diagnosis-cache';
+import { sharedFault } from '../faults/shared-fault';
+import { nfsRuns } from '../nfs/service';
+import { prepareNfs, startWithoutNfs, takeOverNfs } from '../nfs/start';
+import { restoreTimeConfig, skipTimeConfig } from '../ntp/time-config';
+import { saveAndReportServices } from '../required/reports';
+import { missingAtStart, missingServicesText, readServiceRecord } from '../required/required-services';
+import {
+  applyDhcpChoice,
+  chooseServices,
+  isNetworkService,
+  type ServiceInstance,
+  type ServiceOptions,
+  servicesForAction,
+  toServiceNames,
+  unitsToDisable,
+} from '../selection';
+import {
+  cachedSite,
+  cacheSiteTable,
+  recordStarted,
+  type StartedState,
+  startedState,
+  updateStartedState,
+} from '../started-services';
+import { updateTftp } from '../tftp';
+import { ownedUnits } from '../unit-settings';
+import { installFlushHook } from '../xcatd/flush-hook';
+import { isXcatdUp, xcatdRunsTftp } from '../xcatd/service';
+import { cancelGeneration, generateConfigurations, switchDhcpBackend } from './pending-config';
+import { saveSuccessfulStart } from './review-config';
+import { startOrFallBack, tolerateFailedStart } from './start-recovery';
+import { isNonXcatd, type NonXcatdService, startService, stopConflictingUnits } from './start-service';
+import { startXcatd } from './start-xcatd';
+import { isUnfinishedStart, unfinishedStartProblem } from './unfinished-start';
+import { retryContext } from './with-retries';
+
+// The steps of a start of xcat-services. start-service.ts has the start of a single service.
+
+/** How long a service waits for another whose start hangs: DHCP for a server of boot files, NFS for DNS, any for xcatd, ms. */
+const otherServiceMs = 30_000;
+
+type Startup = Readonly<Awaited<ReturnType<typeof prepareStart>>>;
+
+/** Chooses the services, and takes over their units for the cluster, unless that was done at boot. */
+export async function prepareStart(
+  options: ServiceOptions,
+  context: ActionContext,
+  whyDatabaseWaits: () => Promise<Problem | undefined>,
+) {
+  const { deadline, log, instance } = context;
+  const savedState = await openSavedState(context.node, deadline);
+  const known = startedState.recall(instance);
+  const [saved, record] = await Promise.all([
+    known?.site ?? readSavedSite(savedState),
+    savedState && readServiceRecord(instance, savedState),
+  ]);
+  const asked = servicesForAction(options, context, record?.asked);
+  const runsXcatd = asked.names.includes('xcatd');
+  const site = runsXcatd ? saved : ((await currentSite(saved, context)) ?? saved);
+  const missing = record ? missingAtStart(record, asked, site) : [];
+  if (missing.length > 0) log.warning(missingServicesText(missing, instance));
+  // A site that writes the configurations itself may have one for the other DHCP server.
+  const isTried = (name: ServiceName) => options.regenerate === 'never' && unitsOf(name).length > 0;
+  const names = asked.names.filter((name) => !missing.some((one) => one.name === name) || isTried(name));
+  const ofNfs = await prepareNfs(asked, options.except ?? [], known, savedState, context);
+  const chosen = await chooseServices({ ...asked, names }, savedState, deadline);
+  // The resource that runs xcatd skips any service that another resource runs, whatever the parameters say, so that no service has two
+  // owners.
+  const others = runsXcatd ? startedState.all(instance).flatMap((other) => toServiceNames(other.services)) : [];
+  const own = chosen.filter(({ name }) => !others.includes(name));
+  const services = site.master === '' ? own : applyDhcpChoice(own, site, log);
+  const state: StartedState = {
+    node: context.node,
+    asked,
+    missing,
+    starter: identityOf(process.pid),
+    services,
+    site,
+    databaseHost: known?.databaseHost,
+    pendingConfig: [],
+    attachedDirectories: known?.attachedDirectories ?? [],
+    nfsRanBefore: known?.nfsRanBefore ?? (services.some(({ name }) => name === 'nfs') && (await nfsRuns(deadline))),
+    ...ofNfs,
+    hostsRestored: known?.hostsRestored ?? false,
+    tftp: false,
+    listeners: [],
+  };
+  startedState.remember(instance, state);
+  if (!known) clearDiagnoses(instance);
+  await takeOverUnits(ownedUnits(services), deadline);
+  const retry = retryContext(options, context);
+  return {
+    options,
+    whyDatabaseWaits,
+    context,
+    retry,
+    savedState,
+    asked,
+    /** The resource's state before any service was touched. */
+    state,
+    site: cachedSite()?.site ?? site,
+    /** Why critical services did not come up. */
+    failures: [] as string[],
+    /** The services that did not come up, critical or not. */
+    failed: new Set<ServiceName>(),
+  };
+}
+
+/**
+ * Services that do not need xcatd start at once, on their data from the previous node. Meanwhile xcatd starts, then what depends on it.
+ * Returns whether one of the former is left waiting for its configuration.
+ */
+export async function startServices(startup: Startup): Promise<boolean> {
+  const { state, asked, context } = startup;
+  const plain = state.services.filter(isNonXcatd);
+  const bootServers = plain.filter(({ name }) => catalogue[name].servesBootFiles);
+  const others = plain.filter((service) => !bootServers.includes(service));
+  const { bootServersUp, bootFiles } = startBootServers(bootServers, startup);
+  const pending = restoreAll(others, startup);
+  const unconfigured = pending.then((names) => startAll(others.filter(isNetworkService), names, startup, bootFiles));
+  const results = await Promise.allSettled([
+    bootServersUp,
+    startWithoutNfs(state, asked, context),
+    unconfigured,
+    // It resets the previous node's connections, whose clients then find the web server up.
+    startup.savedState && bootFiles.then(() => startClientTracking(asked, context)),
+    hasXcatd(startup) ? startXcatdAndConsoles(pending, startup) : undefined,
+  ]);
+  for (const result of results) if (result.status === 'rejected') throw result.reason;
+  await followTimeConfig(startup);
+  return (await pending).length + (await unconfigured).length > 0;
+}
+
+/** Last, because DNS and DHCP must not wait for a restart of the time service. The node keeps the time without it. */
+async function followTimeConfig({ state, savedState, context }: Startup): Promise<void> {
+  const { instance, deadline, log } = context;
+  const ntp = state.services.find(({ name }) => name === 'ntp');
+  if (!savedState || !ntp) return;
+  try {
+    if (!hasUnfinishedStart(instance, 'ntp')) await restoreTimeConfig(savedState, log);
+    else if (await skipTimeConfig(savedState)) reportMissingTimeConfig(context);
+  } catch (error) {
+    log.warning(`the configuration of makentp was not installed: ${errorText(error)}`);
+    const problem = await unfinishedStartProblem(ntp, deadline);
+    if (problem) leaveToMonitor(ntp, problem, context);
+  }
+}
+
+/** Compute nodes get no time without that configuration, so the resource stays degraded after the service has come up. */
+function reportMissingTimeConfig({ instance }: ActionContext): void {
+  const warning = `the configuration of makentp, because ntp started late; restart ${instance}`;
+  updateStartedState(instance, ({ restoreWarnings = [] }) => ({ restoreWarnings: [...restoreWarnings, warning] }));
+}
+
+/** Records an unfinished start. The monitors report it until the service is up, and the deep one repeats it if systemd gives up. */
+function leaveToMonitor({ name }: ServiceInstance, { id, message }: Problem, { instance }: ActionContext): void {
+  cacheDiagnosis(instance, name, { down: { id, message } });
+}
+
+/** `bootFiles` is what DHCP waits for: a server that fails or hangs does not hold it back. */
+function startBootServers(services: readonly NonXcatdService[], startup: Startup) {
+  let onRetry = () => {};
+  const failedOnce = new Promise<void>((resolve) => {
+    onRetry = resolve;
+  });
+  const bootServersUp = startAll(services, [], { ...startup, retry: { ...startup.retry, onRetry } });
+  const bootFiles = raceTimeout(Promise.race([bootServersUp, failedOnce]), otherServiceMs, undefined);
+  return { bootServersUp, bootFiles };
+}
+
+/**
+ * Has xCAT generate the configurations that were not in the shared data. If that is not allowed, the services start on the existing ones.
+ */
+export async function generateMissingConfig(startup: Startup, isConfigPending: boolean): Promise<void> {
+  const { options, context, retry, savedState } = startup;
+  const { deadline, log, instance } = context;
+  if (!hasXcatd(startup) && !(isConfigPending && isXcatdUp(startup.site))) return;
+  // Another resource may have just started xcatd, and not read its site table yet.
+  const { site, hasWrongMaster } = cachedSite() ?? (await cacheSiteTable(await readSite(deadline), context));
+  switchDhcpBackend(site, log);
+  if (options.regenerate === 'never' || hasWrongMaster) {
+    await startAll(cancelGeneration(instance), [], {
+      ...startup,
+      site,
+      options: { ...options, regenerate: 'never' },
+    });
+    return;
+  }
+  if (savedState) {
+    const regeneratesDhcp = startedState.all().some((resource) => resource.pendingConfig?.includes('dhcpd'));
+    await storeNicsInTables(savedState, regeneratesDhcp, context).catch(
+      asWarning(log, "xCAT's tables may not name this node's interfaces"),
+    );
+  }
+  const made = await generateConfigurations(site, savedState, retry);
+  for (const [name, problem] of made) {
+    if (problem === undefined) continue;
+    // A service of the other resource is reported by that one's monitor.
+    const own = startedState.recall(instance)?.services.find((service) => service.name === name);
+    if (own) await giveUp(own, problem, startup);
+    else log.warning(`continuing without ${name}`);
+  }
+  if (savedState) await saveConsoleServer(savedState);
+  // Some of xCAT's commands enable what they start.
+  if (made.size > 0) await disableIfEnabled(groupUnits(), deadline);
+}
+
+/** @throws Failure `services-failed` if a critical service did not come up. */
+export async function finishStart({ context, asked, state, failures, failed, savedState }: Startup): Promise<void> {
+  // An upgrade may have enabled them since, as some of xCAT's commands do.
+  await disableIfEnabled(unitsToDisable(state.services), context.deadline);
+  const started = updateStartedState(context.instance, () => ({ tftp: xcatdRunsTftp() }));
+  if (started && savedState) {
+    const site = cachedSite()?.site ?? started.site;
+    const working = started.services.filter(({ name }) => !failed.has(name) && !started.pendingConfig?.includes(name));
+    await Promise.all([
+      ...working.map((service) => saveSuccessfulStart(service, site, savedState)),
+      ...started.services.map(
+        ({ name }) => catalogue[name].generator && reportEditBackups(name, savedState, context.instance),
+      ),
+    ]).catch(asWarning(context.log, 'the accepted configuration was not saved'));
+  }
+  if (failures.length > 0) throw new Failure('services-failed', failures.join('; '));
+  if (started) await saveAndReportServices(started, asked, context);
+}
+
+function hasXcatd({ state }: Startup): boolean {
+  return toServiceNames(state.services).includes('xcatd');
+}
+
+/** Reads the current site table if xcatd already runs. Returns undefined if it does not, as in a takeover. */
+async function currentSite(saved: SiteTable, context: ActionContext): Promise<SiteTable | undefined> {
+  if (!isXcatdUp(saved)) return undefined;
+  const told = await readSite(context.deadline.within(otherServiceMs)).catch(() => undefined);
+  return told && (await cacheSiteTable(told, context)).site;
+}
+
+/**
+ * Restores the services' data, and records and returns those whose configuration xCAT must generate. A service that has been running since the shared
+ * data was attached is left alone.
+ */
+async function restoreAll(
+  services: readonly NonXcatdService[],
+  { options, context, savedState, state }: Startup,
+): Promise<readonly ServiceName[]> {
+  const { deadline, log, instance } = context;
+  await Promise.all(services.map((service) => stopConflictingUnits(service, deadline)));
+  const idle = services.filter(({ units }) => units.every((unit) => unitProcesses(unit).length === 0));
+  const generated = (those: readonly NonXcatdService[]) =>
+    toServiceNames(those).filter((name) => catalogue[name].generator !== undefined);
+  const unfit = savedState ? await restoreServiceData(instance, idle, state.site, savedState, log) : generated(idle);
+  const pendingConfig = { never: [], auto: unfit, always: generated(services) }[options.regenerate];
+  updateStartedState(instance, () => ({ pendingConfig }));
+  return pendingConfig;
+}
+
+/**
+ * Starts in parallel the services that need no new configuration: DHCP once `bootFiles` are served, and NFS after DNS. Returns those that
+ * have lost their configuration, and now wait for a new one.
+ */
+async function startAll(
+  services: readonly NonXcatdService[],
+  pendingConfig: readonly ServiceName[],
+  startup: Startup,
+  bootFiles?: Promise<unknown>,
+): Promise<ServiceName[]> {
+  const ready = services.filter(({ name }) => !pendingConfig.includes(name));
+  const dns = ready.find(({ name }) => name === 'named');
+  const named = Promise.resolve(dns && startOne(dns, startup));
+  const start = async (service: NonXcatdService) => {
+    if (service.name === 'dhcpd') await bootFiles;
+    // NFS would refuse clients whose names it cannot resolve.
+    if (service.name === 'nfs') await raceTimeout(named, otherServiceMs, undefined);
+    return service === dns ? named : startOne(service, startup);
+  };
+  const results = await Promise.all(ready.map(start));
+  return toServiceNames(ready.filter((_service, index) => results[index] === 'lost'));
+}
+
+/** Starts a service, and records the result. If it has no configuration or zone left to start on, xCAT is to generate one. */
+async function startOne(service: NonXcatdService, startup: Startup): Promise<'lost' | undefined> {
+  const { options, context, savedState, state, site } = startup;
+  const { instance, deadline } = context;
+  const { name } = service;
+  const retry = { ...startup.retry, isOptional: !options.critical.includes(name) };
+  const start = () =>
+    catalogue[name].generator
+      ? startOrFallBack(service, { ...startup, retry })
+      : startService(service, site, 'asItIs', retry);
+  try {
+    recordStarted(
+      instance,
+      name,
+      await (name === 'nfs' ? takeOverNfs(service, state, savedState, context, start) : start()),
+    );
+  } catch (error) {
+    const current = await readConfiguration(service, site, deadline).catch(() => undefined);
+    if ((current?.isLost || current?.lacksOwnZone) && options.regenerate !== 'never') {
+      updateStartedState(instance, ({ pendingConfig = [] }) => ({ pendingConfig: [...pendingConfig, name] }));
+      return 'lost';
+    }
+    if (state.missing?.some((one) => one.name === name)) recordStarted(instance, name, undefined);
+    else await giveUp(service, error, startup);
+  }
+  return undefined;
+}
+
+/** Goes on without a service. The start will fail if the service is critical and may work on another node. */
+async function giveUp(service: ServiceInstance, error: unknown, startup: Startup): Promise<void> {
+  const { options, context, failed, failures } = startup;
+  failed.add(service.name);
+  if (isUnfinishedStart(error)) leaveToMonitor(service, error, context);
+  if (!options.critical.includes(service.name))
+    context.log.warning(`${service.name} is not critical: continuing without it`);
+  else if (!(await tolerateFailedStart(service, error, startup))) failures.push(errorText(error));
+}
+
+/** Whether xcatd may keep running although it refuses root's requests. It still serves the compute nodes then. */
+async function excuseRefusal(refusal: Failure, startup: Startup): Promise<boolean> {
+  const xcatd = { name: 'xcatd', units: unitsOf('xcatd') } as const;
+  const fault = await sharedFault(xcatd, refusal, startup.site, startup.savedState);
+  const isExcused = await tolerateFailedStart(xcatd, fault ?? refusal, startup);
+  if (isExcused) startup.failed.add('xcatd');
+  return isExcused;
+}
+
+/** Starts xcatd on the expected data, restores names and keys, and starts the console server. */
+async function startXcatdAndConsoles(pending: Promise<readonly ServiceName[]>, startup: Startup): Promise<void> {
+  const { options, context, retry, savedState, state } = startup;
+  const { deadline, log, instance } = context;
+  if (savedState) {
+    await installFlushHook().catch(asWarning(log, "a power cut may lose the results of xCAT's last commands"));
+  }
+  const warnings: string[] = [];
+  const keys = savedState && restoreOrWarn("root's ssh key", restoreRootKeys(savedState, log), warnings);
+  // The console server only needs a running xcatd, so it does not wait for the queries that follow, which take a second.
+  let consoles: Promise<unknown> | undefined;
+  const startConsoles = () => {
+    const servers = state.services.filter(isNonXcatd).filter((service) => !isNetworkService(service));
+    consoles ??= pending.then((names) => startAll(servers, names, startup));
+    consoles.catch(() => undefined);
+  };
+  const [{ site: told, databaseHost }] = await Promise.all([
+    startXcatd(options.database, startup.site, retry, {
+      onUp: startConsoles,
+      whyDatabaseWaits: startup.whyDatabaseWaits,
+      isExcused: (refusal) => excuseRefusal(refusal, startup),
+    }),
+    keys,
+  ]);
+  const { site, hasWrongMaster } = await cacheSiteTable(told, context);
+  updateStartedState(instance, () => ({ databaseHost }));
+  if (savedState) await saveSite(site, savedState);
+  await updateTftp(site, deadline).catch(asWarning(log));
+  const makehosts = hasWrongMaster || startup.failed.has('xcatd') ? 'never' : options.regenerate;
+  const names = restoreHostsEntries(site, makehosts, state.hostsRestored === true, savedState, deadline, log);
+  const [hostsRestored] = await Promise.all([restoreOrWarn('names in /etc/hosts', names, warnings), consoles]);
+  updateStartedState(instance, ({ restoreWarnings = [] }) => ({
+    hostsRestored,
+    restoreWarnings: [...warnings, ...restoreWarnings],
+  }));
+  if (savedState) await watchForChanges(site, deadline);
+}

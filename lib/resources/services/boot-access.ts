@@ -1,0 +1,71 @@
+import { join } from 'node:path';
+import { readLocalFile } from '../../host/files/local-file';
+import { parentDirs } from '../../host/files/paths';
+import { procText } from '../../host/programs/processes';
+import { shellWord } from '../../host/programs/shell-word';
+import { unitProcesses } from '../../host/programs/unit-processes';
+import { readMounts, resolveMount, resolveSymlinks } from '../../host/storage/mounts';
+import { sharedStorage, storageTimeoutMs } from '../../host/storage/storage';
+import type { Deadline } from '../../ocf/deadline';
+import { errorText, type Problem, repairCommandPrefix } from '../../ocf/failure';
+import type { SiteTable } from '../../xcat/client';
+import { configurationDirectory } from '../../xcat/layout';
+import type { ServiceInstance } from './selection';
+
+// The kernel is asked, as the server's user. A 403 proves nothing: xCAT forbids listings, and a site may admit only its compute nodes.
+
+/** What every site's nodes fetch. Other places may be private or unused. */
+const inTftp = ['.', 'xcat'];
+const inInstall = ['.', 'postscripts', 'postscripts/xcatdsklspost'];
+
+/**
+ * Names the paths that the web or TFTP server may not read. It touches no file system but the shared storage, which would be blamed for a
+ * child that hangs. Never throws: if it cannot tell, the problem is `service-unchecked`.
+ */
+export async function unreadableFiles(service: ServiceInstance, site: SiteTable, deadline: Deadline) {
+  const { name } = service;
+  const [, user, group] = (name === 'http' ? workerOf(service) : name === 'tftp' && tftpAccount(site)) || [];
+  if (user === undefined) return undefined;
+  const { tftpDirectory = '/tftpboot', installDirectory = '/install' } = site;
+  const mounts = readMounts();
+  const shared = resolveMount(mounts, configurationDirectory)?.device;
+  const sharedIn = (directory: string, paths: readonly string[]) =>
+    paths
+      .map((path) => resolveSymlinks(mounts, join(directory, path)))
+      .filter((path) => resolveMount(mounts, path)?.device === shared);
+  const served = sharedIn(tftpDirectory, inTftp);
+  if (name === 'http') served.unshift(...sharedIn(installDirectory, inInstall));
+  if (served.length === 0) return undefined;
+  if (deadline.remaining() < storageTimeoutMs) return unchecked(name, 'no time was left');
+  const paths = new Set(served.flatMap((path) => [...parentDirs(path), path]));
+  const asUser = ['setpriv', `--reuid=${user}`, `--regid=${group}`, '--init-groups', '--'];
+  // A link may lead to another file system. It comes before the paths below it, and ends the search.
+  const untilLink = ['-maxdepth', '0', '-type', 'l', '-quit', '-o'];
+  const isClosed = ['(', '-type', 'd', '!', '-executable', '-o', '-type', 'f', '!', '-readable', ')', '-print'];
+  const words = [...asUser, 'find', ...paths, ...untilLink, ...isClosed];
+  const found = await sharedStorage(configurationDirectory, deadline).run(words).catch(errorText);
+  if (typeof found === 'string') return unchecked(name, found);
+  // The exit code does not tell, because find also fails for a path that does not exist.
+  if (found.stderr.startsWith('setpriv:')) return unchecked(name, found.stderr.trim());
+  // in.tftpd enters its directory as root.
+  const aboveRoot = name === 'tftp' ? parentDirs(resolveSymlinks(mounts, tftpDirectory)) : [];
+  const closed = (found.stdout.match(/.+/g) ?? []).filter((path) => !aboveRoot.includes(path));
+  const message = `${name} may not read ${closed.join(', ')}, so nodes cannot boot${repairCommandPrefix}chmod a+rX ${closed.map(shellWord).join(' ')}`;
+  return closed.length > 0 ? ({ id: 'files-unreadable', message } satisfies Problem) : undefined;
+}
+
+function unchecked(name: string, cause: string): Problem {
+  return { id: 'service-unchecked', message: `could not test whether ${name} may read the boot files: ${cause}` };
+}
+
+/** Matches the UID and GID of a process that has given up root's. */
+function workerOf({ units }: ServiceInstance): RegExpExecArray | null {
+  const statuses = units.flatMap(unitProcesses).map((pid) => procText(`${pid}/status`));
+  return /^Uid:\s+([1-9]\d*).*\nGid:\s+(\d+)/m.exec(statuses.join('\n'));
+}
+
+/** Matches the UID and GID that in.tftpd takes for each request. */
+function tftpAccount({ tftpFlags = '' }: SiteTable): RegExpExecArray | null {
+  const user = /(?:^|\s)(?:--user=?|-[46clpsv]*u)\s*["']?([\w.-]+)/.exec(tftpFlags)?.[1] ?? 'nobody';
+  return new RegExp(`^${user}:[^:]*:(\\d+):(\\d+):`, 'm').exec(readLocalFile('/etc/passwd') ?? '');
+}

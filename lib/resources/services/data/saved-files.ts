@@ -1,0 +1,194 @@
+import { removeFile } from '../../../host/files/atomic-file';
+import { withLockOrTimeout } from '../../../host/lock';
+import { hostsFile } from '../../../host/names/hosts-file';
+import type { Deadline } from '../../../ocf/deadline';
+import type { Log } from '../../../ocf/log';
+import { definedNodes, readSite, type SiteTable } from '../../../xcat/client';
+import { hasUnknownLines, readHostsWhenIdle, removeSavedLines, saveNodeNames } from '../../saved-state/hosts-entries';
+import {
+  makeRootKeysPermanent,
+  revertRootKeys,
+  rootKeyPaths,
+  rootKeyRecordNames,
+  savePendingRootKeys,
+  saveRootKeys,
+} from '../../saved-state/root-keys';
+import {
+  hostsRecordNames,
+  makeHostsEntriesPermanent,
+  saveHostsEntries,
+  saveInitialHostsEntries,
+} from '../../saved-state/saved-hosts';
+import { saveSite, siteRecordName } from '../../saved-state/saved-site';
+import type { SavedState } from '../../saved-state/saved-state';
+import { catalogue, type ServiceName, serviceNames } from '../catalogue';
+import { fixLogrotateRule } from '../console-logs';
+import { reloadConserverIfChanged, saveConsoleServer } from '../consoles';
+import { makeTimeConfigPermanent, revertTimeConfig, saveTimeConfig, timeConfigFiles } from '../ntp/time-config';
+import { flushHookFile } from '../xcatd/flush-hook';
+import { recordInitialOwners, saveServiceFiles } from './record';
+
+// The local files and records that follow the active node, besides the shared paths. A start installs each one at the moment that a
+// service needs it (actions/resource-start.ts); everything else goes through this table. NFS hands its exports over itself (nfs/).
+
+/**
+ * When the active node saves. `changed`: the path unit has fired. `command`: an xCAT command waits for it, so xCAT cannot be asked.
+ * `stopping` and `stopped`: before and after a stop has ended the services.
+ */
+type Occasion = 'changed' | 'command' | 'stopping' | 'stopped';
+
+/** The node that saves. */
+interface ActiveNode {
+  readonly site: SiteTable;
+  /** The services whose files on this node are current. */
+  readonly services: readonly ServiceName[];
+  readonly savedState: SavedState;
+}
+
+/** The node that gets its own files back. */
+interface PassiveNode {
+  readonly deadline: Deadline;
+  readonly log: Log;
+  /** The lines of /etc/hosts that the next node is known to get. Undefined after a crash. */
+  readonly savedHosts?: readonly string[] | undefined;
+}
+
+interface RoleFile {
+  /** Its name in messages. */
+  readonly what: string;
+  /** The local paths that differ between the active and a passive node. */
+  readonly paths?: readonly string[];
+  /** For the set-up: saves it for the first start, which may be on another node. `fitsTables` is false in a restore. */
+  readonly saveInitial?: (site: SiteTable, savedState: SavedState, fitsTables: boolean) => Promise<void>;
+  /** For the rollback of a set-up: the names in the saved state to delete. */
+  readonly records?: readonly string[];
+  readonly save?: Partial<Record<Occasion, (node: ActiveNode) => Promise<unknown>>>;
+  /** Gives the node its own file back, when the service `after` has stopped and at boot. */
+  readonly restoreOwn?: { readonly after: ServiceName; readonly run: (node: PassiveNode) => Promise<void> };
+  /** For a removal, on the node that keeps xCAT. Returns what to tell the administrator. */
+  readonly makePermanent?: (savedState: SavedState, log: Log) => Promise<string[]>;
+}
+
+/** Without it, a process that has read an older text could save it last. */
+const savingLock = '/run/xcatha-saving.lock';
+/** How long a stop waits for xCAT's list of nodes, ms. */
+const nodesLimitMs = 5000;
+
+export const savedFiles: readonly RoleFile[] = [
+  // First, because its removal makes room on a full disk.
+  {
+    what: 'the flush hook',
+    paths: [flushHookFile],
+    restoreOwn: { after: 'xcatd', run: async () => removeFile(flushHookFile) },
+  },
+  {
+    what: 'names in /etc/hosts',
+    paths: [hostsFile],
+    saveInitial: saveInitialHostsEntries,
+    records: hostsRecordNames,
+    // Once the services have stopped, finishStop saves them, because it needs the lines.
+    save: {
+      changed: saveFinishedHosts,
+      command: saveFinishedHosts,
+      stopping: ({ site, savedState }) => saveHostsEntries(site, savedState),
+    },
+    restoreOwn: { after: 'xcatd', run: ({ savedHosts }) => removeSavedLines(savedHosts) },
+    async makePermanent(savedState) {
+      const copy = await makeHostsEntriesPermanent(await readSite(savedState.deadline), savedState);
+      return copy
+        ? [
+            `/etc/hosts no longer has the lines that were changed or deleted on the management node; the previous file is saved as ${copy}`,
+          ]
+        : [];
+    },
+  },
+  // The entries below look up their paths in this copy.
+  {
+    what: 'the site table',
+    // Unlike saveSite, this leaves no run-time state on the node.
+    saveInitial: (site, savedState) => savedState.write(siteRecordName, site),
+    records: [siteRecordName],
+    save: { changed: saveCurrentSite },
+  },
+  {
+    what: 'the configuration of DNS, DHCP and consoles',
+    paths: serviceNames.flatMap((name) => catalogue[name].data?.files ?? []),
+    saveInitial: (_site, savedState) => recordInitialOwners(savedState),
+    save: {
+      changed: saveFilesWithLock,
+      command: saveFilesWithLock,
+      stopped: ({ services, savedState }) => saveServiceFiles(services, savedState),
+    },
+  },
+  {
+    what: 'the configuration of makentp',
+    paths: Object.values(timeConfigFiles),
+    save: { changed: saveTime, stopped: saveTime },
+    restoreOwn: { after: 'ntp', run: ({ deadline, log }) => revertTimeConfig(deadline, log) },
+    makePermanent: async (savedState, log) =>
+      (await makeTimeConfigPermanent(savedState, log)).map(
+        (path) => `the time service keeps the configuration of makentp; this node's previous one is saved as ${path}`,
+      ),
+  },
+  {
+    what: 'the console server in use',
+    save: {
+      changed: ({ savedState }) => saveConsoleServer(savedState).then(reloadConserverIfChanged),
+      stopping: ({ savedState }) => saveConsoleServer(savedState),
+    },
+  },
+  { what: 'the rotation of the console logs', restoreOwn: { after: 'xcatd', run: fixLogrotateRule } },
+  {
+    what: "the list of xCAT's nodes",
+    save: {
+      changed: async ({ savedState }) => saveNodeNames(await definedNodes(savedState.deadline)),
+      async stopping({ savedState }) {
+        if (hasUnknownLines()) await saveNodeNames(await definedNodes(savedState.deadline.within(nodesLimitMs)));
+      },
+    },
+  },
+  // Last, because xcatconfig writes a new key before it authorizes it.
+  {
+    what: "root's ssh key",
+    paths: rootKeyPaths,
+    saveInitial: (_site, savedState) => saveRootKeys(savedState),
+    records: rootKeyRecordNames,
+    save: {
+      changed: ({ savedState }) => saveRootKeys(savedState).then(() => savePendingRootKeys(savedState)),
+      stopping: ({ savedState }) => saveRootKeys(savedState),
+    },
+    restoreOwn: { after: 'xcatd', run: ({ log }) => revertRootKeys(log) },
+    makePermanent: async (savedState, log) =>
+      (await makeRootKeysPermanent(savedState, log)).map(
+        (path) => `root's ssh key is the one that compute nodes accept; this node's previous key is saved as ${path}`,
+      ),
+  },
+];
+
+/** Saves what is due on this occasion. One that fails does not keep the others from being saved. @throws the first error. */
+export async function saveStateFiles(occasion: Occasion, node: ActiveNode): Promise<void> {
+  const errors: unknown[] = [];
+  for (const { save } of savedFiles) await save?.[occasion]?.(node).catch((error: unknown) => errors.push(error));
+  if (errors.length > 0) throw errors[0];
+}
+
+function saveFinishedHosts({ site, savedState }: ActiveNode): Promise<unknown> {
+  const { deadline } = savedState;
+  return withLockOrTimeout(savingLock, deadline, async () =>
+    saveHostsEntries(site, savedState, await readHostsWhenIdle(deadline)),
+  );
+}
+
+/** Keeps `master`, which the start may have corrected. */
+async function saveCurrentSite({ site: { master }, savedState }: ActiveNode): Promise<void> {
+  const site = await readSite(savedState.deadline).catch(() => undefined);
+  if (site) await saveSite({ ...site, master }, savedState);
+}
+
+function saveFilesWithLock({ services, savedState }: ActiveNode): Promise<void> {
+  return withLockOrTimeout(savingLock, savedState.deadline, () => saveServiceFiles(services, savedState));
+}
+
+async function saveTime({ services, savedState }: ActiveNode): Promise<void> {
+  if (services.includes('ntp')) await saveTimeConfig(savedState);
+}

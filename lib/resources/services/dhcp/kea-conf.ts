@@ -1,0 +1,176 @@
+import { type ConfigFiles, configTokens } from '../../../host/files/config-files';
+import {
+  type Edit,
+  endOfList,
+  insertAfter,
+  isQuoted,
+  replaceQuoted,
+  type Token,
+  tokenize,
+  unquoted,
+} from '../../../host/files/config-tokens';
+import type { Network } from '../../../host/network/ip-address';
+import type { ServerReplacements } from '../../../xcat/references/replace-servers';
+import { replacementAddress, type ServerSetting } from '../data/settings';
+import {
+  type MissingServerId,
+  optionNames,
+  replaceListedServers,
+  replaceUrlServers,
+  type ServerIdLookup,
+  serverIdOption,
+  serverOptionNames,
+} from './options';
+
+// Kea's configuration: JSON with comments and includes.
+
+/** An object, a list or a scalar. */
+export interface KeaValue {
+  /** The scalar, or the opening bracket. */
+  readonly token: Token;
+  /** The entries of a list have the key of the list. */
+  readonly key: string;
+  readonly parent: KeaValue | undefined;
+  readonly children: KeaValue[];
+  /** The comma after it. */
+  comma?: Token;
+}
+
+/** Kea does not interpret what is below these keys. */
+const noteKeys = ['user-context', 'comment'];
+const serverKeys = ['next-server', 'server-hostname', 'server-ip', 'sender-ip', 'http-host'];
+const clientSettings = ['ip-address', 'hostname', 'host-name', 'hw-address', 'client-id', 'pool', 'subnet'];
+
+export function isKeaText(text: string): boolean {
+  const [first] = tokenize(text);
+  return /^[{["<]/.test(first?.text ?? '');
+}
+
+/** The values at all depths, in the order of the text, without the site's notes. Syntax errors are left to Kea's checker. */
+export function keaValues(files: ConfigFiles): KeaValue[] {
+  return valuesIn(configTokens(files));
+}
+
+/** Like keaValues for one text, with the lists of reservations empty. They are nearly all of a large site's file. */
+export function keaValuesWithoutReservations(text: string): KeaValue[] {
+  return valuesIn(tokensOutsideReservations(text));
+}
+
+function* tokensOutsideReservations(text: string): Generator<Token> {
+  for (let from: number | undefined = 0; from !== undefined; ) {
+    const offset: number = from;
+    from = undefined;
+    let [key, colon] = ['', ''];
+    for (const token of tokenize(text.slice(offset))) {
+      yield { ...token, start: offset + token.start, end: offset + token.end };
+      if (token.text === '[' && colon === ':' && key === '"reservations"') {
+        from = endOfList(text, offset + token.end);
+        break;
+      }
+      [key, colon] = [colon, token.text];
+    }
+  }
+}
+
+function valuesIn(tokens: Iterable<Token>): KeaValue[] {
+  const values: KeaValue[] = [];
+  let parent: KeaValue | undefined;
+  let key: string | undefined;
+  for (const token of tokens) {
+    if (token.text === ':') {
+      // The string before it was not a value.
+      parent?.children.pop();
+      key = unquoted(values.pop()?.token);
+    } else if (token.text === ',') {
+      const previous = parent?.children.at(-1);
+      if (previous) previous.comma = token;
+    } else if ('}]'.includes(token.text)) parent = parent?.parent;
+    else {
+      const inherited = parent?.key ?? '';
+      const value: KeaValue = {
+        token,
+        key: noteKeys.includes(inherited) ? inherited : (key ?? inherited),
+        parent,
+        children: [],
+      };
+      values.push(value);
+      parent?.children.push(value);
+      key = undefined;
+      if ('{['.includes(token.text)) parent = value;
+    }
+  }
+  return values.filter((value) => !noteKeys.includes(value.key));
+}
+
+function memberOf(object: KeaValue | undefined, key: string): KeaValue | undefined {
+  return object?.token.text === '{' ? object.children.find((child) => child.key === key) : undefined;
+}
+
+/** The text of an object's member; empty if there is none. */
+export function memberText(object: KeaValue | undefined, key: string): string {
+  return unquoted(memberOf(object, key)?.token).replaceAll('\\/', '/');
+}
+
+/** The member `key` of all objects that have, or are in a list that has, the key `owner`. */
+export function memberTokens(values: readonly KeaValue[], owner: string, key: string): Token[] {
+  return values.flatMap((value) => (value.key === key && value.parent?.key === owner ? value.token : []));
+}
+
+/** A SettingsReader. */
+export function* keaSettings(files: ConfigFiles, hosts: ServerReplacements): Generator<ServerSetting> {
+  for (const { token, key, parent } of keaValues(files)) {
+    if (!isQuoted(token)) continue;
+    const name = key === 'data' ? nameOfOption(parent) : key;
+    const isDnsServer = key === 'ip-address' && ['dns-servers', 'DhcpDdns'].includes(parent?.key ?? '');
+    if (clientSettings.includes(name) && !isDnsServer && parent?.key !== 'relay') continue;
+    let text = unquoted(token);
+    if (isDnsServer || serverOptionNames.has(name) || serverKeys.includes(key))
+      text = replaceListedServers(text, hosts);
+    if (key === 'data' || key === 'boot-file-name') text = replaceUrlServers(name, text, hosts);
+    if (key === 'interfaces') text = text.replace(/(?<=\/).+/, (ip) => replacementAddress(ip, hosts) ?? ip);
+    yield { name, values: [token], edits: replaceQuoted(token, text) };
+  }
+}
+
+function nameOfOption(option: KeaValue | undefined): string {
+  const [name, code, space] = [memberText(option, 'name'), memberText(option, 'code'), memberText(option, 'space')];
+  if (space !== '' && space !== 'dhcp4') return `${space}.${name || code}`;
+  return optionNames[code] ?? (name || `option ${code}`);
+}
+
+/** The network of an object that is an IPv4 subnet. */
+export function keaSubnet(object: KeaValue | undefined): Network | undefined {
+  const [, ip, prefix] = /^\s*([\d.]+)\/(\d+)\s*$/.exec(memberText(object, 'subnet')) ?? [];
+  return ip === undefined ? undefined : { ip, prefix: Number(prefix) };
+}
+
+/** The subnets that neither have nor inherit a server identifier. */
+export function keaMissingIds(files: ConfigFiles, identify: ServerIdLookup): MissingServerId[] {
+  const values = keaValues(files);
+  const lists = values.filter(({ key, token }) => key === 'option-data' && token.text === '[');
+  const own = lists.filter(({ children }) => children.some((option) => nameOfOption(option) === serverIdOption));
+  const identified = new Set(own.flatMap(({ parent }) => parent ?? []));
+  for (const value of values) if (value.parent && identified.has(value.parent)) identified.add(value);
+  const wantedBy = (scope: KeaValue | undefined) => {
+    const subnet = scope?.key === 'subnet4' && !identified.has(scope) ? keaSubnet(scope) : undefined;
+    return subnet && identify(subnet);
+  };
+  // Several scopes may include the same list. It can take an identifier only if they all want the same.
+  const placeOf = ({ token }: KeaValue) => `${token.path}:${token.start}`;
+  const wanted = new Map<string, Set<string | undefined>>();
+  for (const list of lists)
+    wanted.set(placeOf(list), (wanted.get(placeOf(list)) ?? new Set<string | undefined>()).add(wantedBy(list.parent)));
+
+  const addition = (scope: KeaValue, identifier: string): Edit | undefined => {
+    const option = `{ "name": "${serverIdOption}", "data": "${identifier}" }`;
+    const [list, network] = [memberOf(scope, 'option-data'), memberOf(scope, 'subnet')];
+    if (!list) return network && insertAfter(network.token, `, "option-data": [ ${option} ]`);
+    if (wanted.get(placeOf(list))?.size !== 1) return undefined;
+    return insertAfter(list.token, ` ${option}${list.children.length > 0 ? ',' : ' '}`);
+  };
+  return values.flatMap((scope) => {
+    const identifier = wantedBy(scope);
+    const subnet = identifier && keaSubnet(scope);
+    return subnet ? { subnet, edit: addition(scope, identifier) } : [];
+  });
+}

@@ -1,0 +1,102 @@
+import { isBelow } from '../../../host/files/paths';
+import { askNameServer } from '../../../host/network/service-requests';
+import { anyThreadIs } from '../../../host/programs/processes';
+import { run } from '../../../host/programs/run';
+import { unitProcesses } from '../../../host/programs/unit-processes';
+import { type Deadline, pollUntil } from '../../../ocf/deadline';
+import { Failure } from '../../../ocf/failure';
+import { attachedPaths } from '../../../xcat/attached-data';
+import type { SiteTable } from '../../../xcat/client';
+import { firstExistingConfig, hookCommand, type Service, uncheckedService, unitFields } from '../service';
+import { makednsMark, namedConfPaths } from './main-files';
+import type { ZoneAnswer } from './zone-query';
+
+const configurations = namedConfPaths({});
+/** Red Hat's manual tells sites to add their zones to the second file. */
+const files = ['/etc/named.conf', '/etc/named.rfc1912.zones'];
+/** Where Debian has sites put listen-on. */
+const debianOptions = '/etc/bind/named.conf.options';
+/** For this long, a refusal or SERVFAIL may only mean that named is starting or reloading, ms. */
+const settlingMs = 8000;
+/** How long to wait at most for the zones to load, ms. */
+const loadingMs = 2000;
+
+export const named: Service = {
+  ...unitFields({ debian: ['named', 'bind9'], redHat: ['named'], suse: ['named'], unknown: ['named', 'bind9'] }),
+  family: 'network',
+  supervisor: 'systemd',
+  critical: true,
+  tcp: [53],
+  udp: [53],
+  // With the `-` prefix, named starts even if the correction fails.
+  hooks: () => [`ExecStartPre=-${hookCommand('dns')}`],
+  data: {
+    // The first directory holds the configuration. The next three are where makedns may put the zones (docs/xcat.md, section 5). The last
+    // two are where Red Hat and SUSE keep included files (site.namedincludes).
+    directories: ['/etc/bind', '/var/named', '/var/lib/named', '/var/lib/bind', '/etc/named', '/etc/named.d'],
+    files,
+    // With site.dnsinterfaces, xCAT writes the addresses of its own node there.
+    namesNode: configurations,
+    accounts: ['bind', 'named'],
+  },
+  dataAt: (site) => ({
+    siteDirectories: site.zoneDirectories ?? [],
+    files: [...files, ...unsharedBindConfig(site)],
+    namesNode: [...namedConfPaths(site), debianOptions],
+  }),
+  generator: {
+    writes: configurations,
+    mainFiles: (_units, site) => firstExistingConfig('named', namedConfPaths(site)),
+    before: [['makedns', '-n']],
+    unfinishedMark: makednsMark,
+    impossibleReason: ({ domain }) =>
+      domain === undefined ? 'site.domain is not set, so makedns has nothing to generate' : undefined,
+    // makedns fails on a single invalid name in /etc/hosts, which must not stop the management node.
+    runsOnOldConfig: true,
+  },
+  externalReason: ({ externalDns }) => (externalDns ? 'site.externaldns is set' : undefined),
+  afterStart: afterLoading,
+  ask: answerProblem,
+  hungReason: 'dns-silent',
+};
+
+/** The file that site.bindconf names, if it would not move with the management node otherwise. */
+export function unsharedBindConfig({ bindConfig }: SiteTable): string[] {
+  const shared = [...files, ...(named.data?.directories ?? []), ...attachedPaths().map(({ path }) => path)];
+  return bindConfig === undefined || isBelow(bindConfig, shared) ? [] : [bindConfig];
+}
+
+async function afterLoading(deadline: Deadline, site: SiteTable): Promise<void> {
+  if (site.master === '' || (await answerProblem(site, deadline.within(loadingMs)))) return;
+  // Until named has loaded its zones it answers SERVFAIL, and it caches that answer for a second (servfail-ttl).
+  await run('rndc', ['flush'], { deadline, timeoutMs: 1000 });
+  const { updateVipRecords } = await import('./vip-records.js');
+  // named logs an update that it refuses, and serves without it.
+  await updateVipRecords(site, deadline).catch(() => undefined);
+}
+
+/** Whether the name server at the management node's address answers, asked directly and not through the resolver. */
+async function answerProblem(
+  { master, domain = 'localhost' }: SiteTable,
+  deadline: Deadline,
+): Promise<Failure | undefined> {
+  const { queryZoneSoa } = await import('./zone-query.js');
+  const settling = deadline.within(settlingMs);
+  // On a slow host, loading the zones takes longer.
+  const isLoading = () => named.units().some((unit) => unitProcesses(unit).some((pid) => anyThreadIs(pid, 'R')));
+  const isFinal = (found: ZoneAnswer) =>
+    found === 'served' || found === 'foreign' || found instanceof Error || (settling.passed() && !isLoading());
+  const answer = await pollUntil(() => queryZoneSoa(master, domain, deadline.remaining()), isFinal, deadline, 20);
+  if (answer instanceof Error) return uncheckedService('named', answer);
+  if (answer !== 'served' && answer !== 'foreign') {
+    if (answer === 'closed') return new Failure('dns-silent', `named does not listen on ${master}`);
+    const how = answer === 'SERVFAIL' ? 'answers SERVFAIL' : 'does not answer';
+    return new Failure('dns-silent', `the name server at ${master} ${how} for ${domain}`);
+  }
+  // A site may have named forward its domain.
+  if (answer === 'served' || (await askNameServer(master, domain, deadline))) return undefined;
+  return new Failure(
+    'site-changed',
+    `named runs, but does not serve ${domain}; after a change of site.domain, its zones must be made anew`,
+  );
+}

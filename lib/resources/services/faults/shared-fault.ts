@@ -1,0 +1,182 @@
+import { basename } from 'node:path';
+import { tokenize } from '../../../host/files/config-tokens';
+import { encodeLossless } from '../../../host/files/lossless-text';
+import { isBelow } from '../../../host/files/paths';
+import { lastRunLog } from '../../../host/programs/unit-log';
+import { exitReasons } from '../../../ocf/exit-reasons';
+import { Failure, type Problem } from '../../../ocf/failure';
+import type { SiteTable } from '../../../xcat/client';
+import type { SavedState } from '../../saved-state/saved-state';
+import type { ServiceName } from '../catalogue';
+import { runCheckerOnTexts } from '../data/checkers';
+import { allNodeAddresses } from '../data/peer-addresses';
+import { isIsc } from '../dhcp/dhcpd';
+import { localInterfaces } from '../dhcp/interface-names';
+import { unusableInterfaces } from '../dhcp/unusable-interfaces';
+import type { ServiceInstance } from '../selection';
+import { xcatdDataFault } from '../xcatd/faults';
+import { acceptedFilesForNode, readAcceptedConfig } from './accepted-config';
+import {
+  type ConfigError,
+  type Configuration,
+  checkFiles,
+  type FileTexts,
+  readConfiguration,
+  zoneError,
+} from './configuration';
+
+// Tells a fault of the shared data, which no restart or failover can cure, from a fault of this host. Starts and monitors both ask here.
+// The shared data is blamed only on evidence. Everything else fails over, until a second node has failed too.
+
+/** The check with which Red Hat's unit refuses to start if any zone is bad. named's own lines begin otherwise. */
+const zoneCheck = /^\S+\/\S+\/IN: /m;
+/** A checker's complaint about a file, library or interface that the other host may have. */
+const missingHere = /not found|No such file|Can't open|doesn't (exist|have address)|not present|hooks? librar/i;
+
+/** Returns the fault of the shared data that explains a service's problem, or undefined if the host may be at fault. Never throws. */
+export async function sharedFault(
+  service: ServiceInstance,
+  problem: Problem,
+  site: SiteTable,
+  savedState: SavedState | undefined,
+): Promise<Failure | undefined> {
+  if (!savedState) return undefined;
+  const evidence =
+    service.name === 'xcatd'
+      ? xcatdDataFault(problem, site, savedState)
+      : configurationFault(service, problem, site, savedState);
+  // What cannot be read proves nothing.
+  return (
+    (await evidence.catch(() => undefined)) ?? failureOnAllNodes(service, problem, savedState).catch(() => undefined)
+  );
+}
+
+async function configurationFault(
+  service: ServiceInstance,
+  problem: Problem,
+  site: SiteTable,
+  savedState: SavedState,
+): Promise<Failure | undefined> {
+  const { deadline } = savedState;
+  const mayBeConfig = exitReasons[problem.id].cause === 'host or configuration';
+  const current = mayBeConfig && (await readConfiguration(service, site, deadline));
+  if (!current) return undefined;
+  const accepted = await readAcceptedConfig(service, savedState);
+  // With nothing to lose, a restart has xCAT generate the configuration.
+  if (current.isLost && !accepted) return undefined;
+  const checked = await checkFiles(current, deadline);
+  const isEdited = accepted !== undefined && accepted.digest !== current.digest;
+  const former = isEdited ? await acceptedFilesForNode(service, accepted, site, savedState) : undefined;
+  if (typeof checked === 'object') {
+    // If a server has accepted these very files, it is this host that differs.
+    const isMistake = (isEdited || !accepted) && (await isEditRejected(checked, current, former, savedState));
+    return isMistake ? rejectedConfig(service, checked.text) : undefined;
+  }
+  const deafness = former && wrongInterfaces(service, current.files, former, problem);
+  if (deafness !== undefined && !(await namesPeerInterface(deafness, savedState)))
+    return rejectedConfig(service, deafness);
+  if (service.name !== 'named') return undefined;
+  // A bad zone explains only a unit that has refused to start because of it, or a server that answers SERVFAIL for that very zone.
+  const isRefused = zoneCheck.test(`${problem.message}\n${await lastRunLog(service.units[0] ?? '', deadline)}`);
+  if (!isRefused && !problem.message.includes('SERVFAIL')) return undefined;
+  const zone = await zoneError(current, deadline, isRefused ? undefined : (site.domain ?? 'localhost'));
+  if (zone === undefined) return undefined;
+  // The other host has its own version of a file outside the shared data.
+  const isLocal = zone.match(/(?<=^|; )\/[^\s:]+(?=:\d+:)/g)?.some((path) => !isBelow(path, current.following));
+  return isLocal || (current.lacksLocalZone && missingHere.test(zone)) ? undefined : rejectedZone(zone);
+}
+
+/**
+ * Whether a checker's objection is due to an edit, and would be the same on the other host. `former` has the accepted files, if there are
+ * any. A host usually breaks at a restart, and restarts follow edits, so the checker has to pass those on this host.
+ */
+async function isEditRejected(
+  { text, main, line }: ConfigError,
+  current: Configuration,
+  former: FileTexts | undefined,
+  savedState: SavedState,
+): Promise<boolean> {
+  // The file is missing or empty.
+  if (!main) return true;
+  const namesLocalFile = text.match(/(?<![\w/.])\/[^\s:'"(),]+/g)?.some((path) => !isBelow(path, current.following));
+  if ((namesLocalFile && missingHere.test(text)) || (await namesPeerInterface(text, savedState))) return false;
+  // No host has ever run this daemon, so there is nothing to compare. A checker that cannot run here would name no line.
+  if (!former || !(main.path in former))
+    return line !== undefined && !missingHere.test(text) && (!former || Object.keys(former).length > 0);
+  const changed = Object.entries(former).filter(([path, was]) => current.files[path] !== was);
+  const kinds = await savedState.storage.kinds(changed.map(([path]) => path));
+  // A deleted file cannot be covered with its former text, but a checker that misses it has run.
+  const deleted = changed.filter((_file, index) => kinds[index] === 'absent').map(([path]) => path);
+  if (deleted.some((path) => text.includes(basename(path)))) return true;
+  const texts = changed
+    .filter(([path]) => !deleted.includes(path))
+    .map(([path, was]) => [path, encodeLossless(was).toString('latin1')] as const);
+  return (await runCheckerOnTexts(main, new Map(texts), savedState.deadline)) === 'accepted';
+}
+
+/** Whether a message names an interface that this host lacks and another one has. */
+async function namesPeerInterface(message: string, savedState: SavedState): Promise<boolean> {
+  const { names } = localInterfaces();
+  const words = message.split(/[\s'",;()]+/).filter((word) => !names.includes(word));
+  return (await allNodeAddresses(savedState)).some(({ nic }) => words.includes(nic));
+}
+
+/** Returns the sign that an edit has named the wrong interfaces, which the checkers do not notice. named and Kea run all the same. */
+function wrongInterfaces(
+  service: ServiceInstance,
+  files: FileTexts,
+  former: FileTexts,
+  { message }: Problem,
+): string | undefined {
+  const sign =
+    service.name === 'dhcpd' && isIsc(service.units)
+      ? !unusableInterfaces(former, localInterfaces()) && unusableInterfaces(files, localInterfaces())
+      : listenSettings(former) !== listenSettings(files) &&
+        /(no process listens|does not listen) on .*/.exec(message)?.[0];
+  const advice = service.name === 'dhcpd' ? 'site.dhcpinterfaces' : 'its configuration';
+  return sign && Object.keys(former).length > 0 ? `${sign}; check ${advice}` : undefined;
+}
+
+/** The parts of a configuration that say where the server listens, without comments. */
+function listenSettings(files: FileTexts): string {
+  const words = Object.values(files).flatMap((content) => Array.from(tokenize(content), ({ text }) => text));
+  return String(words.join(' ').match(/(listen-on|"interfaces-config")[^}]*|port\W+\d+/g));
+}
+
+function rejectedConfig({ name }: ServiceInstance, cause: string): Failure {
+  return new Failure('config-rejected', `${name} is down: ${cause}`);
+}
+
+export function rejectedZone(cause: string): Failure {
+  return new Failure('zone-rejected', `named cannot load a zone: ${cause}`);
+}
+
+/** Returns a fault if the service has failed to start on two nodes since it last worked. @throws Failure `storage-*`. */
+export async function failureOnAllNodes(
+  service: ServiceInstance,
+  problem: Problem,
+  savedState: SavedState,
+): Promise<Failure | undefined> {
+  const nodes = mayFailOnBoth(service, problem) ? await failedNodes(service.name, savedState) : [];
+  if (nodes.length < 2) return undefined;
+  return new Failure('fails-everywhere', `${service.name} failed on ${nodes.join(' and ')}: ${problem.message}`);
+}
+
+/** Whether a failure counts towards `fails-everywhere`. An xcatd that does not run always fails: its resource has no use without it. */
+export function mayFailOnBoth({ name }: ServiceInstance, { id }: Problem): boolean {
+  return name === 'xcatd' ? id === 'xcatd-certificates' : !id.startsWith('storage-');
+}
+
+/** The nodes on which a service has failed to start since it last worked. Like the next two, it throws Failure `storage-*`. */
+export async function failedNodes(name: ServiceName, savedState: SavedState): Promise<string[]> {
+  const nodes = await savedState.read(`failed-${name}`);
+  return Array.isArray(nodes) ? nodes : [];
+}
+
+export async function recordFailedStart(name: ServiceName, node: string, savedState: SavedState): Promise<void> {
+  await savedState.write(`failed-${name}`, [...new Set([...(await failedNodes(name, savedState)), node])]);
+}
+
+export function clearFailedStarts(name: ServiceName, savedState: SavedState): Promise<void> {
+  return savedState.remove(`failed-${name}`);
+}

@@ -1,0 +1,86 @@
+import { clearStall } from '../../../host/stall';
+import { sharedStorage } from '../../../host/storage/storage';
+import type { ActionContext } from '../../../ocf/agent';
+import { type Deadline, raceTimeout } from '../../../ocf/deadline';
+import { Failure } from '../../../ocf/failure';
+import type { SiteTable } from '../../../xcat/client';
+import { configurationDirectory } from '../../../xcat/layout';
+import { reviewConfiguration } from '../actions/review-config';
+import { type ServiceName, sendHealthRequest } from '../catalogue';
+import { type ServiceInstance, toServiceNames } from '../selection';
+import { uncheckedService } from '../service';
+import { queryXcatdHealth } from '../xcatd/health-check';
+import { problemOf } from './diagnosis';
+import { evaluationMs, type MonitoredState, type MonitorTarget, type Observation } from './processes';
+
+// What only the deep monitor observes: the answers of the services, and what their checkers say.
+
+type Answer = Pick<Observation, 'request' | 'site' | 'databaseWait'>;
+
+/** With less time than this, a child that is merely out of time would look like hung storage, ms. */
+const reviewMs = 10_000;
+
+/** The most time that is kept for finding out why a request got no answer, and the longest wait for a service that cannot fail, ms. */
+const briefMs = 10_000;
+
+/**
+ * Returns a function that sends a service its request. Critical services are waited for as long as possible: a slow one may still answer,
+ * and two monitors then span the default `stall_timeout`.
+ */
+export function healthRequestSender({ expected, critical, whyDatabaseWaits }: MonitorTarget, deadline: Deadline) {
+  const names = toServiceNames(expected().services);
+  const patience = deadline.reserving(Math.min(briefMs, deadline.remaining() / 4));
+  // On hung storage the web server would block, perhaps unkillably, and the stop would fail.
+  const storage = names.includes('http') ? storageProblem(deadline) : undefined;
+  const send = async (name: ServiceName, known: MonitoredState): Promise<Answer> => {
+    const stalled = await storage;
+    if (stalled) return { request: name === (names.includes('xcatd') ? 'xcatd' : 'http') ? stalled : 'skipped' };
+    const limit = critical.includes(name) ? patience : patience.within(briefMs);
+    if (name !== 'xcatd') return { request: (await sendHealthRequest(name, known.site, limit)) ?? 'answered' };
+    const { problem, site } = await queryXcatdHealth(known, limit);
+    return { request: problem ?? 'answered', site };
+  };
+  return async ({ name }: ServiceInstance, known: MonitoredState): Promise<Answer> => {
+    const answer = await send(name, known).catch((error: unknown): Answer => ({ request: asFailure(name, error) }));
+    const { request } = answer;
+    const isStorage = request === 'skipped' || (typeof request === 'object' && request.id.startsWith('storage-'));
+    const mayBeDatabase = name === 'xcatd' && request !== 'answered' && !isStorage;
+    const databaseWait = mayBeDatabase
+      ? await raceTimeout(whyDatabaseWaits(), deadline.remaining(), undefined)
+      : undefined;
+    // A restart cannot end these waits, so they are no standstill of the service.
+    if (isStorage || databaseWait) clearStall(name);
+    return { ...answer, databaseWait };
+  };
+}
+
+function asFailure(name: ServiceName, error: unknown): Failure {
+  return error instanceof Failure ? error : uncheckedService(name, error);
+}
+
+async function storageProblem(deadline: Deadline): Promise<Failure | undefined> {
+  const words = ['/usr/bin/stat', '-L', '--', `${configurationDirectory}/.`];
+  try {
+    await sharedStorage(configurationDirectory, deadline).run(words);
+    return undefined;
+  } catch (error) {
+    return error instanceof Failure ? error : undefined;
+  }
+}
+
+/** Adds a review of the configuration of each service that has answered, if time and the storage allow. */
+export async function addConfigReviews(
+  seen: Observation[],
+  site: SiteTable,
+  context: ActionContext,
+): Promise<Observation[]> {
+  const deadline = context.deadline.reserving(evaluationMs);
+  if (deadline.remaining() < reviewMs || seen.some((one) => problemOf(one)?.id.startsWith('storage-'))) return seen;
+  const reviewed: Observation[] = [];
+  for (const one of seen) {
+    const review =
+      one.request === 'answered' ? await reviewConfiguration(one.service, site, { ...context, deadline }) : undefined;
+    reviewed.push({ ...one, review, objection: review?.objection });
+  }
+  return reviewed;
+}

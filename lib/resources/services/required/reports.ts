@@ -1,0 +1,102 @@
+import { unitProcesses } from '../../../host/programs/unit-processes';
+import { PerResourceState } from '../../../host/run-state';
+import type { ActionContext } from '../../../ocf/agent';
+import type { Deadline } from '../../../ocf/deadline';
+import { errorText, succeeds } from '../../../ocf/failure';
+import { wordsOf } from '../../../ocf/parameters';
+import { pacemakerRuns } from '../../../pacemaker/installation';
+import { type Attribute, attributeOf, nodeAttributes, noValue, setAttribute } from '../../../pacemaker/node-attributes';
+import { openSavedState } from '../../saved-state/saved-state';
+import { catalogue, needsOwnPackage, serviceNames } from '../catalogue';
+import { unitProgram } from '../packages';
+import type { RequestedServices, RequiredService } from '../selection';
+import type { StartedState } from '../started-services';
+import { installedServices, writeServiceRecord } from './required-services';
+
+// Nodes report their services to each other in private node attributes, because the other node may not have the shared directory mounted.
+
+const limitMs = 3000;
+
+/** What each resource has last recorded: a monitor writes only when that has changed. */
+export const lastServiceReport = new PerResourceState<{ readonly text: string }>('recorded-services', 'xcat-services', {
+  text: 'string',
+});
+
+/** Records the services of a resource for the next node, and reports those that run. Never throws: the next monitor tries again. */
+export async function saveAndReportServices(
+  known: StartedState,
+  asked: RequestedServices,
+  context: ActionContext,
+): Promise<void> {
+  const { instance, node, deadline, log } = context;
+  const { expected, running } = servicesOf(known, asked);
+  const text = JSON.stringify([asked, expected, running]);
+  if (lastServiceReport.recall(instance)?.text === text) return;
+  try {
+    const isReported = publish(nodeAttributes.runningServices(instance), running, deadline);
+    const savedState = await openSavedState(node, deadline);
+    if (savedState) await writeServiceRecord(instance, { asked, expected }, savedState);
+    if (await isReported) lastServiceReport.remember(instance, { text });
+  } catch (error) {
+    log.warning(`the list of services was not saved for the next node: ${errorText(error)}`);
+  }
+}
+
+/** For a probe: reports the installed services, those that the resource runs here, and support for the readiness test. Never throws. */
+export async function reportServices(
+  known: StartedState | undefined,
+  asked: RequestedServices,
+  { instance, deadline }: ActionContext,
+): Promise<void> {
+  await Promise.all([
+    publish(nodeAttributes.installedServices, installedServices(), deadline),
+    known && publish(nodeAttributes.runningServices(instance), servicesOf(known, asked).running, deadline),
+    pacemakerRuns() && succeeds(setAttribute(nodeAttributes.testSupported, 'yes')),
+  ]);
+}
+
+/** The services that `node` had installed when it was last probed; undefined where it has not reported them. */
+export function servicesInstalledOn(node: string, deadline: Deadline): Promise<RequiredService[] | undefined> {
+  return query(nodeAttributes.installedServices, node, deadline);
+}
+
+/** The services that a resource runs on `node`; undefined where it has not reported them. */
+export function servicesOn(node: string, resource: string, deadline: Deadline): Promise<RequiredService[] | undefined> {
+  return query(nodeAttributes.runningServices(resource), node, deadline);
+}
+
+function servicesOf(known: StartedState, asked: RequestedServices): Record<'expected' | 'running', RequiredService[]> {
+  const { services, pendingConfig = [], missing = [] } = known;
+  const hasProcess = (unit: string) => unitProcesses(unit).length > 0;
+  const started = services.map(({ name, units: [unit = ''] }) => ({ name, unit }));
+  const isAsked = ({ name }: RequiredService) => asked.names.includes(name) && needsOwnPackage(name);
+  const runs = ({ name, unit }: RequiredService) =>
+    pendingConfig.includes(name) || catalogue[name].inKernel || hasProcess(unit);
+  const own = started.filter(isAsked);
+  // Kea's DDNS server is a package of its own, which the next node needs too.
+  const beside = services.flatMap(({ name, units }) =>
+    name === 'dhcpd' ? units.slice(1).flatMap((unit) => (unitProgram(unit) ? [{ name, unit }] : [])) : [],
+  );
+  return { expected: [...own, ...missing.filter(isAsked)], running: [...own, ...beside.filter(isAsked)].filter(runs) };
+}
+
+/** Returns whether the attribute was set. Without Pacemaker there is nothing to set, which counts as success. */
+async function publish(
+  attribute: Attribute,
+  services: readonly RequiredService[],
+  deadline: Deadline,
+): Promise<boolean> {
+  if (!pacemakerRuns()) return true;
+  const words = services.map(({ name, unit }) => `${name}:${unit}`);
+  return succeeds(setAttribute(attribute, words.join(',') || noValue, { deadline: deadline.within(limitMs) }));
+}
+
+async function query(attribute: Attribute, node: string, deadline: Deadline): Promise<RequiredService[] | undefined> {
+  const value = await attributeOf(node, attribute, deadline.within(limitMs));
+  if (value === undefined) return undefined;
+  return wordsOf(value).flatMap((word) => {
+    const [service, unit = ''] = word.split(':');
+    const name = serviceNames.find((one) => one === service);
+    return name === undefined ? [] : [{ name, unit }];
+  });
+}

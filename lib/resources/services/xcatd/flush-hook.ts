@@ -1,0 +1,134 @@
+import { basename } from 'node:path';
+import { replaceFile } from '../../../host/files/atomic-file';
+import { readLocalFile } from '../../../host/files/local-file';
+import { openFiles } from '../../../host/programs/processes';
+import { selfCommand } from '../../../host/programs/self';
+import { configurationDirectory } from '../../../xcat/layout';
+import { makednsMark } from '../dns/main-files';
+import { tftpHookText } from './tftp-hook';
+
+// A Perl module that makes xCAT flush a command's result before it reports success (docs/xcat.md, section 11). A plugin could not do
+// that, because the plugins of a command run in parallel.
+
+/** xcatd and every program that opens xCAT's tables load the modules in this directory. */
+export const flushHookFile = '/opt/xcat/lib/perl/xCAT_schema/xcatha.pm';
+
+/** The commands that write files which the next active node needs. */
+export const commandsNeedingFlush = [
+  ...['nodeset', 'rinstall', 'winstall', 'makehosts', 'makedns', 'makedhcp'],
+  ...['mknb', 'copycds', 'genimage', 'packimage'],
+  // The last request of a genimage whose client has built the image itself.
+  'saveimgdata',
+];
+
+/** `flush`: the program to run after one of `commandsNeedingFlush`, with its name. `tables`: the directory of the SQLite files. */
+export function flushHookText(flush: readonly string[], tables = configurationDirectory): string {
+  return `# Written by xcatha while this host is the active management node. It defines no table: it makes xCAT's commands wait until their
+# results would survive a power cut. See ocf_xcat_xcat-services(7).
+package xCAT_schema::xcatha;
+use strict;
+no warnings;
+use IO::Handle;
+
+our %tabspec = ();
+our $request;
+my %writes_files = map { $_ => 1 } qw(${commandsNeedingFlush.join(' ')});
+my @flush = (${flush.map(perlString).join(', ')});
+my $tables = ${perlString(tables)};
+my $loading_process = $$;
+my $hooked;
+
+# Returns an error message, or nothing.
+sub flush_result {
+    my ($command, $began) = @_;
+    local ($!, $?, $_, $/);
+    local $SIG{CHLD} = 'DEFAULT';
+    my $failed = 'xcatha: a power cut may lose the result of this command';
+    if ($writes_files{$command}) {
+        # This file may outlive xcatha, or a downgrade to a release that lacks the flush and exits with 2.
+        return if grep { m{^/} && !-e } @flush;
+        open(my $child, '-|', @flush, $command) or return "$failed: $flush[0]: $!";
+        my $cause = join(' ', split(' ', <$child>));
+        return close($child) || $? >> 8 == 2 ? () : "$failed: " . ($cause || "wait status $?");
+    }
+    # SQLite commits by deleting its journal, and does not flush the deletion.
+    return if (stat $tables)[9] < $began - 1;
+    return flush_tables() ? () : "$failed: $tables: $!";
+}
+
+sub flush_tables {
+    open(my $directory, '<', $tables) or return 1;
+    return $directory->sync;
+}
+
+# Runs makedns -n with a mark that lasts from the deletion of the zones, before which it stops named, until it reports success. Nothing
+# else shows that: the plugin returns after an error too, and xcatd carries on when it has killed a plugin.
+sub with_mark {
+    my $plugin_command = shift;
+    my $mark = "$tables/${basename(makednsMark)}";
+    # Under the name that xcatd uses, so that it is not loaded again. It loads the two modules below.
+    eval { require "$::XCATROOT/lib/perl/xCAT_plugin/ddns.pm" };
+    my ($stop, $send) = (xCAT::Utils->can('stopservice'), xCAT::SvrUtils->can('sendmsg'));
+    return &$plugin_command unless $stop && $send;
+    my $has_deleted;
+    local *xCAT::Utils::stopservice = sub {
+        $has_deleted = open(my $file, '>', $mark);
+        close($file) and flush_tables();
+        &$stop;
+    };
+    local *xCAT::SvrUtils::sendmsg = sub {
+        my $is_complete = $has_deleted && $_[0] =~ /^DNS setup is completed/;
+        unlink($mark) and flush_tables() if $is_complete && !flush_result('makedns');
+        &$send;
+    };
+    &$plugin_command;
+}
+
+# In xcatd, the client exits when it receives "serverdone".
+INIT {
+    return unless defined &main::plugin_command && defined &main::send_response;
+    my ($plugin_command, $send_response) = (\\&main::plugin_command, \\&main::send_response);
+    *main::plugin_command = sub {
+        local $request = [ $_[0]{command}[0], time ];
+        my @options = $request->[0] eq 'makedns' && ref $_[0]{arg} ? @{ $_[0]{arg} } : ();
+        # A slave (-s) gets its zones from the master.
+        my $rebuilds_zones = grep(/^(-[a-zA-Z]*n|--n)/, @options) && !grep(/^(-[a-zA-Z]*s|--s)/, @options);
+        $rebuilds_zones ? with_mark($plugin_command, @_) : &$plugin_command;
+    };
+    *main::send_response = sub {
+        my ($response, @connection) = @_;
+        my $problem = $request && $response->{serverdone} && flush_result(@$request);
+        $send_response->({ error => [$problem], errorcode => [1] }, @connection) if $problem;
+        &$send_response;
+    };
+    # The open file tells "xcatha-setup check" that this xcatd flushes.
+    open($hooked, '<', __FILE__);
+}
+
+# chtab, and any command with XCATBYPASS, work without xcatd.
+END {
+    return if $hooked || $$ != $loading_process;
+    my $problem = flush_result($ENV{XCATBYPASS} ? $0 =~ s{.*/}{}r : '', $^T) or return;
+    print STDERR "Error: $problem\\n";
+    $? ||= 1;
+}
+
+${tftpHookText}
+1;
+`;
+}
+
+function perlString(text: string): string {
+  return `'${text.replace(/['\\]/g, '\\$&')}'`;
+}
+
+/** An xcatd that starts afterwards loads it. Throws system errors. */
+export async function installFlushHook(): Promise<void> {
+  const text = flushHookText(selfCommand(['flush', '--once']));
+  if (readLocalFile(flushHookFile) !== text) await replaceFile(flushHookFile, text);
+}
+
+/** Whether this process of xcatd has loaded the module, which may have been replaced since. */
+export function hasFlushHook(pid: number): boolean {
+  return openFiles(pid).some(({ target }) => /\/xCAT_schema\/xcatha\.pm( \(deleted\))?$/.test(target));
+}

@@ -1,0 +1,62 @@
+import { uptimeSeconds } from '../../../host/clock';
+import { ifValid, tryParseJson } from '../../../host/files/json';
+import { commandLine, processStartTime, topLevelPids } from '../../../host/programs/processes';
+import type { Deadline } from '../../../ocf/deadline';
+import { succeeds } from '../../../ocf/failure';
+import { printable } from '../../../ocf/parameters';
+import { attributeOf, nodeAttributes, setAttribute } from '../../../pacemaker/node-attributes';
+import { findXcatProcesses } from '../../../xcat/processes';
+
+/** The requests that xcatd is processing, which a move would cut off. */
+export interface XcatdRequests {
+  readonly count: number;
+  /** The oldest ones. A title reads `updatenode to cn1 for root@localhost`; `began` is in seconds since 1970. */
+  readonly oldest: readonly { readonly pid: number; readonly title: string; readonly began: number }[];
+}
+
+export const noRequests: XcatdRequests = { count: 0, oldest: [] };
+
+const namedAtMost = 5;
+const titleLength = 100;
+const prefix = 'xcatd SSL: ';
+/** A connection that has sent no request yet, and the queries of the monitors and of console servers. */
+const harmless = /^xcatd SSL: (Instance|lsxcatd|tabdump|get[a-z]*cons)( |:|$)/;
+
+/** The requests on this node. */
+export function runningRequests(): XcatdRequests {
+  const pids = findXcatProcesses((words) => words.startsWith(prefix) && !harmless.test(words));
+  const bootedAt = Date.now() / 1000 - uptimeSeconds();
+  // The plugins of a request run in child processes with the same title.
+  const requests = topLevelPids(pids)
+    .map((pid) => ({
+      pid,
+      title: commandLine(pid).slice(prefix.length, prefix.length + titleLength),
+      began: Math.round(bootedAt + (processStartTime(pid) ?? 0)),
+    }))
+    .filter(({ title }) => title !== '')
+    .sort((one, other) => one.began - other.began);
+  return { count: requests.length, oldest: requests.slice(0, namedAtMost) };
+}
+
+/** Publishes the requests in a private node attribute for the other node. Returns whether that succeeded. */
+export function publishRequests(requests: XcatdRequests): Promise<boolean> {
+  const value = Buffer.from(JSON.stringify(requests)).toString('base64url');
+  return succeeds(setAttribute(nodeAttributes.xcatdRequests, value));
+}
+
+/** The requests that `node` has published; undefined where it does not report them. */
+export async function publishedRequests(node: string, deadline: Deadline): Promise<XcatdRequests | undefined> {
+  const value = (await attributeOf(node, nodeAttributes.xcatdRequests, deadline)) ?? '';
+  return ifValid<XcatdRequests>(tryParseJson(Buffer.from(value, 'base64url').toString()), {
+    count: 'number',
+    oldest: 'list',
+  });
+}
+
+/** Such as `1 xCAT request: updatenode to cn1 for root@localhost (running for 95 s)`. */
+export function requestsText({ count, oldest }: XcatdRequests): string {
+  const age = (began: number) => Math.max(0, Math.round(Date.now() / 1000 - began));
+  const named = oldest.map(({ title, began }) => `${printable(title)} (running for ${age(began)} s)`);
+  const more = count > oldest.length ? `, and ${count - oldest.length} more` : '';
+  return `${count} xCAT request${count === 1 ? '' : 's'}: ${named.join(', ')}${more}`;
+}

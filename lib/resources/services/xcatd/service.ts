@@ -1,0 +1,163 @@
+import { uptimeSeconds } from '../../../host/clock';
+import { type ListeningPorts, listenerPid, listenersOfPids, listeningPorts } from '../../../host/network/ports';
+import {
+  commandLine,
+  isSuspended,
+  parentPid,
+  processStartTime,
+  programName,
+  topLevelPids,
+} from '../../../host/programs/processes';
+import { unitProcesses } from '../../../host/programs/unit-processes';
+import { Failure } from '../../../ocf/failure';
+import type { SiteTable } from '../../../xcat/client';
+import { xcatdUnit } from '../../../xcat/layout';
+import { findXcatProcesses } from '../../../xcat/processes';
+import { type Service, unitFields } from '../service';
+
+/** How long xcatd may take to stop before it is killed, ms. It lets a running command finish, and its unit allows 30 s. */
+export const xcatdStopTimeoutMs = 40_000;
+
+export const xcatd: Service = {
+  ...unitFields([xcatdUnit]),
+  family: 'xcatd',
+  supervisor: 'cluster',
+  critical: true,
+  politeMs: xcatdStopTimeoutMs,
+  processProblem: xcatdProblem,
+  isStarting: isXcatdStarting,
+};
+
+/** The processes of a healthy xcatd, by the titles they give themselves (docs/xcat.md, section 1): the main one first. */
+export const xcatdPsTitles = [
+  'xcatd: SSL listener',
+  'xcatd: DB Access',
+  'xcatd: UDP listener',
+  'xcatd: Discovery worker',
+  'xcatd: install monitor',
+  'xcatd: Command log writer',
+] as const;
+
+const lastTitles = [xcatdPsTitles[0], xcatdPsTitles[1]];
+
+export const tftpPort = 69;
+/** How long a new xcatd may take to start all its processes, in.tftpd last, in seconds. */
+const startupSeconds = 5;
+
+/**
+ * Checks xcatd's processes, by title, and its ports in /proc. systemd is not asked, because it reports the unit as active even if a child
+ * has died or is stopped. The processes are normally in the unit, but xCAT's restartxcatd starts a new xcatd outside it, which takes over
+ * the ports. `tftp` means that xcatd was seen running in.tftpd, as it does unless the service tftp has the port or the servicenode table
+ * disables it.
+ */
+export function xcatdProblem(site: SiteTable, tftp: boolean, listening = listeningPorts()): Failure | undefined {
+  const problem = problemAmong(unitProcesses(xcatdUnit), site, tftp, listening);
+  return problem && problemAmong(xcatdProcesses(), site, tftp, listening) ? problem : undefined;
+}
+
+function problemAmong(
+  pids: readonly number[],
+  site: SiteTable,
+  tftp: boolean,
+  ports: ListeningPorts,
+): Failure | undefined {
+  if (pids.length === 0) return new Failure('service-down', `${xcatdUnit} has no process`);
+  const processes = pids.map((pid) => ({ pid, title: commandLine(pid) }));
+  const found = xcatdPsTitles.map((title) => processes.find((process) => process.title.startsWith(title)));
+  // The remaining processes are ending.
+  if (found[0] === undefined)
+    return new Failure('service-down', `xcatd: its main process "${xcatdPsTitles[0]}" is gone`);
+  const lost = xcatdPsTitles.filter((_title, index) => found[index] === undefined);
+  if (lost.length > 0) {
+    const titles = lost.map((title) => `"${title}"`).join(' and ');
+    return new Failure('xcatd-child', `xcatd has lost ${titles}, and does not replace it`);
+  }
+  const stopped = found.find((process) => process && isSuspended(process.pid));
+  if (stopped) {
+    return new Failure('xcatd-hung', `xcatd hangs: its process ${stopped.pid} is stopped (SIGSTOP): ${stopped.title}`);
+  }
+  for (const [port, owner] of [
+    [site.xcatdPort, xcatdPsTitles[0]],
+    [site.installPort, xcatdPsTitles[4]],
+  ] as const) {
+    if (ports.heldBy(pids, 'tcp', port)) continue;
+    // xcatd reads its ports when it starts, which may have been before or after the site table was last read here.
+    const owners = processes.filter(({ title }) => title.startsWith(owner)).map(({ pid }) => pid);
+    if (listenersOfPids(owners).some(({ protocol }) => protocol === 'tcp')) continue;
+    const holder = portOwnerText('tcp', port);
+    if (holder) return new Failure('port-taken', `tcp port ${port} of xcatd is held by ${holder}; stop it`);
+    return new Failure('xcatd-child', `xcatd does not hold tcp port ${port}`);
+  }
+  if (tftp && !ports.heldBy(pids, 'udp', tftpPort)) {
+    const text = `xcatd has lost its in.tftpd (udp port ${tftpPort}), and does not replace it: no node can boot`;
+    return new Failure('xcatd-tftp', text);
+  }
+  return undefined;
+}
+
+/** The process that listens on a port, for messages; undefined when none does. */
+export function portOwnerText(protocol: 'tcp' | 'udp', port: number): string | undefined {
+  const pid = listenerPid(protocol, port);
+  return pid === undefined ? undefined : `process ${pid} (${programName(pid)})`;
+}
+
+/** Whether xcatd accepts requests, by what /proc shows. */
+export function isXcatdUp(site: SiteTable): boolean {
+  return xcatdProblem(site, false) === undefined;
+}
+
+/** Whether xcatd runs an in.tftpd of its own now. */
+export function xcatdRunsTftp(): boolean {
+  return listeningPorts().heldBy(unitProcesses(xcatdUnit), 'udp', tftpPort);
+}
+
+/**
+ * The processes of an xcatd that is stopping, once it accepts no more requests and has answered all: they only wait, for a fixed time
+ * each. "DB Access" waits for possible clients, and on Debian and Ubuntu the main one for its in.tftpd.
+ */
+export function lingeringXcatdPids(): number[] {
+  const left = xcatdProcesses().filter((pid) => !isTftp(commandLine(pid)));
+  const isLast = left.every((pid) => lastTitles.some((title) => commandLine(pid).startsWith(title)));
+  if (!isLast || listenersOfPids(left).length > 0) return [];
+  // A program that the main process is about to run has its title for a moment.
+  return left.filter((pid) => !(isMain(commandLine(pid)) && left.includes(parentPid(pid) ?? 0)));
+}
+
+/** Matches the processes that start a new xcatd (through systemd or restartxcatd) until it listens, or that regenerate its certificates. */
+const startupCommands = /^(\S*perl )?(\S*\/)?((xcatconfig|restartxcatd)( |$)|xcatd -p )|^xcatd: plugin init/;
+
+/**
+ * Whether xcatd is starting or has only just started, so that missing processes may still appear. systemd does not know of a start by
+ * restartxcatd. A start also counts if it was recent `at` an earlier time, in seconds after boot.
+ */
+export function isXcatdStarting(at: number): boolean {
+  const since = Math.min(at, uptimeSeconds()) - startupSeconds;
+  const isNew = (pid: number) => (processStartTime(pid) ?? 0) > since;
+  // The process of each connection has the main one's title until its handshake is complete.
+  const main = topLevelPids(findXcatProcesses(isMain));
+  return main.some(isNew) || findXcatProcesses((words) => startupCommands.test(words)).length > 0;
+}
+
+function isMain(words: string): boolean {
+  return words.startsWith(xcatdPsTitles[0]);
+}
+
+/** Requests for the location of a node's console: only console servers send them, and they change nothing. */
+export function xcatdConsoleRequests(): number[] {
+  return findXcatProcesses((words) => /^xcatd SSL: get[a-z]*cons( |$)/.test(words));
+}
+
+/** The pids of all processes that call themselves xcatd, and of the in.tftpd that it starts, in its unit or not. */
+export function xcatdProcesses(): number[] {
+  return findXcatProcesses((words) => /^xcatd( SSL)?: /.test(words) || isTftp(words));
+}
+
+/** Returns the in.tftpd processes of xcatd's unit if nothing else is left in it. */
+export function orphanedTftp(): number[] {
+  const pids = unitProcesses(xcatdUnit);
+  return pids.every((pid) => isTftp(commandLine(pid))) ? pids : [];
+}
+
+function isTftp(words: string): boolean {
+  return /^\S*in\.tftpd .*xcat/.test(words);
+}

@@ -1,0 +1,113 @@
+import { pauseLoggers, resumeLoggers } from '../../host/programs/loggers';
+import { detachPath } from '../../host/storage/attach-detach';
+import { copyReplacedLink } from '../../host/storage/copy-to-shared';
+import { linkReplacementAt } from '../../host/storage/replaced-link';
+import { type SharedPath, sharedPathState } from '../../host/storage/shared-path';
+import type { ActionContext } from '../../ocf/agent';
+import type { Deadline } from '../../ocf/deadline';
+import { errorText, Failure } from '../../ocf/failure';
+import type { Log } from '../../ocf/log';
+import { pacemakerRuns } from '../../pacemaker/installation';
+import { type AttachedData, dataSetOfResource, recordAttachedDataSet } from '../../xcat/attached-data';
+import type { DatabaseEngine } from '../../xcat/layout';
+import { hasPendingWrites, notePendingWrites, publishOwnerRelease } from './flush-report';
+import { actionOwnerId, releaseOwnership, requireOwnership } from './owner';
+import { releaseReserve } from './reserve';
+
+// The steps of xcat-shareddata's stop.
+
+/** Copies content that has replaced links into the shared data, for the next node. The stop goes on where that fails. */
+export async function saveReplacedLinks(
+  { directory, attachments }: AttachedData,
+  context: ActionContext,
+): Promise<void> {
+  const { deadline, log } = context;
+  for (const attachment of attachments.filter((one) => linkReplacementAt(one)?.size === 'little')) {
+    try {
+      await requireOwnership(directory, actionOwnerId(context.node), deadline);
+      // Half of the time is left for the rest of the stop.
+      await copyReplacedLink(attachment, directory, deadline.within(deadline.remaining() / 2));
+      log.warning(`${attachment.path} had newer content than the shared data; it has been copied there`);
+    } catch (error) {
+      const problem = `could not be copied into the shared data: ${errorText(error)}`;
+      log.warning(`the newer content of ${attachment.path} ${problem}`);
+    }
+  }
+}
+
+/** Detaches all paths as detachPath does, also when one of them fails. @throws the first failure. */
+export async function detachPaths(
+  attachments: readonly SharedPath[],
+  deadline: Deadline,
+  log: Log,
+  isVerifiedLater?: () => Promise<boolean>,
+): Promise<void> {
+  const failures: unknown[] = [];
+  const attached = attachments.filter((attachment) => sharedPathState(attachment) === 'attached');
+  const places = attached.flatMap(({ path, source }) => [path, source]);
+  const warn = (error: unknown) => log.warning(`system logger: ${errorText(error)}`);
+  await pauseLoggers(places, deadline).catch(warn);
+  for (const attachment of [...attachments].reverse()) {
+    await detachPath(attachment, deadline, log.warning, isVerifiedLater).catch((error: unknown) =>
+      failures.push(error),
+    );
+  }
+  await resumeLoggers(deadline, warn).catch(warn);
+  if (failures.length > 0) throw failures[0];
+}
+
+/** Detaches one path of the site from a resource that keeps running. @throws Failure `path-busy`. */
+export async function detachCustomPath(
+  resource: string,
+  path: string,
+  deadline: Deadline,
+  warn: Log['warning'],
+): Promise<void> {
+  const set = dataSetOfResource(resource);
+  const leaving = [...(set?.attachments ?? []), set?.adding].find((one) => one?.path === path);
+  if (!set || !leaving) return;
+  recordAttachedDataSet(resource, {
+    ...set,
+    attachments: set.attachments.filter((one) => one !== leaving),
+    adding: leaving,
+  });
+  await detachPath(leaving, deadline, warn);
+  const now = dataSetOfResource(resource);
+  if (now) recordAttachedDataSet(resource, { ...now, adding: undefined });
+}
+
+/** @throws Failure `path-busy`. */
+export function requireDetached(attachments: readonly SharedPath[]): void {
+  const left = attachments.filter((attachment) => sharedPathState(attachment) === 'attached').map(({ path }) => path);
+  if (left.length > 0) throw new Failure('path-busy', `still attached to the shared directory: ${left.join(', ')}`);
+}
+
+/**
+ * Leaves the storage to the next owner. A released record tells it that all is written. Where the record cannot be released, this node
+ * reports that later.
+ */
+export async function releaseStorage(
+  directory: string,
+  database: DatabaseEngine,
+  known: AttachedData | undefined,
+  context: ActionContext,
+): Promise<void> {
+  const { node, deadline, log } = context;
+  // Outside of a cluster nobody waits for a report.
+  const isInCluster = () => node !== undefined && pacemakerRuns();
+  let hangs = false;
+  try {
+    if (!(hasPendingWrites(directory) && isInCluster())) {
+      // The next node may have an earlier release, which does not know the reserve.
+      if (known) await releaseReserve(directory, database, deadline, log);
+      const isReleased = await releaseOwnership(directory, actionOwnerId(node), deadline);
+      if (isReleased && isInCluster()) await publishOwnerRelease(directory, log);
+      if (isReleased || !known) return;
+    }
+  } catch (error) {
+    log.warning(`the owner record could not be released: ${errorText(error)}`);
+    hangs = error instanceof Failure && error.id === 'storage-hung';
+  }
+  if (node === undefined || !isInCluster()) return;
+  await notePendingWrites(directory, node, { device: known?.attachments[0]?.device, hangs }, log);
+}

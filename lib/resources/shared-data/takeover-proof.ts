@@ -1,0 +1,155 @@
+import { loadState, storeState } from '../../host/run-state';
+import { sharedStorage } from '../../host/storage/storage';
+import type { Deadline } from '../../ocf/deadline';
+import { Failure, tryCall } from '../../ocf/failure';
+import type { Log } from '../../ocf/log';
+import { lastFencingTime } from '../../pacemaker/fencing/history';
+import { fenceIfStateIsLost } from '../../pacemaker/fencing/lost-node-state';
+import { isFencingAllowed, tryClusterState } from '../../pacemaker/fencing/node-state';
+import { requestFencing, withdrawFencingRequest } from '../../pacemaker/fencing/terminate';
+import { pacemakerRuns } from '../../pacemaker/installation';
+import { recordsDirectory } from '../../xcat/layout';
+import { readFlushReports, reportsIoHang } from './flush-report';
+import { heartbeatPath, type OwnerRecord, ownerRecordPath } from './owner';
+
+// Taking the data over from an owner that has not released it, and may still have writes in its kernel (flush-report.ts). This needs proof
+// that the node was fenced, has rebooted, or has reported a flush. Without proof, Pacemaker is asked to fence it.
+
+const pauseMs = 500;
+/** How long a node whose storage hangs is given to flush, ms: pending writes arrive at once when the storage answers. */
+const hangingPatienceMs = 5000;
+/** How long a node that reports nothing is given: it may be flushing, or just joining the cluster. */
+const silentPatienceMs = 20_000;
+/** Reserved for the last query and the exit reason, ms. */
+const reportingMs = 5000;
+/** A heartbeat this long after a fencing comes from a later boot. A smaller gap may be clock skew. */
+const clockSlackSeconds = 60;
+
+/** What all steps of taking a shared directory over have in common. */
+export interface Takeover {
+  readonly directory: string;
+  readonly deadline: Deadline;
+  readonly log: Log;
+}
+
+/** Why the owner can no longer write; undefined where that is not known. @throws Failure `storage-*`. */
+export async function proofOwnerStopped(owner: OwnerRecord, takeover: Takeover): Promise<string | undefined> {
+  const { directory, deadline } = takeover;
+  const [{ current, stored }, fencedAt] = await Promise.all([
+    readFlushReports(owner.node, directory, deadline),
+    lastFencingTime(owner.node, deadline),
+  ]);
+  // The record may be a stale copy, which does not show a claim since the reboot.
+  if (current && current.boot !== owner.boot && !(await reportsIoHang(owner.node, deadline))) return 'it has rebooted';
+  const hasFlushed = [current, stored].some((one) => one?.boot === owner.boot && one.upTo > (owner.since ?? 0));
+  if (hasFlushed) return 'it has flushed its writes';
+  if (await wasFencedByStart(directory, owner, deadline)) return 'this node has fenced it';
+  // The fencing history has a resolution of one second.
+  const isFenced = fencedAt !== undefined && fencedAt + 1 > (await lastKnownAlive(directory, owner, deadline));
+  return isFenced ? 'it has been fenced' : undefined;
+}
+
+/** The name in the run state of an owner's traces, as they were just after a start on this node had fenced it. */
+function fencedName(directory: string): string {
+  return `xcatha-fenced+${encodeURIComponent(directory)}`;
+}
+
+/** Changes when the owner claims the data again, or writes a heartbeat. @throws Failure `storage-*`. */
+async function tracesOf(directory: string, { node, boot, claim }: OwnerRecord, deadline: Deadline): Promise<string> {
+  const heartbeat = await sharedStorage(directory, deadline).read(heartbeatPath(directory, node));
+  return JSON.stringify([node, boot, claim, heartbeat]);
+}
+
+/** On a full /run, the fencing history remains as proof. @throws Failure `storage-*`. */
+async function rememberFencing(directory: string, owner: OwnerRecord, deadline: Deadline): Promise<void> {
+  const traces = await tracesOf(directory, owner, deadline);
+  tryCall(() => storeState(fencedName(directory), traces));
+}
+
+/**
+ * A fencing that a start has requested after reading a claim came after that claim, so it needs no date. It proves nothing about a node
+ * that has shown a sign of life since. @throws Failure `storage-*`.
+ */
+async function wasFencedByStart(directory: string, owner: OwnerRecord, deadline: Deadline): Promise<boolean> {
+  const fenced = loadState(fencedName(directory));
+  if (fenced === undefined || fenced !== (await tracesOf(directory, owner, deadline))) return false;
+  return !(await reportsIoHang(owner.node, deadline));
+}
+
+/**
+ * The last time at which the owner is known to have run, in seconds since 1970 by this node's clock. An earlier fencing proves nothing. A
+ * file server sets timestamps by its own clock, so they are compared with one made now. Returns infinity if that fails.
+ */
+async function lastKnownAlive(directory: string, { node }: OwnerRecord, deadline: Deadline): Promise<number> {
+  const onFiles = (...words: string[]) => sharedStorage(directory, deadline).run(words);
+  const paths = [recordsDirectory(directory), ownerRecordPath(directory), heartbeatPath(directory, node)];
+  const touched = await onFiles('/usr/bin/touch', '--no-create', '--', recordsDirectory(directory));
+  const now = Date.now() / 1000;
+  const { stdout } = await onFiles('/usr/bin/stat', '--format=%.3Y', '--', ...paths);
+  const [stamp, claimed, sign = 0] = stdout.split('\n').filter(Boolean).map(Number);
+  if (touched.code !== 0 || stamp === undefined || claimed === undefined) return Number.POSITIVE_INFINITY;
+  return now - stamp + Math.max(claimed, sign - clockSlackSeconds);
+}
+
+/**
+ * Waits for proof, and returns it. Otherwise the start requests fencing and fails: Pacemaker schedules nothing while an action is
+ * pending. It schedules no fencing of a node that it takes for offline, so the start asks the fencer, unless that node has left cleanly.
+ * Either way it then waits as long as it can.
+ * @throws Failure `owned`, `storage-*`.
+ */
+export async function awaitOwnerStopped(owner: OwnerRecord, takeover: Takeover): Promise<string> {
+  const { directory, deadline, log } = takeover;
+  const { node } = owner;
+  const refusal = (text: string) => new Failure('owned', `${node} may still write to the shared data${text}`);
+  const whileHanging = deadline.within(hangingPatienceMs);
+  const whileSilent = deadline.within(Math.min(silentPatienceMs, deadline.remaining() / 3));
+  const whileFencing = deadline.within(deadline.remaining() - 2 * reportingMs);
+  const announce = () =>
+    log.warning(`fencing ${node}: it has neither released ${directory} nor left the cluster cleanly`);
+  let wasAway = false;
+  let hasAskedFencer = false;
+  do {
+    const proof = await proofOwnerStopped(owner, takeover);
+    if (proof !== undefined) {
+      await withdrawFencingRequest();
+      return proof;
+    }
+    const state = await tryClusterState(deadline);
+    const peer = state?.nodes.find(({ name }) => name === node);
+    // Pacemaker will fence it, or run the probe that reports its reboot.
+    if (peer?.unclean || (wasAway && peer?.isMember)) throw refusal('; it has just joined or left the cluster');
+    if (!peer?.isMember) {
+      wasAway = true;
+      if (!hasAskedFencer && whileHanging.passed() && state && isFencingAllowed(state, node)) {
+        const answer = await fenceIfStateIsLost(node, whileFencing, announce);
+        hasAskedFencer = answer !== undefined;
+        // This start may still fail, as on read-only storage. The next one must not reboot a node that is booting.
+        if (answer === 'fenced') await rememberFencing(directory, owner, deadline);
+      }
+    } else if (whileSilent.passed() || (whileHanging.passed() && (await reportsIoHang(node, deadline)))) {
+      if (state?.maintenanceMode || !(await requestFencing(peer.id, deadline))) break;
+      log.warning(`requested fencing of ${node}: it has neither released ${directory} nor flushed its writes`);
+      throw refusal('; Pacemaker has been asked to fence it before the next start');
+    }
+    await deadline.sleep(pauseMs);
+  } while (deadline.remaining() > reportingMs);
+  if (hasAskedFencer)
+    throw refusal(`, and fencing it has not succeeded: see stonith_admin --history ${node} --verbose`);
+  throw refusal(`: repair its storage, or fence it with stonith_admin --reboot ${node}`);
+}
+
+/**
+ * Requires proof that an owner has stopped, after it has been silent for owner_timeout. A node whose storage hangs is silent too, so
+ * silence is enough only if it cannot be fenced. `mayFence`: the cluster runs both that owner and this start. @throws Failure `owned`,
+ * `storage-*`.
+ */
+export async function requireOwnerStopped(owner: OwnerRecord, mayFence: boolean, takeover: Takeover): Promise<void> {
+  if (!pacemakerRuns()) return;
+  const { node } = owner;
+  const state = await tryClusterState(takeover.deadline);
+  if (mayFence && (!state || (state.fencingEnabled && state.nodes.some(({ name }) => name === node)))) {
+    await awaitOwnerStopped(owner, takeover);
+  } else if (await reportsIoHang(node, takeover.deadline)) {
+    throw new Failure('owned', `${node} may still write to the shared data: repair its storage, or reboot it`);
+  }
+}

@@ -1,0 +1,91 @@
+import { uptimeSeconds } from '../../host/clock';
+import { currentHostname, isHostnamePinned } from '../../host/names/hostname';
+import { isApplied, missingSettingText } from '../../host/names/name-service';
+import { ipListText, isOnActiveInterface, nicAddresses } from '../../host/network/addresses';
+import { kernelNicName, linkState, splitAlias } from '../../host/network/interfaces';
+import type { ActionContext, Outcome } from '../../ocf/agent';
+import type { ReasonId } from '../../ocf/exit-reasons';
+import { Failure } from '../../ocf/failure';
+import { ReturnCode } from '../../ocf/return-codes';
+import { type VipState, vipHostnames, vipNameSettings, vipState } from './state';
+
+/** Where the address should be; undefined where any interface or prefix will do. */
+interface ExpectedAddress {
+  readonly ip: string;
+  readonly nic: string | undefined;
+  readonly prefix: number | undefined;
+}
+
+/** Returns the kernel's name for the parameter nic. It is looked up only if the start has not recorded it. */
+export async function expectedNic(
+  parameter: string | undefined,
+  state: VipState | undefined,
+  { deadline }: ActionContext,
+): Promise<string | undefined> {
+  if (parameter === undefined || parameter === state?.asked) return state?.address.nic;
+  return splitAlias(await kernelNicName(parameter, deadline)).nic;
+}
+
+/**
+ * Returns "not running" if the address is gone or has no link; a probe gets no exit reason. @throws Failure `vip-taken`, `vip-elsewhere`.
+ */
+export async function addressProblem(
+  { ip, nic, prefix }: ExpectedAddress,
+  checkLink: boolean,
+  { deadline, isProbe }: ActionContext,
+): Promise<Outcome | undefined> {
+  if (isOnActiveInterface(ip, nic, prefix)) return undefined;
+  const places = (await nicAddresses(deadline)).filter((address) => address.ip === ip);
+  const [held] = places;
+  const notRunning = (id: ReasonId, reason: string): Outcome =>
+    isProbe ? { code: ReturnCode.notRunning } : { code: ReturnCode.notRunning, id, reason };
+  if (!held) {
+    if (nic !== undefined && linkState(nic) === 'absent') {
+      return notRunning('nic-absent', `there is no interface ${nic} on this node, and ${ip} on no other`);
+    }
+    return notRunning('vip-gone', `${ip} is on no interface of this node; was it removed manually?`);
+  }
+  const isMisplaced = held.nic !== (nic ?? held.nic) || held.prefix !== (prefix ?? held.prefix);
+  if (places.length > 1 || isMisplaced || held.detection === 'failed') {
+    if (isProbe) return { code: ReturnCode.notRunning };
+    if (held.detection === 'failed')
+      throw new Failure(
+        'vip-taken',
+        `another host has claimed ${ip} on ${held.nic} (duplicate address detection failed)`,
+      );
+    const expected = `expected only /${prefix ?? held.prefix} on ${nic ?? held.nic}`;
+    throw new Failure('vip-elsewhere', `${ipListText(places)}, ${expected}`);
+  }
+  if (!checkLink || linkState(held.nic) === 'up') return undefined;
+  return notRunning('link-down', `interface ${held.nic} of ${ip} has no link; check its cable and switch`);
+}
+
+/** At depth 10: whether another host answers for the address too. */
+export async function addressConflict(
+  { ip, nic }: ExpectedAddress,
+  state: VipState | undefined,
+  { depth, deadline }: ActionContext,
+): Promise<Outcome | undefined> {
+  if (depth < 10 || nic === undefined) return undefined;
+  // Skip the check right after the start's own: the first monitors follow at once, and under load the cluster starts nothing else until
+  // they end.
+  if (state?.askedAt !== undefined && uptimeSeconds() - state.askedAt < 1) return undefined;
+  const { findDuplicateHost } = await import('../../host/network/neighbours.js');
+  const other = await findDuplicateHost(ip, nic, deadline, true);
+  const reason = `the host with hardware address ${other} also answers for ${ip} on ${nic}; find it and remove the address`;
+  return other === undefined ? undefined : { code: ReturnCode.degraded, id: 'vip-duplicate', reason };
+}
+
+/** Changes of the name files or of the host name: reported as degraded, not as a failure. */
+export function namesDriftOutcome(state: VipState, { instance }: ActionContext): Outcome | undefined {
+  const code = ReturnCode.degraded;
+  const current = currentHostname();
+  const isAccepted = () => vipHostnames(vipState.all(instance)).includes(current) || isHostnamePinned();
+  if (state.hostname !== undefined && current !== state.hostname && !isAccepted()) {
+    return { code, id: 'names-drift', reason: `the host name is ${current}, expected ${state.hostname}` };
+  }
+  const lost = vipNameSettings(state).find((setting) => !isApplied(setting));
+  if (!lost) return undefined;
+  if (lost.keeper === undefined) return { code, id: 'names-drift', reason: missingSettingText(lost) };
+  return { code, id: 'resolver-foreign', reason: missingSettingText(lost) };
+}
