@@ -146,8 +146,8 @@ async function certificates(t: Test, agents: AgentNode): Promise<void> {
   cpSync(there ?? '', join(node.root, foreign), { recursive: true });
   succeeds(t, await act(agents, 'start', alone));
   const damages: readonly [what: string, path: string, says: RegExp, instead?: string][] = [
-    ['the server certificate is missing', '/etc/xcat/cert', /\/etc\/xcat\/cert cannot be read/],
-    ["root's client certificate is missing", '/root/.xcat', /root's client certificate in \/root\/\.xcat is missing/],
+    ['a mount hides the server certificate', '/etc/xcat/cert', /\/etc\/xcat\/cert cannot be read/],
+    ["a mount hides root's client certificate", '/root/.xcat', /root's client certificate in \/root\/\.xcat is missing/],
     ["root's client certificate is from another CA", '/root/.xcat', /signed by different authorities/, foreign],
   ];
   for (const [what, path, says, instead] of damages) {
