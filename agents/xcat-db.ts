@@ -1,3 +1,4 @@
+import { anyText } from '../lib/host/files/json';
 import { unitNameProblem } from '../lib/host/programs/unit-files';
 import { PerResourceState } from '../lib/host/run-state';
 import { stallTimeoutParameter, trackActions } from '../lib/host/stall';
@@ -62,7 +63,7 @@ type Values = ParameterValues<typeof parameters>;
 type Known = StopParameters<typeof parameters>;
 
 /** Records that the resource is started on this node. Processes cannot show that: a server may die, and SQLite has none. */
-const memory = new PerResourceState<{ readonly database: string }>('db', definition.name, { database: 'string' });
+const memory = new PerResourceState<{ readonly database: string }>('db', definition.name, { database: anyText });
 
 const isStarted = (id: string): boolean => memory.recall(id) !== undefined;
 

@@ -1,4 +1,5 @@
 import { tryCall } from '../ocf/failure';
+import { anyText } from './files/json';
 import { identityOf, isAlive, type ProcessIdentity } from './programs/processes';
 import { PerResourceState } from './run-state';
 import { type RunningAction, runningStartOrStop } from './stall';
@@ -11,7 +12,7 @@ interface WaitRecord {
   readonly text: string;
 }
 
-const memory = new PerResourceState<WaitRecord>('action-wait', '', { text: 'string' });
+const memory = new PerResourceState<WaitRecord>('action-wait', '', { text: anyText });
 /** What this process waits for: services start in parallel. */
 const waits: string[] = [];
 

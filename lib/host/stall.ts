@@ -3,7 +3,7 @@ import { durationMs } from '../ocf/duration';
 import { tryCall } from '../ocf/failure';
 import type { Parameter, ParameterTable } from '../ocf/parameters';
 import { uptimeSeconds } from './clock';
-import { ifValid } from './files/json';
+import { anyText, ifValid, number } from './files/json';
 import { procText } from './programs/processes';
 import { dropState, loadState, storeState } from './run-state';
 
@@ -108,9 +108,9 @@ export function hasStalled(subject: string): boolean {
 
 function recentSightings(subject: string): Sightings | undefined {
   const known = ifValid<Sightings>(loadState(recordOf(subject)), {
-    progress: 'string',
-    first: 'number',
-    last: 'number',
+    progress: anyText,
+    first: number,
+    last: number,
   });
   if (!known) return undefined;
   const nextDue = known.last + (known.interval ?? 0);

@@ -1,6 +1,5 @@
 import { deflateSync, inflateSync } from 'node:zlib';
-import { tryParseJson } from '../host/files/json';
-import { passesValidation, type Validator } from '../host/files/validator';
+import { passesValidation, tryParseJson, type Validator } from '../host/files/json';
 import type { Deadline } from '../ocf/deadline';
 import { tryCall } from '../ocf/failure';
 import { type Attribute, readAttribute, setAttribute } from './node-attributes';

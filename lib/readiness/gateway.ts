@@ -1,7 +1,8 @@
 import { type Finding, problem, unknown } from '../findings/finding';
 import { remedy } from '../findings/remedy';
+import { fields, flag, listOf, number } from '../host/files/json';
 import { readLocalFile } from '../host/files/local-file';
-import { fields, flag, ipAddress, listOf, number } from '../host/files/validator';
+import { ipAddress } from '../host/files/text-validators';
 import type { NicAddress } from '../host/network/addresses';
 import { isIPv4, type Network, networkAddress, sameNetwork } from '../host/network/ip-address';
 import { isMasqueraded, sourceNatRules } from '../host/network/source-nat';

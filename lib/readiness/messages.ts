@@ -9,11 +9,10 @@ import {
   number,
   oneOf,
   optional,
-  safeName,
   type TypeOf,
-  textLine,
   type Validator,
-} from '../host/files/validator';
+} from '../host/files/json';
+import { safeName, textLine } from '../host/files/text-validators';
 import { stopRecordingProbes } from '../host/network/firewall-probe';
 import { isIPv4 } from '../host/network/ip-address';
 import type { Port } from '../host/network/sockets';

@@ -1,5 +1,6 @@
 import { type Accounts, localAccounts } from '../host/accounts';
-import { fields, listOf, matching, number, optional, safeName, type TypeOf, textLine } from '../host/files/validator';
+import { fields, listOf, number, optional, type TypeOf } from '../host/files/json';
+import { matching, safeName, textLine } from '../host/files/text-validators';
 import { sortedUnique } from '../host/lists';
 import { nicAddresses } from '../host/network/addresses';
 import { isSamePort, type ListeningSocket, listeningSockets, type Port } from '../host/network/sockets';

@@ -1,9 +1,10 @@
 import { existsSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { type Finding, listText, problem, shortListText } from '../findings/finding';
+import { anyText, fields, listOf, number, optional, type TypeOf } from '../host/files/json';
 import { listDir } from '../host/files/local-file';
 import { isBelow, linkTarget } from '../host/files/paths';
-import { anyText, fields, listOf, matching, number, optional, type TypeOf, textLine } from '../host/files/validator';
+import { matching, textLine } from '../host/files/text-validators';
 import { readHosts } from '../host/names/hosts-file';
 import { addressesOfName } from '../host/names/name-service';
 import { ipFamily, sameIp } from '../host/network/ip-address';

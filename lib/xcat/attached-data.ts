@@ -1,3 +1,4 @@
+import { anyList, anyText } from '../host/files/json';
 import { isBelow } from '../host/files/paths';
 import { awaitedChildren } from '../host/programs/child';
 import { killProcess, processStartTime } from '../host/programs/processes';
@@ -14,9 +15,9 @@ import { configurationDirectory } from './layout';
 import { localSetId } from './records/local-data-set';
 
 const memory = new PerResourceState<AttachedData>('shareddata', 'xcat-shareddata', {
-  boot: 'string',
-  directory: 'string',
-  attachments: 'list',
+  boot: anyText,
+  directory: anyText,
+  attachments: anyList,
 });
 
 /** What a resource of xcat-shareddata attached on this node since this boot; written before the first path is touched. */

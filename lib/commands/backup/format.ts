@@ -2,7 +2,7 @@ import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { writeJsonSync } from 'fs-extra';
 import { sha256 } from '../../host/files/archive';
-import { ifValid, tryParseJson } from '../../host/files/json';
+import { anyList, anyObject, anyText, ifValid, number, tryParseJson } from '../../host/files/json';
 import { listPaths } from '../../host/files/local-file';
 import { textLines } from '../../host/files/text-file';
 import { bytesText } from '../../host/storage/directory';
@@ -106,8 +106,17 @@ export function readIndex(directory: string): BackupIndex {
   if (Number(value?.format) > format)
     throw new Error(`it has format ${value?.format}, written by a newer release: upgrade xcatha on this node`);
   const index = ifValid<BackupIndex>(value, {
-    ...{ format: 'number', created: 'string', node: 'string', set: 'string', database: 'string' },
-    ...{ versions: 'object', options: 'object', records: 'list', shares: 'list', trees: 'object', files: 'list' },
+    format: number,
+    created: anyText,
+    node: anyText,
+    set: anyText,
+    database: anyText,
+    versions: anyObject,
+    options: anyObject,
+    records: anyList,
+    shares: anyList,
+    trees: anyObject,
+    files: anyList,
   } as const);
   if (!index) throw new Error(`${indexName} is damaged`);
   return index;

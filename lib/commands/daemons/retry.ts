@@ -1,7 +1,7 @@
 import { network, shareddata } from '../../cluster/configuration/resources';
 import { retryableIds } from '../../cluster/state/group';
 import { endedOperations, type OperationRecord } from '../../cluster/state/history';
-import { ifValid } from '../../host/files/json';
+import { ifValid, number } from '../../host/files/json';
 import { loadState, storeState } from '../../host/run-state';
 import { exitReasons, idOfReason } from '../../ocf/exit-reasons';
 import { ReturnCode } from '../../ocf/return-codes';
@@ -43,7 +43,7 @@ export async function retryFailedResources(log: (line: string) => void): Promise
   if (!state?.resources.some(({ role }) => role === 'Stopped')) return;
   if (state.failCounts.length === 0 && state.nodes.every(({ online }) => online)) return;
   const [cib, node, now] = [await queryCib(), await thisNode(), Date.now() / 1000];
-  const earlier = ifValid<RetryHistory>(loadState('retry'), { count: 'number', at: 'number' });
+  const earlier = ifValid<RetryHistory>(loadState('retry'), { count: number, at: number });
   const { bans, count } = dueRetry(state, retryableIds(cib), node, now, earlier, endedOperations(cib));
   // A cluster that is not idle may still start the resource elsewhere.
   if (bans.length === 0 || !(await waitForIdleCluster(1000))) return;

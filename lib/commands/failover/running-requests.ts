@@ -1,6 +1,7 @@
 import { problem, toFailure } from '../../findings/finding';
 import { remedy } from '../../findings/remedy';
-import { listOf, textLine } from '../../host/files/validator';
+import { listOf } from '../../host/files/json';
+import { textLine } from '../../host/files/text-validators';
 import { processesToBeKilled } from '../../host/storage/disk-holders';
 import { killedProcessesText } from '../../inspection/rules/data';
 import { Deadline, pollUntil } from '../../ocf/deadline';

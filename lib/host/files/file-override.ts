@@ -2,7 +2,7 @@ import { linkSync, lstatSync, mkdirSync, renameSync, rmdirSync, rmSync } from 'n
 import { basename, dirname, join } from 'node:path';
 import { tryCall } from '../../ocf/failure';
 import { readJsonFile, removeFile, syncDirectory, writeDurably, writeJsonFile } from './atomic-file';
-import { ifValid } from './json';
+import { anyList, anyText, flag, ifValid } from './json';
 import { readLocalFile } from './local-file';
 import { entryExists, unusedPath } from './paths';
 
@@ -138,10 +138,10 @@ async function digestOf(text: string): Promise<string> {
 function readOverrides(record: string): readonly OverrideEntry[] {
   const isPut = (value: unknown) =>
     ifValid<OverrideEntry>(value, {
-      path: 'string',
-      digests: 'list',
-      wasAbsent: 'boolean',
-      directoryWasAbsent: 'boolean',
+      path: anyText,
+      digests: anyList,
+      wasAbsent: flag,
+      directoryWasAbsent: flag,
     });
   const whole = (value: unknown) =>
     Array.isArray(value) && value.every(isPut) ? (value as OverrideEntry[]) : undefined;

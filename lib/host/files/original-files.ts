@@ -2,7 +2,7 @@ import { existsSync, lstatSync, mkdirSync, readFileSync, readlinkSync, renameSyn
 import { dirname, join } from 'node:path';
 import { runOk } from '../programs/run';
 import { readJsonFile, syncDirectory, writeJsonFile } from './atomic-file';
-import { ifValid } from './json';
+import { anyList, ifValid } from './json';
 import { entryExists } from './paths';
 
 const keptDirectory = '/var/lib/xcatha/kept';
@@ -88,7 +88,7 @@ function isSame(one: string, other: string): boolean {
 }
 
 function readIndex(directory: string): Index {
-  const whole = (value: unknown) => ifValid<Index>(value, { kept: 'list', absent: 'list' });
+  const whole = (value: unknown) => ifValid<Index>(value, { kept: anyList, absent: anyList });
   const advice = 'the backup copies are in the same directory, under their paths: copy them back, then delete it';
   return readJsonFile(join(directory, indexName), whole, advice) ?? { kept: [], absent: [] };
 }

@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { hostname as kernelHostname } from 'node:os';
 import type { Deadline } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
-import { ifValid } from '../files/json';
+import { anyText, ifValid } from '../files/json';
 import { readLocalFile } from '../files/local-file';
 import { withLockOrTimeout } from '../lock';
 import { isIPv4 } from '../network/ip-address';
@@ -39,7 +39,7 @@ interface SavedHostname {
 }
 
 function savedHostname(): SavedHostname | undefined {
-  return ifValid(loadState(memory), { own: 'string', given: 'string' });
+  return ifValid(loadState(memory), { own: anyText, given: anyText });
 }
 
 /** What is wrong with a text as a host name (RFC 1123). */

@@ -1,6 +1,6 @@
 import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
 import { tryCall } from '../../ocf/failure';
-import { ifValid } from '../files/json';
+import { anyText, ifValid, number } from '../files/json';
 
 /** A process as /proc shows it. */
 export interface ProcessIdentity {
@@ -11,7 +11,7 @@ export interface ProcessIdentity {
 
 /** Validates a stored process identity. */
 export function asIdentity(value: unknown): ProcessIdentity | undefined {
-  return ifValid(value, { pid: 'number', startTime: 'string' });
+  return ifValid(value, { pid: number, startTime: anyText });
 }
 
 /** The command line of a process, its words joined by blanks; empty for one that is gone or a kernel thread. */

@@ -1,4 +1,5 @@
 import { localAccounts } from '../../host/accounts';
+import { anyText } from '../../host/files/json';
 import { ipFamily, sameIp } from '../../host/network/ip-address';
 import { localIps } from '../../host/network/local-ips';
 import { listeningPorts } from '../../host/network/ports';
@@ -40,8 +41,8 @@ import type { Server, ServerKind } from './server-kind';
 const registered = 'xcat-db';
 /** Records the server before start touches it, because stop must know it even when the storage is gone. */
 const memory = new PerResourceState<Server & { readonly mistake?: string | undefined }>('db-server', registered, {
-  unit: 'string',
-  data: 'string',
+  unit: anyText,
+  data: anyText,
 });
 
 /** The fraction of the action's remaining time that a server gets to shut down gracefully. */

@@ -1,6 +1,6 @@
 import { rmSync, statSync } from 'node:fs';
 import { readJsonFile, removeTemporaryFile, resolveLinks, writeJsonFile } from '../../host/files/atomic-file';
-import { ifValid } from '../../host/files/json';
+import { anyList, ifValid } from '../../host/files/json';
 import { checkSizeLimit } from '../../host/files/local-file';
 import { hostsFile, namesInLine, parseHostsLine } from '../../host/names/hosts-file';
 import { appendLines, lineMatcher, reinsertLines, removeLines } from '../../host/names/line-edits';
@@ -192,7 +192,7 @@ function safeToRemove(saved: readonly string[] | undefined, nodes: readonly stri
 }
 
 function recordedHosts(): HostsRecord | undefined {
-  const whole = (value: unknown) => ifValid<HostsRecord>(value, { lines: 'list', nodes: 'list' });
+  const whole = (value: unknown) => ifValid<HostsRecord>(value, { lines: anyList, nodes: anyList });
   return readJsonFile(hostsRecord, whole, `take the lines of xCAT's nodes out of ${hostsFile} by hand, then delete it`);
 }
 

@@ -1,5 +1,5 @@
 import { hostname } from 'node:os';
-import { ifValid } from '../../host/files/json';
+import { anyList, anyObject, ifValid } from '../../host/files/json';
 import { staticHostname } from '../../host/names/static-hostname';
 import type { HostIdentity } from './host-identity';
 import { filterNames, linesOf, type Mapping, MappingSet, parseEntries } from './hosts-mappings';
@@ -40,7 +40,7 @@ export interface StartDecisions {
 
 /** @throws Failure `storage-*`. */
 export async function readHistory(savedState: SavedState): Promise<History> {
-  const history = ifValid<History>(await savedState.read(historyFileName), { lines: 'list', hosts: 'object' });
+  const history = ifValid<History>(await savedState.read(historyFileName), { lines: anyList, hosts: anyObject });
   return history ?? { lines: [], hosts: {} };
 }
 

@@ -1,4 +1,4 @@
-import { ifValid } from '../../host/files/json';
+import { anyText, ifValid, number } from '../../host/files/json';
 import { dropState, loadState, storeState } from '../../host/run-state';
 import type { SiteTable } from '../../xcat/client';
 import type { SavedState } from './saved-state';
@@ -25,7 +25,7 @@ export async function saveSite(site: SiteTable, savedState: SavedState): Promise
 
 /** The settings that this node has saved last, if any. Does not access the storage. */
 export function lastSavedSite(): SiteTable | undefined {
-  return ifValid<SiteTable>(loadState(memory), { master: 'string', xcatdPort: 'number', installPort: 'number' });
+  return ifValid<SiteTable>(loadState(memory), { master: anyText, xcatdPort: number, installPort: number });
 }
 
 /** Whether the settings differ from those that this node has saved last. Does not access the storage. */

@@ -1,7 +1,7 @@
 import { mkdirSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { replaceFile } from '../../host/files/atomic-file';
-import { ifValid } from '../../host/files/json';
+import { anyList, ifValid } from '../../host/files/json';
 import { listDir, readLocalFile } from '../../host/files/local-file';
 import { ipFamily } from '../../host/network/ip-address';
 import { isInstalled, run, runOk } from '../../host/programs/run';
@@ -43,7 +43,7 @@ export async function localHostKeys(deadline: Deadline): Promise<HostKeys> {
 
 /** @throws Failure `storage-*`. */
 export async function savedHostKeys(savedState: SavedState): Promise<HostKeys | undefined> {
-  return ifValid<HostKeys>(await savedState.read(savedName), { keys: 'list', certificates: 'list' });
+  return ifValid<HostKeys>(await savedState.read(savedName), { keys: anyList, certificates: anyList });
 }
 
 /** Saves the keys for the other nodes; undefined removes them. @throws Failure `storage-*`. */

@@ -1,5 +1,5 @@
 import { networkInterfaces } from 'node:os';
-import { ifValid } from '../../host/files/json';
+import { anyList, anyObject, flag, ifValid } from '../../host/files/json';
 import { type Listener, listenersOfPids } from '../../host/network/ports';
 import { isAlive, type ProcessIdentity } from '../../host/programs/processes';
 import { unitProcesses } from '../../host/programs/unit-processes';
@@ -86,11 +86,11 @@ class RunningMemory extends PerResourceState<StartedState> {
 
 /** What each resource of the agent runs here, by its id in the cluster. */
 export const startedState = new RunningMemory('services', 'xcat-services', {
-  services: 'list',
-  site: 'object',
-  nfsRanBefore: 'boolean',
-  tftp: 'boolean',
-  listeners: 'list',
+  services: anyList,
+  site: anyObject,
+  nfsRanBefore: flag,
+  tftp: flag,
+  listeners: anyList,
 });
 
 /** Whether a resource has the current NFS exports and clients. An earlier release recorded no stage. */
@@ -138,7 +138,7 @@ async function correctedMaster(
 
 /** Returns the site settings if they have been read from xcatd since this node became active. */
 export function cachedSite(): CachedSite | undefined {
-  return ifValid<CachedSite>(loadState(siteMemory), { site: 'object', hasWrongMaster: 'boolean' });
+  return ifValid<CachedSite>(loadState(siteMemory), { site: anyObject, hasWrongMaster: flag });
 }
 
 export function forgetSite(): void {

@@ -1,5 +1,6 @@
 import { statSync } from 'node:fs';
 import { dirname } from 'node:path';
+import { anyText } from '../../host/files/json';
 import { readLocalFile } from '../../host/files/local-file';
 import { PerResourceState } from '../../host/run-state';
 import { type BlockDevice, blockDevice, hostUseText } from '../../host/storage/block-device';
@@ -30,8 +31,8 @@ interface SeenDevice {
 }
 
 export const diskRecords = new PerResourceState<DiskRecord>('disk', 'xcat-disk', {
-  directory: 'string',
-  path: 'string',
+  directory: anyText,
+  path: anyText,
 });
 
 /** Records the disk, unless an earlier action has. Throws system errors. */

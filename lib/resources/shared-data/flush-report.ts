@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { uptimeSeconds } from '../../host/clock';
-import { ifValid } from '../../host/files/json';
+import { flag, ifValid, number } from '../../host/files/json';
 import { run } from '../../host/programs/run';
 import { startInBackground } from '../../host/programs/self';
 import { bootId, loadState, storeState } from '../../host/run-state';
@@ -89,7 +89,7 @@ export async function withdrawFlushReport(directory: string, deadline: Deadline)
 }
 
 function pendingStop(directory: string): UnreleasedStop | undefined {
-  const stop = ifValid<UnreleasedStop>(loadState(nameFor('stopped', directory)), { at: 'number', hangs: 'boolean' });
+  const stop = ifValid<UnreleasedStop>(loadState(nameFor('stopped', directory)), { at: number, hangs: flag });
   return stop && stop.at > flushedUpTo(directory) ? stop : undefined;
 }
 

@@ -1,3 +1,4 @@
+import { anyObject } from '../../host/files/json';
 import { shortName } from '../../host/names/hosts-file';
 import { type NameSetting, nameSettings } from '../../host/names/name-service';
 import { resolvFile } from '../../host/names/resolver';
@@ -21,7 +22,7 @@ export interface VipState {
   readonly holdMs?: number;
 }
 
-export const vipState = new PerResourceState<VipState>('vip', 'xcat-vip', { address: 'object' });
+export const vipState = new PerResourceState<VipState>('vip', 'xcat-vip', { address: anyObject });
 
 /**
  * Returns the name resolution settings of an address. Earlier addresses of the same family, above all the main one, take precedence: their

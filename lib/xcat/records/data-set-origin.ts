@@ -1,5 +1,4 @@
-import { ifValid } from '../../host/files/json';
-import type { TypeOf } from '../../host/files/validator';
+import { anyObject, anyText, ifValid, type TypeOf } from '../../host/files/json';
 import { type JsonRecord, jsonRecord } from './json-record';
 import type { originShape } from './validators';
 
@@ -13,6 +12,6 @@ export type TableInterfaces = DataSetOrigin['interfaces'];
 /** A data set that an earlier release created has none. */
 export function dataSetOriginFile(directory: string): JsonRecord<DataSetOrigin> {
   return jsonRecord(directory, 'origin.json', (value) =>
-    ifValid<DataSetOrigin>(value, { node: 'string', owners: 'object', interfaces: 'object' }),
+    ifValid<DataSetOrigin>(value, { node: anyText, owners: anyObject, interfaces: anyObject }),
   );
 }

@@ -1,4 +1,4 @@
-import { ifValid } from '../../host/files/json';
+import { anyText, ifValid } from '../../host/files/json';
 import { type JsonRecord, jsonRecord } from './json-record';
 
 /** The last backup that `xcatha-setup backup` has completed, on either node. */
@@ -11,6 +11,6 @@ export interface LastBackup {
 
 export function lastBackupFile(directory: string): JsonRecord<LastBackup> {
   return jsonRecord(directory, 'last-backup.json', (value) =>
-    ifValid<LastBackup>(value, { created: 'string', node: 'string', path: 'string' }),
+    ifValid<LastBackup>(value, { created: anyText, node: anyText, path: anyText }),
   );
 }

@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { installFile, removeFile } from '../../host/files/atomic-file';
-import { ifValid, tryParseJson } from '../../host/files/json';
+import { anyText, ifValid, tryParseJson } from '../../host/files/json';
 import { readLocalFile } from '../../host/files/local-file';
 import { Failure } from '../../ocf/failure';
 
@@ -11,7 +11,7 @@ const localSetFile = '/var/lib/xcatha/set.json';
 export function localSetId(): string | undefined {
   const text = readLocalFile(localSetFile);
   if (text === undefined) return undefined;
-  const record = ifValid<{ readonly set: string }>(tryParseJson(text), { set: 'string' });
+  const record = ifValid<{ readonly set: string }>(tryParseJson(text), { set: anyText });
   if (record) return record.set;
   const advice = `write {"set":"ID"} there, with the ID that .xcatha/manifest.json on the shared directory has`;
   throw new Failure('bad-set-record', `${localSetFile} is damaged; it says which data set this node is for: ${advice}`);

@@ -1,4 +1,4 @@
-import type { TypeOf } from '../../host/files/validator';
+import type { TypeOf } from '../../host/files/json';
 import type { Deadline } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
 import { type JsonRecord, jsonRecord } from './json-record';

@@ -1,4 +1,4 @@
-import type { TypeOf } from '../../host/files/validator';
+import type { TypeOf } from '../../host/files/json';
 import { type JsonRecord, jsonRecord } from './json-record';
 import type { addressShape, nodeRecordShape } from './validators';
 

@@ -1,18 +1,6 @@
 import type { Accounts } from '../../host/accounts';
-import {
-  absolutePath,
-  fields,
-  flag,
-  hostName,
-  ipAddress,
-  listOf,
-  mapOf,
-  matching,
-  number,
-  oneOf,
-  optional,
-  textLine,
-} from '../../host/files/validator';
+import { fields, flag, listOf, mapOf, number, oneOf, optional } from '../../host/files/json';
+import { absolutePath, hostName, ipAddress, matching, textLine } from '../../host/files/text-validators';
 import { databaseEngines } from '../layout';
 
 // The fields of the records that the nodes also send each other. Monitors read these records without this file, and import only its types.

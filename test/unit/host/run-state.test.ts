@@ -2,6 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { chmodSync, closeSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Test, test } from 'tap';
+import { anyList, anyText } from '../../../lib/host/files/json';
 import { openScratchFile, readOpenFile } from '../../../lib/host/files/scratch-file';
 import { readSecretLine, withSecretFile } from '../../../lib/host/files/secret-file';
 import { editLatin1 } from '../../../lib/host/names/text-block';
@@ -29,7 +30,7 @@ test('each resource of an agent has its own run state', async (t) => {
   const directory = fixture(t);
   storeState('vip', { text: 'of the version before' });
   storeState('vip-other', 'of another agent');
-  const memory = new PerResourceState<{ readonly text: string }>('vip', 'xcat-vip', { text: 'string' });
+  const memory = new PerResourceState<{ readonly text: string }>('vip', 'xcat-vip', { text: anyText });
   const texts = (exceptFor?: string) =>
     memory
       .all(exceptFor)
@@ -64,8 +65,8 @@ test('each resource of an agent has its own run state', async (t) => {
 test('run state with missing or mistyped fields is treated as absent', async (t) => {
   fixture(t);
   const memory = new PerResourceState<{ readonly ip: string; readonly nics: readonly string[] }>('vip', 'xcat-vip', {
-    ip: 'string',
-    nics: 'list',
+    ip: anyText,
+    nics: anyList,
   });
   for (const damaged of [null, 'text', [], {}, { ip: '10.0.0.1' }, { ip: 1, nics: [] }, { ip: '', nics: {} }]) {
     storeState('vip', damaged);

@@ -1,6 +1,6 @@
 import { shareddata } from '../../../cluster/configuration/resources';
 import { isStarted } from '../../../cluster/state/status';
-import { requireValid } from '../../../host/files/validator';
+import { requireValid } from '../../../host/files/json';
 import { trackWait } from '../../../host/waiting';
 import { runQueries, valueIfKnown } from '../../../inspection/fact';
 import { factQueries, isMountedElsewhere } from '../../../inspection/queries';

@@ -1,5 +1,5 @@
 import { deletePropertySet, putPropertySet } from '../../../cluster/property-set';
-import { anyText, anything, fields, optional, requireValid } from '../../../host/files/validator';
+import { anyText, anything, fields, optional, requireValid } from '../../../host/files/json';
 import { run } from '../../../host/programs/run';
 import { Deadline } from '../../../ocf/deadline';
 import { errorText, succeeds, tryCall } from '../../../ocf/failure';

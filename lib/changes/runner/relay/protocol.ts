@@ -2,17 +2,15 @@ import {
   anyText,
   fields,
   flag,
-  hostName,
-  ipAddress,
   listOf,
   mapOf,
   number,
   oneOf,
   optional,
   type TypeOf,
-  textLine,
   type Validator,
-} from '../../../host/files/validator';
+} from '../../../host/files/json';
+import { hostName, ipAddress, textLine } from '../../../host/files/text-validators';
 import type { StorageFacts } from '../../../inspection/facts/shared-directory';
 import type { HostKeys } from '../../../resources/services/ssh';
 import type { OwnerRecord } from '../../../resources/shared-data/owner';

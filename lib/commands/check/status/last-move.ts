@@ -6,7 +6,8 @@ import {
 } from '../../../cluster/state/history';
 import { type ClusterLog, clusterLog, type LogEvent, logDelaySeconds, mergeHistory } from '../../../cluster/state/log';
 import type { FencingEvent } from '../../../cluster/state/status';
-import { fields, flag, listOf, number, optional, safeName, textLine } from '../../../host/files/validator';
+import { fields, flag, listOf, number, optional } from '../../../host/files/json';
+import { safeName, textLine } from '../../../host/files/text-validators';
 import { type Cluster, queryCluster } from '../../../inspection/facts/cluster';
 import type { Deadline } from '../../../ocf/deadline';
 import { publishRecord, readRecords } from '../../../pacemaker/attribute-records';

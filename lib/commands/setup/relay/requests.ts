@@ -1,8 +1,9 @@
 import { type RelayRequests, requestShapes, type SharedDirectoryInfo } from '../../../changes/runner/relay/protocol';
 import { resourceFile } from '../../../features/drbd/resource-file';
 import { addReplacementPeer } from '../../../features/drbd/steps';
+import { anything, fields, requireValid } from '../../../host/files/json';
 import { readLocalFile } from '../../../host/files/local-file';
-import { anything, fields, matching, requireValid } from '../../../host/files/validator';
+import { matching } from '../../../host/files/text-validators';
 import { sharedStorage } from '../../../host/storage/storage';
 import { openSyslog } from '../../../host/syslog';
 import { storageFacts } from '../../../inspection/facts/shared-directory';

@@ -1,5 +1,5 @@
 import { announceIfSlow } from '../../../host/action-waits';
-import { ifValid } from '../../../host/files/json';
+import { anyText, ifValid } from '../../../host/files/json';
 import { identityOf, isAlive, type ProcessIdentity } from '../../../host/programs/processes';
 import { dropState, loadState, storeState } from '../../../host/run-state';
 import { hasStalled } from '../../../host/stall';
@@ -79,6 +79,6 @@ function recordRetry(text: string | undefined): void {
 
 /** Describes what an agent on this node is retrying. Returns undefined if none is. */
 export function currentRetryText(): string | undefined {
-  const retry = ifValid<Retry>(loadState(name), { text: 'string' });
+  const retry = ifValid<Retry>(loadState(name), { text: anyText });
   return retry?.process && isAlive(retry.process) ? retry.text : undefined;
 }

@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { ifValid } from '../../../host/files/json';
+import { anyObject, anyText, ifValid } from '../../../host/files/json';
 import { withLockOrTimeout } from '../../../host/lock';
 import { bootId } from '../../../host/run-state';
 import type { SiteTable } from '../../../xcat/client';
@@ -33,9 +33,9 @@ export async function readAcceptedConfig(
   savedState: SavedState,
 ): Promise<AcceptedConfig | undefined> {
   const accepted = ifValid<AcceptedConfig>(await savedState.read(`accepted-${name}`), {
-    files: 'object',
-    digest: 'string',
-    boot: 'string',
+    files: anyObject,
+    digest: anyText,
+    boot: anyText,
   });
   return accepted?.unit === units[0] ? accepted : undefined;
 }

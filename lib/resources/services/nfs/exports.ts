@@ -1,7 +1,7 @@
 import { mkdirSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { exportsFile, listExportsFiles, parseExports, splitExports } from '../../../host/exports';
-import { ifValid } from '../../../host/files/json';
+import { anyObject, ifValid } from '../../../host/files/json';
 import { isBelow } from '../../../host/files/paths';
 import { editLatin1, readLatin1 } from '../../../host/names/text-block';
 import type { SavedState } from '../../saved-state/saved-state';
@@ -85,7 +85,7 @@ export function enabledExports(places: readonly string[]): string[] {
 }
 
 async function readSaved(savedState: SavedState): Promise<Lines | undefined> {
-  return ifValid<{ readonly files: Lines }>(await savedState.read(recordName), { files: 'object' })?.files;
+  return ifValid<{ readonly files: Lines }>(await savedState.read(recordName), { files: anyObject })?.files;
 }
 
 function linesFor(places: readonly string[], view: (line: string) => string): Lines {

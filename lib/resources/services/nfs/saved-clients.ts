@@ -1,6 +1,6 @@
 import { statSync } from 'node:fs';
 import { exportsDirectory, listExportsFiles } from '../../../host/exports';
-import { ifValid } from '../../../host/files/json';
+import { anyList, ifValid } from '../../../host/files/json';
 import { sortedUnique } from '../../../host/lists';
 import { withLockOrTimeout } from '../../../host/lock';
 import { type ClientRecord, clientRecordsFile, readClientRecords } from '../../../host/nfs/client-records';
@@ -27,7 +27,7 @@ export const noClients: NfsClients = { v4: [], v3: [] };
 
 /** Returns undefined if no clients were ever saved. @throws Failure `storage-*`. */
 export async function readSavedClients(savedState: SavedState): Promise<NfsClients | undefined> {
-  return ifValid<NfsClients>(await savedState.read(recordName), { v4: 'list', v3: 'list' });
+  return ifValid<NfsClients>(await savedState.read(recordName), { v4: anyList, v3: anyList });
 }
 
 /** Does nothing unless the shared data is exported now. @throws Failure `storage-*`, or as runOk; system errors. */

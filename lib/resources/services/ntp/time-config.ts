@@ -5,7 +5,7 @@ import {
   overridesRecordPath,
   restoreOriginals,
 } from '../../../host/files/file-override';
-import { ifValid } from '../../../host/files/json';
+import { anyText, ifValid } from '../../../host/files/json';
 import { readLocalFile } from '../../../host/files/local-file';
 import { run } from '../../../host/programs/run';
 import { restartUnit } from '../../../host/programs/units';
@@ -142,5 +142,5 @@ function timeService(): TimeService | undefined {
 }
 
 async function readSaved(savedState: SavedState): Promise<Saved | undefined> {
-  return ifValid<Saved>(await savedState.read(recordName), { daemon: 'string', text: 'string' });
+  return ifValid<Saved>(await savedState.read(recordName), { daemon: anyText, text: anyText });
 }

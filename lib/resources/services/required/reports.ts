@@ -1,3 +1,4 @@
+import { anyText } from '../../../host/files/json';
 import { unitProcesses } from '../../../host/programs/unit-processes';
 import { PerResourceState } from '../../../host/run-state';
 import type { ActionContext } from '../../../ocf/agent';
@@ -19,7 +20,7 @@ const limitMs = 3000;
 
 /** What each resource has last recorded: a monitor writes only when that has changed. */
 export const lastServiceReport = new PerResourceState<{ readonly text: string }>('recorded-services', 'xcat-services', {
-  text: 'string',
+  text: anyText,
 });
 
 /** Records the services of a resource for the next node, and reports those that run. Never throws: the next monitor tries again. */

@@ -1,4 +1,4 @@
-import { ifValid } from '../../../host/files/json';
+import { anyList, ifValid } from '../../../host/files/json';
 import type { SiteTable } from '../../../xcat/client';
 import type { SavedState } from '../../saved-state/saved-state';
 import { catalogue, needsOwnPackage, type ServiceName, serviceNames, unitsOf } from '../catalogue';
@@ -27,7 +27,7 @@ function recordName(resource: string): string {
  * `storage-*`.
  */
 export async function readServiceRecord(resource: string, savedState: SavedState): Promise<ServiceRecord> {
-  const record = ifValid<ServiceRecord>(await savedState.read(recordName(resource)), { expected: 'list' });
+  const record = ifValid<ServiceRecord>(await savedState.read(recordName(resource)), { expected: anyList });
   if (record) return record;
   const consoles = await savedConsoleServer(savedState);
   const units = {

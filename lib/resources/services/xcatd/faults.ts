@@ -1,4 +1,4 @@
-import { fields, number } from '../../../host/files/validator';
+import { fields, number } from '../../../host/files/json';
 import { run } from '../../../host/programs/run';
 import type { Deadline } from '../../../ocf/deadline';
 import { Failure } from '../../../ocf/failure';

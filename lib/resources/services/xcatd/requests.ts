@@ -1,5 +1,5 @@
 import { uptimeSeconds } from '../../../host/clock';
-import { ifValid, tryParseJson } from '../../../host/files/json';
+import { anyList, ifValid, number, tryParseJson } from '../../../host/files/json';
 import { commandLine, processStartTime, topLevelPids } from '../../../host/programs/processes';
 import type { Deadline } from '../../../ocf/deadline';
 import { succeeds } from '../../../ocf/failure';
@@ -48,8 +48,8 @@ export function publishRequests(requests: XcatdRequests): Promise<boolean> {
 export async function publishedRequests(node: string, deadline: Deadline): Promise<XcatdRequests | undefined> {
   const value = (await attributeOf(node, nodeAttributes.xcatdRequests, deadline)) ?? '';
   return ifValid<XcatdRequests>(tryParseJson(Buffer.from(value, 'base64url').toString()), {
-    count: 'number',
-    oldest: 'list',
+    count: number,
+    oldest: anyList,
   });
 }
 
