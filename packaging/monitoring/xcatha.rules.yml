@@ -34,7 +34,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: The xCAT service {{ $labels.service }} is down on {{ $labels.instance }}.
+          summary: The xCAT service {{ $labels.service }} is down or has a problem. Run xcatha-setup status on {{ $labels.instance }}.
 
       - alert: XcatDegraded
         expr: xcatha_status_code == 1 and on (instance) xcatha_failover_ready == 1

@@ -69,7 +69,7 @@ function gauges(report: StatusReport, now: number): Gauge[] {
     ],
     [
       'service_up',
-      'Whether a service has its processes and ports. Only the active node reports it.',
+      'Whether status finds no problem with a service. It is 0 if the service is down or still starting, has failed its last request, would reject its configuration, or cannot read the boot files. Only the active node reports it.',
       services.map(({ name, problem }) => [problem === undefined, { service: name }]),
     ],
     ['degraded_resources', 'The number of resources that are degraded.', count([...degraded])],
