@@ -5,16 +5,7 @@ import { drbdClone } from '../../lib/features/drbd/resources';
 import type { Lab, LabNode } from '../lab';
 import { fullModel, templates, usual } from '../unit/cluster/sources';
 import { difference, freshCib, load, newDrbd, oldDrbd, onFile, registrar, type Shells, verify } from './cluster-node';
-
-/** The nodes have no DRBD, and the shells need only the agent's meta-data. */
-const drbdAgent = `#!/bin/sh
-echo '<?xml version="1.0"?><resource-agent name="drbd"><version>1.0</version>
-<longdesc lang="en"/><shortdesc lang="en"/>
-<parameters>${['drbd_resource', 'unfence_if_all_uptodate'].map((name) => `<parameter name="${name}"><longdesc lang="en"/><shortdesc lang="en"/><content type="string"/></parameter>`).join('')}</parameters>
-<actions>${['start', 'promote', 'demote', 'notify', 'stop'].map((name) => `<action name="${name}" timeout="90"/>`).join('')}
-<action name="monitor" timeout="20" interval="20" role="Slave"/><action name="monitor" timeout="20" interval="10" role="Master"/>
-</actions></resource-agent>'
-`;
+import { drbdAgent } from './drbd-agent';
 
 /** The crm, pcs and CIB XML formats give the same configuration, and the scheduler handles it as intended. */
 export async function testFormats(t: Test, lab: Lab, { crmTakesOldRoles }: Shells): Promise<void> {

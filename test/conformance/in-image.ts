@@ -10,6 +10,7 @@ const enter = `mount -t tmpfs scratch "$1"; cd "$1"; mkdir upper work root
   mount -t overlay image -o "lowerdir=$2,upperdir=upper,workdir=work" root
   mkdir -p "root$3"; touch root/node
   mount --rbind "$3" "root$3"; mount --bind "$4" root/node; mount -t proc proc root/proc
+  mount -t devpts devpts root/dev/pts
   tree=$3; shift 4; exec chroot root env --chdir="$tree" /node "$@"`;
 
 /** Runs a compiled test of this directory with the programs of a profile's image, and no daemons. The image is not changed. */

@@ -28,6 +28,9 @@ export const defaultServers = {
   mariadb: { engine: 'mariadb', version: '10.11', profile: 'debian12' },
 } as const satisfies Record<ServerEngine, ServerVersion>;
 
+/** The releases of Debian with the oldest and the newest pcs and crmsh. */
+export const shellSuites = { oldest: 'bullseye', newest: 'testing' } as const;
+
 /** What the program runs on, besides aarch64. All are from conda-forge. */
 export const runtimes = {
   /** That of Enterprise Linux 8. */

@@ -1,0 +1,4 @@
+import { testShellsOf } from './shells/image';
+import { shellSuites } from './table';
+
+testShellsOf(shellSuites.oldest);
