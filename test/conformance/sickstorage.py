@@ -71,11 +71,13 @@ def entry(path):
     return struct.pack("<4Q2I", node, 0, 0, 0, 0, 0) + attributes(node, found)
 
 
-def opened(handle):
+def opened(handle, path=b""):
     global newest
     newest += 1
     files[newest] = handle
-    return struct.pack("<Q2I", newest, direct_io, 0)
+    # Recent MariaDB maps this file into memory, which FUSE refuses with direct I/O.
+    flags = 0 if os.path.basename(path) == b"tc.log" else direct_io
+    return struct.pack("<Q2I", newest, flags, 0)
 
 
 def words(body):
@@ -195,7 +197,7 @@ def link(node, body, who):
 
 def open_(node, body, who):
     (flags,) = struct.unpack_from("<I", body)
-    return opened(os.open(at(node), flags & ~(os.O_CREAT | os.O_EXCL | os.O_NOFOLLOW | os.O_DIRECT)))
+    return opened(os.open(at(node), flags & ~(os.O_CREAT | os.O_EXCL | os.O_NOFOLLOW | os.O_DIRECT)), at(node))
 
 
 def create(node, body, who):
@@ -203,7 +205,7 @@ def create(node, body, who):
     path = below(node, words(body[16:])[0])
     handle = os.open(place(path), flags & ~os.O_DIRECT | os.O_CREAT, mode)
     os.fchmod(handle, stat.S_IMODE(mode))
-    return give_to(path, *who) + opened(handle)
+    return give_to(path, *who) + opened(handle, path)
 
 
 def read(node, body, who):

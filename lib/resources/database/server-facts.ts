@@ -86,6 +86,9 @@ async function lockHolder(kind: ServerKind, connection: DatabaseConnection, cont
   return id && `${session} ${holds}${repairCommandPrefix}${kind.endSessionCommand(id, connection)}`;
 }
 
+/** ENOSPC in a server's log. MariaDB often gives only its number. */
+const noSpace = /No space left on device|disk (is )?full|\b(error( number)?|errno|errcode):? 28\b/i;
+
 async function whyDown({ kind, server, deadline }: ServerContext, start?: StartAttempt): Promise<DatabaseFacts> {
   const { name, engine } = kind;
   const { unit } = server;
@@ -102,7 +105,7 @@ async function whyDown({ kind, server, deadline }: ServerContext, start?: StartA
     (await sharedConfigError(engine, `${await lastRunLog(unit, deadline, start?.began)}\n${logFile}`, deadline));
   const down = `${name} (unit ${unit}) ${start ? 'exited after it started' : 'does not run'}`;
   // A unit that is masked or unknown logs nothing.
-  const problem: Problem = /No space left on device|disk (is )?full/i.test(error)
+  const problem: Problem = noSpace.test(error)
     ? { id: 'db-disk-full', message: `${name} has no space left on the shared directory (${error}); free some space` }
     : { id: 'db-down', message: error ? `${down}: ${error}` : (start?.error ?? down) };
   return { name, problem, mistake };

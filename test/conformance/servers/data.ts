@@ -127,7 +127,8 @@ async function deadStorage(t: Test, agents: AgentNode, server: ServerUnderTest):
   await storage.becomes('well');
   await waitUntil(async () => (await stuckProcesses(node)).length === 0, 120_000, 'nobody waits for the storage');
   if (caught) succeeds(t, await call(agents, server, 'stop'), 'stop, when it answers again');
-  succeeds(t, await call(agents, server, 'start'), 'it answers again: start');
+  // The recovery flushes every file, which is slow through this file system.
+  succeeds(t, await call(agents, server, 'start', 300_000), 'it answers again: start');
   succeeds(t, await monitor(agents, server, 10), 'monitor at depth 10');
   succeeds(t, await call(agents, server, 'stop'), 'stop');
   if (idleSettings) await node.run(['rm', idleSettings.file]);

@@ -1,4 +1,6 @@
-import type { ServerUnderTest } from './stage';
+import type { Test } from 'tap';
+import { type AgentNode, succeeds } from '../agent-node';
+import { call, type ServerUnderTest } from './stage';
 
 /** Describes Debian's server of a series. */
 export function mariadb(series: string): ServerUnderTest {
@@ -10,7 +12,7 @@ export function mariadb(series: string): ServerUnderTest {
     data: '/var/lib/mysql',
     versionFile: Number.parseInt(series, 10) >= 11 ? 'mariadb_upgrade_info' : 'mysql_upgrade_info',
     otherVersion: '99.1.2-MariaDB',
-    vital: { file: 'ibdata1', words: /ERROR\] InnoDB: .*ibdata1/ },
+    vital: { file: 'ibdata1', words: /ERROR\] InnoDB: .*(ibdata1|Corrupted page)/ },
     sql: (text, database = 'mysql') => ['mariadb', '-u', 'root', database, '-e', text],
     fewConnections: ['SET GLOBAL max_connections = 10'],
     manyConnections: ['SET GLOBAL max_connections = 151'],
@@ -35,6 +37,23 @@ export function mariadb(series: string): ServerUnderTest {
       ['/etc/mysql/conf.d/site.cnf', '[mysqld]\nmax-connections = 1,000'],
     ],
     lackOfHost: ['/etc/mysql/conf.d/site.cnf', '[mysqld]\nplugin_load_add = absent\nabsent = force'],
-    cases: {},
+    cases: { 'start removes a blank tc.log, and no other': blankCoordinatorLog },
   };
+}
+
+/** Version 11.8 refuses to start with either of these files. Versions 10.5 and 10.11 ignore them. */
+async function blankCoordinatorLog(t: Test, agents: AgentNode, server: ServerUnderTest): Promise<void> {
+  const { node } = agents;
+  const file = `${server.data}/tc.log`;
+  const asServer = ['runuser', '-u', 'mysql', '--'];
+  await node.run([...asServer, 'truncate', '--size=24K', file]);
+  succeeds(t, await call(agents, server, 'start'), 'start');
+  succeeds(t, await call(agents, server, 'stop'), 'stop');
+  t.notOk(await agents.has(file), 'the blank file is gone');
+
+  await node.run([...asServer, 'truncate', '--size=24K', file]);
+  await node.run(['dd', `of=${file}`, 'seek=1', 'conv=notrunc'], { input: 'a transaction' });
+  await call(agents, server, 'start');
+  t.match(await node.readFile(file), 'a transaction', 'a damaged file with contents stays');
+  await node.run(['rm', file]);
 }

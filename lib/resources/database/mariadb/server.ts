@@ -83,6 +83,18 @@ export const mariadb: ServerKind = {
     throw new Failure('db-version', `${versions}; install the same version on both nodes`);
   },
 
+  /**
+   * A start that is killed, or finds the disk full, can leave the transaction coordinator's log without its header. The server then refuses
+   * to start on either node. A file of zeros records no transaction, so nothing is lost with it.
+   */
+  async removeStaleFiles({ data }, { deadline, log }) {
+    const path = join(data, 'tc.log');
+    const contents = await sharedStorage(data, deadline).read(path);
+    if (contents === null || /[^\0]/.test(contents)) return;
+    log.info(`${path} is blank (an interrupted start left it): removing it`);
+    await sharedStorage(data, deadline).remove(path);
+  },
+
   /** The server reads its options before it prints its help. The other arguments keep it away from the files of the one that runs. */
   async checkConfig(_server, deadline, ask) {
     // Enterprise Linux keeps the option files on each host.
