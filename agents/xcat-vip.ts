@@ -110,7 +110,11 @@ both nodes, or set this to false.`,
     longdesc:
       'Whether stop ends the TCP connections that are open at the address (ss -K), so that clients notice at once and connect to the next management node, instead of waiting for an answer. It needs kernel support (CONFIG_INET_DIAG_DESTROY); without it a warning is logged.',
   },
-  stall_timeout: stallTimeoutParameter,
+  stall_timeout: {
+    ...stallTimeoutParameter,
+    longdesc:
+      'The longest that a start or stop waits for systemd or another program that makes no progress. The timeout of the operation applies too, and by default is the shorter of the two. This resource does not use the shared storage, so neither needs to be raised for storage that pauses.',
+  },
 } as const satisfies ParameterTable;
 
 export const definition: AgentDefinition<typeof parameters> = {

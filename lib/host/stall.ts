@@ -32,8 +32,11 @@ export interface RunningAction extends Pick<ActionContext, 'instance' | 'log' | 
 
 let running: RunningAction | undefined;
 
+/** An agent may give the parameter a description of its own. */
+type StallTimeoutParameter = Omit<typeof stallTimeoutParameter, 'longdesc'>;
+
 /** Wraps an agent's actions, so that every wait within them knows the action and its `stall_timeout`. */
-export function trackActions<T extends ParameterTable & { readonly stall_timeout: typeof stallTimeoutParameter }>(
+export function trackActions<T extends ParameterTable & { readonly stall_timeout: StallTimeoutParameter }>(
   actions: AgentActions<T>,
 ): AgentActions<T> {
   const wrap =
