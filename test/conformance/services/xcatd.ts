@@ -147,7 +147,11 @@ async function certificates(t: Test, agents: AgentNode): Promise<void> {
   succeeds(t, await act(agents, 'start', alone));
   const damages: readonly [what: string, path: string, says: RegExp, instead?: string][] = [
     ['a mount hides the server certificate', '/etc/xcat/cert', /\/etc\/xcat\/cert cannot be read/],
-    ["a mount hides root's client certificate", '/root/.xcat', /root's client certificate in \/root\/\.xcat is missing/],
+    [
+      "a mount hides root's client certificate",
+      '/root/.xcat',
+      /root's client certificate in \/root\/\.xcat is missing/,
+    ],
     ["root's client certificate is from another CA", '/root/.xcat', /signed by different authorities/, foreign],
   ];
   for (const [what, path, says, instead] of damages) {
