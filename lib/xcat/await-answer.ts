@@ -25,7 +25,7 @@ interface Daemon {
 }
 
 const sampleMs = 1000;
-/** Only work in this many samples in a row counts: an idle daemon also wakes up now and then, and so do our requests wake it. */
+/** Only work in this many samples in a row counts: an idle daemon also wakes up now and then, and our own requests wake it too. */
 const sustainedSamples = 3;
 /** A command restarts nothing, and may have many requests. After a standstill this long, it reports that the daemon has not answered. */
 const commandSeconds = 30;
@@ -61,7 +61,7 @@ export async function awaitAnswer<T>(
         return result;
       }
 
-      // A late sample means that this process has stalled too. The daemon then gets some more in which to answer, or to be seen at work.
+      // A late sample means that this process has stalled too. The daemon then gets a few more samples to answer or show progress.
       punctualSamples = sampleDue.passed() ? 0 : punctualSamples + 1;
       const canJudge = punctualSamples > sustainedSamples + 1;
       const silence = recordSilence(daemon);
@@ -119,14 +119,14 @@ export function busyProcessDetector(
   counter: (pid: number) => number = () => 0,
   step = 1,
 ): (pids: readonly number[]) => boolean {
-  let known = new Map<number, { readonly count: number; readonly samples: number }>();
+  let processes = new Map<number, { readonly count: number; readonly samples: number }>();
   const sample = (pid: number) => {
-    const [before, count] = [known.get(pid), counter(pid)];
+    const [before, count] = [processes.get(pid), counter(pid)];
     const hasWorked = before && (count - before.count >= step || anyThreadIs(pid, 'R'));
     return [pid, { count, samples: hasWorked ? before.samples + 1 : 0 }] as const;
   };
   return (pids) => {
-    known = new Map(pids.map(sample));
-    return [...known.values()].some(({ samples }) => samples >= sustainedSamples);
+    processes = new Map(pids.map(sample));
+    return [...processes.values()].some(({ samples }) => samples >= sustainedSamples);
   };
 }

@@ -21,48 +21,86 @@ import { refreshSiteSettings } from './side-effects';
 
 // Gathers the facts that may explain a service's problem.
 
-const noRestart = { restart: 'none', fault: undefined } as const;
+/** The search for the cause of one service's problem. */
+interface Investigation {
+  readonly symptoms: Observation;
+  readonly problem: Problem;
+  /** When the monitor began to look at the service, in seconds after boot. */
+  readonly since: number;
+  readonly expectedState: StartedState;
+  readonly context: ActionContext;
+}
 
 /** The monitor began to look at `since`, in seconds after boot. A service that is being restarted may take the rest of its time. */
 export async function investigateCause(
   symptoms: Observation,
   since: number,
-  known: StartedState,
+  expectedState: StartedState,
   context: ActionContext,
 ): Promise<Observation> {
   const { name, service, loss, isCritical } = symptoms;
-  const { instance, node, depth, deadline } = context;
   const problem = problemOf(symptoms);
-  const restarting = () => ({ ...symptoms, restartSeconds: restartSeconds(instance, name, since) });
-  const changed = () => ({ ...restarting(), hasChanged: true });
-  const hasSiteChanged = () => refreshSiteSettings(known, context).catch(() => false);
-  if (problem?.id === 'site-changed' && (await hasSiteChanged())) return changed();
-  if (!problem || hasKnownCause(symptoms)) return symptoms;
+  if (!problem) return symptoms;
+  const investigation: Investigation = { symptoms, problem, since, expectedState, context };
 
-  const findFault = async () => {
-    // A service that is not critical may stay down for days, and its cause changes no return code. Only a start can generate a
-    // configuration that is pending.
-    if ((!isCritical && depth < 10) || known.pendingConfig?.includes(name)) return undefined;
-    return sharedFault(service, problem, known.site, await openSavedState(node, deadline).catch(() => undefined));
-  };
-  const isHung = problem.id === 'xcatd-hung' || problem.id === 'service-hung';
-  const { restart, fault } = isHung ? noRestart : await awaitRestart(service, since, findFault, context);
-  const afterWait = restart === 'over' ? changed() : restart === 'unfinished' ? restarting() : symptoms;
+  if (problem.id === 'site-changed' && (await hasSiteChanged(investigation))) return markChanged(investigation);
+  if (hasKnownCause(symptoms)) return symptoms;
+
+  const wait = await awaitRestart(investigation);
+  const afterWait = observationAfter(wait.restart, investigation);
   if (hasKnownCause(afterWait)) return afterWait;
 
-  const shared = fault ?? (await findFault());
-  if (!shared && isCritical && catalogue[name].externalReason && (await hasSiteChanged())) return changed();
-  const mayBeStopped = !shared && isCritical && restart === 'none' && problem.id === 'service-down';
-  const logged = (one: Problem | undefined) => withLoggedError(service, one, deadline);
-  const seen = {
+  const fault = wait.fault ?? (await findSharedFault(investigation));
+  const wouldFail = isCritical && !fault;
+  // The site may have moved the service to other hosts.
+  if (wouldFail && catalogue[name].externalReason && (await hasSiteChanged(investigation)))
+    return markChanged(investigation);
+
+  const mayBeStopped = wouldFail && wait.restart === 'none' && problem.id === 'service-down';
+  const observation = {
     ...afterWait,
-    isLooping: restart === 'looping',
-    wasStopped: mayBeStopped && (await awaitsStart(service, known, context)),
-    sharedFault: await logged(shared),
-    loss: isCritical && !shared ? await logged(loss) : loss,
+    isLooping: wait.restart === 'looping',
+    wasStopped: mayBeStopped && (await awaitsStart(service, expectedState, context)),
+    sharedFault: await withLoggedError(service, fault, context.deadline),
+    loss: wouldFail ? await withLoggedError(service, loss, context.deadline) : loss,
   };
-  const hasComeBack = loss && !seen.isLooping && !serviceProblem(service, known, listeningPorts());
-  return hasComeBack ? changed() : seen;
+  const hasComeBack = loss && !observation.isLooping && !serviceProblem(service, expectedState, listeningPorts());
+  return hasComeBack ? markChanged(investigation) : observation;
+}
+
+/** Reads the site table again, and saves it if it has changed. */
+function hasSiteChanged({ expectedState, context }: Investigation): Promise<boolean> {
+  return refreshSiteSettings(expectedState, context).catch(() => false);
+}
+
+async function findSharedFault({
+  symptoms,
+  problem,
+  expectedState,
+  context,
+}: Investigation): Promise<Problem | undefined> {
+  // A service that is not critical may stay down for days, and its cause changes no return code.
+  if (!symptoms.isCritical && context.depth < 10) return undefined;
+  // Only a start can generate a configuration that is pending.
+  if (expectedState.pendingConfig?.includes(symptoms.name)) return undefined;
+  const savedState = await openSavedState(context.node, context.deadline).catch(() => undefined);
+  return sharedFault(symptoms.service, problem, expectedState.site, savedState);
+}
+
+function observationAfter(restart: Restart, investigation: Investigation): Observation {
+  if (restart === 'over') return markChanged(investigation);
+  if (restart === 'unfinished') return markRestarting(investigation);
+  return investigation.symptoms;
+}
+
+/** Records that the service is being restarted, and adds to its symptoms for how long. */
+function markRestarting({ symptoms, since, context }: Investigation): Observation {
+  return { ...symptoms, restartSeconds: restartSeconds(context.instance, symptoms.name, since) };
+}
+
+/** Has the monitor observe the service again. If no time is left for that, the service counts as being restarted. */
+function markChanged(investigation: Investigation): Observation {
+  return { ...markRestarting(investigation), hasChanged: true };
 }
 
 /**
@@ -109,30 +147,65 @@ const crashLoop = { restarts: 4, seconds: 60 };
 /** `over`: the service should be checked again. `unfinished`: a deliberate restart outlasts the monitor. `looping`: it keeps crashing. */
 type Restart = 'none' | 'over' | 'unfinished' | 'looping';
 
-/**
- * Waits while a service is being restarted. Its problem was found after `since`, in seconds after boot. Whenever systemd is about to retry
- * a start, `findFault` is asked for a reason why that is futile, which ends the wait.
- */
-async function awaitRestart(
-  { name, units }: ServiceInstance,
-  since: number,
-  findFault: () => Promise<Problem | undefined>,
-  { instance, deadline }: ActionContext,
-): Promise<{ readonly restart: Restart; readonly fault?: Problem }> {
-  const patience = deadline.reserving(finalCheckMs);
-  for (let hasWaited = false; ; hasWaited = true) {
-    const after = hasWaited || patience.passed() ? Number.POSITIVE_INFINITY : since;
-    const { isChanging, isStopped, hasCrashed, restarts } = await unitStateSummary(units, after, deadline);
-    // makedns -n keeps named stopped while it writes the zones.
-    const isUnderWay = isChanging || catalogue[name].isStarting?.(after) || (isStopped && isGeneratorRunning(name));
-    if (!isUnderWay) return { restart: hasWaited ? 'over' : 'none' };
-    const isRetried = isChanging && hasCrashed;
-    if (isRetried && isCrashLoop(instance, name, restarts)) return { restart: 'looping' };
-    if (patience.passed()) return { restart: isRetried ? 'none' : 'unfinished' };
-    const fault = isRetried && (await findFault());
-    if (fault) return { restart: 'none', fault };
+/** How the wait for a restart has ended. */
+interface RestartWait {
+  readonly restart: Restart;
+  /** The fault of the shared data that makes systemd's further tries futile. */
+  readonly fault?: Problem;
+}
+
+/** Waits while a service is being restarted. A service that hangs is not waited for. */
+async function awaitRestart(investigation: Investigation): Promise<RestartWait> {
+  const { symptoms, problem, since, context } = investigation;
+  if (problem.id === 'xcatd-hung' || problem.id === 'service-hung') return { restart: 'none' };
+
+  const patience = context.deadline.reserving(finalCheckMs);
+  // The first check also counts a restart that has ended since the problem was found, if there is time to observe the service again.
+  const changedAfter = patience.passed() ? Number.POSITIVE_INFINITY : since;
+  let activity = await restartActivity(symptoms.service, changedAfter, context.deadline);
+  if (!activity) return { restart: 'none' };
+
+  while (activity) {
+    const end = await reasonToStopWaiting(activity, patience, investigation);
+    if (end) return end;
     await patience.sleep(pollMs);
+    activity = await restartActivity(symptoms.service, Number.POSITIVE_INFINITY, context.deadline);
   }
+  return { restart: 'over' };
+}
+
+/** A restart that is under way. */
+interface RestartActivity {
+  /** systemd is trying again after a crash. Otherwise the restart is deliberate. */
+  readonly followsCrash: boolean;
+  /** systemd's count of automatic restarts. */
+  readonly restarts: number;
+}
+
+/** Returns undefined if the service is not being restarted. A change later than `changedAfter`, in seconds after boot, counts too. */
+async function restartActivity(
+  { name, units }: ServiceInstance,
+  changedAfter: number,
+  deadline: Deadline,
+): Promise<RestartActivity | undefined> {
+  const { isChanging, isStopped, hasCrashed, restarts } = await unitStateSummary(units, changedAfter, deadline);
+  // makedns -n keeps named stopped while it writes the zones.
+  const isUnderWay =
+    isChanging || catalogue[name].isStarting?.(changedAfter) || (isStopped && isGeneratorRunning(name));
+  return isUnderWay ? { followsCrash: isChanging && hasCrashed, restarts } : undefined;
+}
+
+/** A deliberate restart gets all the time there is. After a crash, a crash loop or a fault of the shared data ends the wait earlier. */
+async function reasonToStopWaiting(
+  { followsCrash, restarts }: RestartActivity,
+  patience: Deadline,
+  investigation: Investigation,
+): Promise<RestartWait | undefined> {
+  if (!followsCrash) return patience.passed() ? { restart: 'unfinished' } : undefined;
+  if (isCrashLoop(investigation.context.instance, investigation.symptoms.name, restarts)) return { restart: 'looping' };
+  if (patience.passed()) return { restart: 'none' };
+  const fault = await findSharedFault(investigation);
+  return fault && { restart: 'none', fault };
 }
 
 /** Returns for how long a restart has been under way, in seconds. The first call starts the count at `since`. */

@@ -1,7 +1,7 @@
 import { uptimeSeconds } from '../../../host/clock';
-import { listeningPorts } from '../../../host/network/ports';
+import { type ListeningPorts, listeningPorts } from '../../../host/network/ports';
 import type { ActionContext, Outcome } from '../../../ocf/agent';
-import { raceTimeout } from '../../../ocf/deadline';
+import { type Deadline, raceTimeout } from '../../../ocf/deadline';
 import { exitReasons } from '../../../ocf/exit-reasons';
 import { type Problem, tryCall } from '../../../ocf/failure';
 import { hasStuckStorageRequest } from '../../../xcat/attached-data';
@@ -18,66 +18,152 @@ import {
   serviceProblem,
   shouldEndRestarts,
 } from './processes';
+import type { Answer, RequestSender } from './requests';
 
 // A monitor observes here, decides in diagnosis.ts, and acts in side-effects.ts. While all is well, depth 0 reads only /proc and /run.
 
-const skipped = { request: 'skipped' } as const;
+/** What the observations of all services in one monitor have in common. */
+interface MonitorRun {
+  readonly target: MonitorTarget;
+  /** The action with its whole time. */
+  readonly action: ActionContext;
+  /** The same with an earlier deadline, which leaves time to evaluate the observations. */
+  readonly context: ActionContext;
+  /** A service that was down keeps its diagnosis until a start has been tried. */
+  readonly hasTriedStarts: boolean;
+  /** Only the deep monitor sends requests. */
+  readonly sendRequest: RequestSender | undefined;
+  /** No request is sent after this deadline, because it would fail only for lack of time. */
+  readonly timeToAsk: Deadline;
+}
+
+/** What should be running at one moment, and which ports are open. */
+interface Snapshot {
+  /** In seconds after boot. */
+  readonly takenAt: number;
+  readonly expectedState: MonitoredState;
+  readonly listening: ListeningPorts;
+}
 
 /** Waits for work that the result does not depend on, but returns `otherwise` before the monitor runs out of time. */
 function ifInTime<T>(work: Promise<T>, otherwise: T, { deadline }: ActionContext): Promise<T> {
   return raceTimeout(work, deadline.reserving(evaluationMs / 8).remaining(), otherwise);
 }
 
-export async function monitorServices(watch: MonitorTarget, context: ActionContext): Promise<Outcome> {
+export async function monitorServices(target: MonitorTarget, context: ActionContext): Promise<Outcome> {
   const { instance, depth } = context;
-  const starts =
-    depth >= 10 && (await (await import('./side-effects.js')).startRepairedServices(watch.expected(), context));
-  const seen = await observe(watch, starts === 'tried', context);
-  for (const observation of seen) remember(observation, context);
-  if (depth >= 10 || seen.some(shouldEndRestarts))
-    await ifInTime((await import('./side-effects.js')).remediate(seen, watch, context), undefined, context);
-  const isHealthy = !seen.some(diagnoseService);
-  const outcome = monitorOutcome(seen, await resourceFacts(watch, isHealthy, context));
+  let hasTriedStarts = false;
+  if (depth >= 10) {
+    const { startRepairedServices } = await import('./side-effects.js');
+    hasTriedStarts = (await startRepairedServices(target.expected(), context)) === 'tried';
+  }
+
+  const observations = await observe(target, hasTriedStarts, context);
+  for (const observation of observations) remember(observation, context);
+
+  if (depth >= 10 || observations.some(shouldEndRestarts)) {
+    const { remediate } = await import('./side-effects.js');
+    await ifInTime(remediate(observations, target, context), undefined, context);
+  }
+
+  const isHealthy = !observations.some(diagnoseService);
+  const outcome = monitorOutcome(observations, await resourceFacts(target, isHealthy, context));
   return { ...outcome, isLogged: isSameReasonAsBefore(instance, depth, outcome.reason) };
 }
 
-/** A service that was down keeps its diagnosis until a start has been tried. */
-async function observe(watch: MonitorTarget, hasTriedStarts: boolean, action: ActionContext): Promise<Observation[]> {
-  const { expected, critical } = watch;
-  const { instance, depth } = action;
-  const context = { ...action, deadline: action.deadline.reserving(evaluationMs / 4) };
-  // After a long wait, a request would fail only for lack of time.
-  const timeToAsk = context.deadline.within(context.deadline.remaining() / 2);
-  const deep = depth >= 10 ? await import('./requests.js') : undefined;
-  const view = () => {
-    const [since, known] = [uptimeSeconds(), expected()];
-    return { since, known, listening: listeningPorts(known.listeners) };
-  };
-  const first = view();
-  const ask = deep?.healthRequestSender(watch, context.deadline);
+/** Observes all services in parallel. The deep monitor then also reviews their configurations. */
+async function observe(target: MonitorTarget, hasTriedStarts: boolean, action: ActionContext): Promise<Observation[]> {
+  const deadline = action.deadline.reserving(evaluationMs / 4);
+  const context = { ...action, deadline };
+  const timeToAsk = deadline.within(deadline.remaining() / 2);
+  const deepMonitor = action.depth >= 10 ? await import('./requests.js') : undefined;
+  const snapshot = takeSnapshot(target);
+  const sendRequest = deepMonitor?.healthRequestSender(target, deadline);
+  const monitor: MonitorRun = { target, action, context, hasTriedStarts, sendRequest, timeToAsk };
 
-  /** Looks at a service again for as long as it changes meanwhile. Returns nothing if it is no longer this resource's. */
-  const look = async (name: ServiceName, { since, known, listening } = first): Promise<Observation[]> => {
-    const service = known.services.find((one) => one.name === name);
-    if (!service) return [];
-    const isCritical = critical.includes(name);
-    const stillStarting = isCritical ? undefined : await whyStillStarting(service, context);
-    const loss = stillStarting ?? serviceProblem(service, known, listening);
-    const answer = ask && !loss ? (timeToAsk.passed() ? skipped : await ask(service, known)) : {};
-    const remembered = loss && !hasTriedStarts ? diagnosesOf(instance)[name]?.down : undefined;
-    const symptoms = { name, service, isCritical, loss, remembered, ...answer };
-    if (!problemOf(symptoms) || (!ask && hasKnownCause(symptoms))) return [symptoms];
-    const { investigateCause } = await import('./causes.js');
-    const found = await ifInTime(investigateCause(symptoms, since, known, context), undefined, action);
-    // If the search was cut short or could not read the shared data, the last diagnosis stands.
-    const isSearched = found !== undefined && (hasKnownCause(found) || !hasStuckStorageRequest());
-    const seen: Observation = isSearched
-      ? found
-      : { ...(found ?? symptoms), remembered: diagnosesOf(instance)[name]?.down };
-    return seen.hasChanged && !(loss ? context.deadline : timeToAsk).passed() ? look(name, view()) : [seen];
-  };
-  const seen = (await Promise.all(first.known.services.map(({ name }) => look(name)))).flat();
-  return deep ? ifInTime(deep.addConfigReviews(seen, expected().site, context), seen, action) : seen;
+  const { services } = snapshot.expectedState;
+  const results = await Promise.all(services.map(({ name }) => observeService(name, snapshot, monitor)));
+  const observations = results.filter((observation) => observation !== undefined);
+  if (!deepMonitor) return observations;
+  return ifInTime(deepMonitor.addConfigReviews(observations, target.expected().site, context), observations, action);
+}
+
+function takeSnapshot(target: MonitorTarget): Snapshot {
+  const takenAt = uptimeSeconds();
+  const expectedState = target.expected();
+  return { takenAt, expectedState, listening: listeningPorts(expectedState.listeners) };
+}
+
+/** Observes a service, and begins again if it has changed meanwhile. Returns undefined if it no longer belongs to this resource. */
+async function observeService(
+  name: ServiceName,
+  firstSnapshot: Snapshot,
+  monitor: MonitorRun,
+): Promise<Observation | undefined> {
+  const { target, context, timeToAsk } = monitor;
+  let snapshot = firstSnapshot;
+  for (;;) {
+    const service = snapshot.expectedState.services.find((expected) => expected.name === name);
+    if (!service) return undefined;
+
+    const symptoms = await findSymptoms(service, snapshot, monitor);
+    if (!problemOf(symptoms)) return symptoms;
+    if (context.depth < 10 && hasKnownCause(symptoms)) return symptoms;
+
+    const observation = await addCause(symptoms, snapshot, monitor);
+    if (!observation.hasChanged) return observation;
+
+    // A loss can be checked again in /proc until the end, but a failed request needs the time for another one.
+    const timeToRepeat = symptoms.loss ? context.deadline : timeToAsk;
+    if (timeToRepeat.passed()) return observation;
+    snapshot = takeSnapshot(target);
+  }
+}
+
+/** Checks a service's processes and ports and, if none is missing, its answer to a request. */
+async function findSymptoms(
+  service: ServiceInstance,
+  { expectedState, listening }: Snapshot,
+  monitor: MonitorRun,
+): Promise<Observation> {
+  const { target, context, hasTriedStarts } = monitor;
+  const { name } = service;
+  const isCritical = target.critical.includes(name);
+  const stillStarting = isCritical ? undefined : await whyStillStarting(service, context);
+  const loss = stillStarting ?? serviceProblem(service, expectedState, listening);
+  if (loss) {
+    const remembered = hasTriedStarts ? undefined : diagnosesOf(context.instance)[name]?.down;
+    return { name, service, isCritical, loss, remembered };
+  }
+  const answer = await requestResult(service, expectedState, monitor);
+  return { name, service, isCritical, ...answer };
+}
+
+async function requestResult(
+  service: ServiceInstance,
+  expectedState: MonitoredState,
+  { sendRequest, timeToAsk }: MonitorRun,
+): Promise<Answer> {
+  if (!sendRequest) return {};
+  if (timeToAsk.passed()) return { request: 'skipped' };
+  return sendRequest(service, expectedState);
+}
+
+/** Searches for the cause of a problem. If the search is cut short or cannot read the shared data, the last diagnosis stands. */
+async function addCause(
+  symptoms: Observation,
+  { takenAt, expectedState }: Snapshot,
+  { action, context }: MonitorRun,
+): Promise<Observation> {
+  const { investigateCause } = await import('./causes.js');
+  const observation = await ifInTime(investigateCause(symptoms, takenAt, expectedState, context), undefined, action);
+  if (!observation) return withLastDiagnosis(symptoms, context);
+  if (!hasKnownCause(observation) && hasStuckStorageRequest()) return withLastDiagnosis(observation, context);
+  return observation;
+}
+
+function withLastDiagnosis(observation: Observation, { instance }: ActionContext): Observation {
+  return { ...observation, remembered: diagnosesOf(instance)[observation.name]?.down };
 }
 
 /** Asks systemd about a service that the start has stopped waiting for. */
@@ -91,41 +177,69 @@ async function whyStillStarting(
 }
 
 /** Keeps what later monitors and `status` need to know of a service. Never throws. */
-function remember(seen: Observation, { instance }: ActionContext): void {
-  const { name, service, loss, request } = seen;
+function remember(observation: Observation, { instance }: ActionContext): void {
+  const { name, service, loss } = observation;
   const before = diagnosesOf(instance)[name] ?? {};
-  const diagnosis = diagnoseService(seen);
-  const reason = diagnosis && { id: diagnosis.id, message: diagnosis.message };
-  const down = loss && (diagnosis?.row.result === 'down' ? reason : before.down);
-  // Only another request tells whether the last one would still fail.
-  const wasAsked = typeof request === 'object' ? request.id !== 'service-unchecked' : request === 'answered';
-  const hasFailed = typeof request === 'object' && !exitReasons[request.id].onlyDegrades;
-  const unanswered = wasAsked ? (hasFailed ? reason : undefined) : before.unanswered;
+  const down = whyDown(observation, before.down);
+  const unanswered = whyUnanswered(observation, before.unanswered);
   const restartingSince = loss || unanswered ? before.restartingSince : undefined;
   cacheDiagnosis(instance, name, { down, unanswered, restartingSince });
   if (!loss && service.wasIdle) tryCall(() => recordStarted(instance, name, { name, units: service.units }));
 }
 
-async function resourceFacts(watch: MonitorTarget, isHealthy: boolean, context: ActionContext): Promise<ResourceFacts> {
+/** Why a service is left down. The earlier reason holds until the service is back, or another one is found. */
+function whyDown(observation: Observation, earlierReason: Problem | undefined): Problem | undefined {
+  if (!observation.loss) return undefined;
+  const diagnosis = diagnoseService(observation);
+  if (diagnosis?.row.result !== 'down') return earlierReason;
+  return { id: diagnosis.id, message: diagnosis.message };
+}
+
+/** Why a service's last request has failed. The earlier reason holds until another request has been sent. */
+function whyUnanswered(observation: Observation, earlierReason: Problem | undefined): Problem | undefined {
+  const { request } = observation;
+  if (request === 'answered') return undefined;
+  if (request === undefined || request === 'skipped' || request.id === 'service-unchecked') return earlierReason;
+  if (exitReasons[request.id].onlyDegrades) return undefined;
+  const diagnosis = diagnoseService(observation);
+  return diagnosis && { id: diagnosis.id, message: diagnosis.message };
+}
+
+async function resourceFacts(
+  target: MonitorTarget,
+  isHealthy: boolean,
+  context: ActionContext,
+): Promise<ResourceFacts> {
   const { instance, depth, node, deadline } = context;
-  const known = watch.expected();
-  const { services, replaced = [], restoreWarnings = [] } = known;
-  const missing = (known.missing ?? []).filter(({ name }) => watch.asked.names.includes(name));
+  const expectedState = target.expected();
+  const { services, replaced = [], restoreWarnings = [] } = expectedState;
   const notes = diagnosesOf(instance);
-  return {
-    missing:
-      missing.length > 0
-        ? [(await import('../required/required-services.js')).missingServicesText(missing, instance)]
-        : [],
-    elsewhere:
-      depth >= 10 && isHealthy
-        ? await (await import('../xcatd/health-check.js')).xcatdOnOtherNodeNotice(node, known, deadline)
-        : [],
-    bootAccess: depth >= 10 && isHealthy ? await bootAccessProblems(known, context) : [],
+  const facts: ResourceFacts = {
+    missing: await missingServiceNotices(expectedState, target, instance),
+    elsewhere: [],
+    bootAccess: [],
     replaced: [...replaced, ...services.flatMap(({ name }) => notes[name]?.replaced?.message ?? [])],
     outdated: services.flatMap(({ name, outdated }) => (outdated ? `${name} may lack entries: ${outdated}` : [])),
     notRestored: restoreWarnings,
   };
+  if (depth < 10 || !isHealthy) return facts;
+
+  const { xcatdOnOtherNodeNotice } = await import('../xcatd/health-check.js');
+  const elsewhere = await xcatdOnOtherNodeNotice(node, expectedState, deadline);
+  const bootAccess = await bootAccessProblems(expectedState, context);
+  return { ...facts, elsewhere, bootAccess };
+}
+
+/** Names the services that the start has found missing, if the resource is still asked to run them. */
+async function missingServiceNotices(
+  expectedState: MonitoredState,
+  { asked }: MonitorTarget,
+  instance: string,
+): Promise<string[]> {
+  const missing = (expectedState.missing ?? []).filter(({ name }) => asked.names.includes(name));
+  if (missing.length === 0) return [];
+  const { missingServicesText } = await import('../required/required-services.js');
+  return [missingServicesText(missing, instance)];
 }
 
 async function bootAccessProblems({ services, site }: MonitoredState, { deadline }: ActionContext): Promise<Problem[]> {

@@ -15,7 +15,10 @@ import { evaluationMs, type MonitoredState, type MonitorTarget, type Observation
 
 // What only the deep monitor observes: the answers of the services, and what their checkers say.
 
-type Answer = Pick<Observation, 'request' | 'site' | 'databaseWait'>;
+/** What a request adds to the observation of a service. */
+export type Answer = Pick<Observation, 'request' | 'site' | 'databaseWait'>;
+
+export type RequestSender = (service: ServiceInstance, expectedState: MonitoredState) => Promise<Answer>;
 
 /** With less time than this, a child that is merely out of time would look like hung storage, ms. */
 const reviewMs = 10_000;
@@ -27,21 +30,28 @@ const briefMs = 10_000;
  * Returns a function that sends a service its request. Critical services are waited for as long as possible: a slow one may still answer,
  * and two monitors then span the default `stall_timeout`.
  */
-export function healthRequestSender({ expected, critical, whyDatabaseWaits }: MonitorTarget, deadline: Deadline) {
+export function healthRequestSender(
+  { expected, critical, whyDatabaseWaits }: MonitorTarget,
+  deadline: Deadline,
+): RequestSender {
   const names = toServiceNames(expected().services);
   const patience = deadline.reserving(Math.min(briefMs, deadline.remaining() / 4));
   // On hung storage the web server would block, perhaps unkillably, and the stop would fail.
   const storage = names.includes('http') ? storageProblem(deadline) : undefined;
-  const send = async (name: ServiceName, known: MonitoredState): Promise<Answer> => {
+  // Only one service reports a problem of the storage, so that the exit reason names it once.
+  const storageReporter = names.includes('xcatd') ? 'xcatd' : 'http';
+  const send = async (name: ServiceName, expectedState: MonitoredState): Promise<Answer> => {
     const stalled = await storage;
-    if (stalled) return { request: name === (names.includes('xcatd') ? 'xcatd' : 'http') ? stalled : 'skipped' };
+    if (stalled) return { request: name === storageReporter ? stalled : 'skipped' };
     const limit = critical.includes(name) ? patience : patience.within(briefMs);
-    if (name !== 'xcatd') return { request: (await sendHealthRequest(name, known.site, limit)) ?? 'answered' };
-    const { problem, site } = await queryXcatdHealth(known, limit);
+    if (name !== 'xcatd') return { request: (await sendHealthRequest(name, expectedState.site, limit)) ?? 'answered' };
+    const { problem, site } = await queryXcatdHealth(expectedState, limit);
     return { request: problem ?? 'answered', site };
   };
-  return async ({ name }: ServiceInstance, known: MonitoredState): Promise<Answer> => {
-    const answer = await send(name, known).catch((error: unknown): Answer => ({ request: asFailure(name, error) }));
+  return async ({ name }: ServiceInstance, expectedState: MonitoredState): Promise<Answer> => {
+    const answer = await send(name, expectedState).catch(
+      (error: unknown): Answer => ({ request: asFailure(name, error) }),
+    );
     const { request } = answer;
     const isStorage = request === 'skipped' || (typeof request === 'object' && request.id.startsWith('storage-'));
     const mayBeDatabase = name === 'xcatd' && request !== 'answered' && !isStorage;
@@ -70,17 +80,19 @@ async function storageProblem(deadline: Deadline): Promise<Failure | undefined> 
 
 /** Adds a review of the configuration of each service that has answered, if time and the storage allow. */
 export async function addConfigReviews(
-  seen: Observation[],
+  observations: Observation[],
   site: SiteTable,
   context: ActionContext,
 ): Promise<Observation[]> {
   const deadline = context.deadline.reserving(evaluationMs);
-  if (deadline.remaining() < reviewMs || seen.some((one) => problemOf(one)?.id.startsWith('storage-'))) return seen;
+  if (deadline.remaining() < reviewMs) return observations;
+  if (observations.some((observation) => problemOf(observation)?.id.startsWith('storage-'))) return observations;
   const reviewed: Observation[] = [];
-  for (const one of seen) {
+  for (const observation of observations) {
+    const { request, service } = observation;
     const review =
-      one.request === 'answered' ? await reviewConfiguration(one.service, site, { ...context, deadline }) : undefined;
-    reviewed.push({ ...one, review, objection: review?.objection });
+      request === 'answered' ? await reviewConfiguration(service, site, { ...context, deadline }) : undefined;
+    reviewed.push({ ...observation, review, objection: review?.objection });
   }
   return reviewed;
 }

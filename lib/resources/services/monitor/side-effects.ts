@@ -7,7 +7,7 @@ import type { Deadline } from '../../../ocf/deadline';
 import { errorText, succeeds } from '../../../ocf/failure';
 import { asWarning, type Log } from '../../../ocf/log';
 import { requireSharedData } from '../../../xcat/attached-data';
-import { readSite } from '../../../xcat/client';
+import { readSite, type SiteTable } from '../../../xcat/client';
 import { differsFromSaved, lastSavedSite, saveSite } from '../../saved-state/saved-site';
 import { openSavedState } from '../../saved-state/saved-state';
 import { nextStartProblem } from '../actions/review-config';
@@ -40,54 +40,85 @@ export async function startRepairedServices(
   { services, site }: MonitoredState,
   { instance, deadline, log }: ActionContext,
 ): Promise<'tried' | 'postponed'> {
-  for (const service of services.filter(({ name }) => diagnosesOf(instance)[name]?.down && !isGeneratorRunning(name))) {
-    const stopped = service.units.filter((unit) => unitProcesses(unit).length === 0);
-    // An NFS server must not start without the previous node's clients.
-    if (stopped.length === 0 || catalogue[service.name].inKernel) continue;
-    if ((await nextStartProblem(service, site, deadline.within(startLimitMs)))?.id === 'config-invalid') continue;
+  const downServices = services.filter(({ name }) => diagnosesOf(instance)[name]?.down && !isGeneratorRunning(name));
+  for (const service of downServices) {
+    const units = await startableUnits(service, site, deadline);
+    if (units.length === 0) continue;
+
     const { isUnmanaged } = await import('../../../pacemaker/fencing/node-state.js');
     const unmanaged = await isUnmanaged(instance, deadline.within(readLimitMs));
     if (unmanaged === undefined) return 'postponed';
     if (unmanaged) break;
+
     if (service.name === 'xcatd') {
       // A package upgrade may have started it outside its unit.
       if (xcatdProcesses().length > 0 || isXcatdStarting(Number.POSITIVE_INFINITY)) continue;
       requireSharedData(log);
     }
-    const starting = deadline.within(startLimitMs);
-    for (const unit of stopped.reverse())
-      if (await succeeds(startUnit(unit, starting))) log.info(`started ${unit}, which was down`);
+    await tryStartUnits(units.toReversed(), deadline.within(startLimitMs), log);
   }
   return 'tried';
 }
 
+/** Returns a service's units that have no process, or none if a monitor must not start the service. */
+async function startableUnits(service: ServiceInstance, site: SiteTable, deadline: Deadline): Promise<string[]> {
+  const stopped = service.units.filter((unit) => unitProcesses(unit).length === 0);
+  if (stopped.length === 0) return [];
+  // An NFS server must not start without the previous node's clients.
+  if (catalogue[service.name].inKernel) return [];
+  const objection = await nextStartProblem(service, site, deadline.within(startLimitMs));
+  return objection?.id === 'config-invalid' ? [] : stopped;
+}
+
+async function tryStartUnits(units: readonly string[], deadline: Deadline, log: Log): Promise<void> {
+  for (const unit of units) {
+    if (await succeeds(startUnit(unit, deadline))) log.info(`started ${unit}, which was down`);
+  }
+}
+
 /** Acts on the diagnoses. Depth 0 only ends restart loops. What fails is logged, and tried again by the next monitor. */
 export async function remediate(
-  seen: readonly Observation[],
-  watch: MonitorTarget,
+  observations: readonly Observation[],
+  target: MonitorTarget,
   context: ActionContext,
 ): Promise<void> {
   const { instance, depth, deadline, log } = context;
-  const step = (what: string, work: Promise<unknown>) => work.catch(asWarning(log, what));
-  await Promise.all(seen.filter(shouldEndRestarts).map(({ service }) => endRestartLoop(service.units, deadline)));
+  await Promise.all(
+    observations.filter(shouldEndRestarts).map(({ service }) => endRestartLoop(service.units, deadline)),
+  );
   const state = readStartedState(instance);
   if (depth < 10 || !state) return;
-  // The next node starts on the saved settings, and no watched file changes with a table.
-  const { master } = watch.expected().site;
-  if (seen.some(({ site }) => site && differsFromSaved({ ...site, master })))
+
+  // The next node starts on the saved settings. A change of the site table touches no watched file, so the save is started from here.
+  const { master } = target.expected().site;
+  if (observations.some(({ site }) => site && differsFromSaved({ ...site, master })))
     await run('systemctl', ['start', '--no-block', 'xcatha-carry.service'], { deadline, timeoutMs: 5000 });
-  for (const one of seen) await step(`the configuration of ${one.name} was not saved`, recordReview(one, context));
-  const diagnoses = seen.flatMap((one) => diagnoseService(one) ?? []);
-  if (diagnoses.length === 0) {
-    const services = seen.map(({ service }) => service);
-    await keepDisabled(services, deadline, log);
-    // As on a single host, new TFTP options wait for a start of xcatd.
-    if (toServiceNames(services).includes('tftp')) await step('tftp was not updated', updateTftp(state.site, deadline));
-    // After an upgrade of xcatha, services that keep running have the drop-ins of the earlier release.
-    if (toServiceNames(services).includes('xcatd'))
-      await step("the drop-ins of the cluster's units were not updated", updateDropIns(deadline, unitsToManage()));
+  for (const observation of observations)
+    await recordReview(observation, context).catch(
+      asWarning(log, `the configuration of ${observation.name} was not saved`),
+    );
+
+  const services = observations.map(({ service }) => service);
+  const diagnoses = observations.flatMap((observation) => diagnoseService(observation) ?? []);
+  if (diagnoses.length === 0) await maintainUnits(services, state.site, context);
+  if (!diagnoses.some(({ row }) => row.result === 'failed')) await saveAndReportServices(state, target.asked, context);
+}
+
+/** Keeps the units of healthy services disabled at boot and up to date. Failures are only logged. */
+async function maintainUnits(
+  services: readonly ServiceInstance[],
+  site: SiteTable,
+  { deadline, log }: ActionContext,
+): Promise<void> {
+  const names = toServiceNames(services);
+  await keepDisabled(services, deadline, log);
+  // As on a single host, new TFTP options wait for a start of xcatd.
+  if (names.includes('tftp')) await updateTftp(site, deadline).catch(asWarning(log, 'tftp was not updated'));
+  // After an upgrade of xcatha, services that keep running have the drop-ins of the earlier release.
+  if (names.includes('xcatd')) {
+    const warn = asWarning(log, "the drop-ins of the cluster's units were not updated");
+    await updateDropIns(deadline, unitsToManage()).catch(warn);
   }
-  if (!diagnoses.some(({ row }) => row.result === 'failed')) await saveAndReportServices(state, watch.asked, context);
 }
 
 /** Records that a service works, and on which configuration. Ends the notice of an edit that was set aside. @throws Failure `storage-*`. */
@@ -123,14 +154,14 @@ export async function keepDisabled(services: readonly ServiceInstance[], deadlin
  * other hosts, or switched to the other DHCP server. Returns whether anything has changed. @throws as readSite.
  */
 export async function refreshSiteSettings(
-  { site: known, services }: StartedState,
+  { site: earlierSite, services }: StartedState,
   { instance, node, deadline }: ActionContext,
 ): Promise<boolean> {
-  if (!isXcatdUp(known) || deadline.remaining() < 2 * readLimitMs) return false;
-  const site = { ...(await readSite(deadline.within(readLimitMs))), master: known.master };
+  if (!isXcatdUp(earlierSite) || deadline.remaining() < 2 * readLimitMs) return false;
+  const site = { ...(await readSite(deadline.within(readLimitMs))), master: earlierSite.master };
   const savedState = await openSavedState(node, deadline);
   if (!savedState) return false;
-  const hasChanged = lastSavedSite() !== undefined && JSON.stringify(site) !== JSON.stringify(known);
+  const hasChanged = lastSavedSite() !== undefined && JSON.stringify(site) !== JSON.stringify(earlierSite);
   if (hasChanged) await saveSite(site, savedState);
   const chosen = dhcpUnits(chooseDhcp(site.dhcpBackend).backend);
   const dhcp = { name: 'dhcpd', units: chosen.filter((unit) => unitProcesses(unit).length > 0) } as const;
