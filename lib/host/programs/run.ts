@@ -1,6 +1,8 @@
+import type { ChildProcess } from 'node:child_process';
 import { closeSync, existsSync, openSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Readable } from 'node:stream';
+import type { execa as Execa } from 'execa';
 import { type Deadline, raceTimeout } from '../../ocf/deadline';
 import { errnoName, Failure } from '../../ocf/failure';
 import { redact } from '../../ocf/secrets';
@@ -28,8 +30,12 @@ export interface CommandResult {
 }
 
 export interface RunOptions {
-  /** Time limit in ms; the deadline, when given too, can only shorten it. */
+  /**
+   * After this many ms the command is killed. There is one exception: in an agent's start or stop, the timeout begins anew while the
+   * disk or the processor holds the command up (see waitWhileHeldUp).
+   */
   readonly timeoutMs?: number;
+  /** The command is killed at this deadline at the latest, whatever its timeout. */
   readonly deadline?: Deadline | undefined;
   /** Added to the plain environment that every command gets. */
   readonly env?: Readonly<Record<string, string>>;
@@ -46,18 +52,18 @@ export interface RunOptions {
 
 const keptCharacters = 65_536;
 
-let shielded = false;
+let hasSeparateGroups = false;
 
 /**
  * Runs all later commands in their own process groups, so that Ctrl-C and a hangup reach only this program. Agents must
  * not call it: Pacemaker kills a timed-out agent by its process group.
  */
 export function useSeparateProcessGroups(): void {
-  shielded = true;
+  hasSeparateGroups = true;
 }
 
 export function usesSeparateProcessGroups(): boolean {
-  return shielded;
+  return hasSeparateGroups;
 }
 
 /** The PATH for commands: the system's directories, then xCAT's, which Pacemaker's PATH lacks. */
@@ -80,64 +86,30 @@ const dyingMs = 300;
 const drainMs = 500;
 
 /**
- * Runs a program to its end, or to the time limit, when it is killed. Never throws for what the program does. execa's own `timeout` and
+ * Runs a program to its end, or kills it at the limits in `options`. Never throws for what the program does. execa's own `timeout` and
  * `cancelSignal` would signal only one process of the group, and then wait for it even if it hangs in the kernel.
  */
 export async function run(program: string, args: readonly string[], options: RunOptions = {}): Promise<CommandResult> {
   const { timeoutMs = defaultTimeoutMs, deadline, stop, onOutput } = options;
   const { execa } = await import('execa');
-  const inputFile = options.inputFile === undefined ? undefined : openSync(options.inputFile, 'r');
-  const outputFile = options.outputFile === undefined ? undefined : openSync(options.outputFile, 'wx', 0o600);
-  const child = execa(program, args, {
-    reject: false,
-    // The output of a copy of millions of files would exceed the maximum string length.
-    buffer: { stdout: onOutput === undefined },
-    maxBuffer: Number.POSITIVE_INFINITY,
-    stripFinalNewline: false,
-    cwd: '/',
-    detached: shielded,
-    extendEnv: false,
-    env: { ...plainEnvironment, ...options.env },
-    // execa's types know only the first few descriptors.
-    ...(options.input === undefined ? { stdin: (inputFile as 0) ?? 'ignore' } : { input: options.input }),
-    stdout: (outputFile as 1) ?? 'pipe',
-  });
-  for (const file of [inputFile, outputFile]) if (file !== undefined) closeSync(file);
-  const pipe = child.stdout as Readable | null;
-  let tail = '';
-  // setEncoding handles a character that is split between two chunks.
-  if (onOutput) {
-    pipe?.setEncoding('utf8').on('data', (piece: string) => {
-      tail = (tail + piece).slice(-keptCharacters);
-      onOutput(piece);
-    });
-  }
-
-  const kill = (signal: NodeJS.Signals) => {
-    if (!shielded) child.kill(signal);
-    else if (child.pid !== undefined) killProcess(-child.pid, signal);
-  };
-  const end = () => kill('SIGTERM');
-  if (stop?.aborted) end();
-  stop?.addEventListener('abort', end);
-  const drained = new Promise((resolve) => child.once('exit', () => setTimeout(resolve, drainMs).unref()));
+  const child = spawnProgram(execa, program, args, options);
   const command = [program, ...args].map(shellWord).join(' ');
-  const ended = (ms = timeoutMs) => raceTimeout(Promise.race([child, drained]), ms, 'late');
-  const isLate = async (by = deadline) => (await trackWait(command, () => ended(by?.limit(timeoutMs)))) === 'late';
-  let timedOut = await isLate();
-  // A start or a stop does not give up on a program that the disk or the processor holds up.
-  const action = runningStartOrStop();
-  if (timedOut && action) {
-    const { areWaitingForIoOrCpu } = await import('../storage/stuck-child.js');
-    const [subject, patience] = [`program+${child.pid}`, deadline ?? action.deadline];
-    while (timedOut && !patience.passed() && areWaitingForIoOrCpu(subject, [child.pid ?? 0]))
-      timedOut = await isLate(patience);
-    clearStall(subject);
-  }
-  stop?.removeEventListener('abort', end);
-  if (timedOut) kill('SIGKILL');
+  const stdout = child.stdout as Readable | null;
+  const outputTail = forwardOutput(stdout, onOutput);
+
+  const terminate = () => sendSignal(child, 'SIGTERM');
+  if (stop?.aborted) terminate();
+  stop?.addEventListener('abort', terminate);
+
+  const drained = new Promise((resolve) => child.once('exit', () => setTimeout(resolve, drainMs).unref()));
+  const running: RunningCommand = { command, pid: child.pid, timeoutMs, ended: Promise.race([child, drained]) };
+  const hasEnded = (await waitOneTimeout(running, deadline)) || (await waitWhileHeldUp(running, deadline));
+  const timedOut = !hasEnded;
+  stop?.removeEventListener('abort', terminate);
+  if (timedOut) sendSignal(child, 'SIGKILL');
+
   // With the pipes closed, execa returns what it has read as soon as the process is gone.
-  pipe?.destroy();
+  stdout?.destroy();
   child.stderr.destroy();
   const result = await (timedOut ? raceTimeout(child, dyingMs, undefined) : child);
 
@@ -145,13 +117,94 @@ export async function run(program: string, args: readonly string[], options: Run
   return {
     command,
     code: timedOut ? undefined : result?.exitCode,
-    stdout: withoutFinalNewline(result?.stdout ?? tail),
+    stdout: withoutFinalNewline(result?.stdout ?? outputTail()),
     stderr: withoutFinalNewline(result?.stderr ?? ''),
     timedOut,
     missing: refusal === 'ENOENT',
     refusal,
     survivor: !result && child.pid !== undefined && identityOf(child.pid) ? child.pid : undefined,
   };
+}
+
+/** Starts a program with the input, output and environment that `options` ask for. Throws system errors if a file cannot be opened. */
+function spawnProgram(execa: typeof Execa, program: string, args: readonly string[], options: RunOptions) {
+  const inputFile = options.inputFile === undefined ? undefined : openSync(options.inputFile, 'r');
+  const outputFile = options.outputFile === undefined ? undefined : openSync(options.outputFile, 'wx', 0o600);
+  const child = execa(program, args, {
+    reject: false,
+    // The output of a copy of millions of files would exceed the maximum string length.
+    buffer: { stdout: options.onOutput === undefined },
+    maxBuffer: Number.POSITIVE_INFINITY,
+    stripFinalNewline: false,
+    cwd: '/',
+    detached: hasSeparateGroups,
+    extendEnv: false,
+    env: { ...plainEnvironment, ...options.env },
+    // execa's types know only the first few descriptors.
+    ...(options.input === undefined ? { stdin: (inputFile as 0) ?? 'ignore' } : { input: options.input }),
+    stdout: (outputFile as 1) ?? 'pipe',
+  });
+  if (inputFile !== undefined) closeSync(inputFile);
+  if (outputFile !== undefined) closeSync(outputFile);
+  return child;
+}
+
+/** Passes each chunk of output to `onOutput`, if there is one. Returns a function that gives the end of what has been passed on. */
+function forwardOutput(stdout: Readable | null, onOutput: RunOptions['onOutput']): () => string {
+  let tail = '';
+  if (onOutput) {
+    // setEncoding handles a character that is split between two chunks.
+    stdout?.setEncoding('utf8').on('data', (piece: string) => {
+      tail = (tail + piece).slice(-keptCharacters);
+      onOutput(piece);
+    });
+  }
+  return () => tail;
+}
+
+/** Signals a command, or its whole process group if it has its own. */
+function sendSignal(child: Pick<ChildProcess, 'pid' | 'kill'>, signal: NodeJS.Signals): void {
+  if (!hasSeparateGroups) child.kill(signal);
+  else if (child.pid !== undefined) killProcess(-child.pid, signal);
+}
+
+interface RunningCommand {
+  readonly command: string;
+  /** Undefined if it could not be started. */
+  readonly pid: number | undefined;
+  readonly timeoutMs: number;
+  /** Resolves when it has exited and its output has been read. */
+  readonly ended: Promise<unknown>;
+}
+
+/** Returns whether the command has ended within its timeout and before the deadline. */
+async function waitOneTimeout(
+  { command, timeoutMs, ended }: RunningCommand,
+  deadline: Deadline | undefined,
+): Promise<boolean> {
+  const waitMs = deadline?.limit(timeoutMs) ?? timeoutMs;
+  const result = await trackWait(command, () => raceTimeout(ended, waitMs, 'late'));
+  return result !== 'late';
+}
+
+/**
+ * A start or a stop does not give up on a command that the disk or the processor holds up (docs/design.md, rule 28). It grants one timeout
+ * after another, until the command or the storage has stood still for `stall_timeout`, or until the deadline, which by default is the
+ * action's. Any other caller gets no more time. Returns whether the command has ended.
+ */
+async function waitWhileHeldUp(running: RunningCommand, deadline: Deadline | undefined): Promise<boolean> {
+  const action = runningStartOrStop();
+  if (!action) return false;
+
+  const { areWaitingForIoOrCpu } = await import('../storage/stuck-child.js');
+  const subject = `program+${running.pid}`;
+  const patience = deadline ?? action.deadline;
+  let hasEnded = false;
+  while (!hasEnded && !patience.passed() && areWaitingForIoOrCpu(subject, [running.pid ?? 0])) {
+    hasEnded = await waitOneTimeout(running, patience);
+  }
+  clearStall(subject);
+  return hasEnded;
 }
 
 /** Runs a short query for a caller that cannot await. Nothing else runs meanwhile, so the program must not access storage that may hang. */
