@@ -66,18 +66,25 @@ export function unsharedLocations(
       const local = path.slice(directory.length);
       if (isBelow(local, sharedPaths)) visit({ what, path: local });
     } else if (isBelow(path, sharedPaths)) {
-      for (const link of links) if (!followed.has(link) && isOnTheWay(link, path)) follow(link);
-    } else if (!outside.some((known) => isBelow(path, [known.path]))) {
+      followLinksTo(path);
+    } else if (!outside.some((listed) => isBelow(path, [listed.path]))) {
       outside.push({ what, path });
     }
   };
-  const follow = (link: DatabaseLink): void => {
-    followed.add(link);
-    const what = link.path.endsWith('.isl') ? `DATA DIRECTORY in ${link.path}` : `symbolic link ${link.path}`;
-    visit({ what, path: resolve(dirname(link.path), link.target) });
+  const followLinksTo = (path: string): void => {
+    for (const link of links) {
+      if (followed.has(link) || !isOnTheWay(link, path)) continue;
+      followed.add(link);
+      visit(linkDestination(link));
+    }
   };
   for (const location of locations) visit(location);
   return outside;
+}
+
+function linkDestination({ path, target }: DatabaseLink): FileLocation {
+  const what = path.endsWith('.isl') ? `DATA DIRECTORY in ${path}` : `symbolic link ${path}`;
+  return { what, path: resolve(dirname(path), target) };
 }
 
 /** Whether the server passes the link to reach `path` or the data below it. */

@@ -3,6 +3,7 @@ import { sharedStorage } from '../../host/storage/storage';
 import type { Deadline } from '../../ocf/deadline';
 import { Failure, tryCall } from '../../ocf/failure';
 import type { Log } from '../../ocf/log';
+import type { ClusterState, NodeStatus } from '../../pacemaker/crm-mon';
 import { lastFencingTime } from '../../pacemaker/fencing/history';
 import { fenceIfStateIsLost } from '../../pacemaker/fencing/lost-node-state';
 import { isFencingAllowed, tryClusterState } from '../../pacemaker/fencing/node-state';
@@ -91,21 +92,33 @@ async function lastKnownAlive(directory: string, { node }: OwnerRecord, deadline
   return now - stamp + Math.max(claimed, sign - clockSlackSeconds);
 }
 
+/** One start's wait for proof that the owner has stopped. */
+interface OwnerWait extends Takeover {
+  readonly owner: OwnerRecord;
+  /** Until then, an owner that is offline or reports hanging storage is not fenced. */
+  readonly whileHanging: Deadline;
+  /** Until then, a member of the cluster that reports nothing is not fenced. */
+  readonly whileSilent: Deadline;
+  /** Until then, the fencer's answer is waited for. */
+  readonly whileFencing: Deadline;
+}
+
 /**
- * Waits for proof, and returns it. Otherwise the start requests fencing and fails: Pacemaker schedules nothing while an action is
- * pending. It schedules no fencing of a node that it takes for offline, so the start asks the fencer, unless that node has left cleanly.
- * Either way it then waits as long as it can.
+ * Waits for proof, and returns it. If none comes, the owner is fenced in one of two ways:
+ * - For a member of the cluster, the start requests fencing and fails, because Pacemaker schedules nothing while an action is pending.
+ * - Pacemaker does not fence a node that it takes for offline, so the start asks the fencer itself, unless that node has left cleanly.
+ *   Whether it has asked or not, it then waits for proof as long as it can.
  * @throws Failure `owned`, `storage-*`.
  */
 export async function awaitOwnerStopped(owner: OwnerRecord, takeover: Takeover): Promise<string> {
-  const { directory, deadline, log } = takeover;
-  const { node } = owner;
-  const refusal = (text: string) => new Failure('owned', `${node} may still write to the shared data${text}`);
-  const whileHanging = deadline.within(hangingPatienceMs);
-  const whileSilent = deadline.within(Math.min(silentPatienceMs, deadline.remaining() / 3));
-  const whileFencing = deadline.within(deadline.remaining() - 2 * reportingMs);
-  const announce = () =>
-    log.warning(`fencing ${node}: it has neither released ${directory} nor left the cluster cleanly`);
+  const { deadline } = takeover;
+  const wait: OwnerWait = {
+    ...takeover,
+    owner,
+    whileHanging: deadline.within(hangingPatienceMs),
+    whileSilent: deadline.within(Math.min(silentPatienceMs, deadline.remaining() / 3)),
+    whileFencing: deadline.within(deadline.remaining() - 2 * reportingMs),
+  };
   let wasAway = false;
   let hasAskedFencer = false;
   do {
@@ -114,28 +127,62 @@ export async function awaitOwnerStopped(owner: OwnerRecord, takeover: Takeover):
       await withdrawFencingRequest();
       return proof;
     }
+
     const state = await tryClusterState(deadline);
-    const peer = state?.nodes.find(({ name }) => name === node);
+    const peer = state?.nodes.find(({ name }) => name === owner.node);
     // Pacemaker will fence it, or run the probe that reports its reboot.
-    if (peer?.unclean || (wasAway && peer?.isMember)) throw refusal('; it has just joined or left the cluster');
+    if (peer?.unclean || (wasAway && peer?.isMember)) throw refusal(owner, '; it has just joined or left the cluster');
+
     if (!peer?.isMember) {
       wasAway = true;
-      if (!hasAskedFencer && whileHanging.passed() && state && isFencingAllowed(state, node)) {
-        const answer = await fenceIfStateIsLost(node, whileFencing, announce);
-        hasAskedFencer = answer !== undefined;
-        // This start may still fail, as on read-only storage. The next one must not reboot a node that is booting.
-        if (answer === 'fenced') await rememberFencing(directory, owner, deadline);
-      }
-    } else if (whileSilent.passed() || (whileHanging.passed() && (await reportsIoHang(node, deadline)))) {
-      if (state?.maintenanceMode || !(await requestFencing(peer.id, deadline))) break;
-      log.warning(`requested fencing of ${node}: it has neither released ${directory} nor flushed its writes`);
-      throw refusal('; Pacemaker has been asked to fence it before the next start');
+      hasAskedFencer ||= await fenceOfflineOwner(state, wait);
+    } else if (await hasHadTimeToFlush(wait)) {
+      const isRequested = await requestFencingOfMember(peer, state, wait);
+      if (!isRequested) break;
+      throw refusal(owner, '; Pacemaker has been asked to fence it before the next start');
     }
     await deadline.sleep(pauseMs);
   } while (deadline.remaining() > reportingMs);
+
   if (hasAskedFencer)
-    throw refusal(`, and fencing it has not succeeded: see stonith_admin --history ${node} --verbose`);
-  throw refusal(`: repair its storage, or fence it with stonith_admin --reboot ${node}`);
+    throw refusal(owner, `, and fencing it has not succeeded: see stonith_admin --history ${owner.node} --verbose`);
+  throw refusal(owner, `: repair its storage, or fence it with stonith_admin --reboot ${owner.node}`);
+}
+
+/** Fences an owner that is not a member, if that is due and allowed. Returns whether the fencer was asked. @throws Failure `storage-*`. */
+async function fenceOfflineOwner(state: ClusterState | undefined, wait: OwnerWait): Promise<boolean> {
+  const { owner, directory, deadline, log, whileHanging, whileFencing } = wait;
+  if (!whileHanging.passed()) return false;
+  if (!state || !isFencingAllowed(state, owner.node)) return false;
+
+  const announce = () =>
+    log.warning(`fencing ${owner.node}: it has neither released ${directory} nor left the cluster cleanly`);
+  const answer = await fenceIfStateIsLost(owner.node, whileFencing, announce);
+  // This start may still fail, as on read-only storage. The next one must not reboot a node that is booting.
+  if (answer === 'fenced') await rememberFencing(directory, owner, deadline);
+  return answer !== undefined;
+}
+
+async function hasHadTimeToFlush({ owner, deadline, whileHanging, whileSilent }: OwnerWait): Promise<boolean> {
+  if (whileSilent.passed()) return true;
+  return whileHanging.passed() && (await reportsIoHang(owner.node, deadline));
+}
+
+/** Returns whether Pacemaker has been asked to fence the node. In maintenance mode it is not. */
+async function requestFencingOfMember(
+  peer: NodeStatus,
+  state: ClusterState | undefined,
+  { directory, deadline, log }: Takeover,
+): Promise<boolean> {
+  if (state?.maintenanceMode) return false;
+  if (!(await requestFencing(peer.id, deadline))) return false;
+  log.warning(`requested fencing of ${peer.name}: it has neither released ${directory} nor flushed its writes`);
+  return true;
+}
+
+/** `ending` continues the sentence, and so begins with its punctuation. */
+function refusal({ node }: OwnerRecord, ending: string): Failure {
+  return new Failure('owned', `${node} may still write to the shared data${ending}`);
 }
 
 /**
@@ -150,6 +197,6 @@ export async function requireOwnerStopped(owner: OwnerRecord, mayFence: boolean,
   if (mayFence && (!state || (state.fencingEnabled && state.nodes.some(({ name }) => name === node)))) {
     await awaitOwnerStopped(owner, takeover);
   } else if (await reportsIoHang(node, takeover.deadline)) {
-    throw new Failure('owned', `${node} may still write to the shared data: repair its storage, or reboot it`);
+    throw refusal(owner, ': repair its storage, or reboot it');
   }
 }

@@ -1,11 +1,10 @@
 import { uptimeSeconds } from '../../host/clock';
 import { currentHostname, isHostnamePinned } from '../../host/names/hostname';
 import { isApplied, missingSettingText } from '../../host/names/name-service';
-import { ipListText, isOnActiveInterface, nicAddresses } from '../../host/network/addresses';
+import { ipListText, isOnActiveInterface, type NicAddress, nicAddresses } from '../../host/network/addresses';
 import { kernelNicName, linkState, splitAlias } from '../../host/network/interfaces';
 import type { ActionContext, Outcome } from '../../ocf/agent';
-import type { ReasonId } from '../../ocf/exit-reasons';
-import { Failure } from '../../ocf/failure';
+import { Failure, type Problem } from '../../ocf/failure';
 import { ReturnCode } from '../../ocf/return-codes';
 import { type VipState, vipHostnames, vipNameSettings, vipState } from './state';
 
@@ -30,34 +29,50 @@ export async function expectedNic(
  * Returns "not running" if the address is gone or has no link; a probe gets no exit reason. @throws Failure `vip-taken`, `vip-elsewhere`.
  */
 export async function addressProblem(
-  { ip, nic, prefix }: ExpectedAddress,
+  expected: ExpectedAddress,
   checkLink: boolean,
   { deadline, isProbe }: ActionContext,
 ): Promise<Outcome | undefined> {
+  const { ip, nic, prefix } = expected;
   if (isOnActiveInterface(ip, nic, prefix)) return undefined;
+
   const places = (await nicAddresses(deadline)).filter((address) => address.ip === ip);
   const [held] = places;
-  const notRunning = (id: ReasonId, reason: string): Outcome =>
-    isProbe ? { code: ReturnCode.notRunning } : { code: ReturnCode.notRunning, id, reason };
-  if (!held) {
-    if (nic !== undefined && linkState(nic) === 'absent') {
-      return notRunning('nic-absent', `there is no interface ${nic} on this node, and ${ip} on no other`);
-    }
-    return notRunning('vip-gone', `${ip} is on no interface of this node; was it removed manually?`);
-  }
-  const isMisplaced = held.nic !== (nic ?? held.nic) || held.prefix !== (prefix ?? held.prefix);
-  if (places.length > 1 || isMisplaced || held.detection === 'failed') {
-    if (isProbe) return { code: ReturnCode.notRunning };
-    if (held.detection === 'failed')
-      throw new Failure(
-        'vip-taken',
-        `another host has claimed ${ip} on ${held.nic} (duplicate address detection failed)`,
-      );
-    const expected = `expected only /${prefix ?? held.prefix} on ${nic ?? held.nic}`;
-    throw new Failure('vip-elsewhere', `${ipListText(places)}, ${expected}`);
-  }
+  if (!held) return notRunning(whyAbsent(expected), isProbe);
+
+  const failure = placementFailure(expected, held, places);
+  if (failure && isProbe) return { code: ReturnCode.notRunning };
+  if (failure) throw failure;
+
   if (!checkLink || linkState(held.nic) === 'up') return undefined;
-  return notRunning('link-down', `interface ${held.nic} of ${ip} has no link; check its cable and switch`);
+  const message = `interface ${held.nic} of ${ip} has no link; check its cable and switch`;
+  return notRunning({ id: 'link-down', message }, isProbe);
+}
+
+function notRunning({ id, message }: Problem, isProbe: boolean): Outcome {
+  return isProbe ? { code: ReturnCode.notRunning } : { code: ReturnCode.notRunning, id, reason: message };
+}
+
+function whyAbsent({ ip, nic }: ExpectedAddress): Problem {
+  if (nic !== undefined && linkState(nic) === 'absent')
+    return { id: 'nic-absent', message: `there is no interface ${nic} on this node, and ${ip} on no other` };
+  return { id: 'vip-gone', message: `${ip} is on no interface of this node; was it removed manually?` };
+}
+
+/** Returns a failure unless the address is usable, and only where it should be. `held` is the first of its `places` on this node. */
+function placementFailure(
+  expected: ExpectedAddress,
+  held: NicAddress,
+  places: readonly NicAddress[],
+): Failure | undefined {
+  if (held.detection === 'failed') {
+    const message = `another host has claimed ${expected.ip} on ${held.nic} (duplicate address detection failed)`;
+    return new Failure('vip-taken', message);
+  }
+  const nic = expected.nic ?? held.nic;
+  const prefix = expected.prefix ?? held.prefix;
+  if (places.length === 1 && held.nic === nic && held.prefix === prefix) return undefined;
+  return new Failure('vip-elsewhere', `${ipListText(places)}, expected only /${prefix} on ${nic}`);
 }
 
 /** At depth 10: whether another host answers for the address too. */

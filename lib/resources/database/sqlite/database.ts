@@ -1,5 +1,6 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
+import type { ChildResult } from '../../../host/programs/child';
 import { errorLine } from '../../../host/programs/error-line';
 import { hostLoadText } from '../../../host/stall';
 import { sharedStorage } from '../../../host/storage/storage';
@@ -51,50 +52,67 @@ async function requireTables({ deadline }: DatabaseContext): Promise<undefined> 
   throw new Failure('sqlite-tables', `is the right data attached? These tables are missing: ${missing.join(', ')}`);
 }
 
+/** After a power cut a journal may need to be rolled back, which is a write: a start may do that, a monitor must not. */
+type Access = 'readOnly' | 'mayRecover';
+
 /**
- * Checks the tables for damage. After a power cut a journal may need to be rolled back, which is a write: a start may do that, a monitor
- * must not. Returns a problem if a table is locked, or its check has not finished. @throws Failure `sqlite-damaged`, `command-failed`.
+ * Checks the tables for damage. Returns a problem if a table is locked, or its check has not finished.
+ * @throws Failure `sqlite-damaged`, `command-failed`.
  */
-async function checkIntegrity(
-  { deadline, log, statementTimeoutMs }: DatabaseContext,
-  access: 'readOnly' | 'mayRecover',
-): Promise<Problem | undefined> {
+async function checkIntegrity(context: DatabaseContext, access: Access): Promise<Problem | undefined> {
   if (!existsSync(program)) {
-    log.debug('sqlite3 is not installed: the tables are not checked for damage');
+    context.log.debug('sqlite3 is not installed: the tables are not checked for damage');
     return undefined;
   }
+  const problems = await Promise.all(tableFiles.map((file) => checkTable(file, access, context)));
+  return problems.find((problem) => problem !== undefined);
+}
+
+async function checkTable(file: string, access: Access, context: DatabaseContext): Promise<Problem | undefined> {
+  const result = await runQuickCheck(file, access, context);
+  if (!result) return { id: 'db-waits', message: `the check of ${file} has not finished; ${hostLoadText()}` };
+  const output = result.stdout.trim();
+  if (result.code === 0 && output === 'ok') return undefined;
+
+  const error = errorLine(result.stderr, result.stdout);
+  if (/database is locked|database is busy/i.test(error)) {
+    const { lockHolder } = await import('./locks.js');
+    const message = lockHolder()?.message ?? `${file} is locked for longer than ${context.statementTimeoutMs} ms`;
+    return { id: 'sqlite-locked', message };
+  }
+  // The table is not damaged: it has a hot journal, which the next writer rolls back.
+  if (access === 'readOnly' && /readonly database/i.test(error)) return undefined;
+
+  const hasFoundDamage = output !== '' && output !== 'ok';
+  const isTooDamagedToCheck = /malformed|not a database|unsupported file format/.test(error);
+  if (hasFoundDamage || isTooDamagedToCheck) {
+    const advice = 'restore it from a dump (XCATBYPASS=1 restorexCATdb)';
+    throw new Failure('sqlite-damaged', `${file} is damaged: ${error}; ${advice}`);
+  }
+  throw new Failure('command-failed', `cannot check ${file}: ${error || 'sqlite3 gave no answer'}`);
+}
+
+/** Returns undefined if a monitor's check has not finished. A start waits for the check until its deadline. */
+async function runQuickCheck(
+  file: string,
+  access: Access,
+  { deadline, statementTimeoutMs }: DatabaseContext,
+): Promise<ChildResult | undefined> {
   // Without -init, root's .sqliterc could change the form of the answer.
   const flags = ['-batch', '-init', '/dev/null', ...(access === 'readOnly' ? ['-readonly'] : [])];
-  const check = async (file: string): Promise<Problem | undefined> => {
-    const words = [program, ...flags, '-cmd', `.timeout ${Math.floor(statementTimeoutMs * 0.8)}`, file];
-    const query = [...words, 'PRAGMA quick_check(1)'];
-    // sqlite3 may wait for the lock twice, for the schema and for the check.
-    const limitMs = access === 'readOnly' ? 2 * statementTimeoutMs + 2000 : deadline.remaining();
+  const words = [program, ...flags, '-cmd', `.timeout ${Math.floor(statementTimeoutMs * 0.8)}`, file];
+  const query = [...words, 'PRAGMA quick_check(1)'];
+  if (access === 'mayRecover') return sharedStorage(configurationDirectory, deadline, deadline.remaining()).run(query);
+
+  // sqlite3 may wait for the lock twice, for the schema and for the check.
+  const checkLimitMs = 2 * statementTimeoutMs + 2000;
+  try {
+    const result = await sharedStorage(configurationDirectory, deadline, checkLimitMs).run(query);
+    return result.code === null ? undefined : result;
+  } catch (error) {
     // A large table on a slow disk takes long too. Whether the storage hangs is for xcat-shareddata to say.
-    const result = await sharedStorage(configurationDirectory, deadline, limitMs)
-      .run(query)
-      .catch((error: unknown) => {
-        const isLate = error instanceof Failure && ['storage-waits', 'storage-hung', 'timeout'].includes(error.id);
-        if (!isLate || access !== 'readOnly') throw error;
-      });
-    if (!result || (result.code === null && access === 'readOnly'))
-      return { id: 'db-waits', message: `the check of ${file} has not finished; ${hostLoadText()}` };
-    if (result.code === 0 && result.stdout.trim() === 'ok') return undefined;
-    const said = errorLine(result.stderr, result.stdout);
-    if (/database is locked|database is busy/i.test(said)) {
-      const holder = (await import('./locks.js')).lockHolder();
-      return {
-        id: 'sqlite-locked',
-        message: holder?.message ?? `${file} is locked for longer than ${statementTimeoutMs} ms`,
-      };
-    }
-    // The table is not damaged: it has a hot journal, which the next writer rolls back.
-    if (access === 'readOnly' && /readonly database/i.test(said)) return undefined;
-    // The check prints what it finds. Worse damage keeps it from running.
-    if (/^(ok)?$/.test(result.stdout.trim()) && !/malformed|not a database|unsupported file format/.test(said))
-      throw new Failure('command-failed', `cannot check ${file}: ${said || 'sqlite3 gave no answer'}`);
-    const advice = 'restore it from a dump (XCATBYPASS=1 restorexCATdb)';
-    throw new Failure('sqlite-damaged', `${file} is damaged: ${said}; ${advice}`);
-  };
-  return (await Promise.all(tableFiles.map(check))).find((problem) => problem !== undefined);
+    const isLate = error instanceof Failure && ['storage-waits', 'storage-hung', 'timeout'].includes(error.id);
+    if (isLate) return undefined;
+    throw error;
+  }
 }

@@ -129,35 +129,45 @@ export async function generateAndStart(
   }
 }
 
-/** Returns why there is nothing for the service to do, if so. */
+/** Makes one try to start a service. If the service has nothing to do, it is not started, and the reason is returned. */
 async function bringUp(
   service: NonXcatdService,
   site: SiteTable,
   basis: ConfigSource,
   deadline: Deadline,
 ): Promise<string | undefined> {
-  const { idleReason, companionUnits, externalReason, afterStart, inKernel, prepare } = catalogue[service.name];
-  const provided = externalReason?.(site);
-  if (provided !== undefined) return provided;
-  const generator = basis === 'asItIs' ? undefined : catalogue[service.name].generator;
-  const [unit = ''] = service.units;
+  const { idleReason, externalReason, afterStart, inKernel, prepare } = catalogue[service.name];
+  const providedElsewhere = externalReason?.(site);
+  if (providedElsewhere !== undefined) return providedElsewhere;
+
   await stopConflictingUnits(service, deadline);
-  const impossible = generator && (await configure(generator, site, deadline));
-  const reason = impossible ?? idleReason?.() ?? (await prepare?.(site, deadline));
-  if (reason) return reason;
-  // Start the companion units first: Kea sends the name of a lease to its DDNS server only once, by UDP.
-  if (!generator)
-    for (const other of companionUnits?.() ?? []) if (service.units.includes(other)) await startUnit(other, deadline);
+  const generator = basis === 'asItIs' ? undefined : catalogue[service.name].generator;
+  const nothingToGenerate = generator && (await configure(generator, site, deadline));
+  const nothingToDo = nothingToGenerate ?? idleReason?.() ?? (await prepare?.(site, deadline));
+  if (nothingToDo) return nothingToDo;
+
+  if (!generator) await startCompanionUnits(service, deadline);
+  const [unit = ''] = service.units;
   const isStarted = unitProcesses(unit).length > 0 && !(await unfinishedStartProblem(service, deadline));
-  if (!isStarted) await startUnit(unit, deadline);
-  // A service that ran before the virtual address was added may not listen on it.
-  else if (!generator && !inKernel && (await sendHealthRequest(service.name, site, deadline, answerLimitMs))) {
-    await restartUnit(unit, deadline);
+  if (!isStarted) {
+    await startUnit(unit, deadline);
+  } else if (!generator && !inKernel) {
+    // A service that ran before the virtual address was added may not listen on it.
+    const problem = await sendHealthRequest(service.name, site, deadline, answerLimitMs);
+    if (problem) await restartUnit(unit, deadline);
   }
+
   for (const command of generator?.after ?? []) await runMakeCommand(command, deadline);
   await afterStart?.(deadline, site);
   await requireServing(service, site, deadline);
   return undefined;
+}
+
+/** These start before the main unit: Kea sends the name of a lease to its DDNS server only once, by UDP. */
+async function startCompanionUnits({ name, units }: NonXcatdService, deadline: Deadline): Promise<void> {
+  for (const companion of catalogue[name].companionUnits?.() ?? []) {
+    if (units.includes(companion)) await startUnit(companion, deadline);
+  }
 }
 
 /** Runs the commands that write the configuration. Returns why there is nothing to generate, if so. @throws Failure `make-failed`. */

@@ -30,21 +30,27 @@ export function stopService({ name, units }: ServiceInstance, context: RetryCont
   const killReason = hasStalled(name)
     ? 'it has stood still for stall_timeout'
     : 'the shared storage or the database is not available to it';
-  const work = async (deadline: Deadline) => {
+  // A clean stop writes to the shared data. On dead storage it would hang, and even SIGKILL would not end it.
+  const mustKill = isHurried && worksOnSharedData;
+
+  const stopTimeoutMs = (reactsToSignals: boolean) => {
+    if (mustKill) return killedMs;
+    if (isHurried || !reactsToSignals) return hurriedMs;
+    return politeMs;
+  };
+
+  const stopUnits = async (deadline: Deadline) => {
     // The other units depend on the first one.
-    for (const unit of [...units].reverse()) {
-      // A clean stop writes to the shared data. On dead storage it would hang, and even SIGKILL would not end it.
-      const isToKill = isHurried && worksOnSharedData;
-      if (isToKill) await killUnit(unit, killReason, deadline);
-      const isDeaf = !resumeProcesses(unit);
-      const patience = isHurried || isDeaf ? hurriedMs : politeMs;
-      const isStopped = stopUnit(unit, deadline, isToKill ? killedMs : patience);
+    for (const unit of units.toReversed()) {
+      if (mustKill) await killUnit(unit, killReason, deadline);
+      const reactsToSignals = resumeProcesses(unit);
+      const isStopped = stopUnit(unit, deadline, stopTimeoutMs(reactsToSignals));
       await (name === 'xcatd' ? speedUpXcatd(isStopped) : isStopped);
     }
     if (name === 'xcatd') await endStrayXcatd(deadline);
     clearStall(name);
   };
-  return runWithRetries('stop', name, work, context);
+  return runWithRetries('stop', name, stopUnits, context);
 }
 
 /**

@@ -56,75 +56,133 @@ export async function restoreServiceData(
     if (missing !== undefined) mkdirSync(missing, { recursive: true, mode: 0o755 });
   }
   recordServicePaths(resource, serviceSharedPaths(services, savedState.directory));
-  let asked: Promise<PeerReplacements> | undefined;
+  let replacements: Promise<PeerReplacements> | undefined;
   const formerHosts = () => {
-    asked ??= peerReplacements(master, savedState);
-    return asked;
+    replacements ??= peerReplacements(master, savedState);
+    return replacements;
   };
-  const fits = await Promise.all(services.map((service) => restoreOne(service, master, formerHosts, savedState, log)));
-  return toServiceNames(services.filter((_service, index) => !fits[index]));
+  const context: RestoreContext = { master, formerHosts, savedState, log };
+  const isConfigured = await Promise.all(services.map((service) => restoreService(service, context)));
+  return toServiceNames(services.filter((_service, index) => !isConfigured[index]));
 }
 
-async function restoreOne(
-  service: ServiceInstance,
-  master: string,
-  formerHosts: () => Promise<PeerReplacements>,
-  savedState: SavedState,
-  log: Log,
-): Promise<boolean> {
-  const { directory, deadline, storage } = savedState;
-  const { generator } = catalogue[service.name];
-  const data = await serviceDataPaths(service.name, savedState);
+interface RestoreContext {
+  /** The value of site.master. */
+  readonly master: string;
+  /** Finds what replaces the other hosts' addresses, once for all services. */
+  readonly formerHosts: () => Promise<PeerReplacements>;
+  readonly savedState: SavedState;
+  readonly log: Log;
+}
+
+/** Returns whether the service can start on the configuration that it has now. */
+async function restoreService(service: ServiceInstance, context: RestoreContext): Promise<boolean> {
+  const { master, formerHosts, savedState } = context;
+  const { name } = service;
+  const { generator } = catalogue[name];
+  const data = await serviceDataPaths(name, savedState);
   if (!data) return true;
+
+  const { saved, accounts } = await attachDirectories(service, data, context);
+
+  const isSameVariant = generator === undefined || saved.madeFor === configVariantId(service);
+  const adapted = isSameVariant ? await withOwnInterfaces(name, saved, data, savedState) : undefined;
+  const { namesNode = [], files = [] } = data;
+  const hosts = namesNode.length > 0 ? await formerHosts() : noPeerReplacements;
+  const sharedFiles = hostSpecificFiles(data);
+  if (adapted) await restoreConfigFiles({ name, record: adapted, sharedFiles, accounts }, hosts, context);
+
+  // makedns does not create the directory of its configuration.
+  for (const path of files.filter((file) => namesNode.includes(file)))
+    mkdirSync(dirname(path), { recursive: true, mode: 0o755 });
+  for (const path of await staleDiscoveryFiles(data, master, hosts.servers, savedState))
+    await editSharedFile(path, (text) => replaceServersInText(text, hosts.servers), savedState);
+
+  const stored = adapted ?? saved;
+  const kept = adapted ? withoutFiles(adapted, sharedFiles) : saved;
+  const updated = { ...kept, accounts, ownerChange: undefined };
+  // A write begins by reading the record again, which would slow every takeover.
+  if (JSON.stringify(updated) !== JSON.stringify(stored)) await writeDataRecord(savedState, name, updated);
+
+  if (!adapted) return false;
+  const mark = generator?.unfinishedMark;
+  const isUnfinished = mark && (await savedState.storage.read(mark)) === '';
+  return !isUnfinished;
+}
+
+/**
+ * Attaches a service's directories, after copying those that are not shared yet and giving the others this node's owners. Returns the
+ * service's record as it is stored, and its accounts on this node.
+ */
+async function attachDirectories(
+  service: ServiceInstance,
+  data: ServiceData,
+  { savedState, log }: RestoreContext,
+): Promise<{ readonly saved: ServiceDataRecord; readonly accounts: Accounts }> {
+  const { directory, deadline, storage } = savedState;
   const places = serviceSharedPaths([service], directory).filter((place) => sharedPathState(place) !== 'attached');
   const absent = await filterBySourceType('absent', places, storage);
   for (const place of absent) await copyToShared(place, directory, deadline);
+
   const accounts = serviceAccounts(data);
-  const named = toSharedPaths(directory, data.siteDirectories ?? []);
-  const ofSite = await filterBySourceType('directory', named, storage);
-  const sources = [...places.filter((place) => !absent.includes(place)), ...ofSite].map(({ source }) => source);
+  const siteDirectories = toSharedPaths(directory, data.siteDirectories ?? []);
+  const alreadyShared = [
+    ...places.filter((place) => !absent.includes(place)),
+    ...(await filterBySourceType('directory', siteDirectories, storage)),
+  ];
+  const sources = alreadyShared.map(({ source }) => source);
   const saved = await remapOwners(service.name, accounts, sources, savedState, log);
-  const unflushed = places.filter(({ source }) => data.unflushed?.some((path) => source === `${directory}${path}`));
-  if (unflushed.length > 0) {
-    // If the file system or this node does not support chattr, a power cut may lose the last seconds of writes.
-    const words = ['/usr/bin/chattr', '-R', '+S', ...unflushed.map(({ source }) => source)];
-    await storage.run(words).catch((error: unknown) => {
-      if (error instanceof Failure) throw error;
-    });
-  }
+
+  await makeWritesSynchronous(places, data, savedState);
   await Promise.all(places.map((place) => attachPath(place, 'bind', deadline)));
-  await createSiteDirectories(named, absent, accounts, savedState);
-  const isForHere = generator === undefined || saved.madeFor === configVariantId(service);
-  const fitting = isForHere ? await withOwnInterfaces(service.name, saved, data, savedState) : undefined;
-  const fits = fitting !== undefined;
-  const { namesNode = [] } = data;
-  const hosts = namesNode.length > 0 ? await formerHosts() : noPeerReplacements;
-  const { servers } = hosts;
-  const shared = hostSpecificFiles(data);
-  const texts = Object.entries(fitting?.files ?? {});
-  const moved = (path: string, text: string) =>
-    readdressIfValid({ path, text }, hosts, service.name, { deadline, log });
-  for (const [path, former] of texts) {
-    const text = await moved(path, former);
-    if (shared.includes(path)) await storage.write(directory + path, text);
+  await createSiteDirectories(siteDirectories, absent, accounts, savedState);
+  return { saved, accounts };
+}
+
+/** For the directories whose files the service does not flush. Where chattr fails, a power cut may lose the last seconds of writes. */
+async function makeWritesSynchronous(
+  places: readonly SharedPath[],
+  data: ServiceData,
+  { directory, storage }: SavedState,
+): Promise<void> {
+  const unflushed = places.filter(({ source }) => data.unflushed?.some((path) => source === `${directory}${path}`));
+  if (unflushed.length === 0) return;
+  const words = ['/usr/bin/chattr', '-R', '+S', ...unflushed.map(({ source }) => source)];
+  await storage.run(words).catch((error: unknown) => {
+    if (error instanceof Failure) throw error;
+  });
+}
+
+/** A service's configuration, with the names of this node's interfaces. */
+interface AdaptedConfig {
+  readonly name: ServiceName;
+  readonly record: ServiceDataRecord;
+  /** The files that name a host and are in a shared directory. The record's other files belong on this node's own disk. */
+  readonly sharedFiles: readonly string[];
+  readonly accounts: Accounts;
+}
+
+/** Writes the files in a service's record, and replaces the other hosts' addresses in them and in its shared files. */
+async function restoreConfigFiles(
+  { name, record, sharedFiles, accounts }: AdaptedConfig,
+  hosts: PeerReplacements,
+  { savedState, log }: RestoreContext,
+): Promise<void> {
+  const { directory, deadline, storage } = savedState;
+  const readdress = (path: string, text: string) => readdressIfValid({ path, text }, hosts, name, { deadline, log });
+  for (const [path, savedText] of Object.entries(record.files ?? {})) {
+    const text = await readdress(path, savedText);
+    if (sharedFiles.includes(path)) await storage.write(directory + path, text);
     else if (readLocalFile(path) !== text) await restoreFile(path, text, accounts);
   }
-  for (const path of fits && servers.size > 0 ? shared : []) {
-    await editSharedFile(`${directory}${path}`, (text) => moved(path, text), savedState);
-  }
-  // makedns does not create the directory of its configuration.
-  for (const path of data.files ?? [])
-    if (namesNode.includes(path)) mkdirSync(dirname(path), { recursive: true, mode: 0o755 });
-  for (const path of await staleDiscoveryFiles(data, master, servers, savedState)) {
-    await editSharedFile(path, (text) => replaceServersInText(text, servers), savedState);
-  }
-  const single = fitting?.files && { files: Object.fromEntries(texts.filter(([path]) => !shared.includes(path))) };
-  const note = fitting ?? saved;
-  const updated = { ...note, ...single, accounts, ownerChange: undefined };
-  // Spares a takeover the read with which a write begins.
-  if (JSON.stringify(updated) !== JSON.stringify(note)) await writeDataRecord(savedState, service.name, updated);
-  const mark = generator?.unfinishedMark;
-  return fits && !(mark && (await storage.read(mark)) === '');
+  if (hosts.servers.size === 0) return;
+  for (const path of sharedFiles) await editSharedFile(directory + path, (text) => readdress(path, text), savedState);
+}
+
+function withoutFiles(record: ServiceDataRecord, paths: readonly string[]): ServiceDataRecord {
+  if (!record.files) return record;
+  const others = Object.entries(record.files).filter(([path]) => !paths.includes(path));
+  return { ...record, files: Object.fromEntries(others) };
 }
 
 /**

@@ -67,7 +67,8 @@ function* tokensOutsideReservations(text: string): Generator<Token> {
         from = endOfList(text, offset + token.end);
         break;
       }
-      [key, colon] = [colon, token.text];
+      key = colon;
+      colon = token.text;
     }
   }
 }
@@ -84,15 +85,10 @@ function valuesIn(tokens: Iterable<Token>): KeaValue[] {
     } else if (token.text === ',') {
       const previous = parent?.children.at(-1);
       if (previous) previous.comma = token;
-    } else if ('}]'.includes(token.text)) parent = parent?.parent;
-    else {
-      const inherited = parent?.key ?? '';
-      const value: KeaValue = {
-        token,
-        key: noteKeys.includes(inherited) ? inherited : (key ?? inherited),
-        parent,
-        children: [],
-      };
+    } else if ('}]'.includes(token.text)) {
+      parent = parent?.parent;
+    } else {
+      const value: KeaValue = { token, key: effectiveKey(key, parent), parent, children: [] };
       values.push(value);
       parent?.children.push(value);
       key = undefined;
@@ -100,6 +96,13 @@ function valuesIn(tokens: Iterable<Token>): KeaValue[] {
     }
   }
   return values.filter((value) => !noteKeys.includes(value.key));
+}
+
+/** An entry of a list has no key of its own and inherits that of the list. Everything inside a note inherits the note's key. */
+function effectiveKey(ownKey: string | undefined, parent: KeaValue | undefined): string {
+  const inherited = parent?.key ?? '';
+  if (noteKeys.includes(inherited)) return inherited;
+  return ownKey ?? inherited;
 }
 
 function memberOf(object: KeaValue | undefined, key: string): KeaValue | undefined {
@@ -118,18 +121,29 @@ export function memberTokens(values: readonly KeaValue[], owner: string, key: st
 
 /** A SettingsReader. */
 export function* keaSettings(files: ConfigFiles, hosts: ServerReplacements): Generator<ServerSetting> {
-  for (const { token, key, parent } of keaValues(files)) {
+  for (const value of keaValues(files)) {
+    const { token, key, parent } = value;
     if (!isQuoted(token)) continue;
     const name = key === 'data' ? nameOfOption(parent) : key;
-    const isDnsServer = key === 'ip-address' && ['dns-servers', 'DhcpDdns'].includes(parent?.key ?? '');
-    if (clientSettings.includes(name) && !isDnsServer && parent?.key !== 'relay') continue;
-    let text = unquoted(token);
-    if (isDnsServer || serverOptionNames.has(name) || serverKeys.includes(key))
-      text = replaceListedServers(text, hosts);
-    if (key === 'data' || key === 'boot-file-name') text = replaceUrlServers(name, text, hosts);
-    if (key === 'interfaces') text = text.replace(/(?<=\/).+/, (ip) => replacementAddress(ip, hosts) ?? ip);
-    yield { name, values: [token], edits: replaceQuoted(token, text) };
+    const describesClient = clientSettings.includes(name) && !isDnsServer(value) && parent?.key !== 'relay';
+    if (describesClient) continue;
+    yield { name, values: [token], edits: replaceQuoted(token, withServersReplaced(value, name, hosts)) };
   }
+}
+
+function isDnsServer({ key, parent }: KeaValue): boolean {
+  return key === 'ip-address' && ['dns-servers', 'DhcpDdns'].includes(parent?.key ?? '');
+}
+
+/** The new text for the value of the setting or option `name`. */
+function withServersReplaced(value: KeaValue, name: string, hosts: ServerReplacements): string {
+  const { token, key } = value;
+  const listsServers = isDnsServer(value) || serverOptionNames.has(name) || serverKeys.includes(key);
+  let text = unquoted(token);
+  if (listsServers) text = replaceListedServers(text, hosts);
+  if (key === 'data' || key === 'boot-file-name') text = replaceUrlServers(name, text, hosts);
+  if (key === 'interfaces') text = text.replace(/(?<=\/).+/, (ip) => replacementAddress(ip, hosts) ?? ip);
+  return text;
 }
 
 function nameOfOption(option: KeaValue | undefined): string {

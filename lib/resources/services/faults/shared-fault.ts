@@ -3,6 +3,7 @@ import { tokenize } from '../../../host/files/config-tokens';
 import { encodeLossless } from '../../../host/files/lossless-text';
 import { isBelow } from '../../../host/files/paths';
 import { lastRunLog } from '../../../host/programs/unit-log';
+import type { Deadline } from '../../../ocf/deadline';
 import { exitReasons } from '../../../ocf/exit-reasons';
 import { Failure, type Problem } from '../../../ocf/failure';
 import type { SiteTable } from '../../../xcat/client';
@@ -58,32 +59,60 @@ async function configurationFault(
   savedState: SavedState,
 ): Promise<Failure | undefined> {
   const { deadline } = savedState;
-  const mayBeConfig = exitReasons[problem.id].cause === 'host or configuration';
-  const current = mayBeConfig && (await readConfiguration(service, site, deadline));
+  if (exitReasons[problem.id].cause !== 'host or configuration') return undefined;
+  const current = await readConfiguration(service, site, deadline);
   if (!current) return undefined;
   const accepted = await readAcceptedConfig(service, savedState);
   // With nothing to lose, a restart has xCAT generate the configuration.
   if (current.isLost && !accepted) return undefined;
+
   const checked = await checkFiles(current, deadline);
   const isEdited = accepted !== undefined && accepted.digest !== current.digest;
   const former = isEdited ? await acceptedFilesForNode(service, accepted, site, savedState) : undefined;
   if (typeof checked === 'object') {
     // If a server has accepted these very files, it is this host that differs.
-    const isMistake = (isEdited || !accepted) && (await isEditRejected(checked, current, former, savedState));
+    if (accepted && !isEdited) return undefined;
+    const isMistake = await isEditRejected(checked, current, former, savedState);
     return isMistake ? rejectedConfig(service, checked.text) : undefined;
   }
-  const deafness = former && wrongInterfaces(service, current.files, former, problem);
-  if (deafness !== undefined && !(await namesPeerInterface(deafness, savedState)))
-    return rejectedConfig(service, deafness);
+
+  const fault = former && (await interfaceFault(service, problem, current.files, former, savedState));
+  return fault ?? zoneFault(service, problem, current, site, deadline);
+}
+
+/** Returns a fault if an edit has named the wrong interfaces, unless another host has one of them. */
+async function interfaceFault(
+  service: ServiceInstance,
+  problem: Problem,
+  files: FileTexts,
+  former: FileTexts,
+  savedState: SavedState,
+): Promise<Failure | undefined> {
+  const sign = wrongInterfaces(service, files, former, problem);
+  if (sign === undefined || (await namesPeerInterface(sign, savedState))) return undefined;
+  return rejectedConfig(service, sign);
+}
+
+/** Returns a fault if a zone file in the shared data explains a problem of named. */
+async function zoneFault(
+  service: ServiceInstance,
+  problem: Problem,
+  current: Configuration,
+  site: SiteTable,
+  deadline: Deadline,
+): Promise<Failure | undefined> {
   if (service.name !== 'named') return undefined;
   // A bad zone explains only a unit that has refused to start because of it, or a server that answers SERVFAIL for that very zone.
   const isRefused = zoneCheck.test(`${problem.message}\n${await lastRunLog(service.units[0] ?? '', deadline)}`);
   if (!isRefused && !problem.message.includes('SERVFAIL')) return undefined;
-  const zone = await zoneError(current, deadline, isRefused ? undefined : (site.domain ?? 'localhost'));
-  if (zone === undefined) return undefined;
+  const error = await zoneError(current, deadline, isRefused ? undefined : (site.domain ?? 'localhost'));
+  if (error === undefined) return undefined;
+
   // The other host has its own version of a file outside the shared data.
-  const isLocal = zone.match(/(?<=^|; )\/[^\s:]+(?=:\d+:)/g)?.some((path) => !isBelow(path, current.following));
-  return isLocal || (current.lacksLocalZone && missingHere.test(zone)) ? undefined : rejectedZone(zone);
+  const badFiles = error.match(/(?<=^|; )\/[^\s:]+(?=:\d+:)/g);
+  if (badFiles?.some((path) => !isBelow(path, current.following))) return undefined;
+  if (current.lacksLocalZone && missingHere.test(error)) return undefined;
+  return rejectedZone(error);
 }
 
 /**
@@ -105,7 +134,7 @@ async function isEditRejected(
     return line !== undefined && !missingHere.test(text) && (!former || Object.keys(former).length > 0);
   const changed = Object.entries(former).filter(([path, was]) => current.files[path] !== was);
   const kinds = await savedState.storage.kinds(changed.map(([path]) => path));
-  // A deleted file cannot be covered with its former text, but a checker that misses it has run.
+  // The former text cannot be laid over a deleted file. But a checker that names that file has shown that it works on this host.
   const deleted = changed.filter((_file, index) => kinds[index] === 'absent').map(([path]) => path);
   if (deleted.some((path) => text.includes(basename(path)))) return true;
   const texts = changed
