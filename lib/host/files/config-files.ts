@@ -32,7 +32,8 @@ export function readConfigFiles(...paths: readonly string[]): ConfigFiles {
   };
   for (const path of paths) {
     if (!/include/i.test(read(path) ?? '')) continue;
-    const tokens = followIncludes(path, { read, expand: (pattern) => expandGlob(pattern, []) });
+    const tokens = new IncludeFollower(path, { read, expand: (pattern) => expandGlob(pattern, []) }).tokens();
+    // Only the side effect is needed: going through the tokens reads each included file.
     while (!tokens.next().done);
   }
   return files;
@@ -71,42 +72,77 @@ export function* configTokens(files: ConfigFiles): Generator<Token> {
     return files.get(path);
   };
   const expand = (pattern: string) => (files.has(pattern) ? [pattern] : filterByGlob(pattern, files.keys()));
-  for (const path of unread) yield* followIncludes(path, { read, expand });
+  for (const path of unread) yield* new IncludeFollower(path, { read, expand }).tokens();
 }
 
 export function statementsOf(files: ConfigFiles): Statement[] {
   return [...parseStatements(configTokens(files))];
 }
 
-/** An include statement stays in front of the included tokens. Kea's directive stays only if its file is missing. */
-function followIncludes(main: string, { read, expand }: FileSource): Generator<Token> {
-  let directory: string | undefined;
-  let count = 0;
-  /** A name is relative to the server's working directory: named's `directory`, or /, or by a unit's setting that of the file. */
-  const find = (name: string, from: string): string[] => {
-    const below = (base: string) => expand(resolve(base, utf8Path(name))).filter((path) => read(path) !== undefined);
-    const found = below(directory ?? '/');
-    return found.length > 0 || directory !== undefined ? found : below(dirname(from));
-  };
+/** Reads a main file and all that it includes, in the server's order. */
+class IncludeFollower {
+  /** named's working directory, once a `directory` statement has set it. */
+  private directory: string | undefined;
+  private fileCount = 0;
 
-  function* visit(path: string, outer: readonly string[]): Generator<Token> {
+  constructor(
+    private readonly main: string,
+    private readonly source: FileSource,
+  ) {}
+
+  /** An include statement stays in front of the included tokens. Kea's directive stays only if its file is missing. */
+  tokens(): Generator<Token> {
+    return this.tokensOf(this.main, []);
+  }
+
+  /** `outer` has the files through which this one is included. */
+  private *tokensOf(path: string, outer: readonly string[]): Generator<Token> {
     if (outer.includes(path)) return;
     checkIncludeDepth(path, outer.length);
-    if (++count > includeLimit) throw new Error(`${main} has more than the limit of ${includeLimit} includes`);
+    if (++this.fileCount > includeLimit)
+      throw new Error(`${this.main} has more than the limit of ${includeLimit} includes`);
+
     let words: Token[] = [];
-    for (const token of tokenize(read(path) ?? '', path)) {
-      const keyword = token.text === ';' && isQuoted(words[1]) ? words[0]?.text.toLowerCase() : undefined;
-      if (keyword === 'directory') directory = resolve('/', utf8Path(unquoted(words[1])));
-      if (token.text.startsWith('<?')) {
-        const [included] = find(token.text.split('"')[1] ?? '', path);
-        yield* included === undefined ? [token] : visit(included, [...outer, path]);
-      } else yield token;
-      if (keyword === 'include') for (const one of find(unquoted(words[1]), path)) yield* visit(one, [...outer, path]);
+    for (const token of tokenize(this.source.read(path) ?? '', path)) {
+      if (token.text.startsWith('<?')) yield* this.followKeaDirective(token, path, outer);
+      else yield token;
+
+      if (token.text === ';' && isQuoted(words[1])) yield* this.followStatement(words, path, outer);
+
       if (';{}'.includes(token.text)) words = [];
       else words.push(token);
     }
   }
-  return visit(main, []);
+
+  /** Replaces `<?include "FILE"?>` with the tokens of that file. */
+  private *followKeaDirective(directive: Token, path: string, outer: readonly string[]): Generator<Token> {
+    const [included] = this.findFiles(directive.text.split('"')[1] ?? '', path);
+    if (included === undefined) yield directive;
+    else yield* this.tokensOf(included, [...outer, path]);
+  }
+
+  /** Acts on `directory "PATH"` and `include "PATTERN"`, and ignores any other statement. */
+  private *followStatement(
+    [first, argument]: readonly Token[],
+    path: string,
+    outer: readonly string[],
+  ): Generator<Token> {
+    const keyword = first?.text.toLowerCase();
+    if (keyword === 'directory') {
+      this.directory = resolve('/', utf8Path(unquoted(argument)));
+    } else if (keyword === 'include') {
+      for (const included of this.findFiles(unquoted(argument), path)) yield* this.tokensOf(included, [...outer, path]);
+    }
+  }
+
+  /** A name is relative to the server's working directory. That is named's `directory`, or else /, unless a unit sets the file's own. */
+  private findFiles(name: string, includingFile: string): string[] {
+    const { read, expand } = this.source;
+    const below = (base: string) => expand(resolve(base, utf8Path(name))).filter((path) => read(path) !== undefined);
+    if (this.directory !== undefined) return below(this.directory);
+    const belowRoot = below('/');
+    return belowRoot.length > 0 ? belowRoot : below(dirname(includingFile));
+  }
 }
 
 /** Converts a path taken from such a text from latin1 to UTF-8. */

@@ -24,23 +24,42 @@ export function* parseStatements(tokens: Iterable<Token>): Generator<Statement> 
   let parent: Statement | undefined;
   let current: Statement | undefined;
   for (const token of tokens) {
+    if (token.text === '}') {
+      current = parent;
+      parent = parent?.parent;
+    }
     if (token.text === ';' || token.text === '}') {
-      if (token.text === '}') [current, parent] = [parent, parent?.parent];
-      if (current) current.last = token;
+      endStatement(current, token);
       continue;
     }
+
     if (!current || current.last) {
       if (!parent) yield* pending.splice(0);
-      current = { first: token, keyword: token.text.toLowerCase(), values: [], parent, body: [] };
-      parent?.body.push(current);
+      current = beginStatement(token, parent);
       pending.push(current);
-    } else if (token.text !== '{') current.values.push(token);
+    } else if (token.text !== '{') {
+      current.values.push(token);
+    }
+
     if (token.text === '{') {
       current.open = token;
-      [current, parent] = [undefined, current];
+      parent = current;
+      current = undefined;
     }
   }
   yield* pending;
+}
+
+/** Creates a statement, and adds it to the block of its parent. */
+function beginStatement(first: Token, parent: Statement | undefined): Statement {
+  const statement: Statement = { first, keyword: first.text.toLowerCase(), values: [], parent, body: [] };
+  parent?.body.push(statement);
+  return statement;
+}
+
+/** A stray semicolon or brace has no statement to end. */
+function endStatement(statement: Statement | undefined, last: Token): void {
+  if (statement) statement.last = last;
 }
 
 /** The first statement with this keyword directly inside a block. */

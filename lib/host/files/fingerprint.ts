@@ -58,6 +58,28 @@ export function changeStamp({ ino, size, ctimeMs }: Stats): string {
   return `${ino} ${size} ${ctimeMs}`;
 }
 
+/** The Fingerprints of a selection while they are being gathered. */
+interface Listing {
+  readonly selection: FileSelection;
+  readonly files: Record<string, Fingerprint>;
+  readonly directories: Record<string, number>;
+  bySize: number;
+  gap?: string;
+  isBehind?: true;
+}
+
+/** A file, directory or link in a selected tree. */
+interface TreeEntry {
+  /** The path under which it is listed. */
+  readonly name: string;
+  /** Where that name leads. */
+  readonly path: string;
+  /** The directories on the way there, beginning with the top of the tree. */
+  readonly above: readonly string[];
+  /** A symbolic link was followed to reach it. */
+  readonly isLinked: boolean;
+}
+
 /** Lists trees of files with their digests, and reads only those that have changed since an earlier run. Blocks on hung storage. */
 export class Fingerprinter {
   /** For the next run. */
@@ -80,64 +102,81 @@ export class Fingerprinter {
     return createHmac('sha256', this.key).update(`${name}\0`).update(content).digest('base64url').slice(0, 8);
   }
 
-  list({ patterns, isLeftOut, keepsLink, essence }: FileSelection): Fingerprints {
-    const { skipped, files: limit } = this.limits;
-    const files: Record<string, Fingerprint> = {};
-    const directories: Record<string, number> = {};
-    let bySize = 0;
-    let gap: string | undefined;
-    let isBehind: true | undefined;
-
-    /** `name` leads to `path`. `above` has the directories on the way there, the tree's first. */
-    const add = (name: string, path: string, above: readonly string[], target?: string): void => {
-      const stats = lstatSync(onDisk(path));
-      if (stats.isDirectory()) {
-        if (above.includes(path)) return;
-        directories[name] = stats.mode & 0o7777;
-        const inside = [...above, path];
-        for (const child of namesIn(path))
-          guarded(`${name}/${child}`, (next) => add(next, `${path}/${child}`, inside, target && `${path}/${child}`));
-        return;
-      }
-      if (stats.isSymbolicLink() && !keepsLink?.(name)) {
-        const real = tryCall(() => realPath(path, '/', [...skipped, ...volatile]), 'ENOTDIR');
-        if (real !== undefined && !isBelow(real, above.slice(0, 1)) && lstatSync(real, { throwIfNoEntry: false })) {
-          add(name, real, above, real);
-          return;
-        }
-      }
-      if (name in files || !(stats.isFile() || stats.isSymbolicLink())) return;
-      if (++this.count > limit) this.exceededAt = name;
-      if (isExceeded()) return;
-      const digest = this.fileDigest(name, path, stats, essence);
-      if (stats.size > contentBytes) bySize++;
-      const modified = Math.floor(stats.mtimeMs) / 1000;
-      if (digest === undefined) isBehind = true;
-      else files[name] = target === undefined ? [digest, modified] : [digest, modified, target];
-    };
-
-    const isExceeded = (): boolean => {
-      if (this.exceededAt) gap ??= `the limit of ${limit} files is reached at ${this.exceededAt}`;
-      return this.exceededAt !== undefined;
-    };
-
-    const guarded = (name: string, work: (name: string) => void): void => {
-      if (isLeftOut(name) || isExceeded()) return;
-      try {
-        work(name);
-      } catch (error) {
-        const errno = errnoName(error);
-        if (errno === undefined) throw error;
-        if (errno !== 'ENOENT' && errno !== 'ENOTDIR') gap ??= `${name} cannot be read (${errno})`;
-      }
-    };
-
-    for (const top of patterns.flatMap((pattern) => expandGlob(pattern, skipped)))
-      guarded(top, () => {
-        const real = realPath(top, '/', skipped);
-        if (real !== undefined) add(top, real, [], lstatSync(top).isSymbolicLink() ? real : undefined);
-      });
+  list(selection: FileSelection): Fingerprints {
+    const listing: Listing = { selection, files: {}, directories: {}, bySize: 0 };
+    const tops = selection.patterns.flatMap((pattern) => expandGlob(pattern, this.limits.skipped));
+    for (const top of tops) this.tryToAdd(top, listing, () => this.addTree(top, listing));
+    const { files, directories, bySize, gap, isBehind } = listing;
     return { files, directories, bySize, gap, isBehind };
+  }
+
+  /** Calls `add` unless the name is left out or the limit is exceeded. What exists but cannot be read becomes the listing's gap. */
+  private tryToAdd(name: string, listing: Listing, add: () => void): void {
+    if (listing.selection.isLeftOut(name) || this.noteExceededLimit(listing)) return;
+    try {
+      add();
+    } catch (error) {
+      const errno = errnoName(error);
+      if (errno === undefined) throw error;
+      if (errno !== 'ENOENT' && errno !== 'ENOTDIR') listing.gap ??= `${name} cannot be read (${errno})`;
+    }
+  }
+
+  /** Returns whether there are too many files, and if so, makes that the listing's gap. */
+  private noteExceededLimit(listing: Listing): boolean {
+    if (this.exceededAt === undefined) return false;
+    listing.gap ??= `the limit of ${this.limits.files} files is reached at ${this.exceededAt}`;
+    return true;
+  }
+
+  private addTree(name: string, listing: Listing): void {
+    const path = realPath(name, '/', this.limits.skipped);
+    if (path === undefined) return;
+    this.addEntry({ name, path, above: [], isLinked: lstatSync(name).isSymbolicLink() }, listing);
+  }
+
+  private addEntry(entry: TreeEntry, listing: Listing): void {
+    const stats = lstatSync(onDisk(entry.path));
+    if (stats.isDirectory()) {
+      this.addDirectory(entry, stats, listing);
+    } else if (stats.isSymbolicLink()) {
+      const target = this.targetToFollow(entry, listing.selection);
+      if (target === undefined) this.addFile(entry, stats, listing);
+      else this.addEntry({ ...entry, path: target, isLinked: true }, listing);
+    } else if (stats.isFile()) {
+      this.addFile(entry, stats, listing);
+    }
+  }
+
+  private addDirectory({ name, path, above, isLinked }: TreeEntry, stats: Stats, listing: Listing): void {
+    const isLoop = above.includes(path);
+    if (isLoop) return;
+    listing.directories[name] = stats.mode & 0o7777;
+    const aboveChildren = [...above, path];
+    for (const child of namesIn(path)) {
+      const entry = { name: `${name}/${child}`, path: `${path}/${child}`, above: aboveChildren, isLinked };
+      this.tryToAdd(entry.name, listing, () => this.addEntry(entry, listing));
+    }
+  }
+
+  /** The real path of a link that leads to something outside its tree. Undefined for a link that counts by its text. */
+  private targetToFollow({ name, path, above }: TreeEntry, { keepsLink }: FileSelection): string | undefined {
+    if (keepsLink?.(name)) return undefined;
+    const target = tryCall(() => realPath(path, '/', [...this.limits.skipped, ...volatile]), 'ENOTDIR');
+    if (target === undefined || isBelow(target, above.slice(0, 1))) return undefined;
+    return lstatSync(target, { throwIfNoEntry: false }) ? target : undefined;
+  }
+
+  private addFile({ name, path, isLinked }: TreeEntry, stats: Stats, listing: Listing): void {
+    if (name in listing.files) return;
+    if (++this.count > this.limits.files) this.exceededAt = name;
+    if (this.noteExceededLimit(listing)) return;
+
+    const digest = this.fileDigest(name, path, stats, listing.selection.essence);
+    if (stats.size > contentBytes) listing.bySize++;
+    const modified = Math.floor(stats.mtimeMs) / 1000;
+    if (digest === undefined) listing.isBehind = true;
+    else listing.files[name] = isLinked ? [digest, modified, path] : [digest, modified];
   }
 
   /** Undefined if there is no time to read the file. */

@@ -48,8 +48,14 @@ function heldAddress(nic: string, info: IpInfo): NicAddress[] {
   if (ip === undefined || prefix === undefined) return [];
   if (family === 'inet') return [{ nic, ip, prefix, label, secondary }];
   if (family !== 'inet6' || info.scope === 'link') return [];
-  const detection = info.dadfailed ? 'failed' : info.tentative ? 'tentative' : undefined;
+  const detection = detectionState(info);
   return [{ nic, ip, prefix, label: undefined, detection }];
+}
+
+function detectionState({ dadfailed, tentative }: Pick<IpInfo, 'dadfailed' | 'tentative'>): NicAddress['detection'] {
+  if (dadfailed) return 'failed';
+  if (tentative) return 'tentative';
+  return undefined;
 }
 
 const flagFailed = 0x08;
@@ -62,7 +68,10 @@ export function findLocalIpv6(ip: string): NicAddress[] {
   return lines.flatMap(([address, , prefix = '', , flagDigits = '', nic = '']) => {
     if (address !== digits) return [];
     const flags = Number.parseInt(flagDigits, 16);
-    const detection = flags & flagFailed ? 'failed' : flags & flagTentative ? 'tentative' : undefined;
+    const detection = detectionState({
+      dadfailed: (flags & flagFailed) !== 0,
+      tentative: (flags & flagTentative) !== 0,
+    });
     return [{ nic, ip, prefix: Number.parseInt(prefix, 16), label: undefined, detection }];
   });
 }

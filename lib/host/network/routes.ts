@@ -20,19 +20,22 @@ interface PrintedRoute {
 /** The unicast routes, with the lowest metric first for each destination. @throws Failure as runOk. */
 export async function readRoutes(deadline: Deadline): Promise<Route[]> {
   const routes: Route[] = [];
-  for (const [family, all, host] of [
-    ['-4', '0.0.0.0/0', 32],
-    ['-6', '::/0', 128],
-  ] as const) {
+  for (const family of ['-4', '-6'] as const) {
     const { stdout } = await runOk('ip', ['-json', family, 'route'], { deadline, timeoutMs: 5000 });
     for (const { type = 'unicast', dst, nexthops, ...hop } of JSON.parse(stdout || '[]') as PrintedRoute[]) {
       if (type !== 'unicast' || dst.startsWith('fe80:')) continue;
       const gateways = (nexthops ?? [hop]).flatMap(({ gateway }) => gateway ?? []);
-      const to = dst === 'default' ? all : dst.includes('/') ? dst : `${dst}/${host}`;
-      routes.push({ to, via: gateways.sort().join(' and ') });
+      routes.push({ to: destinationNetwork(dst, family), via: gateways.sort().join(' and ') });
     }
   }
   return routes;
+}
+
+/** Returns a destination as ADDRESS/PREFIX. `ip` prints no prefix for the default route, or for a route to a single host. */
+function destinationNetwork(printed: string, family: '-4' | '-6'): string {
+  if (printed === 'default') return family === '-4' ? '0.0.0.0/0' : '::/0';
+  if (printed.includes('/')) return printed;
+  return family === '-4' ? `${printed}/32` : `${printed}/128`;
 }
 
 /** Returns a function that finds the most specific route to an address, or to the whole of a network given as ADDRESS/PREFIX. */

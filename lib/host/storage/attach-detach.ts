@@ -229,29 +229,41 @@ async function unmount(
   isVerifiedLater: () => Promise<boolean>,
 ): Promise<void> {
   const { path } = attachment;
-  const stillThere = () => isBindMounted(readMounts(), attachment);
-  const tried = async (flag: '--recursive' | '--lazy'): Promise<string> => {
-    const result = await runMountCommand(['umount', flag, path], deadline);
-    if (result.survivor !== undefined) rememberStuckChild(path, result.survivor);
-    return stillThere() ? failureText(result) : '';
-  };
   const mount = mountAt(readMounts(), path);
-  const forOneNode = mount !== undefined && isSingleNodeFileSystem(mount);
-  // Remaining submounts are unmounted with the path. Make them private, so that this does not propagate to the host's own mounts.
-  const hasMounts = mountsBelow(readMounts(), path).length > 0;
-  const isolated = hasMounts ? await makePrivate(path, deadline) : undefined;
-  if (isolated && isolated.code !== 0) throw busy(path, failureText(isolated));
-  let problem = stuckChild(path) ? 'it hangs' : await tried('--recursive');
-  if (problem !== '' && forOneNode) {
+  const isSingleNode = mount !== undefined && isSingleNodeFileSystem(mount);
+  const hasSubmounts = mountsBelow(readMounts(), path).length > 0;
+  if (hasSubmounts) await isolateSubmounts(path, deadline);
+
+  let problem = stuckChild(path) ? 'it hangs' : await tryUnmount(attachment, '--recursive', deadline);
+  if (problem && isSingleNode) {
     await endProcessesUsing(path, deadline);
-    if (!stuckChild(path)) problem = await tried('--recursive');
+    if (!stuckChild(path)) problem = await tryUnmount(attachment, '--recursive', deadline);
     // Storage that has stalled would only make the later stop wait again before the node is fenced.
-    if (problem !== '' && (hasStorageStalled() || !(await isVerifiedLater()))) await requireUnused(path, problem);
+    if (problem && (hasStorageStalled() || !(await isVerifiedLater()))) await requireUnused(path, problem);
   }
   // A lazy unmount works on hung storage too.
-  if (problem !== '') problem = await tried('--lazy');
-  if (problem !== '') throw busy(path, problem);
-  if (hasMounts && mount) await unmountInNamespaces([mount], { home: mount, deadline, say });
+  if (problem) problem = await tryUnmount(attachment, '--lazy', deadline);
+  if (problem) throw busy(path, problem);
+
+  if (hasSubmounts && mount) await unmountInNamespaces([mount], { home: mount, deadline, say });
+}
+
+/** Remaining submounts are unmounted with the path. This keeps that from propagating to the host's mounts. @throws Failure `path-busy`. */
+async function isolateSubmounts(path: string, deadline: Deadline): Promise<void> {
+  const result = await makePrivate(path, deadline);
+  if (result.code !== 0) throw busy(path, failureText(result));
+}
+
+/** Runs umount once. Returns why the path is still mounted, or undefined if it is not. */
+async function tryUnmount(
+  attachment: SharedPath,
+  flag: '--recursive' | '--lazy',
+  deadline: Deadline,
+): Promise<string | undefined> {
+  const { path } = attachment;
+  const result = await runMountCommand(['umount', flag, path], deadline);
+  if (result.survivor !== undefined) rememberStuckChild(path, result.survivor);
+  return isBindMounted(readMounts(), attachment) ? failureText(result) : undefined;
 }
 
 function busy(path: string, problem: string): Failure {

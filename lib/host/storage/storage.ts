@@ -104,7 +104,7 @@ export class SharedStorage {
       command: selfCommand(['storage']),
       // Pass the request on standard input, because the text may be long or secret.
       input: JSON.stringify({ ...request, expires: uptimeSeconds() + limit / 1000 }),
-      subject: 'path' in request ? request.path : 'paths' in request ? request.paths.join(', ') : directory,
+      subject: requestSubject(request, directory),
       mayOutlive: request.op === 'probe',
     });
     const answer = ifValid<{ readonly error?: string }>(tryParseJson(stdout), {});
@@ -126,6 +126,13 @@ export class SharedStorage {
     if (!full) return new Failure('storage-error', `${this.directory}: ${error}`);
     return new Failure('storage-full', `no space is left in ${this.directory} (${error}); free some there`);
   }
+}
+
+/** The files that a request works on, for messages. */
+function requestSubject(request: ChildRequest, directory: string): string {
+  if ('path' in request) return request.path;
+  if ('paths' in request) return request.paths.join(', ');
+  return directory;
 }
 
 export function sharedStorage(directory: string, deadline: Deadline, limitMs = storageTimeoutMs): SharedStorage {

@@ -83,26 +83,43 @@ export async function unmountIn(
   tops: readonly Mount[],
   job: Job,
 ): Promise<boolean> {
-  const { home, deadline, say } = job;
   const left = new Set(tops.flatMap((top) => mountTree(before, top)).map(({ id }) => id));
-  while (left.size > 0 && !deadline.passed()) {
+  while (left.size > 0 && !job.deadline.passed()) {
     const mounts = await namespaceMounts(route);
     const [top] = outermostMounts(mounts.filter((mount) => left.has(mount.id) && isMountVisible(mounts, mount)));
     if (!top) break;
-    const [path, tree] = [`.${top.mountPoint}`, mountTree(mounts, top)];
-    for (const { id } of tree) left.delete(id);
-    const usesDisk = mayUseDisk(tree, home);
-    let result = tree.length > 1 ? await makePrivate(path, deadline, route) : undefined;
-    if (!result || result.code === 0) {
-      // --recursive would need the mount table, which a program with the host's root cannot see.
-      if (usesDisk && !(await unmountIn(route, mounts, childrenOf(mounts, top), job))) return false;
-      result = await runMountCommand(['umount', ...plainly, ...(usesDisk ? [] : ['--lazy']), path], deadline, route);
-    }
-    if (result.code !== 0) say(`${top.mountPoint} stays mounted: ${failureText(result)}`);
-    if (result.survivor !== undefined) rememberStuckChild(top.mountPoint, result.survivor);
-    if (result.timedOut) return false;
+    for (const { id } of mountTree(mounts, top)) left.delete(id);
+    if (!(await unmountTree(route, mounts, top, job))) return false;
   }
   return true;
+}
+
+/** Unmounts `top` with all that is mounted in it. A failure is only logged. Returns false if a command hangs. */
+async function unmountTree(route: NsRoute, mounts: readonly Mount[], top: Mount, job: Job): Promise<boolean> {
+  const { home, deadline, say } = job;
+  const path = `.${top.mountPoint}`;
+  const tree = mountTree(mounts, top);
+  const usesDisk = mayUseDisk(tree, home);
+
+  if (tree.length > 1) {
+    const isolation = await makePrivate(path, deadline, route);
+    if (isolation.code !== 0) {
+      recordFailedUnmount(top, isolation, say);
+      return !isolation.timedOut;
+    }
+  }
+
+  // The submounts go one by one: --recursive would need the mount table, which a program with the host's root cannot see.
+  if (usesDisk && !(await unmountIn(route, mounts, childrenOf(mounts, top), job))) return false;
+
+  const result = await runMountCommand(['umount', ...plainly, ...(usesDisk ? [] : ['--lazy']), path], deadline, route);
+  if (result.code !== 0) recordFailedUnmount(top, result, say);
+  return !result.timedOut;
+}
+
+function recordFailedUnmount({ mountPoint }: Mount, result: CommandResult, say: LogFunction): void {
+  say(`${mountPoint} stays mounted: ${failureText(result)}`);
+  if (result.survivor !== undefined) rememberStuckChild(mountPoint, result.survivor);
 }
 
 /** Whether a lazy unmount of these mounts could hide that the disk is still in use when the other node mounts it. */

@@ -38,37 +38,48 @@ export function referencedFiles(
     const key = [path, kind, base, environment, file.isRequired].join('\0');
     if (!['list', 'template', 'synclist'].includes(kind) || followed.has(key) || !isFile(path, skipped)) return;
     followed.add(key);
-    let text: string;
-    try {
-      checkIncludeDepth(path, depth);
-      text = decodeText(readSmallFile(path).bytes);
-    } catch (error) {
-      unread.add(errorText(error));
-      return;
-    }
-    const isSynclist = kind === 'synclist';
+    const text = readList(path, depth, unread);
+    if (text === undefined) return;
     const variables = `XCATROOT=/opt/xcat,INSTALLDIR=${install},${environment}`;
-    const names = isSynclist ? synclistSources(text, environment) : includesIn(text, kind, variables, site);
-    const named = {
-      ...file,
-      kind: isSynclist ? 'source' : kind,
-      namedBy: `${isSynclist ? 'source' : 'include'} in ${path}`,
-    } as const;
-    for (const name of names.map((one) => resolve(base, one))) {
-      const found = expandGlob(name, skipped);
-      const isPattern = found[0] !== name;
-      for (const match of found.filter((one) => !isPattern || isSynclist || isFile(one, skipped)))
-        add({ ...named, path: match, isRequired: file.isRequired && !isPattern }, base, depth + 1);
+    const names = kind === 'synclist' ? synclistSources(text, environment) : includesIn(text, kind, variables, site);
+    for (const name of names) {
+      for (const match of matchingFiles(resolve(base, name), file, skipped)) add(match, base, depth + 1);
     }
   };
 
-  const defaults = ['install', 'netboot']
-    .flatMap((method) => expandGlob(join(install, 'custom', method, '*/*'), skipped))
-    .map(
-      (path): UsedFile => ({ path, namedBy: path, kind: defaultKinds[extname(path)] ?? 'plain', isRequired: false }),
-    );
+  const defaults = profileFiles(install, skipped);
   for (const file of [...tableFiles(tables), ...defaults]) add(file, dirname(file.path));
   return { files, unread: [...unread] };
+}
+
+/** Returns the text of a file that names others. If it cannot be read, the reason is added to `unread`. */
+function readList(path: string, depth: number, unread: Set<string>): string | undefined {
+  try {
+    checkIncludeDepth(path, depth);
+    return decodeText(readSmallFile(path).bytes);
+  } catch (error) {
+    unread.add(errorText(error));
+    return undefined;
+  }
+}
+
+/** The files that a name in `list` stands for. The matches of a wildcard are not required, and only in a synclist can be directories. */
+function matchingFiles(name: string, list: UsedFile, skipped: readonly string[]): UsedFile[] {
+  const matches = expandGlob(name, skipped);
+  const isPattern = matches[0] !== name;
+  const isRequired = list.isRequired && !isPattern;
+  if (list.kind === 'synclist')
+    return matches.map((path) => ({ ...list, path, kind: 'source', namedBy: `source in ${list.path}`, isRequired }));
+  return matches
+    .filter((path) => !isPattern || isFile(path, skipped))
+    .map((path) => ({ ...list, path, namedBy: `include in ${list.path}`, isRequired }));
+}
+
+/** The files that xCAT may choose by a node's profile, without any table naming them. */
+function profileFiles(install: string, skipped: readonly string[]): UsedFile[] {
+  return ['install', 'netboot']
+    .flatMap((method) => expandGlob(join(install, 'custom', method, '*/*'), skipped))
+    .map((path) => ({ path, namedBy: path, kind: defaultKinds[extname(path)] ?? 'plain', isRequired: false }));
 }
 
 function isFile(path: string, skipped: readonly string[]): boolean {

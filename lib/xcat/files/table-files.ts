@@ -101,24 +101,44 @@ export function tableFiles(tables: TableRows): UsedFile[] {
   const { install } = siteDirectories(tables);
   const environments = new Map(tables.osimage?.map(({ imagename, environvar }) => [imagename, environvar]));
   const files = new Map<string, UsedFile[]>();
-  for (const [table, ofTable] of Object.entries(columns)) {
-    const enabled = new Set(table === 'site' ? [siteValues(tables)] : enabledRows(tables, table));
-    for (const row of table === 'site' ? enabled : (tables[table] ?? [])) {
-      const owner = table === 'site' ? '' : ` of ${row.imagename ?? Object.values(row)[0]}`;
+  for (const [table, pathColumns] of Object.entries(columns)) {
+    for (const { row, isEnabled, ofRow } of describeRows(tables, table)) {
       const environment = environments.get(row.imagename) ?? '';
-      for (const [name, { kind = 'plain', isOptional, parse }] of Object.entries(ofTable)) {
+      for (const [name, { kind = 'plain', isOptional, parse }] of Object.entries(pathColumns)) {
         const value = expandVariables(row[name] ?? '', environment);
-        const key = [table, name, value, row.imagename, enabled.has(row)].join('\0');
+        const key = [table, name, value, row.imagename, isEnabled].join('\0');
         if (value === '' || files.has(key)) continue;
-        const named = (path: string): UsedFile => ({
-          ...{ path: resolve(install, path), namedBy: `${table}.${name}${owner}`, kind, environment },
-          isRequired: !isOptional && enabled.has(row) && !path.includes('$'),
-        });
-        files.set(key, (parse?.(value) ?? pathsInValue(name, value)).map(named));
+        const paths = parse?.(value) ?? pathsInValue(name, value);
+        const usedFiles = paths.map((path) => ({
+          path: resolve(install, path),
+          namedBy: `${table}.${name}${ofRow}`,
+          kind,
+          environment,
+          isRequired: !isOptional && isEnabled && !path.includes('$'),
+        }));
+        files.set(key, usedFiles);
       }
     }
   }
   return [...files.values()].flat();
+}
+
+interface DescribedRow {
+  readonly row: Row;
+  readonly isEnabled: boolean;
+  /** Follows the name of a column in messages: ` of compute`. */
+  readonly ofRow: string;
+}
+
+/** The site table counts as a single row, with its keys as the columns. */
+function describeRows(tables: TableRows, table: string): DescribedRow[] {
+  if (table === 'site') return [{ row: siteValues(tables), isEnabled: true, ofRow: '' }];
+  const enabled = new Set(enabledRows(tables, table));
+  return (tables[table] ?? []).map((row) => ({
+    row,
+    isEnabled: enabled.has(row),
+    ofRow: ` of ${row.imagename ?? Object.values(row)[0]}`,
+  }));
 }
 
 /**

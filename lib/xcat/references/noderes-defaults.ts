@@ -54,27 +54,45 @@ export function noderesFixes(tables: TableRows, addressing: Addressing): Attribu
   const nodes = xcatNodes(tables, addressing);
   if (!nodes.some(usesDefault)) return [];
   const servers = new Map(nodes.map((node) => [node, networkOf(node, addressing)?.server]));
-  const groups = new Map<string, { readonly size: number; readonly server: string | undefined }>();
-  for (const [node, server] of servers) {
-    const suits = ['', server].includes(node.attribute('xcatmaster')) ? server : undefined;
-    for (const group of node.groups) {
-      const known = groups.get(group) ?? { size: 0, server: suits };
-      groups.set(group, { size: known.size + 1, server: known.server === suits ? suits : undefined });
-    }
-  }
-  for (const row of tables.noderes ?? []) if (!isRowEnabled(row)) groups.delete(row.node ?? '');
-  const size = (group: string) => groups.get(group)?.size ?? 0;
+  const groups = nodeGroups(servers, tables);
   const changes = new Map<string, AttributeChange>();
   for (const [node, wanted] of servers) {
+    if (wanted === undefined) continue;
     for (const [attribute, isDefault] of Object.entries(defaults)) {
-      if (wanted === undefined || !isDefault(node)) continue;
-      const suited =
-        attribute === 'xcatmaster' ? node.groups.filter((group) => groups.get(group)?.server === wanted) : [];
-      const [object = node.name] = suited.sort((one, other) => size(other) - size(one));
+      if (!isDefault(node)) continue;
+      const group = attribute === 'xcatmaster' ? largestGroupFor(node, wanted, groups) : undefined;
+      const object = group ?? node.name;
       changes.set(`${object} ${attribute}`, { table: 'noderes', object, attribute, found: '', wanted });
     }
   }
   return [...changes.values()];
+}
+
+interface NodeGroup {
+  readonly size: number;
+  /** The xcatmaster that suits all its members, if one does. */
+  readonly server: string | undefined;
+}
+
+/** The groups by name, without those whose row in noderes is disabled. `servers` has the virtual address in each node's network. */
+function nodeGroups(servers: ReadonlyMap<XcatNode, string | undefined>, tables: TableRows): Map<string, NodeGroup> {
+  const groups = new Map<string, NodeGroup>();
+  for (const [node, server] of servers) {
+    const suitable = ['', server].includes(node.attribute('xcatmaster')) ? server : undefined;
+    for (const name of node.groups) {
+      const group = groups.get(name) ?? { size: 0, server: suitable };
+      groups.set(name, { size: group.size + 1, server: group.server === suitable ? suitable : undefined });
+    }
+  }
+  for (const row of tables.noderes ?? []) if (!isRowEnabled(row)) groups.delete(row.node ?? '');
+  return groups;
+}
+
+/** The largest of a node's groups in which `server` suits all members. */
+function largestGroupFor(node: XcatNode, server: string, groups: ReadonlyMap<string, NodeGroup>): string | undefined {
+  const size = (name: string) => groups.get(name)?.size ?? 0;
+  const suitable = node.groups.filter((name) => groups.get(name)?.server === server);
+  return suitable.sort((one, other) => size(other) - size(one))[0];
 }
 
 /** Returns the nodes that rely on these defaults in a network without a virtual address. */
