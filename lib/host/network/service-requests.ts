@@ -6,6 +6,8 @@ const retryMs = 1000;
 /** This host has run out of descriptors, memory or ports. */
 const shortages = ['EMFILE', 'ENFILE', 'ENOBUFS', 'ENOMEM', 'EADDRNOTAVAIL'];
 
+export type SocketAnswer = 'refused' | 'silent' | 'answers';
+
 /** Whether a TCP port of an address accepts a connection within the time. */
 export async function acceptsConnections(address: string, port: number, limitMs: number): Promise<boolean> {
   return (await probeSocket({ host: address, port }, undefined, limitMs)) !== 'refused';
@@ -19,12 +21,12 @@ export async function probeSocket(
   where: NetConnectOpts,
   text: string | Uint8Array | undefined,
   limitMs: number,
-): Promise<'refused' | 'silent' | 'answers'> {
+): Promise<SocketAnswer> {
   const { connect } = await import('node:net');
   return new Promise((resolve) => {
     const socket = connect(where);
     let isConnected = false;
-    const end = (answer: 'refused' | 'silent' | 'answers') => {
+    const end = (answer: SocketAnswer) => {
       socket.destroy();
       resolve(answer);
     };

@@ -8,8 +8,21 @@ export interface Directive {
   readonly words: readonly string[];
 }
 
-/** The directives outside any section, and those directly in each virtual host. */
-export type ApacheConfiguration = Readonly<ReturnType<typeof parseApacheListing>>;
+interface VirtualHost {
+  /** The arguments of its opening tag, such as `*:80`. */
+  readonly addresses: readonly string[];
+  /** The directives directly in it, without those of nested sections. */
+  readonly directives: readonly Directive[];
+}
+
+/** The configuration as Apache itself lists it. */
+export interface ApacheConfiguration {
+  /** The files that the directives come from. */
+  readonly files: readonly string[];
+  /** The directives outside any section. */
+  readonly main: readonly Directive[];
+  readonly virtualHosts: readonly VirtualHost[];
+}
 
 /** Debian, Red Hat and SUSE. SUSE also has a directory for each multi-processing module. */
 const moduleDirectories = [
@@ -38,9 +51,9 @@ export async function apacheConfiguration(program: string, deadline: Deadline): 
   return configuration;
 }
 
-export function parseApacheListing(text: string) {
+export function parseApacheListing(text: string): ApacheConfiguration {
   const main: Directive[] = [];
-  const virtualHosts: { addresses: string[]; directives: Directive[] }[] = [];
+  const virtualHosts: VirtualHost[] = [];
   // For each open section, the list that takes its directives.
   const open = [main];
   for (const indented of text.split('\n')) {

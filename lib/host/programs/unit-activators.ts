@@ -6,7 +6,23 @@ import { type UnitLink, unitLinks } from './unit-links';
 
 // Finds what can start a service outside the cluster's control, at boot or on demand.
 
-export type UnitActivators = Readonly<ReturnType<typeof startersOfService>>;
+/** All that can start one service. */
+export interface UnitActivators {
+  /** The service, without its suffix. */
+  readonly name: string;
+  /** Which of the service and its `sockets` are enabled at boot. */
+  readonly enabled: readonly string[];
+  /** The links that enable them, aliases included. */
+  readonly links: readonly Pick<UnitLink, 'path' | 'target'>[];
+  /** The service is a System V script that starts at boot. */
+  readonly isEnabledScript: boolean;
+  /** The sockets that activate it, and that can listen while it is stopped. */
+  readonly sockets: readonly string[];
+  /** The socket, timer and path units that activate it and are active now, whether they stop with it or not. */
+  readonly activeTriggers: readonly string[];
+  /** Descriptions of what could still start it after it is disabled and its `sockets` are tied to it. */
+  readonly others: readonly string[];
+}
 
 /** The units of this node. */
 export interface LocalUnitGraph extends UnitGraph {
@@ -31,7 +47,12 @@ export function findActivators(
   });
 }
 
-function startersOfService(name: string, local: LocalUnitGraph, service: GraphUnit, members: readonly GraphUnit[]) {
+function startersOfService(
+  name: string,
+  local: LocalUnitGraph,
+  service: GraphUnit,
+  members: readonly GraphUnit[],
+): UnitActivators {
   const independent = independentUnits(local, service, members);
   const activates = ({ triggers, accepts }: GraphUnit) => triggers.includes(service.id) && !accepts;
   const sockets = [...independent.keys()].filter((unit) => unit.id.endsWith('.socket') && activates(unit));
@@ -47,21 +68,14 @@ function startersOfService(name: string, local: LocalUnitGraph, service: GraphUn
     });
   const upholders = members.filter(({ upholds }) => upholds.includes(service.id)).map(({ id }) => id);
   return {
-    /** The service, without its suffix. */
     name,
-    /** Which of the service and its `sockets` are enabled at boot. */
     enabled: own.filter((unit) => unit.isEnabled || (unit === service && isEnabledScript)).map(({ id }) => id),
-    /** The links that enable them, aliases included. */
     links: links.map(({ path, target }) => ({ path, target })),
-    /** The service is a System V script that starts at boot. */
     isEnabledScript,
-    /** The sockets that activate it, and that can listen while it is stopped. */
     sockets: sockets.map(({ id }) => id),
-    /** The socket, timer and path units that activate it and are active now, whether they stop with it or not. */
     activeTriggers: [...new Set(local.units.values())]
       .filter((unit) => unit.isActive && activates(unit))
       .map(({ id }) => id),
-    /** Descriptions of what could still start it after it is disabled and its `sockets` are tied to it. */
     others: [...new Set([...others, ...upholders, ...busActivation(service, local)])],
   };
 }

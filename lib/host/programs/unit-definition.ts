@@ -8,13 +8,22 @@ import { isGenerated, regeneratedFile, unitDirectories } from './unit-files';
 export const dropInNames = { runtime: '50-xcatha.conf', permanent: 'xcat.conf' } as const;
 
 /** A service unit as its package and the site have defined it. */
-export type UnitDefinition = Readonly<ReturnType<typeof unitDefinition>>;
+export interface UnitDefinition {
+  /** Without `.service`. */
+  readonly name: string;
+  /** Its Type=. */
+  readonly type: string;
+  /** Its ExecStart= lines, as they are written. */
+  readonly startCommands: readonly string[];
+  /** Those that systemd has read when it comes to the cluster's drop-in, which can therefore replace them. */
+  readonly replaceableCommands: readonly string[];
+}
 
 /**
  * Reads a unit's file and the site's drop-ins. systemd is not asked: its answer would include xcatha's own drop-ins, and slow a takeover.
  * Throws system errors.
  */
-export function unitDefinition(name: string) {
+export function unitDefinition(name: string): UnitDefinition {
   const paths = unitDirectories.map((directory) => join(directory, `${name}.service`));
   const main = paths.map(readUnitFile).find((text) => text !== undefined) ?? generatedUnit(name);
   const isOwn = (file: string) => Object.values<string>(dropInNames).includes(basename(file));
@@ -23,13 +32,9 @@ export function unitDefinition(name: string) {
   const values = (files: readonly string[], key: string) =>
     serviceValues([main, ...files.map((file) => readTextFile(file) ?? '')], key);
   return {
-    /** Without `.service`. */
     name,
-    /** Its Type=. */
     type: values(dropIns, 'Type').at(-1) ?? 'simple',
-    /** Its ExecStart= lines, as they are written. */
     startCommands: values(dropIns, 'ExecStart'),
-    /** Those that systemd has read when it comes to the cluster's drop-in, which can therefore replace them. */
     replaceableCommands: values(earlier, 'ExecStart'),
   };
 }

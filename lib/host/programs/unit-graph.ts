@@ -6,7 +6,34 @@ import { runOk } from './run';
 
 // The dependencies between units, as systemd has loaded them. All names have their suffix.
 
-export type GraphUnit = Readonly<ReturnType<typeof parseUnit>>;
+/** A unit with its state and its dependencies. */
+export interface GraphUnit {
+  readonly id: string;
+  /** The id and its aliases. */
+  readonly names: readonly string[];
+  /** It has a valid unit file, and is not masked. */
+  readonly isLoaded: boolean;
+  /** Active, or on the way up or down. */
+  readonly isActive: boolean;
+  /** `systemctl enable` has been run for it. Never true of a System V script. */
+  readonly isEnabled: boolean;
+  /** systemd has generated it from a System V script. */
+  readonly isSysV: boolean;
+  /** A socket with Accept=yes, which starts an instance of a template for each connection. */
+  readonly accepts: boolean;
+  /** Its name on the system bus; empty if it has none. */
+  readonly busName: string;
+  /** Its unit file and drop-ins. */
+  readonly files: readonly string[];
+  /** All units that it can start. */
+  readonly starts: readonly string[];
+  /** Those of them that it starts on demand, as a socket, timer or path unit. */
+  readonly triggers: readonly string[];
+  /** Those of them that it starts again whenever they stop. */
+  readonly upholds: readonly string[];
+  /** The units whose stop also stops this one. */
+  readonly stopsWith: readonly string[];
+}
 
 /** A name on the system bus that D-Bus activates for any client. */
 export interface BusService {
@@ -57,7 +84,7 @@ async function showUnits(names: readonly string[], deadline: Deadline): Promise<
   return stdout.split('\n\n').map(parseUnit);
 }
 
-function parseUnit(text: string) {
+function parseUnit(text: string): GraphUnit {
   const value = (property: string): string => new RegExp(`^${property}=(.*)$`, 'm').exec(text)?.[1] ?? '';
   // systemctl quotes a name that contains an escape sequence.
   const list = (property: string): string[] =>
@@ -68,28 +95,18 @@ function parseUnit(text: string) {
   const accepts = value('Accept') === 'yes';
   return {
     id,
-    /** The id and its aliases. */
     names: list('Names'),
-    /** It has a valid unit file, and is not masked. */
     isLoaded: value('LoadState') === 'loaded',
-    /** Active, or on the way up or down. */
     isActive: !['inactive', 'failed'].includes(value('ActiveState')),
-    /** `systemctl enable` has been run for it. Never true of a System V script. */
     isEnabled: value('UnitFileState').startsWith('enabled'),
     isSysV: value('SourcePath').includes('/init.d/'),
-    /** A socket with Accept=yes, which starts an instance of a template for each connection. */
     accepts,
     busName: value('BusName'),
-    /** Its unit file and drop-ins. */
     files: paths.flatMap(list),
     // systemd shows a template's dependencies only for an instance.
-    /** All units that it can start. */
     starts: [...starting.flatMap(list), ...(accepts ? [`${templateName(id)}@connection.service`] : [])],
-    /** Those of them that it starts on demand, as a socket, timer or path unit. */
     triggers: list('Triggers'),
-    /** Those of them that it starts again whenever they stop. */
     upholds: list('Upholds'),
-    /** The units whose stop also stops this one. */
     stopsWith: stopping.flatMap(list),
   };
 }

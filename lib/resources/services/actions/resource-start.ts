@@ -10,7 +10,7 @@ import { readSite, type SiteTable } from '../../../xcat/client';
 import { restoreRootKeys } from '../../saved-state/root-keys';
 import { restoreHostsEntries } from '../../saved-state/saved-hosts';
 import { readSavedSite, saveSite } from '../../saved-state/saved-site';
-import { openSavedState, restoreOrWarn } from '../../saved-state/saved-state';
+import { openSavedState, restoreOrWarn, type SavedState } from '../../saved-state/saved-state';
 import { catalogue, groupUnits, type ServiceName, unitsOf } from '../catalogue';
 import { startClientTracking } from '../clients/client-tracker-unit';
 import { saveConsoleServer } from '../consoles';
@@ -30,6 +30,7 @@ import {
   applyDhcpChoice,
   chooseServices,
   isNetworkService,
+  type RequestedServices,
   type ServiceInstance,
   type ServiceOptions,
   servicesForAction,
@@ -54,21 +55,40 @@ import { startOrFallBack, tolerateFailedStart } from './start-recovery';
 import { isNonXcatd, type NonXcatdService, startService, stopConflictingUnits } from './start-service';
 import { startXcatd } from './start-xcatd';
 import { isUnfinishedStart, unfinishedStartProblem } from './unfinished-start';
-import { retryContext } from './with-retries';
+import { type RetryContext, retryContext } from './with-retries';
 
 // The steps of a start of xcat-services. start-service.ts has the start of a single service.
 
 /** How long a service waits for another whose start hangs: DHCP for a server of boot files, NFS for DNS, any for xcatd, ms. */
 const otherServiceMs = 30_000;
 
-type Startup = Readonly<Awaited<ReturnType<typeof prepareStart>>>;
+/** What the steps of one start have in common. */
+interface Startup {
+  readonly options: ServiceOptions;
+  /** Asks why xCAT's database keeps its clients waiting, if it does. */
+  readonly whyDatabaseWaits: () => Promise<Problem | undefined>;
+  readonly context: ActionContext;
+  readonly retry: RetryContext;
+  /** What the previous active node has left in the shared directory. */
+  readonly savedState: SavedState | undefined;
+  /** The services that the parameters request. `state` has those that this node starts. */
+  readonly asked: RequestedServices;
+  /** The resource's state before any service was touched. */
+  readonly state: StartedState;
+  /** The latest site settings that were known when the start began. */
+  readonly site: SiteTable;
+  /** Why critical services did not come up. */
+  readonly failures: string[];
+  /** The services that did not come up, critical or not. */
+  readonly failed: Set<ServiceName>;
+}
 
 /** Chooses the services, and takes over their units for the cluster, unless that was done at boot. */
 export async function prepareStart(
   options: ServiceOptions,
   context: ActionContext,
   whyDatabaseWaits: () => Promise<Problem | undefined>,
-) {
+): Promise<Startup> {
   const { deadline, log, instance } = context;
   const savedState = await openSavedState(context.node, deadline);
   const known = startedState.recall(instance);
@@ -118,12 +138,9 @@ export async function prepareStart(
     retry,
     savedState,
     asked,
-    /** The resource's state before any service was touched. */
     state,
     site: cachedSite()?.site ?? site,
-    /** Why critical services did not come up. */
-    failures: [] as string[],
-    /** The services that did not come up, critical or not. */
+    failures: [],
     failed: new Set<ServiceName>(),
   };
 }

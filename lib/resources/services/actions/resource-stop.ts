@@ -20,6 +20,7 @@ import { keepDisabled } from '../monitor/side-effects';
 import { handOverNfs, saveExportsBeforeStop } from '../nfs/stop';
 import { lastServiceReport } from '../required/reports';
 import {
+  type RequestedServices,
   type ServiceInstance,
   type ServiceOptions,
   servicesForAction,
@@ -29,14 +30,30 @@ import {
 import { forgetSite, readStartedState, type StartedState, startedState, updateStartedState } from '../started-services';
 import { requestsText, runningRequests } from '../xcatd/requests';
 import { restartedServices, stopService } from './stop-service';
-import { retryContext, runWithRetries } from './with-retries';
+import { type RetryContext, retryContext, runWithRetries } from './with-retries';
 
 // The steps of a stop of xcat-services. stop-service.ts has the stop of a single service.
 
-type Shutdown = Awaited<ReturnType<typeof prepareStop>>;
+/** What the steps of one stop have in common. */
+interface Shutdown {
+  readonly context: ActionContext;
+  readonly retry: RetryContext;
+  /** What the start has recorded, if there was one. */
+  readonly state: StartedState | undefined;
+  /** Undefined if the shared directory does not respond, or this node no longer owns it. */
+  readonly savedState: SavedState | undefined;
+  readonly storageAnswers: boolean;
+  readonly asked: RequestedServices;
+  /** Holds xcatd if this resource has to stop it, and is empty otherwise. */
+  readonly xcatd: readonly ServiceInstance[];
+  /** The other services to stop. */
+  readonly others: readonly ServiceInstance[];
+  /** The services to stop that this resource has started, and that still had processes when the stop began. */
+  readonly active: readonly ServiceInstance[];
+}
 
 /** Saves the saved state for the next node while xcatd still runs, and finds out what has to be stopped. */
-export async function prepareStop(options: ServiceOptions, context: ActionContext) {
+export async function prepareStop(options: ServiceOptions, context: ActionContext): Promise<Shutdown> {
   const { deadline, log, instance } = context;
   // A process that waits for dead storage does not end by itself.
   const [storageAnswers] = await Promise.all([isStorageResponsive(), suppressPortRefusals(vipState.all(), context)]);
@@ -53,7 +70,6 @@ export async function prepareStop(options: ServiceOptions, context: ActionContex
   const ofOtherResources = startedState.all().flatMap((other) => other.services);
   const asked = servicesForAction(options, context, state?.asked);
   const services = servicesToStop(asked, started, ofOtherResources);
-  // The services to stop that this resource started and that still have processes.
   const active = started.filter(
     ({ name, units }) =>
       toServiceNames(services).includes(name) && units.some((unit) => unitProcesses(unit).length > 0),

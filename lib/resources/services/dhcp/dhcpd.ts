@@ -1,4 +1,4 @@
-import { probeSocket } from '../../../host/network/service-requests';
+import { probeSocket, type SocketAnswer } from '../../../host/network/service-requests';
 import type { UnitDefinition } from '../../../host/programs/unit-definition';
 import type { Deadline } from '../../../ocf/deadline';
 import { Failure } from '../../../ocf/failure';
@@ -98,7 +98,7 @@ export function dhcpUnits(backend: DhcpBackend): string[] {
 const omapi = { host: '127.0.0.1', port: 7911 };
 
 /** Queries both DHCP servers on the control ports that xCAT's commands use. */
-export function probeControlPorts(limitMs: number): Promise<(Awaited<ReturnType<typeof probeSocket>> | undefined)[]> {
+export function probeControlPorts(limitMs: number): Promise<(SocketAnswer | undefined)[]> {
   return Promise.all([probeSocket(omapi, '', limitMs), kea.ask(limitMs)]);
 }
 

@@ -14,7 +14,19 @@ import { namedConfPaths } from './main-files';
 
 // Parses the parts of named's configuration that xcatha needs.
 
-export type Zone = Readonly<ReturnType<typeof parseZones>[number]>;
+/** A zone that named's configuration declares. */
+export interface Zone {
+  /** In lower case, with the final dot. */
+  readonly name: string;
+  /** The absolute path of its zone file, if it has one. */
+  readonly file: string | undefined;
+  /** Its type is `primary` or `master`. */
+  readonly isPrimary: boolean;
+  /** named writes the file and a journal: the zone is dynamic, or transferred from another server. */
+  readonly isWritten: boolean;
+  /** The keys in its allow-update. */
+  readonly updateKeys: readonly string[];
+}
 
 /** The zones that distributions declare. */
 export const stockZones =
@@ -25,7 +37,7 @@ export function readNamedConf(site: Pick<SiteTable, 'bindConfig'>): ConfigFiles 
   return readConfigFiles(...namedConfPaths(site));
 }
 
-export function parseZones(files: ConfigFiles) {
+export function parseZones(files: ConfigFiles): Zone[] {
   const statements = statementsOf(files);
   const directory = workingDirectory(files, statements);
   const [options] = findBlocks(statements, 'options');
@@ -36,15 +48,12 @@ export function parseZones(files: ConfigFiles) {
     const inherited = isPrimary ? (updaters.get(zone.parent) ?? updaters.get(options)) : [];
     const allowed = updaters.get(zone) ?? inherited ?? [];
     return {
-      /** In lower case, with the final dot. */
       name: absoluteName(unquoted(zone.values[0])),
       file: file ? resolve(directory, utf8Path(file)) : undefined,
       isPrimary,
-      /** named writes the file and a journal: the zone is dynamic, or transferred from another server. */
       isWritten:
         allowed.some(({ first }) => unquoted(first).toLowerCase() !== 'none') ||
         ['update-policy', 'masters', 'primaries', 'dnssec-policy'].some((keyword) => findChild(zone, keyword)),
-      /** The keys in its allow-update. */
       updateKeys: allowed
         .flatMap((entry) => (entry.keyword === '{' ? entry.body : entry))
         .flatMap(({ keyword, values }) => (keyword === 'key' ? unquoted(values[0]).toLowerCase() : [])),

@@ -28,7 +28,27 @@ import type { CachedDiagnosis } from './diagnosis-cache';
 export type FileTexts = Readonly<Record<string, string>>;
 
 /** The files that configure a service and follow the active node. Leases and zone data are not among them. */
-export type Configuration = Readonly<ReturnType<typeof configurationOf>>;
+export interface Configuration {
+  readonly files: FileTexts;
+  /** Changes whenever `files` does. */
+  readonly digest: string;
+  /** When the last of the files changed, in ms since the epoch. */
+  readonly changedAt: number;
+  /** The main file of each daemon that has a checker. */
+  readonly mainFiles: readonly MainConfig[];
+  /** The service's main file is missing or empty, as after an xCAT command that was cut off. */
+  readonly isLost: boolean;
+  /** The command that generates it was interrupted. */
+  readonly isUnfinished: boolean;
+  /** Changes whenever a zone file or `isUnfinished` does. */
+  readonly zoneDigest: string;
+  /** A zone file outside the shared data is missing. The other host may have it. */
+  readonly lacksLocalZone: boolean;
+  /** The file that makedns writes for site.domain is missing or empty, as after a `makedns -n` that was cut off. */
+  readonly lacksOwnZone: boolean;
+  /** The files and directories that follow the active node. */
+  readonly following: readonly string[];
+}
 
 /** What the deep monitor has found out about the configuration of a service that works. */
 export interface ConfigReview {
@@ -74,7 +94,7 @@ export function configReaderMain(request: string): string {
   return JSON.stringify(configurationOf(service, site));
 }
 
-function configurationOf(service: ServiceInstance, site: SiteTable) {
+function configurationOf(service: ServiceInstance, site: SiteTable): Configuration {
   const { data, dataAt, generator } = catalogue[service.name];
   const mainFiles = generator?.mainFiles?.(service.units, site) ?? [];
   const others = generator?.otherFiles?.(service.units) ?? [];
@@ -94,21 +114,13 @@ function configurationOf(service: ServiceInstance, site: SiteTable) {
   return {
     files,
     digest: digestOf(files),
-    /** When the last of the files changed, in ms since the epoch. */
     changedAt: Math.max(0, ...Object.keys(files).map((path) => statSync(path).ctimeMs)),
-    /** The main file of each daemon that has a checker. */
     mainFiles,
-    /** The service's main file is missing or empty, as after an xCAT command that was cut off. */
     isLost: !mainText,
-    /** The command that generates it was interrupted. */
     isUnfinished,
-    /** Changes whenever a zone file or `isUnfinished` does. */
     zoneDigest: digestOf([isUnfinished, zones.map((path) => tryCall(() => statSync(path).ctimeMs))]),
-    /** A zone file outside the shared data is missing. The other host may have it. */
     lacksLocalZone: zones.some((path) => !isBelow(path, following) && !existsSync(path)),
-    /** The file that makedns writes for site.domain is missing or empty, as after a `makedns -n` that was cut off. */
     lacksOwnZone: lacksOwnZone(sharedZones, site, mainText),
-    /** The files and directories that follow the active node. */
     following,
   };
 }
