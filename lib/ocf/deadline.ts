@@ -33,9 +33,22 @@ export class Deadline {
 
   /** Waits `ms`, or until the deadline when that comes first. */
   async sleep(ms: number): Promise<void> {
-    const time = Math.min(ms, this.remaining());
-    await new Promise((resolve) => setTimeout(resolve, time));
+    await sleep(Math.min(ms, this.remaining()));
   }
+}
+
+/** Waits `ms`, and returns true. Returns false as soon as `stop` is aborted. Avoids node:timers/promises, which monitors would load. */
+export async function sleep(ms: number, stop?: AbortSignal): Promise<boolean> {
+  if (stop?.aborted) return false;
+  return new Promise((resolve) => {
+    const wake = () => {
+      clearTimeout(timer);
+      stop?.removeEventListener('abort', wake);
+      resolve(!stop?.aborted);
+    };
+    const timer = setTimeout(wake, ms);
+    stop?.addEventListener('abort', wake);
+  });
 }
 
 /** Calls `look` every `everyMs`, at least once, until its result `isFinal` or the deadline passes. Returns the last result. */

@@ -1,10 +1,10 @@
 import { write } from 'node:fs';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { isatty } from 'node:tty';
 import { promisify } from 'node:util';
 import type { Message } from '../../findings/finding';
 import { useSeparateProcessGroups } from '../../host/programs/run';
 import { openSyslog } from '../../host/syslog';
+import { sleep } from '../../ocf/deadline';
 import { errnoName } from '../../ocf/failure';
 import { type Log, noLog } from '../../ocf/log';
 import { maskKeys } from '../../ocf/secrets';

@@ -1,4 +1,4 @@
-import type { Deadline } from '../../ocf/deadline';
+import { type Deadline, sleep } from '../../ocf/deadline';
 import { succeeds } from '../../ocf/failure';
 import { type CommandResult, run } from '../programs/run';
 import { startInBackground } from '../programs/self';
@@ -106,7 +106,7 @@ export async function announcerMain([
     const arping = () => run('arping', [form, '-c', '1', '-w', '1', '-I', nic, ip], { timeoutMs: 2000 });
     // Do not wait for arping: it spends a second waiting for a reply that never comes.
     senders.push(ipFamily(ip) === 6 ? advertise(ip, prefix, nic) : arping());
-    await new Promise((resolve) => setTimeout(resolve, Number(intervalMs)));
+    await sleep(Number(intervalMs));
   }
   await Promise.all(senders);
 }

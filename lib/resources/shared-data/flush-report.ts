@@ -6,7 +6,7 @@ import { startInBackground } from '../../host/programs/self';
 import { bootId, loadState, storeState } from '../../host/run-state';
 import { mountOf, readMounts } from '../../host/storage/mounts';
 import { sharedStorage, storageTimeoutMs } from '../../host/storage/storage';
-import { Deadline, waitUntil } from '../../ocf/deadline';
+import { Deadline, sleep, waitUntil } from '../../ocf/deadline';
 import { errorText, succeeds } from '../../ocf/failure';
 import type { Log } from '../../ocf/log';
 import { withdrawFencingRequest } from '../../pacemaker/fencing/terminate';
@@ -126,7 +126,7 @@ export async function flushPendingWrites(directory: string, node: string): Promi
   const stop = pendingStop(directory);
   if (!stop) return;
   const isLatest = () => pendingStop(directory)?.at === stop.at;
-  while (isLatest() && !(await flush(directory, stop))) await Deadline.in(pauseMs).sleep(pauseMs);
+  while (isLatest() && !(await flush(directory, stop))) await sleep(pauseMs);
   if (!isLatest()) return;
   storeState(nameFor('reported', directory), stop.at);
   storeState(nameFor('flushed', directory), stop.at);

@@ -1,7 +1,7 @@
-import { setTimeout as sleep } from 'node:timers/promises';
 import { runChild } from '../../host/programs/child';
 import { errorLine } from '../../host/programs/error-line';
 import { readMounts, resolveMount } from '../../host/storage/mounts';
+import { sleep } from '../../ocf/deadline';
 import { errorText } from '../../ocf/failure';
 import { attachedDataSets } from '../../xcat/attached-data';
 

@@ -1,5 +1,4 @@
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import {
   acceptedConnectionCount,
   filterByLocalIp,
@@ -9,7 +8,7 @@ import {
 } from '../../../host/network/connections';
 import { processesToBeKilled } from '../../../host/storage/disk-holders';
 import { sharedStorage, storageTimeoutMs } from '../../../host/storage/storage';
-import { Deadline } from '../../../ocf/deadline';
+import { Deadline, sleep } from '../../../ocf/deadline';
 import { errorText, succeeds } from '../../../ocf/failure';
 import { publishRecord } from '../../../pacemaker/attribute-records';
 import { pacemakerRuns } from '../../../pacemaker/installation';
@@ -55,7 +54,7 @@ async function resetConnections(connections: readonly TcpConnection[], stop: Abo
       // A further virtual address may arrive between two rounds.
       const own = filterByLocalIp(connections);
       if (own.length > 0) await sendTickleAcks(own);
-      if (!(await pause(pauseMs, stop))) return;
+      if (!(await sleep(pauseMs, stop))) return;
     }
   } catch (error) {
     say(`connections were not reset, so their clients wait for a timeout: ${errorText(error)}`);
@@ -84,7 +83,7 @@ async function trackConnections(
     }
     if (isLast) return;
     // With many thousands of connections, limit scanning to a tenth of the time.
-    isLast = !(await pause(Math.max(connectionsEveryMs, 10 * scanMs), stop));
+    isLast = !(await sleep(Math.max(connectionsEveryMs, 10 * scanMs), stop));
   }
 }
 
@@ -99,7 +98,7 @@ export async function trackXcatdRequests(stop: AbortSignal): Promise<void> {
     if (published === undefined || requests.count > 0 || seen[0] !== seen.at(-1)) requests = runningRequests();
     const key = [requests.count, ...requests.oldest.map(({ pid }) => pid)].join();
     if (key !== published && pacemakerRuns()) published = (await publishRequests(requests)) ? key : undefined;
-  } while (await pause(requestsEveryMs, stop));
+  } while (await sleep(requestsEveryMs, stop));
   if (published !== '0' && pacemakerRuns()) await publishRequests(noRequests);
 }
 
@@ -110,7 +109,7 @@ export async function trackDiskHolders(directory: string, stop: AbortSignal): Pr
     const names = await processesToBeKilled(directory).catch(() => undefined);
     if (!names || names.join() === published || !pacemakerRuns()) continue;
     if (await succeeds(publishRecord(nodeAttributes.diskHolders, names, Deadline.in(5000)))) published = names.join();
-  } while (await pause(holdersEveryMs, stop));
+  } while (await sleep(holdersEveryMs, stop));
 }
 
 async function trackNfs(stop: AbortSignal, say: LogLine): Promise<void> {
@@ -119,7 +118,7 @@ async function trackNfs(stop: AbortSignal, say: LogLine): Promise<void> {
   let pauseMs: number;
   do {
     pauseMs = (await isSaved(saveChanges())) ? nfsEveryMs : 10 * nfsEveryMs;
-  } while (await pause(pauseMs, stop));
+  } while (await sleep(pauseMs, stop));
 }
 
 /** Returns a function that waits for a save, and returns whether it succeeded. It logs only the first of a series of failures. */
@@ -135,11 +134,6 @@ function saveReporter(what: string, say: LogLine): (save: Promise<void>) => Prom
     }
     return !isFailing;
   };
-}
-
-/** Returns false if it was ended by `stop`. */
-function pause(ms: number, stop: AbortSignal): Promise<boolean> {
-  return sleep(ms, true, { signal: stop }).catch(() => false);
 }
 
 /** The file with a connection on each line. It is overwritten in place, which is cheap, so an empty line marks its end. */

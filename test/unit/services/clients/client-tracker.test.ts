@@ -1,4 +1,5 @@
 import { test } from 'tap';
+import * as deadlines from '../../../../lib/ocf/deadline';
 
 const lib = '../../../../lib';
 
@@ -7,7 +8,7 @@ test('publishing the running requests is retried after a failure', async (t) => 
   let attempts = 0;
   let rounds = 0;
   const { trackXcatdRequests } = t.mockRequire(`${lib}/resources/services/clients/client-tracker`, {
-    'node:timers/promises': { setTimeout: async () => ++rounds < 5 },
+    [`${lib}/ocf/deadline`]: { ...deadlines, sleep: async () => ++rounds < 5 },
     // A lab on this machine may be running xCAT requests.
     [`${lib}/host/programs/process-search`]: { findProcesses: () => [] },
     [`${lib}/pacemaker/installation`]: { pacemakerRuns: () => true },
@@ -26,7 +27,7 @@ test("the processes that block the disk's unmount are published when the list ch
   const rounds = [[], [], ['sleep (700)'], ['sleep (700)'], []];
   const published: unknown[] = [];
   const { trackDiskHolders } = t.mockRequire(`${lib}/resources/services/clients/client-tracker`, {
-    'node:timers/promises': { setTimeout: async () => rounds.length > 0 },
+    [`${lib}/ocf/deadline`]: { ...deadlines, sleep: async () => rounds.length > 0 },
     [`${lib}/host/storage/disk-holders`]: { processesToBeKilled: async () => rounds.shift() },
     [`${lib}/pacemaker/installation`]: { pacemakerRuns: () => true },
     [`${lib}/pacemaker/attribute-records`]: { publishRecord: async (_, names) => published.push(names) },
@@ -40,7 +41,7 @@ test('a failed search for those processes leaves the published list as it is', a
   const published: unknown[] = [];
   const processesToBeKilled = async () => rounds.shift() ?? Promise.reject(new Error('EMFILE'));
   const { trackDiskHolders } = t.mockRequire(`${lib}/resources/services/clients/client-tracker`, {
-    'node:timers/promises': { setTimeout: async () => rounds.length > 0 },
+    [`${lib}/ocf/deadline`]: { ...deadlines, sleep: async () => rounds.length > 0 },
     [`${lib}/host/storage/disk-holders`]: { processesToBeKilled },
     [`${lib}/pacemaker/installation`]: { pacemakerRuns: () => true },
     [`${lib}/pacemaker/attribute-records`]: { publishRecord: async (_, names) => published.push(names) },
