@@ -185,16 +185,16 @@ async function detachData(values: StopParameters<typeof parameters>, context: Ac
   const steps = await import('../lib/resources/shared-data/stop.js');
   const { isDiskResourceBelow, releaseDisk } = await import('../lib/resources/shared-data/disk.js');
   const { deadline, log } = context;
-  const known = dataSetOfResource(context.instance);
-  const directory = known?.directory ?? (values.directory === undefined ? undefined : trimSlash(values.directory));
+  const dataSet = dataSetOfResource(context.instance);
+  const directory = dataSet?.directory ?? (values.directory === undefined ? undefined : trimSlash(values.directory));
   if (directory === undefined) {
     const text = 'parameter directory is missing or invalid, and nothing was attached here';
     throw new Failure('bad-parameter', text);
   }
   // Detaching is forceful while a request waits, so a pause is waited out first.
   if (hasStuckStorageRequest()) await isStorageResponsive();
-  if (known) await steps.saveReplacedLinks(known, context);
-  const attachments = [...(known?.attachments ?? []), ...(known?.adding ? [known.adding] : [])];
+  if (dataSet) await steps.saveReplacedLinks(dataSet, context);
+  const attachments = [...(dataSet?.attachments ?? []), ...(dataSet?.adding ? [dataSet.adding] : [])];
   const others = attachedDataSets(context.instance);
   const taken = [...attachments, ...others.flatMap((set) => set.attachments)];
   const configured = configuredSharedPaths(directory, values.links ?? standardPaths(values.database), values.shares);
@@ -203,7 +203,7 @@ async function detachData(values: StopParameters<typeof parameters>, context: Ac
   steps.requireDetached(all);
   if (!others.some((set) => set.directory === directory)) {
     await releaseDisk(directory, all, context);
-    await steps.releaseStorage(directory, values.database, known, context);
+    await steps.releaseStorage(directory, values.database, dataSet, context);
   }
   clearAttachedDataSet(context.instance);
 }

@@ -5,7 +5,7 @@ import { failureText, run, runOk } from './programs/run';
 
 /** The units that run the host's sshd, on any distribution. */
 const units = ['ssh.service', 'sshd.service', 'ssh.socket', 'sshd.socket'];
-const limitMs = 10_000;
+const sshdQueryLimitMs = 10_000;
 
 /** The effective configuration of the host's sshd. */
 export interface SshdSettings {
@@ -17,7 +17,7 @@ export interface SshdSettings {
 
 /** @throws Error if systemd does not answer. */
 export async function sshdRuns(deadline: Deadline): Promise<boolean> {
-  const result = await run('systemctl', ['is-active', ...units], { deadline, timeoutMs: limitMs });
+  const result = await run('systemctl', ['is-active', ...units], { deadline, timeoutMs: sshdQueryLimitMs });
   if (result.timedOut) throw new Error(failureText(result));
   return result.code === 0;
 }
@@ -26,7 +26,7 @@ export async function sshdRuns(deadline: Deadline): Promise<boolean> {
 export async function sshdSettings(options: readonly string[], deadline: Deadline): Promise<SshdSettings> {
   // Debian's sshd fails without this directory, which may not exist yet if sshd is socket-activated.
   if (existsSync('/etc/default/ssh')) mkdirSync('/run/sshd', { recursive: true, mode: 0o755 });
-  return parseSshdSettings((await runOk('sshd', ['-T', ...options], { deadline, timeoutMs: limitMs })).stdout);
+  return parseSshdSettings((await runOk('sshd', ['-T', ...options], { deadline, timeoutMs: sshdQueryLimitMs })).stdout);
 }
 
 /** Reads the output of `sshd -T`. */

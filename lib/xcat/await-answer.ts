@@ -121,7 +121,8 @@ export function busyProcessDetector(
 ): (pids: readonly number[]) => boolean {
   let processes = new Map<number, { readonly count: number; readonly samples: number }>();
   const sample = (pid: number) => {
-    const [before, count] = [processes.get(pid), counter(pid)];
+    const before = processes.get(pid);
+    const count = counter(pid);
     const hasWorked = before && (count - before.count >= step || anyThreadIs(pid, 'R'));
     return [pid, { count, samples: hasWorked ? before.samples + 1 : 0 }] as const;
   };

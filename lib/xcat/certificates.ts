@@ -32,13 +32,13 @@ export async function certificateFacts(
   configDirectory = configurationDirectory,
 ): Promise<CertificateFacts[]> {
   const storage = sharedStorage(directory ?? configurationDirectory, deadline);
-  const found: { readonly file: string; readonly certificate: X509Certificate }[] = [];
+  const certificates: { readonly file: string; readonly certificate: X509Certificate }[] = [];
   for (const file of [join(configDirectory, 'cert/server-cert.pem'), ...tlsFiles(configDirectory).flat()]) {
     const certificate = parseCertificate(file, await storage.read(join(directory ?? '/', file)));
-    if (certificate) found.push({ file, certificate });
+    if (certificate) certificates.push({ file, certificate });
   }
-  const signer = found.find(({ file }) => file === join(configDirectory, 'cert/ca.pem'))?.certificate;
-  return found.map(({ file, certificate }) => ({
+  const signer = certificates.find(({ file }) => file === join(configDirectory, 'cert/ca.pem'))?.certificate;
+  return certificates.map(({ file, certificate }) => ({
     file,
     names: namesIn(certificate),
     ...validityPeriod(certificate),

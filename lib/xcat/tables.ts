@@ -125,10 +125,10 @@ export function xcatmasterFixes(
   vip: string,
   ownAddresses: readonly string[],
 ): AttributeChange[] {
-  const known = [vip, ...ownAddresses];
+  const managementAddresses = [vip, ...ownAddresses];
   const areTold = noderes.some(
     ({ node, xcatmaster, servicenode }) =>
-      servicenode || (xcatmaster && (node === everyGroup || !known.includes(xcatmaster.toLowerCase()))),
+      servicenode || (xcatmaster && (node === everyGroup || !managementAddresses.includes(xcatmaster.toLowerCase()))),
   );
   const others = networks.filter(
     (row) => !networkContains(row, vip) && ownAddresses.some((own) => networkContains(row, own)),
@@ -200,7 +200,7 @@ async function runChange([command = '', ...args]: readonly string[], deadline: D
 }
 
 /** Enough time to create a hundred tables on a busy disk, ms. */
-const limitMs = 300_000;
+const tableCreationLimitMs = 300_000;
 /** The log tables, which xCAT's own tools also skip when they migrate to another database. */
 export const logTables = ['auditlog', 'eventlog'];
 
@@ -224,7 +224,7 @@ export async function createTables(
   stop: AbortSignal,
 ): Promise<void> {
   // The location contains the password, so pass it in the environment, which only root can read.
-  const options = { deadline, timeoutMs: limitMs, env: { XCATCFG: location }, stop };
+  const options = { deadline, timeoutMs: tableCreationLimitMs, env: { XCATCFG: location }, stop };
   const result = await runXcat('chtab', ['-d', 'disable=nothing-is-so', ...names], options);
   if (result.code !== 0) throw new Failure('xcat-dump', failureText(result));
 }

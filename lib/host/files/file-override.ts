@@ -120,7 +120,8 @@ async function restoreOwnFile({ path, digests, wasAbsent, directoryWasAbsent }: 
 }
 
 function isSameFile(one: string, other: string): boolean {
-  const [a, b] = [one, other].map((path) => lstatSync(path, { throwIfNoEntry: false }));
+  const a = lstatSync(one, { throwIfNoEntry: false });
+  const b = lstatSync(other, { throwIfNoEntry: false });
   return a !== undefined && a.ino === b?.ino;
 }
 

@@ -19,14 +19,14 @@ export async function findPaths(
   { pruned = [], tests = [] }: { readonly pruned?: readonly string[]; readonly tests?: readonly string[] },
   stop?: AbortSignal,
 ): Promise<string[]> {
-  const found: string[][] = [];
+  const batches: string[][] = [];
   for (let at = 0; at < trees.length; at += treesPerCall) {
     const args = [...trees.slice(at, at + treesPerCall), ...pruneArguments(pruned), ...tests, '-print0'];
     const result = await run('find', args, { timeoutMs: tarTimeoutMs, stop });
     const errors = result.stderr.split('\n').filter((line) => line && !line.endsWith('No such file or directory'));
     if (result.code === undefined || errors.length > 0)
       throw new Error(`cannot list files: ${failureCause({ ...result, stdout: '' })}`);
-    found.push(result.stdout.split('\0').slice(0, -1));
+    batches.push(result.stdout.split('\0').slice(0, -1));
   }
-  return found.flat();
+  return batches.flat();
 }

@@ -183,19 +183,19 @@ export class Fingerprinter {
   private fileDigest(name: string, path: string, stats: Stats, essence: FileSelection['essence']): string | undefined {
     const id = essence ? `text:${name}` : name;
     const stamp = changeStamp(stats);
-    let known = this.digests[id] ?? this.known[id];
-    if (known?.[0] === stamp) this.digests[id] = known;
+    let cacheEntry = this.digests[id] ?? this.known[id];
+    if (cacheEntry?.[0] === stamp) this.digests[id] = cacheEntry;
     else {
       if (this.limits.reading.passed()) return undefined;
       const isSettled = Math.abs(Date.now() - stats.ctimeMs) > tickMs;
       const content = contentOf(path, stats, essence && ((text) => essence(text, name)));
       const words = stats.size <= sizeLimit.bytes && this.limits.words && content.toString().match(this.limits.words);
-      known = [stamp, this.digestOf(`${name}\0${stats.mode}`, content), ...new Set(words || [])];
+      cacheEntry = [stamp, this.digestOf(`${name}\0${stats.mode}`, content), ...new Set(words || [])];
       this.hasRead = true;
-      if (isSettled) this.digests[id] = known;
+      if (isSettled) this.digests[id] = cacheEntry;
     }
-    if (known.length > 2) this.words.set(name, known.slice(2));
-    return known[1];
+    if (cacheEntry.length > 2) this.words.set(name, cacheEntry.slice(2));
+    return cacheEntry[1];
   }
 }
 

@@ -8,7 +8,7 @@ import { entryExists } from './paths';
 const keptDirectory = '/var/lib/xcatha/kept';
 /** The index is written last, so its presence means that all copies are complete. */
 const indexName = 'index.json';
-const limitMs = 60_000;
+const copyOrSyncLimitMs = 60_000;
 
 /** The files that were copied, and those that did not exist. */
 interface Index {
@@ -31,7 +31,7 @@ export async function saveOriginalFiles(paths: readonly string[], directory = ke
     await copyWhole(path, copy);
   }
   mkdirSync(directory, { recursive: true, mode: 0o700 });
-  await runOk('sync', ['--file-system', directory], { timeoutMs: limitMs });
+  await runOk('sync', ['--file-system', directory], { timeoutMs: copyOrSyncLimitMs });
   const index: Index = { kept, absent: paths.filter((path) => !kept.includes(path)) };
   await writeJsonFile(join(directory, indexName), index);
 }
@@ -75,12 +75,13 @@ async function putBack(copy: string, path: string): Promise<void> {
 
 /** Copies a file or link with all its attributes, and syncs it to disk. */
 async function copyWhole(from: string, to: string): Promise<void> {
-  await runOk('cp', ['--archive', '--no-target-directory', from, to], { timeoutMs: limitMs });
-  if (!lstatSync(to).isSymbolicLink()) await runOk('sync', [to], { timeoutMs: limitMs });
+  await runOk('cp', ['--archive', '--no-target-directory', from, to], { timeoutMs: copyOrSyncLimitMs });
+  if (!lstatSync(to).isSymbolicLink()) await runOk('sync', [to], { timeoutMs: copyOrSyncLimitMs });
 }
 
 function isSame(one: string, other: string): boolean {
-  const [a, b] = [one, other].map((path) => lstatSync(path, { throwIfNoEntry: false }));
+  const a = lstatSync(one, { throwIfNoEntry: false });
+  const b = lstatSync(other, { throwIfNoEntry: false });
   if (!a || !b) return a === b;
   if (a.mode !== b.mode || a.uid !== b.uid || a.gid !== b.gid) return false;
   if (a.isSymbolicLink()) return readlinkSync(one) === readlinkSync(other);

@@ -33,7 +33,8 @@ type Host = { readonly ip: string; readonly hostname: string };
 
 /** Gives the entries of a host another address and name. Its aliases, domains and comments stay. */
 export function renameHost(text: string, from: Host, to: Host): string {
-  const [oldName = '', newName = ''] = [from, to].map(({ hostname }) => hostname.split('.')[0]);
+  const [oldName = ''] = from.hostname.split('.');
+  const [newName = ''] = to.hostname.split('.');
   const renamed = (word: string) => {
     if (word === from.ip) return to.ip;
     if (word.toLowerCase() === from.hostname.toLowerCase()) return to.hostname;

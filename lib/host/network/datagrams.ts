@@ -17,7 +17,9 @@ interface Endpoint {
 
 /** Whether a TFTP server answers a read request (RFC 1350). "File not found" is an answer too. */
 export function askTftpServer(server: Endpoint, file: string, limitMs: number): Promise<boolean> {
-  const [read, data, error] = [1, 3, 5];
+  const read = 1;
+  const data = 3;
+  const error = 5;
   const request = Buffer.concat([Buffer.from([0, read]), Buffer.from(`${file}\0octet\0`)]);
   return exchange(server, request, (reply) => reply[1] === data || reply[1] === error, limitMs, {
     repliesFromElsewhere: true,
@@ -26,7 +28,9 @@ export function askTftpServer(server: Endpoint, file: string, limitMs: number): 
 
 /** Whether an NTP server answers a client's request (RFC 5905). */
 export function askTimeServer(server: Endpoint, limitMs: number): Promise<boolean> {
-  const [version4, clientMode, serverMode] = [4 << 3, 3, 4];
+  const version4 = 4 << 3;
+  const clientMode = 3;
+  const serverMode = 4;
   const request = Buffer.alloc(48);
   request[0] = version4 | clientMode;
   // The transmit timestamp must not be zero.
@@ -49,7 +53,7 @@ export async function flowControlReplyIp(server: Endpoint, limitMs: number): Pro
 export function askBmc(server: Endpoint, limitMs: number): Promise<boolean> {
   const rmcp = [0x06, 0x00, 0xff, 0x07];
   const noSession = new Array<number>(9).fill(0);
-  // For this channel and an administrator, with both checksums.
+  // The request asks about the current channel at the privilege level Administrator. It includes its two checksums.
   const message = [0x20, 0x18, 0xc8, 0x81, 0x00, 0x38, 0x8e, 0x04, 0xb5];
   return exchange(server, Buffer.from([...rmcp, ...noSession, message.length, ...message]), () => true, limitMs);
 }
@@ -60,7 +64,12 @@ export function askDhcpServer(server: Endpoint, limitMs: number): Promise<boolea
     return family === 'IPv4' && sameNetwork(address, server.address, Number(cidr?.split('/')[1]));
   });
   const { address = '0.0.0.0', mac = '' } = own ?? {};
-  const [bootRequest, bootReply, ethernet, messageType, inform, end] = [1, 2, 1, 53, 8, 255];
+  const bootRequest = 1;
+  const bootReply = 2;
+  const ethernet = 1;
+  const messageType = 53;
+  const inform = 8;
+  const end = 255;
   const request = Buffer.alloc(300);
   request.set([bootRequest, ethernet, 6]);
   request.writeUInt32BE(process.pid, 4);

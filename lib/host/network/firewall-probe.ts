@@ -16,7 +16,7 @@ const table = 'ip xcatha_probe';
 const ttls = { own: 211, virtual: 212 } as const;
 const kinds = ['own', 'virtual'] as const;
 const protocols = ['tcp', 'udp'] as const;
-const limitMs = 10_000;
+const probeCommandLimitMs = 10_000;
 
 /** Perl, because Node cannot set the TTL of a TCP socket. Each probe is sent three times, in case one is lost. */
 const sender = `
@@ -40,7 +40,7 @@ const sender = `
 /** Sends probes to an IPv4 address in one of this host's networks. @throws Failure as runOk. */
 export async function sendProbes(address: string, ports: readonly Port[], deadline: Deadline): Promise<void> {
   const probes = ports.flatMap(({ protocol, port }) => kinds.map((kind) => `${ttls[kind]}:${protocol}:${port}`));
-  await runOk('perl', ['-e', sender, address, ...probes], { deadline, timeoutMs: limitMs });
+  await runOk('perl', ['-e', sender, address, ...probes], { deadline, timeoutMs: probeCommandLimitMs });
 }
 
 /** Begins to note the probes that are sent to the address `own`. Does nothing without nft. @throws Failure as runOk. */
@@ -71,7 +71,10 @@ export function stopRecordingProbes(deadline: Deadline): Promise<void> {
 
 /** Those of the ports whose probes have not passed the firewall. @throws Error without nft, or if a firewall reload has removed the table. */
 export async function blockedPorts<P extends Port>(ports: readonly P[], deadline: Deadline): Promise<P[]> {
-  const result = await run('nft', ['--json', 'list', 'table', ...table.split(' ')], { deadline, timeoutMs: limitMs });
+  const result = await run('nft', ['--json', 'list', 'table', ...table.split(' ')], {
+    deadline,
+    timeoutMs: probeCommandLimitMs,
+  });
   if (result.code !== 0) throw new Error(failureCause(result));
   return parseBlockedPorts(result.stdout, ports);
 }

@@ -10,7 +10,7 @@ import type { Port } from './sockets';
 
 /** packaging/firewalld/xcatha.xml. */
 const ownService = 'xcatha';
-const limitMs = 15_000;
+const firewallCmdLimitMs = 15_000;
 
 interface FirewalldVerdict<P extends Port> {
   /** The zone that the network's packets enter. */
@@ -29,7 +29,7 @@ export async function askFirewalld<P extends Port>(
   deadline: Deadline,
 ): Promise<FirewalldVerdict<P>> {
   const ask = async (option: string) =>
-    (await runOk('firewall-cmd', [option], { deadline, timeoutMs: limitMs })).stdout;
+    (await runOk('firewall-cmd', [option], { deadline, timeoutMs: firewallCmdLimitMs })).stdout;
   const zones = (await ask('--list-all-zones')).split(/^(?=\S)/m);
   const nameOf = (zone: string) => zone.split(/\s/, 1)[0] ?? '';
   const bound = zones.find((zone) => listed(zone, 'interfaces').includes(network.nic));
@@ -107,7 +107,7 @@ function isIn({ protocol, port }: Port, ranges: readonly string[]): boolean {
 async function openingCommands(zone: string, ports: readonly Port[], deadline: Deadline): Promise<string[]> {
   const service = await run('firewall-cmd', ['--permanent', `--info-service=${ownService}`], {
     deadline,
-    timeoutMs: limitMs,
+    timeoutMs: firewallCmdLimitMs,
   });
   const others = ports.filter((port) => !isIn(port, listed(service.stdout, 'ports')));
   const additions = [

@@ -22,11 +22,11 @@ export interface NatRule {
 }
 
 const entry = 'postrouting hook';
-const limitMs = 15_000;
+const ruleListingLimitMs = 15_000;
 
 /** Asks nft and iptables. The legacy iptables is asked only if its table exists, because asking would create it. @throws Failure as runOk. */
 export async function sourceNatRules(deadline: Deadline): Promise<NatRule[]> {
-  const options = { deadline, timeoutMs: limitMs };
+  const options = { deadline, timeoutMs: ruleListingLimitMs };
   const ofNft = isInstalled('nft') ? (await runOk('nft', ['--json', 'list', 'ruleset'], options)).stdout : '';
   const hasLegacy = readLocalFile('/proc/net/ip_tables_names')?.split('\n').includes('nat');
   const legacy = isInstalled('iptables-legacy-save') ? 'iptables-legacy-save' : 'iptables-save';
@@ -34,7 +34,7 @@ export async function sourceNatRules(deadline: Deadline): Promise<NatRule[]> {
   const current = isInstalled('iptables-nft-save') ? 'iptables-nft-save' : 'iptables-save';
   return [
     ...parseNftRules(ofNft),
-    // It may be missing, and fails for a table that nft has made.
+    // The exit code is ignored: the program may be missing, and it fails for a table that nft has made.
     ...parseIptablesRules((await run(current, [], options)).stdout),
     ...parseIptablesRules(hasLegacy ? (await run(legacy, ['-t', 'nat'], options)).stdout : ''),
   ];

@@ -18,7 +18,7 @@ export type ClientRecord = string;
 /** A client that never reclaims anything, so that the grace period lasts its full time. */
 export const placeholderClient: ClientRecord = Buffer.from('xcatha: wait for NFSv3 locks').toString('hex');
 
-const limitMs = 15_000;
+const recordAccessLimitMs = 15_000;
 
 // In Perl, because xCAT brings its SQLite driver to every node. nfsdcld has a table for each epoch: during a grace period, the one that is
 // being recovered and the current one.
@@ -64,9 +64,10 @@ export function clientRecordsFile(): string {
 
 /** The clients that should be able to reclaim after a restart now. @throws Failure as runOk. */
 export async function readClientRecords(deadline: Deadline): Promise<ClientRecord[]> {
-  const [tracker, file] = [clientTrackingProgram(), clientRecordsFile()];
+  const tracker = clientTrackingProgram();
+  const file = clientRecordsFile();
   if (tracker === undefined || !existsSync(file)) return [];
-  const { stdout } = await runOk('perl', ['-e', reading, tracker, file], { deadline, timeoutMs: limitMs });
+  const { stdout } = await runOk('perl', ['-e', reading, tracker, file], { deadline, timeoutMs: recordAccessLimitMs });
   const records = stdout.split('\n').filter((record) => record !== '' && record !== placeholderClient);
   const ids = new Set(records.map((record) => record.split(':')[0]));
   return [...records, ...unrecordedClients().filter((id) => !ids.has(id))];
@@ -95,16 +96,17 @@ export async function writeClientRecords(
   mode: 'add' | 'replace',
   deadline: Deadline,
 ): Promise<void> {
-  const [tracker, file] = [clientTrackingProgram(), clientRecordsFile()];
+  const tracker = clientTrackingProgram();
+  const file = clientRecordsFile();
   const isNew = !existsSync(file);
   if (tracker === undefined || (records.length === 0 && (isNew || mode === 'add'))) return;
   const input = records.map((record) => `${record}\n`).join('');
-  if (isNew && tracker === 'nfsdcltrack') await runOk(tracker, ['init'], { deadline, timeoutMs: limitMs });
+  if (isNew && tracker === 'nfsdcltrack') await runOk(tracker, ['init'], { deadline, timeoutMs: recordAccessLimitMs });
   if (isNew && tracker === 'nfsdcld') {
     await startUnit(tracker, deadline);
     // It creates its tables after systemd has reported it as started.
     const isReady = async () => existsSync(file) && (await readClientRecords(deadline).then(Boolean, () => false));
-    await waitUntil(isReady, deadline.within(limitMs));
+    await waitUntil(isReady, deadline.within(recordAccessLimitMs));
   }
-  await runOk('perl', ['-e', writing, tracker, file, mode], { deadline, timeoutMs: limitMs, input });
+  await runOk('perl', ['-e', writing, tracker, file, mode], { deadline, timeoutMs: recordAccessLimitMs, input });
 }

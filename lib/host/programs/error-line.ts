@@ -75,7 +75,8 @@ export function summarizeErrors(...sources: readonly (readonly OutputLine[])[]):
     if (rank > best.rank) best = { rank, texts: lines.filter((line) => line.rank === rank).map(({ text }) => text) };
   }
   const isError = best.rank >= Rank.likelyError;
-  const [first = '', last = ''] = [best.texts[0], best.texts.at(-1)];
+  const first = best.texts[0] ?? '';
+  const last = best.texts.at(-1) ?? '';
   if (!isError) return { text: quote(last), isError };
   const text = first.includes(last) ? quote(first) : `${quote(first).replace(/\.$/, '')}; ${quote(last)}`;
   return { text, isError };

@@ -15,7 +15,7 @@ export const loggerUnits: readonly string[] = ['rsyslog', 'syslog-ng'];
 const socket = 'syslog.socket';
 /** The run state entry that lists the stopped units, so that they are restarted even after a killed action. */
 const pausedMemory = 'paused-loggers';
-const limitMs = 5000;
+const systemctlLimitMs = 5000;
 
 /** The running loggers that have a file open in these paths, or may open one at any moment. */
 function loggersUsing(paths: readonly string[]): string[] {
@@ -37,7 +37,8 @@ export async function pauseLoggers(paths: readonly string[], deadline: Deadline)
   const sockets = (await systemctl(['is-active', socket], deadline)) ? [socket] : [];
   storeState(pausedMemory, [...new Set([...paused(), ...sockets, ...units])]);
   if (sockets.length > 0) await systemctl(['stop', '--no-block', socket], deadline);
-  for (const unit of units) await stopUnit(unit, deadline.within(3 * limitMs), limitMs).catch(() => undefined);
+  for (const unit of units)
+    await stopUnit(unit, deadline.within(3 * systemctlLimitMs), systemctlLimitMs).catch(() => undefined);
 }
 
 /** Starts the paused loggers. If that fails, they stay recorded for the next call. */
@@ -58,5 +59,5 @@ function paused(): string[] {
 }
 
 async function systemctl(words: readonly string[], deadline: Deadline): Promise<boolean> {
-  return (await run('systemctl', words, { deadline, timeoutMs: limitMs })).code === 0;
+  return (await run('systemctl', words, { deadline, timeoutMs: systemctlLimitMs })).code === 0;
 }

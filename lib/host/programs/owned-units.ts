@@ -51,12 +51,12 @@ export async function takeOverUnits(units: readonly OwnedUnit[], deadline: Deadl
     if (hasPermanent(unit, obsolete)) removeFile(permanentFile(unit));
     await installFile(dropInFile(unit), text);
   }
-  const known = ifValid<Readonly<Record<string, string>>>(tryParseJson(readLocalFile(loadedUnitsFile)), {}) ?? {};
-  const unread = wanted.filter(({ unit, text }) => known[unit] !== text);
+  const loadedTexts = ifValid<Readonly<Record<string, string>>>(tryParseJson(readLocalFile(loadedUnitsFile)), {}) ?? {};
+  const unread = wanted.filter(({ unit, text }) => loadedTexts[unit] !== text);
   if (toWrite.length === 0 && unread.length === 0) return;
   const names = unread.map(({ unit }) => unit);
   if (toWrite.length > 0 || (await needReload(names, deadline))) await reloadUnits(deadline);
-  const read = { ...known, ...Object.fromEntries(unread.map(({ unit, text }) => [unit, text])) };
+  const read = { ...loadedTexts, ...Object.fromEntries(unread.map(({ unit, text }) => [unit, text])) };
   await replaceFile(loadedUnitsFile, JSON.stringify(read));
 }
 

@@ -36,7 +36,7 @@ export function hasOurDirectory(pid: number, directory: string): boolean {
   };
   const target = withoutSymlinks(directory);
   if (leadsTo(directory, target)) return true;
-  // It has our symbolic link, and also what that points to.
+  // If the directory is a symbolic link, the process must see both the same link and the same target as we do.
   return target !== directory && leadsTo(directory, directory) && leadsTo(target, target);
 }
 

@@ -206,8 +206,9 @@ export async function killUnit(unit: string, reason: string, deadline: Deadline)
   logSignal(unitProcesses(unit), 'SIGKILL', `unit ${unit} is killed because ${reason}`);
   // Send SIGSTOP first, so that no process reacts to the death of another by accessing its data.
   for (const signal of ['STOP', 'KILL']) await systemctl(['kill', '-s', signal, `${unit}.service`], deadline);
+  const hasGone = () => hasUnitEnded(unit);
   // Reserve some time for reporting the remaining processes.
-  const [hasGone, patience] = [() => hasUnitEnded(unit), deadline.reserving(500)];
+  const patience = deadline.reserving(500);
   await waitUntil(hasGone, patience.within(lastWaitMs));
   if (await waitWhileUnitIsBusy(unit, hasGone, lastWaitMs, patience)) return;
   const pids = unitProcesses(unit)
@@ -261,7 +262,7 @@ export async function disableUnits(units: readonly string[], deadline: Deadline)
 function bootLinks(): ReadonlySet<string> {
   const directories = ['/etc/systemd/system', '/run/systemd/system'];
   const targets = directories.flatMap((directory) => listPaths(directory, /\.(wants|requires)$/));
-  // The last two: SUSE.
+  // SUSE keeps its runlevel directories below /etc/init.d.
   const runlevels = ['/etc/rcS.d', '/etc/rc3.d', '/etc/rc5.d', '/etc/init.d/rc3.d', '/etc/init.d/rc5.d'];
   const scripts = runlevels.flatMap(listDir).filter((name) => /^S\d\d/.test(name));
   return new Set([...targets.flatMap(listDir), ...scripts.map((name) => `${name.slice(3)}.service`)]);

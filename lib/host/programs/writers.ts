@@ -42,7 +42,8 @@ export function pipelinePids(): Set<number> {
 
 /** Whether the name of a writer's place now leads elsewhere, because something was mounted over it. */
 export function isHiddenByMount({ pid, link, place }: Writer): boolean {
-  const [held, named] = [`/proc/${pid}/${link}`, place].map((path) => tryCall(() => statSync(path)));
+  const held = tryCall(() => statSync(`/proc/${pid}/${link}`));
+  const named = tryCall(() => statSync(place));
   return held !== undefined && held.nlink > 0 && (held.dev !== named?.dev || held.ino !== named.ino);
 }
 

@@ -52,7 +52,7 @@ export function addMountDetails(
   return attachments.map((attachment) => {
     const { path, source } = attachment;
     const over = isBindOf(mounts, path, source) ? undefined : mountAt(mounts, path)?.id;
-    // What was mounted since an earlier start is not the site's.
+    // A repeated start keeps the first one's list, so that what was mounted in between does not count as the site's storage.
     const earlier = before.find((one) => one.path === path);
     const siteMounts = earlier ? (earlier.siteMounts ?? []) : storageMountedBelow(mounts, source);
     return {

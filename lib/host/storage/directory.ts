@@ -19,21 +19,24 @@ export interface DirectoryFacts {
   readonly ownFileSystem: string | undefined;
 }
 
-const limitMs = 10_000;
+const fileSystemQueryLimitMs = 10_000;
 
 /**
  * Inspects the directory in child processes, so that hung storage cannot block the caller. @throws Failure `storage-hung`,
  * `command-failed`.
  */
 export async function directoryFacts(path: string, deadline: Deadline): Promise<DirectoryFacts> {
-  const stat = answered(path, await run('stat', ['-L', '-c', '%F|%a', path], { deadline, timeoutMs: limitMs }));
-  const led = answered(path, await run('readlink', ['-f', path], { deadline, timeoutMs: limitMs }));
+  const stat = answered(
+    path,
+    await run('stat', ['-L', '-c', '%F|%a', path], { deadline, timeoutMs: fileSystemQueryLimitMs }),
+  );
+  const led = answered(path, await run('readlink', ['-f', path], { deadline, timeoutMs: fileSystemQueryLimitMs }));
   const real = led.stdout.trim() || path;
   const mounts = readMounts();
   const place = { real, type: mountOf(mounts, real)?.type ?? '', ownFileSystem: localOnlyFs(mounts, real) };
   if (stat.code !== 0) return { kind: 'absent', writable: false, mode: 0, ...place };
   const [type, mode = '0'] = stat.stdout.split('|');
-  const test = answered(path, await run('test', ['-w', path], { deadline, timeoutMs: limitMs }));
+  const test = answered(path, await run('test', ['-w', path], { deadline, timeoutMs: fileSystemQueryLimitMs }));
   return {
     kind: type === 'directory' ? 'directory' : 'other',
     writable: test.code === 0,
@@ -51,7 +54,7 @@ export interface FreeSpace {
 /** Returns the free space of the file system that holds a path. @throws Failure as runOk. */
 export async function freeSpace(path: string, deadline: Deadline): Promise<FreeSpace> {
   const args = ['-B1', '--output=avail,itotal,iavail', path];
-  const answer = await runOk('df', args, { deadline, timeoutMs: limitMs });
+  const answer = await runOk('df', args, { deadline, timeoutMs: fileSystemQueryLimitMs });
   const [bytes = 0, allInodes = 0, inodes = 0] = (answer.stdout.split('\n')[1] ?? '').trim().split(/\s+/).map(Number);
   return { bytes, inodes: allInodes > 0 ? inodes : undefined };
 }

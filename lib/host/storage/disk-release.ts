@@ -43,7 +43,7 @@ export async function removeDiskHolders(search: OverlaySearch, job: Job): Promis
     return isFree();
   };
   if (await waitUntil(isFreed, deadline.reserving(hungLimitMs), 1000)) return;
-  // Lack of time alone fails no stop, but a holder that has returned will do so again.
+  // Running out of time does not fail the stop if no holder is left, unless one has come back before: it is expected to return again.
   const left = holders.length > 0 ? holders : rounds.slice(1).at(-1);
   const text = `${disk.source} stays mounted elsewhere, or is mounted again, so no other node may mount it`;
   if (left) throw new Failure('path-busy', `${text}: ${left.map(holderText).join('; ')}`);

@@ -51,7 +51,7 @@ export async function moduleVersion(deadline: Deadline): Promise<string | undefi
 
 /** All resources that are up. @throws Failure as runOk. */
 export async function drbdStates(deadline: Deadline): Promise<DrbdState[]> {
-  // drbdsetup would load the module.
+  // Without the kernel module no resource is up, and running drbdsetup would load it.
   if (drbdVersion() === undefined) return [];
   const { stdout } = await runOk('drbdsetup', ['events2', '--now', '--statistics'], { deadline, timeoutMs: 15_000 });
   return parseDrbdStates(stdout);

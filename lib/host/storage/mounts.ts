@@ -53,7 +53,8 @@ export function parseMounts(text: string): Mount[] {
           .slice(6, dash)
           .find((field) => field.startsWith(name))
           ?.slice(name.length);
-      const [peerGroup, master] = [tag('shared:'), tag('master:')];
+      const peerGroup = tag('shared:');
+      const master = tag('master:');
       const [type = '', source = '', options = ''] = fields.slice(dash + 1);
       // NFS always gives / as the root, and the directory as part of the source.
       const directory = isNfs(type) ? source.replace(/^.*?:(?=\/)/, '').replace(/(.)\/+$/, '$1') : root;

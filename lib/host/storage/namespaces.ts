@@ -20,12 +20,12 @@ export interface Namespace {
 }
 
 export async function nonHostNamespaces(): Promise<Namespace[]> {
-  const found = new Map<string, Namespace>();
+  const namespaces = new Map<string, Namespace>();
   const ours = procLink('self/ns/mnt');
   const note = (id: string | undefined, route: NsRoute) => {
     if (!id || !/^mnt:\[\d+\]$/.test(id) || id === ours) return undefined;
-    if (!found.has(id)) found.set(id, { route, pids: [], pins: [], mounts: [] });
-    return found.get(id);
+    if (!namespaces.has(id)) namespaces.set(id, { route, pids: [], pins: [], mounts: [] });
+    return namespaces.get(id);
   };
   const notePins = (route: NsRoute, mounts: readonly Mount[], pids: readonly number[]) => {
     for (const { root, mountPoint } of mounts) {
@@ -43,11 +43,11 @@ export async function nonHostNamespaces(): Promise<Namespace[]> {
     for (const { fd, target } of openFiles(pid)) note(target, [`/proc/${pid}/fd/${fd}`])?.pids.push(pid);
   notePins([], readMounts(), allProcesses());
   // This also visits the namespaces that it adds.
-  for (const namespace of found.values()) {
+  for (const namespace of namespaces.values()) {
     namespace.mounts = await namespaceMounts(namespace.route);
     notePins(namespace.route, namespace.mounts, namespace.pids);
   }
-  return [...found.values()];
+  return [...namespaces.values()];
 }
 
 /** The thread, as a path in /proc, by which a route enters its namespace; undefined if that has no process. */

@@ -166,7 +166,7 @@ async function boundedChild(directory: string, job: Job, deadline: Deadline, lim
   const earlier = stuckChild(directory);
   if (earlier && !(await (await import('./delays.js')).awaitChild(directory, earlier, deadline)))
     throw lateFailure('storage', directory, subject, earlier.pid);
-  // A start or a stop finds out for itself, and leaves no old error to the next monitor.
+  // A heartbeat reports the error that an abandoned one has left. A start or a stop discards it, because it tests the storage itself.
   const lateError = isHeartbeat || runningStartOrStop() ? takeChildError(directory) : undefined;
   if (isHeartbeat && lateError) return { code: 1, stdout: '', stderr: lateError };
   const ms = deadline.limit(limitMs);

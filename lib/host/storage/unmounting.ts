@@ -43,8 +43,10 @@ export function mayRespawn(): boolean {
 
 /** The limit of a step that may be blocked on the storage. It outlasts a pause, and leaves time for the steps after it. */
 function patience(deadline: Deadline): Deadline {
-  const limitMs = hasWaitedInVain || hasStorageStalled() ? hungLimitMs : Math.max(hungLimitMs, stallTimeoutMs());
-  return deadline.within(Math.min(limitMs, Math.max(deadline.remaining() / 2, deadline.remaining() - 3 * hungLimitMs)));
+  const stepLimitMs = hasWaitedInVain || hasStorageStalled() ? hungLimitMs : Math.max(hungLimitMs, stallTimeoutMs());
+  return deadline.within(
+    Math.min(stepLimitMs, Math.max(deadline.remaining() / 2, deadline.remaining() - 3 * hungLimitMs)),
+  );
 }
 
 /** Waits for something that the storage may hold up. */

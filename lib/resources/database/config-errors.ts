@@ -36,17 +36,20 @@ const dependsOnHost = /open shared library|parameter "(lc_\w+|\w*timezone|max_st
  */
 const quotedPath = /(?<=(?<!: )["«»] ?)\/[^"«»]*\p{L}[^"«»]*/gu;
 
-/** Returns "FILE:LINE: error" if `said` blames a file that both nodes share, and nothing in it depends on this host. @throws Failure `storage-*`. */
+/**
+ * Returns "FILE:LINE: error" if `serverOutput` blames a file that both nodes share, and nothing in it depends on this host.
+ * @throws Failure `storage-*`.
+ */
 export async function sharedConfigError(
   engine: ServerEngine,
-  said: string,
+  serverOutput: string,
   deadline: Deadline,
 ): Promise<string | undefined> {
   const { shared } = dbServerPaths(engine);
-  const found = findComplaint(engine, said);
-  if (!found || dependsOnHost.test(said)) return undefined;
-  const { what = '', word = '', file, line } = found;
-  // An included file of this host's own.
+  const complaint = findComplaint(engine, serverOutput);
+  if (!complaint || dependsOnHost.test(serverOutput)) return undefined;
+  const { what = '', word = '', file, line } = complaint;
+  // A mistake in an included file outside the shared data affects only this host.
   const paths = [file ?? [], what.match(quotedPath) ?? []].flat();
   if (!paths.every((path) => isBelow(path, shared))) return undefined;
   const files = file ? [file] : dbConfigDirectories(engine);

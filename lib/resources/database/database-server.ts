@@ -77,9 +77,9 @@ async function start(kind: ServerKind, action: DatabaseContext): Promise<void> {
   // wrong data.
   const there = unitProcesses(server.unit);
   const mayStay = there.length > 0 && !there.some(startedBeforeAttach);
-  const found = mayStay ? diagnoseDatabase(await gatherServerFacts(connection, context)) : undefined;
-  if (found?.row.start === 'waits') await waitForTables(connection, { began: Date.now() }, context);
-  else if (!mayStay || found) {
+  const diagnosis = mayStay ? diagnoseDatabase(await gatherServerFacts(connection, context)) : undefined;
+  if (diagnosis?.row.start === 'waits') await waitForTables(connection, { began: Date.now() }, context);
+  else if (!mayStay || diagnosis) {
     await shutDownServer(kind, server, deadline);
     const { recallDatabaseDelegations } = await import('../../host/storage/delegations.js');
     await recallDatabaseDelegations(server.data, deadline);
@@ -106,11 +106,11 @@ async function chownData({ kind, server, deadline, log }: ServerContext): Promis
   const top = shared.find((path) => data.startsWith(`${path}/`)) ?? data;
   // The trailing slash makes a symbolic link resolve to its target.
   const trees = [...shared.filter((path) => path !== top), top].map((path) => `${path}/`);
-  const look = ['/usr/bin/stat', '--format=%u %g', '--', `${data}/`, ...trees];
-  const seen = await sharedStorage(data, deadline).run(look);
-  const owners = seen.stdout.split('\n').map((line) => line.split(' ').map(Number));
+  const statCommand = ['/usr/bin/stat', '--format=%u %g', '--', `${data}/`, ...trees];
+  const statResult = await sharedStorage(data, deadline).run(statCommand);
+  const owners = statResult.stdout.split('\n').map((line) => line.split(' ').map(Number));
   for (const [column, own] of [users[account], groups[account]].entries()) {
-    // Files that belong to root are meant to, so id 0 is ignored.
+    // Files that root owns keep their owner, so id 0 is ignored.
     const from = owners.map((numbers) => numbers[column]).find((id) => id && id !== own);
     if (own === undefined || from === undefined) continue;
     log.info(`the data is owned by id ${from}, which is not ${account} on this node: changing its owner`);
@@ -226,7 +226,7 @@ async function monitor(
   if (!server) throw new Failure('db-down', `${kind.name} was not started on this node`);
   const context = { ...action, kind, server };
   let facts = await gatherServerFacts(connection, context);
-  // After a repair the server is still down for that mistake, and nothing else would start it.
+  // A server stays down after its configuration is repaired. The recorded mistake still counts, so that the start below is tried.
   if (facts.problem?.id === 'db-down') facts = { ...facts, mistake: facts.mistake ?? server.mistake };
   if (connection && facts.mistake) {
     const { isUnmanaged } = await import('../../pacemaker/fencing/node-state.js');

@@ -35,20 +35,20 @@ export async function gatherServerFacts(
 ): Promise<DatabaseFacts> {
   const { kind, server, deadline } = context;
   const { name } = kind;
-  const look = async () => {
+  const checkServer = async () => {
     const main = mainProcess(context);
     if (main === undefined) return 'down';
     const hung: Problem = { id: 'db-hung', message: `${name} hangs: its process ${main} is stopped (SIGSTOP)` };
     if (isSuspended(main)) return { name, problem: hung };
     return { name, ...(connection && (await queryAndFindLocks(kind, connection, context))) };
   };
-  const first = await look();
+  const first = await checkServer();
   if (first !== 'down' && first.problem?.id !== 'db-silent') return first;
   // A crash leaves no job. A restart that has ended meanwhile leaves none either, so look again.
   const words = ['show', '--property=Job', `${server.unit}.service`];
   if (/^Job=[1-9]/.test((await run('systemctl', words, { deadline, timeoutMs: 5000 })).stdout))
     return { name, problem: { id: 'db-starting', message: '' }, isRestarting: true };
-  const second = await look();
+  const second = await checkServer();
   return second === 'down' ? whyDown(context, start) : second;
 }
 

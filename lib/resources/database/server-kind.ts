@@ -91,12 +91,13 @@ export async function querySiteTable(
   if (result.missing) throw notInstalledFailure(kind.client.names[0] ?? '');
   if (result.code === 0 && result.stdout.trim() === '1') return undefined;
   if (result.code === 0) return { id: 'db-tables', message: `table site of database ${database} is empty` };
-  const known = result.code === undefined ? 'db-waits' : await kind.classifyError(result.stderr, connection, context);
-  const id = known ?? 'db-silent';
+  const classifiedId =
+    result.code === undefined ? 'db-waits' : await kind.classifyError(result.stderr, connection, context);
+  const id = classifiedId ?? 'db-silent';
   // Drop the client's boilerplate, because Pacemaker truncates exit reasons.
   const words = failureCause({ ...result, stderr: result.stderr.replace(kind.errorBoilerplate, '') });
-  const said = id === 'db-waits' ? `no answer within ${context.statementTimeoutMs} ms` : words;
-  return { id, message: `${kind.name} at ${host}: ${said}` };
+  const cause = id === 'db-waits' ? `no answer within ${context.statementTimeoutMs} ms` : words;
+  return { id, message: `${kind.name} at ${host}: ${cause}` };
 }
 
 /** Describes the settings under which a power cut or a kill loses committed transactions. @throws Error if the query fails. */

@@ -18,7 +18,9 @@ export interface TableContent {
 /** Time limit for reading the tables, ms: enough for a site with thousands of nodes. */
 const readMs = 300_000;
 /** The separators between tables, rows and values in sqlite3's output. They do not occur in the data. */
-const [ofTables, ofRows, ofValues] = ['\x1d', '\x1e', '\x1f'];
+const tableSeparator = '\x1d';
+const rowSeparator = '\x1e';
+const valueSeparator = '\x1f';
 
 /**
  * Reads tables from SQLite; xcatd must be stopped. One sqlite3 process reads them all, because each xCAT command would first load all
@@ -32,12 +34,12 @@ export async function readTables(
   const files = names.map((name) => ({ name, file: join(configurationDirectory, `${name}.sqlite`) }));
   const questions = files
     .filter(({ file }) => existsSync(file))
-    .map(({ name, file }) => `.open "${file}"\n.print ${ofTables}${name}\nSELECT * FROM ${name};\n`);
+    .map(({ name, file }) => `.open "${file}"\n.print ${tableSeparator}${name}\nSELECT * FROM ${name};\n`);
   const options = { deadline, timeoutMs: readMs, input: questions.join(''), stop };
   const result = await run('sqlite3', ['-batch', '-bail', '-header', '-ascii'], options);
   if (result.code !== 0) throw new Failure('xcat-dump', failureText(result));
   // U+FFFD stands where the output was not valid UTF-8.
-  const damaged = result.stdout.split(ofTables).find((text) => text.includes('\ufffd'));
+  const damaged = result.stdout.split(tableSeparator).find((text) => text.includes('\ufffd'));
   if (damaged !== undefined) {
     const table = damaged.split('\n', 1)[0];
     throw new Failure('xcat-dump', `table ${table} has text that is not UTF-8: correct it first`);
@@ -46,13 +48,13 @@ export async function readTables(
 }
 
 function tablesIn(text: string): TableContent[] {
-  return text.split(ofTables).flatMap((part) => {
+  return text.split(tableSeparator).flatMap((part) => {
     const end = part.indexOf('\n');
     const [columns, ...rows] = part
       .slice(end + 1)
-      .split(ofRows)
+      .split(rowSeparator)
       .slice(0, -1)
-      .map((row) => row.split(ofValues));
+      .map((row) => row.split(valueSeparator));
     return columns === undefined ? [] : [{ name: part.slice(0, end), columns, rows }];
   });
 }

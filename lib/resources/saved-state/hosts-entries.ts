@@ -104,7 +104,8 @@ export async function runMakehostsRecorded(nodes: readonly string[], makehosts: 
 function afterMakehosts({ making, ...record }: HostsRecord): HostsRecord {
   if (!making) return record;
   const now = hostsMinusRestored(record).split('\n');
-  const [wasThere, isThere] = [lineMatcher(making), lineMatcher(now)];
+  const wasThere = lineMatcher(making);
+  const isThere = lineMatcher(now);
   const written = now.filter((line) => !wasThere(line) && addressOf(line) !== '');
   const replaced = making.filter((line) => !isThere(line));
   const made = union(record.made ?? [], written);
@@ -187,7 +188,8 @@ function repairedText({ lines, restored = [], made = [] }: HostsRecord): string 
 }
 
 function safeToRemove(saved: readonly string[] | undefined, nodes: readonly string[]): (line: string) => boolean {
-  const [isSaved, namesNode] = [lineMatcher(saved ?? []), nodeLineMatcher(nodes)];
+  const isSaved = lineMatcher(saved ?? []);
+  const namesNode = nodeLineMatcher(nodes);
   return (line) => isSaved(line) || (mayBeGenerated(line) && (saved === undefined || namesNode(line)));
 }
 
@@ -205,7 +207,9 @@ export function withoutNodeLines(
   { lines: before, nodes, made = [], hidden }: HostsRecord,
   isSafe = (_line: string) => true,
 ): string {
-  const [namesNode, isOriginal, isMade] = [nodeLineMatcher(nodes), lineMatcher(before), lineMatcher(made)];
+  const namesNode = nodeLineMatcher(nodes);
+  const isOriginal = lineMatcher(before);
+  const isMade = lineMatcher(made);
   const isNodeLine = (line: string) => isMade(line) || ((looksGenerated(line) || namesNode(line)) && isSafe(line));
   const going = text.split('\n').filter((line) => !isOriginal(line) && isNodeLine(line));
   const isHidden = hidden ? lineMatcher(hidden) : (line: string) => looksGenerated(line) || namesNode(line);

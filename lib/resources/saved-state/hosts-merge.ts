@@ -134,9 +134,11 @@ async function staleNodeEntries(
   isFirstStart: boolean,
   queries: NameQueries,
 ): Promise<Entry[]> {
-  const [current, known] = [MappingSet.of(saved), MappingSet.of(former)];
+  const current = MappingSet.of(saved);
+  const previous = MappingSet.of(former);
   const generated = MappingSet.of(saved.filter(({ line }) => looksGenerated(line)));
-  const differences = (entry: Entry) => mappingsOf(entry).filter((one) => current.contradicts(one) && !known.has(one));
+  const differences = (entry: Entry) =>
+    mappingsOf(entry).filter((one) => current.contradicts(one) && !previous.has(one));
   const nodeNames = unsaved.some((entry) => differences(entry).length > 0) ? await queries.nodes() : [];
   const nodes = new Set(nodeNames.map((node) => node.toLowerCase()));
   const isOfNode = (mapping: Mapping) =>
@@ -152,14 +154,16 @@ async function outdatedMappings(
   former: readonly Entry[],
   queries: NameQueries,
 ): Promise<MappingSet> {
-  const [current, known] = [MappingSet.of(saved), MappingSet.of(former)];
+  const current = MappingSet.of(saved);
+  const previous = MappingSet.of(former);
   // makedns makes the same record of a name with and without its domain, so when one form is gone, the other must not stay.
   const withoutDomain = ({ name, address }: Mapping) => ({ name: shortName(name), address });
   const shortForms = (entries: readonly Entry[]) => new MappingSet(entries.flatMap(mappingsOf).map(withoutDomain));
-  const [currentShort, knownShort] = [shortForms(saved), shortForms(former)];
+  const currentShort = shortForms(saved);
+  const previousShort = shortForms(former);
   const isGone = (mapping: Mapping) => {
-    if (known.has(mapping)) return !current.has(mapping);
-    return knownShort.has(withoutDomain(mapping)) && !currentShort.has(withoutDomain(mapping));
+    if (previous.has(mapping)) return !current.has(mapping);
+    return previousShort.has(withoutDomain(mapping)) && !currentShort.has(withoutDomain(mapping));
   };
   const gone = unsaved.flatMap(mappingsOf).filter(isGone);
 

@@ -142,8 +142,10 @@ function localKeyPairs(): (readonly [KeyName, KeyPair])[] {
 }
 
 function localKeyPair(name: string): KeyPair | undefined {
-  const [own, other] = [name, `${name}.pub`].map((file) => readLocalFile(join(directory, file)));
-  return own === undefined || other === undefined ? undefined : { private: own, public: other };
+  const privateKey = readLocalFile(join(directory, name));
+  const publicKey = readLocalFile(join(directory, `${name}.pub`));
+  if (privateKey === undefined || publicKey === undefined) return undefined;
+  return { private: privateKey, public: publicKey };
 }
 
 /** Once it is given any key, ssh no longer tries its default ones, so they come first. It passes over those that do not exist. */

@@ -61,8 +61,8 @@ export function savedStateIn(directory: string, deadline: Deadline): SavedState 
       const bytes = Buffer.byteLength(text);
       // Never replace the stored value by one that is too large to read back.
       checkSizeLimit(pathOf(name), bytes);
-      const limitMs = storageTimeoutMs + Math.floor(bytes / slowestBytesPerMs);
-      await sharedStorage(directory, deadline, limitMs).write(pathOf(name), text);
+      const writeLimitMs = storageTimeoutMs + Math.floor(bytes / slowestBytesPerMs);
+      await sharedStorage(directory, deadline, writeLimitMs).write(pathOf(name), text);
     },
     remove: (name) => storage.remove(pathOf(name)),
   };

@@ -9,15 +9,15 @@ export function assumedPlatformText(): string | undefined {
   const { name, assumed } = thisDistribution();
   if (!assumed) return undefined;
   const isMissing = (service: ServiceName) => unitsOf(service).length === 0;
-  const there = serviceNames.filter((service) => !isMissing(service));
-  const found = there.map((service) => `${service} is unit ${unitsOf(service).join(' + ')}`);
+  const installed = serviceNames.filter((service) => !isMissing(service));
+  const assumptions = installed.map((service) => `${service} is unit ${unitsOf(service).join(' + ')}`);
   const missing = serviceNames.filter(isMissing);
   const looked = missing.map((service) => `${service} (no ${catalogue[service].candidates().join(', ')})`);
   const databases = serverEngines.map(
     (engine) => `${databaseServers[engine].title} would be in ${dbServerPaths(engine).shared.join(' and ')}`,
   );
   return [
-    `distribution ${name} is unknown to xcatha, which assumes: ${found.join(', ') || 'no service'}`,
+    `distribution ${name} is unknown to xcatha, which assumes: ${assumptions.join(', ') || 'no service'}`,
     ...(looked.length > 0 ? [`not installed: ${looked.join(', ')}`] : []),
     databases.join(', '),
   ].join('; ');

@@ -51,7 +51,7 @@ export const conserver: Service = {
 /** Debian's package does not read the file that makeconservercf writes, and runs as a user who cannot read xCAT's key. */
 function debianSettings({ name, type, startCommands }: UnitDefinition): string[] {
   if (name !== 'conserver-server') return [];
-  // The site has seen to the file, and may have options of its own.
+  // The site's own command already names the file. It is kept, because it may have other options too.
   if (startCommands.some((command) => command.includes(conserverFile))) return ['User=root'];
   const background = type === 'forking' ? ' -d' : '';
   return ['User=root', 'ExecStart=', `ExecStart=/usr/sbin/conserver${background} -C ${conserverFile} -p 782`];

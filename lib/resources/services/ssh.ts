@@ -23,7 +23,7 @@ const settingsName = 'settings';
 /** Overrides HOST_KEYS there. Written whenever the socket starts, which it does with sshd. */
 const keyOptionsFile = '/run/xcatha-ssh-keys';
 const savedName = 'ssh-host-keys';
-const limitMs = 30_000;
+const ruleLoadingLimitMs = 30_000;
 
 /** The texts of the management node's private host keys, and of their certificates. */
 export interface HostKeys {
@@ -99,7 +99,7 @@ export async function uninstallSsh(deadline: Deadline): Promise<void> {
 
 /** Run by the socket once it listens. Where this fails, the socket is closed again. @throws Failure as runOk. */
 export async function loadSshNftRules(): Promise<void> {
-  const deadline = Deadline.in(limitMs);
+  const deadline = Deadline.in(ruleLoadingLimitMs);
   const sshd = await sshdSettings(setting('HOST_KEYS'), deadline);
   rmSync(keyOptionsFile, { force: true });
   // Without the file, as when /run is full, clients only get a message.

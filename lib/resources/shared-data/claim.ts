@@ -47,8 +47,9 @@ export async function takeOwnership(
 async function tryClaim(claim: Claim, writeMs: number): Promise<DiskSpace | undefined> {
   const { directory, me, database, deadline, log } = claim;
   if (isStartingOnNfs4(directory)) await recallOwnerFiles(claim);
-  const found = await readOwner(directory, deadline);
-  const former = found && !isFree(found, me) ? await awaitFormerOwner(found, claim) : found;
+  const recordedOwner = await readOwner(directory, deadline);
+  const former =
+    recordedOwner && !isFree(recordedOwner, me) ? await awaitFormerOwner(recordedOwner, claim) : recordedOwner;
   // From here on nothing may wait for a pause or a lease to end: the decision to take over would be out of date by then.
   const soon = () => sharedStorage(directory, deadline.within(writeMs));
   const makeRoom = (isFull: boolean) => releaseReserve(directory, database, deadline.within(3 * writeMs), log, isFull);
@@ -161,7 +162,9 @@ async function waitForSilence(first: OwnerRecord, claim: Claim): Promise<OwnerRe
     if (now.claim === owner.claim && next === sequence) continue;
     if (!me.byCluster) throw refuse(now, 'which is alive');
     if (owner === first) log.info(`${now.node} is alive, and may be about to release ${directory}: still waiting`);
-    [owner, sequence, silence] = [now, next, Deadline.in(ownerTimeoutMs)];
+    owner = now;
+    sequence = next;
+    silence = Deadline.in(ownerTimeoutMs);
   }
   return owner;
 }

@@ -89,7 +89,7 @@ export function requireDetached(attachments: readonly SharedPath[]): void {
 export async function releaseStorage(
   directory: string,
   database: DatabaseEngine,
-  known: AttachedData | undefined,
+  dataSet: AttachedData | undefined,
   context: ActionContext,
 ): Promise<void> {
   const { node, deadline, log } = context;
@@ -99,15 +99,15 @@ export async function releaseStorage(
   try {
     if (!(hasPendingWrites(directory) && isInCluster())) {
       // The next node may have an earlier release, which does not know the reserve.
-      if (known) await releaseReserve(directory, database, deadline, log);
+      if (dataSet) await releaseReserve(directory, database, deadline, log);
       const isReleased = await releaseOwnership(directory, actionOwnerId(node), deadline);
       if (isReleased && isInCluster()) await publishOwnerRelease(directory, log);
-      if (isReleased || !known) return;
+      if (isReleased || !dataSet) return;
     }
   } catch (error) {
     log.warning(`the owner record could not be released: ${errorText(error)}`);
     hangs = error instanceof Failure && error.id === 'storage-hung';
   }
   if (node === undefined || !isInCluster()) return;
-  await notePendingWrites(directory, node, { device: known?.attachments[0]?.device, hangs }, log);
+  await notePendingWrites(directory, node, { device: dataSet?.attachments[0]?.device, hangs }, log);
 }

@@ -34,7 +34,7 @@ export async function whyDrbdBlocksWrites(deadline: Deadline, states = drbdState
     waiting = promoted.filter((state) => isStalled(state, seconds === 0 ? state : earlier(state)));
     const [stalled] = waiting;
     if (!stalled) return undefined;
-    // A slow node may not manage all of its looks in time.
+    // A slow node may run out of time before it has taken all samples. Two are enough then.
     if (seconds >= stalledSeconds || (seconds > 0 && patience.passed()))
       return `DRBD ${stalled.name} blocks writes, because the other node completes none; if this lasts, run drbdadm disconnect --force ${stalled.name}`;
     await deadline.sleep(1000);

@@ -45,7 +45,7 @@ export async function hostMentions(
   const bootFiles = bootFilePaths(tables, real([tftp]).length > 0 ? [tftp] : []);
   const done = new Set([...skipped, ...real([...bootFiles, ...rebuildablePaths(tables).map(({ path }) => path)])]);
 
-  const found: string[] = [];
+  const mentioningFiles: string[] = [];
   /** Returns false if the time has run out. Links are not followed. */
   const search = (path: string): boolean => {
     if (done.has(path)) return true;
@@ -53,15 +53,15 @@ export async function hostMentions(
     done.add(path);
     const stats = statsOf(path);
     if (stats?.isDirectory()) return (tryCall(() => readdirSync(path)) ?? []).every((name) => search(join(path, name)));
-    if (stats?.isFile() && stats.size <= largestBytes && namesHost(path, hosts)) found.push(path);
+    if (stats?.isFile() && stats.size <= largestBytes && namesHost(path, hosts)) mentioningFiles.push(path);
     return true;
   };
   const unsearched = places.filter((place) => !search(place));
 
   // xCAT's scripts have example addresses.
-  const inScripts = found.filter((path) => isBelow(path, scripts));
+  const inScripts = mentioningFiles.filter((path) => isBelow(path, scripts));
   const own = await modifiedOrUnownedFiles(inScripts, Deadline.in(packagesMs));
-  return { files: [...own, ...found.filter((path) => !isBelow(path, scripts))].sort(), unsearched };
+  return { files: [...own, ...mentioningFiles.filter((path) => !isBelow(path, scripts))].sort(), unsearched };
 }
 
 function statsOf(path: string) {

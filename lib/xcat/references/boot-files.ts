@@ -57,10 +57,11 @@ export async function findBootFiles(
   deadline: Deadline,
 ): Promise<string[]> {
   if (places.length === 0 || exchange.size === 0) return [];
-  const found = new Set<string>();
+  const pathsToChange = new Set<string>();
   const onOutput = grepOutputParser((path, text) => {
     const isTemporary = path.endsWith('.xcatha-new');
-    if (!found.has(path) && !isTemporary && replaceServersInText(text, exchange) !== text) found.add(path);
+    if (!pathsToChange.has(path) && !isTemporary && replaceServersInText(text, exchange) !== text)
+      pathsToChange.add(path);
   });
   const options = ['--recursive', '--with-filename', '--null', '-I', '--devices=skip'];
   const words = ['--ignore-case', '--word-regexp', '--fixed-strings', `--regexp=${[...exchange.keys()].join('\n')}`];
@@ -73,7 +74,7 @@ export async function findBootFiles(
   if (result.code === undefined || errors.length > 0)
     throw new Error(`cannot search the boot files: ${failureText({ ...result, command: 'grep', stdout: '' })}`);
   // Skip the boot file of a cluster host, under all its hard links, if the only match is that host's own address.
-  return linkGroups([...found].sort()).flatMap((names) => {
+  return linkGroups([...pathsToChange].sort()).flatMap((names) => {
     const text = names.some((name) => isOfHost(name, exchange)) ? read(names) : undefined;
     return text !== undefined && replaceServersInText(text, exchange, true) === text ? [] : names;
   });

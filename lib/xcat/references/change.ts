@@ -11,7 +11,7 @@ import { type AttributeChange, changeCommand } from '../tables';
 import { cellOf, rowsByKey } from './rows';
 import { keyColumnOf } from './schema';
 
-const limitMs = 1_800_000;
+const tableChangesLimitMs = 1_800_000;
 
 /** The progress callback and abort signal of a long change. */
 export interface ProgressIo {
@@ -26,7 +26,7 @@ export interface ProgressIo {
 export async function applyChanges(
   changes: readonly AttributeChange[],
   { progress, stop }: ProgressIo,
-  deadline = Deadline.in(limitMs),
+  deadline = Deadline.in(tableChangesLimitMs),
 ): Promise<AttributeChange[]> {
   const overtaken: AttributeChange[][] = [];
   for (const [table, ofTable] of [...groupBy(changes, (change) => change.table)].reverse()) {

@@ -18,7 +18,8 @@ export function missingNetworks(networks: readonly Row[], addresses: readonly Vi
   const missing: Row[] = [];
   for (const { ip, prefix = 32, nic = '' } of addresses) {
     if (!isIPv4(ip) || prefix === 32 || [...networks, ...missing].some((row) => isInNetwork(row, ip))) continue;
-    const [net, mask] = [networkAddress(ip, prefix), dottedMask(prefix)];
+    const net = networkAddress(ip, prefix);
+    const mask = dottedMask(prefix);
     missing.push({ netname: `${net}-${mask}`.replaceAll('.', '_'), net, mask, mgtifname: nic });
   }
   return missing;

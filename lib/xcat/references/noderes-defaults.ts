@@ -17,7 +17,8 @@ export interface XcatNode {
 /** The defined nodes. Where the hosts table has an expression for an address, makehosts has written the result to /etc/hosts. */
 export function xcatNodes(tables: TableRows, { resolved }: Addressing): XcatNode[] {
   const byNode = (table: string) => new Map(enabledRows(tables, table).map((row) => [row.node, row]));
-  const [noderes, hosts] = [byNode('noderes'), byNode('hosts')];
+  const noderes = byNode('noderes');
+  const hosts = byNode('hosts');
   return enabledRows(tables, 'nodelist').map(({ node: name = '', groups: list = '' }) => {
     const groups = list.split(',').filter(Boolean);
     const rows = [name, ...groups].map((one) => noderes.get(one));

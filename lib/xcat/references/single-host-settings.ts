@@ -22,8 +22,9 @@ export function oneHostWarnings(
     const named = hosts.filter((host) => names.some((name) => includesHost(host, name)));
     const others = hosts.filter((host) => !named.includes(host));
     if (named.length === 0 || others.length === 0) return [];
-    const [these, those] = [named, others].map((some) => some.map(({ node }) => node).join(', '));
-    return `${setting} names ${these} but not ${those}`;
+    const namedNodes = named.map(({ node }) => node).join(', ');
+    const otherNodes = others.map(({ node }) => node).join(', ');
+    return `${setting} names ${namedNodes} but not ${otherNodes}`;
   });
 }
 

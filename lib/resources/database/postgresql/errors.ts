@@ -44,9 +44,9 @@ export async function classifyError(
   const sqlstate = messages.map(({ groups }) => groups?.sqlstate).findLast(Boolean);
   if (sqlstate !== undefined) return reasons[sqlstate];
 
-  const known = loginErrors.find(([pattern]) => pattern.test(stderr))?.[1];
+  const matchedId = loginErrors.find(([pattern]) => pattern.test(stderr))?.[1];
   const wasRefused = messages.length > 0 && !/server closed the connection|connection to server was lost/.test(stderr);
-  if (known !== undefined || !wasRefused) return known;
+  if (matchedId !== undefined || !wasRefused) return matchedId;
 
   const { tryLogin } = await import('./login.js');
   const login = await tryLogin(connection, deadline.limit(statementTimeoutMs));

@@ -30,7 +30,7 @@ export async function tryLogin(connection: DatabaseConnection, timeoutMs: number
   const sockets: Socket[] = [];
   const track = (socket: Socket) => {
     sockets.push(socket);
-    // An error also reaches whoever is reading.
+    // The code that reads the socket gets the error too. Without a listener, it would end this process.
     return socket.on('error', () => undefined);
   };
   try {

@@ -177,13 +177,13 @@ async function findCluster(port: number, deadline: Deadline, unit?: string): Pro
     throw new Failure('db-no-server', 'PostgreSQL is not installed on this node', ReturnCode.installed);
   const answer = await sharedStorage('/etc/postgresql', deadline, storageTimeoutMs * 2).run([program, '--no-header']);
   const clusters = answer.stdout.split('\n').map((line) => line.trim().split(/\s+/));
-  const found = clusters.find(([version, name, itsPort]) =>
+  const cluster = clusters.find(([version, name, itsPort]) =>
     unit === undefined ? itsPort === String(port) : unit === `${template}@${version}-${name}`,
   );
-  const [version = '', name = ''] = found ?? [];
+  const [version = '', name = ''] = cluster ?? [];
   // Found by its slash, because the owner column before it is empty if that UID has no account on this node.
-  const data = found?.find((word) => word.startsWith('/')) ?? '';
-  if (found) return { unit: `${template}@${version}-${name}`, data };
+  const data = cluster?.find((word) => word.startsWith('/')) ?? '';
+  if (cluster) return { unit: `${template}@${version}-${name}`, data };
   const mistake = await sharedConfigError('postgresql', answer.stderr, deadline);
   if (mistake) throw new Failure('db-config', `${mistake}; PostgreSQL is down`);
   const wanted = unit === undefined ? `with port ${port}, which /etc/xcat/cfgloc names` : `with the unit ${unit}`;

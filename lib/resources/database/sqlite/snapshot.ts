@@ -3,7 +3,7 @@ import { failureCause, run, runOk } from '../../../host/programs/run';
 
 // xCAT keeps each table in a file of its own, and no transaction of SQLite can span them all.
 
-const limitMs = 3600_000;
+const snapshotLimitMs = 3600_000;
 const lockMs = 60_000;
 const passes = 20;
 /** Every command writes to these, and no other table depends on them. */
@@ -59,7 +59,11 @@ async function requireIntact(files: readonly string[], from: string, to: string,
 /** Runs a script in sqlite3. Its errors give only a line number, so this looks up which file was open at that line. */
 async function sqlite(lines: readonly string[], directory: string, stop: AbortSignal): Promise<string> {
   const input = `${lines.join('\n')}\n`;
-  const result = await run('sqlite3', ['-batch', '-bail', '-init', '/dev/null'], { input, timeoutMs: limitMs, stop });
+  const result = await run('sqlite3', ['-batch', '-bail', '-init', '/dev/null'], {
+    input,
+    timeoutMs: snapshotLimitMs,
+    stop,
+  });
   if (result.code === 0) return result.stdout;
   const opened = lines
     .slice(0, Number(/line (\d+)/.exec(result.stderr)?.[1]))

@@ -91,9 +91,9 @@ export async function prepareStart(
 ): Promise<Startup> {
   const { deadline, log, instance } = context;
   const savedState = await openSavedState(context.node, deadline);
-  const known = startedState.recall(instance);
+  const earlierState = startedState.recall(instance);
   const [saved, record] = await Promise.all([
-    known?.site ?? readSavedSite(savedState),
+    earlierState?.site ?? readSavedSite(savedState),
     savedState && readServiceRecord(instance, savedState),
   ]);
   const asked = servicesForAction(options, context, record?.asked);
@@ -104,7 +104,7 @@ export async function prepareStart(
   // A site that writes the configurations itself may have one for the other DHCP server.
   const isTried = (name: ServiceName) => options.regenerate === 'never' && unitsOf(name).length > 0;
   const names = asked.names.filter((name) => !missing.some((one) => one.name === name) || isTried(name));
-  const ofNfs = await prepareNfs(asked, options.except ?? [], known, savedState, context);
+  const nfsState = await prepareNfs(asked, options.except ?? [], earlierState, savedState, context);
   const chosen = await chooseServices({ ...asked, names }, savedState, deadline);
   // The resource that runs xcatd skips any service that another resource runs, whatever the parameters say, so that no service has two
   // owners.
@@ -118,17 +118,18 @@ export async function prepareStart(
     starter: identityOf(process.pid),
     services,
     site,
-    databaseHost: known?.databaseHost,
+    databaseHost: earlierState?.databaseHost,
     pendingConfig: [],
-    attachedDirectories: known?.attachedDirectories ?? [],
-    nfsRanBefore: known?.nfsRanBefore ?? (services.some(({ name }) => name === 'nfs') && (await nfsRuns(deadline))),
-    ...ofNfs,
-    hostsRestored: known?.hostsRestored ?? false,
+    attachedDirectories: earlierState?.attachedDirectories ?? [],
+    nfsRanBefore:
+      earlierState?.nfsRanBefore ?? (services.some(({ name }) => name === 'nfs') && (await nfsRuns(deadline))),
+    ...nfsState,
+    hostsRestored: earlierState?.hostsRestored ?? false,
     tftp: false,
     listeners: [],
   };
   startedState.remember(instance, state);
-  if (!known) clearDiagnoses(instance);
+  if (!earlierState) clearDiagnoses(instance);
   await takeOverUnits(ownedUnits(services), deadline);
   const retry = retryContext(options, context);
   return {
@@ -379,7 +380,7 @@ async function startXcatdAndConsoles(pending: Promise<readonly ServiceName[]>, s
     consoles ??= pending.then((names) => startAll(servers, names, startup));
     consoles.catch(() => undefined);
   };
-  const [{ site: told, databaseHost }] = await Promise.all([
+  const [{ site: reportedSite, databaseHost }] = await Promise.all([
     startXcatd(options.database, startup.site, retry, {
       onUp: startConsoles,
       whyDatabaseWaits: startup.whyDatabaseWaits,
@@ -387,7 +388,7 @@ async function startXcatdAndConsoles(pending: Promise<readonly ServiceName[]>, s
     }),
     keys,
   ]);
-  const { site, hasWrongMaster } = await cacheSiteTable(told, context);
+  const { site, hasWrongMaster } = await cacheSiteTable(reportedSite, context);
   updateStartedState(instance, () => ({ databaseHost }));
   if (savedState) await saveSite(site, savedState);
   await updateTftp(site, deadline).catch(asWarning(log));

@@ -125,13 +125,13 @@ async function examine(
   const refusal = unitProcesses(service.units[0] ?? '').length > 0 ? refused : undefined;
   const error = typeof checked === 'object' ? checked.text : refusal?.cause;
   const zone = error === undefined ? await zoneError(current, deadline) : undefined;
-  const found = { isSound, isLoaded: load === 'loaded', refusal };
-  if ((error ?? zone) === undefined && !current.isUnfinished) return found;
+  const verdict = { isSound, isLoaded: load === 'loaded', refusal };
+  if ((error ?? zone) === undefined && !current.isUnfinished) return verdict;
   // xCAT's commands leave the files incomplete while they run.
   if (isGeneratorRunning(name)) return { isSound: false, isLoaded: false };
   if (error !== undefined)
-    return { ...found, objection: { id: 'config-invalid', message: `${name} would not start: ${error}` } };
-  return { ...found, objection: zone === undefined || current.isUnfinished ? partialZones : rejectedZone(zone) };
+    return { ...verdict, objection: { id: 'config-invalid', message: `${name} would not start: ${error}` } };
+  return { ...verdict, objection: zone === undefined || current.isUnfinished ? partialZones : rejectedZone(zone) };
 }
 
 /** What systemd, named and Kea log when the server has read its files. */

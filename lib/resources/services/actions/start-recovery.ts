@@ -60,7 +60,7 @@ export async function startOrFallBack(
       context.log.warning(
         `${service.name} does not start on its last accepted configuration either: ${errorText(again)}`,
       );
-      // So the edit is not the cause. The zone data still may be, because it never falls back.
+      // Both configurations fail, so the edit is not the cause. A zone file still may be, because zones are never reverted.
       if (fault?.id !== 'zone-rejected') throw error;
     }
     throw fault ?? error;

@@ -116,6 +116,6 @@ async function endStrayXcatd(deadline: Deadline): Promise<void> {
 /** Before the shared data is attached, a running xcatd works on this node's own data and must not answer at the address. */
 export async function stopStrayXcatd({ deadline, log }: ActionContext): Promise<void> {
   if (localSetId() === undefined || dataSetInUse() !== undefined) return;
-  // xcat-shareddata fails where it still runs.
+  // A warning is enough here: if xcatd still runs, the start of xcat-shareddata fails.
   await stopXcatdOnLocalData(deadline.reserving(10_000), log).catch(asWarning(log));
 }

@@ -69,17 +69,17 @@ async function trackConnections(
 ): Promise<void> {
   const isSaved = saveReporter('open connections', say);
   let saved: string | undefined;
-  let seen = '';
+  let savedCounts = '';
   for (let isLast = false; ; ) {
-    const now = `${acceptedConnectionCount()} ${inherited().length}`;
+    const counts = `${acceptedConnectionCount()} ${inherited().length}`;
     let scanMs = 0;
-    if (now !== seen || isLast) {
+    if (counts !== savedCounts || isLast) {
       const began = performance.now();
       const connections = [...new Set([...inherited(), ...remoteConnections()])];
       scanMs = performance.now() - began;
       const text = [...connections, '', ''].join('\n');
       if (text !== saved && (await isSaved(writeConnections(directory, text)))) saved = text;
-      if (text === saved) seen = now;
+      if (text === saved) savedCounts = counts;
     }
     if (isLast) return;
     // With many thousands of connections, limit scanning to a tenth of the time.

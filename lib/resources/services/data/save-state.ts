@@ -52,13 +52,13 @@ export async function flushAfterCommand(say: (line: string) => void, command?: s
   try {
     await flushSharedData();
     // During a start or stop, the agent saves the local files.
-    const known = restoredResource();
-    if (!known) return 0;
-    const savedState = await openSavedState(known.node, Deadline.in(saveLimitMs));
+    const resource = restoredResource();
+    if (!resource) return 0;
+    const savedState = await openSavedState(resource.node, Deadline.in(saveLimitMs));
     if (!savedState) throw new Error('this node no longer owns the shared data');
     if (command === 'makehosts') await restoreClusterHostLines(savedState.deadline);
     await succeeds(restoreVirtualNames(0, savedState.deadline));
-    await saveStateFiles('command', { site: known.site, services: serviceNamesHere(), savedState });
+    await saveStateFiles('command', { site: resource.site, services: serviceNamesHere(), savedState });
     // This node needs its own entries when it boots again.
     await runOk('sync', [hostsFile], { deadline: savedState.deadline, timeoutMs: saveLimitMs });
     return 0;

@@ -67,15 +67,17 @@ export function remainingHostMentions(
   read: SettingsReader,
 ): Map<string, string[]> {
   const hostIn = hostFinder(hosts);
-  const found = new Map<string, Map<number, string>>();
+  const mentionsByPath = new Map<string, Map<number, string>>();
   for (const { name, values, edits } of read(files, hosts)) {
     const edited = new Map(edits.map(({ end, text }) => [end, text]));
     const host = hostIn(values.map(({ end, text }) => edited.get(end) ?? text).join(' '));
     if (host === undefined || !values[0]) continue;
     const { path, start } = values[0];
-    found.set(path, (found.get(path) ?? new Map<number, string>()).set(start, `${host} in ${name}`));
+    mentionsByPath.set(path, (mentionsByPath.get(path) ?? new Map<number, string>()).set(start, `${host} in ${name}`));
   }
-  return new Map([...found].map(([path, mentions]) => [path, appendLineNumbers(files.get(path) ?? '', mentions)]));
+  return new Map(
+    [...mentionsByPath].map(([path, mentions]) => [path, appendLineNumbers(files.get(path) ?? '', mentions)]),
+  );
 }
 
 /** Adds the line to texts, which are given by their position in `content`, in ascending order. */

@@ -45,7 +45,7 @@ export interface DhcpCorrection {
 /** `virtual`: the main address first. `held`: the addresses of this host, in the kernel's order. */
 export function dhcpConfigForVips(
   backend: DhcpBackend,
-  found: ConfigFiles,
+  original: ConfigFiles,
   virtual: readonly Network[],
   held: readonly Network[],
 ): DhcpCorrection {
@@ -53,7 +53,7 @@ export function dhcpConfigForVips(
   const ipv4 = virtual.filter(({ ip }) => isIPv4(ip));
   const own = held.filter(({ ip }) => !ipv4.some((other) => other.ip === ip));
   const faults: string[] = [];
-  let files = found;
+  let files = original;
   for (const address of ipv4) {
     const first = own.find(({ ip }) => sameNetwork(ip, address.ip, address.prefix));
     const replaced = first ? replaceHosts(files, new Map([[first.ip, address.ip]]), settings) : files;
@@ -73,7 +73,7 @@ export function dhcpConfigForVips(
     else remaining.push(`${fault}: give that subnet an option-data list of its own`);
   }
   const additions = missing.flatMap(({ edit }) => edit ?? []);
-  return { files: changedFiles(found, editedFiles(files, additions)), faults, remaining };
+  return { files: changedFiles(original, editedFiles(files, additions)), faults, remaining };
 }
 
 /** What the unit of a DHCP server runs before it starts or reloads. Returns lines for the log. @throws Failure as runOk; system errors. */
@@ -117,7 +117,7 @@ export async function runningDhcp(directory: string, deadline: Deadline): Promis
     const held = await nicAddresses(deadline);
     const faults: string[] = [];
     for (const path of backends[backend].paths) {
-      // A child reads first, in case the storage hangs.
+      // A child process reads the file first, so that this process does not block on storage that hangs.
       if ((await sharedStorage(directory, deadline).read(path)) === null) continue;
       const correction = dhcpConfigForVips(backend, readConfigFiles(path), virtualAddressesHere(), held);
       faults.push(...correction.faults.map((fault) => `${path} ${fault}`));

@@ -60,7 +60,8 @@ function* tokensOutsideReservations(text: string): Generator<Token> {
   for (let from: number | undefined = 0; from !== undefined; ) {
     const offset: number = from;
     from = undefined;
-    let [key, colon] = ['', ''];
+    let key = '';
+    let colon = '';
     for (const token of tokenize(text.slice(offset))) {
       yield { ...token, start: offset + token.start, end: offset + token.end };
       if (token.text === '[' && colon === ':' && key === '"reservations"') {
@@ -147,7 +148,9 @@ function withServersReplaced(value: KeaValue, name: string, hosts: ServerReplace
 }
 
 function nameOfOption(option: KeaValue | undefined): string {
-  const [name, code, space] = [memberText(option, 'name'), memberText(option, 'code'), memberText(option, 'space')];
+  const name = memberText(option, 'name');
+  const code = memberText(option, 'code');
+  const space = memberText(option, 'space');
   if (space !== '' && space !== 'dhcp4') return `${space}.${name || code}`;
   return optionNames[code] ?? (name || `option ${code}`);
 }
@@ -177,7 +180,8 @@ export function keaMissingIds(files: ConfigFiles, identify: ServerIdLookup): Mis
 
   const addition = (scope: KeaValue, identifier: string): Edit | undefined => {
     const option = `{ "name": "${serverIdOption}", "data": "${identifier}" }`;
-    const [list, network] = [memberOf(scope, 'option-data'), memberOf(scope, 'subnet')];
+    const list = memberOf(scope, 'option-data');
+    const network = memberOf(scope, 'subnet');
     if (!list) return network && insertAfter(network.token, `, "option-data": [ ${option} ]`);
     if (wanted.get(placeOf(list))?.size !== 1) return undefined;
     return insertAfter(list.token, ` ${option}${list.children.length > 0 ? ',' : ' '}`);

@@ -43,12 +43,12 @@ const mark = '/* xcatha */';
  * are removed. `chosen` are the virtual addresses on the interfaces of site.dnsinterfaces.
  */
 export function namedConfigForVips(
-  found: ConfigFiles,
+  original: ConfigFiles,
   virtual: readonly Network[],
   routes: readonly KernelRoute[],
   chosen: readonly Network[] = [],
 ): ConfigFiles {
-  const files = withoutAdditions(found);
+  const files = withoutAdditions(original);
   const ipv4 = virtual.filter(({ ip }) => isIPv4(ip));
   const statements = statementsOf(files);
   const [options] = findBlocks(statements, 'options');
@@ -86,7 +86,7 @@ export function namedConfigForVips(
   const edited = new Map(editedFiles(files, [...inServers, ...inLists]));
   const [main] = edited;
   if (main && newServers.length > 0) edited.set(main[0], main[1].replace(/\n?$/, '\n') + newServers.join(''));
-  return changedFiles(found, edited);
+  return changedFiles(original, edited);
 }
 
 /** Inserts marked entries at the beginning of a block. */

@@ -48,8 +48,8 @@ export function recordsPointingToHosts(
   const servers = records.filter(
     (record) => serverTypes.includes(record.type) && isHost(record.data.replace(/.*\s/, '')) && !isCorrected(record),
   );
-  const found = [...addresses, ...servers].filter(
+  const hostRecords = [...addresses, ...servers].filter(
     ({ name }) => !hosts.has(firstLabel(name)) || zones.some((zone) => zone.name === name),
   );
-  return [...new Set(found.map(({ name, type, data }) => `${name} ${type} ${data}`))];
+  return [...new Set(hostRecords.map(({ name, type, data }) => `${name} ${type} ${data}`))];
 }

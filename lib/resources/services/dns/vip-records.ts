@@ -47,9 +47,14 @@ export async function updateVipRecords(
   const former = [...formerNames, ...corosyncNodes().flatMap(({ name }) => name ?? [])].map(firstLabel);
   const xcatZone = absoluteName(domain);
 
-  const found = await ask([...apexQuestions(xcatZone), ...virtual.flatMap(({ ip, name }) => [name, addressType(ip)])]);
-  const updates = virtual.filter(({ name }) => !found.some((record) => record.name === name)).flatMap(hostUpdates);
-  const isStale = nsTakeoverUpdates(xcatZone, found, own, former).length > 0;
+  const existingRecords = await ask([
+    ...apexQuestions(xcatZone),
+    ...virtual.flatMap(({ ip, name }) => [name, addressType(ip)]),
+  ]);
+  const updates = virtual
+    .filter(({ name }) => !existingRecords.some((record) => record.name === name))
+    .flatMap(hostUpdates);
+  const isStale = nsTakeoverUpdates(xcatZone, existingRecords, own, former).length > 0;
   if (!isStale) return updates.length > 0 ? send(updates, site, deadline) : [];
 
   const ip = addressesOfName(readHosts(), firstLabel(own)).find((one) => isIPv4(one) && !one.startsWith('127.'));
@@ -77,7 +82,7 @@ export function removeVipRecords(
 /** Replaces the records of the main virtual address after a change of address or name. Returns a message for each failed update. */
 export async function moveVipRecords(site: SiteTable, from: Host, to: Host, deadline: Deadline): Promise<string[]> {
   if (site.domain === undefined) return [];
-  // First, because named keeps the address of a name server.
+  // The NS records change first, because named does not delete the address of a host that is still a name server.
   const failures = await updateVipRecords(site, deadline, [from.hostname]);
   const name = fullNameIn(site.domain, to.hostname);
   if (from.ip === to.ip && name === fullNameIn(site.domain, from.hostname)) return failures;

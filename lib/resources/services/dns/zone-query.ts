@@ -40,7 +40,8 @@ function soaQuery(domain: string): Buffer {
 }
 
 function meaningOf([, , flags = 0, status = 0]: Buffer): ZoneAnswer {
-  const [authoritative, serverFailure] = [0x04, 2];
+  const authoritative = 0x04;
+  const serverFailure = 2;
   if ((status & 0x0f) === serverFailure) return 'SERVFAIL';
   return flags & authoritative ? 'served' : 'foreign';
 }

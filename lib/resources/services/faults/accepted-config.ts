@@ -81,10 +81,10 @@ export async function backUpEdits(
   const kept = newArchiveDirectory(directory, name);
   const edits: Record<string, string> = {};
   for (const [path, text] of Object.entries(wanted)) {
-    const found = await storage.read(path);
-    if (found === null || found === text) continue;
-    await storage.write(join(kept, path), found);
-    edits[path] = found;
+    const currentText = await storage.read(path);
+    if (currentText === null || currentText === text) continue;
+    await storage.write(join(kept, path), currentText);
+    edits[path] = currentText;
   }
   return { kept, edits };
 }
@@ -135,14 +135,14 @@ export async function installFiles({ name }: ServiceInstance, files: FileTexts, 
   const accounts = serviceAccounts(data);
   const [group = 0] = Object.values(accounts.groups);
   for (const [path, text] of Object.entries(files)) {
-    const found = await storage.read(path);
-    if (found === text) continue;
+    const currentText = await storage.read(path);
+    if (currentText === text) continue;
     if (data.files?.includes(path)) {
       await restoreFile(path, text, accounts);
       continue;
     }
     const create = ['/usr/bin/install', '-D', `--group=${group}`, '--mode=0640', '--', '/dev/null', path];
-    if (found === null) await runOnStorage(storage, create);
+    if (currentText === null) await runOnStorage(storage, create);
     const { stdout: target } = await storage.run(['/usr/bin/realpath', '--', path]);
     await storage.write(target.trimEnd() || path, text);
   }

@@ -58,7 +58,7 @@ export interface ConfigReview {
   readonly accepted?: Configuration | undefined;
 }
 
-const limitMs = 15_000;
+const configReadLimitMs = 15_000;
 
 /**
  * Reads a service's configuration in a child process, because the storage may hang. Returns undefined if the service has none on the
@@ -72,7 +72,7 @@ export async function readConfiguration(
   const directory = dataSetInUse()?.directory;
   if (directory === undefined || !catalogue[service.name].generator) return undefined;
   const command = selfCommand(['read-config', JSON.stringify([{ name: service.name, units: service.units }, site])]);
-  const { stdout } = await sharedStorage(directory, deadline, limitMs).run(command);
+  const { stdout } = await sharedStorage(directory, deadline, configReadLimitMs).run(command);
   const found = tryParseJson(stdout) as Configuration | undefined;
   return found && !isDetached(found, directory) ? found : undefined;
 }
@@ -181,7 +181,10 @@ export async function zoneError(
   domain?: string,
 ): Promise<string | undefined> {
   if (main?.server !== 'named') return undefined;
-  const { code, stdout } = await run('named-checkconf', ['-z', '-j', main.path], { deadline, timeoutMs: limitMs });
+  const { code, stdout } = await run('named-checkconf', ['-z', '-j', main.path], {
+    deadline,
+    timeoutMs: configReadLimitMs,
+  });
   // On NFS, root may be unable to read what named can.
   if (!code || /permission denied/i.test(stdout)) return undefined;
   const lines = stdout.split('\n');

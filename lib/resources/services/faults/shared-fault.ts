@@ -63,7 +63,7 @@ async function configurationFault(
   const current = await readConfiguration(service, site, deadline);
   if (!current) return undefined;
   const accepted = await readAcceptedConfig(service, savedState);
-  // With nothing to lose, a restart has xCAT generate the configuration.
+  // If the configuration is lost and none was ever accepted, a restart helps: it has xCAT generate a new one.
   if (current.isLost && !accepted) return undefined;
 
   const checked = await checkFiles(current, deadline);

@@ -20,7 +20,7 @@ import { nfsRuns } from './service';
 // The parts of a restart of the kernel's NFS server. Only a stop makes it close all files of its clients, and only a start begins the grace
 // period in which they reclaim them.
 
-const limitMs = 10_000;
+const serverStepLimitMs = 10_000;
 const stopTimeoutMs = 20_000;
 /** A path written here makes lockd drop the locks on that file system (nfsd(7)). */
 const unlockFile = '/proc/fs/nfsd/unlock_filesystem';
@@ -30,7 +30,7 @@ export async function stopServer(units: readonly string[], deadline: Deadline): 
   const runs = await nfsRuns(deadline);
   for (const unit of units) await stopUnit(unit, deadline, stopTimeoutMs);
   const ended = () => !listeningPorts().has('tcp', nfsPort);
-  if (!runs || (await waitUntil(ended, deadline.within(limitMs)))) return;
+  if (!runs || (await waitUntil(ended, deadline.within(serverStepLimitMs)))) return;
   throw new Failure('nfs-stays', `nfs: the kernel still serves tcp port ${nfsPort}; it may be blocked on the storage`);
 }
 
@@ -38,7 +38,7 @@ export async function stopServer(units: readonly string[], deadline: Deadline): 
 export async function dropLocks(deadline: Deadline): Promise<void> {
   for (const { directory, attachments } of attachedDataSets()) {
     for (const path of [directory, ...attachments.flatMap(({ siteMounts = [] }) => siteMounts)]) {
-      await sharedStorage(directory, deadline, limitMs).overwrite(unlockFile, `${path}\n`);
+      await sharedStorage(directory, deadline, serverStepLimitMs).overwrite(unlockFile, `${path}\n`);
     }
   }
 }
@@ -56,7 +56,7 @@ export async function restoreClientRecords(
 ): Promise<void> {
   // The first start after a boot would run this unit afterwards, and it would end lockd's grace period.
   if (v3.length > 0 && !existsSync('/run/sm-notify.pid')) {
-    await run('systemctl', ['start', 'rpc-statd-notify.service'], { deadline, timeoutMs: limitMs });
+    await run('systemctl', ['start', 'rpc-statd-notify.service'], { deadline, timeoutMs: serverStepLimitMs });
   }
   // An already running lockd starts no grace period of its own, but honours that of NFSv4.
   const borrowsGrace = v3.length > 0 && (await lockdRuns(deadline));

@@ -33,7 +33,7 @@ export const nfs: Service = {
 };
 
 /** Timeout for exportfs, ms. It accesses the exported paths, so dead storage blocks it. */
-const limitMs = 10_000;
+const exportfsLimitMs = 10_000;
 /** Begins the lines that xcatha has added to the exports files, or commented out. */
 export const exportsCommentMarker = '#xcatha';
 /** An NFSv4.1 client reclaims nothing from a server whose scope has changed. */
@@ -69,7 +69,7 @@ export async function nfsRuns(deadline: Deadline): Promise<boolean> {
  * judges the result. @throws Failure `storage-hung`.
  */
 export async function reexport(deadline: Deadline): Promise<void> {
-  await sharedStorage(dataSetInUse()?.directory ?? '/install', deadline, limitMs).run(['exportfs', '-ra']);
+  await sharedStorage(dataSetInUse()?.directory ?? '/install', deadline, exportfsLimitMs).run(['exportfs', '-ra']);
 }
 
 /** Whether /etc/exports names a path of the management node's data. Reads local files only. */

@@ -20,13 +20,13 @@ import { exportsOnlyShared, hasEditedExports, nfs, nfsRuns, reexport } from './s
 // exportfs needs a resource for each path and client while xCAT edits /etc/exports, and portblock needs fixed ports for mountd and lockd.
 
 /**
- * Installs the management node's exports, which decide whether the server is started. `known` is what an earlier start has left.
+ * Installs the management node's exports, which decide whether the server is started. `earlierState` is what an earlier start has left.
  * Returns the fields for the resource's state. @throws Failure `storage-*`.
  */
 export async function prepareNfs(
   asked: RequestedServices,
   except: readonly string[],
-  known: StartedState | undefined,
+  earlierState: StartedState | undefined,
   savedState: SavedState | undefined,
   { instance, deadline, log }: ActionContext,
 ): Promise<Pick<StartedState, 'nfs' | 'restoreWarnings'>> {
@@ -34,7 +34,7 @@ export async function prepareNfs(
     const isElsewhere = except.includes('network') || startedState.all(instance).some((other) => other.nfs);
     return isElsewhere ? {} : { nfs: 'unmanaged' };
   }
-  if (known && servesNfs(known) && startedState.resources().includes(instance)) return { nfs: 'serving' };
+  if (earlierState && servesNfs(earlierState) && startedState.resources().includes(instance)) return { nfs: 'serving' };
   if (!savedState) await revertExports();
   if (!savedState || nfs.units().length === 0) return { nfs: 'unmanaged' };
   const install = async () => {

@@ -104,7 +104,7 @@ export async function saveTimeConfig(savedState: SavedState): Promise<void> {
   const text = readLocalFile(service.path) ?? '';
   const before = loadState(recordName);
   if (before === text) return;
-  // Without a start to compare with, this node's file may be older than the saved one.
+  // If no start has recorded this node's file, it may be older than the saved one, and must not replace it.
   if (before === undefined && (!isFromMakentp(text) || (await readSaved(savedState)))) return;
   await savedState.write(recordName, { daemon: service.daemon, text: isFromMakentp(text) ? text : '' } satisfies Saved);
   storeState(recordName, text);

@@ -16,7 +16,7 @@ import { installedServices, writeServiceRecord } from './required-services';
 
 // Nodes report their services to each other in private node attributes, because the other node may not have the shared directory mounted.
 
-const limitMs = 3000;
+const attributeLimitMs = 3000;
 
 /** What each resource has last recorded: a monitor writes only when that has changed. */
 export const lastServiceReport = new PerResourceState<{ readonly text: string }>('recorded-services', 'xcat-services', {
@@ -25,12 +25,12 @@ export const lastServiceReport = new PerResourceState<{ readonly text: string }>
 
 /** Records the services of a resource for the next node, and reports those that run. Never throws: the next monitor tries again. */
 export async function saveAndReportServices(
-  known: StartedState,
+  state: StartedState,
   asked: RequestedServices,
   context: ActionContext,
 ): Promise<void> {
   const { instance, node, deadline, log } = context;
-  const { expected, running } = servicesOf(known, asked);
+  const { expected, running } = servicesOf(state, asked);
   const text = JSON.stringify([asked, expected, running]);
   if (lastServiceReport.recall(instance)?.text === text) return;
   try {
@@ -89,11 +89,11 @@ async function publish(
 ): Promise<boolean> {
   if (!pacemakerRuns()) return true;
   const words = services.map(({ name, unit }) => `${name}:${unit}`);
-  return succeeds(setAttribute(attribute, words.join(',') || noValue, { deadline: deadline.within(limitMs) }));
+  return succeeds(setAttribute(attribute, words.join(',') || noValue, { deadline: deadline.within(attributeLimitMs) }));
 }
 
 async function query(attribute: Attribute, node: string, deadline: Deadline): Promise<RequiredService[] | undefined> {
-  const value = await attributeOf(node, attribute, deadline.within(limitMs));
+  const value = await attributeOf(node, attribute, deadline.within(attributeLimitMs));
   if (value === undefined) return undefined;
   return wordsOf(value).flatMap((word) => {
     const [service, unit = ''] = word.split(':');

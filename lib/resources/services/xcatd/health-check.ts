@@ -66,7 +66,8 @@ async function requireAttachedData(deadline: Deadline): Promise<void> {
   const files = new Map(stdout.split('\n').map((line) => line.split(' ').reverse() as [string, string]));
   // A file that was closed meanwhile has no line; a missing table shows in xcatd's own answer.
   const isReplaced = (name: string) => {
-    const [own, there] = [files.get(name), files.get(open.get(name) ?? '')];
+    const own = files.get(name);
+    const there = files.get(open.get(name) ?? '');
     return own !== undefined && there !== undefined && own !== there;
   };
   const other = names.find(isReplaced);
@@ -100,9 +101,9 @@ export async function xcatdOnOtherNodeNotice(
     const listens = await acceptsConnections(address, site.xcatdPort, connectTimeoutMs);
     return listens && (await isSetUp(name, deadline)) ? [name] : [];
   });
-  const found = (await Promise.all(answers)).flat();
-  if (found.length === 0) return [];
-  const cause = `xcatd's port ${site.xcatdPort} is open on passive node ${found.join(', ')}`;
+  const answeringNodes = (await Promise.all(answers)).flat();
+  if (answeringNodes.length === 0) return [];
+  const cause = `xcatd's port ${site.xcatdPort} is open on passive node ${answeringNodes.join(', ')}`;
   return [`${cause}: stop xcatd there, or whatever else listens; an upgrade of xCAT starts it`];
 }
 

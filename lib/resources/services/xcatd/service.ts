@@ -63,16 +63,16 @@ function problemAmong(
 ): Failure | undefined {
   if (pids.length === 0) return new Failure('service-down', `${xcatdUnit} has no process`);
   const processes = pids.map((pid) => ({ pid, title: commandLine(pid) }));
-  const found = xcatdPsTitles.map((title) => processes.find((process) => process.title.startsWith(title)));
+  const titledProcesses = xcatdPsTitles.map((title) => processes.find((process) => process.title.startsWith(title)));
   // The remaining processes are ending.
-  if (found[0] === undefined)
+  if (titledProcesses[0] === undefined)
     return new Failure('service-down', `xcatd: its main process "${xcatdPsTitles[0]}" is gone`);
-  const lost = xcatdPsTitles.filter((_title, index) => found[index] === undefined);
+  const lost = xcatdPsTitles.filter((_title, index) => titledProcesses[index] === undefined);
   if (lost.length > 0) {
     const titles = lost.map((title) => `"${title}"`).join(' and ');
     return new Failure('xcatd-child', `xcatd has lost ${titles}, and does not replace it`);
   }
-  const stopped = found.find((process) => process && isSuspended(process.pid));
+  const stopped = titledProcesses.find((process) => process && isSuspended(process.pid));
   if (stopped) {
     return new Failure('xcatd-hung', `xcatd hangs: its process ${stopped.pid} is stopped (SIGSTOP): ${stopped.title}`);
   }
