@@ -1,24 +1,17 @@
-import { resolve } from 'node:path';
 import type { Command } from 'commander';
-import { checkPlan, hasWork, performRemoval, plannedWarnings } from '../../changes/runner/runner';
+import { checkPlan, performRemoval, plannedWarnings } from '../../changes/runner/runner';
 import { attachmentPaths, type RemovalContext } from '../../changes/runner/step';
-import { type RetiredItems, retireCommand } from '../../cluster/state/retired';
-import type { RetireFacts } from '../../features/feature';
-import { retirableOptions } from '../../features/features';
 import { Journal } from '../../journal/journal';
 import type { Options } from '../../options';
 import { dataSetInUse } from '../../xcat/attached-data';
 import { setupOrRestorePlan } from '../backup/restore/plan';
 import { manualCleanupWarnings } from '../setup/after-removal';
 import { removalPlan } from '../setup/plan';
-import { optionKey } from '../setup/read-options';
 import { dataLossLines, prepareRemoval } from '../setup/removal';
-import { performRetirement, prepareRetirement } from '../setup/retire/plan';
 import { closeFinishedRun, requireUndoable, rollBack, unfinishedSteps } from '../setup/setup';
 import { type AffectedDir, affectedDirs, dirsAffectedByStop } from './caller-directories';
 import { ChangeRunner, type PlannedChange } from './change-runner';
 import { addSubcommand } from './command';
-import { configuredValues } from './config-file';
 import { removalAsJson, removalPlanAsJson } from './json';
 import { confirmationPrompt, describePlan, type PlanLine, planLines } from './plan';
 
@@ -55,7 +48,7 @@ async function remove(driver: ChangeRunner, { dryRun, withoutStorage }: Options)
 }
 
 /** The JSON output of a removal or a retirement. That of a rollback has no node and no steps, and lists what it `takesBack`. */
-function removalJson(
+export function removalJson(
   node: string | null,
   lines: readonly PlanLine[],
   takesBack?: readonly string[],
@@ -107,66 +100,4 @@ async function removal(context: RemovalContext): Promise<PlannedChange> {
     closing: isLast ? 'done' : `done; if the other node is still set up, run this there too:\n  ${command}`,
     ...removalJson(node, lines),
   };
-}
-
-const retireHelp = `
-Examples:
-  First on the active node, then on the other:
-    xcatha-setup retire --unit slurmctld --share /var/spool/slurmctld --dry-run
-    xcatha-setup retire --unit slurmctld --share /var/spool/slurmctld
-    xcatha-setup retire --extra-vip 10.1.0.100
-  Continue an interrupted run:
-    xcatha-setup retire
-
-The management node keeps running. What is retired is never read from the configuration file.
-
-Exit codes: 0 done, or nothing to do; 1 a step failed, or the run was interrupted; 2 refused, nothing was changed.`;
-
-type RetireFlags = Options & { readonly config?: string };
-
-/** Adds `xcatha-setup retire`. */
-export function addRetireCommand(program: Command): void {
-  addSubcommand(program, 'retire', 'take a --share, --unit or --extra-vip out of a running pair')
-    .addHelpText('after', retireHelp)
-    .action((flags: RetireFlags) => {
-      const configFile = flags.config && resolve(flags.config);
-      return ChangeRunner.run(program.name(), flags, (driver) =>
-        driver.exclusively(() => retire(driver, flags, configFile)),
-      );
-    });
-}
-
-async function retire(driver: ChangeRunner, options: Options, configFile: string | undefined): Promise<void> {
-  const prepared = await prepareRetirement(options, driver.session.log);
-  const { context, checked } = prepared;
-  const { node, journal, registered, paths } = context;
-  const lines = planLines(checked, context);
-  const isNeeded = hasWork(checked) || journal.unfinished;
-  await driver.carryOut({
-    name: 'the retirement',
-    plan: describePlan(lines),
-    warnings: [...plannedWarnings(checked), ...configWarnings(context.request, configFile)],
-    switches: affectedDirs(registered.shares.length > 0 ? 'obstacle' : 'left-behind', paths),
-    question: confirmationPrompt,
-    nothingToDo: isNeeded ? undefined : `nothing to do: neither the cluster nor ${node} has anything to retire\n`,
-    run: async (reporter, stop) => isNeeded && performRetirement(prepared, reporter, stop),
-    closing: closingText(context),
-    ...removalJson(node, lines),
-  });
-}
-
-/** The lines of the configuration file with which the next set-up would add something again. */
-function configWarnings(request: RetiredItems, file: string | undefined): string[] {
-  const isRetired = (key: string, value: string) =>
-    retirableOptions.some(({ option, nameOf }) => optionKey(option) === key && request[option].includes(nameOf(value)));
-  return configuredValues(file)
-    .filter(({ key, value }) => isRetired(key, value))
-    .map(
-      ({ key, value, place }) => `${place}: the next xcatha-setup would add ${key} ${value} again: delete that line`,
-    );
-}
-
-function closingText({ request, isActive, others }: RetireFacts): string {
-  if (!isActive || others.length === 0) return 'done';
-  return `done; unless you already have, run this on ${others.join(', ')} too:\n  ${retireCommand(request)}`;
 }

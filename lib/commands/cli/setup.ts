@@ -13,8 +13,9 @@ import { addOptions, explicitOptions, newProgram, runProgram, usageError } from 
 import { addConfigFile } from './config-file';
 import { addGenerateCommand } from './generate';
 import { groupSetupOptions } from './help-groups';
-import { addRemoveCommands, addRetireCommand } from './remove';
+import { addRemoveCommands } from './remove';
 import { addRestoreCommand } from './restore';
+import { addRetireCommand } from './retire';
 import { performSetup } from './setup-changes';
 import { addStatusCommand } from './status';
 
