@@ -1,6 +1,8 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Runtime } from '../packages/common';
+
+/** A way to run the program: the self-contained executable, or the script for Node. */
+export type Runtime = 'bun' | 'node';
 
 /** Third-party software that is compiled into the program. */
 export interface Component {

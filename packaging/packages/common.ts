@@ -2,7 +2,7 @@ import { spawnSync } from 'node:child_process';
 import { lstatSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
-import { type Component, embeddedComponents } from '../notices/components';
+import { type Component, embeddedComponents, type Runtime } from '../notices/components';
 import { packageRelease } from './package-release';
 
 export interface PackageMetadata {
@@ -52,9 +52,6 @@ export function readPackageMetadata(top: string, runtime: Runtime): PackageMetad
 export function programLicenses({ license, components }: PackageMetadata): string[] {
   return [...new Set([license, ...components.flatMap(({ licenses }) => licenses).sort()])];
 }
-
-/** A way to run the program: the self-contained executable, or the script for Node. */
-export type Runtime = 'bun' | 'node';
 
 /** A dependency, with the names of the packages that provide it. */
 interface Dependency {

@@ -2,14 +2,13 @@ import { createHash } from 'node:crypto';
 import { join } from 'node:path';
 import { chmodSync, lstatSync, outputFileSync, readFileSync, writeFileSync } from 'fs-extra';
 import { wrapped } from '../documents/roff';
-import { noticesText } from '../notices/components';
+import { noticesText, type Runtime } from '../notices/components';
 import {
   dependencies,
   filesBelow,
   gzipped,
   type PackageMetadata,
   programLicenses,
-  type Runtime,
   recommended,
   removalGuard,
   runSystemTool,

@@ -1,12 +1,12 @@
 import { basename, join, resolve } from 'node:path';
 import { emptyDirSync, lstatSync, mkdirSync, renameSync, symlinkSync, writeFileSync } from 'fs-extra';
 import { wrapped } from '../documents/roff';
+import type { Runtime } from '../notices/components';
 import {
   allBelow,
   dependencies,
   type PackageMetadata,
   programLicenses,
-  type Runtime,
   recommended,
   removalGuard,
   runSystemTool,

@@ -197,8 +197,9 @@ test('there is no import cycle, not even of types', async (t) => {
     known.add(file);
     for (const imported of importsOf(file).ours.filter((one) => one.endsWith('.ts'))) visit(imported, [...path, file]);
   };
-  for (const file of shipped) visit(file, []);
-  t.equal(known.size, shipped.length);
+  const files = [...shipped, ...filesBelow('packaging')];
+  for (const file of files) visit(file, []);
+  t.equal(known.size, files.length);
 });
 
 /** Without the imports of types, which are gone when the program runs. */
