@@ -1,7 +1,7 @@
 import { manifestFile, removedManifestFile } from '../../xcat/records/manifest';
 import { nodeRecordFile } from '../../xcat/records/node-record';
 import type { RemovalContext } from '../runner/step';
-import { existsOnStorage, moveTree, removeFromStorage } from './copy';
+import { existsOnStorage, moveTree, removeFromStorage } from './file-operations';
 
 /** Performs the part of leaving that needs the shared directory. Returns whether that has ended the data set. */
 export async function leaveSharedDirectory(context: RemovalContext): Promise<boolean> {

@@ -10,7 +10,9 @@ import { databaseEngines, isDatabaseServerPath } from '../../xcat/layout';
 import { forgetListings, hasListing } from '../../xcat/records/listings';
 import type { StepIo } from '../runner/step';
 import { dropListing } from './changed-files';
-import { type CopyJob, flushStorage, isFile, type MirrorJob, mirrorTree } from './copy';
+import { flushStorage, isFile } from './file-operations';
+import { type MirrorJob, mirrorTree } from './mirror';
+import type { CopyJob } from './rsync';
 import { localTarget, mergeNewChanges } from './switch/merge-changes';
 import { awaitWriters, listWriters, requireNoWriters, writersText, writerWaitMs } from './switch/writers';
 

@@ -7,8 +7,9 @@ import { originalPath, type SharedPath } from '../../host/storage/shared-path';
 import { Deadline } from '../../ocf/deadline';
 import type { SetupContext } from '../runner/step';
 import { walkTimeoutMs } from './changed-files';
-import { incomingDirectory, mirrorSize } from './copy';
 import { inPlaceCopies, isUpdatedInPlace, stagingPath } from './local-copy';
+import { mirrorSize } from './mirror';
+import { incomingDirectory } from './staging';
 
 /** Space that must remain free after the copy, since the data starts growing at once. */
 export const minFreeBytes = 64 * 1024 * 1024;

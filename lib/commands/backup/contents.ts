@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { ensureDirSync, removeSync } from 'fs-extra';
-import { existsOnStorage } from '../../changes/transfer/copy';
+import { existsOnStorage } from '../../changes/transfer/file-operations';
 import { pack } from '../../host/files/archive';
 import { outermostPaths } from '../../host/files/paths';
 import { run } from '../../host/programs/run';

@@ -2,7 +2,7 @@ import { existsSync, mkdirSync, readdirSync, realpathSync, renameSync, statSync 
 import { basename, dirname, join, relative } from 'node:path';
 import { ensureDirSync, removeSync } from 'fs-extra';
 import { Refusal } from '../../changes/runner/refusal';
-import { flushStorage } from '../../changes/transfer/copy';
+import { flushStorage } from '../../changes/transfer/file-operations';
 import { syncDirectory } from '../../host/files/atomic-file';
 import { isBelow } from '../../host/files/paths';
 import { type Mount, mountOf, readMounts } from '../../host/storage/mounts';

@@ -1,4 +1,4 @@
-import { removeFromStorage } from '../../changes/transfer/copy';
+import { removeFromStorage } from '../../changes/transfer/file-operations';
 import { Deadline } from '../../ocf/deadline';
 import { reportPath } from '../../resources/shared-data/flush-report';
 import { heartbeatPath } from '../../resources/shared-data/owner';

@@ -1,7 +1,7 @@
 import { OwnerLease } from '../../changes/runner/owner-lease';
 import { errorToRefusal, Refusal } from '../../changes/runner/refusal';
 import type { RemovalContext } from '../../changes/runner/step';
-import { existsOnStorage } from '../../changes/transfer/copy';
+import { existsOnStorage } from '../../changes/transfer/file-operations';
 import { shareddata } from '../../cluster/configuration/resources';
 import { registeredExtraVips } from '../../cluster/state/colocated';
 import { registeredParameters } from '../../cluster/state/group';

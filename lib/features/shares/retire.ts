@@ -1,15 +1,8 @@
 import { join } from 'node:path';
 import { type Step, StepPlan, type StepRun } from '../../changes/runner/step';
 import { dropListing } from '../../changes/transfer/changed-files';
-import {
-  existsOnStorage,
-  finishCopy,
-  flushStorage,
-  killOrphanCopies,
-  moveTree,
-  preCopy,
-  removeEmptyParents,
-} from '../../changes/transfer/copy';
+import { finishCopy, killOrphanCopies, preCopy } from '../../changes/transfer/copy';
+import { existsOnStorage, flushStorage, moveTree, removeEmptyParents } from '../../changes/transfer/file-operations';
 import {
   backupPath,
   isUpdatedInPlace,

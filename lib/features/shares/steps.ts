@@ -1,19 +1,15 @@
 import { join } from 'node:path';
 import { type SetupContext, type Step, type StepIo, StepPlan, type StepRun } from '../../changes/runner/step';
 import { dropListing } from '../../changes/transfer/changed-files';
+import { finishCopy, killOrphanCopies } from '../../changes/transfer/copy';
+import { existsOnStorage, flushStorage, makeParents, moveTree } from '../../changes/transfer/file-operations';
+import { localSize, outageEstimateText, sizeText, spaceProblem } from '../../changes/transfer/space';
 import {
-  existsOnStorage,
-  finishCopy,
-  flushStorage,
   incomingCopy,
   incomingDirectory,
-  killOrphanCopies,
-  makeParents,
-  moveTree,
   preCopyToStaging,
   removeStagingDirectory,
-} from '../../changes/transfer/copy';
-import { localSize, outageEstimateText, sizeText, spaceProblem } from '../../changes/transfer/space';
+} from '../../changes/transfer/staging';
 import { mergeHiddenWrites, mergeIntoShared, recordLocalListing } from '../../changes/transfer/switch/hidden-writes';
 import {
   awaitWriters,

@@ -4,7 +4,8 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Test, test } from 'tap';
 import { dropListing } from '../../../lib/changes/transfer/changed-files';
-import { copyProgress, finishCopy, preCopy, rsyncCopyFlags } from '../../../lib/changes/transfer/copy';
+import { finishCopy, preCopy } from '../../../lib/changes/transfer/copy';
+import { copyProgress, rsyncCopyFlags } from '../../../lib/changes/transfer/rsync';
 import { parseMounts } from '../../../lib/host/storage/mounts';
 
 test("rsync's progress is reported as bytes, rate and time left", async (t) => {

@@ -3,7 +3,8 @@ import { parentDirs, unusedPath } from '../../../host/files/paths';
 import { type FileTree, fileTreeAt } from '../../../host/storage/local-tree';
 import { tryCall } from '../../../ocf/failure';
 import { hasListing, listingFiles } from '../../../xcat/records/listings';
-import { copyEntries, flushStorage } from '../copy';
+import { copyEntries } from '../copy';
+import { flushStorage } from '../file-operations';
 import { entriesText, entryPath, type ListingDiff, type ListingEntry, withListingDiff } from './listing';
 
 // A program that opens a file only for a moment, such as a cron job, cannot be waited for. What it has changed on the side that a switch

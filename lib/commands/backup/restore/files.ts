@@ -4,14 +4,13 @@ import { attachmentPaths, type SetupContext, type Step, StepPlan, type StepRun }
 import {
   existsOnStorage,
   flushStorage,
-  incomingDirectory,
   makeParents,
   moveTree,
   removeEmptyParents,
   removeFromStorage,
-  removeStagingDirectory,
-} from '../../../changes/transfer/copy';
+} from '../../../changes/transfer/file-operations';
 import { localSize, spaceProblem } from '../../../changes/transfer/space';
+import { incomingDirectory, removeStagingDirectory } from '../../../changes/transfer/staging';
 import { killExtraction, tarTimeoutMs, unpack } from '../../../host/files/archive';
 import { isBelow } from '../../../host/files/paths';
 import { runOk } from '../../../host/programs/run';

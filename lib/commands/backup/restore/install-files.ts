@@ -1,7 +1,7 @@
 import { lstatSync, readdirSync, readlinkSync, renameSync, rmSync, type Stats, statSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { ensureDirSync, removeSync } from 'fs-extra';
-import { flushStorage, removeEmptyParents } from '../../../changes/transfer/copy';
+import { flushStorage, removeEmptyParents } from '../../../changes/transfer/file-operations';
 import { sha256, tarTimeoutMs } from '../../../host/files/archive';
 import { findPaths } from '../../../host/files/find';
 import { leadsIntoAny } from '../../../host/files/path-lookup';

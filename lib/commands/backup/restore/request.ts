@@ -1,5 +1,5 @@
 import { errorToRefusal, Refusal } from '../../../changes/runner/refusal';
-import { existsOnStorage } from '../../../changes/transfer/copy';
+import { existsOnStorage } from '../../../changes/transfer/file-operations';
 import { groupId } from '../../../cluster/configuration/model';
 import { shareddata } from '../../../cluster/configuration/resources';
 import { registeredParameters } from '../../../cluster/state/group';

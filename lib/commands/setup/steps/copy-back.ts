@@ -1,14 +1,7 @@
 import { join } from 'node:path';
 import { type RemovalContext, type RemovalStep, type StepIo, StepPlan } from '../../../changes/runner/step';
-import {
-  finishCopy,
-  flushStorage,
-  isFile,
-  preCopy,
-  removeFromStorage,
-  rsyncPaths,
-  skippedMountText,
-} from '../../../changes/transfer/copy';
+import { finishCopy, preCopy } from '../../../changes/transfer/copy';
+import { flushStorage, isFile, removeFromStorage } from '../../../changes/transfer/file-operations';
 import {
   backupPath,
   isUpdatedInPlace,
@@ -20,6 +13,7 @@ import {
   swapIntoPlace,
   updateInPlace,
 } from '../../../changes/transfer/local-copy';
+import { rsyncPaths, skippedMountText } from '../../../changes/transfer/plan-lines';
 import { localSpaceProblem, outageEstimateText, sizeText, totalSize } from '../../../changes/transfer/space';
 import { recordLocalListing } from '../../../changes/transfer/switch/hidden-writes';
 import { requireNoWriters, writerProblems, writerWaitMs } from '../../../changes/transfer/switch/writers';

@@ -3,24 +3,24 @@ import { join } from 'node:path';
 import { isAwaitingNodes } from '../../../changes/runner/membership';
 import { attachmentPaths, type SetupContext, type Step, StepPlan, type StepRun } from '../../../changes/runner/step';
 import { walkTimeoutMs } from '../../../changes/transfer/changed-files';
+import { finishCopy, killOrphanCopies } from '../../../changes/transfer/copy';
 import {
   existsOnStorage,
-  finishCopy,
   flushStorage,
-  incomingCopy,
-  incomingDirectory,
-  killOrphanCopies,
   makeParents,
-  mountPlanLines,
   moveTree,
-  preCopyToStaging,
   removeEmptyParents,
   removeFromStorage,
-  removeStagingDirectory,
-  rsyncCopyFlags,
-  rsyncPaths,
-} from '../../../changes/transfer/copy';
+} from '../../../changes/transfer/file-operations';
+import { mountPlanLines, rsyncPaths } from '../../../changes/transfer/plan-lines';
+import { rsyncCopyFlags } from '../../../changes/transfer/rsync';
 import { localSize, outageEstimateText, sizeText, spaceProblem } from '../../../changes/transfer/space';
+import {
+  incomingCopy,
+  incomingDirectory,
+  preCopyToStaging,
+  removeStagingDirectory,
+} from '../../../changes/transfer/staging';
 import { recordLocalListing } from '../../../changes/transfer/switch/hidden-writes';
 import { excludeFromRollback, recordListing } from '../../../changes/transfer/switch/listing';
 import {

@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { askActiveNode } from '../../../changes/runner/relay/active-node';
 import { type RemovalStep, type SetupContext, type Step, StepPlan } from '../../../changes/runner/step';
-import { removeFromStorage } from '../../../changes/transfer/copy';
+import { removeFromStorage } from '../../../changes/transfer/file-operations';
 import { leaveSharedDirectory } from '../../../changes/transfer/leaving';
 import { unpinStorage } from '../../../cluster/change/storage-pin';
 import { deleteDataSetProperties } from '../../../cluster/property-set';

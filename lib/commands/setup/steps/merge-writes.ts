@@ -1,6 +1,6 @@
 import { isNoNodeAllowed } from '../../../changes/runner/membership';
 import { type SetupContext, type Step, type StepIo, StepPlan } from '../../../changes/runner/step';
-import { existsOnStorage } from '../../../changes/transfer/copy';
+import { existsOnStorage } from '../../../changes/transfer/file-operations';
 import { localChangesText, mergeHiddenWrites } from '../../../changes/transfer/switch/hidden-writes';
 import { localTarget, mergeNewChanges } from '../../../changes/transfer/switch/merge-changes';
 import {

@@ -14,7 +14,7 @@ import {
   moveTree,
   removeEmptyParents,
   removeFromStorage,
-} from '../../../changes/transfer/copy';
+} from '../../../changes/transfer/file-operations';
 import { hasUnrecordedAddress } from '../../../features/extra-vips/steps';
 import { shortListText } from '../../../findings/finding';
 import { resolveLinks } from '../../../host/files/atomic-file';

@@ -1,6 +1,7 @@
 import { test } from 'tap';
-import { mountFilters, mountPlanLines } from '../../../../lib/changes/transfer/copy';
 import { inPlaceCopies } from '../../../../lib/changes/transfer/local-copy';
+import { mountPlanLines } from '../../../../lib/changes/transfer/plan-lines';
+import { mountFilters } from '../../../../lib/changes/transfer/rsync';
 import { strayMounts } from '../../../../lib/host/storage/attach-detach';
 import { fileTreeAt } from '../../../../lib/host/storage/local-tree';
 import { parseMounts } from '../../../../lib/host/storage/mounts';
