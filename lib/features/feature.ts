@@ -1,7 +1,7 @@
 import type { SharedDirectoryInfo } from '../changes/runner/relay/protocol';
 import type { PreparationStep, SetupContext } from '../changes/runner/step';
 import type { ClusterOptions, UngroupedResource } from '../cluster/configuration/model';
-import type { RetiredItems, retiredButRegistered } from '../cluster/state/retired';
+import type { RegisteredItems, RetiredItems } from '../cluster/state/retired';
 import type { Finding, Message } from '../findings/finding';
 import type { VirtualAddress } from '../host/network/virtual-address';
 import type { CrmHandler } from '../host/storage/drbd-configuration';
@@ -108,8 +108,8 @@ export interface RetireFacts extends Pick<SetupContext, 'options' | 'node' | 'di
   readonly request: RetiredItems;
   readonly cluster: Cluster;
   readonly settings: Settings;
-  /** What the cluster still has of the request. Unless that is nothing, this node is active. */
-  readonly registered: ReturnType<typeof retiredButRegistered>;
+  /** The requested items that are still registered. If there are any, this node is the active one. */
+  readonly registered: RegisteredItems;
   /** The addresses to replace: the registered ones, and those whose resource was deleted by hand. None on a passive node. */
   readonly addresses: readonly VirtualAddress[];
   /** The paths whose current data this host has yet to get. */

@@ -22,10 +22,45 @@ export interface NodeStatus {
 }
 
 /** A primitive as the cluster sees it now. All instances of a clone have the same id. */
-export type ResourceStatus = Readonly<ReturnType<typeof resourceStatus>>;
+export interface ResourceStatus {
+  readonly id: string;
+  /** The id of the group that it is a member of. */
+  readonly group: string | undefined;
+  /** Stopped by its target-role. */
+  readonly disabled: boolean;
+  /** Started, Stopped, Starting, Stopping, ... */
+  readonly role: string;
+  /** Its last action has failed, and the cluster neither ignores that nor has dealt with it yet. */
+  readonly failed: boolean;
+  /** False if the cluster neither starts nor stops it, as in maintenance mode. */
+  readonly managed: boolean;
+  /** Its stop has failed, and without fencing the cluster takes no further action on it. */
+  readonly blocked: boolean;
+  /** An operation on it is pending on some node. */
+  readonly pending: boolean;
+  /** Where it is active; more than one node is a serious error. */
+  readonly nodes: readonly string[];
+}
 
 /** A failed action of a resource; also a monitor that returned "degraded" (190). */
-export type FailedAction = Readonly<ReturnType<typeof failedAction>>;
+export interface FailedAction {
+  readonly resource: string;
+  readonly node: string;
+  /** start, stop, monitor, ... */
+  readonly task: string;
+  /** The interval of a recurring operation in ms, otherwise 0. */
+  readonly interval: number;
+  /** The agent's return code. */
+  readonly code: number;
+  /** What the cluster calls the code, such as `not running`. */
+  readonly meaning: string;
+  /** The exit reason of the agent; may be empty. */
+  readonly reason: string;
+  /** A timestamp in Pacemaker's format. */
+  readonly at: string;
+  /** The call id, which distinguishes repeated failures of the same action on a node. */
+  readonly call: string;
+}
 
 /** An entry of the fencing history. */
 export interface FencingEvent {
@@ -41,10 +76,48 @@ export interface FencingEvent {
   readonly at: string;
 }
 
-type Parsed = Awaited<ReturnType<typeof parseClusterState>>;
+/** How often a resource has failed on a node. */
+interface FailCount {
+  readonly resource: string;
+  readonly node: string;
+  /** INFINITY is 1000000. */
+  readonly count: number;
+  /** The count at which the resource is banned from the node. */
+  readonly migrationThreshold: number;
+  /** A timestamp in Pacemaker's format. */
+  readonly lastFailure: string;
+}
+
+/** A negative location score of a resource on a node. */
+interface Ban {
+  /** The id of the constraint, or of its rule. */
+  readonly id: string;
+  readonly resource: string;
+  readonly node: string;
+}
 
 /** What one call of crm_mon reports. */
-export type ClusterState = { readonly [Part in keyof Parsed]: Readonly<Parsed[Part]> };
+export interface ClusterState {
+  /** Cluster nodes, without remote and guest nodes. */
+  readonly nodes: readonly NodeStatus[];
+  /** Stopped resources are listed only with --inactive. */
+  readonly resources: readonly ResourceStatus[];
+  /** The negative location scores, with rules, tags and patterns evaluated. */
+  readonly bans: readonly Ban[];
+  /** Whether the cluster has quorum or ignores its loss. */
+  readonly mayAct: boolean;
+  /** The DC's release, such as 2.1.5. */
+  readonly release: string | undefined;
+  /** The cluster property maintenance-mode. */
+  readonly maintenanceMode: boolean;
+  /** The cluster property stonith-enabled. */
+  readonly fencingEnabled: boolean;
+  readonly failures: readonly FailedAction[];
+  /** Unless called with --exclude=operations, crm_mon omits those of a resource that has no operation on record. */
+  readonly failCounts: readonly FailCount[];
+  /** The fencing history, newest first. Successful events are listed only with --fence-history=2. */
+  readonly fencing: readonly FencingEvent[];
+}
 
 /** Runs crm_mon with further options. @throws Failure `cluster-down`, `unreadable-xml`. */
 export async function clusterState(options: readonly string[] = [], access: ClusterAccess = {}): Promise<ClusterState> {
@@ -54,37 +127,30 @@ export async function clusterState(options: readonly string[] = [], access: Clus
 }
 
 /** Reads the output of `crm_mon --output-as=xml`. @throws Failure `unreadable-xml`. */
-export async function parseClusterState(text: string) {
+export async function parseClusterState(text: string): Promise<ClusterState> {
   const root = await parseXml(text, 'crm_mon');
   const dc = descendants(root, 'current_dc')[0]?.attributes ?? {};
   const options = descendants(root, 'cluster_options')[0]?.attributes ?? {};
   return {
-    /** Cluster nodes, without remote and guest nodes. */
     nodes: childrenOf(root, 'nodes')
       .flatMap((nodes) => childrenOf(nodes, 'node'))
       .filter(({ attributes: { type = 'member' } }) => type === 'member')
       .map(nodeStatus),
-    /** Stopped ones only with --inactive. */
     resources: descendants(root, 'resource').map(resourceStatus),
-    /** The negative location scores, with rules, tags and patterns evaluated. `id` is that of the constraint or of its rule. */
     bans: descendants(root, 'ban').map(({ attributes: { id = '', resource = '', node = '' } }) => ({
       id,
       resource,
       node,
     })),
-    /** Whether the cluster has quorum or ignores its loss. */
     mayAct: dc.with_quorum === 'true' || options['no-quorum-policy'] === 'ignore',
-    /** The DC's release, such as 2.1.5. */
     release: dc.version?.split('-')[0],
     maintenanceMode: isTrue(options['maintenance-mode']),
     // Pacemaker 3.0.2 renamed the property.
     fencingEnabled: isTrue(options['fencing-enabled'] ?? options['stonith-enabled']),
     failures: descendants(root, 'failure').map(failedAction),
-    /** Unless called with --exclude=operations, crm_mon omits those of a resource that has no operation on record. */
     failCounts: descendants(root, 'resource_history')
       .map(failCount)
       .filter(({ count }) => count > 0),
-    /** The newest first. Successful events only with --fence-history=2. */
     fencing: fencingEvents(root),
   };
 }
@@ -107,23 +173,17 @@ function nodeStatus({ attributes }: XmlElement): NodeStatus {
 }
 
 /** crm_simulate writes the same element. A primitive of the CIB reads as a resource that is stopped and unmanaged. */
-export function resourceStatus(resource: XmlElement) {
+export function resourceStatus(resource: XmlElement): ResourceStatus {
   const { attributes, parent } = resource;
   return {
     id: withoutCloneSuffix(attributes.id ?? ''),
     group: parent?.name === 'group' ? parent.attributes.id : undefined,
-    /** Stopped by its target-role. */
     disabled: attributes.target_role?.toLowerCase() === 'stopped',
-    /** Started, Stopped, Starting, Stopping, ... */
     role: attributes.role ?? 'Stopped',
-    /** Its last action has failed, and the cluster neither ignores that nor has dealt with it yet. */
     failed: attributes.failed === 'true' && attributes.failure_ignored !== 'true',
     managed: attributes.managed === 'true',
-    /** Its stop has failed, and without fencing the cluster takes no further action on it. */
     blocked: attributes.blocked === 'true',
-    /** An operation on it is pending on some node. */
     pending: attributes.pending !== undefined,
-    /** Where it is active; more than one node is a serious error. */
     nodes: descendants(resource, 'node').map((node) => node.attributes.name ?? ''),
   };
 }
@@ -134,24 +194,18 @@ export function withoutCloneSuffix(id: string): string {
 }
 
 /** Names of operations are RESOURCE_TASK_INTERVAL; a resource's name may have underscores of its own. */
-function failedAction({ attributes }: XmlElement) {
+function failedAction({ attributes }: XmlElement): FailedAction {
   const key = attributes.op_key ?? attributes.id ?? '';
   const [, resource = key, task = '', interval = '0'] = /^(.*)_([a-z-]+)_(\d+)$/.exec(key) ?? [];
   return {
     resource,
     node: attributes.node ?? '',
-    /** start, stop, monitor, ... */
     task: attributes.task ?? task,
-    /** The interval of a recurring operation in ms, otherwise 0. */
     interval: Number(interval),
     code: Number(attributes.exitcode),
-    /** What the cluster calls the code, such as `not running`. */
     meaning: attributes.exitstatus ?? '',
-    /** The exit reason of the agent; may be empty. */
     reason: decodeEntities(attributes.exitreason ?? ''),
-    /** A timestamp in Pacemaker's format. */
     at: attributes['last-rc-change'] ?? '',
-    /** The call id, which distinguishes repeated failures of the same action on a node. */
     call: attributes.call ?? '',
   };
 }
@@ -163,15 +217,13 @@ export function decodeEntities(text: string): string {
   return text.replace(/&(quot|apos|lt|gt|amp);/g, (whole, name: string) => characters[name] ?? whole);
 }
 
-function failCount({ attributes, parent }: XmlElement) {
+function failCount({ attributes, parent }: XmlElement): FailCount {
   const score = (name: string) => Number(attributes[name]?.replace('INFINITY', '1000000'));
   return {
     resource: attributes.id ?? '',
     node: parent?.attributes.name ?? '',
-    /** INFINITY is 1000000. */
     count: score('fail-count'),
     migrationThreshold: score('migration-threshold'),
-    /** A timestamp in Pacemaker's format. */
     lastFailure: attributes['last-failure'] ?? '',
   };
 }

@@ -12,7 +12,17 @@ interface Member {
 }
 
 /** The votes as corosync counts them now. */
-export type Votes = NonNullable<ReturnType<typeof parseVotes>>;
+export interface Votes {
+  /** The votes that a partition needs; 1 with two_node. */
+  readonly quorum: number;
+  /** The votes of the whole cluster, including those of absent nodes. */
+  readonly expected: number;
+  /** Whether auto_tie_breaker is in effect. */
+  readonly hasTieBreaker: boolean;
+  /** The votes that the quorum device can give; 0 if there is none. */
+  readonly deviceVotes: number;
+  readonly members: readonly Member[];
+}
 
 /** Asks votequorum. Undefined if it does not answer. */
 export async function queryVotes(deadline: Deadline): Promise<Votes | undefined> {
@@ -20,7 +30,7 @@ export async function queryVotes(deadline: Deadline): Promise<Votes | undefined>
   return parseVotes((await run('corosync-quorumtool', ['-s', '-p', '-i'], { deadline, timeoutMs: 5000 })).stdout);
 }
 
-export function parseVotes(text: string) {
+export function parseVotes(text: string): Votes | undefined {
   const number = (label: string) => Number(new RegExp(`^${label}: +(\\d+)`, 'm').exec(text)?.[1]);
   const members = [...text.matchAll(/^ *([1-9]\d*) +(\d+) +(\S+)/gm)].map(([, id = '', votes, flags = '']): Member => {
     const device = flags.startsWith('A,V,') ? 'voting' : flags.startsWith('A,') ? 'not-voting' : 'absent';
@@ -28,7 +38,6 @@ export function parseVotes(text: string) {
   });
   if (Number.isNaN(number('Quorum')) || members.length === 0) return undefined;
   return {
-    /** The votes that a partition needs; 1 with two_node. */
     quorum: number('Quorum'),
     expected: number('Expected votes'),
     hasTieBreaker: /^Flags:.*\bAutoTieBreaker\b/m.test(text),

@@ -51,15 +51,21 @@ interface Notes extends CibEdits {
   readonly formerTimeouts: Readonly<Record<string, string>>;
 }
 
-/** The model to load into this cluster, and how it differs from the current CIB. `isNew`: the group is not registered yet. */
-export type MergedModel = ReturnType<typeof mergeModel>;
+/** The model to load into this cluster, and how it differs from the current CIB. */
+export interface MergedModel extends CibEdits {
+  readonly model: ClusterModel;
+  /** The group is not registered yet. */
+  readonly isNew: boolean;
+  /** The administrator's settings that differ from the model, and are kept. */
+  readonly kept: string[];
+}
 
 /**
  * Merges the administrator's settings on our objects into the model. Once registered, meta attributes and the times and attributes of
  * operations belong to the administrator, so only missing ones are added. Parameters that were given are set; all others are kept. @throws
  * Failure `id-taken` when one of our ids belongs to something else, `partly-registered`.
  */
-export function mergeModel(model: ClusterModel, cib: Cib) {
+export function mergeModel(model: ClusterModel, cib: Cib): MergedModel {
   const notes: Notes = { changes: [], kept: [], outdated: [], merges: [], formerTimeouts: formerTimeouts(cib) };
   const group = findResource(cib, model.id);
   requireWholeGroup(model, cib, group);

@@ -7,7 +7,7 @@ import {
   isArbiterId,
   powerOnAttribute,
 } from '../../pacemaker/fencing/devices';
-import { defaultFencing, deviceOf, type Fencing } from '../../pacemaker/fencing/topology';
+import { defaultFencing, deviceOf, type Fencing, type Level } from '../../pacemaker/fencing/topology';
 import { arbitratedDevices, plannedFencing } from '../fencing/plan';
 import type { FenceDeviceSpec } from '../fencing/request';
 import { isUngroupedCoreId } from './colocated';
@@ -90,6 +90,13 @@ export interface Constraint {
   readonly [attribute: string]: string;
 }
 
+/** Gives a resource a score on one node. */
+interface LocationConstraint extends Constraint {
+  readonly rsc: string;
+  readonly node: string;
+  readonly score: string;
+}
+
 /** A resource outside the group, with its meta attributes and constraints. */
 export interface ConstrainedResource {
   readonly resource: Resource;
@@ -118,7 +125,35 @@ export interface UngroupedResource extends ConstrainedResource {
 }
 
 /** Everything that is registered in the cluster; the renderers write it in three formats. */
-export type ClusterModel = Readonly<ReturnType<typeof buildModel>>;
+export interface ClusterModel {
+  /** The id of the group. */
+  readonly id: string;
+  /** The members of the group, in start order. */
+  readonly resources: readonly Resource[];
+  /** The meta attributes of the group. */
+  readonly meta: NvpairSet;
+  /** xcat-network, which runs DNS, DHCP and similar services beside the group. */
+  readonly network: UngroupedResource;
+  /** The resources that the features add, and xcat-disk. */
+  readonly further: readonly UngroupedResource[];
+  /** The resource that mounts the shared directory, if it is registered with the group. */
+  readonly filesystem: UngroupedResource | undefined;
+  /** Starts the group after the storage. */
+  readonly order: Constraint | undefined;
+  /** Keeps the group on the node that has the storage. */
+  readonly colocation: Constraint | undefined;
+  /** Bans from each node that is not set up, where xcatd would start on its local tables. If undefined, the cluster's bans stay. */
+  readonly locations: readonly LocationConstraint[] | undefined;
+  /** The preferred node (--prefer). Its score is lower than the group's stickiness. */
+  readonly preference: LocationConstraint | undefined;
+  /** The fencing devices that --fence and --sbd ask for. */
+  readonly fences: readonly FenceDevice[];
+  readonly arbiter: Arbiter | undefined;
+  /** Places the group on the node that reaches the most addresses of --ping. */
+  readonly connectivity: PingClone | undefined;
+  /** The cluster properties that an option asks for, in the set that all tools write them into. */
+  readonly properties: NvpairSet;
+}
 
 export const groupId = 'g-xcat';
 export const orderId = 'g-xcat-after-storage';
@@ -168,7 +203,7 @@ export const tuningProperties = {
   'stonith-max-attempts': '1000',
 } as const satisfies Readonly<Record<string, string>>;
 
-export function buildModel(options: GroupOptions, surroundings: ClusterOptions = {}) {
+export function buildModel(options: GroupOptions, surroundings: ClusterOptions = {}): ClusterModel {
   const { filesystem, noFencing, notOn, prefer, fences = [], existing = defaultFencing, ping } = surroundings;
   const fencing = plannedFencing(existing, fences);
   const storage = filesystem ? { id: filesystemId, promoted: false } : surroundings.storage;
@@ -196,30 +231,24 @@ export function buildModel(options: GroupOptions, surroundings: ClusterOptions =
     meta: nvpairSet(`${groupId}-meta_attributes`, groupMeta),
     network: buildNetwork(options),
     further,
-    /** The resource that mounts the shared directory, if it is registered with the group. */
     filesystem: filesystem && buildFilesystem(filesystem, options.directory, isReplicated),
-    /** Starts the group after the storage. */
     order: storage && {
       id: orderId,
       first: storage.id,
       'first-action': storage.promoted ? 'promote' : 'start',
       next: groupId,
     },
-    /** Keeps the group on the node that has the storage. */
     colocation: storage && {
       id: colocationId,
       rsc: groupId,
       'with-rsc': storage.id,
       'with-rsc-role': storage.promoted ? promoted : 'Started',
     },
-    /** Bans from each node that is not set up, where xcatd would start on its local tables. If undefined, the cluster's bans stay. */
     locations: notOn && banned.flatMap((rsc) => bansOf(rsc, notOn)),
-    /** Weaker than the group's stickiness. */
     preference: prefer === undefined ? undefined : { id: 'g-xcat-prefers', rsc: groupId, node: prefer, score: '50' },
     fences: fences.map((request) => buildFence(request, fencing)),
     arbiter: buildArbiter(options, ping, existing, fencing),
     connectivity: ping && buildConnectivity(ping),
-    /** Cluster properties, each only on request, in the set that all tools write them into. */
     properties: nvpairSet('cib-bootstrap-options', {
       ...(surroundings.tuneCluster ? tuningProperties : {}),
       ...(noFencing ? { 'stonith-enabled': 'false' } : {}),
@@ -316,13 +345,23 @@ export function nvpairSet(id: string, values: Readonly<Record<string, string>>):
  */
 export const fenceDeviceMeta = { 'failure-timeout': '5min' };
 
-export type FenceDevice = ReturnType<typeof buildFence>;
+/** A fencing device that the set-up registers. */
+export interface FenceDevice {
+  readonly device: Resource;
+  /** The parameters that must not appear in any program's arguments. */
+  readonly secrets: readonly Nvpair[];
+  readonly meta: NvpairSet;
+  /** The target: a node, or `all`. */
+  readonly node: string;
+  /** The id of the constraint that bans the device from its target; empty if there is no such ban. */
+  readonly keptOff: string;
+}
 
 /**
- * Builds a fencing device for one node, or for all nodes. `keptOff` is the id of the constraint that bans it from its target, since a node
- * cannot reliably fence itself. A device that provides unfencing has no such ban, because the target needs it to unfence itself.
+ * Builds a fencing device for one node, or for all nodes. It is banned from its target, since a node cannot reliably fence itself. A device
+ * that provides unfencing has no such ban, because the target needs it to unfence itself.
  */
-function buildFence({ node, agent, secrets = [] }: FenceDeviceSpec, fencing: Fencing) {
+function buildFence({ node, agent, secrets = [] }: FenceDeviceSpec, fencing: Fencing): FenceDevice {
   const id = fenceId(node);
   const { params = {}, providesUnfencing = false, defersPowerOn = false } = deviceOf(fencing, id) ?? {};
   const device = buildResource(id, agent, params, [['monitor', '60s', '60s']]);
@@ -340,14 +379,21 @@ function buildFence({ node, agent, secrets = [] }: FenceDeviceSpec, fencing: Fen
 }
 
 /** A fencing device that fences no node. It runs before the other devices, and decides whether this node may fence the target. */
-export type Arbiter = NonNullable<ReturnType<typeof buildArbiter>>;
+export interface Arbiter {
+  /** The arbiter, then its copies for further levels. */
+  readonly devices: readonly (Resource & { readonly meta: NvpairSet })[];
+  /** The whole topology. After the model has been reconciled with the CIB, only the new levels. */
+  readonly levels: readonly Level[];
+  /** The devices that follow it in a level, with the settings that they need there. */
+  readonly guarded: readonly Device[];
+}
 
 function buildArbiter(
   { ip, nic }: GroupOptions,
   ping: readonly string[] | undefined,
   existing: Fencing,
   fencing: Fencing,
-) {
+): Arbiter | undefined {
   const arbiter = deviceOf(fencing, arbiterId);
   if (!arbiter) return undefined;
   const params = { ip, ...(nic && { nic }), ...(ping && { ping: ping.join(' ') }), ...arbiter.params };
@@ -358,11 +404,8 @@ function buildArbiter(
     meta: nvpairSet(`${id}-meta_attributes`, deviceOf(existing, id) ? {} : fenceDeviceMeta),
   });
   return {
-    /** The arbiter, then its copies for further levels. */
     devices: fencing.devices.filter(({ id }) => isArbiterId(id)).map(build),
-    /** The whole topology. After the model has been reconciled with the CIB, only the new levels. */
     levels: fencing.levels,
-    /** The devices behind it, with the settings that they need there. */
     guarded: arbitratedDevices(fencing),
   };
 }

@@ -1,6 +1,8 @@
 import { isBelow, trimSlash } from '../../host/files/paths';
+import type { VirtualAddress } from '../../host/network/virtual-address';
 import { wordsOf } from '../../ocf/parameters';
 import { type Cib, clusterNodes } from '../../pacemaker/cib';
+import type { SiteUnit } from '../configuration/colocated';
 import { shareddata } from '../configuration/resources';
 import { readPropertySet } from '../property-set';
 import { registeredExtraVips, registeredUnits } from './colocated';
@@ -21,8 +23,14 @@ export function registeredShares(cib: Cib): string[] {
   return wordsOf(registeredParameters(cib)?.[shareddata.name]?.shares).map(trimSlash);
 }
 
-/** Those of them that the cluster still has. */
-export function retiredButRegistered({ shares, units, extraVips }: RetiredItems, cib: Cib) {
+/** The retired items that the cluster still has. Units and addresses come with the ids of their resources. */
+export interface RegisteredItems {
+  readonly shares: readonly string[];
+  readonly units: readonly (SiteUnit & { readonly id: string })[];
+  readonly extraVips: readonly (VirtualAddress & { readonly id: string })[];
+}
+
+export function retiredButRegistered({ shares, units, extraVips }: RetiredItems, cib: Cib): RegisteredItems {
   return {
     shares: registeredShares(cib).filter((path) => shares.includes(path)),
     units: registeredUnits(cib).filter(({ name }) => units.includes(name)),

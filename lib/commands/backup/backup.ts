@@ -12,7 +12,7 @@ import { type Fact, requiredValue, valueIfKnown } from '../../inspection/fact';
 import type { Cluster } from '../../inspection/facts/cluster';
 import type { Settings } from '../../inspection/facts/settings';
 import { databaseTool, tar, toolFacts } from '../../inspection/facts/tools';
-import { factQueries } from '../../inspection/queries';
+import { type FactQueries, factQueries } from '../../inspection/queries';
 import { toolFinding } from '../../inspection/rules/host';
 import { Deadline } from '../../ocf/deadline';
 import { errorText } from '../../ocf/failure';
@@ -50,7 +50,6 @@ interface Written {
 }
 
 type BackupIo = Omit<StepIo, 'progress'>;
-type Site = ReturnType<typeof factQueries>;
 
 /**
  * Backs up the management node if it runs here, and returns the path of the backup. On a passive node, returns the name of the active node.
@@ -80,7 +79,12 @@ function otherActiveNode(answer: Fact<Cluster | undefined>): string {
   throw new Error(`no backup was made: ${why}; see xcatha-setup status`);
 }
 
-async function backUpHere(request: BackupRequest, directory: string, site: Site, running: BackupIo): Promise<Written> {
+async function backUpHere(
+  request: BackupRequest,
+  directory: string,
+  site: FactQueries,
+  running: BackupIo,
+): Promise<Written> {
   const { destination, withInstall, keep } = request;
   const { manifest, about, cib } = await describe(directory, site);
   // Backup names have a resolution of one second.
@@ -108,7 +112,7 @@ async function backUpHere(request: BackupRequest, directory: string, site: Site,
 }
 
 /** Collects the manifest, the CIB and the index's description of the pair. @throws Refusal; Failure `storage-*`. */
-async function describe(directory: string, site: Site) {
+async function describe(directory: string, site: FactQueries) {
   const { manifest, owner, records } = requiredValue(await site.storage());
   const settings = await site.registered();
   const record = records.find(({ node }) => node === owner?.node) ?? records[0];

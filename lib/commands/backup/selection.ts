@@ -25,7 +25,19 @@ export interface DataLayout {
   readonly destination: string;
 }
 
-export type FileSelection = Awaited<ReturnType<typeof selectFiles>>;
+/** Which of the site's files a backup saves, and which it leaves out. */
+export interface FileSelection {
+  /** Files and directories outside the shared data, and the links that lead to them. */
+  readonly local: readonly string[];
+  /** Files that xCAT reads and that are inside something that is left out, such as a package list in an image's root. */
+  readonly exceptions: readonly string[];
+  /** Installation media and images, which xCAT's commands can recreate. */
+  readonly reproducible: readonly ExcludedPath[];
+  /** Referenced paths that are not saved for some other reason. */
+  readonly unsaved: readonly ExcludedPath[];
+  /** Errors from reading list files. The files that those lists name may be missing. */
+  readonly unread: readonly string[];
+}
 
 /** The operating system's files. A backup has those that xCAT needs, but a restore replaces none. */
 export const systemPaths = unshareablePaths.filter((path) => !path.endsWith('/tmp'));
@@ -41,7 +53,12 @@ export function storedPath(path: string, { directory, shared }: Pick<DataLayout,
 }
 
 /** Selects the files that the tables name, the `others`, and the targets of the links among them. @throws Error. */
-export async function selectFiles(tables: TableRows, others: readonly string[], layout: DataLayout, stop: AbortSignal) {
+export async function selectFiles(
+  tables: TableRows,
+  others: readonly string[],
+  layout: DataLayout,
+  stop: AbortSignal,
+): Promise<FileSelection> {
   const { shared, install, foreign, destination } = layout;
   const directory = realpathSync(layout.directory);
   const asSeen = (place: string) => {
@@ -106,20 +123,16 @@ export async function selectFiles(tables: TableRows, others: readonly string[], 
   // A path of --share is saved whole.
   const inShare = (path: string) => isBelow(path, shared) && !isBelow(path, install);
   return {
-    /** Files and directories outside the shared data, and the links that lead to them. */
     local: outermostPaths(local).sort(),
-    /** Files that xCAT reads and that are inside something that is left out, such as a package list in an image's root. */
     exceptions: outermostPaths(exceptions)
       .sort()
       .filter((path) => !inShare(path)),
     reproducible: leftOut
       .filter((path) => !inShare(path))
       .map((path): ExcludedPath => ({ path, reason: made.get(path) ?? '', isReproducible: true })),
-    /** Referenced paths that are not saved for some other reason. */
     unsaved: outermostPaths(unsaved.keys())
       .sort()
       .map((path) => ({ path, reason: unsaved.get(path) ?? '' })),
-    /** Errors from reading list files. The files that those lists name may be missing. */
     unread,
   };
 }

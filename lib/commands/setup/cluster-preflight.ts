@@ -1,13 +1,15 @@
 import { refuseProblems } from '../../changes/runner/refusal';
+import type { SetupContext } from '../../changes/runner/step';
 import { network } from '../../cluster/configuration/resources';
 import { requestedDevices } from '../../cluster/fencing/request';
 import { reviewFencing } from '../../cluster/fencing/review';
 import { bannedNodes, registeredParameters } from '../../cluster/state/group';
 import { resolveStorage } from '../../cluster/state/storage';
 import { storageFeature } from '../../features/features';
+import type { Finding, Message } from '../../findings/finding';
 import type { AttachMode } from '../../host/storage/shared-path';
 import { valueIfKnown } from '../../inspection/fact';
-import { requiredCluster } from '../../inspection/facts/cluster';
+import { type Cluster, requiredCluster } from '../../inspection/facts/cluster';
 import { clusterAddresses } from '../../inspection/facts/host-addresses';
 import type { FactQueries } from '../../inspection/queries';
 import { cibConflicts, nodeNamesFinding, pacemakerReleaseFinding, unlistedNodes } from '../../inspection/rules/cluster';
@@ -20,8 +22,27 @@ import type { SetupOptions } from '../../options';
 import { findResource } from '../../pacemaker/cib';
 import { arbiterId, hasWatchdog } from '../../pacemaker/fencing/devices';
 
+/** What the preflight has learnt from the cluster. */
+export interface ExaminedCluster {
+  readonly cluster: Cluster;
+  /** The part of the set-up's context that follows from the cluster alone. */
+  readonly ofCluster: Pick<
+    SetupContext,
+    'clusterAddresses' | 'unlisted' | 'registered' | 'banned' | 'registeredAttach' | 'findsOwnNic' | 'hasWatchdog'
+  >;
+  /** Findings that do not stop the set-up. */
+  readonly findings: readonly (Finding | undefined)[];
+  /** The cluster lacks xcat-network, or the arbiter for the requested fencing devices. */
+  readonly addsLaterResources: boolean;
+  readonly fencingWarnings: readonly Message[];
+}
+
 /** @throws Refusal; Failure where the cluster does not answer, has no fencing or no resource for --after, or --fence cannot be read. */
-export async function examineCluster(site: FactQueries, options: SetupOptions, deadline: Deadline) {
+export async function examineCluster(
+  site: FactQueries,
+  options: SetupOptions,
+  deadline: Deadline,
+): Promise<ExaminedCluster> {
   const answer = await site.cluster();
   // Check the release first, since the output of an old crm_mon cannot be parsed.
   const release = pacemakerReleaseFinding(
@@ -53,7 +74,6 @@ export async function examineCluster(site: FactQueries, options: SetupOptions, d
   refuseProblems(nodeNamesProblem(options, fenced, cluster), unsafeRepairProblem(cib, nodeRunningGroup(cluster)));
   return {
     cluster,
-    /** The part of the set-up's context that follows from the cluster alone. */
     ofCluster: {
       clusterAddresses: clusterAddresses(cib),
       unlisted,

@@ -62,8 +62,8 @@ import { directoryLocationProblem, type ResolvedOptions, type SetupOptions } fro
 import { firewallWarnings } from '../../readiness/firewall';
 import { notInstalledReason } from '../../xcat/installation';
 import { configuredSharedPaths, standardPaths } from '../../xcat/layout';
-import type { NodeAddress } from '../../xcat/records/node-record';
-import { examineCluster } from './cluster-preflight';
+import type { NodeAddress, NodeRecord } from '../../xcat/records/node-record';
+import { type ExaminedCluster, examineCluster } from './cluster-preflight';
 import { databasePassword } from './database-preflight';
 import { preliminaryFencingStep, storageAwaitsFencing } from './early-fencing';
 import { optionMismatches, resolveOptions } from './resolve-options';
@@ -110,9 +110,49 @@ interface Survey {
   readonly problems: Problems;
 }
 
-/** Each phase adds its results to those of the phase before. */
-type Host = Awaited<ReturnType<typeof examineHost>> & { readonly storage: StorageFacts };
-type Member = ReturnType<typeof withMembership>;
+/** The result of the first phase: what does not depend on the data set. */
+interface ExaminedHost extends Survey, ExaminedCluster {
+  /** The virtual address, with its interface and prefix on this node. */
+  readonly address: NicAddress;
+  /** The addresses that this node has now. */
+  readonly held: readonly NicAddress[];
+  /** Set if a feature provides the shared directory, as --drbd does. */
+  readonly provided: ProvidedStorage | undefined;
+  /** Undefined if a preliminary step must mount the shared directory first. */
+  readonly storage: StorageFacts | undefined;
+}
+
+/** A host whose shared directory could be examined. */
+interface Host extends ExaminedHost {
+  readonly storage: StorageFacts;
+}
+
+/** The result of the second phase: this node's place in the data set. */
+interface Member extends Host {
+  /** The id of the data set that this node belongs to. */
+  readonly localSet: string | undefined;
+  /** The journal of an earlier run, if this node still belongs to a data set. */
+  readonly former: Journal | undefined;
+  /** The journal of an unfinished run that has done more than mount the storage. */
+  readonly interrupted: Journal | undefined;
+  /** The records of the cluster nodes that have joined the data set. */
+  readonly records: readonly NodeRecord[];
+  readonly ownRecord: NodeRecord | undefined;
+  /** The records of the other nodes. */
+  readonly others: readonly NodeRecord[];
+  /** The records, without the nodes that have left the cluster. */
+  readonly living: readonly NodeRecord[];
+  /** The nodes that have a record but have left the cluster, if this host is a replacement. */
+  readonly departed: readonly string[];
+  /** The node that runs the group. */
+  readonly activeOn: string | undefined;
+  /** This node belongs to no data set, and has not begun to join one. */
+  readonly isUnattached: boolean;
+  /** This host has yet to join the data set. */
+  readonly isNew: boolean;
+  /** This node has xCAT's tables, so this run examines the files that they name. */
+  readonly takesData: boolean;
+}
 
 /**
  * Checks the node, the cluster and the shared directory without changing anything, and builds the context of the set-up. If a preliminary
@@ -136,8 +176,8 @@ export async function preflight(
   return provided ? provided.preliminaryStep(log) : preliminaryFencingStep(options, cluster);
 }
 
-/** Checks what does not depend on the data set. `storage` is undefined if a preliminary step must mount it. @throws XcatMissing; Refusal. */
-async function examineHost(survey: Survey) {
+/** Checks what does not depend on the data set. @throws XcatMissing; Refusal. */
+async function examineHost(survey: Survey): Promise<ExaminedHost> {
   const { options, relayed, site, deadline, problems } = survey;
   const examined = await problems.attempt(() => examineCluster(site, options, deadline));
   const placed = await problems.attempt(() => placeVip(site, options));
@@ -272,7 +312,7 @@ async function admit(host: Host, log: Log): Promise<SetupContext> {
 }
 
 /** Determines this node's place in the data set. `localSet` is the set that this node belongs to, if any. */
-function withMembership(host: Host, localSet: string | undefined) {
+function withMembership(host: Host, localSet: string | undefined): Member {
   const { options, earlier, cluster, ofCluster, storage } = host;
   const { restore } = options;
   const { node, clusterNodes } = cluster;
@@ -300,11 +340,9 @@ function withMembership(host: Host, localSet: string | undefined) {
     records,
     ownRecord,
     others: records.filter((record) => record.node !== node),
-    /** The records, without the nodes that have left the cluster. */
     living: records.map((record) => withoutRemovedNodes(record, clusterNodes, departed.length > 0 ? node : undefined)),
     departed,
     activeOn,
-    /** This node belongs to no data set, and has not begun to join one. */
     isUnattached,
     // The record may belong to replaced hardware with the same name.
     isNew: !ownRecord || isUnattached,

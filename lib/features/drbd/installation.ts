@@ -24,17 +24,27 @@ export function missingPrograms(major: number, fstype: string): { readonly progr
 }
 
 /** A resource in this node's configuration, up or not. */
-export type ConfiguredResource = Awaited<ReturnType<typeof configuredResources>>[number];
+export interface ConfiguredResource {
+  readonly name: string;
+  /** It is configured for other hosts only. One of them may be the other node. */
+  readonly isElsewhere: boolean;
+  /** The devices of its data and meta-data on this node. */
+  readonly disks: readonly string[];
+  /** The minor numbers of its DRBD devices, on all of its hosts. */
+  readonly minors: readonly number[];
+  /** Its ports, on all of its hosts. */
+  readonly ports: readonly number[];
+}
 
 /** @throws Error where drbdadm cannot read its configuration, or does not answer. */
-export async function configuredResources() {
+export async function configuredResources(): Promise<ConfiguredResource[]> {
   if (!existsSync('/etc/drbd.conf'))
     throw new Error(`there is no /etc/drbd.conf: reinstall ${drbdPackages().utilities}`);
   // Without --dry-run, drbdadm prints nothing if any resource has an address that is not up at the moment.
   const dump = await run('drbdadm', ['--dry-run', 'dump'], { env: noUsageCountEnv });
   if (dump.code !== 0 && !/no resources defined/.test(dump.stderr))
     throw new Error(`DRBD's configuration has an error: ${failureText(dump)}`);
-  const resources = [];
+  const resources: ConfiguredResource[] = [];
   for (const text of dump.stdout.split(/^(?=# resource )/m)) {
     const [, name, placement] = /^# resource "?(.+?)"? on \S+: (.*)/.exec(text) ?? [];
     if (name === undefined) continue;
@@ -45,11 +55,8 @@ export async function configuredResources() {
     const mayHaveDisks = placement === 'not ignored, not stacked';
     resources.push({
       name,
-      /** It is configured for other hosts only. One of them may be the other node. */
       isElsewhere: placement?.startsWith('ignored') ?? false,
-      /** The devices of its data and meta-data on this node. */
       disks: mayHaveDisks ? await localDisks(name, numbers(/^\s*volume (\d+) \{/gm)) : [],
-      /** Its minors and ports on all of its hosts. */
       minors: numbers(/\bminor\s+(\d+);/g),
       ports: numbers(/\b(?:(?:ipv[46]|ssocks|sdp) \S+:|port )(\d+)/g),
     });

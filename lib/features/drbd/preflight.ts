@@ -51,7 +51,30 @@ import { drbdCloneId } from './resources';
 
 // The preflight for --drbd: determines what it involves on this node, before anything is changed.
 
-export type DrbdSetup = NonNullable<Awaited<ReturnType<typeof resolveDrbd>>>;
+/** What --drbd has to set up on this node. */
+export interface DrbdSetup {
+  readonly part: DrbdSetupMode;
+  /** The record in the CIB, or the one that the first node is about to store there. */
+  readonly record: DrbdRecord;
+  /** The local disk that --drbd names. */
+  readonly disk: BlockDevice;
+  /** The major version of the kernel module: 8 or 9. */
+  readonly major: number;
+  /** The file system on the DRBD device. */
+  readonly filesystem: FileSystemRequest;
+  /** The disk needs meta-data. */
+  readonly isBlank: boolean;
+  /** The resource file names this disk. */
+  readonly isConfigured: boolean;
+  /** Pacemaker controls the resource. */
+  readonly isRegistered: boolean;
+  /** This host replaces one with a different name or address, which is still in the other node's resource file. */
+  readonly changesPeer: boolean;
+  /** The resource file of the active node, with the site's changes, where this node needs one. */
+  readonly activeFile: string | undefined;
+  /** This is the first node, and it has not made the file system yet. */
+  readonly needsFormat: boolean;
+}
 
 /** The set-up's context with what the preflight has found for DRBD. */
 export interface DrbdContext extends SetupContext {
@@ -73,7 +96,13 @@ export interface DrbdUndo {
 const firstPort = 7788;
 
 /** Checks --drbd and returns what has to be set up, or undefined without that option. @throws Refusal; Error. */
-export async function resolveDrbd({ options, cluster, earlier, relayed, deadline }: StorageInputs) {
+export async function resolveDrbd({
+  options,
+  cluster,
+  earlier,
+  relayed,
+  deadline,
+}: StorageInputs): Promise<DrbdSetup | undefined> {
   const interrupted = earlier?.unfinished ? earlier : undefined;
   const { cib, node } = cluster;
   const stored = readDrbdRecord(cib);
@@ -146,23 +175,15 @@ export async function resolveDrbd({ options, cluster, earlier, relayed, deadline
   );
   return {
     part,
-    /** The record in the CIB, or the one that the first node is about to store there. */
     record,
     disk,
-    /** The major version of the kernel module: 8 or 9. */
     major,
     filesystem,
-    /** The disk needs meta-data. */
     isBlank,
-    /** The resource file names this disk. */
     isConfigured,
-    /** Pacemaker controls the resource. */
     isRegistered,
-    /** This host replaces one with a different name or address, which is still in the other node's resource file. */
     changesPeer,
-    /** The resource file of the active node, with the site's changes, where this node needs one. */
     activeFile: relayed?.drbdFile,
-    /** This is the first node, and it has not made the file system yet. */
     needsFormat: part === 'first' && !hasFormatted,
   };
 }

@@ -6,11 +6,23 @@ import type { ClusterStatus } from '../../cluster/state/status';
 import { localUnits } from '../../host/programs/local-units';
 import type { Deadline } from '../../ocf/deadline';
 import type { Cib } from '../../pacemaker/cib';
+import type { FailedAction } from '../../pacemaker/crm-mon';
 
-export type UnitState = ReturnType<typeof unitStates>[number];
+/** A unit of the site (--unit) as the cluster sees it now. */
+export interface UnitState extends SiteUnit {
+  /** The id of its resource. */
+  readonly id: string;
+  /** Started, Stopped, Starting, Stopping, ... */
+  readonly role: string;
+  /** The node on which it is active. */
+  readonly node: string | undefined;
+  /** Stopped by its target-role. */
+  readonly disabled: boolean;
+  readonly failures: readonly FailedAction[];
+}
 
-/** The current state of the site's units. `disabled`: stopped by its target-role. */
-export function unitStates(cib: Cib, { units, failures }: ClusterStatus) {
+/** The current state of the site's units. */
+export function unitStates(cib: Cib, { units, failures }: ClusterStatus): UnitState[] {
   return registeredUnits(cib).map((unit) => {
     const { role = 'Stopped', nodes = [], disabled = false } = units.find(({ id }) => id === unit.id) ?? {};
     return {

@@ -59,7 +59,23 @@ export interface DeviceProperties {
 export type PropertiesById = Readonly<Record<string, DeviceProperties | undefined>>;
 
 /** A fencing device, registered or about to be. */
-export type Device = Readonly<ReturnType<typeof newDevice>>;
+export interface Device {
+  readonly id: string;
+  /** The fence agent, such as fence_ipmilan. */
+  readonly agent: string;
+  /** Its instance attributes, including Pacemaker's own pcmk_* parameters. */
+  readonly params: Readonly<Record<string, string>>;
+  readonly traits: DeviceProperties;
+  readonly kind: DeviceKind;
+  /** False if it is stopped by its target-role, or is a watchdog device in a cluster without watchdog fencing. */
+  readonly isEnabled: boolean;
+  /** It has the meta attribute provides=unfencing. */
+  readonly providesUnfencing: boolean;
+  /** It has `powerOnAttribute`. */
+  readonly defersPowerOn: boolean;
+  /** The cluster nodes that a constraint keeps from using it. */
+  readonly bannedFrom: readonly string[];
+}
 
 /** The cluster's fencing devices, with the implicit one of diskless SBD. */
 export function readDevices(cib: Cib, traits: PropertiesById = {}): Device[] {
@@ -89,7 +105,7 @@ export function newDevice(
   agent: string,
   params: Readonly<Record<string, string>>,
   traits: DeviceProperties = assumedTraits(agent),
-) {
+): Device {
   return {
     id,
     agent,
@@ -97,12 +113,9 @@ export function newDevice(
     traits,
     kind: kindOf(agent, traits),
     isEnabled: true,
-    /** It has the meta attribute provides=unfencing. */
     providesUnfencing: false,
-    /** It has `powerOnAttribute`. */
     defersPowerOn: false,
-    /** The cluster nodes that a constraint keeps from using it. */
-    bannedFrom: [] as readonly string[],
+    bannedFrom: [],
   };
 }
 

@@ -24,7 +24,29 @@ export interface Level {
 }
 
 /** How a cluster fences its nodes. */
-export type Fencing = Readonly<ReturnType<typeof readFencing>>;
+export interface Fencing {
+  /** The fencing devices, including the implicit one of diskless SBD. */
+  readonly devices: readonly Device[];
+  /** The fencing topology of all nodes, in the order of the levels' indexes. */
+  readonly levels: readonly Level[];
+  /** All nodes, remote ones too. */
+  readonly nodes: readonly FencingTarget[];
+  /** Whether a fenced node is to be rebooted, not powered off (stonith-action). */
+  readonly reboots: boolean;
+  /** How long a device may take unless it says otherwise (stonith-timeout). */
+  readonly timeoutMs: number;
+  /** priority-fencing-delay, if any resource has the priority that brings it into effect. */
+  readonly priorityDelayMs: number;
+}
+
+/** A node that the cluster may have to fence. */
+interface FencingTarget {
+  readonly name: string;
+  /** Only cluster nodes run fence agents. */
+  readonly isClusterNode: boolean;
+  /** Its permanent node attributes, by which a level can select it. */
+  readonly attributes: Readonly<Record<string, string>>;
+}
 
 const defaultTimeoutMs = 60_000;
 
@@ -38,10 +60,9 @@ export const defaultFencing: Fencing = {
   priorityDelayMs: 0,
 };
 
-export function readFencing(cib: Cib, traits: PropertiesById = {}) {
+export function readFencing(cib: Cib, traits: PropertiesById = {}): Fencing {
   const nodes = allNodes(cib).map((name) => ({
     name,
-    /** Only cluster nodes run fence agents. */
     isClusterNode: clusterNodes(cib).includes(name),
     attributes: permanentAttributes(cib, name),
   }));
@@ -54,13 +75,9 @@ export function readFencing(cib: Cib, traits: PropertiesById = {}) {
   return {
     devices: readDevices(cib, traits),
     levels,
-    /** All nodes, remote ones too. */
     nodes,
-    /** Whether a fenced node is to be rebooted, not powered off (stonith-action). */
     reboots: (fencingProperty(cib, 'action') ?? 'reboot') === 'reboot',
-    /** How long a device may take unless it says otherwise (stonith-timeout). */
     timeoutMs: durationMs(fencingProperty(cib, 'timeout') ?? '') || defaultTimeoutMs,
-    /** priority-fencing-delay, if any resource has the priority that brings it into effect. */
     priorityDelayMs: hasPriorities ? (durationMs(clusterProperty(cib, 'priority-fencing-delay') ?? '') ?? 0) : 0,
   };
 }

@@ -11,7 +11,7 @@ import { Failure } from '../../../ocf/failure';
 import { pacemakerRuns } from '../../../pacemaker/installation';
 import { readReadiness, retestReadiness } from '../../../readiness/exchange';
 import { readVerdicts } from '../../../readiness/messages';
-import { readRequirements } from '../../../readiness/requirements';
+import { type Requirements, readRequirements } from '../../../readiness/requirements';
 import { readinessText, withoutFailedDrill } from '../../../readiness/verdict';
 import { type ServiceName, serviceNames } from '../../../resources/services/catalogue';
 import { managedServices } from '../../../resources/services/required/managed-services';
@@ -21,7 +21,36 @@ import type { FailoverOptions } from '../plan';
 import { answersNtp, servedPorts } from './service-tests';
 
 /** A drill that has passed its preconditions. Nothing has been changed yet. */
-export type DrillPlan = Awaited<ReturnType<typeof planDrill>>;
+export interface DrillPlan {
+  /** The state of the cluster after the readiness test. */
+  readonly found: FailoverState;
+  /** The parameters of the registered resources. */
+  readonly parameters: FailoverState['parameters'];
+  /** The main virtual address. */
+  readonly ip: string;
+  /** The shared directory. */
+  readonly directory: string;
+  /** The active node, to which the drill moves the group back. */
+  readonly home: string;
+  /** The node that is to take over. */
+  readonly passive: string;
+  /** The result of the passive node's readiness test, as a sentence. */
+  readonly readiness: string;
+  /** The node on which the first move stops the services, and whether this command runs there. */
+  readonly stops: { readonly node: string; readonly isHere: boolean };
+  /** The further virtual IPv4 addresses. */
+  readonly extraIps: readonly string[];
+  /** The services that are in use, and so are tested. */
+  readonly services: readonly ServiceName[];
+  /** The URLs that compute nodes are given, if the active node has reported them. */
+  readonly web: Requirements['web'];
+  /** Undefined if the active node has not reported them. */
+  readonly serviceNodes: Requirements['serviceNodes'];
+  /** The web server's other ports that clients reach now. */
+  readonly webPorts: readonly number[];
+  /** The ids of the running resources of the site's units. */
+  readonly units: readonly string[];
+}
 
 const lookMs = 300_000;
 
@@ -29,7 +58,7 @@ const lookMs = 300_000;
  * Runs the passive node's readiness test and finds the services in use. With `dryRun`, `force` or `isTested`, the last test result is used.
  * @throws Failure `cluster-down`, `not-running`, `standby-not-ready`; as readFailoverState, requireTargetNodes and requireFreeSpace.
  */
-export async function planDrill({ force, dryRun }: FailoverOptions, isTested: boolean) {
+export async function planDrill({ force, dryRun }: FailoverOptions, isTested: boolean): Promise<DrillPlan> {
   if (!pacemakerRuns()) throw new Failure('cluster-down', 'a drill needs Pacemaker, which does not run on this node');
   const deadline = Deadline.in(lookMs);
   const before = await readFailoverState(deadline);
@@ -57,21 +86,15 @@ export async function planDrill({ force, dryRun }: FailoverOptions, isTested: bo
   const closedPorts = (await readVerdicts(deadline)).get(passive)?.closedPorts;
   return {
     ...{ found, parameters, ip, directory },
-    /** The active node, and the one that is to take over. */
     home,
     passive,
-    /** The result of the passive node's readiness test, as a sentence. */
     readiness,
     stops: { node: home, isHere: home === node },
     extraIps: extraVips.map((extra) => extra.ip).filter(isIPv4),
     services: await servicesInUse(found, ip, directory, deadline),
-    /** The URLs that compute nodes are given, if the active node has reported them. */
     web,
-    /** Undefined if the active node has not reported them. */
     serviceNodes: database === 'sqlite' ? [] : serviceNodes,
-    /** The web server's other ports that clients reach now. */
     webPorts: await servedPorts(ip, web, closedPorts),
-    /** The ids of the running resources of the site's units. */
     units: situation.units.filter(isStarted).map(({ id }) => id),
   };
 }

@@ -1,6 +1,6 @@
 import { errorToRefusal, Refusal } from '../../../changes/runner/refusal';
 import type { Reporter } from '../../../changes/runner/reporter';
-import { checkPlan, performSteps } from '../../../changes/runner/runner';
+import { type CheckedStep, checkPlan, performSteps } from '../../../changes/runner/runner';
 import type { Step } from '../../../changes/runner/step';
 import { type RetiredItems, staleSharesByNode } from '../../../cluster/state/retired';
 import {
@@ -40,8 +40,14 @@ export const retirementPlan: readonly Step<unknown, RetireFacts>[] = [
   updateRecordsStep,
 ];
 
+interface PreparedRetirement {
+  readonly context: RetireFacts;
+  /** The steps that apply, each with what it would do. */
+  readonly checked: readonly CheckedStep<Step<unknown, RetireFacts>>[];
+}
+
 /** Checks everything and returns the plan, without changing anything. @throws Refusal. */
-export async function prepareRetirement(given: Options, log: Log) {
+export async function prepareRetirement(given: Options, log: Log): Promise<PreparedRetirement> {
   const context = await retirementPreflight(given, log).catch((error: unknown) => {
     throw error instanceof Failure ? errorToRefusal(error) : error;
   });
@@ -72,7 +78,7 @@ function unknownValues(context: RetireFacts): string[] {
 
 /** @throws as performPlan. */
 export async function performRetirement(
-  { context, checked }: Awaited<ReturnType<typeof prepareRetirement>>,
+  { context, checked }: PreparedRetirement,
   reporter: Reporter,
   signal: AbortSignal,
 ): Promise<void> {

@@ -71,9 +71,13 @@ const limitMs = 120_000;
 const restartMs = 1_800_000;
 
 /** A change of the address, or its reverse in a rollback. */
-type Change = Readonly<ReturnType<typeof changeOf>>;
+interface Change extends Pick<SetupContext, 'node' | 'directory' | 'database'> {
+  readonly from: { readonly ip: string; readonly hostname: string };
+  readonly to: { readonly ip: string; readonly hostname: string };
+  readonly prefix: number;
+}
 
-function changeOf({ options, address, hostname, node, directory, database }: SetupContext) {
+function changeOf({ options, address, hostname, node, directory, database }: SetupContext): Change {
   const to = { ip: address.ip, hostname };
   return { from: options.former ?? to, to, prefix: address.prefix, node, directory, database };
 }

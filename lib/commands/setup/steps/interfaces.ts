@@ -15,7 +15,13 @@ const lookMs = 15_000;
 const probeMs = 120_000;
 
 /** A resource whose parameter `nic` is not the interface that this node has for its address. */
-type Misnamed = Awaited<ReturnType<typeof misnamedIn>>[number];
+interface Misnamed {
+  readonly id: string;
+  /** The value of the parameter. */
+  readonly registered: string;
+  /** The address, with its interface on this node. */
+  readonly address: NicAddress;
+}
 
 /**
  * Adapts a registered pair to a host whose interfaces have other names. Without the parameter `nic`, each node's agent finds its interface
@@ -72,7 +78,7 @@ function addressesOf({ address, extraVips }: SetupContext): { id: string; addres
   return [{ id: vip.name, address }, ...further];
 }
 
-async function misnamedIn(cib: Cib, context: SetupContext) {
+async function misnamedIn(cib: Cib, context: SetupContext): Promise<Misnamed[]> {
   const misnamed = [];
   for (const { id, address } of addressesOf(context)) {
     const resource = findResource(cib, id);
