@@ -6,6 +6,7 @@ import { askForSharedDirectory } from '../../changes/runner/relay/active-node';
 import type { SharedDirectoryInfo } from '../../changes/runner/relay/protocol';
 import type { PreparationStep, SetupContext } from '../../changes/runner/step';
 import { checkTemplates } from '../../cluster/configuration/render';
+import type { FileSystemRequest } from '../../cluster/configuration/storage';
 import { isBannedEverywhere } from '../../cluster/state/group';
 import { findPeerMount } from '../../cluster/state/storage';
 import { examineExtraVips } from '../../features/extra-vips/preflight';
@@ -17,6 +18,7 @@ import { renameHost } from '../../host/names/hosts-file';
 import { resolveInterface } from '../../host/network/add-address';
 import type { NicAddress } from '../../host/network/addresses';
 import { isIPv4, sameNetwork } from '../../host/network/ip-address';
+import type { VirtualAddress } from '../../host/network/virtual-address';
 import { mountAt } from '../../host/storage/mounts';
 import { requiredValue, valueIfKnown, valueOrSkip } from '../../inspection/fact';
 import type { StorageFacts } from '../../inspection/facts/shared-directory';
@@ -200,7 +202,7 @@ async function examineHost(survey: Survey): Promise<ExaminedHost> {
 
 /** Checks that this node can create the data set, or join it, and builds the context. @throws Refusal. */
 async function admit(host: Host, log: Log): Promise<SetupContext> {
-  const { options, earlier, site, deadline, problems } = host;
+  const { options, site, deadline, problems } = host;
   const { directory, database, restore } = options;
   const { cluster, ofCluster, storage, provided, address } = host;
   const { node, clusterNodes } = cluster;
@@ -208,11 +210,7 @@ async function admit(host: Host, log: Log): Promise<SetupContext> {
   const member = withMembership(host, requiredValue(await site.ownSet()));
   const { records, interrupted } = member;
   const former = options.former ?? member.ownRecord?.former;
-  const { hosts: found } = valueOrSkip(await site.names());
-  // As the step "hosts-entry" will leave it.
-  const hosts = former
-    ? renameHost(found, former, { ip: options.ip, hostname: options.hostname ?? former.hostname })
-    : found;
+  const hosts = await plannedHostsFile(host, former);
 
   const engines = await examineDatabase(host, hosts);
   const resolved = await problems.attempt(() => resolveOptions(provided?.options ?? options, member.living, hosts));
@@ -223,7 +221,7 @@ async function admit(host: Host, log: Log): Promise<SetupContext> {
   if (!resolved || !versions) throw problems.refusal();
 
   const outside = member.takesData ? await site.outside() : { known: [] };
-  const needed = (valueIfKnown(outside) ?? []).flatMap(({ path, found }) => (found === 'data' ? [path] : []));
+  const needed = (valueIfKnown(outside) ?? []).filter(({ found }) => found === 'data').map(({ path }) => path);
   const extras = await resolveSharesAndUnits(
     { options, cluster, manifest, realDirectory: storage.real, records, interrupted, needed },
     deadline,
@@ -245,10 +243,7 @@ async function admit(host: Host, log: Log): Promise<SetupContext> {
   if (problems.any) throw problems.refusal();
   const ofLocalNodes = await localNodesWarnings(member);
 
-  const set = manifest?.set ?? provided?.set ?? restore?.set ?? randomUUID();
-  const journal = earlier?.unfinished
-    ? earlier
-    : Journal.begin({ options, mode: manifest ? 'join' : 'create', node, set }, member.former);
+  const journal = journalOfRun(member);
   const accounts = valueOrSkip(await site.accounts());
   const findings = [
     ...(await hostWarnings(host, further.warnings)),
@@ -258,15 +253,8 @@ async function admit(host: Host, log: Log): Promise<SetupContext> {
   // Last, because without xcatd each table takes seconds to read.
   if (member.takesData && !manifest) {
     const virtual = [{ ...address, hostname: resolved.hostname }, ...extraVips] as const;
-    const nodes = resolved.nodes ?? clusterNodes;
-    const unshared = {
-      outside,
-      hostFiles: await site.hostFiles(),
-      hostCredentials: await site.hostCredentials(),
-      webFiles: await site.webFiles(),
-      mentions: await site.mentions({ virtual, nodes, records, clusterAddresses: ofCluster.clusterAddresses }),
-    };
-    findings.push(...unsharedFindings(unshared, { directory, database, shares: extras.shares }));
+    const unshared = await hostOnlyFacts(member, virtual, resolved);
+    findings.push(...unsharedFindings({ outside, ...unshared }, { directory, database, shares: extras.shares }));
   }
   return {
     ...ofCluster,
@@ -303,12 +291,46 @@ async function admit(host: Host, log: Log): Promise<SetupContext> {
     hold: new OwnerLease(directory, node, log),
     warnings: [
       ...ofLocalNodes,
-      ...findings.flatMap((one) => (one?.remedy ? [one] : [])),
+      ...findings.filter(hasRemedy),
       ...(await firewallWarnings(site, deadline)),
       ...host.fencingWarnings,
       ...extras.warnings,
     ],
   };
+}
+
+/** Returns the text of /etc/hosts as the step "hosts-entry" will leave it after a change of the virtual address. */
+async function plannedHostsFile({ options, site }: Host, former: NodeRecord['former']): Promise<string> {
+  const { hosts } = valueOrSkip(await site.names());
+  if (!former) return hosts;
+  return renameHost(hosts, former, { ip: options.ip, hostname: options.hostname ?? former.hostname });
+}
+
+/** Continues the journal of an interrupted run, or begins a new one. */
+function journalOfRun({ options, earlier, former, cluster, storage, provided }: Member): Journal {
+  if (earlier?.unfinished) return earlier;
+  const { manifest } = storage;
+  const set = manifest?.set ?? provided?.set ?? options.restore?.set ?? randomUUID();
+  return Journal.begin({ options, mode: manifest ? 'join' : 'create', node: cluster.node, set }, former);
+}
+
+/** Finds what xCAT uses on this host alone, and where its data names a single host. */
+async function hostOnlyFacts(
+  { site, cluster, ofCluster, records }: Member,
+  virtual: readonly [VirtualAddress, ...VirtualAddress[]],
+  resolved: ResolvedOptions,
+) {
+  const nodes = resolved.nodes ?? cluster.clusterNodes;
+  return {
+    hostFiles: await site.hostFiles(),
+    hostCredentials: await site.hostCredentials(),
+    webFiles: await site.webFiles(),
+    mentions: await site.mentions({ virtual, nodes, records, clusterAddresses: ofCluster.clusterAddresses }),
+  };
+}
+
+function hasRemedy(finding: Finding | undefined): finding is Finding {
+  return Boolean(finding?.remedy);
 }
 
 /** Determines this node's place in the data set. `localSet` is the set that this node belongs to, if any. */
@@ -380,8 +402,8 @@ async function checkAgreement(member: Member, resolved: ResolvedOptions, hosts: 
 
 /** Checks that the shared directory is provided as the options say, and that this node can attach its data. */
 async function checkStorage(member: Member, { after, attach, filesystem }: ResolvedOptions): Promise<void> {
-  const { options, site, problems, cluster, storage, provided, relayed, activeOn } = member;
-  const { registered, registeredAttach, banned } = member.ofCluster;
+  const { options, site, problems, cluster, storage, provided, activeOn } = member;
+  const { registeredAttach } = member.ofCluster;
   const { directory } = options;
   const { manifest } = storage;
   if (after && !manifest && storage.ownFileSystem && !activeOn) problems.add(notMountedProblem(directory, after));
@@ -390,22 +412,28 @@ async function checkStorage(member: Member, { after, attach, filesystem }: Resol
     symlinkFinding(directory, storage, registeredAttach ?? attach),
   );
   if (provided) problems.add(manifest ? undefined : provided.emptyProblem);
-  else if (filesystem) {
-    const mounts = await site.mounts();
-    // A removal leaves fs-xcat in the cluster.
-    const peerMount = registered || mountAt(mounts, directory) ? undefined : findPeerMount(cluster, directory);
-    if (peerMount) problems.add(peerMountProblem(directory, peerMount, cluster.node));
-    else if (!registered || isBannedEverywhere(cluster.cib))
-      problems.add(...mountProblems(filesystem, directory, mounts));
-    else if (banned.includes(cluster.node)) problems.add(secondMountProblem(directory, mounts));
-    if (relayed) problems.add(...absentDeviceProblems(filesystem));
-  }
+  else if (filesystem) await checkDevice(member, filesystem);
   if (!manifest) return;
   problems.add(databaseProblem(options, manifest));
   if (member.isUnattached) {
     const attached = valueOrSkip(await site.paths()).flatMap(({ path, state }) => (state === 'attached' ? [path] : []));
     problems.add(notSetUpProblem(attached, directory, cluster));
   }
+}
+
+/** Checks that the file system of --device is mounted where the set-up needs it, and nowhere else. */
+async function checkDevice(member: Member, filesystem: FileSystemRequest): Promise<void> {
+  const { site, problems, cluster, relayed } = member;
+  const { registered, banned } = member.ofCluster;
+  const { directory } = member.options;
+  const mounts = await site.mounts();
+  // A removal leaves fs-xcat in the cluster.
+  const peerMount = registered || mountAt(mounts, directory) ? undefined : findPeerMount(cluster, directory);
+  if (peerMount) problems.add(peerMountProblem(directory, peerMount, cluster.node));
+  else if (!registered || isBannedEverywhere(cluster.cib))
+    problems.add(...mountProblems(filesystem, directory, mounts));
+  else if (banned.includes(cluster.node)) problems.add(secondMountProblem(directory, mounts));
+  if (relayed) problems.add(...absentDeviceProblems(filesystem));
 }
 
 /**

@@ -11,9 +11,11 @@ import { recordedExtraVips } from '../../features/extra-vips/preflight';
 import { problem } from '../../findings/finding';
 import { remedy, rollbackCmd } from '../../findings/remedy';
 import { isBelow, outermostPaths, trimSlash } from '../../host/files/paths';
+import type { VirtualAddress } from '../../host/network/virtual-address';
 import { requiredValue } from '../../inspection/fact';
-import { requiredCluster } from '../../inspection/facts/cluster';
-import { factQueries } from '../../inspection/queries';
+import { type Cluster, requiredCluster } from '../../inspection/facts/cluster';
+import type { StorageFacts } from '../../inspection/facts/shared-directory';
+import { type FactQueries, factQueries } from '../../inspection/queries';
 import {
   discardDataProblem,
   isDataSetSuperseded,
@@ -78,38 +80,110 @@ async function contextOf(log: Log, withoutStorage: boolean): Promise<RemovalCont
   if (!journal)
     throw new Refusal(['there is no journal of the set-up (/var/lib/xcatha/journal.json): undo it by hand']);
   const { directory, ip, hostname, database } = journal.options;
-  const { cib, node, clusterNodes, situation } = requiredCluster(await site.cluster());
-  const registered = registeredParameters(cib) !== undefined;
+  const cluster = requiredCluster(await site.cluster());
+  const { node, clusterNodes } = cluster;
   const others = clusterNodes.filter((name) => name !== node);
   const common = { node, others, directory, set, database, ip, journal, hold: new OwnerLease(directory, node, log) };
-  const main = { ip, hostname };
-  if (withoutStorage) {
-    const obstacle = discardDataProblem(situation.activeNode);
-    if (obstacle) throw new Refusal([obstacle]);
-    const configured = (await site.settings())?.attachments ?? [];
-    const attachments = [...configured, ...attachedPaths()].map(({ path }) => path);
-    return {
-      ...common,
-      ...{ manifest: undefined, isElsewhere: false, replacedBy: undefined, claim: undefined, linked: [] },
-      virtual: [main, ...registeredExtraVips(cib)],
-      attachments: toSharedPaths(directory, outermostPaths(attachments)),
-      takesData: false,
-      withoutStorage,
-    };
-  }
-  const { manifest, owner, records } = requiredValue(await site.storage());
-  // A node of a former cluster cannot take the data.
-  const lastOwner = clusterNodes.find((name) => name === owner?.node);
-  const active = registered ? situation.activeNode : undefined;
+  const survey = { common, main: { ip, hostname }, cluster, site, deadline };
+  return withoutStorage ? contextWithoutStorage(survey) : contextWithStorage(survey);
+}
+
+/** What is known before the shared directory is read. */
+interface Survey {
+  /** The part of the context that is the same with and without the storage. */
+  readonly common: Pick<
+    RemovalContext,
+    'node' | 'others' | 'directory' | 'set' | 'database' | 'ip' | 'journal' | 'hold'
+  >;
+  /** The main virtual address. */
+  readonly main: VirtualAddress;
+  readonly cluster: Cluster;
+  readonly site: FactQueries;
+  readonly deadline: Deadline;
+}
+
+/** The context for --without-storage, which never reads the shared directory. @throws Refusal. */
+async function contextWithoutStorage({ common, main, cluster, site }: Survey): Promise<RemovalContext> {
+  const obstacle = discardDataProblem(cluster.situation.activeNode);
+  if (obstacle) throw new Refusal([obstacle]);
+  const configured = (await site.settings())?.attachments ?? [];
+  const attachments = [...configured, ...attachedPaths()].map(({ path }) => path);
+  return {
+    ...common,
+    manifest: undefined,
+    isElsewhere: false,
+    replacedBy: undefined,
+    claim: undefined,
+    linked: [],
+    virtual: [main, ...registeredExtraVips(cluster.cib)],
+    attachments: toSharedPaths(common.directory, outermostPaths(attachments)),
+    takesData: false,
+    withoutStorage: true,
+  };
+}
+
+/** Decides whether this node copies the data back, and which paths it detaches. @throws Refusal; Failure `storage-*`. */
+async function contextWithStorage(survey: Survey): Promise<RemovalContext> {
+  const { common, main, cluster, site, deadline } = survey;
+  const { node, directory, database } = common;
+  const storage = requiredValue(await site.storage());
+  const { manifest, owner, records } = storage;
+  const { state, paths, isElsewhere, hasBegunCopy } = await examineData(survey, storage);
+  const obstacle = removalProblem(state);
+  if (obstacle !== undefined) throw new Refusal([obstacle]);
+
+  const replacedBy = isDataSetSuperseded(state) ? manifest?.set : undefined;
+  const ownManifest = replacedBy === undefined ? manifest : undefined;
+  const holdsData = (state.active ?? state.lastOwner ?? node) === node;
+  if (ownManifest) refuseStaleShares(cluster);
+  if (holdsData && records.some((record) => record.node === node && record.former))
+    throw new Refusal([`the virtual address has changed since ${node} was set up: first run xcatha-setup here`]);
+
+  const attached = ownManifest
+    ? [...paths, ...(await sharedServiceDirectories(directory, deadline))]
+    : standardPaths(database);
+  // Once everything has been copied, the shared directory is no longer needed.
+  const isFinishingCopy = manifest === undefined && hasBegunCopy;
+  return {
+    ...common,
+    virtual: [main, ...(state.registered ? registeredExtraVips(cluster.cib) : recordedExtraVips(records))],
+    manifest: ownManifest,
+    isElsewhere,
+    replacedBy,
+    peerMount: state.peerMount,
+    claim: owner?.claim,
+    isUnused: owner?.bySetup,
+    takesData: ownManifest ? holdsData : isFinishingCopy,
+    attachments: toSharedPaths(directory, outermostPaths(attached)),
+    linked: ownManifest ? paths.filter((path) => !ownManifest.paths.includes(path)) : [],
+  };
+}
+
+interface ExaminedData {
+  readonly state: RemovalState;
+  /** The paths whose data is in the shared directory; the standard ones if it has no manifest. */
+  readonly paths: readonly string[];
+  /** Another node has used the data last and copied it back, so a removal that was begun on this node is obsolete. */
+  readonly isElsewhere: boolean;
+  /** An earlier removal on this node has begun to copy the data back. */
+  readonly hasBegunCopy: boolean;
+}
+
+/** Finds out which node has the data, and how far earlier removals have come. */
+async function examineData(
+  { common, cluster, site }: Survey,
+  { manifest, owner }: StorageFacts,
+): Promise<ExaminedData> {
+  const { node, directory, set, database } = common;
+  const { cib, clusterNodes, situation } = cluster;
+  const registered = registeredParameters(cib) !== undefined;
   const copiedBack = manifest?.set === set ? undefined : requiredValue(await site.copiedBack());
-  const noted = lastCopyProgress(set);
-  // Another node has used the data since and copied it back, so a removal begun on this node is obsolete.
-  const isElsewhere = copiedBack === set && noted?.claim !== owner?.claim;
-  const progress = isElsewhere ? undefined : noted;
+  const lastProgress = lastCopyProgress(set);
+  const isElsewhere = copiedBack === set && lastProgress?.claim !== owner?.claim;
+  const progress = isElsewhere ? undefined : lastProgress;
   const paths = manifest ? await pathsOf(manifest, directory, cib) : standardPaths(database);
   const copied = progress?.paths;
-  const peerMount = findPeerMount({ cib, situation, node }, directory);
-  const place: RemovalState = {
+  const state: RemovalState = {
     node,
     directory,
     set,
@@ -117,37 +191,21 @@ async function contextOf(log: Log, withoutStorage: boolean): Promise<RemovalCont
     copiedBack,
     registered,
     copyingBack: copied !== undefined && paths.some((path) => !copied.includes(path)),
-    active,
-    lastOwner,
-    peerMount,
+    active: registered ? situation.activeNode : undefined,
+    // A node of a former cluster cannot take the data.
+    lastOwner: clusterNodes.find((name) => name === owner?.node),
+    peerMount: findPeerMount({ cib, situation, node }, directory),
   };
-  const obstacle = removalProblem(place);
-  if (obstacle !== undefined) throw new Refusal([obstacle]);
-  const replacedBy = isDataSetSuperseded(place) ? manifest?.set : undefined;
-  const own = replacedBy === undefined ? manifest : undefined;
-  const holder = active ?? lastOwner ?? node;
+  return { state, paths, isElsewhere, hasBegunCopy: progress?.claim !== undefined };
+}
+
+/** @throws Refusal if this node has yet to get the current data of a retired share. */
+function refuseStaleShares({ cib, node }: Cluster): void {
   const shares = staleSharesByNode(cib)[node];
-  if (own && shares)
-    throw new Refusal([
-      problem(`${node} still has its old content of ${shares.join(', ')}`, { command: retireCommand({ shares }) }),
-    ]);
-  if (holder === node && records.some((record) => record.node === node && record.former))
-    throw new Refusal([`the virtual address has changed since ${node} was set up: first run xcatha-setup here`]);
-  const services = own ? await sharedServiceDirectories(directory, deadline) : [];
-  return {
-    ...common,
-    virtual: [main, ...(registered ? registeredExtraVips(cib) : recordedExtraVips(records))],
-    manifest: own,
-    isElsewhere,
-    replacedBy,
-    peerMount,
-    claim: owner?.claim,
-    isUnused: owner?.bySetup,
-    // Once everything has been copied, the shared directory is no longer needed.
-    takesData: own === undefined ? manifest === undefined && progress?.claim !== undefined : holder === node,
-    attachments: toSharedPaths(directory, outermostPaths([...(own ? paths : standardPaths(database)), ...services])),
-    linked: own ? paths.filter((path) => !own.paths.includes(path)) : [],
-  };
+  if (!shares) return;
+  throw new Refusal([
+    problem(`${node} still has its old content of ${shares.join(', ')}`, { command: retireCommand({ shares }) }),
+  ]);
 }
 
 /** All paths whose data is on the shared directory, also those that an administrator has added to the parameter `links` by hand. */

@@ -12,11 +12,11 @@ import { type Finding, problem } from '../../findings/finding';
 import { remedy, rollbackCmd } from '../../findings/remedy';
 import { listDir, readLocalFile } from '../../host/files/local-file';
 import { currentHostname } from '../../host/names/hostname';
-import { nicAddresses } from '../../host/network/addresses';
+import { type NicAddress, nicAddresses } from '../../host/network/addresses';
 import { listeningPorts } from '../../host/network/ports';
 import { isEnabledAtBoot } from '../../host/programs/units';
 import { type BlockDevice, blockDevice, inUseText, isSameDevice, signaturesOn } from '../../host/storage/block-device';
-import { drbdState, moduleVersion } from '../../host/storage/drbd';
+import { type DrbdState, drbdState, moduleVersion } from '../../host/storage/drbd';
 import { fenceHandlers, readCrmHandler } from '../../host/storage/drbd-configuration';
 import { mountAt, readMounts } from '../../host/storage/mounts';
 import type { Cluster } from '../../inspection/facts/cluster';
@@ -96,14 +96,8 @@ export interface DrbdUndo {
 const firstPort = 7788;
 
 /** Checks --drbd and returns what has to be set up, or undefined without that option. @throws Refusal; Error. */
-export async function resolveDrbd({
-  options,
-  cluster,
-  earlier,
-  relayed,
-  deadline,
-}: StorageInputs): Promise<DrbdSetup | undefined> {
-  const interrupted = earlier?.unfinished ? earlier : undefined;
+export async function resolveDrbd(inputs: StorageInputs): Promise<DrbdSetup | undefined> {
+  const { options, cluster, earlier, relayed, deadline } = inputs;
   const { cib, node } = cluster;
   const stored = readDrbdRecord(cib);
   const isRegistered = registeredParameters(cib) !== undefined || findResource(cib, drbdCloneId) !== undefined;
@@ -113,65 +107,44 @@ export async function resolveDrbd({
       refuseProblems(problem(`${stored.first} was set up with --drbd`, 'give --drbd on both nodes'));
     return undefined;
   }
+
+  const interrupted = earlier?.unfinished ? earlier : undefined;
   const memo = interrupted?.memo<DrbdUndo>('drbd');
   const hasFormatted = memo?.isFormatted;
   const candidate = { node, ownSet: localSetId(), begunSet: interrupted?.set, hasFormatted, isRegistered };
   refuseProblems(setupModeProblem(stored, candidate));
   const part = drbdSetupMode(stored, candidate);
+
   const disk = blockDevice(given);
   if (!disk) throw new Refusal([`--drbd ${given} is not a block device on this node: see lsblk`]);
   const major = await installedMajor(stored?.fstype ?? drbdFileSystem(0, options).type, deadline);
   const resources = await configuredResources();
-  const others = resources.filter(({ name }) => name !== drbdResource);
-  const virtual = [options.ip, ...(options.extraVips ?? []).map((text) => text.split(/[/,]/)[0])];
-  const held = (await nicAddresses(deadline)).filter(({ ip }) => !virtual.includes(ip));
-  const isNewHost = stored !== undefined && isRegistered && candidate.ownSet === undefined;
-  const record = isNewHost
-    ? await recordWithThisHost(stored, options, cluster, held)
-    : (stored ?? (await newRecord(options, cluster, disk, others, interrupted?.set ?? randomUUID())));
-  const changesPeer = isNewHost && !isDeepStrictEqual(record.hosts, stored.hosts);
-  if (isNewHost) refuseProblems(thirdNodeProblem(record.hosts, node));
-  if (changesPeer && relayed?.drbdFile === undefined)
-    refuseProblems(
-      problem(
-        `the other node's DRBD must be configured with the name and address of ${node}`,
-        'start the management node there first',
-      ),
-    );
-  const filesystem = drbdFileSystem(record.minor, record);
+  const survey: Survey = {
+    ...inputs,
+    ...candidate,
+    given,
+    disk,
+    part,
+    stored,
+    memo,
+    ownResource: resources.find(({ name }) => name === drbdResource),
+    otherResources: resources.filter(({ name }) => name !== drbdResource),
+    held: await hostAddresses(inputs),
+  };
 
-  const own = resources.find(({ name }) => name === drbdResource);
-  const isOurs = candidate.ownSet === record.set || isWrittenForDataSet(readLocalFile(resourceFile), record.set);
-  const state = await drbdState(drbdResource, deadline);
-  if (!isOurs && (own || state || existsSync(resourceFile))) {
-    const advice = 'remove it, or register its file system in the cluster and give --after instead of --drbd';
-    refuseProblems(problem(`this node has a DRBD resource ${drbdResource} or a file ${resourceFile} already`, advice));
-  }
-  const isConfigured = own?.disks.some((path) => isSameDevice(path, disk)) ?? false;
-  const isAttached = state !== undefined && state.disk !== 'Diskless';
-  const content = isAttached ? undefined : await examineDisk(given, disk, record.set, memo?.blankDisk);
-  const isBlank = content?.isBlank ?? false;
-  const nodes = options.nodes ?? (stored ? drbdNodes(record) : cluster.clusterNodes);
-  const ownAddresses = held.map(({ ip }) => ip);
+  const { record, changesPeer } = await resolveRecord(survey);
+  const filesystem = drbdFileSystem(record.minor, record);
+  const state = await ownResourceState(survey, record);
+  const { isBlank, isConfigured, problems: diskProblems } = await examineGivenDisk(survey, record, state);
   refuseProblems(
-    isAttached && !isConfigured ? otherDiskProblem(given, own) : content?.problem,
-    isBlank && diskSizeProblem(given, disk, stored),
-    isBlank &&
-      part === 'first' &&
-      hasFormatted &&
-      problem(`--drbd ${given} has lost what the interrupted run wrote`, rollbackCmd),
-    resourceConflictProblem(given, disk, record, others),
+    ...diskProblems,
+    resourceConflictProblem(given, disk, record, survey.otherResources),
     !state && inUseProblem(record),
-    kernelHostnameProblem(currentHostname(), node),
-    replicationAddressProblem(record.hosts, nodes, node, ownAddresses),
-    ...(stored ? disagreements(options, record) : [offlineProblem(record, cluster)]),
+    ...hostProblems(survey, record),
     isRegistered
       ? directoryProblem(options.directory, cluster)
       : mountPointProblem(options.directory, filesystem, cluster),
-    (await isEnabledAtBoot('drbd', deadline)) &&
-      problem('drbd.service would start the resource at boot, which only Pacemaker may', {
-        command: 'systemctl disable drbd',
-      }),
+    await startAtBootProblem(deadline),
   );
   return {
     part,
@@ -186,6 +159,106 @@ export async function resolveDrbd({
     activeFile: relayed?.drbdFile,
     needsFormat: part === 'first' && !hasFormatted,
   };
+}
+
+/** What the checks of --drbd work with. */
+interface Survey extends StorageInputs, Pick<DrbdSetup, 'part' | 'disk' | 'isRegistered'> {
+  /** The value of --drbd. */
+  readonly given: string;
+  /** The record in the CIB, once the first node has stored it. */
+  readonly stored: DrbdRecord | undefined;
+  /** The data set that this node belongs to. */
+  readonly ownSet: string | undefined;
+  /** The data set of an interrupted run. */
+  readonly begunSet: string | undefined;
+  /** What an interrupted run has done to the disk. */
+  readonly memo: DrbdUndo | undefined;
+  /** The configured resource that has the name of ours. */
+  readonly ownResource: ConfiguredResource | undefined;
+  readonly otherResources: readonly ConfiguredResource[];
+  /** This host's addresses, without the virtual ones. */
+  readonly held: readonly NicAddress[];
+}
+
+async function hostAddresses({ options, deadline }: StorageInputs): Promise<NicAddress[]> {
+  const virtual = [options.ip, ...(options.extraVips ?? []).map((text) => text.split(/[/,]/)[0])];
+  return (await nicAddresses(deadline)).filter(({ ip }) => !virtual.includes(ip));
+}
+
+/** The first node makes a new record. The others use the stored one, in which a new host replaces the lost one. @throws Refusal. */
+async function resolveRecord(survey: Survey): Promise<Pick<DrbdSetup, 'record' | 'changesPeer'>> {
+  const { options, cluster, relayed, stored } = survey;
+  if (!stored) {
+    const set = survey.begunSet ?? randomUUID();
+    return { record: await newRecord(options, cluster, survey.disk, survey.otherResources, set), changesPeer: false };
+  }
+  const isNewHost = survey.isRegistered && survey.ownSet === undefined;
+  if (!isNewHost) return { record: stored, changesPeer: false };
+
+  const record = await recordWithThisHost(stored, options, cluster, survey.held);
+  const changesPeer = !isDeepStrictEqual(record.hosts, stored.hosts);
+  refuseProblems(thirdNodeProblem(record.hosts, cluster.node));
+  if (changesPeer && relayed?.drbdFile === undefined) {
+    const evidence = `the other node's DRBD must be configured with the name and address of ${cluster.node}`;
+    refuseProblems(problem(evidence, 'start the management node there first'));
+  }
+  return { record, changesPeer };
+}
+
+/** Returns the state of our resource, or undefined if it is down. @throws Refusal if something else has its name or its file. */
+async function ownResourceState(
+  { ownSet, ownResource, deadline }: Survey,
+  { set }: DrbdRecord,
+): Promise<DrbdState | undefined> {
+  const isOurs = ownSet === set || isWrittenForDataSet(readLocalFile(resourceFile), set);
+  const state = await drbdState(drbdResource, deadline);
+  if (!isOurs && (ownResource || state || existsSync(resourceFile))) {
+    const advice = 'remove it, or register its file system in the cluster and give --after instead of --drbd';
+    refuseProblems(problem(`this node has a DRBD resource ${drbdResource} or a file ${resourceFile} already`, advice));
+  }
+  return state;
+}
+
+interface ExaminedDisk extends Pick<DrbdSetup, 'isBlank' | 'isConfigured'> {
+  readonly problems: readonly (Finding | undefined)[];
+}
+
+/** If DRBD has attached a disk, --drbd must name that one. Otherwise the content of the given disk decides whether it can be used. */
+async function examineGivenDisk(
+  survey: Survey,
+  { set }: DrbdRecord,
+  state: DrbdState | undefined,
+): Promise<ExaminedDisk> {
+  const { given, disk, part, stored, memo, ownResource } = survey;
+  const isConfigured = ownResource?.disks.some((path) => isSameDevice(path, disk)) ?? false;
+  const isAttached = state !== undefined && state.disk !== 'Diskless';
+  if (isAttached)
+    return { isBlank: false, isConfigured, problems: isConfigured ? [] : [otherDiskProblem(given, ownResource)] };
+
+  const { isBlank, problem: contentProblem } = await examineDisk(given, disk, set, memo?.blankDisk);
+  const problems = [contentProblem];
+  if (isBlank) problems.push(diskSizeProblem(given, disk, stored));
+  if (isBlank && part === 'first' && memo?.isFormatted)
+    problems.push(problem(`--drbd ${given} has lost what the interrupted run wrote`, rollbackCmd));
+  return { isBlank, isConfigured, problems };
+}
+
+/** Checks that the hosts' names and addresses, and this node's options, fit the record. */
+function hostProblems({ options, cluster, stored, held }: Survey, record: DrbdRecord): (Finding | undefined)[] {
+  const nodes = options.nodes ?? (stored ? drbdNodes(record) : cluster.clusterNodes);
+  const ownAddresses = held.map(({ ip }) => ip);
+  return [
+    kernelHostnameProblem(currentHostname(), cluster.node),
+    replicationAddressProblem(record.hosts, nodes, cluster.node, ownAddresses),
+    ...(stored ? disagreements(options, record) : [offlineProblem(record, cluster)]),
+  ];
+}
+
+async function startAtBootProblem(deadline: Deadline): Promise<Finding | undefined> {
+  if (!(await isEnabledAtBoot('drbd', deadline))) return undefined;
+  return problem('drbd.service would start the resource at boot, which only Pacemaker may', {
+    command: 'systemctl disable drbd',
+  });
 }
 
 /**

@@ -70,7 +70,7 @@ export const drbdStep: Step<DrbdUndo, DiskContext> = {
   async check(context) {
     const { directory, journal, node } = context;
     const setup = setupOf(context);
-    const { part, record, disk, filesystem, isBlank, isConfigured, isRegistered, changesPeer, needsFormat } = setup;
+    const { part, disk, filesystem, isBlank, isConfigured, isRegistered, changesPeer } = setup;
     const state = await localDrbdState();
     // Whether a registered resource is up is for Pacemaker to decide.
     const isUp = state ? hasData(state) : isRegistered;
@@ -79,20 +79,7 @@ export const drbdStep: Step<DrbdUndo, DiskContext> = {
       const condition = state?.disk === 'Inconsistent' ? 'being synchronised' : (state?.disk ?? 'stopped');
       return StepPlan.done(`${filesystem.device} on ${disk.path} is ${condition}`);
     }
-    const ends = record.hosts.map(({ ip }) => ip).join(' and ');
-    const plan = StepPlan.todo(
-      ...(needsFormat ? [`record in the cluster that ${node} is the first node`] : []),
-      ...(isConfigured
-        ? []
-        : [`write ${resourceFile}: ${disk.path}, replicated between ${ends}, TCP port ${record.port}`]),
-      ...(changesPeer ? [`have the active node enter ${node} in its ${resourceFile}, and adjust DRBD`] : []),
-      ...(isBlank ? [`create DRBD's metadata on the blank ${disk.real} (${bytesText(disk.bytes)})`] : []),
-      part === 'first' ? 'make this copy the primary one, unconnected' : `drbdadm adjust ${drbdResource}`,
-      ...(isBlank && part !== 'first' ? ['start the full synchronisation from the other node'] : []),
-      ...(needsFormat ? [`format ${filesystem.device} as ${filesystem.type}`] : []),
-      ...(part === 'member' ? [] : [mountCommand(filesystem, directory)]),
-      ...(isRegistered ? [`crm_resource --cleanup --resource ${drbdId} --node ${node}`] : []),
-    );
+    const plan = StepPlan.todo(...plannedActions(setup, context));
     const warning = `${node} cannot take over until its disk is synchronised; xcatha-setup status shows the progress`;
     return { ...plan, warnings: isBlank && part !== 'first' ? [warning] : [] };
   },
@@ -130,6 +117,24 @@ export const drbdStep: Step<DrbdUndo, DiskContext> = {
     if (part === 'first') await deleteDataSetProperties(drbdRecordId, set);
   },
 };
+
+/** The lines of the plan for the step "drbd". */
+function plannedActions(setup: DrbdSetup, { node, directory }: DiskContext): string[] {
+  const { part, record, disk, filesystem, isBlank, isConfigured, isRegistered, changesPeer, needsFormat } = setup;
+  const ends = record.hosts.map(({ ip }) => ip).join(' and ');
+  const lines: string[] = [];
+  if (needsFormat) lines.push(`record in the cluster that ${node} is the first node`);
+  if (!isConfigured)
+    lines.push(`write ${resourceFile}: ${disk.path}, replicated between ${ends}, TCP port ${record.port}`);
+  if (changesPeer) lines.push(`have the active node enter ${node} in its ${resourceFile}, and adjust DRBD`);
+  if (isBlank) lines.push(`create DRBD's metadata on the blank ${disk.real} (${bytesText(disk.bytes)})`);
+  lines.push(part === 'first' ? 'make this copy the primary one, unconnected' : `drbdadm adjust ${drbdResource}`);
+  if (isBlank && part !== 'first') lines.push('start the full synchronisation from the other node');
+  if (needsFormat) lines.push(`format ${filesystem.device} as ${filesystem.type}`);
+  if (part !== 'member') lines.push(mountCommand(filesystem, directory));
+  if (isRegistered) lines.push(`crm_resource --cleanup --resource ${drbdId} --node ${node}`);
+  return lines;
+}
 
 /** Writes the record, the resource file and the meta-data, if they are missing. Returns the memo. */
 async function prepareDisk({ context, memo: earlier, note }: DrbdWork): Promise<DrbdUndo> {

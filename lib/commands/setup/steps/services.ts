@@ -7,6 +7,7 @@ import {
   type Step,
   type StepIo,
   StepPlan,
+  type StepRun,
 } from '../../../changes/runner/step';
 import { registeredParameters } from '../../../cluster/state/group';
 import { journaledUnitChanges, siteUnitsToRestore } from '../../../features/units/steps';
@@ -140,32 +141,20 @@ export const servicesStep: Step<ServicesMemo> = {
     return StepPlan.todoOr(plan, StepPlan.done(bootUnits(context.database).join(', ')));
   },
 
-  async run({ context, memo, note }) {
+  async run(work) {
+    const { context, memo, note } = work;
     const savedState = savedStateIn(context.directory, Deadline.in(limitMs));
     const isExporting = exportsToWithdraw(context).length > 0;
-    const withdraws = memo?.withdraws ?? (isExporting && !hasEditedExports());
-    const enabled = [...new Set([...(memo?.enabled ?? []), ...(await enabledAmong(bootUnits(context.database)))])];
-    const running = memo?.running ?? runningHere(context);
-    const idle = memo?.idle ?? stoppedPerNodeUnits();
-    const owned = memo?.owned ?? clusterManagedUnits();
-    const keeps = memo?.keeps ?? needsConfigBackup(context);
-    const noted = { enabled, running, idle, owned, keeps, withdraws };
-    await note(noted);
-    if (isExporting || (withdraws && !isActiveHere(context))) {
+    const before = await servicesBefore(context, memo, isExporting);
+    await note(before);
+    if (isExporting || (before.withdraws && !isActiveHere(context))) {
       if (context.mode === 'create') await saveInitialExports(placesOf(context), savedState);
       await withdrawExports(placesOf(context));
       await applyExports();
-      // Without the exports of --share paths, the NFS server may turn out to serve nothing else.
-      const more = await enabledAmong(bootUnits(context.database));
-      const unused = exportsOnlyShared() && (await nfsRuns(Deadline.in(limitMs))) ? nfs.units() : [];
-      await note({
-        ...noted,
-        enabled: [...new Set([...enabled, ...more])],
-        running: [...new Set([...running, ...unused])],
-      });
-      if (unused.length > 0) await stopServer(unused, Deadline.in(limitMs));
+      await stopUnusedNfs(work, before);
     }
-    if (keeps) await saveOriginalFiles(generatedFiles(context.relayed?.site ?? (await readSavedSite(savedState))));
+    if (before.keeps)
+      await saveOriginalFiles(generatedFiles(context.relayed?.site ?? (await readSavedSite(savedState))));
     if (!isActiveHere(context) && !mustRunXcatHere(context)) await stopServices(context.database);
     const ofDatabase = await passiveDatabaseUnits(context);
     // Do this now and at each boot, because reloading systemd would slow down a takeover.
@@ -173,9 +162,7 @@ export const servicesStep: Step<ServicesMemo> = {
     await updateDropIns(Deadline.in(limitMs));
     const dhcp = await dhcpToRestart(context);
     if (dhcp) await restartUnit(dhcp, Deadline.in(limitMs));
-    await disableIfEnabled(bootUnits(context.database), Deadline.in(limitMs));
-    const still = await enabledAmong(bootUnits(context.database));
-    if (still.length > 0) throw new Error(`still enabled at boot: ${still.join(', ')}`);
+    await disableBootUnits(context);
   },
 
   async undo({ memo: { enabled, running, owned = [], keeps, withdraws } }) {
@@ -190,6 +177,43 @@ export const servicesStep: Step<ServicesMemo> = {
     for (const unit of running) await startUnit(unit, Deadline.in(limitMs));
   },
 };
+
+/** Returns the state that an undo restores. What an interrupted run has recorded takes precedence over what it left behind. */
+async function servicesBefore(
+  context: SetupContext,
+  memo: ServicesMemo | undefined,
+  isExporting: boolean,
+): Promise<ServicesMemo> {
+  const withdraws = memo?.withdraws ?? (isExporting && !hasEditedExports());
+  const enabledNow = await enabledAmong(bootUnits(context.database));
+  return {
+    enabled: [...new Set([...(memo?.enabled ?? []), ...enabledNow])],
+    running: memo?.running ?? runningHere(context),
+    idle: memo?.idle ?? stoppedPerNodeUnits(),
+    owned: memo?.owned ?? clusterManagedUnits(),
+    keeps: memo?.keeps ?? needsConfigBackup(context),
+    withdraws,
+  };
+}
+
+/** Stops the NFS server if it has nothing left to serve without the exports of the shared paths. Records its units for an undo first. */
+async function stopUnusedNfs({ context, note }: StepRun<ServicesMemo>, before: ServicesMemo): Promise<void> {
+  const enabledNow = await enabledAmong(bootUnits(context.database));
+  const unused = exportsOnlyShared() && (await nfsRuns(Deadline.in(limitMs))) ? nfs.units() : [];
+  await note({
+    ...before,
+    enabled: [...new Set([...before.enabled, ...enabledNow])],
+    running: [...new Set([...before.running, ...unused])],
+  });
+  if (unused.length > 0) await stopServer(unused, Deadline.in(limitMs));
+}
+
+/** @throws Error if a unit would still start at boot. */
+async function disableBootUnits({ database }: SetupContext): Promise<void> {
+  await disableIfEnabled(bootUnits(database), Deadline.in(limitMs));
+  const stillEnabled = await enabledAmong(bootUnits(database));
+  if (stillEnabled.length > 0) throw new Error(`still enabled at boot: ${stillEnabled.join(', ')}`);
+}
 
 function placesOf(context: SetupContext | RemovalContext): string[] {
   const shares = toSharedPaths(context.directory, 'shares' in context ? context.shares : []);
