@@ -60,81 +60,120 @@ export async function selectFiles(
   stop: AbortSignal,
 ): Promise<FileSelection> {
   const { shared, install, foreign, destination } = layout;
-  const directory = realpathSync(layout.directory);
-  const asSeen = (place: string) => {
-    const path = place.slice(directory.length);
-    return isBelow(place, [directory]) && isBelow(path, shared) ? path : place;
-  };
-  const resolved = (path: string, links: string[] = []) => {
-    const real = tryCall(() => realPath(path, '/', foreign, links));
-    return real !== undefined && tryCall(() => entryExists(real)) ? asSeen(real) : undefined;
-  };
-
-  const made = new Map<string, string>();
-  for (const { path, reason } of rebuildablePaths(tables)) {
-    const real = resolved(path);
-    if (real !== undefined && !shared.some((top) => isBelow(top, [real]))) made.set(real, reason);
+  const selector = new FileSelector(tables, layout);
+  const { files, unread } = referencedFiles(tables, foreign);
+  let trees = [
+    ...install,
+    ...files.flatMap(({ path, kind }) => selector.add(path, { isInput: kind !== 'packages' })),
+    ...others.flatMap((path) => selector.add(path, { isInput: true })),
+  ];
+  const stored = (path: string) => storedPath(path, { directory: selector.directory, shared });
+  const pruned = [...selector.leftOut.map(stored), ...foreign, destination];
+  while (trees.length > 0) {
+    const links = await findPaths(trees.map(stored), { pruned, tests: escapingLinkTests }, stop);
+    trees = links.flatMap((link) => selector.add(link, { isInput: false }));
   }
-  const leftOut = outermostPaths(made.keys()).sort();
-  const [local, exceptions] = [new Set<string>(), new Set<string>()];
-  const unsaved = new Map(
-    foreign.filter((top) => isBelow(asSeen(top), install)).map((top) => [asSeen(top), elsewhere]),
-  );
+  return { ...selector.selection(), unread };
+}
+
+/** Sorts paths into the lists of a FileSelection. */
+class FileSelector {
+  /** The shared directory, with links resolved. */
+  readonly directory: string;
+  /** The outermost of the reproducible paths. */
+  readonly leftOut: readonly string[];
+  /** The paths that xCAT can recreate, each with what it is. */
+  private readonly reproducible = new Map<string, string>();
+  /** The other paths that are not saved, each with the reason. */
+  private readonly unsaved = new Map<string, string>();
+  private readonly local = new Set<string>();
+  private readonly exceptions = new Set<string>();
+
+  constructor(
+    tables: TableRows,
+    private readonly layout: DataLayout,
+  ) {
+    this.directory = realpathSync(layout.directory);
+    for (const { path, reason } of rebuildablePaths(tables)) {
+      const real = this.resolve(path);
+      if (real !== undefined && !layout.shared.some((top) => isBelow(top, [real]))) this.reproducible.set(real, reason);
+    }
+    this.leftOut = outermostPaths(this.reproducible.keys()).sort();
+    for (const mountPoint of layout.foreign) {
+      const path = this.asXcatSees(mountPoint);
+      if (isBelow(path, layout.install)) this.unsaved.set(path, elsewhere);
+    }
+  }
 
   /**
    * Adds a path to the selection. `isInput` means that xCAT reads it, so it is saved wherever it is. Returns the path if it is new and must
    * be searched for links.
    */
-  const add = (path: string, isInput: boolean): string[] => {
+  add(path: string, { isInput }: { readonly isInput: boolean }): string[] {
+    const { shared, foreign } = this.layout;
     const links: string[] = [];
-    const real = resolved(path, links);
+    const real = this.resolve(path, links);
     if (!isInput && isBelow(real, [...systemPaths, '/usr/share'])) return [];
-    for (const link of links.map(asSeen))
-      if (!isBelow(link, shared) && !isBelow(layout.directory, [link])) local.add(link);
+    this.addLinks(links);
     if (real === undefined) {
-      if (leadsIntoAny(path, foreign) && !isSystemLink(links.at(-1))) unsaved.set(asSeen(path), elsewhere);
+      if (leadsIntoAny(path, foreign) && !isSystemLink(links.at(-1)))
+        this.unsaved.set(this.asXcatSees(path), elsewhere);
       return [];
     }
-    const isInLeftOut = isBelow(real, leftOut);
-    if (isInLeftOut && (!isInput || made.has(real))) return [];
-    if (!isInLeftOut && isBelow(real, shared)) return [];
-    if (isGeneral(real, directory)) {
-      unsaved.set(real, 'a general directory of the host');
-      return [];
+    if (isBelow(real, this.leftOut)) {
+      const isException = isInput && !this.reproducible.has(real);
+      return isException ? this.addTo(this.exceptions, real) : [];
     }
-    const set = isInLeftOut ? exceptions : local;
-    if (set.has(real) || isBelow(real, [destination])) return [];
-    set.add(real);
-    return [real];
-  };
-
-  const { files, unread } = referencedFiles(tables, foreign);
-  let trees = [
-    ...install,
-    ...files.flatMap(({ path, kind }) => add(path, kind !== 'packages')),
-    ...others.flatMap((path) => add(path, true)),
-  ];
-  const places = (paths: readonly string[]) => paths.map((path) => storedPath(path, { directory, shared }));
-  const pruned = [...places(leftOut), ...foreign, destination];
-  while (trees.length > 0) {
-    const links = await findPaths(places(trees), { pruned, tests: escapingLinkTests }, stop);
-    trees = links.flatMap((link) => add(link, false));
+    return isBelow(real, shared) ? [] : this.addTo(this.local, real);
   }
-  // A path of --share is saved whole.
-  const inShare = (path: string) => isBelow(path, shared) && !isBelow(path, install);
-  return {
-    local: outermostPaths(local).sort(),
-    exceptions: outermostPaths(exceptions)
-      .sort()
-      .filter((path) => !inShare(path)),
-    reproducible: leftOut
-      .filter((path) => !inShare(path))
-      .map((path): ExcludedPath => ({ path, reason: made.get(path) ?? '', isReproducible: true })),
-    unsaved: outermostPaths(unsaved.keys())
-      .sort()
-      .map((path) => ({ path, reason: unsaved.get(path) ?? '' })),
-    unread,
-  };
+
+  selection(): Omit<FileSelection, 'unread'> {
+    const { shared, install } = this.layout;
+    // A path of --share is saved whole.
+    const isOutsideShares = (path: string) => !isBelow(path, shared) || isBelow(path, install);
+    return {
+      local: outermostPaths(this.local).sort(),
+      exceptions: outermostPaths(this.exceptions).sort().filter(isOutsideShares),
+      reproducible: this.leftOut
+        .filter(isOutsideShares)
+        .map((path) => ({ path, reason: this.reproducible.get(path) ?? '', isReproducible: true })),
+      unsaved: outermostPaths(this.unsaved.keys())
+        .sort()
+        .map((path) => ({ path, reason: this.unsaved.get(path) ?? '' })),
+    };
+  }
+
+  /** Adds the links on the way to a file, except those in the shared data and those that lead to the shared directory. */
+  private addLinks(links: readonly string[]): void {
+    const { shared, directory } = this.layout;
+    for (const link of links) {
+      const path = this.asXcatSees(link);
+      if (!isBelow(path, shared) && !isBelow(directory, [path])) this.local.add(path);
+    }
+  }
+
+  /** Adds a resolved path to one of the lists, if it may be saved. Returns it if it is new there. */
+  private addTo(list: Set<string>, path: string): string[] {
+    if (isGeneral(path, this.directory)) {
+      this.unsaved.set(path, 'a general directory of the host');
+      return [];
+    }
+    if (list.has(path) || isBelow(path, [this.layout.destination])) return [];
+    list.add(path);
+    return [path];
+  }
+
+  /** Follows the links in a path, and appends them to `links`. Returns undefined if the target is missing or cannot be reached. */
+  private resolve(path: string, links: string[] = []): string | undefined {
+    const real = tryCall(() => realPath(path, '/', this.layout.foreign, links));
+    return real !== undefined && tryCall(() => entryExists(real)) ? this.asXcatSees(real) : undefined;
+  }
+
+  /** The reverse of `storedPath`. */
+  private asXcatSees(stored: string): string {
+    const path = stored.slice(this.directory.length);
+    return isBelow(stored, [this.directory]) && isBelow(path, this.layout.shared) ? path : stored;
+  }
 }
 
 /** Links to /dev/null or into /proc are common, and not worth a report. */

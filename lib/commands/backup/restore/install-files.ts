@@ -27,20 +27,41 @@ export interface ProtectedPaths {
 }
 
 /** Compares the extracted files with the host's. Only files and links are replaced; a directory keeps its owner and mode. @throws Error. */
-export async function diffExtracted(staging: string, { fixed, skipped }: ProtectedPaths): Promise<FileChanges> {
+export async function diffExtracted(staging: string, protectedPaths: ProtectedPaths): Promise<FileChanges> {
   const changes: FileChanges = { created: [], replaced: [], refused: [] };
-  const compare = async (path: string): Promise<void> => {
-    if (leadsIntoAny(dirname(path), skipped) || isBelow(path, skipped)) return void changes.refused.push(path);
-    const [saved, own] = [lstatSync(staging + path), lstatSync(path, { throwIfNoEntry: false })];
-    if (!own) changes.created.push(path);
-    else if (saved.isDirectory() && (own.isDirectory() || isTrustedLink(path, own, skipped)))
-      for (const name of readdirSync(staging + path)) await compare(join(path, name));
-    else if (await isSame(staging + path, saved, path, own)) return;
-    else if (own.isDirectory() || saved.isDirectory() || isBelow(path, fixed)) changes.refused.push(path);
-    else changes.replaced.push(path);
-  };
-  for (const name of readdirSync(staging)) await compare(`/${name}`);
+  await diffDirectory('/', staging, protectedPaths, changes);
   return changes;
+}
+
+/** Adds the differences below a directory to `changes`. */
+async function diffDirectory(
+  directory: string,
+  staging: string,
+  protectedPaths: ProtectedPaths,
+  changes: FileChanges,
+): Promise<void> {
+  for (const name of readdirSync(staging + directory)) {
+    const path = join(directory, name);
+    const outcome = await compareEntry(path, staging, protectedPaths);
+    if (outcome === 'directory') await diffDirectory(path, staging, protectedPaths, changes);
+    else if (outcome !== 'same') changes[outcome].push(path);
+  }
+}
+
+/** Decides what happens to one path. `directory` means that both sides have a directory there, whose content is yet to be compared. */
+async function compareEntry(
+  path: string,
+  staging: string,
+  { fixed, skipped }: ProtectedPaths,
+): Promise<keyof FileChanges | 'directory' | 'same'> {
+  if (leadsIntoAny(dirname(path), skipped) || isBelow(path, skipped)) return 'refused';
+  const saved = lstatSync(staging + path);
+  const own = lstatSync(path, { throwIfNoEntry: false });
+  if (!own) return 'created';
+  if (saved.isDirectory() && (own.isDirectory() || isTrustedLink(path, own, skipped))) return 'directory';
+  if (await isSame(staging + path, saved, path, own)) return 'same';
+  if (own.isDirectory() || saved.isDirectory() || isBelow(path, fixed)) return 'refused';
+  return 'replaced';
 }
 
 /** Only root's own links are followed. Another user's link could make root write that user's files into any directory. */

@@ -129,16 +129,29 @@ async function examine(source: RestoreSource, options: SetupOptions): Promise<Re
     problems.push(`${cluster.node} is not set up: run this on a node of ${groupId} that is`);
   if (problems.length > 0) throw new Refusal(problems);
 
-  const listed = [...wordsOf(registered?.shares), ...wordsOf(registered?.links)].map(trimSlash);
-  // A registered pair keeps its own paths: it may have retired one since the backup.
-  const shares = [...new Set(registered ? listed : (backup?.shares ?? []))].filter(
-    (path) => !standardPaths(database).includes(path),
-  );
-  const kept: string[] = [];
-  for (const path of ['/install', '/tftpboot', ...shares])
-    if (!isBelow(path, restoredPaths(source)) && (await existsOnStorage(directory, directory + path))) kept.push(path);
+  const shares = sharesAfterRestore(registered, backup).filter((path) => !standardPaths(database).includes(path));
+  const kept = await pathsToKeep(['/install', '/tftpboot', ...shares], source, directory);
   const records = registered && set ? (backup?.records ?? []).map((record) => ({ ...record, set, directory })) : [];
   return { ...source, set, shares, kept, records };
+}
+
+/** A registered pair keeps the paths in the parameters of xcat-shareddata: it may have retired one since the backup. */
+function sharesAfterRestore(
+  registered: Readonly<Record<string, string>> | undefined,
+  backup: BackupIndex | undefined,
+): string[] {
+  if (!registered) return [...new Set(backup?.shares)];
+  const listed = [...wordsOf(registered.shares), ...wordsOf(registered.links)];
+  return [...new Set(listed.map(trimSlash))];
+}
+
+/** Returns the paths that the source does not restore, and that already exist in the shared directory. @throws Failure `storage-*`. */
+async function pathsToKeep(paths: readonly string[], source: RestoreSource, directory: string): Promise<string[]> {
+  const kept: string[] = [];
+  for (const path of paths) {
+    if (!isBelow(path, restoredPaths(source)) && (await existsOnStorage(directory, directory + path))) kept.push(path);
+  }
+  return kept;
 }
 
 /** Checks that the installed server can load the dump. Called before the first change, which may be formatting a disk. @throws Error. */
