@@ -33,8 +33,7 @@ export async function queryVotes(deadline: Deadline): Promise<Votes | undefined>
 export function parseVotes(text: string): Votes | undefined {
   const number = (label: string) => Number(new RegExp(`^${label}: +(\\d+)`, 'm').exec(text)?.[1]);
   const members = [...text.matchAll(/^ *([1-9]\d*) +(\d+) +(\S+)/gm)].map(([, id = '', votes, flags = '']): Member => {
-    const device = flags.startsWith('A,V,') ? 'voting' : flags.startsWith('A,') ? 'not-voting' : 'absent';
-    return { id, votes: Number(votes), device };
+    return { id, votes: Number(votes), device: deviceState(flags) };
   });
   if (Number.isNaN(number('Quorum')) || members.length === 0) return undefined;
   return {
@@ -44,6 +43,12 @@ export function parseVotes(text: string): Votes | undefined {
     deviceVotes: Number(/^ *0 +\d+ .*\(votes (\d+)\)/m.exec(text)?.[1] ?? /^ *0 +(\d+) /m.exec(text)?.[1] ?? 0),
     members,
   };
+}
+
+/** Reads a member's column Qdevice, in which A means alive and V means voting. */
+function deviceState(flags: string): Member['device'] {
+  if (flags.startsWith('A,V,')) return 'voting';
+  return flags.startsWith('A,') ? 'not-voting' : 'absent';
 }
 
 /** Whether the other members keep quorum when the one with this id is lost. `corosync` is the text of corosync.conf. */

@@ -60,11 +60,17 @@ function parameterLines(option: (typeof asked)[number] | typeof storage, row: Pa
     `    shortdesc: ${quoted(optionTable[option].setup)}`,
     ...(row ? [`    longdesc: ${quoted(row.longdesc)}`] : []),
     `    required: ${row?.required ?? false}`,
-    `    type: ${option === 'ip' ? 'ip_address' : row?.oneOf ? 'enum' : 'string'}`,
+    `    type: ${parameterType(option, row)}`,
     ...(row?.oneOf ? ['    values:', ...row.oneOf.map((value) => `      - ${value}`)] : []),
     // As xcatha-setup registers it.
     ...(option === 'attach' ? ['    value: bind'] : []),
   ];
+}
+
+/** The type by which crmsh validates a value. */
+function parameterType(option: string, row: Parameter | undefined): string {
+  if (option === 'ip') return 'ip_address';
+  return row?.oneOf ? 'enum' : 'string';
 }
 
 /** Wraps the optional parts in conditional sections: each optional parameter, and the storage lines. */

@@ -156,7 +156,7 @@ function mergeResource(resource: Resource, live: XmlElement, notes: Notes): Reso
 
 /** Merges a resource outside the group, with its constraints and meta attributes. */
 function mergeRegistration<Wanted extends ConstrainedResource>(wanted: Wanted, cib: Cib, notes: Notes): Wanted {
-  const { resource, promotable, turnsOn } = wanted;
+  const { resource, promotable } = wanted;
   const live = wanted.hasOwnAgent ? ownResource(resource, cib) : stockResource(resource, cib);
   const outer = promotable ? findResource(cib, promotable) : live;
   if (promotable && live?.parent !== outer) throw idTaken(live ? resource.id : promotable, 'another resource');
@@ -164,13 +164,25 @@ function mergeRegistration<Wanted extends ConstrainedResource>(wanted: Wanted, c
   const ofConstraints = live || wanted.listsConstraints ? notes : { ...notes, changes: [] };
   for (const constraint of wanted.constraints) mergeConstraint(constraint, cib, ofConstraints);
   if (!live || !outer) return wanted;
-  const id = promotable ?? resource.id;
-  const isRaised = turnsOn !== undefined && isFalse(nvpairValues(outer, 'meta_attributes')[turnsOn]);
-  if (isRaised) notes.changes.push(`set ${id} ${turnsOn}=true`);
-  const meta = mergeSettings(wanted.meta, outer, 'meta_attributes', id, isRaised ? { ...notes, kept: [] } : notes);
-  const settings = meta.settings.map((one) => (isRaised && one.name === turnsOn ? { ...one, value: 'true' } : one));
+  const meta = mergeOwnMeta(wanted, outer, notes);
   const merged = promotable ? reconcileResource(resource, cib, notes) : mergeResource(resource, live, notes);
-  return { ...wanted, resource: merged, meta: { ...meta, settings } };
+  return { ...wanted, resource: merged, meta };
+}
+
+/** Merges the meta attributes of a resource outside the group, or of its clone. Only `turnsOn` overrides a registered value. */
+function mergeOwnMeta(
+  { resource, promotable, meta, turnsOn }: ConstrainedResource,
+  live: XmlElement,
+  notes: Notes,
+): NvpairSet {
+  const id = promotable ?? resource.id;
+  const mustTurnOn = turnsOn !== undefined && isFalse(nvpairValues(live, 'meta_attributes')[turnsOn]);
+  if (!mustTurnOn) return mergeSettings(meta, live, 'meta_attributes', id, notes);
+  notes.changes.push(`set ${id} ${turnsOn}=true`);
+  // The overridden value must not be reported as kept.
+  const merged = mergeSettings(meta, live, 'meta_attributes', id, { ...notes, kept: [] });
+  const settings = merged.settings.map((pair) => (pair.name === turnsOn ? { ...pair, value: 'true' } : pair));
+  return { ...merged, settings };
 }
 
 /** Once the resource is registered, its meta attributes belong to the administrator, and not even missing ones are added. */

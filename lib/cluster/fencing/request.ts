@@ -107,11 +107,9 @@ function parseFence(text: string): FenceDeviceSpec | string {
   }
   const params: Record<string, string> = {};
   for (const pair of rest === undefined ? [] : pairsOf(rest)) {
-    const [, key, written] = /^([A-Za-z_][\w-]*)\s*=([^\n]+)$/.exec(pair) ?? [];
-    const value = written && (/^(["'])(.*)\1$/.exec(written)?.[2] ?? written.replaceAll('\\,', ','));
-    if (key === undefined || !value) {
-      return `has "${secretKey.test(pair.split('=')[0] ?? '') ? '***' : pair}" where key=value is expected (a comma within a value is written \\,)`;
-    }
+    const parameter = parseParameter(pair);
+    if (typeof parameter === 'string') return parameter;
+    const { key, value } = parameter;
     if (Object.hasOwn(params, key)) return `has ${key} twice`;
     if (passwordKey.test(key) && !value.startsWith('@/')) {
       return `has a secret in ${key}, where other users can see it: put it in a file that only root can read, and write ${key}=@/path/of/the/file`;
@@ -119,6 +117,16 @@ function parseFence(text: string): FenceDeviceSpec | string {
     params[key] = value;
   }
   return { node, agent, params };
+}
+
+/** Reads `key=value`, and removes the quotes or escapes of the value. Returns an error message if either part is missing. */
+function parseParameter(pair: string): { readonly key: string; readonly value: string } | string {
+  const [, key, written = ''] = /^([A-Za-z_][\w-]*)\s*=([^\n]+)$/.exec(pair) ?? [];
+  const inQuotes = /^(["'])(.*)\1$/.exec(written)?.[2];
+  const value = inQuotes ?? written.replaceAll('\\,', ',');
+  if (key !== undefined && value !== '') return { key, value };
+  const shown = secretKey.test(pair.split('=')[0] ?? '') ? '***' : pair;
+  return `has "${shown}" where key=value is expected (a comma within a value is written \\,)`;
 }
 
 /** Splits at commas that are neither escaped nor inside a quoted value. Spaces after a comma are dropped. */

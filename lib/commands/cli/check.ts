@@ -29,11 +29,16 @@ export function addCheckCommand(program: Command): void {
     const facts = await gatherSiteFacts();
     const results = runChecks(facts);
     const terminal = standardTerminal(process.stdout);
-    const shown = verbose ? 'evidence' : all ? 'all' : 'found';
+    const shown = verbosityOf({ all, verbose });
     const text = json ? resultsAsJson(results, facts) : describeResults(withAdvice(results, facts), terminal, shown);
     print(maskKeys(text));
     return worstExitCode(results.map(({ severity }) => severity));
   });
+}
+
+function verbosityOf({ all, verbose }: Record<'all' | 'verbose', boolean | undefined>): Verbosity {
+  if (verbose) return 'evidence';
+  return all ? 'all' : 'found';
 }
 
 /** Prepares findings for output, with each remedy written for this node's cluster shell. */

@@ -48,20 +48,11 @@ export function addConfigFile(program: Command): (problem: string) => string {
     try {
       const settings = readSettings(file, given !== undefined);
       requireKnownKeys(settings, program, file);
-      // The file says what the pair has, not what is to be retired.
-      const isMeant = ({ key }: ConfigEntry) => action.name() !== 'retire' || !cumulativeKeys.includes(key);
-      for (const setting of settings.filter(isMeant)) {
-        if (apply(setting, action, file)) places.set(setting.key, `${file} line ${setting.line}`);
-      }
+      for (const { key, line } of applySettings(settings, action, file)) places.set(key, `${file} line ${line}`);
       // The file describes a set-up, so the other subcommands are expected to use little of it.
       if (action === program || action.name() === 'generate') warnOfUnused(settings, action, program, file);
     } catch (error) {
-      const problems = error instanceof Refusal ? error.problems.map(findingText) : [errorText(error)];
-      const more = problems.length > shownProblems ? [`${file}: ${problems.length - shownProblems} more problems`] : [];
-      const lines = [...problems.slice(0, shownProblems), ...more].map((line) => `${program.name()}: ${line}\n`);
-      // Each command has its own exit code for wrong options.
-      action.configureOutput({ outputError: (_text, write) => write(maskKeys(lines.join(''))) });
-      action.error('the configuration file cannot be used');
+      refuseFile(error, action, program, file);
     }
   });
   return (problem) => {
@@ -69,6 +60,27 @@ export function addConfigFile(program: Command): (problem: string) => string {
     const place = places.get(key);
     return place ? `${place}: ${problem.slice(2)}` : problem;
   };
+}
+
+/** Sets the options of the command that is about to run. Returns the settings that took effect. */
+function applySettings(settings: readonly ConfigEntry[], action: Command, file: string): ConfigEntry[] {
+  const applied: ConfigEntry[] = [];
+  for (const setting of settings) {
+    // The file says what the pair has, not what is to be retired.
+    if (action.name() === 'retire' && cumulativeKeys.includes(setting.key)) continue;
+    if (apply(setting, action, file)) applied.push(setting);
+  }
+  return applied;
+}
+
+/** Prints why the file cannot be used, and ends the command. */
+function refuseFile(error: unknown, action: Command, program: Command, file: string): never {
+  const problems = error instanceof Refusal ? error.problems.map(findingText) : [errorText(error)];
+  const more = problems.length > shownProblems ? [`${file}: ${problems.length - shownProblems} more problems`] : [];
+  const lines = [...problems.slice(0, shownProblems), ...more].map((line) => `${program.name()}: ${line}\n`);
+  // Each command has its own exit code for wrong options.
+  action.configureOutput({ outputError: (_text, write) => write(maskKeys(lines.join(''))) });
+  action.error('the configuration file cannot be used');
 }
 
 /** The settings that a set-up would read from the default file, or from the given one. @throws Refusal. */

@@ -109,10 +109,14 @@ export class Drill {
     }
     const activeNode = await activeNodeAtRest();
     if (activeNode === home && !stop.aborted) await this.step('prove-back', () => this.proveOn(home));
-    const hasPassed = activeNode === home && this.steps.every(({ result }) => result === 'passed');
-    const result = stop.aborted ? 'interrupted' : hasPassed ? 'passed' : 'failed';
+    const result = this.overallResult(activeNode === home);
     const { steps, proofs: services, unasked } = this;
     return { result, from: home, to: passive, activeNode, readiness, steps, services, unasked };
+  }
+
+  private overallResult(isBackHome: boolean): DrillReport['result'] {
+    if (this.work.stop.aborted) return 'interrupted';
+    return isBackHome && this.steps.every(({ result }) => result === 'passed') ? 'passed' : 'failed';
   }
 
   /** Runs and records one step. Returns whether it passed. Never throws. */
