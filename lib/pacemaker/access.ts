@@ -64,12 +64,12 @@ const timedOut = 124;
 const longestWaitSeconds = 5;
 
 /**
- * Waits for about `limitMs` at most until the cluster is idle. Returns whether it is. A monitor whose first result is "degraded" stays on
+ * Waits for about `waitMs` at most until the cluster is idle. Returns whether it is. A monitor whose first result is "degraded" stays on
  * record as pending, and newer releases of crm_resource wait for that forever: so the controller is asked in between.
  */
-export async function waitForIdleCluster(limitMs: number, stop?: AbortSignal): Promise<boolean> {
-  const deadline = Deadline.in(limitMs);
-  const args = ['--wait', `--timeout=${Math.min(Math.ceil(limitMs / 1000), longestWaitSeconds)}s`];
+export async function waitForIdleCluster(waitMs: number, stop?: AbortSignal): Promise<boolean> {
+  const deadline = Deadline.in(waitMs);
+  const args = ['--wait', `--timeout=${Math.min(Math.ceil(waitMs / 1000), longestWaitSeconds)}s`];
   do {
     const { code } = await run('crm_resource', args, { timeoutMs: deadline.remaining() + 5000, stop });
     if (code !== timedOut) return code === 0;

@@ -55,8 +55,8 @@ export function simulate(cib: Cib, scenario: Scenario, deadline: Deadline): Prom
       const report = await parseXml(await transition(readFileSync(saved, 'utf8')), 'crm_simulate');
       const resources = reported(report, 'revised_cluster_status');
       if (placement(resources) !== placement(reported(report, 'cluster_status'))) continue;
-      const own = new RegExp(`<rsc_location id="${addedPrefix}[^>]*/>`, 'g');
-      return { cib: await parseCib(readFileSync(saved, 'utf8').replace(own, '')), resources };
+      const addedConstraints = new RegExp(`<rsc_location id="${addedPrefix}[^>]*/>`, 'g');
+      return { cib: await parseCib(readFileSync(saved, 'utf8').replace(addedConstraints, '')), resources };
     }
     throw new Error(`resources still move after ${mostTransitions} simulated transitions`);
   });

@@ -25,8 +25,8 @@ export function commandSection(command: Command): string[] {
   const blocks = helpBlocks(command);
   const titled = (title: string | undefined) => blocks.filter((block) => block.title === title);
   const [exitCodes = usualExitCodes] = titled(usualExitCodes.title);
-  const own = command.options.filter((option) => !isInherited(option, command));
-  const groups = help.groupItems([...command.options], own, (option) => option.helpGroupHeading ?? 'Options:');
+  const ownOptions = command.options.filter((option) => !isInherited(option, command));
+  const groups = help.groupItems([...command.options], ownOptions, (option) => option.helpGroupHeading ?? 'Options:');
   const filled = [...groups].filter(([, options]) => options.length > 0);
   return [
     `### ${fullName(command)}`,

@@ -30,10 +30,10 @@ export function makeRpm(facts: PackageMetadata, runtime: Runtime, stage: string,
     ['-bb', '--define', `_topdir ${top}`, '--define', '_binary_payload w3.gzdio', spec],
     'rpm or rpm-build',
   );
-  const made = allBelow(join(top, 'RPMS')).find((name) => name.endsWith('.rpm'));
-  if (!made) throw new Error(`rpmbuild produced no package in ${top}`);
-  const file = join(target, basename(made));
-  renameSync(join(top, 'RPMS', made), file);
+  const packageFile = allBelow(join(top, 'RPMS')).find((name) => name.endsWith('.rpm'));
+  if (!packageFile) throw new Error(`rpmbuild produced no package in ${top}`);
+  const file = join(target, basename(packageFile));
+  renameSync(join(top, 'RPMS', packageFile), file);
   return file;
 }
 

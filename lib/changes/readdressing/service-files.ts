@@ -22,7 +22,7 @@ import type { SiteTable } from '../../xcat/client';
 import type { ServerReplacements } from '../../xcat/references/replace-servers';
 import type { StepIo } from '../runner/step';
 
-const limitMs = 120_000;
+const readdressMs = 120_000;
 
 export function runningServiceConfigs(site: SiteTable): DaemonConfig[] {
   return daemonConfigs(site).filter(({ service }) => unitProcesses(service.units[0] ?? '').length > 0);
@@ -46,7 +46,7 @@ export async function readdressProblems(
   configurations: readonly DaemonConfig[],
   exchange: ServerReplacements,
 ): Promise<string[]> {
-  const deadline = Deadline.in(limitMs);
+  const deadline = Deadline.in(readdressMs);
   const problems = configurations.map(
     async (one) =>
       partnerProblem(one, exchange) ?? (await rewriteProblem(one, readdressedFiles(one, exchange), deadline)) ?? [],
@@ -73,7 +73,7 @@ export async function readdressDnsAndDhcp(
   exchange: ServerReplacements,
   warn: StepIo['warn'],
 ): Promise<void> {
-  const deadline = Deadline.in(limitMs);
+  const deadline = Deadline.in(readdressMs);
   for (const { service } of runningServiceConfigs(site)) {
     const [unit = ''] = service.units;
     await readdressDaemon(unit, site, exchange, deadline);

@@ -16,13 +16,13 @@ import { type Manifest, manifestFile } from '../../xcat/records/manifest';
 // A rollback removes the data set that the run created. That is safe only until a management node has been started on it: after that it may
 // hold the only copy of someone's work. Earlier releases let Pacemaker start even an unfinished set.
 
-const limitMs = 30_000;
+const safetyCheckMs = 30_000;
 
 /** Whether anyone but the set-up may have written to the data set of this unfinished run. @throws Failure `storage-*`, `bad-manifest`. */
 export async function mayDataHaveChanged(journal: Journal): Promise<boolean> {
   if (!journal.entry('data')) return false;
   const { directory } = journal.options;
-  const deadline = Deadline.in(limitMs);
+  const deadline = Deadline.in(safetyCheckMs);
   const manifest = await manifestFile(directory).read(deadline);
   if (manifest?.set !== journal.set) return false;
   return journal.isDataUsed || !(await isOwnClaim(await readOwner(directory, deadline), manifest, journal));

@@ -78,7 +78,8 @@ export async function localSpaceProblem(toCopy: readonly SharedPath[]): Promise<
     const demands = isUpdatedInPlace(attachment) ? await inPlaceDemands(attachment) : [await stagingDemand(attachment)];
     for (const { place, device, free, advice, ...more } of demands) {
       const before = needed.get(device) ?? zeroSize;
-      const [bytes, inodes] = [before.bytes + more.bytes, before.inodes + more.inodes];
+      const bytes = before.bytes + more.bytes;
+      const inodes = before.inodes + more.inodes;
       needed.set(device, { bytes, inodes });
       const withReserve = bytes + (isUpdatedInPlace(attachment) ? Math.min(bytes / 20, minFreeBytes) : minFreeBytes);
       if (free.bytes < withReserve)

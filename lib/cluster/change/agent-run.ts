@@ -41,12 +41,12 @@ export async function runAgent(
   { node, isTrial, parameters }: AgentEnvironment,
 ): Promise<ReturnCode> {
   const advertised = definition.actions.find(({ name }) => name === action);
-  const limitMs = (advertised?.timeout ?? 20) * 1000;
+  const actionMs = (advertised?.timeout ?? 20) * 1000;
   const given = Object.entries(parameters[definition.name] ?? {});
   const env = {
     OCF_ROOT: '/usr/lib/ocf',
     OCF_RESOURCE_INSTANCE: definition.name,
-    OCF_RESKEY_CRM_meta_timeout: String(limitMs),
+    OCF_RESKEY_CRM_meta_timeout: String(actionMs),
     HA_LOGFACILITY: 'daemon',
     ...(node === undefined ? {} : { OCF_RESKEY_CRM_meta_on_node: node }),
     ...(isTrial && { XCATHA_TRIAL: '1' }),
@@ -54,8 +54,8 @@ export async function runAgent(
   };
   // Run one action at a time, as Pacemaker does. An earlier start or stop may still be running if its caller was killed.
   const others = () => findProcesses((words) => words.includes(`${agentFile(definition)} st`));
-  await waitUntil(() => others().length === 0, Deadline.in(limitMs));
-  const result = await run(agentFile(definition), [action], { env, timeoutMs: limitMs + graceMs });
+  await waitUntil(() => others().length === 0, Deadline.in(actionMs));
+  const result = await run(agentFile(definition), [action], { env, timeoutMs: actionMs + graceMs });
   if (result.missing) {
     throw new Failure('agent-failed', `${agentFile(definition)} is missing: reinstall xcatha`, ReturnCode.installed);
   }

@@ -30,7 +30,8 @@ export async function setMainAddress(
   const cib = await queryCib(access);
   const id = addressResourceId(other.ip);
   const isWanted = isKept && other.ip !== main.ip;
-  const isUnwanted = (one: string | undefined) => one === addressResourceId(main.ip) || (one === id && !isWanted);
+  const isUnwanted = (resourceId: string | undefined) =>
+    resourceId === addressResourceId(main.ip) || (resourceId === id && !isWanted);
   const parameters = registeredParameters(cib)?.[vip.name] ?? {};
   const outdated = [
     ...constraints(cib).filter(({ attributes: { rsc, first, then } }) => [rsc, first, then].some(isUnwanted)),

@@ -29,7 +29,9 @@ function withSiteAttribute(wanted: PingClone, cib: Cib): PingClone {
     (rule) => rule.parent?.attributes.id !== ownRule.id && readsFormer(rule),
   );
   if (!findResource(cib, pingId) || isOthers || !hasRules) return wanted;
-  const settings = ping.params.settings.map((one) => (one.name === 'name' ? { ...one, value: formerName } : one));
+  const settings = ping.params.settings.map((setting) =>
+    setting.name === 'name' ? { ...setting, value: formerName } : setting,
+  );
   return {
     ...wanted,
     resource: { ...ping, params: { ...ping.params, settings }, initial: [...ping.initial, 'multiplier'] },

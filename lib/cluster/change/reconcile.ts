@@ -213,13 +213,15 @@ function withInheritedLimits(disk: UngroupedResource, cib: Cib): UngroupedResour
   const data = findResource(cib, shareddata.name);
   if (!data || findResource(cib, resource.id)) return disk;
   const { stall_timeout: limit = '' } = nvpairValues(data, 'instance_attributes');
-  const limitMs = durationMs(limit) ?? 0;
-  if (limitMs <= stallTimeoutMs()) return disk;
-  const timeout = `${Math.ceil(limitMs / 1000) + beyondStallSeconds}s`;
-  const settings = resource.params.settings.map((one) =>
-    one.name === 'stall_timeout' ? { ...one, value: limit } : one,
+  const stallMs = durationMs(limit) ?? 0;
+  if (stallMs <= stallTimeoutMs()) return disk;
+  const timeout = `${Math.ceil(stallMs / 1000) + beyondStallSeconds}s`;
+  const settings = resource.params.settings.map((setting) =>
+    setting.name === 'stall_timeout' ? { ...setting, value: limit } : setting,
   );
-  const operations = resource.operations.map((one) => (one.name === 'stop' ? { ...one, timeout } : one));
+  const operations = resource.operations.map((operation) =>
+    operation.name === 'stop' ? { ...operation, timeout } : operation,
+  );
   return { ...disk, resource: { ...resource, params: { ...resource.params, settings }, operations } };
 }
 
@@ -379,9 +381,9 @@ function stockResource({ id, type }: Resource, cib: Cib): XmlElement | undefined
 function mergeProperties(wanted: NvpairSet, cib: Cib, notes: Notes): NvpairSet {
   // If both are set, Pacemaker 3.0.2 uses the new name.
   const fencing = ['fencing-enabled', 'stonith-enabled'];
-  const there = fencing.flatMap((name) => propertyNvpair(cib, name) ?? [])[0]?.attributes;
-  const named = wanted.settings.map((one) =>
-    fencing.includes(one.name) ? { ...one, ...there, value: one.value } : one,
+  const registered = fencing.flatMap((name) => propertyNvpair(cib, name) ?? [])[0]?.attributes;
+  const named = wanted.settings.map((property) =>
+    fencing.includes(property.name) ? { ...property, ...registered, value: property.value } : property,
   );
   const settings = named.filter(({ name, value }) => {
     const before = clusterProperty(cib, name.replace('stonith-', 'fencing-')) ?? clusterProperty(cib, name);
@@ -413,7 +415,8 @@ function mergeConstraint(wanted: Constraint | undefined, cib: Cib, notes: Notes)
   if (!wanted) return;
   const textOf = describerOf(wanted);
   const live = findConstraint(cib, wanted.id);
-  const [text, before] = [textOf(wanted), live && textOf(live.attributes, childrenOf(live, 'rule')[0]?.attributes)];
+  const text = textOf(wanted);
+  const before = live && textOf(live.attributes, childrenOf(live, 'rule')[0]?.attributes);
   if (before === text) return;
   notes.changes.push(live ? `change: ${before} becomes ${text}` : `add ${text}`);
   if (live) notes.outdated.push(live);

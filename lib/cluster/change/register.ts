@@ -132,11 +132,11 @@ export async function register(request: RegistrationRequest, access: ClusterAcce
     if ((await remaining()).length > 0) throw refusal;
     return { changed: false, plan, backup };
   }
-  const left = await remaining();
-  if (left.length > 0) {
+  const unapplied = await remaining();
+  if (unapplied.length > 0) {
     throw new Failure(
       'not-registered',
-      `the cluster accepted the configuration but does not show it (${left.join('; ')}); backup of the previous CIB: ${backup}`,
+      `the cluster accepted the configuration but does not show it (${unapplied.join('; ')}); backup of the previous CIB: ${backup}`,
     );
   }
   const before = await parseCib(plan.before);

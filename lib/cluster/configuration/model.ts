@@ -264,7 +264,9 @@ export function buildModel(options: GroupOptions, surroundings: ClusterOptions =
 function buildNetwork(options: GroupOptions): UngroupedResource {
   const { name: id } = network;
   const data = shareddata.name;
-  const [afterData, withData, stopsLast] = [`${id}-after-data`, `${id}-with-data`, `${id}-stops-last`];
+  const afterData = `${id}-after-data`;
+  const withData = `${id}-with-data`;
+  const stopsLast = `${id}-stops-last`;
   return {
     resource: buildOwn(network, options),
     hasOwnAgent: true,

@@ -106,7 +106,8 @@ function whyUnusable({ nodes }: Fencing, device: Device, node: string): string |
 }
 
 function whyTooSlow(fencing: Fencing, device: Device, action: 'off' | 'reboot'): string | undefined {
-  const [limit, msgwait = 0] = [deviceTimeoutMs(fencing, device, action), device.traits.msgwaitMs];
+  const limit = deviceTimeoutMs(fencing, device, action);
+  const msgwait = device.traits.msgwaitMs ?? 0;
   if (limit > msgwait) return undefined;
   return `times out after ${secondsText(limit)} (pcmk_${action}_timeout), within the disk's msgwait of ${secondsText(msgwait)}`;
 }

@@ -188,7 +188,7 @@ function arrange(fencing: Fencing, requested: readonly string[]): Level[] {
     ? place(anyTarget, devicesFor(fencing, anyTarget, requested).map(levelOf), [], fencing)
     : [];
   const nodes = new Set([...requested.filter((node) => node !== anyTarget), ...fencing.nodes.map(({ name }) => name)]);
-  const own = [...nodes].flatMap((node) => {
+  const nodeLevels = [...nodes].flatMap((node) => {
     const present = levelsFor(repaired, node);
     const wanted = orderFor(repaired, node, requested);
     const inForce = present.length > 0 ? present : common;
@@ -200,7 +200,11 @@ function arrange(fencing: Fencing, requested: readonly string[]): Level[] {
       fencing,
     );
   });
-  return [...repaired.levels.filter(({ id }) => !own.some((level) => level.id === id)), ...own, ...common];
+  return [
+    ...repaired.levels.filter(({ id }) => !nodeLevels.some((level) => level.id === id)),
+    ...nodeLevels,
+    ...common,
+  ];
 }
 
 /** Returns the devices of each level that a node should have, or an empty list to leave its levels unchanged. */

@@ -32,7 +32,7 @@ import { beginBackup, checkDestination, deleteOldBackups, discardPartialBackup, 
 import { type BackupIndex, backupName, type ExcludedPath, writeIndexAndChecksums } from './format';
 import type { BackupJob } from './site-files';
 
-const lookMs = 60_000;
+const queryMs = 60_000;
 const watchMs = 500;
 const lockFile = '/run/xcatha-backup.lock';
 
@@ -57,7 +57,7 @@ type BackupIo = Omit<StepIo, 'progress'>;
  */
 export async function backUp(request: BackupRequest, running: BackupIo): Promise<Written | { activeOn: string }> {
   if (!isSetUp()) throw new Refusal(['this node is not set up, so there is no management node to back up']);
-  const site = factQueries(Deadline.in(lookMs));
+  const site = factQueries(Deadline.in(queryMs));
   const directory = dataSetInUse()?.directory;
   if (directory === undefined) return { activeOn: otherActiveNode(await site.cluster()) };
   checkDestination(request.destination, directory, running.warn);
@@ -88,9 +88,10 @@ async function backUpHere(
   const { destination, withInstall, keep } = request;
   const { manifest, about, cib } = await describe(directory, site);
   // Backup names have a resolution of one second.
-  while (existsSync(join(destination, backupName(new Date())))) await Deadline.in(lookMs).sleep(watchMs);
+  while (existsSync(join(destination, backupName(new Date())))) await Deadline.in(queryMs).sleep(watchMs);
   const now = new Date();
-  const [path, created] = [join(destination, backupName(now)), now.toISOString()];
+  const path = join(destination, backupName(now));
+  const created = now.toISOString();
   const target = beginBackup(destination, manifest.set);
   let contents: Pick<BackupIndex, 'trees' | 'siteFiles'>;
   try {
@@ -103,7 +104,8 @@ async function backUpHere(
     throw new Error(`no backup was made: ${running.stop.aborted ? 'interrupted' : errorText(error)}`);
   }
   try {
-    if (dataSetInUse()) await lastBackupFile(directory).write({ created, node: about.node, path }, Deadline.in(lookMs));
+    if (dataSetInUse())
+      await lastBackupFile(directory).write({ created, node: about.node, path }, Deadline.in(queryMs));
     if (keep !== undefined) deleteOldBackups(path, keep);
   } catch (error) {
     running.warn(`the backup is complete, but: ${errorText(error)}`);
@@ -123,10 +125,13 @@ async function describe(directory: string, site: FactQueries) {
   if (isProblem(tools)) throw new Refusal([tools]);
   const cib = valueIfKnown(await site.cluster())?.cib;
   const about: Omit<BackupIndex, 'format' | 'created' | 'trees' | 'files'> = {
-    ...{ node: owner.node, set, database, records },
+    node: owner.node,
+    set,
+    database,
+    records,
     shares: paths.filter((path) => !standardPaths(database).includes(path)),
     versions: requiredValue(await site.versions()),
-    serverUnit: (await provisionerFor(database)?.before(Deadline.in(lookMs)))?.unit,
+    serverUnit: (await provisionerFor(database)?.before(Deadline.in(queryMs)))?.unit,
     options: setupOptionsForRestore(settings, record, cib),
   };
   return { manifest, about, cib };
@@ -138,7 +143,7 @@ async function describe(directory: string, site: FactQueries) {
  */
 async function saveWhileActive(saving: BackupJob) {
   const heldClaim = async () => {
-    const owner = await readOwner(saving.directory, Deadline.in(lookMs));
+    const owner = await readOwner(saving.directory, Deadline.in(queryMs));
     return owner?.state === 'held' && dataSetInUse() ? owner.claim : undefined;
   };
   const moved = new Error('the management node was stopped or moved meanwhile');
@@ -170,7 +175,12 @@ export function setupOptionsForRestore(settings: Settings, record: NodeRecord, c
   const texts = {
     ...toOptionTexts(recordedOptions(record)),
     // An administrator may have changed the settings in the cluster since the record was written.
-    ...{ directory, nic, ip, database, attach, tuneCluster },
+    directory,
+    nic,
+    ip,
+    database,
+    attach,
+    tuneCluster,
     hostname: settings.hostname ?? record.hostname,
     netmask: String(settings.prefix ?? record.prefix),
     ...ofFeatures,

@@ -25,7 +25,7 @@ import { type BackupJob, saveSiteFiles } from './site-files';
 // A backup holds no lock that could delay xCAT for long or outlive it: SQLite's files and the DNS journals are saved again until none has
 // changed meanwhile.
 
-const lookMs = 60_000;
+const queryMs = 60_000;
 const tableMs = 300_000;
 const filePasses = 3;
 const zonePasses = 10;
@@ -54,13 +54,13 @@ export function pathsByArchive(
 /** Writes the archives and the database dump. Returns their entries for the index. @throws Error; Failure `storage-*`. */
 export async function saveContents(saving: BackupJob): Promise<Pick<BackupIndex, 'trees' | 'siteFiles'>> {
   const { directory, manifest, withInstall, say } = saving;
-  const deadline = Deadline.in(lookMs);
+  const deadline = Deadline.in(queryMs);
   const site = await readSavedSite(savedStateIn(directory, deadline));
   const services = await sharedServiceDirectories(directory, deadline);
   const sorted = pathsByArchive(manifest, services, site);
   const { 'dns.tar': dns, 'shares.tar': shares, 'install.tar': install } = sorted;
   const hasRoleState = await existsOnStorage(directory, directory + savedState);
-  const own = [...sorted['xcat.tar'], ...(hasRoleState ? [savedState] : [])];
+  const xcatPaths = [...sorted['xcat.tar'], ...(hasRoleState ? [savedState] : [])];
   const isSqlite = manifest.database === 'sqlite';
 
   await saveDatabase(saving);
@@ -69,7 +69,7 @@ export async function saveContents(saving: BackupJob): Promise<Pick<BackupIndex,
   // makedhcp and dhcpd replace their files, so retry if something changed. Leases may be appended at any time, so the last pass is accepted
   // anyway.
   for (let count = 0; count < filePasses; count++)
-    if ((await save('xcat.tar', [...own, manifestFile('/').path], saving, excluded)) === undefined) break;
+    if ((await save('xcat.tar', [...xcatPaths, manifestFile('/').path], saving, excluded)) === undefined) break;
   await saveZones(dns, saving);
   const changes = [await save('shares.tar', shares, saving)];
   if (withInstall) changes.push(await save('install.tar', install, saving));
@@ -78,7 +78,7 @@ export async function saveContents(saving: BackupJob): Promise<Pick<BackupIndex,
   for (const change of changes) if (change !== undefined) say(`saved while it was being written: ${change}`);
   return {
     trees: {
-      'xcat.tar': own,
+      'xcat.tar': xcatPaths,
       ...(isSqlite && { 'sqlite.tar': [configurationDirectory] }),
       ...(dns.length > 0 && { 'dns.tar': dns }),
       ...(shares.length > 0 && { 'shares.tar': shares }),

@@ -26,7 +26,8 @@ export function sharedDirOverlap(
   directory: string,
   mounts: readonly Mount[],
 ): 'inside' | 'same-file-system' | undefined {
-  const [own, shared] = [fileSystemLocation(destination, mounts), fileSystemLocation(directory, mounts)];
+  const own = fileSystemLocation(destination, mounts);
+  const shared = fileSystemLocation(directory, mounts);
   if (own.device !== shared.device) return undefined;
   return shared.path === '/' || isBelow(own.path, [shared.path]) ? 'inside' : 'same-file-system';
 }

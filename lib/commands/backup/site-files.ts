@@ -58,11 +58,13 @@ export async function saveSiteFiles(
   const local = await saveLocal(selection, layout, saving);
   const isLeftOut = ({ path }: ExcludedPath) => !withInstall || !isBelow(path, layout.install);
   const measured: ExcludedPath[] = [];
-  for (const one of selection.reproducible.filter(isLeftOut)) {
+  for (const reproducible of selection.reproducible.filter(isLeftOut)) {
     stop.throwIfAborted();
     // du fails while genimage is writing there.
-    const size = await treeSize(storedPath(one.path, layout), Deadline.in(tarTimeoutMs)).catch(() => undefined);
-    measured.push({ ...one, ...(size && { bytes: size.bytes }) });
+    const size = await treeSize(storedPath(reproducible.path, layout), Deadline.in(tarTimeoutMs)).catch(
+      () => undefined,
+    );
+    measured.push({ ...reproducible, ...(size && { bytes: size.bytes }) });
   }
   const leftOut = [...measured, ...selection.unsaved];
   const unsaved = leftOut.map(({ path }) => path);

@@ -107,7 +107,8 @@ function hasFound({ state, advice }: Row): boolean {
 
 function resultLines(result: Row, terminal: Terminal, shown: Verbosity): string[] {
   const { id, title, state, shell, details = [] } = result;
-  const [width, allItems] = [proseWidth(terminal), shown !== 'found'];
+  const width = proseWidth(terminal);
+  const allItems = shown !== 'found';
   const label = state.padEnd(8);
   const claim = state === 'ok' ? title : `expected: ${title}`;
   const heading = wrap(claim, `  ${label} ${id.padEnd(idWidth)} `, width).join('\n');

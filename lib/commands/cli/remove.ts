@@ -84,15 +84,15 @@ async function removal(context: RemovalContext): Promise<PlannedChange> {
   const { node, withoutStorage, takesData, isElsewhere, others } = context;
   const checked = await checkPlan(removalPlan, context);
   const lines = planLines(checked, context);
-  const left = await manualCleanupWarnings(context);
+  const manualCleanup = await manualCleanupWarnings(context);
   const replaced = takesData ? attachmentPaths(context) : [];
   const isLast = isElsewhere && others.length <= 1;
   const command = `xcatha-setup remove${withoutStorage ? ' --without-storage' : ''}`;
   return {
     name: 'the removal',
     plan: describePlan(lines),
-    warnings: [...(withoutStorage ? dataLossLines(context) : []), ...plannedWarnings(checked), ...left],
-    afterwards: left,
+    warnings: [...(withoutStorage ? dataLossLines(context) : []), ...plannedWarnings(checked), ...manualCleanup],
+    afterwards: manualCleanup,
     switches: dataSetInUse() ? dirsAffectedByStop('pacemaker') : affectedDirs('left-behind', replaced),
     question: confirmationPrompt,
     opening: `removing the set-up from ${node}`,

@@ -30,7 +30,8 @@ export function addRestoreCommand(program: Command): void {
   // A restore cannot change the address.
   command.options.find((option) => option.attributeName() === 'changeAddress')?.hideHelp();
   command.action((directory: string) => {
-    const [path, given] = [resolve(directory), explicitOptions(command)];
+    const path = resolve(directory);
+    const given = explicitOptions(command);
     return ChangeRunner.run(program.name(), given, (driver) =>
       driver.exclusively((stop) => restore(driver, path, given, stop)),
     );

@@ -82,7 +82,7 @@ export function setupCommand(): Command {
   const placed = addConfigFile(program);
   // Adds the configuration file's name and line to each refusal of an option that was set there.
   const withLocations = (error: unknown) => {
-    throw error instanceof Refusal ? new Refusal(error.problems.map((one) => reworded(one, placed))) : error;
+    throw error instanceof Refusal ? new Refusal(error.problems.map((problem) => reworded(problem, placed))) : error;
   };
   return program.action(() => {
     const given = explicitOptions(program);

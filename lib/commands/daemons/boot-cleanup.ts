@@ -41,7 +41,7 @@ interface ConfiguredDatabase {
   readonly unit?: string | undefined;
 }
 
-const limitMs = 20_000;
+const cleanupMs = 20_000;
 
 /**
  * Undoes what a crash of the management node left on the local disk, as the agents' stop actions would have: host names, keys, links to the
@@ -55,7 +55,7 @@ export async function cleanUpAfterCrash(
 ): Promise<string[]> {
   // The state of the flush report remains after a clean stop, so it does not count.
   if (hasStateWithPrefix('', 'xcatha-reported')) return [];
-  const deadline = Deadline.in(limitMs);
+  const deadline = Deadline.in(cleanupMs);
   const places = attachments.flatMap(({ path, source }) => [path, source]);
   const works = [
     ...savedFiles.flatMap(({ restoreOwn }) => (restoreOwn ? () => restoreOwn.run({ deadline, log }) : [])),

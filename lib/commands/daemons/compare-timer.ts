@@ -21,7 +21,7 @@ import { isSetUp } from '../../xcat/records/local-data-set';
 /** Seconds from the start of one test to the next. Including the waits for both nodes' timers, a fault is detected within five minutes. */
 const periodSeconds = { ready: 220, notReady: 100 };
 /** Must be less than the unit's TimeoutStartSec. */
-const limitMs = 170_000;
+const timerRunMs = 170_000;
 /** The part of that time which the test must leave to the comparison. */
 const comparisonMs = 30_000;
 /** For this long after a takeover, the active node waits for the first request instead of leaving it to its next run. */
@@ -45,7 +45,7 @@ async function doDutyOfRole(say: (line: string) => void): Promise<void> {
 async function compareAndTest(say: (line: string) => void): Promise<void> {
   if (!isSetUp()) return;
   tryCall(() => mkdirSync(stateDirectory, { recursive: true, mode: 0o700 }));
-  const deadline = Deadline.in(limitMs);
+  const deadline = Deadline.in(timerRunMs);
   const forTest = deadline.reserving(comparisonMs);
   const attached = dataSetInUse();
   try {

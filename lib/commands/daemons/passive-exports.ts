@@ -13,7 +13,7 @@ import { exportsOnlyShared, hasEditedExports, nfs, reexport } from '../../resour
 import { dataSetInUse } from '../../xcat/attached-data';
 import { activeOnlyServices } from './passive-node';
 
-const limitMs = 60_000;
+const exportsUpdateMs = 60_000;
 
 /**
  * An upgrade of xCAT adds /install and /tftpboot to /etc/exports again, and starts and enables the NFS server. On a passive node, whose
@@ -21,7 +21,7 @@ const limitMs = 60_000;
  * @throws Failure `unit-stop`, `nfs-stays`, `storage-hung`, or as runOk; system errors.
  */
 export async function withdrawStaleExports(say: (line: string) => void): Promise<void> {
-  const deadline = Deadline.in(limitMs);
+  const deadline = Deadline.in(exportsUpdateMs);
   const units = nfs.units();
   const [server] = units;
   if (server === undefined) return;

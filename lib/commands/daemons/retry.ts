@@ -42,7 +42,9 @@ export async function retryFailedResources(log: (line: string) => void): Promise
   const state = await clusterState(['--inactive', '--exclude=operations']).catch(() => undefined);
   if (!state?.resources.some(({ role }) => role === 'Stopped')) return;
   if (state.failCounts.length === 0 && state.nodes.every(({ online }) => online)) return;
-  const [cib, node, now] = [await queryCib(), await thisNode(), Date.now() / 1000];
+  const cib = await queryCib();
+  const node = await thisNode();
+  const now = Date.now() / 1000;
   const earlier = ifValid<RetryHistory>(loadState('retry'), { count: number, at: number });
   const { bans, count } = dueRetry(state, retryableIds(cib), node, now, earlier, endedOperations(cib));
   // A cluster that is not idle may still start the resource elsewhere.

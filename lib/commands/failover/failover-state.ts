@@ -69,24 +69,27 @@ export function isAlreadyDone({ node, situation }: FailoverState, direction: Fai
  * @throws Failure `move-under-way`, `already-there`, `no-quorum`, `group-unmanaged`, `group-stopped`, `node-unfit`, `no-other-node`.
  */
 export function requireTargetNodes(
-  found: FailoverState,
+  failoverState: FailoverState,
   direction: FailoverAction,
   forecast: Simulation,
   force = false,
 ): readonly string[] {
-  refuseMoveConflict(found.others);
-  const { node, situation } = found;
-  const [obstacle] = found.data ? groupStartObstacles(found, found.data) : groupObstacles(found);
+  refuseMoveConflict(failoverState.others);
+  const { node, situation } = failoverState;
+  const [obstacle] = failoverState.data
+    ? groupStartObstacles(failoverState, failoverState.data)
+    : groupObstacles(failoverState);
   if (obstacle) {
-    const id = groupObstacles(found)[0]?.id ?? 'group-stopped';
+    const id = groupObstacles(failoverState)[0]?.id ?? 'group-stopped';
     throw toFailure(id satisfies 'no-quorum' | 'group-unmanaged' | 'group-stopped', obstacle);
   }
   const obstaclesOf = (name: string) =>
-    [...takeoverObstacles(found, forecast, name), ...(found.database ? [found.database] : [])].filter(
-      (one) => !(force && one.isOverridable),
-    );
+    [
+      ...takeoverObstacles(failoverState, forecast, name),
+      ...(failoverState.database ? [failoverState.database] : []),
+    ].filter((obstacle) => !(force && obstacle.isOverridable));
   if (direction === 'deactivate') {
-    const { fit, why } = failoverTargets(found, node, obstaclesOf);
+    const { fit, why } = failoverTargets(failoverState, node, obstaclesOf);
     if (fit.length > 0) return fit;
     throw toFailure('no-other-node', addHeading('no other node can become the management node', why));
   }

@@ -18,14 +18,14 @@ import { planWithoutPacemaker } from './without-pacemaker';
 export const lostRaceFailureIds: readonly string[] = ['move-under-way', 'already-there'];
 
 export const lockFile = '/run/xcatha-failover.lock';
-const lookMs = 60_000;
+const planningMs = 60_000;
 
 /**
  * Plans a failover, with or without Pacemaker. It may trigger a probe on another node, but changes nothing else.
  * @throws Failure as planWithPacemaker and planWithoutPacemaker.
  */
 export async function planFailover(direction: FailoverAction, options: FailoverOptions = {}): Promise<FailoverPlan> {
-  const deadline = Deadline.in(lookMs);
+  const deadline = Deadline.in(planningMs);
   return pacemakerRuns()
     ? planWithPacemaker(direction, deadline, options)
     : planWithoutPacemaker(direction, deadline, options);

@@ -47,25 +47,25 @@ export async function killedProcessesWarning({ stops }: Pick<FailoverPlan, 'stop
 }
 
 /**
- * Waits up to `limitMs` until the active node runs no request. With `force` the move goes ahead in any case.
+ * Waits up to `waitMs` until the active node runs no request. With `force` the move goes ahead in any case.
  * @throws Failure `requests-running`, `requests-unknown`.
  */
 export async function waitForRequests(
   { stops }: Pick<FailoverPlan, 'stops'>,
-  limitMs: number,
+  waitMs: number,
   force: boolean,
   say: (line: string) => void,
 ): Promise<void> {
   if (!stops) return;
   const ask = () => requestsOn(stops);
   const first = await ask();
-  if (first?.count) say(`waiting up to ${limitMs / 1000} s: ${stops.node} is running ${requestsText(first)}`);
-  const requests = first?.count ? await pollUntil(ask, (now) => !now?.count, Deadline.in(limitMs), everyMs) : first;
+  if (first?.count) say(`waiting up to ${waitMs / 1000} s: ${stops.node} is running ${requestsText(first)}`);
+  const requests = first?.count ? await pollUntil(ask, (now) => !now?.count, Deadline.in(waitMs), everyMs) : first;
   if (force || requests?.count === 0) return;
   if (!requests) {
     const advice = remedy`run on ${stops.node}: ${{ command: 'xcatha-failover --deactivate' }}; or add --force`;
     throw toFailure('requests-unknown', problem(`${stops.node} does not report its xCAT requests`, advice));
   }
-  const text = `after ${limitMs / 1000} s, ${stops.node} is still running ${requestsText(requests)}`;
+  const text = `after ${waitMs / 1000} s, ${stops.node} is still running ${requestsText(requests)}`;
   throw new Failure('requests-running', `${text}; nothing was moved: try again later, or add --force`);
 }

@@ -38,7 +38,7 @@ import type { FailoverAction, FailoverIo, FailoverOptions, FailoverPlan } from '
 const silenceMs = 30_000;
 const progressMs = 5000;
 /** The time for all resources to stop and to start, and for the cluster to decide, ms. */
-const limitMs = resourceDefinitions
+const moveMs = resourceDefinitions
   .flatMap(({ actions }) => actions)
   .filter(({ name }) => name === 'start' || name === 'stop')
   .reduce((sum, { timeout }) => sum + 1000 * timeout, 60_000 + 1000 * (unitTimeouts.start + unitTimeouts.stop));
@@ -53,8 +53,8 @@ export async function planWithPacemaker(
   deadline: Deadline,
   { force, dryRun = false }: FailoverOptions,
 ): Promise<FailoverPlan> {
-  const found = await readFailoverState(deadline);
-  const { node, parameters, leftovers, situation } = found;
+  const failoverState = await readFailoverState(deadline);
+  const { node, parameters, leftovers, situation } = failoverState;
   const standing = activeNodeText(node, situation);
   const cleared = leftovers.map(({ id }) => `clear ${id}, left by an earlier move`);
   const clearLeftovers = async ({ show }: FailoverIo) => {
@@ -64,65 +64,79 @@ export async function planWithPacemaker(
     }
     return standing;
   };
-  if (isAlreadyDone(found, direction)) {
-    refuseMoveConflict(conflictingMoves(found, direction));
+  if (isAlreadyDone(failoverState, direction)) {
+    refuseMoveConflict(conflictingMoves(failoverState, direction));
     return { parameters, plan: cleared, currentState: standing, execute: clearLeftovers };
   }
-  const forecast = await simulateMove(found, direction === 'activate' ? { to: [node] } : { from: node }, deadline);
-  const targets = requireTargetNodes(found, direction, forecast, force);
-  if (!force) await requireFreeSpace(found, deadline);
-  const unchecked = force ? [] : await requireTargetPackages(targets, found, dryRun, deadline);
-  const own: RequestedMove = { resource: groupId, way: direction === 'activate' ? 'to' : 'from', node };
-  const plan = [...cleared, moveCommand(own).join(' '), clearCommand(own).join(' ')];
+  const forecast = await simulateMove(
+    failoverState,
+    direction === 'activate' ? { to: [node] } : { from: node },
+    deadline,
+  );
+  const targets = requireTargetNodes(failoverState, direction, forecast, force);
+  if (!force) await requireFreeSpace(failoverState, deadline);
+  const unchecked = force ? [] : await requireTargetPackages(targets, failoverState, dryRun, deadline);
+  const requestedMove: RequestedMove = { resource: groupId, way: direction === 'activate' ? 'to' : 'from', node };
+  const plan = [...cleared, moveCommand(requestedMove).join(' '), clearCommand(requestedMove).join(' ')];
   const go = async (work: FailoverIo) => {
     for (const target of unchecked) work.show.say(`${target} does not report its packages: it may lack a service`);
     await clearLeftovers(work);
-    const now = await move(found, own, targets, work);
-    const findings = now.units.length > 0 ? unitFindings({ cib: found.cib, situation: now }) : [];
+    const now = await move(failoverState, requestedMove, targets, work);
+    const findings = now.units.length > 0 ? unitFindings({ cib: failoverState.cib, situation: now }) : [];
     for (const finding of findings) work.show.warn(finding);
     requireNoFailedStop(situation, now);
     return activeNodeText(node, now);
   };
   const from =
-    direction === 'deactivate' ? node : situation.resources.flatMap(({ nodes }) => nodes).find((one) => one !== node);
+    direction === 'deactivate' ? node : situation.resources.flatMap(({ nodes }) => nodes).find((name) => name !== node);
   const stops = from === undefined ? undefined : { node: from, isHere: from === node };
   // A failed readiness test only causes a warning: the result may be minutes old, and the fault already repaired.
-  const warnings = (await readReadiness(found, deadline))
-    .filter((one) => targets.includes(one.node))
-    .flatMap((one) => one.reasons.map((reason) => addHeading(readinessText(one), reason)));
+  const warnings = (await readReadiness(failoverState, deadline))
+    .filter((verdict) => targets.includes(verdict.node))
+    .flatMap((verdict) => verdict.reasons.map((reason) => addHeading(readinessText(verdict), reason)));
   return { parameters, plan, currentState: standing, stops, warnings, execute: go };
 }
 
 /**
  * Moves the group and returns the resulting state. @throws Failure `failover-failed`, `failover-interrupted`; as requestMove and clearMove.
  */
-async function move(found: FailoverState, own: RequestedMove, targets: readonly string[], work: FailoverIo) {
+async function move(
+  failoverState: FailoverState,
+  requestedMove: RequestedMove,
+  targets: readonly string[],
+  work: FailoverIo,
+) {
   const { show, stop } = work;
   const stage = <T>(number: number, title: string, act: () => Promise<T>) =>
     runStage(show, { number, total: 3, title, stop }, act);
-  await stage(1, `the cluster is asked to move ${groupId} ${own.way} ${own.node}`, () => requestMove(own));
+  await stage(1, `the cluster is asked to move ${groupId} ${requestedMove.way} ${requestedMove.node}`, () =>
+    requestMove(requestedMove),
+  );
   try {
     try {
-      await requireNoConcurrentMove(own);
+      await requireNoConcurrentMove(requestedMove);
       return await stage(2, `${targets.join(' or ')} takes over`, async () => {
         const now = await waitWithProgress(work);
         if (now.activeNode !== undefined && targets.includes(now.activeNode)) return now;
-        throw await moveFailure(found, now, own, targets);
+        throw await moveFailure(failoverState, now, requestedMove, targets);
       });
     } finally {
       // This step ignores interruptions, because the constraint must be cleared in any case.
-      await stage(3, 'constraint cleared', () => clearMove(own));
+      await stage(3, 'constraint cleared', () => clearMove(requestedMove));
     }
   } catch (error) {
     if (!(error instanceof Failure) || error.id !== 'failover-failed') throw error;
     show.say('waiting for the cluster to start the group where it can run');
-    throw new Failure('failover-failed', `${error.message}; ${activeNodeText(own.node, await waitUntilSettled(stop))}`);
+    throw new Failure(
+      'failover-failed',
+      `${error.message}; ${activeNodeText(requestedMove.node, await waitUntilSettled(stop))}`,
+    );
   }
 }
 
 /** Waits until the cluster is idle and returns its state. @throws Failure `failover-interrupted`, `cluster-down`. */
 export async function waitUntilSettled(stop: AbortSignal): Promise<ClusterStatus> {
-  const deadline = Deadline.in(limitMs);
+  const deadline = Deadline.in(moveMs);
   let silence: Deadline | undefined;
   for (;;) {
     const rests = await waitForIdleCluster(deadline.remaining(), stop);

@@ -60,7 +60,7 @@ export async function planWithoutPacemaker(
     return lacking.length > 0 ? `${standing(activates)}, without ${packagesText(lacking)}` : standing(activates);
   };
   const stops = activates ? undefined : { node: record.node ?? 'this node', isHere: true };
-  const ofAgents = order.map((one) => agentCommand(one, action));
+  const ofAgents = order.map((resource) => agentCommand(resource, action));
   const ofUnits = units.map(({ name }) => `systemctl ${action} ${name}`);
   return {
     parameters,
@@ -125,9 +125,9 @@ async function actOnAll(
         await rollBackStarts([definition], record, show);
         continue;
       }
-      const left = action === 'start' && (await rollBackStarts(resources.slice(0, index + 1), record, show));
-      if (!left) throw error;
-      throw new Failure('agent-failed', `${errorText(error)}; the rollback failed too: ${left}`);
+      const rollbackProblem = action === 'start' && (await rollBackStarts(resources.slice(0, index + 1), record, show));
+      if (!rollbackProblem) throw error;
+      throw new Failure('agent-failed', `${errorText(error)}; the rollback failed too: ${rollbackProblem}`);
     }
   }
 }

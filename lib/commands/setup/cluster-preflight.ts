@@ -50,13 +50,13 @@ export async function examineCluster(
     valueIfKnown(answer)?.situation.release,
   );
   refuseProblems(release);
-  const found = requiredCluster(answer);
-  const parameters = registeredParameters(found.cib);
+  const reported = requiredCluster(answer);
+  const parameters = registeredParameters(reported.cib);
   // A pair that already runs on an old Pacemaker gets only a warning, so that the set-up can still repair it.
   if (release && !parameters) refuseProblems({ ...release, severity: 'problem' });
   const corosync = (await site.corosync()) ?? '';
-  const unlisted = parameters ? unlistedNodes(found, corosync) : [];
-  const cluster = { ...found, clusterNodes: found.clusterNodes.filter((name) => !unlisted.includes(name)) };
+  const unlisted = parameters ? unlistedNodes(reported, corosync) : [];
+  const cluster = { ...reported, clusterNodes: reported.clusterNodes.filter((name) => !unlisted.includes(name)) };
   const { cib } = cluster;
   const fences = requestedDevices(options, hasWatchdog(cib));
   refuseProblems(nodeNamesFinding(corosync));

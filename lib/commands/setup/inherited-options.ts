@@ -53,12 +53,12 @@ export interface OptionSources {
   readonly cfgloc?: DatabaseLocation | undefined;
 }
 
-const lookMs = 30_000;
+const factsMs = 30_000;
 const remembered = optionRowsHaving('remembered').map(([name]) => name);
 
 /** Adds the known options to the given ones. `fallback` has the lowest priority. Never throws: the set-up reports what cannot be read. */
 export async function completeOptions(given: OptionTexts, fallback?: InheritedOptions): Promise<CompletedOptions> {
-  const deadline = Deadline.in(lookMs);
+  const deadline = Deadline.in(factsMs);
   const journal = tryCall(() => Journal.read());
   const cib = await queryCib({ deadline }).catch(() => undefined);
   const { directory } = given;
@@ -89,17 +89,17 @@ export function completeOptionsFrom(
   const local = sources.some(({ texts }) => texts.directory !== undefined) ? [] : ofCfgloc(evidence.cfgloc);
   if (sources.length === 0 || ip === undefined) return fillIn(given, [...sources, ...local]);
   const beside = (nic?: string) => hostIpInSubnet({ ip, nic: nic && splitAlias(nic).nic }, evidence.held);
-  const own = beside(given.nic) ?? beside();
+  const hostAddress = beside(given.nic) ?? beside();
   // The interface may have another name on this host, and the netmask of its network is the default.
   const fitted = sources.map(({ source, texts }) => {
-    const isForeign = own !== undefined && texts.nic !== undefined && !beside(texts.nic);
-    const isUsual = texts.netmask !== undefined && prefixLength(texts.netmask) === own?.prefix;
+    const isForeign = hostAddress !== undefined && texts.nic !== undefined && !beside(texts.nic);
+    const isUsual = texts.netmask !== undefined && prefixLength(texts.netmask) === hostAddress?.prefix;
     return { source, texts: without(texts, ...(isForeign ? ['nic'] : []), ...(isUsual ? ['netmask'] : [])) };
   });
   return fillIn(given, [
     ...fitted,
     ...local,
-    ...(own ? [{ source: "this node's addresses", texts: { nic: own.nic } }] : []),
+    ...(hostAddress ? [{ source: "this node's addresses", texts: { nic: hostAddress.nic } }] : []),
   ]);
 }
 

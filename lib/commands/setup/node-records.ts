@@ -6,14 +6,14 @@ import { type NodeRecord, nodeRecordFile } from '../../xcat/records/node-record'
 
 // The per-node records in the shared directory. The node that has it mounted writes them, also on behalf of other nodes.
 
-const limitMs = 30_000;
+const recordAccessMs = 30_000;
 
 /** Writes a node's record; undefined removes it. @throws Failure `storage-*`; Error. */
 export async function putNodeRecord(directory: string, node: string, record: NodeRecord | undefined): Promise<void> {
   const path = nodeRecordFile(directory, node).path;
   if (!record) return removeFromStorage(path);
-  await nodeRecordFile(directory, record.node).write(record, Deadline.in(limitMs));
-  if (!(await nodeRecordFile(directory, node).read(Deadline.in(limitMs))))
+  await nodeRecordFile(directory, record.node).write(record, Deadline.in(recordAccessMs));
+  if (!(await nodeRecordFile(directory, node).read(Deadline.in(recordAccessMs))))
     throw new Error(`${path} cannot be read after it was written`);
 }
 

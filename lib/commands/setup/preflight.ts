@@ -71,7 +71,7 @@ import { preliminaryFencingStep, storageAwaitsFencing } from './early-fencing';
 import { optionMismatches, resolveOptions } from './resolve-options';
 import { softwareProblems } from './software-preflight';
 
-const lookMs = 60_000;
+const preflightMs = 60_000;
 
 type Site = ReturnType<typeof setupFactQueries>;
 
@@ -168,7 +168,7 @@ export async function preflight(
   log: Log,
 ): Promise<SetupContext | PreparationStep> {
   const relayed = await askForSharedDirectory(options);
-  const deadline = Deadline.in(lookMs);
+  const deadline = Deadline.in(preflightMs);
   const site = setupFactQueries(deadline, options);
   const host = await examineHost({ options, earlier, relayed, site, deadline, problems: new Problems() });
   const { cluster, provided, storage, problems } = host;
@@ -340,7 +340,7 @@ function withMembership(host: Host, localSet: string | undefined): Member {
   const { node, clusterNodes } = cluster;
   const { manifest } = storage;
   const recorded = manifest ? storage.records.filter(({ set }) => set === manifest.set) : (restore?.records ?? []);
-  const records = clusterNodes.flatMap((name) => recorded.filter((one) => one.node === name));
+  const records = clusterNodes.flatMap((name) => recorded.filter((record) => record.node === name));
   const ownRecord = records.find((record) => record.node === node);
   // The journal of a removal that was killed at its very end no longer describes this node.
   const former = localSet === undefined ? undefined : earlier;

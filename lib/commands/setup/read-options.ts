@@ -70,8 +70,8 @@ export function readOptions(texts: OptionTexts): SetupOptions {
     const text = texts[name];
     if (text === undefined) return required ? [`${flag} is required: ${required}`] : [];
     if (!problem || typeof text !== 'string') return [];
-    const found = text === '' ? 'must not be empty' : problem(text);
-    return found ? [`${flag} "${printable(text)}" ${found}`] : [];
+    const complaint = text === '' ? 'must not be empty' : problem(text);
+    return complaint ? [`${flag} "${printable(text)}" ${complaint}`] : [];
   });
   const values = optionValues({ ...optionDefaults, ...texts });
   problems.push(

@@ -35,7 +35,7 @@ import { attachedPaths } from '../../xcat/attached-data';
 import { standardPaths, toSharedPaths } from '../../xcat/layout';
 import type { Manifest } from '../../xcat/records/manifest';
 
-const lookMs = 60_000;
+const preflightMs = 60_000;
 
 /**
  * Checks that the set-up of this node can be removed, without changing anything. Returns undefined if the node is not set up. @throws
@@ -68,7 +68,7 @@ export function dataLossLines({ node, directory, set, journal }: RemovalContext)
 }
 
 async function contextOf(log: Log, withoutStorage: boolean): Promise<RemovalContext | undefined> {
-  const deadline = Deadline.in(lookMs);
+  const deadline = Deadline.in(preflightMs);
   const journal = Journal.read();
   const site = factQueries(deadline, journal?.options);
   const set = requiredValue(await site.ownSet());

@@ -119,7 +119,8 @@ function fencingFindings(cluster: Cluster, replication: Replication, configurati
   } else if (policies.includes('resource-only')) {
     findings.push(warning(`${resource} has fencing resource-only, so it writes before the peer is fenced`, policy));
   }
-  const unfences = options['unfence-peer'] || options['after-resync-target']?.some((one) => one.includes('unfence'));
+  const unfences =
+    options['unfence-peer'] || options['after-resync-target']?.some((handler) => handler.includes('unfence'));
   if (crmHandler && !unfences) {
     const fitting = adviceForDrbdVersion(version, (major) => `"${fenceHandlers(major)[1]}"`);
     const advice = `set the handler unfence-peer ${fitting} on both nodes`;
@@ -145,7 +146,10 @@ function stallFindings(resource: string, options: DrbdOptions, cib: Cib): Findin
   const filesystems = storagePrimitives(cib).filter(({ attributes }) => attributes.type === 'Filesystem');
   return filesystems.flatMap((filesystem) =>
     enabledOperations(filesystem)
-      .filter((one) => needsDisk(one) && (durationMs(one.attributes.timeout ?? '') ?? Infinity) <= seconds * 1000)
+      .filter(
+        (operation) =>
+          needsDisk(operation) && (durationMs(operation.attributes.timeout ?? '') ?? Infinity) <= seconds * 1000,
+      )
       .map(({ attributes: { name, timeout } }) =>
         warning(
           `${resource} waits ${seconds} s for a hung disk on the passive node, but the ${name} of ${filesystem.attributes.id} times out after ${timeout}`,

@@ -6,15 +6,15 @@ import { drbdResource } from './resource-file';
 // Controls the resource directly, before Pacemaker manages it. All functions are idempotent, and throw Failure as runOk.
 
 /** Longer than a fence handler waits, ms. */
-const limitMs = 180_000;
+const drbdCommandMs = 180_000;
 
 export async function drbdadm(...words: string[]): Promise<void> {
-  await runOk('drbdadm', [...words, drbdResource], { timeoutMs: limitMs });
+  await runOk('drbdadm', [...words, drbdResource], { timeoutMs: drbdCommandMs });
 }
 
 /** Undefined while the resource is down. */
 export function localDrbdState(): Promise<DrbdState | undefined> {
-  return drbdState(drbdResource, Deadline.in(limitMs));
+  return drbdState(drbdResource, Deadline.in(drbdCommandMs));
 }
 
 /**
@@ -42,5 +42,5 @@ export async function demote(): Promise<void> {
 
 export async function takeDrbdDown(): Promise<void> {
   await demote();
-  if (await localDrbdState()) await runOk('drbdsetup', ['down', drbdResource], { timeoutMs: limitMs });
+  if (await localDrbdState()) await runOk('drbdsetup', ['down', drbdResource], { timeoutMs: drbdCommandMs });
 }

@@ -36,12 +36,12 @@ export function dataSetDeviceUuid(set: string): string {
 }
 
 /** A disk of many terabytes has a bitmap of some hundred megabytes. */
-const limitMs = 600_000;
+const metadataCommandMs = 600_000;
 
 /** Writes new meta-data to the disk that the resource file names, and marks it. @throws Failure as runOk. */
 export async function createMetadata(disk: string, minor: number, major: number, set: string): Promise<void> {
   // Without --force, drbdadm asks about any disk that is not all zeros.
-  await runOk('drbdadm', ['create-md', '--force', drbdResource], { timeoutMs: limitMs });
+  await runOk('drbdadm', ['create-md', '--force', drbdResource], { timeoutMs: metadataCommandMs });
   await drbdmeta(disk, minor, major, 'write-dev-uuid', dataSetDeviceUuid(set));
 }
 
@@ -54,5 +54,7 @@ export async function eraseMetadata(disk: string, minor: number, major: number):
 
 function drbdmeta(disk: string, minor: number, major: number, ...command: string[]): Promise<unknown> {
   const format = major >= 9 ? 'v09' : 'v08';
-  return runOk('drbdmeta', ['--force', String(minor), format, disk, 'internal', ...command], { timeoutMs: limitMs });
+  return runOk('drbdmeta', ['--force', String(minor), format, disk, 'internal', ...command], {
+    timeoutMs: metadataCommandMs,
+  });
 }

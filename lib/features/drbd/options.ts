@@ -49,8 +49,8 @@ function drbdProblems({ drbd, drbdAddresses = [], fstype, device, after }: Optio
   given.forEach(({ node, ip }, index) => {
     const isRepeated = given.slice(0, index).some((other) => other.node === node || other.ip === ip);
     const problem = node === '' ? 'must be NODE=ADDRESS' : ipProblem(ip);
-    const found = problem ?? (isRepeated ? 'repeats a node or an address' : undefined);
-    problems.push(...valueProblems('drbd-address', drbdAddresses[index] ?? '', found));
+    const complaint = problem ?? (isRepeated ? 'repeats a node or an address' : undefined);
+    problems.push(...valueProblems('drbd-address', drbdAddresses[index] ?? '', complaint));
   });
   return problems;
 }

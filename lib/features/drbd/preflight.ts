@@ -338,7 +338,8 @@ async function newRecord(
   others: readonly ConfiguredResource[],
   set: string,
 ): Promise<DrbdRecord> {
-  let [minor, port] = [0, firstPort];
+  let minor = 0;
+  let port = firstPort;
   while (others.some(({ minors }) => minors.includes(minor)) || isMinorUp(minor)) minor++;
   while (others.some(({ ports }) => ports.includes(port)) || listeningPorts().has('tcp', port)) port++;
   const hosts =

@@ -38,7 +38,7 @@ export function drbdClone(oldRoles: boolean): UngroupedResource {
     ['stop', '0s', '100s'],
   ]);
   const roles: Readonly<Record<string, string | undefined>> = { '30s': promoted, '15s': unpromoted };
-  const operations = resource.operations.map((one) => ({ ...one, role: roles[one.interval] }));
+  const operations = resource.operations.map((operation) => ({ ...operation, role: roles[operation.interval] }));
   return {
     resource: { ...resource, operations, initial: ['unfence_if_all_uptodate'] },
     promotable: drbdCloneId,

@@ -67,9 +67,9 @@ export async function resolveExtraVips(texts: readonly string[], surroundings: E
   const given = texts.map(parseVirtualAddress);
   const registered = registeredExtraVips(cib);
   // The interface may have another name on this node.
-  const inherited = (registeredParameters(cib) ? registered : recordedExtraVips(records)).map((one) => ({
-    ...one,
-    nic: hostIpInSubnet({ ip: one.ip }, own)?.nic ?? one.nic,
+  const inherited = (registeredParameters(cib) ? registered : recordedExtraVips(records)).map((address) => ({
+    ...address,
+    nic: hostIpInSubnet({ ip: address.ip }, own)?.nic ?? address.nic,
   }));
   const all = withoutRepeats([...inherited, ...given]).map((earlier) => {
     const now = given.find(({ ip }) => ip === earlier.ip) ?? earlier;
@@ -81,10 +81,10 @@ export async function resolveExtraVips(texts: readonly string[], surroundings: E
     const { nic, state } = wanted.nic === undefined ? { nic: '', state: 'absent' } : await link(wanted.nic);
     const address = { ...wanted, ip, nic };
     const prefix = wanted.prefix ?? hostIpInSubnet(address, own)?.prefix ?? (isIPv4(ip) ? 32 : 128);
-    const registeredAs = registered.find((one) => one.ip === ip)?.id;
+    const registeredAs = registered.find((address) => address.ip === ip)?.id;
     const placed = { ip, prefix, nic, label: undefined, hostname: wanted.hostname, registeredAs };
     extraVips.push(placed);
-    if (registeredAs !== undefined && !surroundings.isNew && !given.some((one) => one.ip === ip)) continue;
+    if (registeredAs !== undefined && !surroundings.isNew && !given.some((address) => address.ip === ip)) continue;
     const others = [main, ...all.filter((other) => other.ip !== ip)];
     findings.push(
       interfaceFinding(address, state) ??
@@ -93,7 +93,7 @@ export async function resolveExtraVips(texts: readonly string[], surroundings: E
         netmaskWarning(placed, own, `--extra-vip ${ip}`),
     );
   }
-  return { extraVips, findings: findings.filter((one) => one !== undefined) };
+  return { extraVips, findings: findings.filter((finding) => finding !== undefined) };
 }
 
 /**

@@ -46,7 +46,8 @@ export function extraVipParameters(addresses: readonly VirtualAddress[]): Record
 export function extraVipResources(addresses: readonly VirtualAddress[], engine?: string): UngroupedResource[] {
   return Object.entries(extraVipParameters(addresses)).map(([id, params]) => {
     const { type, actions, preset } = extraVipDefinition(id);
-    const [withVip, beforeNetwork] = [`${id}-with-vip`, `${id}-before-network`];
+    const withVip = `${id}-with-vip`;
+    const beforeNetwork = `${id}-before-network`;
     const beforeDatabase = { id: `${id}-before-db`, first: id, next: db.name, kind: 'Optional' };
     return {
       resource: { ...buildResource(id, type, params, advertisedOperations(actions)), initial: Object.keys(preset) },

@@ -40,8 +40,8 @@ import { changedTables, type TableRows } from '../../xcat/references/rows';
 import type { RetirableOption, RetireFacts } from '../feature';
 
 /** Sized for 10,000 nodes. */
-const lookMs = 600_000;
-const limitMs = 120_000;
+const searchMs = 600_000;
+const reconfigureMs = 120_000;
 
 export const retirableAddresses: RetirableOption = {
   option: 'extraVips',
@@ -79,7 +79,7 @@ const notActive = 'this node is not active any more: to enter the address again,
 
 async function referencesTo(context: RetireFacts): Promise<{ references: StaleReferences; warnings: string[] }> {
   const { cluster, storage, settings } = context;
-  const deadline = Deadline.in(lookMs);
+  const deadline = Deadline.in(searchMs);
   const tables = await readServerTables(deadline);
   const succession = await successionIn(context, tables);
   const hosts = {
@@ -93,11 +93,11 @@ async function referencesTo(context: RetireFacts): Promise<{ references: StaleRe
   const changes = retirementChanges(tables, addressing, succession);
   const shared = settings.attachments.map(({ path }) => path);
   const files = await findBootFiles(bootFilePaths(tables, shared), exchange, deadline);
-  const left = succession.stranded.length > 0 ? manualFixLines(changedTables(tables, changes), addressing) : [];
+  const manualFixes = succession.stranded.length > 0 ? manualFixLines(changedTables(tables, changes), addressing) : [];
   return {
     references: { addressing: { ...addressing, exchange }, tables, changes, files, shared },
     warnings: [
-      ...left.map((text) => `afterwards ${text}, which does not follow a failover`),
+      ...manualFixes.map((text) => `afterwards ${text}, which does not follow a failover`),
       ...(changes.length + files.length > 0
         ? [`running nodes lose ${addressList(context)}: update them, or boot them`]
         : []),
@@ -111,7 +111,7 @@ function remainingAddresses({ settings, request }: RetireFacts) {
 }
 
 async function successionIn(context: RetireFacts, tables: TableRows) {
-  const pair = await readPairNetwork(remainingAddresses(context), tables, Deadline.in(limitMs));
+  const pair = await readPairNetwork(remainingAddresses(context), tables, Deadline.in(reconfigureMs));
   const floating = clusterAddresses(context.cluster.cib).filter((ip) => !pair.virtual.some((one) => one.ip === ip));
   const held = pair.held.filter(({ ip }) => ![...floating, ...context.request.extraVips].includes(ip));
   return replacementsForRetired(context.addresses, { ...pair, held });
@@ -151,15 +151,15 @@ export const retireServicesStep: Step<ServicesMemo, RetireFacts> = {
     if (problems.length > 0) return StepPlan.impossible(...problems);
     const edits = running
       .filter(({ service }) => service.name !== 'named')
-      .flatMap((one) =>
-        [...changedSettings(one.settings(one.files, exchange))].map(
-          ([path, names]) => `edit ${path}, and restart ${one.service.units[0]}: ${names}`,
+      .flatMap((config) =>
+        [...changedSettings(config.settings(config.files, exchange))].map(
+          ([path, names]) => `edit ${path}, and restart ${config.service.units[0]}: ${names}`,
         ),
       );
     const plan = StepPlan.todo(
       ...registered.extraVips.map(({ id }) => `stop ${id}`),
       ...edits,
-      ...running.flatMap((one) => hostMentionPlan(one, exchange)),
+      ...running.flatMap((config) => hostMentionPlan(config, exchange)),
       'have named listen on the remaining addresses, and send from them',
       ...addresses.flatMap(({ ip, hostname }) => (hostname ? `delete the DNS records of ${hostname} for ${ip}` : [])),
     );
@@ -176,7 +176,7 @@ export const retireServicesStep: Step<ServicesMemo, RetireFacts> = {
       .map(([ip, own]) => [own, ip] as const);
     await note(memo ?? { stopped, reverse });
     await setTargetRoleAndWait(ids, true);
-    const deadline = Deadline.in(limitMs);
+    const deadline = Deadline.in(reconfigureMs);
     const left = (await nicAddresses(deadline)).find(({ ip }) => addresses.some((one) => one.ip === ip));
     if (left) throw toError(problem(`${left.ip} is still on ${left.nic}`, crmMonCommand));
     // What only xcatha's own lines name needs no restart of named.
@@ -189,12 +189,13 @@ export const retireServicesStep: Step<ServicesMemo, RetireFacts> = {
   async undo({ memo: { stopped, reverse }, warn }) {
     await enableResources(stopped);
     if (!dataSetInUse()) return warn(notActive);
-    if (stopped.length > 0) await readdressDnsAndDhcp(await readSite(Deadline.in(limitMs)), new Map(reverse), warn);
+    if (stopped.length > 0)
+      await readdressDnsAndDhcp(await readSite(Deadline.in(reconfigureMs)), new Map(reverse), warn);
   },
 };
 
 async function siteAndSuccession(context: RetireFacts) {
-  const site = await readTable('site', Deadline.in(limitMs));
+  const site = await readTable('site', Deadline.in(reconfigureMs));
   return { site: siteOf(site), ...(await successionIn(context, { site })) };
 }
 
@@ -208,7 +209,7 @@ async function recordWarnings({ addresses }: RetireFacts, site: SiteTable): Prom
   if (!configuration) return [];
   const own = addresses.flatMap(({ ip, hostname }) => [ip, ...(hostname ? [firstLabel(hostname)] : [])]);
   const hosts = new Map(own.map((word) => [word, '']));
-  const { records } = await findRecordsToHosts(configuration, hosts, Deadline.in(limitMs));
+  const { records } = await findRecordsToHosts(configuration, hosts, Deadline.in(reconfigureMs));
   return records.length > 0 ? [itemList('change or delete these DNS records of your own', records)] : [];
 }
 
@@ -223,7 +224,7 @@ export const retireListenersStep: Step<never, RetireFacts> = {
   async run({ context: { addresses }, warn }) {
     for (const { ip } of addresses) {
       await provisionerFor('postgresql')
-        .dropAddress(ip, Deadline.in(limitMs))
+        .dropAddress(ip, Deadline.in(reconfigureMs))
         .catch((error: unknown) => warn(`listen_addresses may still have ${ip}: ${errorText(error)}`));
     }
   },
@@ -239,6 +240,6 @@ export const retireSshStep: Step<never, RetireFacts> = {
 
   async run({ context: { request }, warn }) {
     const remaining = sshAddresses().filter((ip) => !request.extraVips.includes(ip));
-    await setSshAddresses(remaining, Deadline.in(limitMs)).catch((error: unknown) => warn(errorText(error)));
+    await setSshAddresses(remaining, Deadline.in(reconfigureMs)).catch((error: unknown) => warn(errorText(error)));
   },
 };

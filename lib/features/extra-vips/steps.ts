@@ -19,8 +19,8 @@ import { missingNetworks } from '../../xcat/references/extra-networks';
 import { recordedExtraVips } from './preflight';
 import { extraVipDefinition, extraVipParameters } from './resources';
 
-const lookMs = 15_000;
-const limitMs = 120_000;
+const networkOperationMs = 15_000;
+const xcatCommandMs = 120_000;
 
 interface Memo {
   readonly node: string;
@@ -53,7 +53,7 @@ export const extraVipsStep: Step<Memo> = {
     const obstacle = context.registered && added.length > 0 ? outdatedNodesText(context) : undefined;
     if (obstacle) return StepPlan.impossible(`--extra-vip cannot be added yet: ${obstacle}`);
     // If this node's local xCAT does not answer, the one on the copy is asked when the step runs.
-    const networks = await networksToAdd(context, Deadline.in(lookMs)).catch(() => []);
+    const networks = await networksToAdd(context, Deadline.in(networkOperationMs)).catch(() => []);
     const plan = [
       ...added.map(({ ip }) => agentCommand(extraVipDefinition(addressResourceId(ip)), 'start')),
       ...networks.map(definitionCommand).map((words) => words.join(' ')),
@@ -65,8 +65,8 @@ export const extraVipsStep: Step<Memo> = {
     const { node } = context;
     const added = newAddresses(context);
     const parameters = extraVipParameters(added);
-    const networks = await networksToAdd(context, Deadline.in(limitMs));
-    const held = await nicAddresses(Deadline.in(lookMs));
+    const networks = await networksToAdd(context, Deadline.in(xcatCommandMs));
+    const held = await nicAddresses(Deadline.in(networkOperationMs));
     await note(
       memo ?? {
         node,
@@ -77,23 +77,23 @@ export const extraVipsStep: Step<Memo> = {
       },
     );
     for (const id of Object.keys(parameters)) await runAgent(extraVipDefinition(id), 'start', { node, parameters });
-    for (const row of networks) await runMakeCommand(definitionCommand(row), Deadline.in(limitMs));
+    for (const row of networks) await runMakeCommand(definitionCommand(row), Deadline.in(xcatCommandMs));
   },
 
   async undo({ memo: { node, ids, addresses = [], before, networks }, warn }) {
     const cib = await queryCib().catch(readOnDiskCib);
     if (cib && ids.some((id) => findResource(cib, id))) return; // they belong to the cluster by now
     await stopExtraVips(node, ids);
-    const held = await nicAddresses(Deadline.in(lookMs));
+    const held = await nicAddresses(Deadline.in(networkOperationMs));
     for (const address of before.filter(({ ip }) => !held.some((other) => other.ip === ip)))
-      await addAddress(address, Deadline.in(lookMs));
+      await addAddress(address, Deadline.in(networkOperationMs));
     if (networks === undefined || dataSetInUse() === undefined) return;
-    const rows = await readTable('networks', Deadline.in(limitMs));
+    const rows = await readTable('networks', Deadline.in(xcatCommandMs));
     for (const name of networks.filter((one) => rows.some(({ netname }) => netname === one)))
-      await runMakeCommand(['rmdef', '-t', 'network', '-o', name], Deadline.in(limitMs));
+      await runMakeCommand(['rmdef', '-t', 'network', '-o', name], Deadline.in(xcatCommandMs));
     const stopped = addresses.filter(({ ip }) => !before.some((one) => one.ip === ip));
     const own = held.map(({ ip }) => ip);
-    await readdressDnsAndDhcp(await readSite(Deadline.in(limitMs)), replacementsBySubnet(stopped, own), warn);
+    await readdressDnsAndDhcp(await readSite(Deadline.in(xcatCommandMs)), replacementsBySubnet(stopped, own), warn);
   },
 };
 
@@ -123,7 +123,7 @@ function newAddresses({ extraVips: all }: SetupContext): ExtraVip[] {
 }
 
 async function conflictOf({ ip, nic }: ExtraVip): Promise<string | undefined> {
-  const deadline = Deadline.in(lookMs);
+  const deadline = Deadline.in(networkOperationMs);
   const isHere = (await nicAddresses(deadline)).some((held) => held.ip === ip);
   const other = await findDuplicateHost(ip, nic, deadline, isHere);
   if (other === undefined) return undefined;

@@ -36,17 +36,17 @@ interface ShareFacts {
 
 /** Merges --share and --unit with the pair's existing paths and units. @throws Refusal. */
 export async function resolveSharesAndUnits(
-  found: ShareFacts,
+  facts: ShareFacts,
   deadline: Deadline,
 ): Promise<SharesAndUnits & { warnings: string[] }> {
-  const { options, cluster } = found;
-  const { present, linked } = presentShares(found);
+  const { options, cluster } = facts;
+  const { present, linked } = presentShares(facts);
   const asked = [...new Set([...registeredShares(cluster.cib), ...(options.shares ?? [])].map(trimSlash))].filter(
     (path) => ![...present, ...linked].includes(path),
   );
-  const wanted = [...asked, ...neededShares(found, [...present, ...linked, ...asked])];
-  const obstacle = wanted.length > 0 ? shareObstacle(found) : undefined;
-  const places = { ...options, directory: found.realDirectory, shares: [...present, ...linked] };
+  const wanted = [...asked, ...neededShares(facts, [...present, ...linked, ...asked])];
+  const obstacle = wanted.length > 0 ? shareObstacle(facts) : undefined;
+  const places = { ...options, directory: facts.realDirectory, shares: [...present, ...linked] };
   const problems: Message[] = asked.flatMap((path) => {
     const isLocal = obstacle === undefined && !isAttached(options.directory, path);
     const local = () => localPathProblem(localPath(path)) ?? mountPointProblem(localPath(path));
@@ -58,7 +58,7 @@ export async function resolveSharesAndUnits(
   const retire = { command: retireCommand({ shares: outdated }) };
   if (outdated.length > 0) problems.push(problem(`this host has old content in ${listText(outdated)}`, retire));
   // A new unit is not started on data that is still local.
-  const ofUnits = await resolveUnits(found, obstacle !== undefined && asked.length > 0, deadline);
+  const ofUnits = await resolveUnits(facts, obstacle !== undefined && asked.length > 0, deadline);
   if (problems.length + ofUnits.problems.length > 0) throw new Refusal([...problems, ...ofUnits.problems]);
   const notAdded = obstacle ? [`not added yet: ${listText([...wanted, ...ofUnits.postponed])}: ${obstacle}`] : [];
   const warnings = [...notAdded, ...ofUnits.warnings];

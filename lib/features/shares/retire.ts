@@ -49,7 +49,7 @@ import { unpausedWriters } from './writers';
 // Each host copies a retired share to its own disk: the active one from the shared directory, the other from the copy that is kept there.
 
 const recordMs = 30_000;
-const limitMs = 60_000;
+const shareOperationMs = 60_000;
 const removeMs = 3600_000;
 
 export const retirableShares: RetirableOption = { option: 'shares', nameOf: trimSlash, registered: registeredShares };
@@ -125,7 +125,7 @@ function missingProblems({ paths, directory, storage, node }: RetireFacts, sourc
 /** What depends on the paths as they are. */
 async function useProblems(context: RetireFacts): Promise<string[]> {
   const { paths, registered } = context;
-  const read = (table: string) => readTable(table, Deadline.in(limitMs));
+  const read = (table: string) => readTable(table, Deadline.in(shareOperationMs));
   const places = registered.shares.length > 0 ? await xcatPaths(read) : [];
   const needed = places.filter(({ path, kind }) => kind !== 'input' && isBelow(path, registered.shares));
   const exported = new Set(currentExports().flatMap(({ path }) => (isBelow(path, paths) ? path : [])));
@@ -217,7 +217,7 @@ async function putInPlace(path: string, source: string | undefined, work: StepRu
   const { directory, journal } = work.context;
   const isInPlace = isUpdatedInPlace({ path, source: directory + path });
   await requireNoWriters(() => listWriters([path]), writerWaitMs.outage, work);
-  await detachCustomPath(shareddata.name, path, Deadline.in(limitMs), work.warn);
+  await detachCustomPath(shareddata.name, path, Deadline.in(shareOperationMs), work.warn);
   if (!isInPlace) return swapIntoPlace(path, source, work);
   if (source === undefined) throw new Error(`${directory} is not mounted here: make this node active`);
   await updateInPlace({ path, source }, journal.set, work);
@@ -268,7 +268,8 @@ export async function archiveSharedCopies(context: RetireFacts, say: (text: stri
   const { directory, storage } = context;
   const paths = listedPaths(context);
   for (const path of paths) {
-    const [source, kept] = [directory + path, retiredCopy(directory, path)];
+    const source = directory + path;
+    const kept = retiredCopy(directory, path);
     if (await existsOnStorage(directory, source)) {
       if (await existsOnStorage(directory, kept)) await moveTree(kept, unusedPath(`${kept}.xcatha-before`));
       await moveTree(source, kept);

@@ -41,7 +41,7 @@ import { addToManifest, readManifest } from '../../xcat/records/manifest';
 import { runningSiteUnits, startUnits, stopUnits } from '../units/steps';
 import { unpausedWriters, writingResources } from './writers';
 
-const limitMs = 60_000;
+const shareOperationMs = 60_000;
 const walkMs = 3600_000;
 /** How long it takes to stop and start what writes to the paths. */
 const restartSeconds = 10;
@@ -165,7 +165,7 @@ export async function stopServicesForCopy(
 ): Promise<void> {
   await stopUnits(units);
   await setTargetRoleAndWait(resources, true);
-  await pauseLoggers(paths, Deadline.in(limitMs));
+  await pauseLoggers(paths, Deadline.in(shareOperationMs));
   await requireNoWriters(() => listWriters(paths), writerWaitMs.outage, { progress });
 }
 
@@ -181,7 +181,7 @@ async function switchOver(attachment: SharedPath, work: StepRun<SharesMemo>): Pr
   dropListing(copy.to);
   await flushStorage(directory);
   await requireNoWriters(() => listWriters([path]), writerWaitMs.outage, work);
-  await attachCustomPath(shareddata.name, attachment, Deadline.in(limitMs));
+  await attachCustomPath(shareddata.name, attachment, Deadline.in(shareOperationMs));
   await mergeIntoShared(attachment, directory, work.warn);
 }
 
@@ -200,20 +200,20 @@ async function finish(
     for (const attachment of customSharedPaths(directory, moved)) {
       const { path, source } = attachment;
       if (sharedPathState(attachment) === 'attached') {
-        await attachCustomPath(shareddata.name, attachment, Deadline.in(limitMs));
+        await attachCustomPath(shareddata.name, attachment, Deadline.in(shareOperationMs));
         attached.push(path);
       } else if (!(await isInUse(directory, path, registered)) && (await existsOnStorage(directory, source))) {
         await moveTree(source, join(incomingDirectory(directory, node), path));
       }
     }
-    await addToManifest(directory, attached, Deadline.in(limitMs));
+    await addToManifest(directory, attached, Deadline.in(shareOperationMs));
     const added = attached.filter((path) => !registered.includes(path));
     if (added.length > 0) await setParameter(shareddata.name, 'shares', [...registered, ...added].join(','));
     forgetListings(moved.filter((path) => ![...attached, ...registered].includes(path)));
     await mergeHiddenWrites(customSharedPaths(directory, attached), directory, io);
     return attached;
   } finally {
-    await resumeLoggers(Deadline.in(limitMs));
+    await resumeLoggers(Deadline.in(shareOperationMs));
     await setTargetRoleAndWait(resources, false);
     // If the management node has moved meanwhile, the units would run on local data.
     if (dataSetOfResource(shareddata.name)) await startUnits(units, io.warn);
@@ -223,7 +223,8 @@ async function finish(
 /** Whether the cluster attaches a path, here or on another node. */
 async function isInUse(directory: string, path: string, registered: readonly string[]): Promise<boolean> {
   return (
-    registered.includes(path) && ((await readManifest(directory, Deadline.in(limitMs)))?.paths.includes(path) ?? false)
+    registered.includes(path) &&
+    ((await readManifest(directory, Deadline.in(shareOperationMs)))?.paths.includes(path) ?? false)
   );
 }
 
@@ -240,7 +241,7 @@ async function obstacles({ directory, shares, newShares, manifest, relayed }: Se
   const sources = detached.map(({ source }) => source);
   const kinds = relayed
     ? sources.map((path) => relayed.kinds[path])
-    : await sharedStorage(directory, Deadline.in(limitMs)).kinds(sources);
+    : await sharedStorage(directory, Deadline.in(shareOperationMs)).kinds(sources);
   return detached.flatMap((attachment, at) => {
     const { path, source } = attachment;
     const obstacle = whyPathCannotBeShared(attachment, 'bind');

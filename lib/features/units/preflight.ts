@@ -13,21 +13,21 @@ import { localUnitStates } from './resources';
  * node. With `postponesNew`, the given units are checked but not added.
  */
 export async function resolveUnits(
-  found: { readonly options: SetupOptions; readonly cluster: Cluster; readonly records: readonly NodeRecord[] },
+  facts: { readonly options: SetupOptions; readonly cluster: Cluster; readonly records: readonly NodeRecord[] },
   postponesNew: boolean,
   deadline: Deadline,
 ) {
-  const { options, cluster, records } = found;
+  const { options, cluster, records } = facts;
   const { cib } = cluster;
-  const known = registeredParameters(cib) ? registeredUnits(cib) : records.flatMap(({ units = [] }) => units);
+  const pairUnits = registeredParameters(cib) ? registeredUnits(cib) : records.flatMap(({ units = [] }) => units);
   const given = await localUnitStates((options.units ?? []).map(parseUnit), deadline);
   const problems = given.flatMap(({ name, realName, installed }) => {
-    if (known.some((unit) => unit.name === realName)) return [];
+    if (pairUnits.some((unit) => unit.name === realName)) return [];
     const absent = installed ? undefined : 'is not installed on this node, or is masked';
     return valueProblems('unit', name, whyUnitIsRefused(realName, options.database, cib) ?? absent);
   });
   const added = given.map(({ realName, critical }) => ({ name: realName, critical }));
-  const units = mergeUnits([...known, ...(postponesNew ? [] : added)]);
+  const units = mergeUnits([...pairUnits, ...(postponesNew ? [] : added)]);
   const missing = (await localUnitStates(units, deadline)).filter(({ installed }) => !installed);
   return {
     units,

@@ -19,7 +19,7 @@ import { parseUnit } from './options';
 import { unitResources } from './resources';
 import { journaledUnitChanges, restoreSocketsAndLinks, startUnits, type UnitsUndo, wasSocketActivated } from './steps';
 
-const limitMs = 60_000;
+const enableUnitsMs = 60_000;
 
 export const retirableUnits: RetirableOption = {
   option: 'units',
@@ -69,7 +69,7 @@ export const retireUnitsStep: Step<never, RetireFacts> = {
     const { links, ties } = changesOf(kept, journal);
     await restoreSocketsAndLinks(changesOf(request.units, journal).ties, links);
     const atBoot = kept.filter((name) => !wasSocketActivated(name, journal));
-    await enableAtBoot(atBoot, Deadline.in(limitMs));
+    await enableAtBoot(atBoot, Deadline.in(enableUnitsMs));
     // A socket cannot start after its service.
     await startUnits([...ties.map(({ socket }) => socket), ...kept], warn);
   },

@@ -25,7 +25,7 @@ import { lastCopyProgress } from '../../journal/removal-progress';
 import { Deadline } from '../../ocf/deadline';
 import { errorText } from '../../ocf/failure';
 
-const lookMs = 60_000;
+const systemctlMs = 60_000;
 /** systemd's own default limit for a start or stop is 90 s. */
 const gracefulStopMs = 100_000;
 const unitMs = 120_000;
@@ -76,7 +76,7 @@ export const unitsStep: Step<UnitsUndo> = {
   async run({ context, memo, note }) {
     const { starters, running } = await survey(context);
     const toStop = isActiveHere(context) ? [] : running;
-    const links = starters.flatMap((one) => one.links);
+    const links = starters.flatMap((starter) => starter.links);
     const untied = starters.flatMap(tiesOf).filter((tie) => !isSocketBound(tie));
     const ties = union(memo?.ties, untied);
     await note({
@@ -91,14 +91,14 @@ export const unitsStep: Step<UnitsUndo> = {
     // systemctl disable would also disable the units of Also=, and remove a unit file that is itself a link.
     for (const { path } of links) rmSync(path, { force: true });
     const scripts = starters.filter(({ isEnabledScript }) => isEnabledScript).map(({ name }) => name);
-    await disableUnits(scripts, Deadline.in(lookMs));
-    await reloadUnits(Deadline.in(lookMs));
+    await disableUnits(scripts, Deadline.in(systemctlMs));
+    await reloadUnits(Deadline.in(systemctlMs));
     await requireNoStarters(context);
   },
 
   async undo({ memo, warn }) {
     await restoreSocketsAndLinks(memo.ties ?? [], memo.links ?? []);
-    await enableAtBoot(memo.enabled, Deadline.in(lookMs));
+    await enableAtBoot(memo.enabled, Deadline.in(systemctlMs));
     const stopped = memo.running.filter((unit) => !memo.stoppedForCopy?.includes(unit));
     await startUnits(stopped, warn);
   },
@@ -108,7 +108,7 @@ export const unitsStep: Step<UnitsUndo> = {
 export async function restoreSocketsAndLinks(ties: readonly SocketBinding[], links: readonly Symlink[]): Promise<void> {
   for (const tie of ties) unbindSocket(tie);
   restoreLinks(links);
-  await reloadUnits(Deadline.in(lookMs));
+  await reloadUnits(Deadline.in(systemctlMs));
 }
 
 /** What can start the site's units, and which of them and their sockets run now, in start order. */
@@ -116,7 +116,7 @@ async function survey(
   context: Pick<SetupContext, 'units'>,
 ): Promise<{ starters: UnitActivators[]; running: string[] }> {
   const names = context.units.map(({ name }) => name);
-  const local = await readLocalUnitGraph(names, Deadline.in(lookMs));
+  const local = await readLocalUnitGraph(names, Deadline.in(systemctlMs));
   const starters = findActivators(local, names);
   const running = names.flatMap((name) => [
     ...(starters.find((one) => one.name === name)?.activeTriggers ?? []),

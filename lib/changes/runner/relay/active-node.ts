@@ -12,7 +12,7 @@ import { Refusal } from '../refusal';
 import { sendRequest } from './channel';
 import { directoryInfoShape, type RelayRequests, type SharedDirectoryInfo } from './protocol';
 
-const lookMs = 60_000;
+const factsMs = 60_000;
 
 /** Sends a request from `node` to the active node, and returns the answer. @throws as sendRequest. */
 export function askActiveNode<Name extends keyof RelayRequests>(
@@ -28,7 +28,7 @@ export function askActiveNode<Name extends keyof RelayRequests>(
  * that node does not answer.
  */
 export async function askForSharedDirectory(request: SetupOptions): Promise<SharedDirectoryInfo | undefined> {
-  const { cluster, settings, storage, role } = factQueries(Deadline.in(lookMs), request);
+  const { cluster, settings, storage, role } = factQueries(Deadline.in(factsMs), request);
   const here = valueIfKnown(await cluster());
   const data = here?.situation.resources.find(({ id }) => id === shareddata.name);
   if (!here || !data || !isStarted(data)) return undefined;

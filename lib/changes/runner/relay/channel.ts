@@ -37,9 +37,11 @@ export async function sendRequest(node: string, request: object): Promise<unknow
     while (!deadline.passed()) {
       await deadline.sleep(pollMs);
       // After a failed query, ask again: writing the request again could replace its answer.
-      const found = await read(node).catch((error: unknown) => (deadline.passed() ? Promise.reject(error) : message));
-      if (found === message) continue;
-      const answer = tryCall(() => decrypt(keys, splitMessage(found, 'answer') ?? []));
+      const received = await read(node).catch((error: unknown) =>
+        deadline.passed() ? Promise.reject(error) : message,
+      );
+      if (received === message) continue;
+      const answer = tryCall(() => decrypt(keys, splitMessage(received, 'answer') ?? []));
       if (answer !== undefined) return valueIn(answer);
       // A late answer to a killed run, or the cleanup of such an answer, has replaced this request.
       await write(node, message);
@@ -65,13 +67,13 @@ export async function serveRequests(handle: Handler): Promise<void> {
   await refuseEarlierReleases(whole);
   do {
     for (const node of corosyncNodes().flatMap(({ name }) => name ?? [])) {
-      const found = await read(node).catch(() => '');
-      const answer = await answerTo(found, (request) => handle(node, inflateJson(request)));
+      const received = await read(node).catch(() => '');
+      const answer = await answerTo(received, (request) => handle(node, inflateJson(request)));
       if (answer !== undefined) {
         await write(node, answer);
         answered.add(node);
         linger = whole.within(lingerMs);
-      } else if (found !== '' && !answered.has(node)) {
+      } else if (received !== '' && !answered.has(node)) {
         // A killed set-up has not collected its answer.
         await remove(node);
       }

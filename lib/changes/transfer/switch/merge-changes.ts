@@ -71,19 +71,21 @@ async function copyChanged(
   // A chmod sets the ctime too, so that dates an edit only if the file was put there with an old mtime.
   const editedAt = ({ mtimeMs, ctimeMs }: ListingEntry | Stats) =>
     mtimeMs > listedMs ? Math.min(mtimeMs, ctimeMs) : ctimeMs;
-  const isEditedLater = (entry: ListingEntry, there: Stats) => {
+  const isEditedLater = (entry: ListingEntry, inTarget: Stats) => {
     const { size, mtimeMs } = former.get(entry.name) ?? {};
-    return (entry.size !== size || entry.mtimeMs !== mtimeMs) && editedAt(entry) > editedAt(there);
+    return (entry.size !== size || entry.mtimeMs !== mtimeMs) && editedAt(entry) > editedAt(inTarget);
   };
   const copied: ListingEntry[] = [];
   const replacing: ListingEntry[] = [];
   const rejected: ListingEntry[] = [];
   for (const entry of now) {
-    const there = findIn(target, entry);
-    if (there === 'blocked') rejected.push(entry);
-    else if (there === 'absent' || entry.isDirectory || isCopyOf(former.get(entry.name), there)) copied.push(entry);
-    else if (!isCopyOf(entry, there)) (!isOutdated && isEditedLater(entry, there) ? replacing : rejected).push(entry);
-    else if (entry.ctimeMs > there.ctimeMs) copied.push(entry);
+    const inTarget = findIn(target, entry);
+    if (inTarget === 'blocked') rejected.push(entry);
+    else if (inTarget === 'absent' || entry.isDirectory || isCopyOf(former.get(entry.name), inTarget))
+      copied.push(entry);
+    else if (!isCopyOf(entry, inTarget))
+      (!isOutdated && isEditedLater(entry, inTarget) ? replacing : rejected).push(entry);
+    else if (entry.ctimeMs > inTarget.ctimeMs) copied.push(entry);
   }
   const names = (entries: readonly ListingEntry[]) => entries.map(({ name }) => name);
   const conflicts = [...replacing, ...rejected];

@@ -27,18 +27,18 @@ export function unmanagedWriters(paths: readonly string[], { units, database }: 
 }
 
 /** Waits until `find` returns no writer, and names them meanwhile. Returns those that stay. */
-export async function awaitWriters(find: () => Writer[], limitMs: number, io?: ProgressIo): Promise<Writer[]> {
+export async function awaitWriters(find: () => Writer[], waitMs: number, io?: ProgressIo): Promise<Writer[]> {
   const isOver = (writers: Writer[]) => {
     if (writers.length === 0 || io?.stop?.aborted) return true;
-    io?.progress(`waiting up to ${limitMs / 1000} s: ${writersText(writers)}`);
+    io?.progress(`waiting up to ${waitMs / 1000} s: ${writersText(writers)}`);
     return false;
   };
-  return pollUntil(find, isOver, Deadline.in(limitMs), 250);
+  return pollUntil(find, isOver, Deadline.in(waitMs), 250);
 }
 
 /** @throws Error that names the writers that stay. */
-export async function requireNoWriters(find: () => Writer[], limitMs: number, io: ProgressIo): Promise<void> {
-  const writers = await awaitWriters(find, limitMs, io);
+export async function requireNoWriters(find: () => Writer[], waitMs: number, io: ProgressIo): Promise<void> {
+  const writers = await awaitWriters(find, waitMs, io);
   if (writers.length > 0) throw new Error(refusalText(writers));
 }
 

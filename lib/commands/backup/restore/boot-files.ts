@@ -40,10 +40,10 @@ export async function renewBootFiles(
   const { tftpDirectory = '/tftpboot', installDirectory = '/install' } = await siteIn(directory, { path, backup });
   const { trees = [], leftOut = [] } = backup?.siteFiles ?? {};
   const spared = [
-    ...leftOut.filter(({ isReproducible }) => isReproducible).map((one) => one.path),
+    ...leftOut.filter(({ isReproducible }) => isReproducible).map((excluded) => excluded.path),
     // Another release of xCAT has files there that the backup lacks.
     ...(backup?.versions.xcatVersion === xcatVersion ? [] : [tftpDirectory, `${installDirectory}/postscripts`]),
-  ].map((one) => directory + one);
+  ].map((path) => directory + path);
   const renewed = trees.filter((tree) => copied.includes(tree));
   await remove(renewed.flatMap((tree) => entriesExcept(directory + tree, spared)));
   const tftpCopy = directory + tftpDirectory;

@@ -28,7 +28,7 @@ import { type RestoreDetails, restoredPaths } from './source';
 
 // The files of a restored data set: those of the backup, and this node's own in place of what the backup lacks.
 
-const smallMs = 30_000;
+const storageAccessMs = 30_000;
 
 export function restoreDetails({ options }: SetupContext): RestoreDetails {
   if (!options.restore) throw new Error('this run is not a restore');
@@ -137,9 +137,9 @@ export const restoreFilesStep: Step<FilesMemo> = {
     await renewBootFiles(restore, { directory, copied, xcatVersion: context.versions.xcatVersion }, work);
     await removeStaging(staging);
     for (const record of restore.records)
-      await nodeRecordFile(directory, record.node).write(record, Deadline.in(smallMs));
+      await nodeRecordFile(directory, record.node).write(record, Deadline.in(storageAccessMs));
     await flushStorage(directory);
-    await manifestFile(directory).write({ ...newManifest(context), unfinishedOn: node }, Deadline.in(smallMs));
+    await manifestFile(directory).write({ ...newManifest(context), unfinishedOn: node }, Deadline.in(storageAccessMs));
   },
 
   /** Keeps the files if xCAT may have used them. Otherwise deleting is safe: the backup still has them. */
@@ -147,7 +147,7 @@ export const restoreFilesStep: Step<FilesMemo> = {
     if (!(await isDataCreatedHere({ directory, node, moved: placed }))) return;
     // Remove the manifest first, so that nothing starts on the partial data that a killed rollback leaves.
     await removeFromStorage(manifestFile(directory).path);
-    const wasAttached = (await readOwner(directory, Deadline.in(smallMs)))?.byCluster;
+    const wasAttached = (await readOwner(directory, Deadline.in(storageAccessMs)))?.byCluster;
     if (dataSetInUse()) throw new Error(`${directory} is still attached`);
     if (wasAttached) await setAside(directory, placed, warn);
     await removeStaging(stagingPlace(directory, node));
@@ -209,7 +209,7 @@ async function removeTree(place: string): Promise<void> {
 async function setAside(directory: string, paths: readonly string[], warn: (text: string) => void): Promise<void> {
   const kept = join(recordsDirectory(directory), 'kept', `restore-${Date.now()}`);
   // Without the directories above them, such as /root, the paths might be readable by others.
-  await runOk('mkdir', ['-p', '-m', '700', kept], { timeoutMs: smallMs });
+  await runOk('mkdir', ['-p', '-m', '700', kept], { timeoutMs: storageAccessMs });
   for (const path of paths) {
     if (await existsOnStorage(directory, directory + path)) await moveTree(directory + path, kept + path);
   }

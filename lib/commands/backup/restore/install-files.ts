@@ -107,9 +107,9 @@ export async function rollBackFiles(
   const modified: string[] = [];
   const isModified = async (path: string) => {
     removeSync(temporaryName(path));
-    const found = (await findPaths([path], { tests: ['-newermt', since] })).length > 0;
-    if (found) modified.push(path);
-    return found;
+    const hasNewerFiles = (await findPaths([path], { tests: ['-newermt', since] })).length > 0;
+    if (hasNewerFiles) modified.push(path);
+    return hasNewerFiles;
   };
   for (const path of created) if (!(await isModified(path))) removeSync(path);
   for (const path of replaced) {

@@ -21,7 +21,7 @@ import { diffExtracted, type FileChanges, installFiles, type ProtectedPaths, rol
 
 const stateDirectory = '/var/lib/xcatha';
 const staging = join(stateDirectory, 'restoring');
-const lookMs = 60_000;
+const freeSpaceMs = 60_000;
 
 const shortList = (paths: readonly string[]) => shortListText(paths, 50);
 
@@ -44,7 +44,7 @@ export const restoreLocalFilesStep: Step<LocalMemo> = {
     if (context.journal.isDone('restore-local')) return StepPlan.done('done by an earlier run');
     const { path, backup } = restoreDetails(context);
     const { size } = statSync(join(path, 'local.tar'));
-    const free = await freeSpace(dirname(stateDirectory), Deadline.in(lookMs));
+    const free = await freeSpace(dirname(stateDirectory), Deadline.in(freeSpaceMs));
     if (free.bytes < size && !entryExists(staging))
       return StepPlan.impossible(
         `${stateDirectory} has ${bytesText(free.bytes)} free, local.tar needs ${bytesText(size)}: free some space`,

@@ -21,7 +21,7 @@ import { dumpTableReader } from './tables';
 
 // What a restore cannot bring back.
 
-const lookMs = 600_000;
+const searchMs = 600_000;
 
 /** Returns the plan's warnings about what the backup lacks. `copied` are the paths that come from the disk of `node`. */
 export function missingDataWarnings(
@@ -32,16 +32,16 @@ export function missingDataWarnings(
   const { trees = [], leftOut = [] } = backup?.siteFiles ?? {};
   const taken = (what: string, paths: readonly string[]) =>
     paths.length === 0 ? [] : [`${what}not in the backup, and taken from the disk of ${node}: ${paths.join(', ')}`];
-  const absent = copied.filter((one) => !trees.includes(one));
-  const incomplete = copied.filter((one) => trees.includes(one));
+  const absent = copied.filter((tree) => !trees.includes(tree));
+  const incomplete = copied.filter((tree) => trees.includes(tree));
   return [
     ...taken('', absent),
     ...taken('media and generated images are ', incomplete),
     ...excludedPathTexts(leftOut).map((text) => `the backup has left out ${text}`),
-    ...kept.map((one) =>
-      trees.includes(one)
-        ? `used as it is on the storage: ${one}; its files from the backup stay in ${join(path, 'boot.tar')}`
-        : `not in the backup, and used as it is on the storage: ${one}`,
+    ...kept.map((tree) =>
+      trees.includes(tree)
+        ? `used as it is on the storage: ${tree}; its files from the backup stay in ${join(path, 'boot.tar')}`
+        : `not in the backup, and used as it is on the storage: ${tree}`,
     ),
   ];
 }
@@ -65,7 +65,7 @@ export const listMissingFilesStep: Step = {
 
   async run({ context, warn }) {
     for (const text of remakeWarnings(context, existsSync)) warn(text);
-    const deadline = Deadline.in(lookMs);
+    const deadline = Deadline.in(searchMs);
     try {
       const tables = await readFileTables((table) => readTable(table, deadline));
       for (const text of missingWarnings(await missingFiles(tables, context.directory, deadline))) warn(text);
@@ -79,7 +79,8 @@ export const listMissingFilesStep: Step = {
 async function neededBy(context: SetupContext): Promise<readonly NeededFile[] | undefined> {
   const { backup } = restoreDetails(context);
   if (backup) return backup.siteFiles?.needed;
-  const [read, deadline] = [dumpTableReader(context), Deadline.in(lookMs)];
+  const read = dumpTableReader(context);
+  const deadline = Deadline.in(searchMs);
   return neededFiles(await readFileTables((table) => read(table, deadline)), context.directory, deadline);
 }
 

@@ -27,14 +27,14 @@ function onlyIf(condition: (context: SetupContext) => boolean, step: Step): Step
 }
 
 /** Wraps a step, so that `amend` has the last word on the result of its check. */
-function amended(step: Step, amend: (found: StepPlan, context: SetupContext) => StepPlan | Promise<StepPlan>): Step {
+function amended(step: Step, amend: (plan: StepPlan, context: SetupContext) => StepPlan | Promise<StepPlan>): Step {
   return { ...step, check: async (context) => amend(await step.check(context), context) };
 }
 
 /** Refuses a step that replaces the tables, once a management node has used them. */
-async function unlessUsed(found: StepPlan, { journal, directory }: SetupContext): Promise<StepPlan> {
-  const overwrites = found.state === 'todo' && (await mayDataHaveChanged(journal));
-  return overwrites ? StepPlan.impossible(overwriteProblem(directory)) : found;
+async function unlessUsed(plan: StepPlan, { journal, directory }: SetupContext): Promise<StepPlan> {
+  const overwrites = plan.state === 'todo' && (await mayDataHaveChanged(journal));
+  return overwrites ? StepPlan.impossible(overwriteProblem(directory)) : plan;
 }
 
 /** The steps that replace set-up steps in a restore. */
@@ -71,14 +71,14 @@ export const setupOrRestorePlan: PlanBuilder = ({ restore, former }) =>
  * Corrects the result of the step "database", which checked this node's own server. The restored server has yet to admit the service nodes,
  * which only xcatd knows.
  */
-function withAccess(found: StepPlan, context: SetupContext): StepPlan {
+function withAccess(plan: StepPlan, context: SetupContext): StepPlan {
   const isPending = context.database !== 'sqlite' && mustRunXcatHere(context) && !context.journal.isDone('database');
-  if (!isPending || found.state === 'impossible' || isFromDump(context)) return found;
+  if (!isPending || plan.state === 'impossible' || isFromDump(context)) return plan;
   return StepPlan.todo(`grant the nodes and service nodes access to ${context.database}`);
 }
 
-async function withUnrestoredResources(found: StepPlan, context: SetupContext): Promise<StepPlan> {
-  return { ...found, warnings: [...(found.warnings ?? []), ...(await lostResourceWarnings(context))] };
+async function withUnrestoredResources(plan: StepPlan, context: SetupContext): Promise<StepPlan> {
+  return { ...plan, warnings: [...(plan.warnings ?? []), ...(await lostResourceWarnings(context))] };
 }
 
 /** Makes the step use the host keys in the shared directory, as on a joining node. */
@@ -91,15 +91,17 @@ function withSavedKeys(step: Step): Step[] {
 export function restoreWarnings(context: SetupContext): Message[] {
   const { node, database, versions } = context;
   const { backup } = restoreDetails(context);
-  const own = attachmentPaths(localPathsContext(context)).filter((path) => !isDatabaseServerPath(path, database));
-  const warnings: Message[] = missingDataWarnings(restoreDetails(context), own, node);
+  const localPaths = attachmentPaths(localPathsContext(context)).filter(
+    (path) => !isDatabaseServerPath(path, database),
+  );
+  const warnings: Message[] = missingDataWarnings(restoreDetails(context), localPaths, node);
   if (!backup) {
     return [
       ...warnings,
       `a dump has only the tables: the certificates and ssh keys are those of ${node}, which compute and service nodes may not know; DNS and DHCP are regenerated, without leases, dynamic records and manual changes; text outside ASCII has become question marks`,
     ];
   }
-  warnings.push(...features.toReversed().flatMap((one) => one.notRestored?.(backup, context) ?? []));
+  warnings.push(...features.toReversed().flatMap((feature) => feature.notRestored?.(backup, context) ?? []));
   const { xcatVersion, databaseVersion, distribution } = backup.versions;
   if (xcatVersion !== versions.xcatVersion)
     warnings.push(

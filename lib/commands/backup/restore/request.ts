@@ -29,7 +29,7 @@ import { type RestoreDetails, type RestoreSource, restoredPaths } from './source
 
 // A restore is a set-up of the first node whose data comes from a backup. This turns its command line into the options of that set-up.
 
-const lookMs = 60_000;
+const factsMs = 60_000;
 const failureMs = 120_000;
 
 /** Returns the set-up options for a restore. `say` is told which options were filled in. @throws Refusal. */
@@ -54,12 +54,12 @@ export async function restoreOptions(
 }
 
 async function clusterNow(): Promise<Cluster> {
-  return requiredCluster(await factQueries(Deadline.in(lookMs)).cluster());
+  return requiredCluster(await factQueries(Deadline.in(factsMs)).cluster());
 }
 
 /** Waits for the cluster to notice that the data is lost and to detach it, since it hides this node's local data. @throws Refusal. */
 async function awaitFailure(options: SetupOptions): Promise<void> {
-  const { manifest, ownFileSystem } = requiredValue(await factQueries(Deadline.in(lookMs), options).storage());
+  const { manifest, ownFileSystem } = requiredValue(await factQueries(Deadline.in(factsMs), options).storage());
   if (manifest || ownFileSystem !== undefined) return;
   const isDown = async () => !dataSetInUse() && !groupRunningProblem(await clusterNow());
   if ((await waitUntil(isDown, Deadline.in(failureMs), 2000)) || !dataSetInUse()) return;
@@ -85,7 +85,7 @@ async function otherOptions(
   const isSameStorage = isSameDirectory && (drbd === undefined) === (given.drbd === undefined) && !given.device;
   const storage = isSameStorage ? Object.entries({ drbdAddresses, after, device, fstype, mountOptions }) : [];
   // Skip units that are not installed, so that xCAT can be restored before the site's other software.
-  const installed = await filterInstalledUnits(units, Deadline.in(lookMs));
+  const installed = await filterInstalledUnits(units, Deadline.in(factsMs));
   return {
     source: 'the backup',
     texts: { ...texts, ...Object.fromEntries(storage), ...(installed.length > 0 && { units: installed }) },
@@ -94,8 +94,9 @@ async function otherOptions(
 
 /** Returns what an interrupted restore determined. The set-up refuses to resume it with a different source. @throws as examine. */
 async function resume(source: RestoreSource, options: SetupOptions, journal: Journal): Promise<RestoreDetails> {
-  const site = factQueries(Deadline.in(lookMs), options);
-  const [cluster, storage] = [requiredCluster(await site.cluster()), requiredValue(await site.storage())];
+  const site = factQueries(Deadline.in(factsMs), options);
+  const cluster = requiredCluster(await site.cluster());
+  const storage = requiredValue(await site.storage());
   // The node may have rebooted since.
   if (storage.ownFileSystem !== undefined && (options.drbd === undefined || registeredParameters(cluster.cib))) {
     const advice = 'have it mounted on this node again, then continue';
@@ -111,7 +112,7 @@ async function examine(source: RestoreSource, options: SetupOptions): Promise<Re
   await awaitFailure(options);
   const { backup } = source;
   const { directory, database } = options;
-  const deadline = Deadline.in(lookMs);
+  const deadline = Deadline.in(factsMs);
   const site = factQueries(deadline, options);
   const cluster = requiredCluster(await site.cluster());
   const registered = registeredParameters(cluster.cib)?.[shareddata.name];

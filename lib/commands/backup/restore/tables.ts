@@ -22,7 +22,7 @@ import { clientAddresses, xcatAccountAccess } from '../../setup/steps/database';
 import { restoreDetails } from './files';
 import { CsvScanner, dumpedTables, requiredTables } from './source';
 
-const lookMs = 60_000;
+const serverRequestMs = 60_000;
 const serverMs = 1_800_000;
 const tableMs = 3600_000;
 
@@ -49,7 +49,7 @@ export const loadDumpStep: Step<{ readonly database: DatabaseEngine; readonly se
     if (!matchesBackupVersions(context)) return StepPlan.todo(load, open);
     const { serverUnit, files } = restoreDetails(context).backup ?? {};
     const here = await provisionerFor(context.database)
-      ?.before(Deadline.in(lookMs))
+      ?.before(Deadline.in(serverRequestMs))
       .catch(() => undefined);
     if (files?.includes('server.tar') && here && here.unit !== serverUnit)
       return { ...StepPlan.todo(load, open), warnings: [otherUnitWarning(serverUnit)] };
@@ -60,7 +60,8 @@ export const loadDumpStep: Step<{ readonly database: DatabaseEngine; readonly se
     const { database, directory, address } = context;
     const { path, backup } = restoreDetails(context);
     if (database === 'sqlite') return;
-    const [provision, setting] = [provisionerFor(database), trialAgentEnvironment(context)];
+    const provision = provisionerFor(database);
+    const setting = trialAgentEnvironment(context);
     await note({ database, setting });
     // This also ends a load left running by a killed run.
     await stopServices(database);
@@ -85,8 +86,9 @@ export const loadDumpStep: Step<{ readonly database: DatabaseEngine; readonly se
     await provision.admit(wanted, deadline);
     if (database === 'postgresql') {
       // xCAT runs without this privilege, so a failure does not undo the restore.
-      await allowCreatingTables({ ...databaseContext(deadline), statementTimeoutMs: lookMs }).catch((error: unknown) =>
-        warn(`xCAT may be unable to create tables (${errorText(error)}); see the check database-schema`),
+      await allowCreatingTables({ ...databaseContext(deadline), statementTimeoutMs: serverRequestMs }).catch(
+        (error: unknown) =>
+          warn(`xCAT may be unable to create tables (${errorText(error)}); see the check database-schema`),
       );
     }
   },

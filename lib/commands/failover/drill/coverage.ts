@@ -24,7 +24,7 @@ const reasons: Partial<Record<ServiceName, string>> = {
  */
 export async function servicesToTest(
   node: string,
-  known: readonly ServiceName[],
+  planned: readonly ServiceName[],
   parameters: FailoverState['parameters'],
   directory: string,
   deadline: Deadline,
@@ -32,7 +32,7 @@ export async function servicesToTest(
   const reported = await managedServices(parameters, node, directory, deadline);
   const recorded = await managedServices(parameters, undefined, directory, deadline);
   const started = [...(reported?.running ?? []), ...(recorded?.running ?? [])].map(({ name }) => name);
-  const services = serviceNames.filter((name) => known.includes(name) || (!reasons[name] && started.includes(name)));
+  const services = serviceNames.filter((name) => planned.includes(name) || (!reasons[name] && started.includes(name)));
   const installed = [...((await servicesInstalledOn(node, deadline)) ?? []), ...installedServices()].map(
     ({ name }) => name,
   );

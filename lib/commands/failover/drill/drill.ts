@@ -50,7 +50,7 @@ export interface DrillReport {
 
 /** How long the formerly active node may take to become eligible again, for example until its DRBD copy has a promotion score. */
 const recoveryMs = 60_000;
-const lookMs = 30_000;
+const queryMs = 30_000;
 
 export function stepTitles({ home, passive, ip }: DrillPlan): Record<StepId, string> {
   return {
@@ -153,7 +153,7 @@ export class Drill {
     }
     let obstacles: Finding[] = [];
     const isFit = async (): Promise<boolean> => {
-      const deadline = Deadline.in(lookMs);
+      const deadline = Deadline.in(queryMs);
       const cluster = await queryCluster({ deadline });
       const forecast = await simulateMove(cluster, { to: [home], isHeld: true }, deadline);
       obstacles = takeoverObstacles(cluster, forecast, home).filter(({ isOverridable }) => !isOverridable);
@@ -172,7 +172,13 @@ export class Drill {
   private async proveOn(node: string): Promise<void> {
     const { found, ip, extraIps, webPorts, units, parameters, directory } = this.plan;
     await this.readSite();
-    const { services, unasked } = await servicesToTest(node, this.services, parameters, directory, Deadline.in(lookMs));
+    const { services, unasked } = await servicesToTest(
+      node,
+      this.services,
+      parameters,
+      directory,
+      Deadline.in(queryMs),
+    );
     this.services = services;
     const target = { ip, extraIps, webPorts, site: this.site, urls: this.urls, isHere: node === found.node };
     const answers = await Promise.all([
@@ -185,7 +191,7 @@ export class Drill {
     const proofs = [...answers.flat(), ...units.map((id) => unitProof(id, now))];
     this.proofs.push(...proofs.map((proof) => ({ node, ...proof })));
     const stopped = now.units.filter(({ id }) => !units.includes(id)).map(({ id }) => stoppedUnit(id));
-    this.unasked.push(...[...unasked, ...stopped].map((one) => ({ node, ...one })));
+    this.unasked.push(...[...unasked, ...stopped].map((untested) => ({ node, ...untested })));
     const failing = proofs.filter(({ result }) => result === 'failed');
     const wereDown = services.filter((service) => !this.plan.services.includes(service));
     const caused = failing.filter(({ service }) => ![...this.failedBefore, ...wereDown].includes(service));
@@ -216,7 +222,7 @@ export class Drill {
    */
   private async readSite(): Promise<void> {
     if (this.site.master !== '') return;
-    this.site = await savedOrLocalSite(this.plan.directory, Deadline.in(lookMs)).catch(() => unknownSite);
+    this.site = await savedOrLocalSite(this.plan.directory, Deadline.in(queryMs)).catch(() => unknownSite);
   }
 }
 

@@ -52,7 +52,7 @@ export interface DrillPlan {
   readonly units: readonly string[];
 }
 
-const lookMs = 300_000;
+const planningMs = 300_000;
 
 /**
  * Runs the passive node's readiness test and finds the services in use. With `dryRun`, `force` or `isTested`, the last test result is used.
@@ -60,14 +60,14 @@ const lookMs = 300_000;
  */
 export async function planDrill({ force, dryRun }: FailoverOptions, isTested: boolean): Promise<DrillPlan> {
   if (!pacemakerRuns()) throw new Failure('cluster-down', 'a drill needs Pacemaker, which does not run on this node');
-  const deadline = Deadline.in(lookMs);
+  const deadline = Deadline.in(planningMs);
   const before = await readFailoverState(deadline);
   // Fail at once if no move is possible, without waiting for the readiness test.
   const tested = listText((await nodesOf(before, force, deadline)).candidates);
   const ask = dryRun || force || isTested ? readReadiness : retestReadiness;
   const verdicts = await trackWait(`the readiness test of ${tested} (about a minute)`, () => ask(before, deadline));
-  const found = await readFailoverState(deadline);
-  const { home, candidates } = await nodesOf(found, force, deadline);
+  const failoverState = await readFailoverState(deadline);
+  const { home, candidates } = await nodesOf(failoverState, force, deadline);
   const ofCandidates = verdicts.filter(({ node }) => candidates.includes(node)).map(withoutFailedDrill);
   const verdict = ofCandidates.find(({ state }) => state === 'ready') ?? ofCandidates[0];
   const passive = verdict?.node ?? candidates[0] ?? '';
@@ -79,19 +79,22 @@ export async function planDrill({ force, dryRun }: FailoverOptions, isTested: bo
       throw toFailure('standby-not-ready', addHeading(refusal, mergeFindings(...verdict.reasons)));
     throw new Failure('standby-not-ready', [refusal, ...(verdict?.remarks ?? [])].join('; '));
   }
-  const { node, cib, parameters, situation } = found;
-  if (!force) await requireFreeSpace(found, deadline);
+  const { node, cib, parameters, situation } = failoverState;
+  if (!force) await requireFreeSpace(failoverState, deadline);
   const { ip, extraVips, directory, database } = configuredSettings(cib) as Settings;
   const { web, serviceNodes } = (await readRequirements(home, deadline)) ?? {};
   const closedPorts = (await readVerdicts(deadline)).get(passive)?.closedPorts;
   return {
-    ...{ found, parameters, ip, directory },
+    found: failoverState,
+    parameters,
+    ip,
+    directory,
     home,
     passive,
     readiness,
     stops: { node: home, isHere: home === node },
     extraIps: extraVips.map((extra) => extra.ip).filter(isIPv4),
-    services: await servicesInUse(found, ip, directory, deadline),
+    services: await servicesInUse(failoverState, ip, directory, deadline),
     web,
     serviceNodes: database === 'sqlite' ? [] : serviceNodes,
     webPorts: await servedPorts(ip, web, closedPorts),
@@ -100,26 +103,26 @@ export async function planDrill({ force, dryRun }: FailoverOptions, isTested: bo
 }
 
 /** Returns the active node and the possible targets. A drill that is run on a passive node targets that node. */
-async function nodesOf(found: FailoverState, force: boolean | undefined, deadline: Deadline) {
-  const home = found.situation.activeNode;
+async function nodesOf(failoverState: FailoverState, force: boolean | undefined, deadline: Deadline) {
+  const home = failoverState.situation.activeNode;
   if (home === undefined) {
     throw new Failure('not-running', `${groupId} is not completely started on one node: see xcatha-setup status`);
   }
-  const isHome = home === found.node;
-  const to = isHome ? found.clusterNodes.filter((node) => node !== home) : [found.node];
-  const forecast = await simulateMove(found, { to, isHeld: true }, deadline);
-  return { home, candidates: requireTargetNodes(found, isHome ? 'deactivate' : 'activate', forecast, force) };
+  const isHome = home === failoverState.node;
+  const to = isHome ? failoverState.clusterNodes.filter((node) => node !== home) : [failoverState.node];
+  const forecast = await simulateMove(failoverState, { to, isHeld: true }, deadline);
+  return { home, candidates: requireTargetNodes(failoverState, isHome ? 'deactivate' : 'activate', forecast, force) };
 }
 
 /** @throws Failure `services-unknown`. */
 async function servicesInUse(
-  found: FailoverState,
+  failoverState: FailoverState,
   ip: string,
   directory: string,
   deadline: Deadline,
 ): Promise<ServiceName[]> {
-  const { activeNode } = found.situation;
-  const services = await managedServices(found.parameters, activeNode, directory, deadline);
+  const { activeNode } = failoverState.situation;
+  const services = await managedServices(failoverState.parameters, activeNode, directory, deadline);
   if (!services) {
     throw new Failure('services-unknown', `${activeNode} does not report its services: run the drill on that node`);
   }

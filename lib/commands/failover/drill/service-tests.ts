@@ -176,7 +176,11 @@ async function askDhcp({ ip, extraIps, isHere }: TestTarget): Promise<Answer> {
 
 /** Procedure 0 of NFS version 3, without credentials (RFC 5531). A server of another version answers too. */
 function nfsNullCall(): Uint8Array {
-  const [xid, call, rpcVersion, program, version] = [1, 0, 2, 100_003, 3];
+  const xid = 1;
+  const call = 0;
+  const rpcVersion = 2;
+  const program = 100_003;
+  const version = 3;
   const lastFragment = 0x8000_0000;
   const message = Buffer.alloc(44);
   for (const [at, word] of [lastFragment + 40, xid, call, rpcVersion, program, version].entries())

@@ -16,7 +16,7 @@ import { putCfgloc } from '../steps/database';
  * changes.
  */
 
-const limitMs = 1_800_000;
+const databaseUndoMs = 1_800_000;
 const changeMs = 120_000;
 
 /** What those releases recorded in the journal about changed attributes. */
@@ -78,7 +78,7 @@ async function restoreOldDatabase(known: OldDatabase): Promise<void> {
   const [, , ...password] = (readLocalFile(cfglocFile) ?? '').split('|');
   const { cfgloc, engine, server, from = 'sqlite' } = known;
   await putCfgloc(cfgloc?.includes('|') ? [cfgloc, ...password].join('|') : cfgloc);
-  const deadline = Deadline.in(limitMs);
+  const deadline = Deadline.in(databaseUndoMs);
   const provision = provisionerFor(engine);
   if (known.hosts) await provision?.close(server, known.hosts, deadline);
   if (known.created && provision) {
@@ -86,6 +86,6 @@ async function restoreOldDatabase(known: OldDatabase): Promise<void> {
     await provision.drop(deadline);
     await provision.close(server, [], deadline);
   }
-  if (!server.ran) await stopUnit(server.unit, deadline, limitMs / 10);
+  if (!server.ran) await stopUnit(server.unit, deadline, databaseUndoMs / 10);
   await databaseFor(from).start(databaseContext());
 }

@@ -24,7 +24,7 @@ import { addMissingTrustRules } from '../steps/policy';
 
 // What the active node does for the set-up of another node.
 
-const limitMs = 30_000;
+const requestMs = 30_000;
 
 /** The node that asks, and the shared directory on this one. */
 interface Requester {
@@ -54,7 +54,7 @@ const handlers: {
     await addMissingTrustRules(clusterNodes(await queryCib()));
   },
   async interfaces({ directory }) {
-    const deadline = Deadline.in(limitMs);
+    const deadline = Deadline.in(requestMs);
     await storeNicsInTables(savedStateIn(directory, deadline), false, { node: await thisNode(), deadline, log: noLog });
   },
   replicate: ({ node }, details) => addReplacementPeer(node, details),
@@ -80,11 +80,11 @@ function perform<Name extends keyof RelayRequests>(asker: Requester, name: Name,
 }
 
 function manifestIn(directory: string): Promise<Manifest | undefined> {
-  return readManifest(directory, Deadline.in(limitMs));
+  return readManifest(directory, Deadline.in(requestMs));
 }
 
 async function viewOf(directory: string): Promise<SharedDirectoryInfo> {
-  const deadline = Deadline.in(limitMs);
+  const deadline = Deadline.in(requestMs);
   const storage = await storageFacts(directory, deadline);
   const savedState = savedStateIn(directory, deadline);
   const paths = (storage.manifest?.paths ?? []).map((path) => `${directory}${path}`);

@@ -24,11 +24,11 @@ import type { Options } from '../../../options';
 import { dataSetOfResource } from '../../../xcat/attached-data';
 import { localSetId } from '../../../xcat/records/local-data-set';
 
-const lookMs = 60_000;
+const preflightMs = 60_000;
 
 /** Checks that this node can take part in a retirement, without changing anything. @throws Refusal; Failure `cluster-*`, `storage-*`. */
 export async function retirementPreflight(given: Options, log: Log): Promise<RetireFacts> {
-  const deadline = Deadline.in(lookMs);
+  const deadline = Deadline.in(preflightMs);
   const earlier = Journal.read();
   if (!earlier || localSetId() === undefined) throw new Refusal(['this node is not set up']);
   const request = await requestOf(given, earlier, deadline);
@@ -40,14 +40,14 @@ export async function retirementPreflight(given: Options, log: Log): Promise<Ret
   if (isAnyItemRegistered(request, cib)) requireInControl(cluster, isActive, earlier);
 
   const { directory } = settings;
-  const found = await storageFacts(directory, deadline).catch((error: unknown) => {
+  const mounted = await storageFacts(directory, deadline).catch((error: unknown) => {
     // An interrupted run has its own copy, and may end without the storage.
     if (!earlier.unfinished || isAnyItemRegistered(request, cib)) throw error;
   });
-  const storage = found?.manifest?.set === localSetId() ? (found ?? undefined) : undefined;
+  const storage = mounted?.manifest?.set === localSetId() ? (mounted ?? undefined) : undefined;
   const registered = retiredButRegistered(request, cib);
   const recorded = isActive ? (storage?.records ?? []).flatMap(({ extraVips = [] }) => extraVips) : [];
-  const known = [...registered.extraVips, ...recorded];
+  const knownAddresses = [...registered.extraVips, ...recorded];
   const outdated = staleSharesByNode(cib)[node] ?? [];
   const options = { ...earlier.options, retire: request };
   const { mode, set } = earlier;
@@ -61,10 +61,12 @@ export async function retirementPreflight(given: Options, log: Log): Promise<Ret
     cluster,
     settings,
     registered,
-    addresses: request.extraVips.flatMap((ip) => known.find((one) => one.ip === ip) ?? []),
+    addresses: request.extraVips.flatMap((ip) => knownAddresses.find((address) => address.ip === ip) ?? []),
     paths: request.shares.filter((path) => [...registered.shares, ...outdated].includes(path)),
     storage,
-    others: cluster.clusterNodes.filter((name) => name !== node && storage?.records.some((one) => one.node === name)),
+    others: cluster.clusterNodes.filter(
+      (name) => name !== node && storage?.records.some((record) => record.node === name),
+    ),
     isActive,
   };
 }

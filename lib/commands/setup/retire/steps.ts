@@ -37,7 +37,7 @@ import { putNodeRecord } from '../node-records';
 // The steps of a retirement that all features have in common.
 
 const recordMs = 30_000;
-const limitMs = 60_000;
+const resumeLoggersMs = 60_000;
 const settleMs = 900_000;
 
 interface StopMemo {
@@ -77,7 +77,7 @@ async function toStop({ paths, registered, cluster, settings }: RetireFacts): Pr
 }
 
 async function resume(resources: readonly string[]): Promise<void> {
-  await resumeLoggers(Deadline.in(limitMs));
+  await resumeLoggers(Deadline.in(resumeLoggersMs));
   await enableResources(resources);
 }
 

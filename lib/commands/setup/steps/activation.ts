@@ -45,7 +45,7 @@ import { toGroupOptions } from './register';
  * the cluster has left behind.
  */
 
-const limitMs = 15_000;
+const hostOperationMs = 15_000;
 
 /** Checks that no other host has the virtual address, by ARP and not by ping alone. Changes nothing. */
 export const duplicateAddressStep: Step = {
@@ -55,7 +55,7 @@ export const duplicateAddressStep: Step = {
 
   async check({ address, activeOn, owner, node, registered }) {
     if (activeOn !== undefined) return StepPlan.done('it is managed by the cluster');
-    const other = await findDuplicateHost(address.ip, address.nic, Deadline.in(limitMs));
+    const other = await findDuplicateHost(address.ip, address.nic, Deadline.in(hostOperationMs));
     if (other === undefined) return StepPlan.done('no host answers for it');
     if (owner?.state === 'held' && owner.node !== node && !registered) {
       return StepPlan.impossible(
@@ -94,7 +94,7 @@ export const vipStep: Step<VipMemo> = {
   async run({ context, memo, note }) {
     const { address, directory, node, hold } = context;
     const setting = trialAgentEnvironment(context);
-    const held = await nicAddresses(Deadline.in(limitMs));
+    const held = await nicAddresses(Deadline.in(hostOperationMs));
     await note(memo ?? { setting, directory, node, before: held.find(({ ip }) => ip === address.ip) });
     await hold.take();
     await runAgent(xcatVip, 'start', setting);
@@ -102,8 +102,8 @@ export const vipStep: Step<VipMemo> = {
 
   async undo({ memo: { setting, directory, node, before } }) {
     await runAgent(xcatVip, 'stop', setting);
-    if (before) await addAddress(before, Deadline.in(limitMs));
-    await releaseOwnership(directory, nodeOwnerId(node), Deadline.in(limitMs));
+    if (before) await addAddress(before, Deadline.in(hostOperationMs));
+    await releaseOwnership(directory, nodeOwnerId(node), Deadline.in(hostOperationMs));
   },
 };
 
@@ -182,7 +182,7 @@ export const deactivateStep: Step = {
     const setting = trialAgentEnvironment(context);
     await awaitSharedWriters(context, work);
     await stopServices(database);
-    if (!manifest) await manifestFile(directory).write(newManifest(context), Deadline.in(limitMs));
+    if (!manifest) await manifestFile(directory).write(newManifest(context), Deadline.in(hostOperationMs));
     // The agent releases the directory.
     await hold.pause();
     // The stop of a trial ends no holder of the disk, but this disk may be moved to the next node without another stop.
@@ -225,7 +225,7 @@ export const removeLeftoversStep: RemovalStep = {
     const needed = (await findLeftovers(context)).length > 0 ? stops : [];
     for (const definition of needed) await runAgent(definition, 'stop', settingOf(context));
     await stopExtraVips(context.node);
-    await releaseUnits(clusterManagedUnits(), Deadline.in(limitMs));
+    await releaseUnits(clusterManagedUnits(), Deadline.in(hostOperationMs));
     const left = await findLeftovers(context);
     const lasting = left.filter((text) => !text.endsWith(notRestoredSuffix));
     if (lasting.length > 0) throw new Error(`not removed: ${lasting.join('; ')}`);
@@ -242,7 +242,7 @@ const nameFiles = ['/etc/hosts', '/etc/resolv.conf', '/etc/nsswitch.conf'];
 const notes = [hostsRecord, keyOverridesPath];
 
 async function findLeftovers({ attachments, ip }: RemovalContext): Promise<string[]> {
-  const addresses = await nicAddresses(Deadline.in(limitMs));
+  const addresses = await nicAddresses(Deadline.in(hostOperationMs));
   const attached = attachments.filter((attachment) => sharedPathState(attachment) === 'attached');
   const aside = attachments.map(({ path }) => originalPath(path)).filter((path) => existsSync(path));
   const edited = nameFiles.filter((path) => hasBlocks(readLocalFile(path) ?? ''));

@@ -66,7 +66,7 @@ import { registerStep } from './register';
 // Changes the main virtual address and its name on the active node (--change-address). Until the group restarts with the new address, the
 // cluster has both, so the pair serves and can fail over wherever the run is interrupted.
 
-const limitMs = 120_000;
+const reconfigureMs = 120_000;
 /** Longer than the stops and starts of all resources together, ms. */
 const restartMs = 1_800_000;
 
@@ -107,7 +107,7 @@ const newAddress: Step<Change> = {
     if (journal.isDone('new-address')) return StepPlan.done('added by an earlier run');
     const obstacle = journal.unfinished ? undefined : await obstacleTo(context);
     if (obstacle) return StepPlan.impossible(obstacle);
-    const site = await readSite(Deadline.in(limitMs));
+    const site = await readSite(Deadline.in(reconfigureMs));
     const exchange = mainAddressReplacements(from, to, site.domain);
     const running = runningServiceConfigs(site);
     const problems = await readdressProblems(running, exchange);
@@ -117,7 +117,7 @@ const newAddress: Step<Change> = {
       ...(from.ip === to.ip || database === 'sqlite'
         ? []
         : [`make ${database} listen on ${to.ip}, and grant xCAT access from there`]),
-      ...running.flatMap((one) => [...readdressPlan(one, exchange), ...hostMentionPlan(one, exchange)]),
+      ...running.flatMap((config) => [...readdressPlan(config, exchange), ...hostMentionPlan(config, exchange)]),
       'update the running DNS and DHCP servers',
     );
     return { ...plan, warnings: await leftoverWarnings(context, site) };
@@ -135,7 +135,7 @@ const newAddress: Step<Change> = {
         parameters: { [id]: extraVipParameters({ ip: to.ip, prefix }) },
       });
       await registerAddresses(change, true);
-      await provisionerFor(database)?.addAddress(xcatAccountAccess(to.ip), Deadline.in(limitMs));
+      await provisionerFor(database)?.addAddress(xcatAccountAccess(to.ip), Deadline.in(reconfigureMs));
     }
     await readdressServices(change, warn);
   },
@@ -157,7 +157,7 @@ const newAddress: Step<Change> = {
 async function obstacleTo(context: SetupContext): Promise<Message | undefined> {
   const { address, newShares } = context;
   const { from, to, prefix } = changeOf(context);
-  const deadline = Deadline.in(limitMs);
+  const deadline = Deadline.in(reconfigureMs);
   const held = await nicAddresses(deadline);
   const now = held.find(({ ip }) => ip === from.ip);
   if (now?.nic !== address.nic || now.prefix !== prefix || !sameNetwork(from.ip, to.ip, prefix))
@@ -185,7 +185,9 @@ async function obstacleTo(context: SetupContext): Promise<Message | undefined> {
     hostname: from.hostname,
   });
   if (others.state === 'impossible')
-    return mergeFindings(...others.problems.map((one): Finding => ({ severity: 'problem', ...toObservation(one) })));
+    return mergeFindings(
+      ...others.problems.map((message): Finding => ({ severity: 'problem', ...toObservation(message) })),
+    );
   if (others.state === 'todo' || newShares.length > 0)
     return `the pair has other changes to make: first run xcatha-setup with --vip ${from.ip} --hostname ${from.hostname}`;
   return undefined;
@@ -194,7 +196,7 @@ async function obstacleTo(context: SetupContext): Promise<Message | undefined> {
 /** Describes what keeps the old address or name. */
 async function leftoverWarnings(context: SetupContext, site: SiteTable): Promise<Message[]> {
   const { from, to, directory } = changeOf(context);
-  const deadline = Deadline.in(limitMs);
+  const deadline = Deadline.in(reconfigureMs);
   const exchange = mainAddressReplacements(from, to, site.domain);
   const old = listText([
     ...(from.ip === to.ip ? [] : [from.ip]),
@@ -204,7 +206,8 @@ async function leftoverWarnings(context: SetupContext, site: SiteTable): Promise
   const { files, unsearched } = await filesNamingHosts(tables, exchange, directory);
   const { records } = await findRecordsToHosts(readNamedConf(site), exchange, deadline);
   // The run replaces the management node's own record, so those that point to its name stay right if that does.
-  const [oldName, newName] = [firstLabel(from.hostname), firstLabel(to.hostname)];
+  const oldName = firstLabel(from.hostname);
+  const newName = firstLabel(to.hostname);
   const foreign = records.filter(
     (record) => firstLabel(record) !== oldName && firstLabel(record.replace(/.* /, '')) !== newName,
   );
@@ -258,7 +261,7 @@ const restart: Step<Change & { readonly records: readonly NodeRecord[] }> = {
     if (dataSetInUse() && from.ip !== to.ip) {
       // The database may be down; then its old address has not been dropped either.
       await provisionerFor(database)
-        ?.addAddress(xcatAccountAccess(from.ip), Deadline.in(limitMs))
+        ?.addAddress(xcatAccountAccess(from.ip), Deadline.in(reconfigureMs))
         .catch(() => {});
     }
     for (const record of records) await putNodeRecord(directory, record.node, record);
@@ -276,13 +279,13 @@ async function registerAddresses({ from, to, prefix, node }: Change, isKept: boo
 }
 
 async function readdressServices({ from, to, directory }: Change, warn: StepIo['warn']): Promise<void> {
-  const site = await readSavedSite(savedStateIn(directory, Deadline.in(limitMs)));
+  const site = await readSavedSite(savedStateIn(directory, Deadline.in(reconfigureMs)));
   await readdressDnsAndDhcp(site, mainAddressReplacements(from, to, site.domain), warn);
 }
 
 /** Tells the monitors, and the next start, of the new site.master: they test DNS and the web server at that address. */
 async function adoptSiteTable({ node, directory }: Change): Promise<void> {
-  const deadline = Deadline.in(limitMs);
+  const deadline = Deadline.in(reconfigureMs);
   const { site } = await cacheSiteTable(await readSite(deadline), { node, deadline, log: noLog });
   await saveSite(site, savedStateIn(directory, deadline));
 }
@@ -297,7 +300,7 @@ async function pointToDatabase({ from, to, directory }: Change): Promise<void> {
 /** Removes what had to stay while the node had both addresses. xCAT works without this, so a failure is only a warning. */
 async function dropOldAddress(change: Change, warn: StepIo['warn']): Promise<void> {
   const { from, to, directory, database } = change;
-  const deadline = Deadline.in(limitMs);
+  const deadline = Deadline.in(reconfigureMs);
   const savedState = savedStateIn(directory, deadline);
   const updateDns = async () => {
     await readdressServices(change, warn);

@@ -52,7 +52,7 @@ import { checkOldTables, restoreOldTables } from '../compat/old-tables';
 import { useLocalhost } from './database';
 
 /** For reading the tables and searching the boot files, sized for 10,000 nodes. */
-const lookMs = 600_000;
+const searchMs = 600_000;
 const unitMs = 15_000;
 
 /** Makes xCAT's tables and boot files name virtual addresses: on the first node's copy, and later on the active node. */
@@ -143,7 +143,7 @@ function changesIn({ journal }: SetupContext): AttributeChange[] {
 /** @throws Failure `xcat-table`; Error. */
 async function hostReferences(context: SetupContext, read?: TableReader): Promise<StaleReferences> {
   const { extraVips, nodes = context.clusterNodes, records, clusterAddresses } = context;
-  const deadline = Deadline.in(lookMs);
+  const deadline = Deadline.in(searchMs);
   const { networks = [], ...others } = await readServerTables(deadline, read);
   // The plan is made before the step extra-vips adds these rows.
   const tables: TableRows = { ...others, networks: [...networks, ...missingNetworks(networks, extraVips)] };
@@ -170,7 +170,7 @@ async function referencesIn(
   { attachments, manifest }: SetupContext | RemovalContext,
 ): Promise<StaleReferences> {
   const shared = [...new Set([...attachments.map(({ path }) => path), ...(manifest?.paths ?? [])])];
-  const files = await findBootFiles(bootFilePaths(tables, shared), addressing.exchange, Deadline.in(lookMs));
+  const files = await findBootFiles(bootFilePaths(tables, shared), addressing.exchange, Deadline.in(searchMs));
   return { addressing, tables, changes: attributeFixes(tables, addressing, ofDhcp), files, shared };
 }
 
@@ -224,7 +224,7 @@ export const readdressXcatStep: RemovalStep = {
 
 /** @throws Failure `xcat-table`; Error. */
 async function virtualReferences(context: RemovalContext): Promise<StaleReferences> {
-  const tables = await readServerTables(Deadline.in(lookMs));
+  const tables = await readServerTables(Deadline.in(searchMs));
   const addressing = await localHostAddressing(context, tables);
   if (addressing === undefined) throw new Error(noOwnAddress(context));
   const host = { node: context.node, addresses: await nicAddresses(Deadline.in(unitMs)) };
@@ -233,7 +233,7 @@ async function virtualReferences(context: RemovalContext): Promise<StaleReferenc
 }
 
 export async function localHostAddressing(context: RemovalContext, tables: TableRows): Promise<Addressing | undefined> {
-  return singleHostAddressing(await readPairNetwork(context.virtual, tables, Deadline.in(lookMs)));
+  return singleHostAddressing(await readPairNetwork(context.virtual, tables, Deadline.in(searchMs)));
 }
 
 function abandonedWarning(context: RemovalContext): Message {

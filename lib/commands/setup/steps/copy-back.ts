@@ -31,7 +31,7 @@ import { dataSetInUse } from '../../../xcat/attached-data';
 import { forgetListings, hasListing, unmergedFilesText } from '../../../xcat/records/listings';
 import { isMergeable, writerFinder } from './merge-writes';
 
-const smallMs = 15_000;
+const hostOperationMs = 15_000;
 /** How long a removal stops the services, apart from the last pass of the copy. */
 const outageSeconds = 30;
 
@@ -45,7 +45,7 @@ export const preCopyBackStep: RemovalStep = {
     const problems = await writerProblems(writerFinder(await switchedBy(context)));
     if (problems.length > 0) return StepPlan.impossible(...problems);
     const size = await totalSize(stagedCopies(context.attachments).map(({ from }) => from));
-    const inPlace = context.attachments.filter((one) => isUpdatedInPlace(one)).map(({ path }) => path);
+    const inPlace = context.attachments.filter((attachment) => isUpdatedInPlace(attachment)).map(({ path }) => path);
     const later =
       inPlace.length > 0
         ? `, and for copying what has changed since the set-up to the file system at ${listText(inPlace)}`
@@ -70,7 +70,7 @@ export const preCopyBackStep: RemovalStep = {
     for (const one of switched.attachments)
       if (isMergeable(one.path, context) && !hasListing(one.path)) await recordLocalListing(one);
     await requireNoWriters(writerFinder(switched), writerWaitMs.afterCopy, work);
-    if ((await readOwner(directory, Deadline.in(smallMs)))?.claim !== claim)
+    if ((await readOwner(directory, Deadline.in(hostOperationMs)))?.claim !== claim)
       throw new Error('the management node has moved or restarted during the copy');
   },
 };
@@ -110,30 +110,30 @@ export const copyBackStep: RemovalStep = {
     }
     if (!takesData) return StepPlan.unneeded('it is copied back to the last active node');
     const copied = readCopyProgress(set, context.claim).paths;
-    const left = attachments.filter(({ path }) => !copied.includes(path));
-    if (left.length === 0) return StepPlan.done('all data has been copied');
-    const room = await localSpaceProblem(left);
+    const uncopied = attachments.filter(({ path }) => !copied.includes(path));
+    if (uncopied.length === 0) return StepPlan.done('all data has been copied');
+    const room = await localSpaceProblem(uncopied);
     if (room) return StepPlan.impossible(room);
     const plan = StepPlan.todo(
-      ...left.map(({ path, source }) => {
+      ...uncopied.map(({ path, source }) => {
         const now = isUpdatedInPlace({ path, source })
           ? `replaced files are saved in ${join(path, replacedFilesDirectory(path, set))}`
           : `the current ${isFile(source) ? 'file' : 'directory'} is renamed to ${backupPath(path)}`;
         return `rsync ${rsyncPaths(source, path)} (${now})`;
       }),
-      ...left.flatMap(({ source }) => pseudoMountsBelow(source).map(skippedMountText)),
+      ...uncopied.flatMap(({ source }) => pseudoMountsBelow(source).map(skippedMountText)),
       `${directory} keeps its copy`,
     );
-    return { ...plan, warnings: left.flatMap((one) => skippedMountWarnings(one)) };
+    return { ...plan, warnings: uncopied.flatMap((attachment) => skippedMountWarnings(attachment)) };
   },
 
   async run(work) {
     const { context } = work;
     const { attachments, directory, hold, set } = context;
-    const known = readCopyProgress(set, context.claim);
+    const earlierProgress = readCopyProgress(set, context.claim);
     await hold.take();
-    const claim = (await readOwner(directory, Deadline.in(smallMs)))?.claim ?? '';
-    let copied = await writeCopyProgress({ ...known, claim });
+    const claim = (await readOwner(directory, Deadline.in(hostOperationMs)))?.claim ?? '';
+    let copied = await writeCopyProgress({ ...earlierProgress, claim });
     const attached = attachments.find((attachment) => sharedPathState(attachment) === 'attached');
     if (attached) throw new Error(`${attached.path} is still attached to ${attached.source}`);
     const uncollected = attachments.filter(({ path }) => unmergedFilesText(path) !== undefined);
@@ -159,6 +159,6 @@ export const copyBackStep: RemovalStep = {
       const { placing: _placed, ...rest } = copied;
       copied = await writeCopyProgress({ ...rest, paths: [...copied.paths, path] });
     }
-    await reopenLogs([...copied.paths, ...copied.paths.map(backupPath)], Deadline.in(smallMs));
+    await reopenLogs([...copied.paths, ...copied.paths.map(backupPath)], Deadline.in(hostOperationMs));
   },
 };

@@ -74,7 +74,7 @@ import { type Manifest, manifestFile, removedManifestFile } from '../../../xcat/
 import { stopTestedServer, testStoppedServer } from '../database-preflight';
 import { mergeablePaths, mergeToLocal, pathsToCheckForWriters, writerFinder } from './merge-writes';
 
-const smallMs = 15_000;
+const hostOperationMs = 15_000;
 /** How long the set-up stops xcatd, apart from the last pass of the copy, and the network services. */
 const outageSeconds = { xcatd: 30, network: 15 };
 
@@ -135,7 +135,7 @@ export const preCopyDataStep: Step<PreCopyMemo> = {
     const { directory, node } = memo;
     await killOrphanCopies(incomingDirectory(directory, node));
     if (memo.testedUnit !== undefined) await stopTestedServer(memo.testedUnit);
-    await releaseOwnership(directory, nodeOwnerId(node), Deadline.in(smallMs));
+    await releaseOwnership(directory, nodeOwnerId(node), Deadline.in(hostOperationMs));
     await warnOfKeptCopy(memo, warn);
   },
 };
@@ -160,14 +160,14 @@ export const copyDataStep: Step<DataUndo> = {
     if (journal.isDone('data')) return checkCopy(context);
     // The step "shares" has other advice for its paths.
     const places = pathsToCheckForWriters(context).filter((path) => !context.shares.includes(path));
-    const found = [
+    const checkResults = [
       unusableProblem(context),
       ...attachments.map((attachment) => attachProblem(attachment, context.attach)),
       ownerProblem(context),
       await foreignDataProblem(context),
       ...(await writerProblems(() => unmanagedWriters(places, context))),
     ];
-    const problems = found.filter((problem) => problem !== undefined);
+    const problems = checkResults.filter((problem) => problem !== undefined);
     if (problems.length > 0) return StepPlan.impossible(...problems);
     const flags = [...rsyncCopyFlags(directory), '--delete'].map((flag) => (flag.includes(' ') ? `'${flag}'` : flag));
     const running = runningServices(context.database);
@@ -209,7 +209,7 @@ export const copyDataStep: Step<DataUndo> = {
     await requireNoWriters(writerFinder(context), writerWaitMs.serving, work);
     await hold.require();
     await stopWriters(site, work);
-    await finishAll(work, memo, merged).finally(() => resumeLoggers(Deadline.in(smallMs)));
+    await finishAll(work, memo, merged).finally(() => resumeLoggers(Deadline.in(hostOperationMs)));
     const configurationFiles = daemonConfigs(site).flatMap(({ files }) => [...files.keys()].map(resolveLinks));
     // The step "service-data" rewrites these.
     excludeFromRollback(attachments, configurationFiles);
@@ -223,12 +223,12 @@ export const copyDataStep: Step<DataUndo> = {
       await moveTree(join(incoming, path), source);
     }
     await removeStagingDirectory(attachmentPaths(context), incoming);
-    await dataSetOriginFile(directory).write(origin, Deadline.in(smallMs));
+    await dataSetOriginFile(directory).write(origin, Deadline.in(hostOperationMs));
     await flushStorage(directory);
     await hold.require();
     // Remove the saved state of a former data set that was copied back from this directory.
     await removeFromStorage(savedStateDirectory(directory));
-    await manifestFile(directory).write({ ...newManifest(context), unfinishedOn: node }, Deadline.in(smallMs));
+    await manifestFile(directory).write({ ...newManifest(context), unfinishedOn: node }, Deadline.in(hostOperationMs));
   },
 
   /**
@@ -241,7 +241,7 @@ export const copyDataStep: Step<DataUndo> = {
     const busy = toSharedPaths(directory, moved).find((attachment) => sharedPathState(attachment) === 'attached');
     if (busy) throw new Error(`${busy.path} is still attached to the shared directory`);
     await killOrphanCopies(incoming);
-    await resumeLoggers(Deadline.in(smallMs));
+    await resumeLoggers(Deadline.in(hostOperationMs));
     await stopTftp();
     if (memo.testedUnit !== undefined) await stopTestedServer(memo.testedUnit);
     await startUnits(running, warn);
@@ -283,7 +283,7 @@ async function stopWriters(site: SiteTable, { context, warn }: StepRun<DataUndo>
   await stopServices(context.database, kept);
   if (replacesTftp)
     await startTftp(site).catch((error: unknown) => warn(`TFTP is down while xcatd is stopped: ${errorText(error)}`));
-  await pauseLoggers(context.shares, Deadline.in(smallMs));
+  await pauseLoggers(context.shares, Deadline.in(hostOperationMs));
 }
 
 /**
@@ -314,7 +314,7 @@ async function originOf({ context, stop }: StepRun<DataUndo>): Promise<DataSetOr
 
 /** Whether this node created the data in the shared directory. A concurrent set-up on another node may have been first. */
 export async function isDataCreatedHere({ directory, node, moved }: Omit<DataUndo, 'running'>): Promise<boolean> {
-  const owner = await readOwner(directory, Deadline.in(smallMs));
+  const owner = await readOwner(directory, Deadline.in(hostOperationMs));
   return owner ? owner.node === node : moved.length > 0;
 }
 
@@ -327,7 +327,7 @@ async function finishAll(work: StepRun<DataUndo>, { moved }: DataUndo, merged: r
     const mayChange = merged.includes(path);
     if (mayChange) await recordLocalListing({ path, source });
     if (existsSync(path)) await finishCopy(copy, work, { checksum: options.checksum, mayChange });
-    else await runOk('mkdir', ['-p', copy.to], { timeoutMs: smallMs });
+    else await runOk('mkdir', ['-p', copy.to], { timeoutMs: hostOperationMs });
     if (mayChange) await recordListing(source, fileTreeAt(copy.to));
   }
   await flushStorage(directory);
@@ -366,10 +366,10 @@ async function foreignDataProblem(context: SetupContext): Promise<string | undef
     taken.push(source);
     if (sharedPathState(attachment) === 'attached') live.push(attachment);
   }
-  const copiedBack = removedManifestFile(directory).read(Deadline.in(smallMs));
+  const copiedBack = removedManifestFile(directory).read(Deadline.in(hostOperationMs));
   const isFormer = (await copiedBack.catch(() => undefined)) !== undefined;
   // The former set's DNS and DHCP directories would hide this node's current ones.
-  const ofServices = isFormer ? await sharedServiceDirectories(directory, Deadline.in(smallMs)) : [];
+  const ofServices = isFormer ? await sharedServiceDirectories(directory, Deadline.in(hostOperationMs)) : [];
   taken.push(...ofServices.map((path) => `${directory}${path}`));
   if (taken.length === 0) return undefined;
   if (live.length > 0) {

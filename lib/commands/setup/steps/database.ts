@@ -27,8 +27,8 @@ import type { DatabaseEngine } from '../../../xcat/layout';
 import { createTables, tableNames } from '../../../xcat/tables';
 import { databaseProblem, unsharedFilesProblem } from '../database-preflight';
 
-const limitMs = 1_800_000;
-const lookMs = 60_000;
+const migrationMs = 1_800_000;
+const serverRequestMs = 60_000;
 /** Measured with xCAT 2.19 on two cores. Starting the servers takes the time, not copying rows. */
 const duration = 'about half a minute, twice that on a busy host';
 
@@ -86,7 +86,7 @@ export const databaseStep: Step<DatabaseMemo> = {
     const { context, memo, note } = work;
     if (context.mode === 'join') return extendAccess(context);
     const provision = provisionOf(context);
-    const deadline = Deadline.in(limitMs);
+    const deadline = Deadline.in(migrationMs);
     const known = memo ?? { server: await provision.before(deadline) };
     await note(known);
     // cfgloc is written last, so after a killed run it shows whether the migration finished.
@@ -99,22 +99,22 @@ export const databaseStep: Step<DatabaseMemo> = {
 /** Creates the tables on the server and fills them from SQLite. Returns the new content of cfgloc. */
 async function migrateTables(
   { context, note, progress, stop }: StepRun<DatabaseMemo>,
-  known: DatabaseMemo,
+  initialMemo: DatabaseMemo,
   deadline: Deadline,
 ): Promise<string> {
   const provision = provisionOf(context);
   const wanted = wantedOf(context, await clientAddresses());
   const names = await tableNames(deadline);
   progress(`starting ${context.database}; the migration takes ${duration}`);
-  await provision.start(known.server, deadline);
-  if (!known.created && (await provision.exists(deadline))) {
+  await provision.start(initialMemo.server, deadline);
+  if (!initialMemo.created && (await provision.exists(deadline))) {
     throw new Error(
       `${context.database} already has xCAT's database or account: drop them, or switch xCAT to them first`,
     );
   }
-  await note({ ...known, created: true });
+  await note({ ...initialMemo, created: true });
   await provision.listen(plannedAddresses(context), deadline);
-  await provision.open(wanted, known.server, deadline);
+  await provision.open(wanted, initialMemo.server, deadline);
   await provision.create(wanted, deadline);
   await createTables(names, provision.location(wanted), deadline, stop);
   // Stop xcatd, so that the old tables no longer change.
@@ -148,7 +148,7 @@ export async function useLocalhost({ database, ip, virtual, journal }: RemovalCo
   const text = readLocalFile(cfglocFile);
   const provision = provisionerFor(database);
   if (text === undefined || provision === undefined || parseCfgloc(text).host !== ip) return;
-  const deadline = Deadline.in(limitMs / 3);
+  const deadline = Deadline.in(migrationMs / 3);
   // Service nodes keep their access.
   const nodes = (await databaseClients(deadline)).filter(({ kind }) => kind === 'node');
   const clients = nodes.flatMap(({ addresses }) => addresses);
@@ -164,11 +164,11 @@ export async function useLocalhost({ database, ip, virtual, journal }: RemovalCo
 /** Returns the `clients` that have no access to this node's server, or all of them if the query fails. */
 function withoutAccess(database: DatabaseEngine, clients: readonly string[]): Promise<readonly string[]> {
   return provisionOf({ database })
-    .withoutAccess(clients, Deadline.in(lookMs))
+    .withoutAccess(clients, Deadline.in(serverRequestMs))
     .catch(() => clients);
 }
 
-export async function clientAddresses(deadline = Deadline.in(lookMs)): Promise<string[]> {
+export async function clientAddresses(deadline = Deadline.in(serverRequestMs)): Promise<string[]> {
   const clients = await databaseClients(deadline);
   return clients.flatMap(({ addresses }) => addresses);
 }
@@ -176,7 +176,9 @@ export async function clientAddresses(deadline = Deadline.in(lookMs)): Promise<s
 /** The virtual addresses that the set-up adds to the server's listeners, or a warning if it cannot. Neither if the server is stopped. */
 async function listenerChanges(context: SetupContext): Promise<{ added: string[]; warnings: string[] }> {
   const provision = provisionOf(context);
-  const missing = await provision.missingListeners(plannedAddresses(context), Deadline.in(lookMs)).catch(() => []);
+  const missing = await provision
+    .missingListeners(plannedAddresses(context), Deadline.in(serverRequestMs))
+    .catch(() => []);
   const advice = provision.manualListenSetting?.();
   if (advice === undefined || missing.length === 0) return { added: missing, warnings: [] };
   return { added: [], warnings: [`${context.database} does not listen on ${missing.join(', ')}: ${advice}`] };
@@ -200,14 +202,15 @@ async function checkAccess(context: SetupContext): Promise<StepPlan> {
 async function extendAccess(context: SetupContext): Promise<void> {
   await grantClientAccess(context.database, context.address.ip);
   if (context.database !== 'sqlite' && (await listenerChanges(context)).added.length > 0)
-    await provisionOf(context).listen(plannedAddresses(context), Deadline.in(lookMs));
+    await provisionOf(context).listen(plannedAddresses(context), Deadline.in(serverRequestMs));
 }
 
 /** Grants database access to all clients that lack it. This is not rolled back if the run fails later. */
 export async function grantClientAccess(engine: DatabaseEngine, address: string): Promise<void> {
   if (engine === 'sqlite') return;
   const clients = await withoutAccess(engine, await clientAddresses());
-  if (clients.length > 0) await provisionerFor(engine).admit(xcatAccountAccess(address, clients), Deadline.in(lookMs));
+  if (clients.length > 0)
+    await provisionerFor(engine).admit(xcatAccountAccess(address, clients), Deadline.in(serverRequestMs));
 }
 
 /** The access of xCAT's existing account, whose password is in cfgloc. */

@@ -11,7 +11,7 @@ import { errorText } from '../../../ocf/failure';
 import { queryCib, runToolOk, waitForIdleCluster } from '../../../pacemaker/access';
 import { type Cib, clusterProperty, findResource, isTrue, nvpairValues } from '../../../pacemaker/cib';
 
-const lookMs = 15_000;
+const nicLookupMs = 15_000;
 const probeMs = 120_000;
 
 /** A resource whose parameter `nic` is not the interface that this node has for its address. */
@@ -84,7 +84,7 @@ async function misnamedIn(cib: Cib, context: SetupContext): Promise<Misnamed[]> 
     const resource = findResource(cib, id);
     const registered = resource && nvpairValues(resource, 'instance_attributes').nic;
     if (!registered) continue;
-    const { nic } = splitAlias(await kernelNicName(registered, Deadline.in(lookMs)));
+    const { nic } = splitAlias(await kernelNicName(registered, Deadline.in(nicLookupMs)));
     if (nic !== address.nic) misnamed.push({ id, registered, address });
   }
   return misnamed;

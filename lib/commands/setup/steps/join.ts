@@ -20,7 +20,7 @@ import { pendingSetupId } from '../compat/pending-options';
 import { putNodeRecord } from '../node-records';
 import { recordedOptions } from '../resolve-options';
 
-const limitMs = 30_000;
+const hostOperationMs = 30_000;
 
 /** Retries failed resources and fencing, on every node that is set up. */
 const retryTimer = 'xcatha-retry.timer';
@@ -48,7 +48,7 @@ export const joinDataSetStep: Step<JoinMemo> = {
     const isKnown = owner !== undefined && clusterNodes.includes(owner.node);
     const isAtWork = isKnown && (owner.state === 'held' || !records.some((record) => record.node === owner.node));
     const owned = mode === 'join' && !registered && isAtWork && owner.node !== node;
-    if (owned && !(await queryNodeGuarantee(owner.node, 'dead', Deadline.in(limitMs)))) {
+    if (owned && !(await queryNodeGuarantee(owner.node, 'dead', Deadline.in(hostOperationMs)))) {
       return StepPlan.impossible(
         `xcatha-setup is still running on ${owner.node}, or was killed there: let it finish there first; if that host is lost, try again when the cluster has fenced it`,
       );
@@ -56,7 +56,7 @@ export const joinDataSetStep: Step<JoinMemo> = {
     const { joined: _when, ...found } = records.find((record) => record.node === node) ?? {};
     const wanted: unknown = JSON.parse(JSON.stringify(recordOf(context)));
     const isEntered = isDeepStrictEqual(found, wanted) && localSetId() === set;
-    const areActive = await Promise.all(timers.map((timer) => isActive(timer, Deadline.in(limitMs))));
+    const areActive = await Promise.all(timers.map((timer) => isActive(timer, Deadline.in(hostOperationMs))));
     const stopped = timers.filter((_timer, index) => !areActive[index]);
     if (isEntered && stopped.length === 0)
       return StepPlan.done(`${nodeRecordFile(context.directory, node).path} is up to date`);
@@ -76,13 +76,13 @@ export const joinDataSetStep: Step<JoinMemo> = {
     const record = { ...recordOf(context), joined: Math.floor(Date.now() / 1000) };
     await (relayed ? askActiveNode(node, 'record', { record }) : putNodeRecord(directory, node, record));
     // At boot they start together with Pacemaker.
-    for (const timer of timers) await startTrigger(timer, Deadline.in(limitMs));
+    for (const timer of timers) await startTrigger(timer, Deadline.in(hostOperationMs));
   },
 
   async undo({ memo: { record, before, set, relayedFor }, warn }) {
     const keep = (error: unknown) => warn(`${record} may stay as this run wrote it: ${errorText(error)}`);
     if (relayedFor !== undefined) await askActiveNode(relayedFor, 'record', { record: before }).catch(keep);
-    else if (before) await nodeRecordFile(before.directory, before.node).write(before, Deadline.in(limitMs));
+    else if (before) await nodeRecordFile(before.directory, before.node).write(before, Deadline.in(hostOperationMs));
     else await removeFromStorage(record);
     await writeLocalSetId(set);
     if (set === undefined) await stopTimers();
@@ -90,8 +90,8 @@ export const joinDataSetStep: Step<JoinMemo> = {
 };
 
 async function stopTimers(): Promise<void> {
-  await stopTrigger(retryTimer, Deadline.in(limitMs));
-  await stopComparing(Deadline.in(limitMs));
+  await stopTrigger(retryTimer, Deadline.in(hostOperationMs));
+  await stopComparing(Deadline.in(hostOperationMs));
 }
 
 function recordOf(context: SetupContext): NodeRecord {

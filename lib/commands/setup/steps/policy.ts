@@ -9,7 +9,7 @@ import { readSite, readTable } from '../../../xcat/client';
 import { dataSetOriginFile } from '../../../xcat/records/data-set-origin';
 import { addTrustRule, missingTrustRules, untrustedNames } from '../../../xcat/tables';
 
-const limitMs = 120_000;
+const policyAccessMs = 120_000;
 
 /**
  * Makes xCAT trust both nodes and the management node's name. While xcatd is running, it also saves what other nodes need besides the data.
@@ -36,7 +36,7 @@ export const policyStep: Step<{ readonly directory: string }> = {
     const { directory } = context;
     await note({ directory });
     await addMissingTrustRules(namesOf(context));
-    const deadline = Deadline.in(limitMs);
+    const deadline = Deadline.in(policyAccessMs);
     const origin = await dataSetOriginFile(directory).read(deadline);
     // Only earlier releases read the interfaces, when a node joins.
     const interfaces = tableInterfaces(await readTable('site', deadline), await readTable('networks', deadline));
@@ -50,7 +50,7 @@ export const policyStep: Step<{ readonly directory: string }> = {
 
   /** The rules exist only in the copy and need no undo. The saved state, with root's key, is outside it. */
   async undo({ memo: { directory } }) {
-    const savedState = savedStateIn(directory, Deadline.in(limitMs));
+    const savedState = savedStateIn(directory, Deadline.in(policyAccessMs));
     for (const name of savedFiles.flatMap(({ records = [] }) => records)) await savedState.remove(name);
   },
 };
@@ -58,7 +58,7 @@ export const policyStep: Step<{ readonly directory: string }> = {
 /** On the running management node: whether nodes that were added later are trusted too. */
 async function trustHere(context: SetupContext): Promise<StepPlan> {
   const names = namesOf(context);
-  const deadline = Deadline.in(limitMs);
+  const deadline = Deadline.in(policyAccessMs);
   // Where xcatd does not answer, check and status report it.
   const missing = await readTable('policy', deadline).then(
     (rows) => missingTrustRules(rows, names),
@@ -70,7 +70,7 @@ async function trustHere(context: SetupContext): Promise<StepPlan> {
 
 /** Adds the missing rules to the policy table. @throws Failure `xcat-table`; Error. */
 export async function addMissingTrustRules(names: readonly string[]): Promise<void> {
-  const deadline = Deadline.in(limitMs);
+  const deadline = Deadline.in(policyAccessMs);
   for (const rule of missingTrustRules(await readTable('policy', deadline), names)) await addTrustRule(rule, deadline);
   const left = untrustedNames(await readTable('policy', deadline), names);
   if (left.length > 0) throw new Error(`xCAT has no policy rule for ${left.join(', ')} although chdef succeeded`);

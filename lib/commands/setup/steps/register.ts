@@ -36,11 +36,11 @@ import { configuredServices } from '../../../resources/services/required/managed
 import { addToManifest } from '../../../xcat/records/manifest';
 import { mergeLocalWrites } from './merge-writes';
 
-const limitMs = 180_000;
+const registrationMs = 180_000;
 
 /** Longer than the start or stop timeouts of all resources together, ms. */
 const settleMs = 900_000;
-const lookMs = 30_000;
+const queryMs = 30_000;
 const unitsMs = 60_000;
 const probeMs = 120_000;
 
@@ -60,7 +60,7 @@ export const registerStep: Step<{ readonly admitsNode: true }> = {
     const outdated = outdatedNodesText(context);
     if (outdated !== undefined) return { ...StepPlan.unneeded(outdated), warnings: [outdated] };
     try {
-      const plan = await planRegistration(requestOf(context), { deadline: Deadline.in(limitMs) });
+      const plan = await planRegistration(requestOf(context), { deadline: Deadline.in(registrationMs) });
       drafts.set(context, plan);
       return toStepPlan(plan);
     } catch (error) {
@@ -71,7 +71,7 @@ export const registerStep: Step<{ readonly admitsNode: true }> = {
   async run({ context, say, note }) {
     if (!context.registered || context.banned.includes(context.node)) await note({ admitsNode: true });
     const request = { ...requestOf(context), drafted: drafts.get(context) };
-    const result = await registerGroup(request, { deadline: Deadline.in(limitMs) });
+    const result = await registerGroup(request, { deadline: Deadline.in(registrationMs) });
     for (const kept of result.plan.kept) say(`left unchanged: ${kept}`);
     if (result.backup) say(`backup of the previous CIB: ${result.backup}`);
   },
@@ -126,7 +126,7 @@ export const firstStartStep: Step = {
 /** Registers again, after a later step has changed what the model depends on. @throws as the step. */
 export async function updateRegistration(context: SetupContext): Promise<void> {
   if ((await registerStep.check(context)).state === 'todo')
-    await registerGroup(requestOf(context), { deadline: Deadline.in(limitMs) });
+    await registerGroup(requestOf(context), { deadline: Deadline.in(registrationMs) });
 }
 
 /** The options for the group's resources, as this node has them. */
@@ -176,7 +176,7 @@ export const removeGroupStep: RemovalStep = {
 
   async check({ replacedBy, takesData, node }) {
     if (replacedBy !== undefined) return StepPlan.unneeded(`the group, if it exists, uses data set ${replacedBy}`);
-    const cib = await queryCib({ deadline: Deadline.in(lookMs) });
+    const cib = await queryCib({ deadline: Deadline.in(queryMs) });
     const problem = foreignResourcesProblem(cib);
     if (problem !== undefined) return StepPlan.impossible(problem);
     const objects = objectsToUnregister(cib);
@@ -194,11 +194,11 @@ export const removeGroupStep: RemovalStep = {
     // If the group has never run, the services return to their state before the set-up.
     if (context.takesData && !context.isUnused) {
       const { set, directory, linked } = context;
-      const cib = await queryCib({ deadline: Deadline.in(lookMs) });
+      const cib = await queryCib({ deadline: Deadline.in(queryMs) });
       const services = configuredServices(registeredParameters(cib));
       const units = registeredUnits(cib).map(({ name }) => name);
       // Record the paths, services and units before they are removed from the CIB.
-      await addToManifest(directory, linked, Deadline.in(lookMs));
+      await addToManifest(directory, linked, Deadline.in(queryMs));
       await writeCopyProgress(lastCopyProgress(set) ?? { set, paths: [], services, units });
     }
     if (context.takesData) await pinStorage(context.node);

@@ -44,7 +44,7 @@ import type { SiteTable } from '../../../xcat/client';
 import type { ServerReplacements } from '../../../xcat/references/replace-servers';
 import type { DataUndo } from './data';
 
-const limitMs = 120_000;
+const serviceDataMs = 120_000;
 const zonesMs = 30_000;
 
 /** What the first node has copied. A running pair records nothing, since a change to a virtual address needs no rollback there. */
@@ -72,7 +72,7 @@ export const serviceDataStep: Step<Memo> = {
       return StepPlan.done('copied by an earlier run');
     const site = await localSiteTable();
     const exchange = await exchangeFor(context, site);
-    const kept = daemonConfigs(site).filter((one) => isKept(one, site));
+    const kept = daemonConfigs(site).filter((config) => isKept(config, site));
     const problems = await readdressProblems(kept, exchange);
     if (problems.length > 0) return StepPlan.impossible(...problems);
     const movesDns = site.master !== context.address.ip && kept.some(({ service }) => service.name === 'named');
@@ -81,7 +81,7 @@ export const serviceDataStep: Step<Memo> = {
       ...kept.map(
         ({ service }) => `keep the configuration of ${service.units[0]}: ${pathsOf(service, context).join(', ')}`,
       ),
-      ...kept.flatMap((one) => [...readdressPlan(one, exchange), ...hostMentionPlan(one, exchange)]),
+      ...kept.flatMap((config) => [...readdressPlan(config, exchange), ...hostMentionPlan(config, exchange)]),
       ...(movesDns ? dnsNotes(context) : []),
       `the first start generates ${kept.length > 0 ? 'any other' : 'the'} configuration from xCAT's tables`,
     );
@@ -90,7 +90,7 @@ export const serviceDataStep: Step<Memo> = {
 
   async run(work) {
     const { context, warn } = work;
-    const site = await readSavedSite(savedStateIn(context.directory, Deadline.in(limitMs)));
+    const site = await readSavedSite(savedStateIn(context.directory, Deadline.in(serviceDataMs)));
     const exchange = await exchangeFor(context, site);
     if (context.mode === 'join') return readdressDnsAndDhcp(site, exchange, warn);
     await stopServices(context.database, ['http', 'tftp']);
@@ -98,7 +98,7 @@ export const serviceDataStep: Step<Memo> = {
   },
 
   async undo({ memo }) {
-    await dropDataRecords(savedStateIn(memo.directory, Deadline.in(limitMs)));
+    await dropDataRecords(savedStateIn(memo.directory, Deadline.in(serviceDataMs)));
     await removeCopies(memo);
   },
 };
@@ -123,7 +123,7 @@ async function copyWarnings(
     return why ? [`${file} is not taken over, because ${why}; a copy goes to ${directory}/.xcatha/kept`] : [];
   });
   const dns = configurations.find((one) => one.service.name === 'named' && isKept(one, site));
-  const loops = await dnsLoopWarnings(site, dns !== undefined, Deadline.in(limitMs));
+  const loops = await dnsLoopWarnings(site, dns !== undefined, Deadline.in(serviceDataMs));
   return [...notKept, ...loops, ...(dns ? await recordWarnings(dns.files, hosts) : [])];
 }
 
@@ -140,7 +140,8 @@ async function recordWarnings(configuration: ConfigFiles, hosts: ServerReplaceme
 async function exchangeFor(context: SetupContext, { domain = '' }: SiteTable): Promise<ServerReplacements> {
   const { nodes = context.clusterNodes, records, clusterAddresses } = context;
   const hosts = { virtual: plannedAddresses(context), nodes, records, clusterAddresses };
-  return (await readAddressing(hosts, { site: [{ key: 'domain', value: domain }] }, Deadline.in(limitMs))).exchange;
+  return (await readAddressing(hosts, { site: [{ key: 'domain', value: domain }] }, Deadline.in(serviceDataMs)))
+    .exchange;
 }
 
 function isKept(configuration: DaemonConfig, site: SiteTable): boolean {
@@ -163,7 +164,7 @@ function pathsOf(service: ServiceInstance, { directory }: SetupContext): string[
 
 async function copyAll(site: SiteTable, exchange: ServerReplacements, work: StepRun<Memo>): Promise<void> {
   const { directory, attachments } = work.context;
-  const savedState = savedStateIn(directory, Deadline.in(limitMs));
+  const savedState = savedStateIn(directory, Deadline.in(serviceDataMs));
   const all = daemonConfigs(site).filter(({ state }) => state !== 'unused');
   const kept = all.filter((one) => isKept(one, site));
   const services = kept.map(({ service }) => service);
@@ -229,7 +230,7 @@ async function removeCopies({ directory, copies }: Memo): Promise<void> {
 }
 
 async function checkRunning(context: SetupContext): Promise<StepPlan> {
-  const deadline = Deadline.in(limitMs);
+  const deadline = Deadline.in(serviceDataMs);
   const site = await readSavedSite(savedStateIn(context.directory, deadline));
   const exchange = await exchangeFor(context, site);
   const running = runningServiceConfigs(site);

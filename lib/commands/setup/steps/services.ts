@@ -88,7 +88,7 @@ import { unitsLeftByOldSetup } from '../compat/old-tables';
 import { localHostAddressing } from './attributes';
 import type { DataUndo } from './data';
 
-const limitMs = 60_000;
+const serviceOperationMs = 60_000;
 /**
  * Timeouts for a removal: one for a single unit, and one for regenerating all configuration, which takes most of an hour with 10,000 nodes.
  */
@@ -143,7 +143,7 @@ export const servicesStep: Step<ServicesMemo> = {
 
   async run(work) {
     const { context, memo, note } = work;
-    const savedState = savedStateIn(context.directory, Deadline.in(limitMs));
+    const savedState = savedStateIn(context.directory, Deadline.in(serviceOperationMs));
     const isExporting = exportsToWithdraw(context).length > 0;
     const before = await servicesBefore(context, memo, isExporting);
     await note(before);
@@ -158,23 +158,23 @@ export const servicesStep: Step<ServicesMemo> = {
     if (!isActiveHere(context) && !mustRunXcatHere(context)) await stopServices(context.database);
     const ofDatabase = await passiveDatabaseUnits(context);
     // Do this now and at each boot, because reloading systemd would slow down a takeover.
-    await takeOverUnits([...unitsToManage(), ...ofDatabase], Deadline.in(limitMs));
-    await updateDropIns(Deadline.in(limitMs));
+    await takeOverUnits([...unitsToManage(), ...ofDatabase], Deadline.in(serviceOperationMs));
+    await updateDropIns(Deadline.in(serviceOperationMs));
     const dhcp = await dhcpToRestart(context);
-    if (dhcp) await restartUnit(dhcp, Deadline.in(limitMs));
+    if (dhcp) await restartUnit(dhcp, Deadline.in(serviceOperationMs));
     await disableBootUnits(context);
   },
 
   async undo({ memo: { enabled, running, owned = [], keeps, withdraws } }) {
     if (withdraws) await restoreExports();
     const added = clusterManagedUnits().filter((unit) => !owned.includes(unit));
-    await releaseUnits(added, Deadline.in(limitMs));
+    await releaseUnits(added, Deadline.in(serviceOperationMs));
     if (keeps) {
       await restoreOriginalFiles();
       discardOriginalFiles();
     }
-    await enableAtBoot(enabled, Deadline.in(limitMs));
-    for (const unit of running) await startUnit(unit, Deadline.in(limitMs));
+    await enableAtBoot(enabled, Deadline.in(serviceOperationMs));
+    for (const unit of running) await startUnit(unit, Deadline.in(serviceOperationMs));
   },
 };
 
@@ -199,18 +199,18 @@ async function servicesBefore(
 /** Stops the NFS server if it has nothing left to serve without the exports of the shared paths. Records its units for an undo first. */
 async function stopUnusedNfs({ context, note }: StepRun<ServicesMemo>, before: ServicesMemo): Promise<void> {
   const enabledNow = await enabledAmong(bootUnits(context.database));
-  const unused = exportsOnlyShared() && (await nfsRuns(Deadline.in(limitMs))) ? nfs.units() : [];
+  const unused = exportsOnlyShared() && (await nfsRuns(Deadline.in(serviceOperationMs))) ? nfs.units() : [];
   await note({
     ...before,
     enabled: [...new Set([...before.enabled, ...enabledNow])],
     running: [...new Set([...before.running, ...unused])],
   });
-  if (unused.length > 0) await stopServer(unused, Deadline.in(limitMs));
+  if (unused.length > 0) await stopServer(unused, Deadline.in(serviceOperationMs));
 }
 
 /** @throws Error if a unit would still start at boot. */
 async function disableBootUnits({ database }: SetupContext): Promise<void> {
-  await disableIfEnabled(bootUnits(database), Deadline.in(limitMs));
+  await disableIfEnabled(bootUnits(database), Deadline.in(serviceOperationMs));
   const stillEnabled = await enabledAmong(bootUnits(database));
   if (stillEnabled.length > 0) throw new Error(`still enabled at boot: ${stillEnabled.join(', ')}`);
 }
@@ -225,11 +225,11 @@ function exportsToWithdraw(context: SetupContext): string[] {
 }
 
 async function applyExports(): Promise<void> {
-  if (await nfsRuns(Deadline.in(limitMs))) await reexport(Deadline.in(limitMs));
+  if (await nfsRuns(Deadline.in(serviceOperationMs))) await reexport(Deadline.in(serviceOperationMs));
 }
 
 async function restoreExports(): Promise<void> {
-  await cancelNotifications(Deadline.in(limitMs));
+  await cancelNotifications(Deadline.in(serviceOperationMs));
   if (!hasEditedExports()) return;
   await revertExports();
   await applyExports();
@@ -237,7 +237,9 @@ async function restoreExports(): Promise<void> {
 
 /** The unit of a DHCP server that an earlier release has started, and that still names this node's own address. */
 async function dhcpToRestart(context: SetupContext): Promise<string | undefined> {
-  const dhcp = isActiveHere(context) ? await runningDhcp(context.directory, Deadline.in(limitMs)) : undefined;
+  const dhcp = isActiveHere(context)
+    ? await runningDhcp(context.directory, Deadline.in(serviceOperationMs))
+    : undefined;
   return dhcp?.faults.length ? dhcp.unit : undefined;
 }
 
@@ -263,7 +265,7 @@ function runningHere(context: SetupContext): string[] {
 
 async function enabledAmong(units: readonly string[]): Promise<string[]> {
   const enabled: string[] = [];
-  for (const unit of units) if (await isEnabledAtBoot(unit, Deadline.in(limitMs))) enabled.push(unit);
+  for (const unit of units) if (await isEnabledAtBoot(unit, Deadline.in(serviceOperationMs))) enabled.push(unit);
   return enabled;
 }
 
@@ -324,11 +326,11 @@ export const keepServicesRunningStep: RemovalStep = {
     const exported = makeExportsPermanent(placesOf(context), savedState).then(restoreExports).then(applyExports);
     await tryOrWarn('NFS exports', exported);
     const site = await readSite(deadline);
-    const told = lastCopyProgress(context.set)?.services;
-    const asked = { names: (told ?? serviceNames).filter(needsOwnPackage), areRequired: false };
+    const recordedServices = lastCopyProgress(context.set)?.services;
+    const asked = { names: (recordedServices ?? serviceNames).filter(needsOwnPackage), areRequired: false };
     const chosen = await chooseServices(asked, savedState, deadline);
     for (const service of applyDhcpChoice(chosen, site, log).filter(isNonXcatd)) {
-      if (told === undefined && !ranBefore(service, context)) continue;
+      if (recordedServices === undefined && !ranBefore(service, context)) continue;
       await tryOrWarn(`${service.name} may not be fully configured`, startStandalone(service, site, work, deadline));
     }
   },
@@ -337,7 +339,7 @@ export const keepServicesRunningStep: RemovalStep = {
 /** The settings that will still name a virtual address. They can be read only while the shared data is attached. */
 async function remainingMentions(context: RemovalContext): Promise<string[]> {
   if (!dataSetInUse()) return [];
-  const site = await readSavedSite(savedStateIn(context.directory, Deadline.in(limitMs)));
+  const site = await readSavedSite(savedStateIn(context.directory, Deadline.in(serviceOperationMs)));
   const addressing = await localHostAddressing(context, { site: [{ key: 'domain', value: site.domain ?? '' }] });
   return addressing ? runningServiceConfigs(site).flatMap((one) => hostMentionPlan(one, addressing.exchange)) : [];
 }
@@ -457,7 +459,7 @@ async function startStandalone(
 ): Promise<void> {
   const { context, say, warn } = work;
   const [main = ''] = service.units;
-  const configuration = daemonConfigs(site).find((one) => one.service.units[0] === main);
+  const configuration = daemonConfigs(site).find((config) => config.service.units[0] === main);
   // The cluster never ran this configuration, so the next step restores the service as it was.
   if (configuration?.state === 'edited') return;
   for (const unit of service.units) {
@@ -478,6 +480,6 @@ async function startStandalone(
 
 /** What could start the units of xcat-services and xcat-db outside the cluster, one sentence each. */
 async function managedUnitProblems({ database, units: all }: SetupContext): Promise<Finding[]> {
-  const { managed } = await activatorFacts(database, all, Deadline.in(limitMs));
+  const { managed } = await activatorFacts(database, all, Deadline.in(serviceOperationMs));
   return managed.flatMap(managedActivatorFindings);
 }

@@ -25,7 +25,7 @@ import {
   uninstallSsh,
 } from '../../../resources/services/ssh';
 
-const limitMs = 60_000;
+const sshSetupMs = 60_000;
 
 interface SshMemo {
   /** This node had no files for the socket before this run. */
@@ -44,7 +44,7 @@ export const sshKeysStep: Step<SshMemo> = {
   title: ({ address }) => `ssh to ${address.ip} gets the same host key on every node`,
 
   async check(context) {
-    const { state } = await sshState(Deadline.in(limitMs));
+    const { state } = await sshState(Deadline.in(sshSetupMs));
     if (state === 'no-sshd') return StepPlan.unneeded('sshd does not run on this node');
     if (state === 'masked') return StepPlan.unneeded(`${sshSocket} is masked`);
     if (state === 'no-nft')
@@ -62,7 +62,7 @@ export const sshKeysStep: Step<SshMemo> = {
   },
 
   async run({ context, memo, note, warn }) {
-    const deadline = Deadline.in(limitMs);
+    const deadline = Deadline.in(sshSetupMs);
     const saved = await keysOfSet(context);
     await note(memo ?? { isNew: !existsSync(sshDirectory), savedIn: saved ? undefined : context.directory });
     try {
@@ -75,7 +75,7 @@ export const sshKeysStep: Step<SshMemo> = {
   },
 
   async undo({ memo: { isNew, savedIn } }) {
-    const deadline = Deadline.in(limitMs);
+    const deadline = Deadline.in(sshSetupMs);
     if (isNew) await uninstallSsh(deadline);
     if (savedIn !== undefined) await saveHostKeys(undefined, savedStateIn(savedIn, deadline));
   },
@@ -91,7 +91,7 @@ function postponed({ address }: SetupContext, why: string): StepPlan {
 /** A new data set does not inherit the keys of a former one in the same directory. */
 async function keysOfSet({ mode, directory, relayed }: SetupContext): Promise<HostKeys | undefined> {
   if (relayed) return relayed.hostKeys;
-  return mode === 'create' ? undefined : savedHostKeys(savedStateIn(directory, Deadline.in(limitMs)));
+  return mode === 'create' ? undefined : savedHostKeys(savedStateIn(directory, Deadline.in(sshSetupMs)));
 }
 
 function addressesOf(context: SetupContext): string[] {
@@ -108,7 +108,7 @@ export const removeSshKeysStep: RemovalStep = {
   },
 
   async run({ context: { takesData, manifest, directory } }) {
-    const deadline = Deadline.in(limitMs);
+    const deadline = Deadline.in(sshSetupMs);
     if (takesData && manifest) await saveHostKeys(undefined, savedStateIn(directory, deadline));
     await uninstallSsh(deadline);
   },
