@@ -419,7 +419,7 @@ export interface SetupOptions extends Options {
   readonly restore?: RestoreRequest;
   /** Set by `xcatha-setup retire`, which shares the journal. */
   readonly retire?: RetiredItems;
-  /** Set if this run changes the main virtual address or its name: what they were. */
+  /** The previous main virtual address and its name, if this run changes either. */
   readonly former?: NodeRecord['former'];
 }
 

@@ -33,7 +33,7 @@ export async function createPropertySet(
   await runToolOk('cibadmin', ['--create', '--scope', 'crm_config', '--xml-pipe'], access, { input });
 }
 
-/** Creates the set, or changes these values of it. @throws Failure `cluster-refused`. */
+/** Creates a property set with these values, or updates them in an existing set. @throws Failure `cluster-refused`. */
 export async function putPropertySet(id: string, values: Readonly<Record<string, string>>): Promise<void> {
   const input = propertySetXml(id, values);
   await runToolOk('cibadmin', ['--modify', '--allow-create', '--scope', 'crm_config', '--xml-pipe'], {}, { input });

@@ -31,7 +31,7 @@ export function readCopyProgress(set: string, claim: string | undefined): CopyPr
   return { set, paths: [], services: known?.services, units: known?.units };
 }
 
-/** Writes it durably, and returns it. Throws system errors. */
+/** Writes the progress durably, and returns it. Throws system errors. */
 export async function writeCopyProgress(progress: CopyProgress): Promise<CopyProgress> {
   await replaceFile(progressFile, `${JSON.stringify(progress)}\n`);
   return progress;

@@ -95,7 +95,10 @@ function publishedIntervals(resource: string): number[] {
   return Array.isArray(intervals) ? intervals.filter((one) => typeof one === 'number') : [];
 }
 
-/** Without `interval`: the monitors that have an attribute. With it: the cause that this monitor has published. */
+/**
+ * Returns the name of an entry in the run state. Without `interval`, the entry lists the resource's monitors that have published an
+ * attribute. With `interval`, it holds the cause that this monitor has published.
+ */
 function memoryOf(resource: string, interval?: number): string {
   return `deferred+${encodeURIComponent(resource)}${interval ? `+${interval}` : ''}`;
 }

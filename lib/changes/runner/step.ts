@@ -79,7 +79,7 @@ interface NodeContext {
 export interface SharesAndUnits {
   /** The paths other than xCAT's standard ones that are shared when this run ends. */
   readonly shares: readonly string[];
-  /** Those of them that this run copies from this node. */
+  /** The shares that this run copies from this node. */
   readonly newShares: readonly string[];
   /** The units that run with the management node when this run ends, in start order. */
   readonly units: readonly SiteUnit[];
@@ -153,7 +153,7 @@ export interface RemovalContext extends NodeContext {
   readonly others: readonly string[];
   /** The virtual address. */
   readonly ip: string;
-  /** All virtual addresses, that one first. */
+  /** All virtual addresses, beginning with the main one. */
   readonly virtual: readonly [VirtualAddress, ...VirtualAddress[]];
   /** The manifest of this node's data set; undefined if the set was copied back to another node. */
   readonly manifest: Manifest | undefined;

@@ -68,8 +68,8 @@ export function isUpdatedInPlace(attachment: SharedPath, mounts = readMounts()):
 }
 
 /**
- * Others may have changed a filer since the set-up copied it, so only this node's own disks are written to. A database needs all of its
- * files from one moment, wherever they are.
+ * Whether the copy writes into a file system that is mounted inside a path. Network storage is skipped, because other hosts may have
+ * changed it since the set-up. A database's directory is always written, because all of its files must be from the same moment.
  */
 function isWritten(mount: Submount, path: string): boolean {
   return mount.isOwnDisk || (!isPseudo(mount) && databaseEngines.some((engine) => isDatabaseServerPath(path, engine)));

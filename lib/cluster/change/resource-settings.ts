@@ -30,7 +30,7 @@ export async function setTargetRoleAndWait(resources: readonly string[], isStopp
   if (resources.length > 0) await waitForIdleCluster(settleMs);
 }
 
-/** Lets those resources start that still exist. @throws Failure `cluster-*`. */
+/** Allows the resources to start again, skipping any that have been deleted. @throws Failure `cluster-*`. */
 export async function enableResources(resources: readonly string[]): Promise<void> {
   const { allResources } = await readClusterStatus();
   const existing = resources.filter((id) => allResources.some((one) => one.id === id));

@@ -114,9 +114,9 @@ export interface ConstrainedResource {
   readonly listsConstraints?: boolean;
 }
 
-/** A registration, and how the templates write it. */
+/** A resource outside the group, with what the templates need to write it. */
 export interface UngroupedResource extends ConstrainedResource {
-  /** The list of the templates that it appears in. */
+  /** The template variable that lists this resource. */
   readonly list: 'network' | 'addresses' | 'units' | 'drbds' | 'filesystems' | 'disks';
   /** Its template variables, beyond those of every resource. */
   readonly variables?: Readonly<Record<string, unknown>>;
@@ -164,9 +164,9 @@ export const banInfix = '-not-on-';
 export const locationPrefix = `${groupId}${banInfix}`;
 /** The primitive inside the ping clone. */
 export const pingId = 'xcat-ping';
-/** The resource that mounts the shared directory, where xcatha-setup registers that too. */
+/** The id of the resource that mounts the shared directory, if xcatha-setup registers it. */
 export const filesystemId = 'fs-xcat';
-/** The resource below it on a shared disk, whose stop succeeds only when nothing on the node has the disk any more. */
+/** The id of the resource below fs-xcat on a shared disk. Its stop succeeds only when nothing on the node uses the disk any more. */
 export const diskId = 'xcat-disk';
 export const ocfProvider = 'xcat';
 
@@ -440,8 +440,8 @@ function buildConnectivity(addresses: readonly string[]): PingClone {
 }
 
 /**
- * Builds the resource that mounts the shared directory. The Filesystem agent has no stall_timeout, so its timeouts outlast the default
- * of that. That of the stop is the shortest, because dead storage is fenced only after it.
+ * Builds the resource that mounts the shared directory. The Filesystem agent has no stall_timeout, so its timeouts are longer than that
+ * parameter's default. The stop has the shortest timeout, because a node with dead storage is fenced only when the stop has timed out.
  */
 function buildFilesystem(
   { device, type, options }: FileSystemRequest,

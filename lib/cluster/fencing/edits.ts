@@ -86,7 +86,7 @@ export function editFailureTimeouts(cib: Cib, edits: CibEdits): void {
   }
 }
 
-/** A site may call its own device fence-NODE too, so that of the set-up is recognised by its ban. */
+/** Whether the set-up has registered a device. A site may use the id fence-NODE too, so ours is recognised by its ban. */
 function isOwnDevice({ attributes: { id = '', class: kind } }: XmlElement, cib: Cib): boolean {
   const hasBan = clusterNodes(cib).some(
     (node) => id === fenceId(node) && findConstraint(cib, `${id}${banInfix}${node}`),
@@ -99,7 +99,10 @@ export function arbiterResources(cib: Cib): XmlElement[] {
   return primitives(cib).filter(({ attributes: { id = '', type } }) => isArbiterId(id) && type === 'fence_xcatha');
 }
 
-/** Returns the settings that are removed together with the arbiter: those of editDevices, and those that leave the "on" to it. */
+/**
+ * Returns the settings of fencing devices that are removed together with the arbiter: the parameters that editDevices has added, and the
+ * settings by which a device lets the arbiter power its node on.
+ */
 export function addedDeviceNvpairs(cib: Cib): XmlElement[] {
   return primitives(cib).flatMap((device) => {
     const marks = nvpairsOf(device, 'meta_attributes').filter(({ attributes }) => attributes.name === powerOnAttribute);

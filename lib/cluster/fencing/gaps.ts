@@ -96,7 +96,7 @@ function whyFails(fencing: Fencing, { index, devices = [] }: Partial<Level>, nod
   return undefined;
 }
 
-/** Why the other nodes cannot use a device against this one. */
+/** Returns why the other nodes cannot fence `node` with this device. */
 function whyUnusable({ nodes }: Fencing, device: Device, node: string): string | undefined {
   if (!device.isEnabled) return 'is disabled';
   if (!mayFence(device, node)) return `does not list ${node} in pcmk_host_list`;

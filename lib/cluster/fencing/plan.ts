@@ -99,7 +99,7 @@ function arbitrated(before: Fencing, requested: readonly string[]): Fencing {
 
 /** Returns the arbiter's parameters that depend on the rest of the fencing configuration. */
 function arbiterParameters(fencing: Fencing, arbiter: Device): Record<string, string> {
-  // Without this limit Pacemaker would also ask it about nodes that have no level.
+  // Without pcmk_host_list, Pacemaker would also ask the arbiter about nodes that have no fencing level.
   const hosts = arbitratedNodes(fencing)?.join(',');
   const listed = hosts === '' ? arbiter.params.pcmk_host_list : hosts;
   return {

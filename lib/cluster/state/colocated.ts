@@ -11,7 +11,7 @@ export function colocatedIds(cib: Cib): string[] {
   return [...addressResourceIds(cib), ...registeredUnits(cib).map(({ id }) => id)];
 }
 
-/** The followers without which the management node is not active. */
+/** The ids of the resources of further virtual addresses. The management node counts as active only if they run too. */
 export function addressResourceIds(cib: Cib): string[] {
   return addressResources(cib).map(({ attributes: { id = '' } }) => id);
 }

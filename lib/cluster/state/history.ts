@@ -32,7 +32,7 @@ export function endedOperations(cib: Cib): OperationRecord[] {
   return allOperations(cib).filter(({ task, code }) => lifecycleTasks.includes(task) && code !== pendingCode);
 }
 
-/** Also those that have not ended. */
+/** Returns all operations in the CIB's history, including pending ones. */
 export function allOperations(cib: Cib): OperationRecord[] {
   return nodeStates(cib).flatMap((node) =>
     descendants(node, 'lrm_resource').flatMap((resource) =>

@@ -67,7 +67,7 @@ function reportError(error: unknown): void {
   for (const message of messages) printToStderr(message);
 }
 
-/** A backup interrupts no service, so it also ends with its session. */
+/** A backup can be aborted at any time without harm to a service, so it also ends when its terminal session does. */
 function abortOnSignals(): AbortSignal {
   const controller = new AbortController();
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) {

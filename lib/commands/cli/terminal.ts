@@ -68,14 +68,14 @@ export function print(text: string): void {
 
 /** The waiting line appears after this time without output, ms. */
 const quietMs = 1000;
-/** After this time, what a step has said gives way to what it is waiting for, ms. */
+/** How long a step's last progress message is shown, before the line says what the step is waiting for. */
 const freshMs = 6000;
 const tickMs = 200;
 const erase = '\r\x1b[K';
 
 /** A line with a clock that says what a silent command is waiting for. Only a terminal gets it. */
 class WaitingLine {
-  /** The running step, what it last said of its progress and when, and the zero of its run's clock. */
+  /** The running step. `text` is its last progress message, `at` the time of that message, and `since` the start of the clock. */
   step: { readonly title: string; readonly text: string; readonly at: number; readonly since: number } | undefined;
   private terminal: Terminal | undefined;
   private timer: NodeJS.Timeout | undefined;

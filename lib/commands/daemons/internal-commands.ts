@@ -9,7 +9,7 @@ interface RoleIo {
   readonly say: (line: string) => void;
 }
 
-/** Returns the exit code; nothing means 0. Each role loads its own code, so that the others cost it nothing. */
+/** An internal command. It returns its exit code, or nothing for 0. Each one imports its code when it runs, so that it loads no other's. */
 type Role = (io: RoleIo) => Promise<number> | Promise<void>;
 
 /** The roles of `xcatha internal NAME`. Units and hooks on installed nodes call them by name, so a name never changes. */

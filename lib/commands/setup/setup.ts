@@ -29,7 +29,7 @@ import { preflight } from './preflight';
 import { canonicalCommandLine } from './read-options';
 import { retirementPlan } from './retire/plan';
 
-/** Returns the steps of a run with these options, and the warnings that precede the set-up's own. A restore has other ones. */
+/** Chooses the steps for these options, which differ between a set-up and a restore, and the warnings to print before the set-up's own. */
 export type PlanBuilder = (options: SetupOptions) => {
   readonly steps: readonly Step[];
   warnings?(context: SetupContext): Message[];

@@ -203,7 +203,7 @@ function namedConfiguration(site: SiteTable) {
   return runningServiceConfigs(site).find(({ service }) => service.name === 'named')?.files;
 }
 
-/** Only the site knows what its own records stand for. */
+/** Warns about the site's own DNS records that name a retired address. Only the administrator knows what they should point to. */
 async function recordWarnings({ addresses }: RetireFacts, site: SiteTable): Promise<Message[]> {
   const configuration = namedConfiguration(site);
   if (!configuration) return [];

@@ -28,7 +28,7 @@ interface Memo {
   readonly ids: readonly string[];
   /** Their addresses; undefined in the journal of an earlier release. */
   readonly addresses?: readonly NicAddress[];
-  /** Those of their addresses that this node had before. */
+  /** The addresses of those resources that this node already had before the step. */
   readonly before: readonly NicAddress[];
   /** The networks that it adds to the tables of a running pair. Undefined on the first node, which changes only a copy of its data. */
   readonly networks: readonly string[] | undefined;

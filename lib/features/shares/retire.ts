@@ -46,7 +46,8 @@ import { manifestFile } from '../../xcat/records/manifest';
 import type { RetirableOption, RetireFacts } from '../feature';
 import { unpausedWriters } from './writers';
 
-// Each host copies a retired share to its own disk: the active one from the shared directory, the other from the copy that is kept there.
+// Each host copies a retired share to its own disk. The active node copies the shared data, and the other node later reads the copy that is
+// kept for it in the shared directory.
 
 const recordMs = 30_000;
 const shareOperationMs = 60_000;
@@ -122,7 +123,7 @@ function missingProblems({ paths, directory, storage, node }: RetireFacts, sourc
   ];
 }
 
-/** What depends on the paths as they are. */
+/** Returns the reasons why these paths must stay shared. */
 async function useProblems(context: RetireFacts): Promise<string[]> {
   const { paths, registered } = context;
   const read = (table: string) => readTable(table, Deadline.in(shareOperationMs));
@@ -145,7 +146,7 @@ function writersIn({ paths, cluster, settings }: RetireFacts) {
 }
 
 interface LastCopyMemo {
-  /** The sides that are listed. Earlier releases have none. */
+  /** The trees for which this step has made a file listing. Earlier releases did not record them. */
   readonly listed?: readonly string[];
 }
 

@@ -33,7 +33,7 @@ const unitMs = 120_000;
 /** The site's units and their sockets as they were before a run. Services are named without their suffix. */
 export interface UnitsUndo {
   readonly enabled: readonly string[];
-  /** Those that ran and were stopped. */
+  /** The units that were running, and that this step has stopped. */
   readonly running: readonly string[];
   /**
    * The running units that the step "data" stopped, and that its undo starts. Earlier releases recorded neither this field nor the next

@@ -44,7 +44,10 @@ export function writersUnderMount({ path }: SharedPath): Writer[] {
   return [...listWriters([path]).filter(isHiddenByMount), ...listWriters([originalPath(path)])];
 }
 
-/** Ends the switch of those paths that are attached. One that still has a covered writer keeps its listing, for a later run. */
+/**
+ * Merges into each attached path what was written to its local tree during the switch. If a process still writes to the tree that the mount
+ * now covers, the path's listing is kept, so that a later run can merge the rest.
+ */
 export async function mergeHiddenWrites(
   attachments: readonly SharedPath[],
   directory: string,

@@ -12,15 +12,15 @@ export interface UntestedService {
   readonly detail: string;
 }
 
-/** The services that only the plan chooses, and why it leaves them out. */
+/** The services that are tested only if the drill's plan includes them, each with the reason why it may not. */
 const reasons: Partial<Record<ServiceName, string>> = {
   ntp: 'it did not answer NTP requests before the drill',
   tftp: 'in.tftpd is not installed',
 };
 
 /**
- * Returns the services that a drill asks on the node that has just become active, and the others that could run there. To the `known` ones it
- * adds those that the start there has run or tried to run, such as one that was down when the drill began. Never throws.
+ * Returns the services to test on the node that has just become active, and the services that are left untested. Besides the `planned`
+ * ones, it tests what that node has started or tried to start, such as a service that was down when the drill began. Never throws.
  */
 export async function servicesToTest(
   node: string,

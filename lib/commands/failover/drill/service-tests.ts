@@ -136,7 +136,10 @@ async function askHttp(
   return answer(`HEAD ${path}`, true, `status ${status}`);
 }
 
-/** Those of the web server's other ports that accept connections now. From the active node itself, the `closed` ones would too. */
+/**
+ * Returns the web server's other ports that accept connections now. The `closed` ports are left out: a firewall blocks them for clients,
+ * but not for a connection from the active node itself.
+ */
 export async function servedPorts(
   ip: string,
   web: WebRequirements | undefined,

@@ -26,7 +26,7 @@ import { addMissingTrustRules } from '../steps/policy';
 
 const requestMs = 30_000;
 
-/** The node that asks, and the shared directory on this one. */
+/** The node that has sent a request, and the path of the shared directory on the node that answers. */
 interface Requester {
   readonly node: string;
   readonly directory: string;

@@ -205,7 +205,7 @@ async function leftoverWarnings(context: SetupContext, site: SiteTable): Promise
   const tables = await readFileTables((table) => readTable(table, deadline));
   const { files, unsearched } = await filesNamingHosts(tables, exchange, directory);
   const { records } = await findRecordsToHosts(readNamedConf(site), exchange, deadline);
-  // The run replaces the management node's own record, so those that point to its name stay right if that does.
+  // This run replaces the management node's own DNS record. Records that point to its name stay valid if the name does not change.
   const oldName = firstLabel(from.hostname);
   const newName = firstLabel(to.hostname);
   const foreign = records.filter(

@@ -158,7 +158,7 @@ export const copyDataStep: Step<DataUndo> = {
       return StepPlan.done(`data set ${manifest.set}${joined && `, joined by ${joined}`}`);
     }
     if (journal.isDone('data')) return checkCopy(context);
-    // The step "shares" has other advice for its paths.
+    // The paths of --share are left to the step "shares", which gives different advice about their writers.
     const places = pathsToCheckForWriters(context).filter((path) => !context.shares.includes(path));
     const checkResults = [
       unusableProblem(context),

@@ -22,7 +22,7 @@ import { recordedOptions } from '../resolve-options';
 
 const hostOperationMs = 30_000;
 
-/** Retries failed resources and fencing, on every node that is set up. */
+/** Clears the failures that keep a resource from starting (daemons/retry.ts). It runs on every node that is set up. */
 const retryTimer = 'xcatha-retry.timer';
 const timers = [retryTimer, compareTimer] as const;
 
