@@ -5,8 +5,10 @@ import { features } from '../../../features/features';
 import { type Message, warning } from '../../../findings/finding';
 import { remedy } from '../../../findings/remedy';
 import type { StepId } from '../../../journal/journal';
+import type { OptionTexts } from '../../../options';
 import { isDatabaseServerPath } from '../../../xcat/layout';
 import { setupPlan } from '../../setup/plan';
+import { optionKey } from '../../setup/read-options';
 import type { PlanBuilder } from '../../setup/setup';
 import { addressChangePlan } from '../../setup/steps/address-change';
 import { planAttributes } from '../../setup/steps/attributes';
@@ -101,6 +103,7 @@ export function restoreWarnings(context: SetupContext): Message[] {
       `a dump has only the tables: the certificates and ssh keys are those of ${node}, which compute and service nodes may not know; DNS and DHCP are regenerated, without leases, dynamic records and manual changes; text outside ASCII has become question marks`,
     ];
   }
+  warnings.push(...storageWarnings(backup.options, context));
   warnings.push(...features.toReversed().flatMap((feature) => feature.notRestored?.(backup, context) ?? []));
   const { xcatVersion, databaseVersion, distribution } = backup.versions;
   if (xcatVersion !== versions.xcatVersion)
@@ -115,4 +118,28 @@ export function restoreWarnings(context: SetupContext): Message[] {
       `not restored: the configuration of ${database} ${databaseVersion} on ${distribution}; it is in server.tar`,
     );
   return warnings;
+}
+
+/**
+ * Names the storage options of the backup that a new pair will lack. They are not taken over for another directory or disk, to which they
+ * may not apply, and --drbd never is. A registered pair keeps its own storage resources.
+ */
+function storageWarnings(saved: OptionTexts, { registered, filesystem, after, directory }: SetupContext): Message[] {
+  if (registered || after !== undefined) return [];
+  if (filesystem) {
+    if (saved.mountOptions === undefined || filesystem.options !== undefined) return [];
+    return [
+      warning(`not restored: --mount-options ${saved.mountOptions}`, 'give that option if the new storage needs it'),
+    ];
+  }
+  const dropped = (['drbd', 'device', 'fstype', 'mountOptions', 'after'] as const)
+    .filter((name) => saved[name] !== undefined)
+    .map((name) => `--${optionKey(name)} ${saved[name]}`);
+  if (dropped.length === 0) return [];
+  return [
+    warning(
+      `not restored: ${dropped.join(' ')}, so the cluster will neither mount ${directory} nor wait for it`,
+      'unless that directory is network storage that both hosts mount themselves, give --device, --drbd or --after',
+    ),
+  ];
 }

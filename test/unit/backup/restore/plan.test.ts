@@ -108,6 +108,41 @@ test('the options saved in a backup are valid set-up options', async (t) => {
   t.notOk(saved.device, 'the DRBD device is not saved as --device');
 });
 
+test('a restore onto new hosts warns of the storage options that it does not take from the backup', async (t) => {
+  const journal = join(t.testdirName, 'journal');
+  const warningsOf = (saved: object, changes: Partial<DrbdContext> = {}) => {
+    const backup = {
+      options: { directory: '/old', ...saved },
+      shares: [],
+      versions: sampleContext(journal).versions,
+      trees: {},
+    };
+    const context = sampleContext(journal, {
+      options: { ...options, restore: { ...restore, backup } },
+      attachments: [],
+      ...changes,
+    });
+    return restoreWarnings(context).map(findingText).join('\n');
+  };
+  const disk = { device: '/dev/sdb', fstype: 'xfs' };
+  const filesystem = { device: '/dev/sdc', type: 'xfs' };
+  t.match(
+    warningsOf(disk),
+    /^not restored: --device \/dev\/sdb --fstype xfs, so the cluster will neither mount \/shared .*give --device/,
+  );
+  t.match(warningsOf({ after: 'fs-site' }), /^not restored: --after fs-site, so/);
+  t.match(warningsOf({ drbd: '/dev/sdb' }), /^not restored: --drbd \/dev\/sdb, so/);
+  const tuned = { ...disk, mountOptions: 'noatime' };
+  t.match(warningsOf(tuned), /--fstype xfs --mount-options noatime, so/);
+  t.match(warningsOf(tuned, { filesystem }), /^not restored: --mount-options noatime\W+give that option/);
+
+  t.equal(warningsOf({}), '', 'the pair had no storage resource');
+  t.equal(warningsOf(disk, { filesystem }), '', 'the new pair has a device');
+  t.equal(warningsOf(tuned, { filesystem: { ...filesystem, options: 'relatime' } }), '', 'it has mount options');
+  t.equal(warningsOf(disk, { after: 'fs-site' }), '', 'it follows a resource of the site');
+  t.equal(warningsOf(disk, { registered: true }), '', 'a registered pair keeps its resources');
+});
+
 test('a restore names the units, paths and addresses of the backup that the pair will not have', async (t) => {
   const { versions, address } = sampleContext(join(t.testdirName, 'journal'));
   const saved = { units: ['munge', 'slurmctld:critical'], extraVips: ['10.1.0.100/24,eth1', '10.2.0.100,eth2'] };
