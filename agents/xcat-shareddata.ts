@@ -225,8 +225,10 @@ async function monitor(values: Values, context: ActionContext): Promise<Outcome>
     }
     return { code: ReturnCode.notRunning };
   }
-  if (context.isProbe)
-    await (await import('../lib/resources/shared-data/start.js')).refuseUnfinishedDataSet(set.directory, context);
+  if (context.isProbe) {
+    const { refuseUnfinishedDataSet } = await import('../lib/resources/shared-data/start.js');
+    await refuseUnfinishedDataSet(set.directory, context);
+  }
   return examine(set, values, context).catch((error: unknown) =>
     stalledStorageOutcome(error, set.directory, context.deadline),
   );

@@ -11,7 +11,8 @@ export type UnitNames = readonly string[] | Readonly<Record<DistributionFamily, 
 
 /** Returns the possible names of a unit on a distribution, by default this node's. */
 export function unitNames(names: UnitNames, { family, assumed }: Distribution = thisDistribution()): readonly string[] {
-  return 'debian' in names ? names[assumed ? 'unknown' : family] : names;
+  if (!('debian' in names)) return names;
+  return assumed ? names.unknown : names[family];
 }
 
 /** The name of a package on Debian and on distributions with RPM, and where Ubuntu or SUSE has another one. */

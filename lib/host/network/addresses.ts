@@ -112,9 +112,9 @@ function upPlaces6(ip: string): NicAddress[] {
 export async function addAddress(address: NicAddress, deadline: Deadline, detect = true): Promise<void> {
   const { nic, ip, prefix, label } = address;
   const isIpv6 = ipFamily(ip) === 6;
-  const words = isIpv6
-    ? ['dev', nic, 'preferred_lft', '0', ...(detect ? [] : ['nodad'])]
-    : ['broadcast', '+', 'dev', nic, ...(label ? ['label', label] : [])];
+  const ipv4Words = ['broadcast', '+', 'dev', nic, ...(label ? ['label', label] : [])];
+  const ipv6Words = ['dev', nic, 'preferred_lft', '0', ...(detect ? [] : ['nodad'])];
+  const words = isIpv6 ? ipv6Words : ipv4Words;
   const command = ['address', 'add', `${ip}/${prefix}`, ...words];
   const result = await run('ip', command, { deadline, timeoutMs: 5000 });
   if (result.code === 0) return;

@@ -161,35 +161,53 @@ interface Job {
   readonly isHeartbeat?: boolean;
 }
 
+/** Runs a job in a child process, once an earlier child that is stuck has ended. @throws as lateFailure, if either takes too long. */
 async function boundedChild(directory: string, job: Job, deadline: Deadline, limitMs: number): Promise<ChildResult> {
-  const { command, input, subject, mayOutlive, isHeartbeat } = job;
+  const { command, input, subject, isHeartbeat } = job;
   const earlier = stuckChild(directory);
-  if (earlier && !(await (await import('./delays.js')).awaitChild(directory, earlier, deadline)))
-    throw lateFailure('storage', directory, subject, earlier.pid);
+  if (earlier) {
+    const { awaitChild } = await import('./delays.js');
+    const hasEnded = await awaitChild(directory, earlier, deadline);
+    if (!hasEnded) throw lateFailure('storage', directory, subject, earlier.pid);
+  }
+
   // A heartbeat reports the error that an abandoned one has left. A start or a stop discards it, because it tests the storage itself.
   const lateError = isHeartbeat || runningStartOrStop() ? takeChildError(directory) : undefined;
   if (isHeartbeat && lateError) return { code: 1, stdout: '', stderr: lateError };
+
   const ms = deadline.limit(limitMs);
   const request = { directory, subject, mount: findNfs4Mount(directory), limit: deadline.within(ms), ms, deadline };
   let delay = 'host' as DelayCause;
   const overtime = async (pid: number, exited: Promise<unknown>) => {
-    delay = await (await import('./delays.js')).awaitSlowChild(request, pid, exited);
+    const { awaitSlowChild } = await import('./delays.js');
+    delay = await awaitSlowChild(request, pid, exited);
   };
   // On NFSv4, the second half of the limit is also used to test whether the server is responsive.
+  const overtimeAfterMs = request.mount ? ms / 2 : ms;
+  const errorLog = isHeartbeat ? childErrorLog(directory) : undefined;
   const answer = await trackWait(`the storage under ${directory}`, () =>
-    runChild(command, input, request.mount ? ms / 2 : ms, overtime, isHeartbeat ? childErrorLog(directory) : undefined),
+    runChild(command, input, overtimeAfterMs, overtime, errorLog),
   );
   if (!('late' in answer)) return answer;
+
   // If the caller had almost no time left, that says nothing about the storage.
   if (ms < Math.min(1000, limitMs / 2)) delay = 'host';
   const failure = lateFailure(delay, directory, subject, answer.late ?? 0);
-  if (answer.late === undefined) throw failure;
-  // Only the heartbeat reports a late error, as of a soft NFS mount. So it replaces a child that has got stuck meanwhile.
-  if (delay === 'storage' && isHeartbeat) killStuckChild(directory);
-  if (delay !== 'storage' || !mayOutlive || stuckChild(directory)) killProcess(answer.late);
-  if (delay === 'storage') rememberStuckChild(directory, answer.late);
-  if (stuckChild(directory)?.pid !== answer.late) clearChildStall(answer.late);
+  if (answer.late !== undefined) abandonChild(directory, answer.late, delay, job);
   throw failure;
+}
+
+/** Kills a child that is late, unless it waits for the storage, may outlive the action, and is the only one that is stuck. */
+function abandonChild(directory: string, pid: number, delay: DelayCause, { mayOutlive, isHeartbeat }: Job): void {
+  if (delay === 'storage') {
+    // Only the heartbeat reports a late error, as of a soft NFS mount. So it replaces a child that has got stuck meanwhile.
+    if (isHeartbeat) killStuckChild(directory);
+    if (!mayOutlive || stuckChild(directory)) killProcess(pid);
+    rememberStuckChild(directory, pid);
+  } else {
+    killProcess(pid);
+  }
+  if (stuckChild(directory)?.pid !== pid) clearChildStall(pid);
 }
 
 /** In a monitor these only degrade the resource. xcat-shareddata decides when the storage has been silent for too long. */

@@ -26,7 +26,7 @@ import { type DatabaseConnection, readConnection } from '../../xcat/cfgloc';
 import { dbServerPaths } from '../../xcat/database-servers';
 import { isSetUp } from '../../xcat/records/local-data-set';
 import type { Database, DatabaseContext } from './database';
-import { diagnoseDatabase, isDiagnosisPending } from './diagnosis';
+import { type DatabaseFacts, diagnoseDatabase, isDiagnosisPending } from './diagnosis';
 import {
   gatherServerFacts,
   pendingConfigError,
@@ -221,28 +221,38 @@ async function monitor(
   connection: DatabaseConnection | undefined,
   action: DatabaseContext,
 ): Promise<Problem | undefined> {
-  const { resource = registered, deadline } = action;
+  const { resource = registered } = action;
   const server = memory.recall(resource);
   if (!server) throw new Failure('db-down', `${kind.name} was not started on this node`);
   const context = { ...action, kind, server };
+
   let facts = await gatherServerFacts(connection, context);
   // A server stays down after its configuration is repaired. The recorded mistake still counts, so that the start below is tried.
   if (facts.problem?.id === 'db-down') facts = { ...facts, mistake: facts.mistake ?? server.mistake };
-  if (connection && facts.mistake) {
-    const { isUnmanaged } = await import('../../pacemaker/fencing/node-state.js');
-    if ((await isUnmanaged(resource, deadline)) === false) {
-      const tried = await tryStart({ ...context, deadline: deadline.within(deadline.remaining() / 2) });
-      facts = await gatherServerFacts(connection, context, tried);
-    }
-  }
+  if (connection && facts.mistake) facts = (await startIfManaged(connection, context)) ?? facts;
   if (facts.mistake !== server.mistake) tryCall(() => memory.remember(resource, { ...server, mistake: facts.mistake }));
   if (connection && !facts.problem) facts = { ...facts, mistake: await pendingConfigError(connection, context) };
+
+  // A restart cannot end a lock, so waiting for one is no standstill.
   const isTimed = isDiagnosisPending(facts) && !facts.lock;
   if (connection && !isTimed) clearStall('database');
   const standstill = isTimed ? recordStall('database', await progressMarker(context)) : undefined;
+
   const diagnosis = diagnoseDatabase({ ...facts, standstill, load: facts.problem && hostLoadText() });
   if (diagnosis?.row.monitor === 1) throw new Failure(diagnosis.id, diagnosis.message);
   return diagnosis;
+}
+
+/** Tries to start the server, and returns the facts after that. Does nothing if the resource is unmanaged, or Pacemaker does not say. */
+async function startIfManaged(
+  connection: DatabaseConnection,
+  context: ServerContext,
+): Promise<DatabaseFacts | undefined> {
+  const { resource = registered, deadline } = context;
+  const { isUnmanaged } = await import('../../pacemaker/fencing/node-state.js');
+  if ((await isUnmanaged(resource, deadline)) !== false) return undefined;
+  const attempt = await tryStart({ ...context, deadline: deadline.within(deadline.remaining() / 2) });
+  return gatherServerFacts(connection, context, attempt);
 }
 
 /** What the server that the cluster has started on this node would reject at its next start. */

@@ -44,7 +44,7 @@ export async function gatherServerFacts(
   };
   const first = await checkServer();
   if (first !== 'down' && first.problem?.id !== 'db-silent') return first;
-  // A crash leaves no job. A restart that has ended meanwhile leaves none either, so look again.
+  // A systemd job shows a restart. Without a job, the server has either crashed or just finished restarting, so it is checked again.
   const words = ['show', '--property=Job', `${server.unit}.service`];
   if (/^Job=[1-9]/.test((await run('systemctl', words, { deadline, timeoutMs: 5000 })).stdout))
     return { name, problem: { id: 'db-starting', message: '' }, isRestarting: true };
@@ -105,9 +105,10 @@ async function whyDown({ kind, server, deadline }: ServerContext, start?: StartA
     (await sharedConfigError(engine, `${await lastRunLog(unit, deadline, start?.began)}\n${logFile}`, deadline));
   const down = `${name} (unit ${unit}) ${start ? 'exited after it started' : 'does not run'}`;
   // A unit that is masked or unknown logs nothing.
+  const downMessage = error ? `${down}: ${error}` : (start?.error ?? down);
   const problem: Problem = noSpace.test(error)
     ? { id: 'db-disk-full', message: `${name} has no space left on the shared directory (${error}); free some space` }
-    : { id: 'db-down', message: error ? `${down}: ${error}` : (start?.error ?? down) };
+    : { id: 'db-down', message: downMessage };
   return { name, problem, mistake };
 }
 
@@ -127,7 +128,8 @@ export async function pendingConfigError(connection: DatabaseConnection, context
  */
 export async function progressMarker(context: ServerContext): Promise<string> {
   if (hasStuckStorageRequest() || (await keepsBeingRunnable(context))) return `at ${Date.now()}`;
-  const [main, pids] = [mainProcess(context), unitProcesses(context.server.unit)];
+  const main = mainProcess(context);
+  const pids = unitProcesses(context.server.unit);
   // A parent inherits the counters of its children when they end.
   const workers = pids.length > 1 ? pids.filter((pid) => pid !== main) : pids;
   return `${main} ${workers.reduce((sum, pid) => sum + Math.floor(cpuAndIo(pid) / 2 ** 20), 0)}`;

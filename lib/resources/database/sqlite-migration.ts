@@ -98,7 +98,8 @@ export function insertStatements(
   const statements = tables.flatMap((table) => {
     const kept = table.columns.flatMap((column, at) => {
       const mayBeNull = there.get(`${table.name}.${column}`);
-      return mayBeNull === undefined ? [] : [{ column, at, none: mayBeNull === 'YES' ? 'NULL' : text('') }];
+      if (mayBeNull === undefined) return [];
+      return [{ column, at, none: mayBeNull === 'YES' ? 'NULL' : text('') }];
     });
     const rows = table.rows.map(
       (row) => `(${kept.map(({ at, none }) => (row[at] ? text(row[at]) : none)).join(', ')})`,

@@ -39,8 +39,8 @@ const template: PathColumn = { kind: 'template' };
 
 /** `script argument,script`. A prescript may be limited to an action: `install:script|netboot:script`. */
 function scriptsIn(directory: string): PathColumn {
-  const entries = (value: string) =>
-    value.startsWith('|') ? [] : value.split(directory === 'prescripts' ? /[,|]/ : ',');
+  const separator = directory === 'prescripts' ? /[,|]/ : ',';
+  const entries = (value: string) => (value.startsWith('|') ? [] : value.split(separator));
   const script = (entry: string) => /^\s*(?:[^\s:]+:)?([\w./+@-]+)(?:\s|$)/.exec(entry)?.[1] ?? [];
   return {
     parse: (value) =>

@@ -18,7 +18,8 @@ export function parseInterfaceEntries(text: string): InterfaceEntry[] {
   return text.split(';').flatMap((part) => {
     const [first = '', second] = part.split('|');
     const names = wordsOf(second ?? first);
-    return names.length === 0 ? [] : [{ whose: second === undefined ? undefined : first.trim(), names }];
+    if (names.length === 0) return [];
+    return [{ whose: second === undefined ? undefined : first.trim(), names }];
   });
 }
 

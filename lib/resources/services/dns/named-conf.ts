@@ -108,7 +108,8 @@ export function parseTsigKeys(files: ConfigFiles): Map<string, string> {
 /** The general forwarders, except those on another port. */
 export function parseForwarders(files: ConfigFiles): string[] {
   const list = findChild(findBlocks(statementsOf(files), 'options')[0], 'forwarders');
-  return list?.values.length === 0 ? list.body.flatMap(({ first, values }) => (values[0] ? [] : first.text)) : [];
+  if (list?.values.length !== 0) return [];
+  return list.body.filter(({ values }) => values.length === 0).map(({ first }) => first.text);
 }
 
 export function absoluteName(name: string): string {

@@ -163,7 +163,8 @@ export async function checkFiles(
     const { file, line } = verdict;
     // The position comes first, because Pacemaker keeps only 128 characters.
     const cause = verdict.cause.replace(/^Syntax check failed with: /, '');
-    return { main, line, text: cause.startsWith(file) ? cause : `${file}${line ? `:${line}` : ''}: ${cause}` };
+    const position = line ? `${file}:${line}` : file;
+    return { main, line, text: cause.startsWith(file) ? cause : `${position}: ${cause}` };
   }
   return verdicts.includes('unknown') ? 'unknown' : 'accepted';
 }

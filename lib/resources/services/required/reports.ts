@@ -75,9 +75,10 @@ function servicesOf(known: StartedState, asked: RequestedServices): Record<'expe
     pendingConfig.includes(name) || catalogue[name].inKernel || hasProcess(unit);
   const own = started.filter(isAsked);
   // Kea's DDNS server is a package of its own, which the next node needs too.
-  const beside = services.flatMap(({ name, units }) =>
-    name === 'dhcpd' ? units.slice(1).flatMap((unit) => (unitProgram(unit) ? [{ name, unit }] : [])) : [],
-  );
+  const beside = services
+    .filter(({ name }) => name === 'dhcpd')
+    .flatMap(({ name, units }) => units.slice(1).map((unit) => ({ name, unit })))
+    .filter(({ unit }) => unitProgram(unit));
   return { expected: [...own, ...missing.filter(isAsked)], running: [...own, ...beside.filter(isAsked)].filter(runs) };
 }
 
