@@ -14,7 +14,7 @@ import type { Settings } from '../../inspection/facts/settings';
 import { databaseTool, tar, toolFacts } from '../../inspection/facts/tools';
 import { type FactQueries, factQueries } from '../../inspection/queries';
 import { toolFinding } from '../../inspection/rules/host';
-import { Deadline } from '../../ocf/deadline';
+import { Deadline, sleep } from '../../ocf/deadline';
 import { errorText } from '../../ocf/failure';
 import type { OptionTexts } from '../../options';
 import type { Cib } from '../../pacemaker/cib';
@@ -88,7 +88,7 @@ async function backUpHere(
   const { destination, withInstall, keep } = request;
   const { manifest, about, cib } = await describe(directory, site);
   // Backup names have a resolution of one second.
-  while (existsSync(join(destination, backupName(new Date())))) await Deadline.in(queryMs).sleep(watchMs);
+  while (existsSync(join(destination, backupName(new Date())))) await sleep(watchMs);
   const now = new Date();
   const path = join(destination, backupName(now));
   const created = now.toISOString();
