@@ -6,6 +6,7 @@ import { parseDegradedAttribute, type ResourceAction } from '../../pacemaker/deg
 import { storageIds } from './dependencies';
 import { endedOperations, failCounts, isFailureOutdated } from './history';
 import type { ClusterStatus, FailedAction } from './status';
+import { reasonWhileUnmanaged } from './unmanaged-reason';
 
 /** A monitor that reports a resource as degraded on a node. */
 type DegradedResult = Pick<FailedAction, 'resource' | 'node' | 'interval' | 'reason'>;
@@ -29,7 +30,8 @@ export function groupFailures({ cib, situation }: { readonly cib: Cib; readonly 
     // A monitor's attribute is newer than its result on record, and both monitors may report the same fault.
     const isRepeated = (one: DegradedResult, earlier: DegradedResult) =>
       one.interval === earlier.interval || idOfReason(one.reason) === idOfReason(earlier.reason);
-    return said.filter((one, at) => !said.slice(0, at).some((earlier) => isRepeated(one, earlier)));
+    const results = said.filter((one, at) => !said.slice(0, at).some((earlier) => isRepeated(one, earlier)));
+    return managed ? results : results.map((one) => ({ ...one, reason: reasonWhileUnmanaged(one.reason, id) }));
   });
   const failed = own.filter((one) => !recorded.includes(one));
   const counts = failCounts(cib).filter(

@@ -19,6 +19,7 @@ import {
 } from '../../inspection/queries';
 import { missingConstraints } from '../../inspection/rules/registration';
 import { activatorFindings } from '../../inspection/rules/unit-activators';
+import { manageRemedy } from '../../inspection/rules/unmanaged';
 import type { Deadline } from '../../ocf/deadline';
 import type { Cib } from '../../pacemaker/cib';
 import { localUnitStates, type UnitState, unitStates } from './resources';
@@ -58,6 +59,12 @@ export function unitFindings({ cib, situation }: Pick<Cluster, 'cib' | 'situatio
     const failed = failures.map(failedActionText).join('; ');
     const { activeNode } = situation;
     const isDown = activeNode !== undefined && role !== 'Started' && !disabled && !isInTransition({ role });
+    const unmanaged = situation.units.filter((unit) => unit.id === id && !unit.managed);
+    if (isDown && unmanaged.length > 0) {
+      const evidence = `${name} does not run on ${activeNode}, and stays down until ${id} is managed again`;
+      const staysDown = warning(evidence, manageRemedy({ cib, situation }, unmanaged));
+      return failed ? [staysDown, problem(failed, advice)] : [staysDown];
+    }
     if (isDown && failed) return [problem(`${name} does not run on ${activeNode}: ${failed}`, advice)];
     if (isDown)
       return [

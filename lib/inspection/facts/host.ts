@@ -2,6 +2,7 @@ import { accessSync, constants, existsSync, readdirSync, statSync } from 'node:f
 import { join } from 'node:path';
 import { agentDefinitions } from '../../cluster/configuration/resources';
 import type { ClusterStatus } from '../../cluster/state/status';
+import { reasonWhileUnmanaged } from '../../cluster/state/unmanaged-reason';
 import { configuredExports } from '../../host/exports';
 import { readLocalFile } from '../../host/files/local-file';
 import { isBelow } from '../../host/files/paths';
@@ -237,11 +238,12 @@ export function hostnameFacts(settings: Settings | undefined) {
 const checkersMs = 20_000;
 
 /** The services that xcat-services has started on this node, each with any problem that /proc, its checker or the last request shows. */
-export async function serviceFacts() {
+export async function serviceFacts(situation?: ClusterStatus) {
   const listening = listeningPorts();
   const deadline = Deadline.in(checkersMs);
   const factsOf = (resource: string, known: StartedState) => {
     const site = latestSite(known);
+    const isUnmanaged = situation?.resources.some(({ id, managed }) => id === resource && !managed);
     return watchedServices(known).map(async (service) => {
       const { name, units } = service;
       // xcatd may also run outside its unit.
@@ -255,7 +257,8 @@ export async function serviceFacts() {
       const unserved = found?.id === 'service-unchecked' ? undefined : found;
       // Until a monitor has found the cause of a loss, both are shown.
       const problems = [down ? undefined : loss, rejection ?? unserved].flatMap((one) => one?.message ?? []);
-      return { name, units, problem: problems.join('; ') || undefined, ...(replaced && { notice: replaced.message }) };
+      const problem = isUnmanaged ? reasonWhileUnmanaged(problems.join('; '), resource) : problems.join('; ');
+      return { name, units, problem: problem || undefined, ...(replaced && { notice: replaced.message }) };
     });
   };
   const facts = await Promise.all(

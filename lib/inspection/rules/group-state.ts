@@ -32,6 +32,7 @@ export function exitReasonFinding(reason: string, host = 'the active node'): Fin
   if (commands.length > 0) return warning(evidence, commands);
   if (reason.includes(' is down: '))
     return warning(evidence, `repair its configuration on ${host}; a managed service then starts within a minute`);
+  if (reason.includes(' is down, and stays down ')) return warning(evidence, `repair its configuration on ${host}`);
   const unit = /(\S+) has no process/.exec(reason)?.[1];
   if (!unit) return { severity: 'warning', evidence };
   return warning(evidence, [

@@ -22,6 +22,7 @@ import {
 } from '../../pacemaker/cib';
 import { withoutCloneSuffix } from '../../pacemaker/crm-mon';
 import type { Cluster } from '../facts/cluster';
+import { undoSetting } from './meta-settings';
 
 // What in a CIB can keep the management node off a node, and how to describe it. Nothing here decides: a suspect is reported only if the
 // scheduler's answer changes without it.
@@ -101,19 +102,21 @@ function metaAttributes(cib: Cib): PossibleCause[] {
     const id = set.parent?.attributes.id;
     return set.children.flatMap((pair) => {
       const { name, value = '' } = pair.attributes;
-      const suspect = (state: string, repair: Remedy): PossibleCause[] => {
-        const finding = problem(
-          id === undefined ? `rsc_defaults has ${name}=${value}` : `${id} ${state} (${name}=${value})`,
-          remedy`when the work is done, ${id === undefined ? { command: `crm_attribute --type rsc_defaults --name ${name} --delete` } : repair}`,
-        );
-        return [{ elements: [pair], finding }];
-      };
-      if (name === 'is-managed' && isFalse(value)) return suspect('is unmanaged', { manage: id ?? '' });
-      if (name === 'maintenance' && isTrue(value)) return suspect('is in maintenance', { endMaintenance: id ?? '' });
-      if (name !== 'target-role' || !/^(stopped|unpromoted|slave)$/i.test(value)) return [];
-      return suspect('has been stopped by an administrator', { start: id ?? '' });
+      const state = stateSetBy(name, value);
+      if (state === undefined) return [];
+      const evidence = id === undefined ? `rsc_defaults has ${name}=${value}` : `${id} ${state} (${name}=${value})`;
+      return [{ elements: [pair], finding: problem(evidence, remedy`when the work is done, ${undoSetting(pair)}`) }];
     });
   });
+}
+
+/** What a meta attribute does to its resource, if it can keep that from starting or moving. */
+function stateSetBy(name: string | undefined, value: string): string | undefined {
+  if (name === 'is-managed' && isFalse(value)) return 'is unmanaged';
+  if (name === 'maintenance' && isTrue(value)) return 'is in maintenance';
+  if (name === 'target-role' && /^(stopped|unpromoted|slave)$/i.test(value))
+    return 'has been stopped by an administrator';
+  return undefined;
 }
 
 function properties(cib: Cib, node: string): PossibleCause[] {

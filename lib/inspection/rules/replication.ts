@@ -8,6 +8,7 @@ import { isDisabled } from '../../pacemaker/cib';
 import { valueIfKnown } from '../fact';
 import type { Cluster } from '../facts/cluster';
 import type { Replication } from '../facts/replication';
+import { manageRemedy } from './unmanaged';
 
 // Whether a node's DRBD copy may serve. DRBD and Pacemaker enforce that; these rules only explain it, and never advise against them.
 //
@@ -181,11 +182,9 @@ function promotionFinding(cluster: Cluster, clone: DrbdClone, { node, fencedBy }
       remedy`the unfence handler should remove it within a minute; otherwise, while both copies are UpToDate, ${{ deleteConstraint: fencedBy }}`,
     );
   }
-  if (instances(cluster, clone).some(({ managed }) => !managed)) {
-    return problem(
-      `${clone.id} is unmanaged, so it is not promoted on ${node}`,
-      remedy`when the work is done, ${{ manage: clone.id }}, ${{ endMaintenance: clone.id }}`,
-    );
+  const unmanaged = instances(cluster, clone).filter(({ managed }) => !managed);
+  if (unmanaged.length > 0) {
+    return problem(`${clone.id} is unmanaged, so it is not promoted on ${node}`, manageRemedy(cluster, unmanaged));
   }
   if (promotionScore(cluster.cib, clone, node)) return undefined;
   return problem(`${clone.id} has no promotion score on ${node} yet`, 'its next monitor there sets one');

@@ -1,7 +1,7 @@
-import { cleanupRemedy, groupId, remedyForResources } from '../../cluster/configuration/model';
+import { groupId } from '../../cluster/configuration/model';
 import { groupFailures } from '../../cluster/state/failures';
 import { disabledResourceIds } from '../../cluster/state/group';
-import type { ClusterStatus, NodeStatus, ResourceStatus } from '../../cluster/state/status';
+import type { NodeStatus } from '../../cluster/state/status';
 import { addHeading, type Finding, listText, mergeFindings, problem, unknown, warning } from '../../findings/finding';
 import { onlyIfNodeGone, reasonsPage, remedy } from '../../findings/remedy';
 import { exitReasons, idOfReason, type ReasonId } from '../../ocf/exit-reasons';
@@ -15,6 +15,7 @@ import { promotionObstacles } from './fence-peer';
 import { fencingFindings, ignoresQuorum, votesFinding } from './node-loss';
 import { notSetUpFinding, probeFinding } from './placement-causes';
 import { replicaFinding } from './replication';
+import { unmanagedFindings } from './unmanaged';
 
 /** Something that keeps a node from taking over. */
 export interface Obstacle extends Finding {
@@ -146,13 +147,9 @@ export function groupObstacles({ cib, situation }: GroupState, corosync?: string
   // From the CIB: crm_mon does not report quorum during a DC election.
   if (cib.configuration.parent?.attributes['have-quorum'] === '0' && !ignoresQuorum(cib))
     found.push({ ...noQuorumFinding({ cib, situation }, corosync), id: 'no-quorum' });
-  const unmanaged = unmanagedFinding(situation);
-  const node = situation.absentNode;
-  if (unmanaged && node) {
-    const evidence = `${node} has left the cluster while it ran the management node, and ${unmanaged.evidence}`;
-    const advice = remedy`${unmanaged.remedy ?? ''}; the cluster first fences ${node}, unless ${node} has rejoined`;
-    found.push({ ...problem(evidence, advice), id: 'group-unmanaged' });
-  } else if (unmanaged) found.push({ ...unmanaged, id: 'group-unmanaged' });
+  for (const unmanaged of unmanagedFindings({ cib, situation })) {
+    found.push({ ...withAbsentNode(unmanaged, situation.absentNode), id: 'group-unmanaged' });
+  }
   for (const id of disabledResourceIds(cib)) {
     found.push({ ...problem(`${id} has been stopped by an administrator`, { start: id }), id: 'group-stopped' });
   }
@@ -177,32 +174,13 @@ function noQuorumFinding({ cib, situation }: GroupState, corosync: string | unde
   );
 }
 
-function unmanagedFinding({ resources, nodes, maintenanceMode, absentNode }: ClusterStatus): Finding | undefined {
-  const when = absentNode ? 'to start the management node now' : 'when the work is done';
-  if (maintenanceMode) {
-    const end = { setProperty: { name: 'maintenance-mode', value: 'false' } };
-    return warning('the cluster is in maintenance mode, so nothing fails over', remedy`${when}, ${end}`);
-  }
-  const unmanaged = resources.filter(({ managed }) => !managed);
-  const blocked = unmanaged.filter((resource) => resource.blocked).map(({ id }) => id);
-  if (blocked.length > 0) {
-    return warning(
-      `blocked after a failed stop: ${blocked.join(', ')}`,
-      remedy`fix the cause, then ${cleanupRemedy(blocked)}`,
-    );
-  }
-  const inMaintenance = (resource: ResourceStatus) =>
-    nodes.find((one) => one.maintenance && resource.nodes.includes(one.name));
-  const ids = unmanaged.filter((resource) => !inMaintenance(resource)).map(({ id }) => id);
-  if (ids.length > 0) {
-    const manage = remedyForResources((id) => ({ manage: id }), ids);
-    const end = remedyForResources((id) => ({ endMaintenance: id }), ids);
-    return warning(`unmanaged, so it does not move: ${ids.join(', ')}`, remedy`${when}, ${manage}, ${end}`);
-  }
-  const node = unmanaged[0] && inMaintenance(unmanaged[0])?.name;
-  if (node === undefined) return undefined;
-  const end = remedy`${when}, ${{ endNodeMaintenance: node }}`;
-  return warning(`${node} is in maintenance, so the management node does not move`, end);
+/** An unmanaged group is an outage if its node has left the cluster. */
+function withAbsentNode(unmanaged: Finding, node: string | undefined): Finding {
+  if (node === undefined) return unmanaged;
+  return problem(
+    `${node} has left the cluster while it ran the management node, and ${unmanaged.evidence}`,
+    remedy`${unmanaged.remedy ?? ''}; the cluster first fences ${node}, unless ${node} has rejoined`,
+  );
 }
 
 /** Whether the state of a node keeps it from running resources. */

@@ -9,6 +9,7 @@ import { type Finding, problem } from '../../../findings/finding';
 import { remedy } from '../../../findings/remedy';
 import type { Cluster } from '../../../inspection/facts/cluster';
 import type { StorageFacts } from '../../../inspection/facts/shared-directory';
+import { manageRemedy } from '../../../inspection/rules/unmanaged';
 import type { SetupOptions } from '../../../options';
 
 // Whether a restore may begin: the data is really gone, and this node sees the storage that is to replace it.
@@ -53,12 +54,10 @@ export function groupRunningProblem({ cib, situation }: Cluster): Finding | unde
   );
 }
 
-function unmanagedProblem({ situation }: Cluster): Finding | undefined {
-  if (situation.resources.every(({ managed }) => managed)) return undefined;
-  const action = situation.maintenanceMode
-    ? { setProperty: { name: 'maintenance-mode', value: 'false' } }
-    : { manage: groupId };
-  return problem(`Pacemaker does not manage ${groupId}, so it cannot stop it`, remedy`first run ${action}`);
+function unmanagedProblem(cluster: Cluster): Finding | undefined {
+  const unmanaged = cluster.situation.resources.filter(({ managed }) => !managed);
+  if (unmanaged.length === 0) return undefined;
+  return problem(`Pacemaker does not manage ${groupId}, so it cannot stop it`, manageRemedy(cluster, unmanaged));
 }
 
 /** Refuses a restore into a directory on this node's own disk. */

@@ -75,7 +75,7 @@ export const serviceDiagnoses: readonly ServiceRow[] = [
     result: 'down',
     ids: ['service-stopped'],
     reason: ({ name, loss, wasStopped }) =>
-      loss && wasStopped && `${name} was stopped outside the cluster, which starts it again within a minute`,
+      loss && wasStopped && `${name} was stopped outside the cluster, which starts it again unless it is unmanaged`,
   },
   {
     when: 'It was down for one of the last two reasons, and the cause was not examined again',

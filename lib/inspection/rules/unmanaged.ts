@@ -1,0 +1,114 @@
+import { storageIds } from '../../cluster/state/dependencies';
+import type { ResourceStatus } from '../../cluster/state/status';
+import { distinct, type Finding, warning } from '../../findings/finding';
+import { type Remedy, remedy } from '../../findings/remedy';
+import { shellWord } from '../../host/programs/shell-word';
+import { xmlAttributes } from '../../ocf/xml';
+import { type Cib, descendants, findResource, isFalse } from '../../pacemaker/cib';
+import type { Cluster } from '../facts/cluster';
+import { undoSetting, unmanagingSettings } from './meta-settings';
+import { cleanupCommands } from './placement-causes';
+
+// Pacemaker says which resources it does not manage. These rules find out why, because each reason has its own remedy.
+
+type Site = Pick<Cluster, 'cib' | 'situation'>;
+
+/** One finding for each reason why the cluster does not manage the management node. Several may hold at once. */
+export function unmanagedFindings(site: Site): Finding[] {
+  return findingsFor(site, unmanagedResources(site));
+}
+
+/** All that it takes to have these unmanaged resources managed again. */
+export function manageRemedy(site: Site, unmanaged: readonly ResourceStatus[]): Remedy {
+  return findingsFor(site, unmanaged).map((finding) => finding.remedy ?? '');
+}
+
+function findingsFor(site: Site, unmanaged: readonly ResourceStatus[]): Finding[] {
+  const when = site.situation.absentNode ? 'to start the management node now' : 'when the work is done';
+  const findings = [
+    maintenanceModeFinding(site, when),
+    blockedFinding(site, unmanaged),
+    settingsFinding(site, unmanaged, when),
+    ...nodesInMaintenance(site, unmanaged).map((node) => nodeMaintenanceFinding(node, when)),
+  ];
+  return findings.filter((finding) => finding !== undefined);
+}
+
+/** If only the storage or a site's unit is unmanaged, the scheduler is asked whether that matters. Otherwise the remedy covers them too. */
+function unmanagedResources({ cib, situation }: Site): ResourceStatus[] {
+  if (situation.resources.every(({ managed }) => managed)) return [];
+  const storage = situation.allResources.filter(({ id }) => storageIds(cib).includes(id));
+  return [...storage, ...situation.resources, ...situation.units].filter(({ managed }) => !managed);
+}
+
+function maintenanceModeFinding({ situation }: Site, when: string): Finding | undefined {
+  if (!situation.maintenanceMode) return undefined;
+  const effect = situation.resources.some(isStopped) ? 'nothing is started' : 'nothing fails over';
+  const end = { setProperty: { name: 'maintenance-mode', value: 'false' } };
+  return warning(`the cluster is in maintenance mode, so ${effect}`, remedy`${when}, ${end}`);
+}
+
+/** Pacemaker blocks a resource after a failed stop without fencing, and after any failure with on-fail=block. */
+function blockedFinding({ cib }: Site, unmanaged: readonly ResourceStatus[]): Finding | undefined {
+  const ids = idsOf(unmanaged.filter(({ blocked }) => blocked));
+  if (ids.length === 0) return undefined;
+  return warning(
+    `blocked after a failure: ${ids.join(', ')}`,
+    remedy`fix the cause, then ${cleanupCommands(cib, ids)}`,
+  );
+}
+
+/** Reports the resources that a meta attribute makes unmanaged, and those for which no reason is found. */
+function settingsFinding(site: Site, unmanaged: readonly ResourceStatus[], when: string): Finding | undefined {
+  const { cib, situation } = site;
+  const hasOtherReason = (resource: ResourceStatus) =>
+    situation.maintenanceMode || resource.blocked || nodesInMaintenance(site, [resource]).length > 0;
+  const resources = unmanaged.filter((one) => unmanagingSettings(cib, one.id).length > 0 || !hasOtherReason(one));
+  if (resources.length === 0) return undefined;
+  const ids = idsOf(resources);
+  const effect = resources.some(isStopped) ? 'it is not started' : 'it does not move';
+  return warning(`unmanaged, so ${effect}: ${ids.join(', ')}`, remedy`${when}, ${manageCommands(cib, ids)}`);
+}
+
+function nodesInMaintenance({ situation }: Site, resources: readonly ResourceStatus[]): string[] {
+  const used = resources.flatMap(({ nodes }) => nodes);
+  return situation.nodes.filter(({ name, maintenance }) => maintenance && used.includes(name)).map(({ name }) => name);
+}
+
+function nodeMaintenanceFinding(node: string, when: string): Finding {
+  return warning(
+    `${node} is in maintenance, so the management node does not move`,
+    remedy`${when}, ${{ endNodeMaintenance: node }}`,
+  );
+}
+
+/** The commands that undo each meta attribute by which these primitives are unmanaged. */
+function manageCommands(cib: Cib, ids: readonly string[]): Remedy {
+  const undo = ids.flatMap((id) => {
+    const settings = unmanagingSettings(cib, id);
+    if (settings.length > 0) return settings.map(undoSetting);
+    const conditional = unmanagingSettings(cib, id, { withRules: true });
+    return conditional.length > 0 ? conditional.map(undoSetting) : [{ manage: id }];
+  });
+  return distinct([...undo, ...ids.flatMap((id) => enableMonitorCommands(cib, id))]);
+}
+
+/** `pcs resource unmanage --monitor` also disables all monitors. Without them, the cluster would never notice a service that is down. */
+function enableMonitorCommands(cib: Cib, id: string): Remedy[] {
+  const resource = findResource(cib, id);
+  const operations = resource ? descendants(resource, 'op') : [];
+  const monitors = operations.map(({ attributes }) => attributes).filter(({ name }) => name === 'monitor');
+  if (!monitors.every(({ enabled }) => isFalse(enabled))) return [];
+  return monitors.map((monitor) => {
+    const operation = `<op${xmlAttributes({ id: monitor.id ?? '', enabled: 'true' })}/>`;
+    return { command: `cibadmin --modify -X ${shellWord(operation)}` };
+  });
+}
+
+function idsOf(resources: readonly ResourceStatus[]): string[] {
+  return distinct(resources.map(({ id }) => id));
+}
+
+function isStopped({ role }: ResourceStatus): boolean {
+  return role === 'Stopped';
+}
