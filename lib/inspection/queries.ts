@@ -60,6 +60,7 @@ import { conflictingDnsUnits, missingKeaDdns, nfsFacts, serviceListFacts, writeF
 import { allVirtualAddresses, configuredSettings, requestedSettings, type Settings } from './facts/settings';
 import { delegationFacts, fileOwners, type StorageFacts, storageFacts } from './facts/shared-directory';
 import { simulateNodeLoss } from './facts/simulation';
+import { simulateStart } from './facts/start-forecast';
 import { toolFacts } from './facts/tools';
 import { activatorFacts } from './facts/unit-activators';
 import {
@@ -171,6 +172,11 @@ export function factQueries(deadline: Deadline, request?: SetupOptions) {
     forecast: once(async () => {
       const here = await knownCluster();
       return here && simulateNodeLoss(here, deadline, fenceTraits());
+    }),
+    /** Why the management node does not run. Undefined if it does, or the scheduler need not be asked. */
+    startForecast: once(async () => {
+      const here = await knownCluster();
+      return here && simulateStart(here, deadline);
     }),
     /** corosync.conf; undefined where there is none. */
     corosync: once(() => readLocalFile(corosyncConf)),

@@ -155,7 +155,10 @@ function missingOn({ cib, situation }: Cluster, node: string, resources: readonl
 }
 
 /** The few items whose removal helps, found by bisection; earlier ones are preferred. None if removing all of them does not help. */
-async function necessary<T>(items: readonly T[], helps: (removed: readonly T[]) => Promise<boolean>): Promise<T[]> {
+export async function necessary<T>(
+  items: readonly T[],
+  helps: (removed: readonly T[]) => Promise<boolean>,
+): Promise<T[]> {
   if (items.length === 0 || !(await helps(items))) return [];
   const found: T[] = [];
   let rest = items;

@@ -18,6 +18,8 @@ import {
 } from '../queries';
 import { cleanupCommands } from './placement-causes';
 import { outdatedReplicaFinding } from './replication';
+import { isStartRuledOut, isStoppedByFailures, startObstacles } from './start-obstacles';
+import { groupStartObstacles } from './unfinished-setup';
 
 const commandInReason = new RegExp(`${repairCommandPrefix}(.*?)(?=; |$)`, 'g');
 
@@ -59,6 +61,13 @@ export function groupCleanupAdvice(cluster: Cluster): Remedy {
   return cleanupCommands(cluster.cib, [...missing, ...[...failed, ...counts].map(({ resource }) => resource)]);
 }
 
+/** Refers to the check that reports why the group is not started, if there is one. */
+function referenceToCause(cluster: Cluster, facts: Facts): string | undefined {
+  if (groupStartObstacles(cluster, facts).length > 0) return 'see cluster-in-charge';
+  if (isStoppedByFailures(cluster, facts.startForecast)) return 'see group-failures';
+  return cluster.situation.nodes.some(({ unclean }) => unclean) ? 'see cluster-nodes' : undefined;
+}
+
 /** Checks of the group's runtime state. */
 export const groupStateChecks: readonly Check[] = [
   check('group-started', 'all resources are started on one node', (facts) => {
@@ -72,14 +81,15 @@ export const groupStateChecks: readonly Check[] = [
     );
     const survivor = outdatedReplicaFinding(cluster);
     if (survivor) return survivor;
-    if (isGroupInTransition(cluster))
+    if (isGroupInTransition(cluster) && !isStartRuledOut(facts.startForecast))
       return warning(
         places.join(', '),
         'it is starting or stopping: check again in a minute; xcatha-setup status on that node shows what is being retried',
       );
-    const retry = remedy`see why: ${crmMonCommand}; to try again: ${groupCleanupAdvice(cluster)}`;
-    const advice = groupFailures(cluster).failed.length > 0 ? 'see group-failures' : retry;
-    return problem({ evidence: places.join(', '), effect: 'the management node is incomplete' }, advice);
+    const incomplete = { evidence: places.join(', '), effect: 'the management node is incomplete' };
+    const obstacles = startObstacles(cluster, facts.startForecast);
+    const fallback = obstacles.length > 0 ? '' : remedy`see what the cluster is waiting for: ${crmMonCommand}`;
+    return mergeFindings(problem(incomplete, referenceToCause(cluster, facts) ?? fallback), ...obstacles);
   }),
   check('group-failures', 'no action of a resource has failed', (facts) => {
     const cluster = registeredCluster(facts);

@@ -32,13 +32,15 @@ export interface PossibleCause {
   readonly elements: readonly XmlElement[];
   /** Its id is that of the check that reports it, if that is not group-nodes. */
   readonly finding: Finding;
+  /** The resource that has failed, if the suspect is a failure. */
+  readonly failedResource?: string;
 }
 
 /** All suspects. If removing either of two would do, the earlier one is reported. */
 export function possibleCauses(cluster: Cluster, node: string): PossibleCause[] {
   const { cib } = cluster;
   return [
-    ...failures(cluster, node),
+    ...failureCauses(cluster, node),
     ...metaAttributes(cib),
     ...properties(cib, node),
     ...locations(cib, node),
@@ -47,7 +49,8 @@ export function possibleCauses(cluster: Cluster, node: string): PossibleCause[] 
   ];
 }
 
-function failures({ cib, situation }: Cluster, node: string): PossibleCause[] {
+/** The failures and probe results on one node. */
+export function failureCauses({ cib, situation }: Cluster, node: string): PossibleCause[] {
   const failed = [...failCounts(cib), ...situation.failures.filter(({ code }) => code !== ReturnCode.degraded)].flatMap(
     (one) => (one.node === node ? [withoutCloneSuffix(one.resource)] : []),
   );
@@ -68,7 +71,8 @@ function failures({ cib, situation }: Cluster, node: string): PossibleCause[] {
     ...[...new Set(failed)].flatMap((id) => {
       const cleanup = isOwn(cib, id) ? cleanupCommands(cib, [id]) : { cleanup: id };
       const advice = remedy`fix the cause, then ${cleanup}; without a cleanup, the fail count lasts until failure-timeout`;
-      return suspect([id], warning(`${node} cannot take over because of the fail count of ${id}`, advice));
+      const finding = warning(`${node} cannot take over because of the fail count of ${id}`, advice);
+      return suspect([id], finding).map((cause) => ({ ...cause, failedResource: id }));
     }),
   ];
 }
@@ -136,6 +140,10 @@ function properties(cib: Cib, node: string): PossibleCause[] {
       `no location constraint allows all resources of the management node on ${node}`,
       'add one for each of them, and for its storage',
     ],
+    'shutdown-lock': [
+      'resources stay stopped until the node that was shut down with them is back',
+      remedy`start that node, or ${{ setProperty: { name: 'shutdown-lock', value: 'false' } }}`,
+    ],
     'stop-all-resources': ['nothing starts', { setProperty: { name: 'stop-all-resources', value: 'false' } }],
   };
   return Object.entries(effects).flatMap(([name, [effect, advice]]) => {
@@ -179,7 +187,7 @@ function missingPing(cib: Cib, constraint: XmlElement, node: string): Finding | 
 }
 
 function locationText(cib: Cib, constraint: XmlElement, node: string): string {
-  const { id, node: named = node, 'resource-discovery': discovery } = constraint.attributes;
+  const { id, score = '', node: named = node, 'resource-discovery': discovery } = constraint.attributes;
   const others = namedResources(constraint).filter((resource) => resource !== groupId);
   const links = foreignTies(cib)
     .filter((tie) => namedResources(tie).some((resource) => others.includes(resource) && !isOwn(cib, resource)))
@@ -191,7 +199,7 @@ function locationText(cib: Cib, constraint: XmlElement, node: string): string {
     ...(tested.length > 0 ? [`by the node attribute ${listText(tested)}`] : []),
     ...(discovery === 'exclusive' ? ['resource-discovery=exclusive'] : []),
   ];
-  const effect = named === node ? `${node} is banned` : `${named} is preferred to ${node}`;
+  const effect = named === node || score.startsWith('-') ? `${named} is banned` : `${named} is preferred to ${node}`;
   return `${effect} by the constraint ${id}${details.length > 0 ? ` (${details.join('; ')})` : ''}`;
 }
 

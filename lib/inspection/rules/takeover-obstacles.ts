@@ -82,7 +82,7 @@ function reportedBy(id: string, findings: readonly (Finding | undefined)[]): Obs
 }
 
 /** Why the scheduler has given no answer, and what to do about it. */
-function simulationFailure({ situation: { release } }: Cluster, node: string, error: string): Finding {
+export function simulationFailure({ situation: { release } }: Cluster, node: string, error: string): Finding {
   const question = `it is not known whether the cluster would start ${groupId} on ${node}`;
   if (isReleaseBefore(release, '2.1.0')) {
     return unknown(

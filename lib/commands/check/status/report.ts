@@ -13,7 +13,7 @@ import { clusterLog, emptyLog, mergeHistory } from '../../../cluster/state/log';
 import { failedActionText, isInTransition, type NodeStatus, whyStateUnknown } from '../../../cluster/state/status';
 import { unitFindings } from '../../../features/units/checks';
 import { unitStates } from '../../../features/units/resources';
-import { addHeading, type Finding, mergeFindings } from '../../../findings/finding';
+import { addHeading, distinct, type Finding, mergeFindings } from '../../../findings/finding';
 import { remedy } from '../../../findings/remedy';
 import { actionWaitTexts } from '../../../host/action-waits';
 import { isActive } from '../../../host/programs/units';
@@ -32,6 +32,7 @@ import {
   outdatedReplicaFinding,
   replicationReport,
 } from '../../../inspection/rules/replication';
+import { isStartRuledOut, isStoppedByFailures, startObstacles } from '../../../inspection/rules/start-obstacles';
 import {
   failoverTargets,
   nodeFinding,
@@ -95,6 +96,7 @@ export async function statusFacts({ withBoots = false } = {}) {
     corosync: site.corosync,
     fenceTraits: site.fenceTraits,
     forecast: site.forecast,
+    startForecast: site.startForecast,
     ...verdictFactQueries(site, deadline),
     /** What an agent on this node is retrying. */
     retrying: fact(currentRetryText),
@@ -269,17 +271,7 @@ function nodeState({ online, standby, maintenance, unclean, isUnseen }: NodeStat
 }
 
 function notesOf(cluster: Cluster, found: StatusFacts): Note[] {
-  const { resources, activeNode, absentNode } = cluster.situation;
-  const { failed } = groupFailures(cluster);
-  const hasGivenUp =
-    !(activeNode ?? absentNode) &&
-    !isGroupInTransition(cluster) &&
-    failed.length > 0 &&
-    !outdatedReplicaFinding(cluster);
-  const givenUp = {
-    evidence: 'not all resources are started, after failures',
-    remedy: remedy`repair the cause; then, to let the cluster try again, clear the fail counts: ${groupCleanupAdvice(cluster)}`,
-  };
+  const { resources } = cluster.situation;
   const general = [
     ...groupStartObstacles(cluster, found),
     ...unlistedNodes(cluster, found.corosync ?? '').map(notInCorosyncFinding),
@@ -287,19 +279,41 @@ function notesOf(cluster: Cluster, found: StatusFacts): Note[] {
     ...failedDeviceFindings(cluster),
   ];
   const stuck = whyNoSuccessor(cluster, found, general);
+  const stopped = whyNotRunning(cluster, found);
+  const moves = movesInEffect(cluster.cib).filter(({ id }) => !stopped.some(({ evidence }) => evidence.includes(id)));
   const lock = resources.length > 0 ? shutdownLockFinding(cluster.cib) : undefined;
   return [
     ...general,
     ...(lock ? [lock] : []),
     ...unitFindings(cluster),
-    ...(hasGivenUp && !unfinishedSetupFinding(cluster, found) ? [givenUp] : []),
-    ...(activeNode !== undefined ? [] : cluster.clusterNodes.flatMap((node) => probeFinding(cluster.cib, node) ?? [])),
-    ...movesInEffect(cluster.cib).map((constraint) => moveNote(constraint, cluster)),
+    ...stopped,
+    ...moves.map((constraint) => moveNote(constraint, cluster)),
     ...(stuck ? [stuck] : []),
-    ...storageNotes(cluster, stuck),
+    ...storageNotes(cluster, stuck ? [stuck] : stopped),
     ...confirmationNotes(cluster),
     ...cluster.situation.nodes.flatMap((node) => (node.unclean ? (nodeFinding(node.name, node) ?? []) : [])),
   ];
+}
+
+/** Why the cluster does not start the management node, apart from what keeps it from acting on the group at all. */
+function whyNotRunning(cluster: Cluster, found: StatusFacts): Note[] {
+  const { activeNode, absentNode } = cluster.situation;
+  if (activeNode !== undefined) return [];
+  const { startForecast } = found;
+  const probes = cluster.clusterNodes.flatMap((node) => probeFinding(cluster.cib, node) ?? []);
+  const isStarting = isGroupInTransition(cluster) && !isStartRuledOut(startForecast);
+  const hasOtherNote = absentNode ?? outdatedReplicaFinding(cluster) ?? unfinishedSetupFinding(cluster, found);
+  if (isStarting || hasOtherNote) return probes;
+
+  const givenUp = {
+    evidence: 'not all resources are started, after failures',
+    remedy: remedy`repair the cause; then, to let the cluster try again, clear the fail counts: ${groupCleanupAdvice(cluster)}`,
+  };
+  const failures = isStoppedByFailures(cluster, startForecast) ? [givenUp] : [];
+  return distinct<Note>(
+    [...failures, ...startObstacles(cluster, startForecast), ...probes],
+    ({ evidence }) => evidence,
+  );
 }
 
 /** Why no node can take over from the active one, apart from what has been `said`. */
@@ -318,7 +332,7 @@ function whyNoSuccessor(cluster: Cluster, { forecast }: StatusFacts, said: reado
 /**
  * Reports that the group is waiting for its storage, or else the problems of the online nodes' DRBD copies, except those already in `said`.
  */
-function storageNotes(cluster: Cluster, said: Finding | undefined): Note[] {
+function storageNotes(cluster: Cluster, said: readonly Note[]): Note[] {
   const { allResources, activeNode } = cluster.situation;
   const starting = allResources.filter(
     ({ id, role }) => /^(Starting|Promoting)$/.test(role) && storageIds(cluster.cib).includes(id),
@@ -328,7 +342,9 @@ function storageNotes(cluster: Cluster, said: Finding | undefined): Note[] {
     const texts = starting.map(({ id, role, nodes }) => `${id} is ${role.toLowerCase()} on ${nodes.join(' and ')}`);
     return [{ evidence: `it starts when its storage is up: ${texts.join(', ')}` }];
   }
-  const findings = onlineReplicaFindings(cluster).filter(({ evidence }) => !said?.evidence.includes(evidence));
+  const findings = onlineReplicaFindings(cluster).filter(
+    ({ evidence }) => !said.some((note) => note.evidence.includes(evidence)),
+  );
   return findings.length > 0 ? [mergeFindings(...findings)] : [];
 }
 
