@@ -20,6 +20,7 @@ import { storageChecks } from '../../inspection/rules/storage';
 import { upgradeChecks } from '../../inspection/rules/upgrades';
 import { networkChecks } from '../../inspection/rules/vip';
 import { xcatChecks } from '../../inspection/rules/xcat';
+import { skipUnansweredChecks } from '../../inspection/rules/xcatd-fault';
 import { Deadline } from '../../ocf/deadline';
 import { errorText } from '../../ocf/failure';
 import { readinessCheck, verdictFactQueries } from '../../readiness/check';
@@ -85,9 +86,10 @@ export async function gatherSiteFacts(): Promise<CheckFacts> {
 
 /** Runs every check on the gathered facts, in the order of `checkGroups`. Never throws. */
 export function runChecks(facts: CheckFacts): CheckResult[] {
-  return Object.entries(checkGroups).flatMap(([group, [, checks]]) =>
+  const results = Object.entries(checkGroups).flatMap(([group, [, checks]]) =>
     checks.map(({ id, title, judge }) => ({ ...runCheck(judge, facts), id, group, title })),
   );
+  return skipUnansweredChecks(results, facts);
 }
 
 export function checkById(id: string): Check<CheckFacts> {

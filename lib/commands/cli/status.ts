@@ -2,7 +2,7 @@ import type { Command } from 'commander';
 import { isInTransition } from '../../cluster/state/status';
 import { adviceText, ageText, type Finding, findingText, listText, partsOf, severities } from '../../findings/finding';
 import { render } from '../../findings/render';
-import { exitReasonFinding } from '../../inspection/rules/group-state';
+import { containsReason, exitReasonFinding } from '../../inspection/rules/group-state';
 import { replicationText } from '../../inspection/rules/replication';
 import { truncateText } from '../../ocf/failure';
 import { maskKeys } from '../../ocf/secrets';
@@ -125,7 +125,12 @@ function absenceText({ notes, directory }: StatusReport): string {
 /** Formats a move: its source, target and cause, then its timeline. */
 export function moveLines({ at, from, to, why, course }: LastMove): string[] {
   const moments = course.map(({ event }, index) => `${event} ${elapsedSeconds(course)[index] ?? '?'}`);
-  return [`${localTimeText(at)} ${from ? `from ${from} ` : ''}to ${to}: ${why}`, `in seconds: ${moments.join(' → ')}`];
+  return [`${localTimeText(at)} ${routeText(from, to)}: ${why}`, `in seconds: ${moments.join(' → ')}`];
+}
+
+function routeText(from: string | undefined, to: string): string {
+  if (from === to) return `on ${to}`;
+  return from ? `from ${from} to ${to}` : `to ${to}`;
 }
 
 /** A passive node's verdict in a line. `check` shows each of its reasons on every node, with the remedy. */
@@ -188,7 +193,7 @@ function serviceMessages({ state, services, members, degraded, activeNode, thisN
     return state === 'running' && activeNode !== thisNode ? [`run this command on ${activeNode} to see them`] : [];
   const isChanging = members.some((member) => member.node === thisNode && isInTransition(member));
   const texts = services.flatMap((one) => [(!isChanging && one.problem) || [], one.notice ?? []].flat());
-  const unreported = texts.filter((text) => !degraded.some((line) => line.includes(text)));
+  const unreported = texts.filter((text) => !degraded.some((line) => containsReason(line, text)));
   const settled = services.filter(({ problem }) => !(isChanging && problem));
   const listing = byState(settled.map(({ name, problem }) => [problem ? 'faulty' : 'running', name]));
   return [...unreported.map((text) => exitReasonFinding(text, thisNode)), listing];

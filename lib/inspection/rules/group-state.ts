@@ -44,6 +44,11 @@ export function exitReasonFinding(reason: string, host = 'the active node'): Fin
   ]);
 }
 
+/** Whether a report contains a reason. The measurements of a wait are ignored, because they differ with each request. */
+export function containsReason(report: string, reason: string): boolean {
+  return report.includes(reason.replace(/(?<= has not answered) in \d+ s \(.*/, ''));
+}
+
 /** What the monitors report as degraded. A fault that would keep the next start from succeeding comes alone. */
 export function degradedFindings(facts: Facts): Finding[] {
   const obstacles = obstaclesForCheck('group-degraded', facts);

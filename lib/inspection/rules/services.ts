@@ -7,7 +7,7 @@ import { flushUnit } from '../../resources/shared-data/flush';
 import { NotApplicable, valueIfKnown, valueOrSkip } from '../fact';
 import { type Check, check, isNodeActive, settingsOrSkip, storageOrSkip } from '../queries';
 import { dhcpFinding, keaDdnsFinding } from './dhcp';
-import { degradedFindings, exitReasonFinding } from './group-state';
+import { containsReason, degradedFindings, exitReasonFinding } from './group-state';
 import { managedActivatorFindings } from './unit-activators';
 
 /** Checks of the management node's services, which only the cluster may start and stop. */
@@ -48,7 +48,7 @@ export const serviceChecks: readonly Check[] = [
     const reported = cluster ? degradedFindings(facts) : [];
     const findings = wrong.map((reason) => {
       const { evidence, remedy = `see xcat-services in ${reasonsPage}` } = exitReasonFinding(reason, cluster?.node);
-      const isReported = reported.some((one) => one.evidence.includes(evidence));
+      const isReported = reported.some((one) => containsReason(one.evidence, evidence));
       return { ...problem(evidence, remedy), ...(isReported && { sameAs: 'group-degraded' }) };
     });
     return mergeFindings(...findings);

@@ -7,6 +7,7 @@ import {
   ok,
   problem,
   shortListText,
+  unknown,
   warning,
 } from '../../findings/finding';
 import { crmMonCommand, reasonsPage, remedy } from '../../findings/remedy';
@@ -22,11 +23,14 @@ import { type AttributeChange, untrustedNames } from '../../xcat/tables';
 import { valueIfKnown, valueOrSkip } from '../fact';
 import type { TableFacts } from '../facts/xcat';
 import { type Check, check, type Facts, settingsOrSkip, skipIfPassive, skipWithoutTables } from '../queries';
+import { failedRequests, isXcatdFaultReported } from './xcatd-fault';
 
 /** A finding names only this many rows, since a table may have thousands. */
 const shownRows = 5;
 
 const setUpAgain = 'run xcatha-setup on this node again: it corrects tables and boot files without nodeset';
+
+const requestAdvice = remedy`see xcat-services in ${reasonsPage}; see what the cluster does: ${crmMonCommand}`;
 
 /** Checks of xCAT itself, and of the attributes that must name the virtual address. */
 export const xcatChecks: readonly Check[] = [
@@ -37,15 +41,15 @@ export const xcatChecks: readonly Check[] = [
   }),
   check('xcatd-answers', 'xcatd answers, on the right database', (facts) => {
     skipIfPassive(facts);
-    if (!('known' in facts.xcatd))
-      return problem(
-        facts.xcatd.why,
-        remedy`see xcat-services in ${reasonsPage}; see what the cluster does: ${crmMonCommand}`,
-      );
+    if (!('known' in facts.xcatd)) return referToMonitor(problem(facts.xcatd.why, requestAdvice), facts);
     const { engine, host } = facts.xcatd.known;
     const { database } = settingsOrSkip(facts);
     if (parseEngine(engine) === database)
-      return flowControlFinding(facts) ?? ok(`${engine}${host ? ` at ${host}` : ''}`);
+      return mergeFindings(
+        ok(`${engine}${host ? ` at ${host}` : ''}`),
+        otherRequestFinding(facts),
+        flowControlFinding(facts),
+      );
     return problem(
       `xcatd works on ${engine}, the group says ${database}`,
       'check /etc/xcat/cfgloc: this is not the right data',
@@ -114,6 +118,18 @@ export function attributesFinding(facts: Facts, only?: (wrong: AttributeChange) 
     wrong.length > shownRows ? '' : ['for the tables alone:', ...wrong.map((one) => ({ command: commandText(one) }))];
   const evidence = countedList('attributes name a single host, or none', wrong.map(wrongText));
   return (wrong.some(isNeeded) ? problem : warning)(evidence, [setUpAgain, byHand]);
+}
+
+/** xcatd may answer one request and not the next, as when a single table is locked. */
+function otherRequestFinding(facts: Facts): Finding | undefined {
+  const [error] = failedRequests(facts);
+  if (error === undefined) return undefined;
+  return referToMonitor(unknown(`xcatd has answered only some requests: ${error}`, requestAdvice), facts);
+}
+
+/** The monitor looks for the cause of a failed request, so its report is the one to read. */
+function referToMonitor(finding: Finding, facts: Facts): Finding {
+  return isXcatdFaultReported(facts) ? { ...finding, sameAs: 'group-degraded' } : finding;
 }
 
 function flowControlFinding(facts: Facts): Finding | undefined {

@@ -40,6 +40,7 @@ import {
   takeoverObstacles,
 } from '../../../inspection/rules/takeover-obstacles';
 import { groupStartObstacles, unfinishedSetupFinding } from '../../../inspection/rules/unfinished-setup';
+import { isXcatdFaultReported } from '../../../inspection/rules/xcatd-fault';
 import { Deadline } from '../../../ocf/deadline';
 import { ReturnCode } from '../../../ocf/return-codes';
 import { fencingSetting } from '../../../pacemaker/cib';
@@ -191,7 +192,7 @@ export function buildStatusReport(found: StatusFacts) {
     storageProblem: settings && !('known' in storage) ? storage.why : undefined,
     lastMove: move && running && !running.some(({ name }) => name === 'named') ? withoutDnsEvent(move) : move,
     /** Compute nodes that the last outage may have left stuck. They are no fault of the management node, and leave the exit code alone. */
-    stuckBoots: stuckBootReport(found.stuckBoots),
+    stuckBoots: stuckBootReport(stuckBootsWithoutRepeat(found)),
     /** Known only if this node can read the shared directory. */
     lastBackup: found.lastBackup,
     retry: facts && members.length > 0 ? retryState(facts, found) : undefined,
@@ -213,6 +214,13 @@ export function buildStatusReport(found: StatusFacts) {
       ...(facts ? notesOf(facts, found) : []),
     ],
   };
+}
+
+/** Leaves out why xcatd did not list the compute nodes, if the status shows that fault already. */
+function stuckBootsWithoutRepeat(found: StatusFacts): StatusFacts['stuckBoots'] {
+  const { stuckBoots } = found;
+  const hasFailed = 'why' in stuckBoots && stuckBoots.applies !== false;
+  return hasFailed && isXcatdFaultReported(found) ? { why: 'xcatd has not listed them' } : stuckBoots;
 }
 
 /** Whether xcatha-retry.timer clears transient failures. `inactive`: not turned off, but not running here. Undefined: systemd does not say. */
