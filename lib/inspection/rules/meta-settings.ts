@@ -6,6 +6,12 @@ import { type Cib, childrenOf, elementById, findResource, isFalse, isTrue, type 
 
 // The meta attributes by which an administrator stops a resource or takes it from the cluster: where they are set, and how to undo them.
 
+const defaultValues: Readonly<Record<string, string>> = {
+  'is-managed': 'true',
+  maintenance: 'false',
+  'target-role': 'Started',
+};
+
 /**
  * The nvpairs that make a resource unmanaged: its own, and those that it inherits. Only Pacemaker evaluates rules, so a set that has one
  * should be blamed only if nothing else explains the state.
@@ -45,12 +51,17 @@ function resolvedChildren(cib: Cib, parent: XmlElement, name: string): XmlElemen
  * changes the members' own settings only after a question on a terminal.
  */
 export function undoSetting(pair: XmlElement): Remedy {
-  const { id = '', name } = pair.attributes;
+  const { name = '' } = pair.attributes;
   const resource = resourceForShells(pair);
-  if (resource === undefined)
-    return { command: `cibadmin --delete -X ${shellWord(`<nvpair${xmlAttributes({ id })}/>`)}` };
+  if (resource === undefined) return modifyCommand(pair, { value: defaultValues[name] ?? '' });
   if (name === 'is-managed') return { manage: resource };
   return name === 'maintenance' ? { endMaintenance: resource } : { start: resource };
+}
+
+/** The command that sets attributes of one element of the CIB, wherever that is. */
+export function modifyCommand({ name, attributes: { id = '' } }: XmlElement, changes: Record<string, string>): Remedy {
+  const xml = `<${name}${xmlAttributes({ id, ...changes })}/>`;
+  return { command: `cibadmin --modify -X ${shellWord(xml)}` };
 }
 
 /** The id of the resource that has this nvpair, if both shells would change it. pcs edits only the first set of a resource. */

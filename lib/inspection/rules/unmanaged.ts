@@ -2,11 +2,9 @@ import { storageIds } from '../../cluster/state/dependencies';
 import type { ResourceStatus } from '../../cluster/state/status';
 import { distinct, type Finding, warning } from '../../findings/finding';
 import { type Remedy, remedy } from '../../findings/remedy';
-import { shellWord } from '../../host/programs/shell-word';
-import { xmlAttributes } from '../../ocf/xml';
 import { type Cib, descendants, findResource, isFalse } from '../../pacemaker/cib';
 import type { Cluster } from '../facts/cluster';
-import { undoSetting, unmanagingSettings } from './meta-settings';
+import { modifyCommand, undoSetting, unmanagingSettings } from './meta-settings';
 import { cleanupCommands } from './placement-causes';
 
 // Pacemaker says which resources it does not manage. These rules find out why, because each reason has its own remedy.
@@ -97,12 +95,9 @@ function manageCommands(cib: Cib, ids: readonly string[]): Remedy {
 function enableMonitorCommands(cib: Cib, id: string): Remedy[] {
   const resource = findResource(cib, id);
   const operations = resource ? descendants(resource, 'op') : [];
-  const monitors = operations.map(({ attributes }) => attributes).filter(({ name }) => name === 'monitor');
-  if (!monitors.every(({ enabled }) => isFalse(enabled))) return [];
-  return monitors.map((monitor) => {
-    const operation = `<op${xmlAttributes({ id: monitor.id ?? '', enabled: 'true' })}/>`;
-    return { command: `cibadmin --modify -X ${shellWord(operation)}` };
-  });
+  const monitors = operations.filter(({ attributes }) => attributes.name === 'monitor');
+  const areAllDisabled = monitors.every(({ attributes }) => isFalse(attributes.enabled));
+  return areAllDisabled ? monitors.map((monitor) => modifyCommand(monitor, { enabled: 'true' })) : [];
 }
 
 function idsOf(resources: readonly ResourceStatus[]): string[] {
