@@ -74,6 +74,7 @@ import {
 } from './facts/unshared-paths';
 import { localVersions } from './facts/versions';
 import { badFlowControlAddresses, requireXcatd, tableFacts } from './facts/xcat';
+import { isMountedHere } from './rules/mounted-here';
 import { findMandatoryOrder } from './rules/registration';
 import { type Obstacle, takeoverObstacles } from './rules/takeover-obstacles';
 
@@ -464,8 +465,11 @@ export function storageOrSkip(facts: StorageView): StorageFacts {
 
 /** Whether this node cannot see the shared directory because Pacemaker mounts it on the active node only. */
 export function isMountedElsewhere({ settings, storage, cluster, role }: StorageView): boolean {
-  const cib = valueIfKnown(cluster)?.cib;
-  if (!cib || !settings || role === 'active' || valueIfKnown(storage)?.manifest) return false;
+  const here = valueIfKnown(cluster);
+  if (!here || !settings || role === 'active') return false;
+  const seen = valueIfKnown(storage);
+  if (seen && (seen.manifest || isMountedHere(here, settings.directory, seen))) return false;
+  const { cib } = here;
   return findMandatoryOrder(cib, groupId) !== undefined || filesystemResources(cib, settings.directory).length > 0;
 }
 

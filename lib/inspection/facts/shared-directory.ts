@@ -1,10 +1,11 @@
 import { join } from 'node:path';
-import { directoryFacts, freeSpace } from '../../host/storage/directory';
+import { type DirectoryFacts, directoryFacts, freeSpace } from '../../host/storage/directory';
+import { mountOf, readMounts } from '../../host/storage/mounts';
 import { delegationReturns, leaseSeconds, nfsVersion } from '../../host/storage/nfs-statistics';
 import { findNfs4Mount, sharedStorage } from '../../host/storage/storage';
 import type { Deadline } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
-import { readOwner } from '../../resources/shared-data/owner';
+import { type OwnerRecord, readOwner } from '../../resources/shared-data/owner';
 import { recordsDirectory, standardPaths } from '../../xcat/layout';
 import { type DataSetOrigin, dataSetOriginFile, type FileOwners } from '../../xcat/records/data-set-origin';
 import { type Manifest, manifestFile } from '../../xcat/records/manifest';
@@ -13,13 +14,30 @@ import { NotApplicable } from '../fact';
 import { findOwnersCommand, parseOwners } from './node-differences';
 
 /** What is on the shared directory. */
-export type StorageFacts = Awaited<ReturnType<typeof storageFacts>>;
+export interface StorageFacts extends DirectoryFacts {
+  /** Where its file system is mounted. An active node with an earlier release does not report it. */
+  readonly mountPoint?: string | undefined;
+  /** The free space of that file system; 0 if there is no such directory. */
+  readonly freeBytes: number;
+  /** Undefined if the file system has no fixed number of inodes. */
+  readonly freeInodes: number | undefined;
+  /** Undefined unless the directory holds a finished data set. */
+  readonly manifest: Manifest | undefined;
+  /** The node whose set-up or restore has begun the data set, and has not finished it. */
+  readonly unfinishedOn?: string;
+  /** The node from which the data was copied, and who owned its files there. */
+  readonly origin: DataSetOrigin | undefined;
+  /** Which node holds the data, or has last released it. */
+  readonly owner: OwnerRecord | undefined;
+  /** What the set-up has recorded of each node that has joined the data set. */
+  readonly records: readonly NodeRecord[];
+}
 
 /**
  * Looks at the shared directory, without writing to it.
  * @throws Failure `storage-*` when it does not answer.
  */
-export async function storageFacts(directory: string, deadline: Deadline) {
+export async function storageFacts(directory: string, deadline: Deadline): Promise<StorageFacts> {
   // Send one request first, so that only one child blocks if the storage hangs.
   await sharedStorage(directory, deadline).kinds([directory]);
   const facts = await directoryFacts(directory, deadline);
@@ -30,6 +48,7 @@ export async function storageFacts(directory: string, deadline: Deadline) {
   const manifest = unfinishedOn === undefined ? found : undefined;
   return {
     ...facts,
+    mountPoint: mountOf(readMounts(), facts.real)?.mountPoint,
     freeBytes: free.bytes,
     freeInodes: free.inodes,
     manifest,

@@ -45,6 +45,7 @@ const storageShape = fields<StorageFacts>({
   mode: number,
   type: textLine,
   ownFileSystem: optional(textLine),
+  mountPoint: optional(textLine),
   freeBytes: number,
   freeInodes: optional(number),
   manifest: optional(manifestShape),
