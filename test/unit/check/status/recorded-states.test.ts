@@ -87,7 +87,7 @@ test('the advice depends on why the group is unmanaged', async (t) => {
   const unmanaged = (text: string) => text.replace('maintenance-mode="true"', 'maintenance-mode="false"');
   const ofNode = (text: string) => unmanaged(text).replace(/(<node name="mn1"[^>]* maintenance=)"false"/, '$1"true"');
   const noteWith = async (mon) => (await reportsOn(await clusterFrom(t, left, { mon }))).status.notes[0];
-  t.match(await noteWith(unmanaged), /^mn1 has left the cluster .*resource manage g-xcat/);
+  t.match(await noteWith(unmanaged), /^mn1 has left the cluster .*resource manage xcat-vip/);
   t.match(await noteWith(ofNode), /^mn1 has left the cluster .*mn1 is in maintenance.*node ready mn1/);
 });
 

@@ -1,0 +1,156 @@
+import { execFileSync } from 'node:child_process';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { setTimeout as setFileTimeout, test } from 'tap';
+import { readClusterStatus } from '../../lib/cluster/state/status';
+import { findingText } from '../../lib/findings/finding';
+import { commandLines, remedySteps } from '../../lib/findings/remedy';
+import { simulateStart } from '../../lib/inspection/facts/start-forecast';
+import { Deadline } from '../../lib/ocf/deadline';
+import { queryCib } from '../../lib/pacemaker/access';
+import { clusterNodes } from '../../lib/pacemaker/cib';
+import { checked, passiveFacts } from '../unit/check/samples';
+import { statusOf } from '../unit/check/status/support';
+import {
+  all,
+  attribute,
+  cibFile,
+  constraint,
+  type Edit,
+  location,
+  order,
+  property,
+  replace,
+  result,
+  rule,
+  runningCluster,
+  setting,
+  settled,
+} from './takeover-cib';
+
+// What status and check say of a stopped or unmanaged group, beside the real scheduler and shells. This runs inside a node's image.
+setFileTimeout(0);
+
+const pair = runningCluster();
+
+/** Moves the history into the past, so that the group does not seem to be starting. */
+const aged: Edit = (cib) => cib.replace(/last-rc-change="(\d+)"/g, (_, time) => `last-rc-change="${time - 60}"`);
+
+async function reportsOn(text: string) {
+  writeFileSync(cibFile, aged(text));
+  const [cib, situation] = await Promise.all([queryCib({ cibFile }), readClusterStatus({ cibFile })]);
+  const cluster = { cib, situation, node: 'mn1', clusterNodes: clusterNodes(cib), replications: [] };
+  const startForecast = await simulateStart(cluster, Deadline.in(600_000));
+  const facts = await passiveFacts({ cluster: { known: cluster }, forecast: undefined, startForecast });
+  const { notes } = statusOf(facts);
+  const started = checked(facts).find(({ id }) => id === 'group-started');
+  return { situation, notes, status: notes.map(findingText).join('\n'), check: findingText(started) };
+}
+
+const onBoth = (edit: (node: string) => Edit) => all(edit('mn1'), edit('mn2'));
+const banOnBoth = (resource: string) => onBoth((node) => location(`ban-${node}`, resource, '-INFINITY', node));
+const noGateway = rule('needs-gateway', 'rsc="g-xcat"', 'attribute="pingd" operation="not_defined"');
+const defaults = (name: string, value: string) =>
+  replace(
+    '</configuration>',
+    `<rsc_defaults><meta_attributes id="site"><nvpair id="site-default" name="${name}" value="${value}"/></meta_attributes></rsc_defaults>$&`,
+  );
+const withoutScores = replace(/<nvpair id="score-mn\d"[^>]*>/g, '');
+
+const stopped: [Edit, RegExp][] = [
+  [noGateway, /mn1 is banned by the constraint needs-gateway \(by the node attribute pingd\).*mn2 is banned/s],
+  [banOnBoth('xcat-network'), /mn1 is banned by the constraint ban-mn1 \(for xcat-network/],
+  [onBoth((node) => attribute(node, 'standby', 'on')), /mn1 is in standby.*mn2 is in standby/s],
+  [
+    all(attribute('mn2', 'standby', 'on'), location('ban', 'g-xcat', '-INFINITY', 'mn1')),
+    /constraint ban.*mn2 is in standby/s,
+  ],
+  [all(property('stop-all-resources', 'true'), withoutScores), /with stop-all-resources=true/],
+  [all(order('after', 'lustre', 'g-xcat'), setting('lustre', 'target-role', 'Stopped')), /lustre has been stopped/],
+  [defaults('target-role', 'Stopped'), /rsc_defaults has target-role=Stopped/],
+  [constraint('<rsc_ticket id="site-a" rsc="g-xcat" ticket="a" loss-policy="stop"/>'), /the ticket a/],
+  [
+    all(
+      property('node-health-strategy', 'migrate-on-red'),
+      onBoth((node) => attribute(node, '#health-disk', 'red')),
+    ),
+    /#health-disk=red/,
+  ],
+];
+
+test('status and check name what keeps the group stopped, and advise no cleanup', async (t) => {
+  for (const [edit, cause] of stopped) {
+    const { status, check } = await reportsOn(settled(edit(pair)));
+    t.match({ status, check }, { status: cause, check: cause }, String(cause));
+    t.notMatch(status + check, /cleanup/);
+  }
+});
+
+test('a cleanup is advised for a failure only if that keeps the group stopped', async (t) => {
+  const fatal = await reportsOn(settled(result('xcat-db', 'start_0', 6, 'mn1')(pair)));
+  t.match(fatal.status, /^not all resources are started, after failures.*cleanup g-xcat$/);
+  t.match(fatal.check, /see group-failures$/);
+  const recovered = settled(result('xcat-db', 'monitor_20000', 1, 'mn1')(pair));
+  const { status } = await reportsOn(settled(noGateway(recovered)));
+  t.match(status, /needs-gateway/);
+  t.notMatch(status, /cleanup/);
+});
+
+test('a rule that no longer bans a node is not blamed', async (t) => {
+  const { status } = await reportsOn(attribute('mn2', 'pingd', '1')(settled(noGateway(pair))));
+  t.match(status, /^the scheduler would start the management node on mn2[^\n]*$/);
+});
+
+test("the removal of DRBD's own ban is never advised", async (t) => {
+  const fenced = constraint(`<rsc_location id="drbd-fence-by-handler-xcat-drbd-xcat-clone" rsc="drbd-xcat-clone">
+    <rule id="peer" role="Promoted" score="-INFINITY"><expression id="peer-test" attribute="#uname" operation="ne" value="mn1"/></rule></rsc_location>`);
+  const { status, check } = await reportsOn(settled(all(fenced, attribute('mn1', 'standby', 'on'))(pair)));
+  t.match(status, /mn1 is in standby/);
+  t.notMatch(status + check, /delete/);
+});
+
+/** Runs a command line on the CIB, without a terminal. */
+function command(line: string): Edit {
+  return (cib) => {
+    writeFileSync(cibFile, cib);
+    const env = { PATH: '/usr/sbin:/usr/bin', HOME: '/root', CIB_file: cibFile };
+    execFileSync('sh', ['-c', line.replace(/^pcs /, `pcs -f ${cibFile} `)], { env, stdio: 'pipe' });
+    return readFileSync(cibFile, 'utf8');
+  };
+}
+
+const unmanaged: Record<string, Edit> = {
+  'a member': setting('xcat-services', 'is-managed', 'false'),
+  'a member in maintenance, in an unmanaged group': all(
+    setting('xcat-db', 'maintenance', 'true'),
+    setting('g-xcat', 'is-managed', 'no'),
+  ),
+  'a later set of a member': all(setting('xcat-db', 'is-managed', 'false'), setting('xcat-db', 'priority', '1')),
+  'the defaults': defaults('is-managed', 'false'),
+  'the storage and the whole cluster': all(
+    setting('drbd-xcat', 'is-managed', 'false'),
+    property('maintenance-mode', 'true'),
+  ),
+  'a member with its monitors': command('pcs resource unmanage xcat-services --monitor'),
+};
+
+test('after the printed commands of either shell, all resources are managed and monitored', async (t) => {
+  for (const [name, edit] of Object.entries(unmanaged)) {
+    const cib = edit(pair).replace(
+      'cluster_property_set id="options"',
+      'cluster_property_set id="cib-bootstrap-options"',
+    );
+    const { notes } = await reportsOn(cib);
+    const steps = notes.flatMap(({ remedy }) => remedySteps(remedy)).filter((step) => typeof step !== 'string');
+    for (const shell of ['crm', 'pcs'] as const) {
+      const lines = steps.flatMap((step) => commandLines(step, shell));
+      const repaired = all(...lines.map(command))(cib);
+      const { allResources } = (await reportsOn(repaired)).situation;
+      t.strictSame(
+        allResources.filter(({ managed }) => !managed),
+        [],
+        `${name}: ${lines.join('; ')}`,
+      );
+      t.notMatch(repaired, / enabled="false"/);
+    }
+  }
+});
