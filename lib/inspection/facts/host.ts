@@ -10,7 +10,7 @@ import { currentHostname, isHostnamePinned } from '../../host/names/hostname';
 import { readHosts } from '../../host/names/hosts-file';
 import { hostsEncodingProblem, isApplied, missingSettingText, nameSettings } from '../../host/names/name-service';
 import { findDuplicateHost } from '../../host/network/neighbours';
-import { listeningPorts } from '../../host/network/ports';
+import { type ListeningPorts, listeningPorts } from '../../host/network/ports';
 import { run } from '../../host/programs/run';
 import { unitProcesses } from '../../host/programs/unit-processes';
 import { isEnabledAtBoot } from '../../host/programs/units';
@@ -30,7 +30,7 @@ import { unfinishedStartProblem } from '../../resources/services/actions/unfinis
 import { unreadableFiles } from '../../resources/services/boot-access';
 import { catalogue } from '../../resources/services/catalogue';
 import { diagnosesOf } from '../../resources/services/faults/diagnosis-cache';
-import { serviceProblem, watchedServices } from '../../resources/services/monitor/processes';
+import { serviceProblem, type WatchedService, watchedServices } from '../../resources/services/monitor/processes';
 import { exportsSharedPaths } from '../../resources/services/nfs/service';
 import { unitsToDisable } from '../../resources/services/selection';
 import { latestSite, type StartedState, startedState } from '../../resources/services/started-services';
@@ -84,7 +84,8 @@ export async function timeFacts(deadline: Deadline) {
   const args = ['show', '--property=NTPSynchronized', '--value'];
   const answer = await run('timedatectl', args, { deadline, timeoutMs: 5000 });
   const said = answer.code === 0 ? answer.stdout.trim() : '';
-  return { service, synchronised: said === 'yes' ? true : said === 'no' ? false : undefined };
+  const isKnown = said === 'yes' || said === 'no';
+  return { service, synchronised: isKnown ? said === 'yes' : undefined };
 }
 
 const ownDirectory = '/var/lib/xcatha';
@@ -237,28 +238,28 @@ export function hostnameFacts(settings: Settings | undefined) {
 
 const checkersMs = 20_000;
 
+/** A service that the cluster has started on this node. */
+export interface ServiceState {
+  readonly name: WatchedService['name'];
+  /** Its systemd units. */
+  readonly units: readonly string[];
+  /** What is wrong with it. Undefined if it works. */
+  readonly problem: string | undefined;
+  /** Says that it runs on its last accepted configuration, because it has rejected an edit. */
+  readonly notice?: string;
+}
+
 /** The services that xcat-services has started on this node, each with any problem that /proc, its checker or the last request shows. */
-export async function serviceFacts(situation?: ClusterStatus) {
+export async function serviceFacts(situation?: ClusterStatus): Promise<ServiceState[]> {
   const listening = listeningPorts();
   const deadline = Deadline.in(checkersMs);
   const factsOf = (resource: string, known: StartedState) => {
-    const site = latestSite(known);
+    const started = { ...known, site: latestSite(known) };
     const isUnmanaged = situation?.resources.some(({ id, managed }) => id === resource && !managed);
     return watchedServices(known).map(async (service) => {
-      const { name, units } = service;
-      // xcatd may also run outside its unit.
-      const stillStarting = name === 'xcatd' ? undefined : await unfinishedStartProblem(service, deadline);
-      const loss = serviceProblem(service, { ...known, site }, listening) ?? stillStarting;
-      const { down, unanswered, refusal, replaced } = diagnosesOf(resource)[name] ?? {};
-      const rejection =
-        loss && down ? (stillStarting ?? down) : await nextStartProblem(service, site, deadline, refusal);
-      const found = loss ? undefined : (unanswered ?? (await unreadableFiles(service, site, deadline)));
-      // A test that could not run is no problem of the service. The monitor reports it for the resource.
-      const unserved = found?.id === 'service-unchecked' ? undefined : found;
-      // Until a monitor has found the cause of a loss, both are shown.
-      const problems = [down ? undefined : loss, rejection ?? unserved].flatMap((one) => one?.message ?? []);
-      const problem = isUnmanaged ? reasonWhileUnmanaged(problems.join('; '), resource) : problems.join('; ');
-      return { name, units, problem: problem || undefined, ...(replaced && { notice: replaced.message }) };
+      const state = await serviceState(service, resource, started, listening, deadline);
+      if (!isUnmanaged || state.problem === undefined) return state;
+      return { ...state, problem: reasonWhileUnmanaged(state.problem, resource) };
     });
   };
   const facts = await Promise.all(
@@ -269,6 +270,35 @@ export async function serviceFacts(situation?: ClusterStatus) {
   );
   // Until its next start, a resource still lists a service that another resource has taken over.
   return facts.filter(({ name }, at) => facts.findIndex((other) => other.name === name) === at);
+}
+
+/** Combines what /proc and the service's checker show now with what the monitors have found. */
+async function serviceState(
+  service: WatchedService,
+  resource: string,
+  started: StartedState,
+  listening: ListeningPorts,
+  deadline: Deadline,
+): Promise<ServiceState> {
+  const { name, units } = service;
+  // xcatd may also run outside its unit.
+  const stillStarting = name === 'xcatd' ? undefined : await unfinishedStartProblem(service, deadline);
+  const loss = serviceProblem(service, started, listening) ?? stillStarting;
+  const { down, unanswered, refusal, replaced } = diagnosesOf(resource)[name] ?? {};
+  const withProblems = (...problems: readonly ({ readonly message: string } | undefined)[]): ServiceState => {
+    const problem = problems.flatMap((one) => one?.message ?? []).join('; ') || undefined;
+    return { name, units, problem, ...(replaced && { notice: replaced.message }) };
+  };
+  if (loss && down) return withProblems(stillStarting ?? down);
+
+  const rejection = await nextStartProblem(service, started.site, deadline, refusal);
+  // Until a monitor has found the cause of a loss, both are shown.
+  if (loss) return withProblems(loss, rejection);
+
+  const unserved = unanswered ?? (await unreadableFiles(service, started.site, deadline));
+  // A test that could not run is no problem of the service. The monitor reports it for the resource.
+  if (unserved?.id === 'service-unchecked') return withProblems(rejection);
+  return withProblems(rejection ?? unserved);
 }
 
 /** The exported paths of the shared data whose file handles would differ on the other node; undefined if none is exported. */

@@ -1,4 +1,4 @@
-import { existsSync, realpathSync, statSync } from 'node:fs';
+import { existsSync, realpathSync, type Stats, statSync } from 'node:fs';
 import { isBelow } from '../../host/files/paths';
 import { checkPathCanBeShared } from '../../host/storage/attach-detach';
 import { isNetworkMount, mountOf, readMounts, resolveSymlinks } from '../../host/storage/mounts';
@@ -24,9 +24,12 @@ export function localPath(path: string): LocalPath {
   const home = mountOf(all, resolveSymlinks(all, path));
   if (home && isNetworkMount(home)) return { path, kind: 'other', real: path, remoteType: home.type, mounts };
   if (!existsSync(path)) return { path, kind: 'absent', real: path, mounts };
-  const stats = statSync(path);
-  const kind = stats.isDirectory() ? 'directory' : stats.isFile() ? 'file' : 'other';
-  return { path, kind, real: realpathSync(path), mounts };
+  return { path, kind: kindOf(statSync(path)), real: realpathSync(path), mounts };
+}
+
+function kindOf(stats: Stats): LocalPath['kind'] {
+  if (stats.isDirectory()) return 'directory';
+  return stats.isFile() ? 'file' : 'other';
 }
 
 /** Why the shared data cannot be attached at a path, if it cannot. */

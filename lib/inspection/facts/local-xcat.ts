@@ -59,7 +59,12 @@ export function inventoryText(inventory: Inventory | undefined): string {
   const counts = Object.entries(rows).map(([table, count]) => `${table} ${count}`);
   const tables = counts.length === 0 ? '' : ` (rows: ${counts.join(', ')})`;
   const when = changed === undefined ? '' : `; last changed ${changed.slice(0, 16).replace('T', ' ')} UTC`;
-  return `${nodes === 0 ? 'no node' : nodes === 1 ? '1 node' : `${nodes} nodes`} defined${tables}${when}`;
+  return `${nodeCountText(nodes)} defined${tables}${when}`;
+}
+
+function nodeCountText(count: number): string {
+  if (count === 0) return 'no node';
+  return count === 1 ? '1 node' : `${count} nodes`;
 }
 
 export function localDatabaseEngine(): DatabaseEngine | 'other' {

@@ -96,12 +96,7 @@ export async function unsharedPaths(
     if (isBelow(real, inside)) return [];
     // Do not touch the path: unreachable network storage would hang.
     if (isOnOtherStorage(real, shared, mounts)) return [{ namedBy, path, isRemote: true }];
-    const local = tryCall(() => localPath(path), 'ELOOP', 'ENAMETOOLONG');
-    const isShareable =
-      local?.kind === 'directory' ? kind !== 'input' : local?.kind === 'file' && kind === 'configuration';
-    const isData = isShareable && local?.real === path && !generalDirectories.includes(path);
-    const found = isData ? 'data' : local === undefined || local.kind === 'absent' ? 'absent' : 'other';
-    return [{ namedBy, path, isRemote: false, found }];
+    return [{ namedBy, path, isRemote: false, found: localContent(path, kind) }];
   };
   const named = places.flatMap((place) =>
     outside(place).filter(({ found }) => !(place.mayBeElsewhere && found === 'absent')),
@@ -111,6 +106,16 @@ export async function unsharedPaths(
     .flatMap(outside)
     .filter(({ path, found }) => found === undefined || (found !== 'absent' && localPath(path).kind === 'directory'));
   return [...named, ...linked];
+}
+
+/** What this node has at a path that xCAT uses. `data` is what could be shared as it is. */
+function localContent(path: string, use: ConfiguredPath['kind']): 'data' | 'absent' | 'other' {
+  const local = tryCall(() => localPath(path), 'ELOOP', 'ENAMETOOLONG');
+  if (local === undefined || local.kind === 'absent') return 'absent';
+  if (local.real !== path || generalDirectories.includes(path)) return 'other';
+  const isDataDirectory = local.kind === 'directory' && use !== 'input';
+  const isConfigurationFile = local.kind === 'file' && use === 'configuration';
+  return isDataDirectory || isConfigurationFile ? 'data' : 'other';
 }
 
 /** Missing files are left to `missingFiles`, and those below `alike` are left out. Throws system errors. */

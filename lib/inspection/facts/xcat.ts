@@ -5,15 +5,24 @@ import type { Deadline } from '../../ocf/deadline';
 import { isRowEnabled, type Row, siteOf } from '../../xcat/client';
 import { xcatdUnit } from '../../xcat/layout';
 import { readServerTables } from '../../xcat/references/corrections';
+import type { TableRows } from '../../xcat/references/rows';
+
+/** The rows of xCAT's tables, by the name of the table. These three are always present. */
+export interface TableFacts extends TableRows {
+  /** The global settings, one to a row. */
+  readonly site: readonly Row[];
+  /** The networks, with the servers that their nodes use. */
+  readonly networks: readonly Row[];
+  /** The rules that say who may send which request. */
+  readonly policy: readonly Row[];
+}
 
 /** The tables that name the management node, as xcatd gives them. @throws Error where it does not run here; Failure as readTable. */
-export async function tableFacts(deadline: Deadline) {
+export async function tableFacts(deadline: Deadline): Promise<TableFacts> {
   requireXcatd();
   const tables = await readServerTables(deadline);
   return { ...tables, site: tables.site ?? [], networks: tables.networks ?? [], policy: tables.policy ?? [] };
 }
-
-export type TableFacts = Awaited<ReturnType<typeof tableFacts>>;
 
 /** @throws Error unless xcatd runs on this node, since xCAT's commands would only wait for it. */
 export function requireXcatd(): void {

@@ -43,23 +43,37 @@ export function handlerFindings(
   const { resource, clone } = replication;
   const { options, crmHandler: handler, version } = configuration;
   const [command] = options['fence-peer'] ?? [];
-  const isNine = version?.startsWith('9') ?? false;
-  const quorum = isNine && ignoresQuorum(cib) ? ', which needs two_node or a quorum device' : '';
-  const fitting = adviceForDrbdVersion(version, (major) => `"${fenceHandlers(major)[0]}"`);
-  const setHandler = `set the handler fence-peer ${fitting} on both nodes${quorum}`;
+  const setHandler = setHandlerAdvice(cib, version);
   if (command === undefined)
     return [problem(`${resource} has no fence-peer handler`, clone ? setHandler : promotableCloneAdvice(resource))];
   const findings = node === site.node ? hostFindings(node, command, configuration) : [];
   if (!handler) return findings;
-  if (version !== undefined && handler.program.includes('crm-fence-peer.9') !== isNine)
+
+  if (!fitsVersion(handler, version))
     findings.push(problem(`the fence-peer handler of ${resource} is not for DRBD ${version}`, setHandler));
-  if (handler.target === undefined ? !clone : !findResource(cib, handler.target)) {
-    const lack = handler.target === undefined ? `no clone manages ${resource}` : `there is no ${handler.target}`;
-    const advice = clone ? `give it --master-id ${clone.id}` : promotableCloneAdvice(resource);
-    findings.push(problem(`DRBD's fence-peer handler fails, because ${lack}, so DRBD would not be promoted`, advice));
-  }
+  const withoutTarget = missingTargetFinding(cib, replication, handler);
   const waiting = peerTimeoutFinding(site, handler, clone && operationTimeoutMs(cib, clone.primitive, 'promote'));
-  return waiting ? [...findings, waiting] : findings;
+  return [...findings, withoutTarget, waiting].filter((finding) => finding !== undefined);
+}
+
+function setHandlerAdvice(cib: Cib, version: string | undefined): string {
+  const quorum = version?.startsWith('9') && ignoresQuorum(cib) ? ', which needs two_node or a quorum device' : '';
+  const fitting = adviceForDrbdVersion(version, (major) => `"${fenceHandlers(major)[0]}"`);
+  return `set the handler fence-peer ${fitting} on both nodes${quorum}`;
+}
+
+/** DRBD 8.4 and 9 each have their own handler. Either may be right while the version is unknown. */
+function fitsVersion({ program }: CrmHandler, version: string | undefined): boolean {
+  return version === undefined || program.includes('crm-fence-peer.9') === version.startsWith('9');
+}
+
+/** The handler needs a clone to constrain: the one that its option names, or else the one that manages the resource. */
+function missingTargetFinding(cib: Cib, { resource, clone }: Replication, { target }: CrmHandler): Finding | undefined {
+  const found = target === undefined ? clone : findResource(cib, target);
+  if (found) return undefined;
+  const lack = target === undefined ? `no clone manages ${resource}` : `there is no ${target}`;
+  const advice = clone ? `give it --master-id ${clone.id}` : promotableCloneAdvice(resource);
+  return problem(`DRBD's fence-peer handler fails, because ${lack}, so DRBD would not be promoted`, advice);
 }
 
 /** Words an advice for the module's major version, or for both where the kernel has no module. */

@@ -27,23 +27,33 @@ export function operationProblems(cib: Cib): { readonly resource: string; readon
   return [...resourceDefinitions, disk].flatMap(({ name, actions }) => {
     const resource = findResource(cib, name);
     if (!resource) return [];
-    const operations = enabledOperations(resource);
-    const stall = (durationMs(nvpairValues(resource, 'instance_attributes').stall_timeout ?? '') ?? 0) / 1000;
-    return actions.flatMap((action) => {
-      const isMonitor = action.name === 'monitor';
-      if (!isMonitor && action.name !== 'start' && action.name !== 'stop') return [];
-      const what = isMonitor ? `monitor of depth ${action.depth ?? 0}` : action.name;
-      const own = operations.filter((operation) => isOperationFor(operation, action));
-      if (isMonitor && own.length === 0) return [{ resource: name, fault: `has no ${what}` }];
-      const timeouts = own.length === 0 ? [usual] : own.map(({ attributes }) => attributes.timeout ?? usual);
-      const needed =
-        isMonitor || name === vip.name ? action.timeout : Math.max(action.timeout, stall + beyondStallSeconds);
-      // A timeout of 0, or one that cannot be parsed, counts as unlimited.
-      return timeouts
-        .filter((timeout) => (durationMs(timeout) || Number.POSITIVE_INFINITY) < needed * 1000)
-        .map((timeout) => ({ resource: name, fault: `${what} has ${timeout}, advised ${needed}s` }));
-    });
+    return actions
+      .filter((action) => ['start', 'stop', 'monitor'].includes(action.name))
+      .flatMap((action) => actionFaults(resource, action, usual))
+      .map((fault) => ({ resource: name, fault }));
   });
+}
+
+/** What is wrong with a resource's operations for one action. `usual` is the timeout of those that have none. */
+function actionFaults(resource: XmlElement, action: AdvertisedAction, usual: string): string[] {
+  const isMonitor = action.name === 'monitor';
+  const what = isMonitor ? `monitor of depth ${action.depth ?? 0}` : action.name;
+  const operations = enabledOperations(resource).filter((operation) => isOperationFor(operation, action));
+  if (isMonitor && operations.length === 0) return [`has no ${what}`];
+
+  const timeouts = operations.length === 0 ? [usual] : operations.map(({ attributes }) => attributes.timeout ?? usual);
+  const needed = neededSeconds(resource, action);
+  // A timeout of 0, or one that cannot be parsed, counts as unlimited.
+  return timeouts
+    .filter((timeout) => (durationMs(timeout) || Number.POSITIVE_INFINITY) < needed * 1000)
+    .map((timeout) => `${what} has ${timeout}, advised ${needed}s`);
+}
+
+/** A start or stop must outlast stall_timeout, except those of xcat-vip. */
+function neededSeconds(resource: XmlElement, action: AdvertisedAction): number {
+  if (action.name === 'monitor' || resource.attributes.id === vip.name) return action.timeout;
+  const stallMs = durationMs(nvpairValues(resource, 'instance_attributes').stall_timeout ?? '') ?? 0;
+  return Math.max(action.timeout, stallMs / 1000 + beyondStallSeconds);
 }
 
 /** The timeout of an operation that does not recur. */

@@ -2,7 +2,7 @@ import { type DrbdClone, fencePeerBanId, isPromoted, promotionScore } from '../.
 import { groupBans } from '../../cluster/state/group';
 import type { ResourceStatus } from '../../cluster/state/status';
 import { type Finding, listText, mergeFindings, problem, unknown } from '../../findings/finding';
-import { crmMonCommand, onlyIf, remedy } from '../../findings/remedy';
+import { crmMonCommand, onlyIf, type Remedy, remedy } from '../../findings/remedy';
 import { type DrbdPeer, isInSync } from '../../host/storage/drbd';
 import { isDisabled } from '../../pacemaker/cib';
 import { valueIfKnown } from '../fact';
@@ -17,16 +17,38 @@ import { manageRemedy } from './unmanaged';
 
 export const drbdGuide = 'docs/guide/drbd.md';
 
-type DrbdCopy = ReturnType<typeof copyOn>;
+/** A node's copy, as this node sees it. */
+interface DrbdCopy {
+  readonly node: string;
+  /** Primary or Secondary. Undefined if the copy cannot be seen from here. */
+  readonly role: string | undefined;
+  /** The state of its disk, such as UpToDate. Undefined if the copy cannot be seen from here. */
+  readonly disk: string | undefined;
+  /** The id of the constraint by which DRBD has fenced it. */
+  readonly fencedBy: string | undefined;
+}
 
 /** A resource as `status` and `check` show it. */
-export function replicationReport(cluster: Cluster, replication: Replication) {
+export interface ReplicationReport {
+  /** DRBD's name for it. */
+  readonly resource: string;
+  /** DRBD's connection state, or Down if the resource is down on this node, or Unknown. */
+  readonly connection: string;
+  /** Whether both copies are connected and up to date. */
+  readonly inSync: boolean;
+  /** The progress of a synchronisation that is under way. */
+  readonly percent: number | undefined;
+  /** Why I/O is suspended on this node, if it is. */
+  readonly suspended: string | undefined;
+  readonly copies: readonly DrbdCopy[];
+}
+
+export function replicationReport(cluster: Cluster, replication: Replication): ReplicationReport {
   const state = valueIfKnown(replication.state);
   const link = linkTo(cluster, replication, cluster.node);
   return {
     resource: replication.resource,
-    /** DRBD's connection state, or Down if the resource is down on this node, or Unknown. */
-    connection: link?.connection ?? (state ? 'StandAlone' : 'known' in replication.state ? 'Down' : 'Unknown'),
+    connection: link?.connection ?? stateWithoutPeer(replication),
     inSync: state !== undefined && link !== undefined && isInSync(state, link),
     percent: link?.percent,
     suspended: state?.suspended,
@@ -34,7 +56,12 @@ export function replicationReport(cluster: Cluster, replication: Replication) {
   };
 }
 
-export function replicationText(report: ReturnType<typeof replicationReport>): string {
+function stateWithoutPeer({ state }: Replication): string {
+  if (!('known' in state)) return 'Unknown';
+  return state.known ? 'StandAlone' : 'Down';
+}
+
+export function replicationText(report: ReplicationReport): string {
   const { resource, connection, inSync, percent, suspended, copies } = report;
   const words: Record<string, string> = {
     Connected: inSync ? 'in sync' : 'connected, not in sync',
@@ -115,14 +142,16 @@ function judgeCopy(cluster: Cluster, replication: Replication, node: string): Fi
 }
 
 function suspendedFinding(resource: string, node: string, reason: string): Finding {
+  return problem(`I/O on DRBD ${resource} is suspended on ${node} (${reason})`, resumeAdvice(resource, node, reason));
+}
+
+function resumeAdvice(resource: string, node: string, reason: string): Remedy {
+  if (reason.includes('fencing'))
+    return remedy`DRBD waits until its fence-peer handler has fenced the other copy; if that lasts, see the handler's messages and the fencing history: ${{ command: 'journalctl -g crm-fence-peer' }} ${{ command: "stonith_admin --history '*' --verbose" }}`;
+  if (reason !== 'user') return 'restore the connection to a node with current data';
   // The command also ends a wait for fencing, after which both copies could be written to.
   const isByHand = `drbdadm status ${resource} | grep -qE 'suspended:user( |$)'`;
-  const advice = reason.includes('fencing')
-    ? remedy`DRBD waits until its fence-peer handler has fenced the other copy; if that lasts, see the handler's messages and the fencing history: ${{ command: 'journalctl -g crm-fence-peer' }} ${{ command: "stonith_admin --history '*' --verbose" }}`
-    : reason === 'user'
-      ? remedy`when the work is done, on ${node}: ${onlyIf(isByHand, `drbdadm resume-io ${resource}`, 'it is not suspended only by hand')}`
-      : 'restore the connection to a node with current data';
-  return problem(`I/O on DRBD ${resource} is suspended on ${node} (${reason})`, advice);
+  return remedy`when the work is done, on ${node}: ${onlyIf(isByHand, `drbdadm resume-io ${resource}`, 'it is not suspended only by hand')}`;
 }
 
 function stoppedFinding(cluster: Cluster, clone: DrbdClone, node: string): Finding | undefined {
@@ -232,14 +261,10 @@ function linkTo(cluster: Cluster, { state }: Replication, node: string): DrbdPee
   return named ?? (peers.length === 1 ? peers[0] : undefined);
 }
 
-/**
- * A node's copy, as this node sees it. `role` and `disk` are undefined where it cannot be seen from here. `fencedBy`: the id of the
- * constraint by which DRBD has fenced it.
- */
-function copyOn(cluster: Cluster, replication: Replication, node: string) {
+function copyOn(cluster: Cluster, replication: Replication, node: string): DrbdCopy {
   const link = linkTo(cluster, replication, node);
-  const view =
-    node === cluster.node ? valueIfKnown(replication.state) : link?.connection === 'Connected' ? link : undefined;
+  const peer = link?.connection === 'Connected' ? link : undefined;
+  const view = node === cluster.node ? valueIfKnown(replication.state) : peer;
   const fencedBy = replication.clone && fencePeerBanId(cluster.cib, replication.clone, node);
   return { node, role: view?.role, disk: view?.disk, fencedBy };
 }

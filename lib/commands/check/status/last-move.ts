@@ -112,81 +112,175 @@ export function lastMove(
   const own = history.filter(
     ({ resource }) => members.includes(resource) || milestones.some(([id]) => id === resource),
   );
-  const is = (one: OperationRecord, task: string, resource: string) => one.task === task && one.resource === resource;
-  // The log has a gap before Pacemaker started on this node, during which the group may have run anywhere.
-  const began = notices.findLast((one) => one.what === 'began' && one.at <= at && one.at >= at - windowSeconds);
-  const previous = latestOperation(own.filter((one) => is(one, 'start', first) && one.code === 0 && one.ended < at));
-  // If this node was down at the time of the start, the active node may have been restarted too.
-  const rejoin = notices.find((one) => one.what === 'began' && one.at > at);
-  const restart = (rejoin && unloggedJoin(active, at, history, notices)) ?? 0;
-  const isRecent = (time: number) => time <= at && time >= Math.max(began?.at ?? at - windowSeconds, restart);
-  const registered = notices.findLast(
-    (one) => one.what === 'registered' && isRecent(one.at) && one.at >= (previous?.since ?? 0),
-  );
-  const before = (time: number) => isRecent(time) && time >= (registered?.at ?? previous?.since ?? 0);
-  const failures = own.filter((one) => hasFailed(one) && before(one.since));
-  // A node on which the group started only in part was never the active one.
-  const wasThere = (node: string) => {
-    const ends = own.filter((one) => one.resource === last && one.node === node);
-    return ends.length === 0 || ends.some((one) => one.task === 'stop' && isRecent(one.since));
-  };
-  const move = (from: string | undefined, why: string, beginning: readonly MoveEvent[]): LastMove => {
+  const arrival: Arrival = { active, at, history, own, notices };
+  const period = periodBefore(arrival);
+  const clues = cluesIn(period, arrival);
+  const toMove = ({ from, why, beginning }: Explanation): LastMove => {
     const begun = beginning.length > 0 ? beginning : [{ event: 'begun', at, exact }];
     return { at, from, to: active, why, course: [...begun, ...milestonesOf(history, active, at)] };
   };
+
+  const fenced = [...fencing, ...loggedFencing(notices)].find((event) =>
+    isTakeoverFencing(event, arrival, period, clues),
+  );
+  if (fenced) return toMove(explainFencing(fenced, history, notices));
+  const explanation = explainEnabling(arrival, period, clues) ?? explainStopOrFailure(arrival, clues);
+  if (explanation) return toMove(explanation);
+  if (period.registered) return withoutDnsEvent(toMove({ why: 'first start after the set-up', beginning: [] }));
+  return toMove({ why: unknownCauseText(period, logNode), beginning: [] });
+}
+
+/** The start that is to be explained, and what is on record. */
+interface Arrival {
+  /** The node on which the group has started. */
+  readonly active: string;
+  /** Unix time at which that start began. */
+  readonly at: number;
+  /** The operations of all resources. */
+  readonly history: readonly OperationRecord[];
+  /** Those of the management node's resources. */
+  readonly own: readonly OperationRecord[];
+  readonly notices: readonly LogEvent[];
+}
+
+/** The period in which the cause of a start must lie, and the events that limit it. */
+interface Period {
+  /** The group's previous successful start, on any node. */
+  readonly previous: OperationRecord | undefined;
+  /** Pacemaker's start on this node shortly before. Until then the log has a gap, during which the group may have run anywhere. */
+  readonly began: LogEvent | undefined;
+  /** Pacemaker's next start on this node, which may have been down when the group started. */
+  readonly rejoin: LogEvent | undefined;
+  /** Unix time at which Pacemaker started on the active node while this one was down, or 0. */
+  readonly restart: number;
+  /** The registration of the group, if it has not run between that and this start. */
+  readonly registered: LogEvent | undefined;
+  /** Whether a time is shortly before the start, with no gap in the records between them. */
+  isRecent(time: number): boolean;
+  /** Whether a time is recent, and not before the previous start or the registration. */
+  includes(time: number): boolean;
+}
+
+/** What has happened to the group in that period. */
+interface Clues {
+  readonly failures: readonly OperationRecord[];
+  /** The last stop of the group on a node that was active. */
+  readonly stop: OperationRecord | undefined;
+  /** The last failure on the active node, other than that of a start. */
+  readonly failureHere: OperationRecord | undefined;
+  /** Unix time before which no fencing or request is the cause: that is too long ago, or the group has run since. */
+  readonly earliest: number;
+}
+
+interface Explanation extends Pick<LastMove, 'from' | 'why'> {
+  /** The events before the first start. */
+  readonly beginning: readonly MoveEvent[];
+}
+
+/** The first resource's start begins that of the group, and its stop ends that of the group. */
+function groupOperations({ own }: Arrival, task: 'start' | 'stop'): OperationRecord[] {
+  return own.filter((one) => one.task === task && one.resource === first);
+}
+
+function periodBefore(arrival: Arrival): Period {
+  const { active, at, history, notices } = arrival;
+  const began = notices.findLast((one) => one.what === 'began' && one.at <= at && one.at >= at - windowSeconds);
+  const previous = latestOperation(groupOperations(arrival, 'start').filter((one) => one.code === 0 && one.ended < at));
+  const rejoin = notices.find((one) => one.what === 'began' && one.at > at);
+  const restart = (rejoin && unloggedJoin(active, at, history, notices)) ?? 0;
+  const isRecent = (time: number) => time <= at && time >= Math.max(began?.at ?? at - windowSeconds, restart);
+
+  const previousAt = previous?.since ?? 0;
+  const registered = notices.findLast((one) => one.what === 'registered' && isRecent(one.at) && one.at >= previousAt);
+  const includes = (time: number) => isRecent(time) && time >= (registered?.at ?? previousAt);
+  return { previous, began, rejoin, restart, registered, isRecent, includes };
+}
+
+function cluesIn(period: Period, arrival: Arrival): Clues {
+  const { active, at, own } = arrival;
+  // A node on which the group started only in part was never the active one.
+  const wasOnActiveNode = ({ node }: OperationRecord) => {
+    const ends = own.filter((one) => one.resource === last && one.node === node);
+    return ends.length === 0 || ends.some((one) => one.task === 'stop' && period.isRecent(one.since));
+  };
   // After a longer pause the group may have run on a node whose history is gone.
   const mayCount = ({ node, ended }: OperationRecord) => node !== active || ended >= at - pauseSeconds;
-  const stop = latestOperation(
-    own.filter((one) => is(one, 'stop', first) && before(one.since) && wasThere(one.node) && mayCount(one)),
+
+  const stops = groupOperations(arrival, 'stop').filter((one) => period.includes(one.since));
+  const stop = latestOperation(stops.filter(wasOnActiveNode).filter(mayCount));
+  const failures = own.filter((one) => hasFailed(one) && period.includes(one.since));
+  const failureHere = latestOperation(
+    failures.filter((one) => one.node === active && one.task !== 'start' && mayCount(one)),
   );
-  const here = latestOperation(failures.filter((one) => one.node === active && one.task !== 'start' && mayCount(one)));
-  // A stop or a failure after a fencing shows that the group has run again since, so that fencing is not the cause.
-  const since = Math.max(at - fencingSeconds, previous?.since ?? 0, stop?.since ?? 0, here?.since ?? 0);
-  const hasJoinedAfter = (time: number) => notices.some((one) => one.what === 'began' && one.at > time);
-  // The fencing of a passive node explains nothing.
-  const mayHaveBeenActive = (target: string, fencedAt: number): boolean => {
-    // The log of a node that has joined since does not cover this start.
-    if (rejoin) return previous?.node === target && previous.since >= restart && fencedAt >= at - pauseSeconds;
-    if (!previous || previous.node === target || hasJoinedAfter(previous.since)) return true;
-    return own.some((one) => is(one, 'stop', first) && one.since > previous.since && one.since <= at);
-  };
-  const fenced = [...fencing, ...loggedFencing(notices)].find(({ target, status, at: text }) => {
-    const ended = parseCrmTime(text);
-    // If the target has run an operation since it was fenced, it had rejoined, and this start was not a takeover from it.
-    const isBack = history.some((one) => one.node === target && one.since > ended && one.since <= at);
-    return (
-      target !== active &&
-      status === 'success' &&
-      ended <= at &&
-      ended >= since &&
-      !isBack &&
-      mayHaveBeenActive(target, ended)
-    );
-  });
-  if (fenced) return move(...explainFencing(fenced, history, notices));
-  // What happened while the group was disabled did not cause its start.
-  const lastEvent = Math.max(since, ...failures.map((one) => one.since));
-  if (notices.some((one) => one.what === 'enabled' && before(one.at) && one.at >= lastEvent)) {
-    const beginning = stop ? explainDeparture(stop, active, own, failures, notices)[1] : [];
-    return move(stop?.node, 'started by an administrator or by a restore', beginning);
-  }
+  const signsOfLife = [period.previous, stop, failureHere].map((one) => one?.since ?? 0);
+  return { failures, stop, failureHere, earliest: Math.max(at - fencingSeconds, ...signsOfLife) };
+}
+
+/** Whether the start was a takeover from the target of this fencing. */
+function isTakeoverFencing(event: FencingEvent, arrival: Arrival, period: Period, { earliest }: Clues): boolean {
+  const { active, at, history } = arrival;
+  const { target, status } = event;
+  if (target === active || status !== 'success') return false;
+  const fencedAt = parseCrmTime(event.at);
+  const isInTime = fencedAt >= earliest && fencedAt <= at;
+  const hadRejoined = history.some((one) => one.node === target && one.since > fencedAt && one.since <= at);
+  return isInTime && !hadRejoined && mayHaveBeenActive(target, fencedAt, arrival, period);
+}
+
+/** The fencing of a passive node explains nothing. */
+function mayHaveBeenActive(target: string, fencedAt: number, arrival: Arrival, period: Period): boolean {
+  const { at, notices } = arrival;
+  const { previous, rejoin, restart } = period;
+  // The log of a node that has joined since does not cover this start.
+  if (rejoin) return previous?.node === target && previous.since >= restart && fencedAt >= at - pauseSeconds;
+  if (!previous || previous.node === target) return true;
+  const hasLogGap = notices.some((one) => one.what === 'began' && one.at > previous.since);
+  return hasLogGap || groupOperations(arrival, 'stop').some((one) => one.since > previous.since && one.since <= at);
+}
+
+/** Explains a start that was asked for. What happened while the group was disabled did not cause it. */
+function explainEnabling(
+  arrival: Arrival,
+  period: Period,
+  { failures, stop, earliest }: Clues,
+): Explanation | undefined {
+  const lastEvent = Math.max(earliest, ...failures.map((one) => one.since));
+  const wasEnabled = arrival.notices.some(
+    (one) => one.what === 'enabled' && period.includes(one.at) && one.at >= lastEvent,
+  );
+  if (!wasEnabled) return undefined;
+  const beginning = stop ? explainDeparture(stop, arrival, failures).beginning : [];
+  return { from: stop?.node, why: 'started by an administrator or by a restore', beginning };
+}
+
+function explainStopOrFailure(arrival: Arrival, { failures, stop, failureHere }: Clues): Explanation | undefined {
+  const { active } = arrival;
+  const failureElsewhere = latestOperation(failures.filter(({ node }) => node !== active));
   // A failure here after the last stop means that the group had already arrived, and was then restarted in place.
-  const restarted = here !== undefined && here.since > (stop?.since ?? 0);
-  const elsewhere = latestOperation(failures.filter(({ node }) => node !== active));
+  const wasRestarted = failureHere !== undefined && failureHere.since > (stop?.since ?? 0);
   // The group left this node, and came back because it could not start on the other one.
-  const cameBack = stop?.node === active && elsewhere !== undefined && elsewhere.since > stop.since;
-  if (stop && !restarted && !cameBack) {
-    const [why, beginning] = explainDeparture(stop, active, own, failures, notices);
-    return move(stop.node, stop.node === active ? `restarted in place: ${why}` : why, beginning);
+  const cameBack = stop?.node === active && failureElsewhere !== undefined && failureElsewhere.since > stop.since;
+
+  if (stop && !wasRestarted && !cameBack) {
+    const departure = explainDeparture(stop, arrival, failures);
+    return stop.node === active ? asRestart(departure, active) : departure;
   }
-  if (here) return move(active, `restarted in place: ${failureText(here)}`, [failed(here)]);
-  if (elsewhere) return move(undefined, failureText(elsewhere), [failed(elsewhere)]);
-  if (registered) return withoutDnsEvent(move(undefined, 'first start after the set-up', []));
+  if (failureHere) return asRestart(explainFailure(failureHere), active);
+  return failureElsewhere && explainFailure(failureElsewhere);
+}
+
+function explainFailure(failure: OperationRecord): Explanation {
+  return { why: failureText(failure), beginning: [failed(failure)] };
+}
+
+function asRestart({ why, beginning }: Explanation, node: string): Explanation {
+  return { from: node, why: `restarted in place: ${why}`, beginning };
+}
+
+function unknownCauseText({ rejoin, began }: Period, logNode: string): string {
   const logStart = rejoin ?? began;
-  const gap = logStart
-    ? `before Pacemaker started on ${logNode} (${localTimeText(logStart.at)})`
-    : 'that led to this start';
-  return move(undefined, `cause unknown: nothing is on record ${gap}`, []);
+  if (!logStart) return 'cause unknown: nothing is on record that led to this start';
+  return `cause unknown: nothing is on record before Pacemaker started on ${logNode} (${localTimeText(logStart.at)})`;
 }
 
 /**
@@ -250,32 +344,51 @@ function explainFencing(
   event: FencingEvent,
   history: readonly OperationRecord[],
   notices: readonly LogEvent[],
-): [from: string | undefined, why: string, beginning: readonly MoveEvent[]] {
-  const { target, action, by, client } = event;
+): Explanation {
+  const { target, client } = event;
   const whole = parseCrmTime(event.at);
   const logged = notices.find((one) => one.what === 'fenced' && one.subject === target && Math.abs(one.at - whole) < 2);
   const at = logged?.at ?? whole;
-  const ofTarget = notices.filter((one) => one.subject === target && one.at <= at);
-  // A confirmation may come hours after the loss.
-  const joined = ofTarget.findLast(({ what }) => what === 'joined')?.at ?? 0;
-  const isRelated = (time: number) => (isManualFence(event) ? time > joined : isShortlyBefore(time, at));
-  const noticeOf = (what: LogEvent['what']) => ofTarget.findLast((one) => one.what === what && isRelated(one.at));
-  const failure = failureBehind(target, at, history);
-  const reason = wasUnseen(target, at, notices) ? unseenReason : noticeOf('unclean')?.details?.[0];
+  const related = noticesLeadingTo(event, at, notices);
+  const unclean = related.findLast(({ what }) => what === 'unclean');
+  const reason = wasUnseen(target, at, notices) ? unseenReason : unclean?.details?.[0];
   // Every fenced node is logged as lost, so that is the cause only if nothing else is on record, and the node did not ask itself.
   const hasLeft = reason === undefined ? !relay.test(client) : lostReason.test(reason);
-  const lost = hasLeft ? noticeOf('lost') : undefined;
-  const stated = reason?.replace(activeReason, 'it had left the cluster while resources ran on it') ?? 'cause unknown';
-  const ownReason = failure ? failureText(failure) : lost ? 'contact with it was lost' : stated;
+  const lost = hasLeft ? related.findLast(({ what }) => what === 'lost') : undefined;
+  const cause = fencingCause(failureBehind(target, at, history), lost, reason);
+
+  const beginning = [...cause.beginning, { event: 'fenced', at, exact: logged?.exact ?? false }];
+  if (reason === unseenReason)
+    return { why: `the cluster started without ${target}, which ${fencingText(event)}`, beginning };
   const isRequested = !(controller.test(client) || relay.test(client) || isManualFence(event));
-  const why = isRequested ? `${client} asked for it` : ownReason;
-  const what = isManualFence(event)
-    ? `was confirmed to be off by an administrator (${crmTimeText(event.at)})`
-    : `was fenced (${action}${by === '' ? '' : ` by ${by}`}, ${crmTimeText(event.at)})`;
-  const beginning = failure ? [failed(failure)] : lost ? [{ event: 'lost', at: lost.at, exact: lost.exact }] : [];
-  const course = [...beginning, { event: 'fenced', at, exact: logged?.exact ?? false }];
-  if (reason === unseenReason) return [undefined, `the cluster started without ${target}, which ${what}`, course];
-  return [target, `${target} ${what}: ${why}`, course];
+  const why = isRequested ? `${client} asked for it` : cause.why;
+  return { from: target, why: `${target} ${fencingText(event)}: ${why}`, beginning };
+}
+
+/** The notices about the target that belong to its fencing at time `at`. A confirmation may come hours after the loss. */
+function noticesLeadingTo(event: FencingEvent, at: number, notices: readonly LogEvent[]): LogEvent[] {
+  const ofTarget = notices.filter((one) => one.subject === event.target && one.at <= at);
+  if (!isManualFence(event)) return ofTarget.filter((one) => isShortlyBefore(one.at, at));
+  const joined = ofTarget.findLast(({ what }) => what === 'joined')?.at ?? 0;
+  return ofTarget.filter((one) => one.at > joined);
+}
+
+/** Why the cluster has fenced a node: for a failure, for its loss, or else for the scheduler's `reason`. */
+function fencingCause(
+  failure: OperationRecord | undefined,
+  lost: LogEvent | undefined,
+  reason: string | undefined,
+): Explanation {
+  if (failure) return explainFailure(failure);
+  if (lost) return { why: 'contact with it was lost', beginning: [{ event: 'lost', at: lost.at, exact: lost.exact }] };
+  const stated = reason?.replace(activeReason, 'it had left the cluster while resources ran on it');
+  return { why: stated ?? 'cause unknown', beginning: [] };
+}
+
+function fencingText(event: FencingEvent): string {
+  const { action, by, at } = event;
+  if (isManualFence(event)) return `was confirmed to be off by an administrator (${crmTimeText(at)})`;
+  return `was fenced (${action}${by === '' ? '' : ` by ${by}`}, ${crmTimeText(at)})`;
 }
 
 /** Whether a node had not joined between the start of Pacemaker here and time `at`. The scheduler does not always log that reason. */
@@ -302,24 +415,21 @@ function isShortlyBefore(time: number, fencedAt: number): boolean {
 }
 
 /** Returns why the group left a node that was not fenced, and the events before the next start. */
-function explainDeparture(
-  stop: OperationRecord,
-  to: string,
-  history: readonly OperationRecord[],
-  failures: readonly OperationRecord[],
-  notices: readonly LogEvent[],
-): [why: string, beginning: readonly MoveEvent[]] {
-  const asked = firstStopOf(history, stop);
+function explainDeparture(stop: OperationRecord, arrival: Arrival, failures: readonly OperationRecord[]): Explanation {
+  const { active: to, own, notices } = arrival;
+  const asked = firstStopOf(own, stop);
   // The cause lies just before the first stop: a later event cannot have triggered it, and an older one had already been handled.
   const isCause = (time: number) => time <= asked.since + 1 && time >= asked.since - causeSeconds;
   const failure = latestOperation(failures.filter(({ node, ended }) => node === stop.node && isCause(ended)));
   const request = notices.findLast((one) => isCause(one.at) && requestText(one, stop.node, to) !== undefined);
   const stopped = moveEventOf('stopped', stop);
-  if (failure && !(request && request.at > failure.ended)) return [failureText(failure), [failed(failure), stopped]];
-  return [
-    (request && requestText(request, stop.node, to)) ?? `cause unknown: it was stopped cleanly on ${stop.node}`,
-    [moveEventOf('asked', { ...asked, ended: asked.since }), stopped],
-  ];
+  if (failure && !(request && request.at > failure.ended))
+    return { from: stop.node, why: failureText(failure), beginning: [failed(failure), stopped] };
+  return {
+    from: stop.node,
+    why: (request && requestText(request, stop.node, to)) ?? `cause unknown: it was stopped cleanly on ${stop.node}`,
+    beginning: [moveEventOf('asked', { ...asked, ended: asked.since }), stopped],
+  };
 }
 
 /** Returns the first stop in the unbroken sequence of stops that ends with `next`. */

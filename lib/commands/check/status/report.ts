@@ -9,19 +9,32 @@ import {
   latestOperation,
   type OperationRecord,
 } from '../../../cluster/state/history';
-import { clusterLog, emptyLog, mergeHistory } from '../../../cluster/state/log';
-import { failedActionText, isInTransition, type NodeStatus, whyStateUnknown } from '../../../cluster/state/status';
+import { type ClusterLog, clusterLog, emptyLog, mergeHistory } from '../../../cluster/state/log';
+import {
+  type FencingEvent,
+  failedActionText,
+  isInTransition,
+  type NodeStatus,
+  whyStateUnknown,
+} from '../../../cluster/state/status';
 import { unitFindings } from '../../../features/units/checks';
 import { unitStates } from '../../../features/units/resources';
 import { addHeading, distinct, type Finding, mergeFindings } from '../../../findings/finding';
 import { remedy } from '../../../findings/remedy';
 import { actionWaitTexts } from '../../../host/action-waits';
 import { isActive } from '../../../host/programs/units';
-import { fact, NotApplicable, once, runQueries, valueIfKnown, valueOrSkip } from '../../../inspection/fact';
+import { type Fact, fact, NotApplicable, once, runQueries, valueIfKnown, valueOrSkip } from '../../../inspection/fact';
 import type { Cluster } from '../../../inspection/facts/cluster';
+import type { ServiceState } from '../../../inspection/facts/host';
 import { savedOrLocalSite } from '../../../inspection/facts/local-xcat';
 import { requireXcatd } from '../../../inspection/facts/xcat';
-import { factQueries, isGroupInTransition, isMountedElsewhere, settingsOrSkip } from '../../../inspection/queries';
+import {
+  type Facts,
+  factQueries,
+  isGroupInTransition,
+  isMountedElsewhere,
+  settingsOrSkip,
+} from '../../../inspection/queries';
 import { notInCorosyncFinding, unlistedNodes } from '../../../inspection/rules/cluster';
 import { failedDeviceFindings } from '../../../inspection/rules/failed-devices';
 import { groupCleanupAdvice } from '../../../inspection/rules/group-state';
@@ -30,6 +43,7 @@ import { probeFinding } from '../../../inspection/rules/placement-causes';
 import {
   onlineReplicaFindings,
   outdatedReplicaFinding,
+  type ReplicationReport,
   replicationReport,
 } from '../../../inspection/rules/replication';
 import { isStartRuledOut, isStoppedByFailures, startObstacles } from '../../../inspection/rules/start-obstacles';
@@ -48,13 +62,15 @@ import { distinctEvents, isManualFence } from '../../../pacemaker/fencing/histor
 import { readFencing } from '../../../pacemaker/fencing/topology';
 import { crmTimeText, localTimeText } from '../../../pacemaker/time';
 import { verdictFactQueries } from '../../../readiness/check';
+import type { Readiness } from '../../../readiness/verdict';
 import { currentRetryText } from '../../../resources/services/actions/with-retries';
 import { packagesText } from '../../../resources/services/required/required-services';
+import type { OwnerRecord } from '../../../resources/shared-data/owner';
 import { unbootedNodes } from '../../../xcat/client';
-import { lastBackupFile } from '../../../xcat/records/last-backup';
+import { type LastBackup, lastBackupFile } from '../../../xcat/records/last-backup';
 import { withFullExitReasons } from '../full-exit-reasons';
-import { findStuckBoots, stuckBootReport } from '../stuck-boots';
-import { publishedMoves, recordedMove, withoutDnsEvent } from './last-move';
+import { findStuckBoots, type StuckBoots, stuckBootReport } from '../stuck-boots';
+import { type LastMove, publishedMoves, recordedMove, withoutDnsEvent } from './last-move';
 
 /** The overall timeout for gathering the status. */
 const statusMs = 45_000;
@@ -68,18 +84,131 @@ export type GroupState = 'running' | 'partly' | 'stopped' | 'unregistered' | 'un
 /** Something that blocks the cluster, and what to do about it. */
 type Note = Pick<Finding, 'evidence' | 'remedy'>;
 
-/** Everything that `status` shows. */
-export type StatusReport = ReturnType<typeof buildStatusReport>;
+/** A resource of the management node. */
+interface MemberReport {
+  readonly id: string;
+  /** Pacemaker's word for its state, such as Started or Stopping. Unknown if it was unmanaged when its node left. */
+  readonly role: string;
+  readonly node: string | undefined;
+  /** Unix time at which it finished starting on that node. Undefined if a reload hides the start. */
+  readonly since: number | undefined;
+  readonly managed: boolean;
+}
+
+/** The resource of one of the site's own units. */
+interface UnitReport extends Pick<MemberReport, 'id' | 'role' | 'node'> {
+  /** The name of the systemd unit. */
+  readonly unit: string;
+  /** Whether its failures move the management node. */
+  readonly critical: boolean;
+}
+
+/** Compute nodes that the last outage may have left stuck. The lists are undefined if xCAT cannot tell. */
+interface StuckBootReport {
+  /** The nodes that probably need a reset. */
+  readonly toReset: readonly string[] | undefined;
+  /** The nodes that may still be working. */
+  readonly toInspect: readonly string[] | undefined;
+  readonly findings: readonly Finding[];
+}
+
+/** Everything that `status` shows. The names of the fields are the published keys of its JSON. */
+export interface StatusReport {
+  /** This node's name in the cluster. */
+  readonly thisNode: string | undefined;
+  readonly state: GroupState;
+  /** Why the state is unknown, if it is. */
+  readonly clusterProblem: string | undefined;
+  /** The node on which all resources are started. */
+  readonly activeNode: string | undefined;
+  /** Unix time at which the first resource was started on the active node. `members` shows later restarts. */
+  readonly since: number | undefined;
+  /** The virtual IP address. */
+  readonly address: string | undefined;
+  /** The management node's host name. */
+  readonly hostname: string | undefined;
+  /** The cluster's nodes, each with its state in words. */
+  readonly nodes: readonly { readonly name: string; readonly state: string }[];
+  /** Whether each passive node can take over. */
+  readonly readiness: readonly Readiness[];
+  /** Whether the management node runs, and a passive node is ready. */
+  readonly canFailOver: boolean;
+  /** The resources of the management node, in start order. */
+  readonly members: readonly MemberReport[];
+  readonly units: readonly UnitReport[];
+  /** This node's services, if it is the active node. */
+  readonly services: readonly ServiceState[];
+  /** The shared directory. */
+  readonly directory: string | undefined;
+  /** Which node holds the data, or has last released it. */
+  readonly owner: Pick<OwnerRecord, 'node' | 'state'> | undefined;
+  /** Pacemaker mounts the directory on the active node only, so this one sees neither the data nor its owner. */
+  readonly mountedElsewhere: boolean;
+  /** The DRBD resources below the group. */
+  readonly replication: readonly ReplicationReport[];
+  /** Why the shared directory cannot be read, if it cannot. */
+  readonly storageProblem: string | undefined;
+  /** How the group came to its node. Undefined if it is stopped or leaving. */
+  readonly lastMove: LastMove | undefined;
+  /** These are no fault of the management node, and leave the exit code alone. */
+  readonly stuckBoots: StuckBootReport | undefined;
+  /** Known only if this node can read the shared directory. */
+  readonly lastBackup: LastBackup | undefined;
+  /** Whether xcatha-retry.timer clears transient failures. `inactive`: it is not turned off, but does not run here. */
+  readonly retry: 'on' | 'off' | 'inactive' | undefined;
+  /** The cluster's fencing history, newest first. */
+  readonly fencing: readonly FencingEvent[];
+  /** Resources that run and report that they are degraded. */
+  readonly degraded: readonly string[];
+  /** Actions that have failed since the last cleanup. */
+  readonly failures: readonly string[];
+  /** What blocks the cluster, such as an agent that is retrying or an administrator's setting. */
+  readonly notes: readonly Note[];
+}
+
+/** The facts that `status` has in common with `check`. */
+type CommonFacts = Pick<
+  Facts,
+  | 'cluster'
+  | 'settings'
+  | 'storage'
+  | 'role'
+  | 'services'
+  | 'roleServices'
+  | 'atWork'
+  | 'unfinished'
+  | 'removing'
+  | 'corosync'
+  | 'fenceTraits'
+  | 'forecast'
+  | 'startForecast'
+>;
 
 /** The facts from which the report is built. */
-export type StatusFacts = Awaited<ReturnType<typeof statusFacts>>;
+export interface StatusFacts extends CommonFacts {
+  /** The last verdicts of the passive nodes. */
+  readonly readiness: readonly Readiness[];
+  /** What an agent on this node is retrying. */
+  readonly retrying: Fact<string | undefined>;
+  /** What the starts and stops on this node are waiting for. */
+  readonly actionWaits: Fact<readonly string[]>;
+  /** Whether xcatha-retry.timer runs on this node. Undefined if systemd does not say. */
+  readonly isRetryTimerActive: Fact<boolean | undefined>;
+  /** Undefined if there was none, or its record cannot be read here. */
+  readonly lastBackup: LastBackup | undefined;
+  /** The cluster's log on this node. */
+  readonly log: ClusterLog;
+  /** How the group last came to each node, as that node has published it. */
+  readonly moves: Map<string, LastMove> | undefined;
+  /** The compute nodes whose boot the last outage may have cut off. */
+  readonly stuckBoots: Fact<StuckBoots>;
+}
 
 /** Gathers the facts for the status, and changes nothing. Only `withBoots` sends a request to xcatd. Never throws. */
-export async function statusFacts({ withBoots = false } = {}) {
+export async function statusFacts({ withBoots = false } = {}): Promise<StatusFacts> {
   const deadline = Deadline.in(statusMs);
   const site = factQueries(deadline);
   const { cluster, registered, storage } = site;
-  /** The cluster's log on this node. */
   const log = once(async () => {
     const here = valueIfKnown(await cluster());
     return here ? clusterLog(here.cib, new Date()) : emptyLog;
@@ -99,9 +228,7 @@ export async function statusFacts({ withBoots = false } = {}) {
     forecast: site.forecast,
     startForecast: site.startForecast,
     ...verdictFactQueries(site, deadline),
-    /** What an agent on this node is retrying. */
     retrying: fact(currentRetryText),
-    /** What the starts and stops on this node are waiting for. */
     actionWaits: fact(actionWaitTexts),
     isRetryTimerActive: fact(() => isActive('xcatha-retry.timer', deadline)),
     lastBackup: once(async () => {
@@ -133,98 +260,102 @@ export async function statusFacts({ withBoots = false } = {}) {
 }
 
 /** Builds the report from the facts. Never throws. */
-export function buildStatusReport(found: StatusFacts) {
-  const { cluster, settings, log, storage } = found;
-  const facts = valueIfKnown(cluster);
-  const retrying = valueIfKnown(found.retrying);
+export function buildStatusReport(found: StatusFacts): StatusReport {
+  const { settings, storage, readiness } = found;
+  const cluster = valueIfKnown(found.cluster);
+  const situation = cluster?.situation;
   const owner = valueIfKnown(storage)?.owner;
-  const history = mergeHistory(facts ? endedOperations(facts.cib) : [], log);
-  const situation = facts?.situation;
-  // `since` is the Unix time at which the resource finished starting on its current node. It is undefined if a reload hides the start.
-  const members = (situation?.resources ?? []).map(({ id, role, nodes: [node], managed }) => {
-    const isSettled = node !== undefined && role !== 'Unknown' && !isInTransition({ role });
-    return { id, role, node, since: isSettled ? startOf(history, id, node) : undefined, managed };
-  });
-  const activeNode = situation?.activeNode;
-  // The group's node, even if not all resources are started.
-  const place = activeNode ?? members[0]?.node;
-  const doubt = situation && whyStateUnknown(situation);
-  const fencing = distinctEvents(situation?.fencing ?? []);
-  const starts = members.flatMap(({ since }) => since ?? []);
-  const state = doubt ? 'unknown' : groupStateOf(facts);
-  const noAnswer = 'known' in cluster ? (facts ? undefined : 'no cluster software on this node') : cluster.why;
-  const { failed = [], degraded = [] } = facts ? groupFailures(facts) : {};
-  const { running, missing = [] } = valueIfKnown(found.roleServices) ?? {};
-  const isStaying = facts && place !== undefined && !isLeaving(facts, place, history);
-  const move = isStaying ? recordedMove(facts, log, place, found.moves) : undefined;
+  const history = mergeHistory(cluster ? endedOperations(cluster.cib) : [], found.log);
+  const members = memberReports(cluster, history);
+  const state = groupStateOf(cluster);
   return {
-    /** This node's name in the cluster. */
-    thisNode: facts?.node,
+    thisNode: cluster?.node,
     state,
-    /** Why the state is unknown, if it is. */
-    clusterProblem: doubt ?? noAnswer,
-    activeNode,
-    /** Unix time at which the first resource was started on the active node. `members` shows later restarts. */
-    since: state === 'running' && starts.length > 0 ? Math.min(...starts) : undefined,
+    clusterProblem: clusterProblem(found),
+    activeNode: situation?.activeNode,
+    since: state === 'running' ? earliestStart(members) : undefined,
     address: settings?.ip,
     hostname: settings?.hostname,
     nodes: (situation?.nodes ?? []).map((node) => ({ name: node.name, state: nodeState(node) })),
-    /** Whether each passive node can take over. */
-    readiness: found.readiness,
-    canFailOver: state === 'running' && found.readiness.some((one) => one.state === 'ready'),
+    readiness,
+    canFailOver: state === 'running' && readiness.some((one) => one.state === 'ready'),
     members,
-    /** The site's own units. */
-    units: (facts ? unitStates(facts.cib, facts.situation) : []).map(({ id, name, critical, role, node }) => ({
-      id,
-      unit: name,
-      critical,
-      role,
-      node,
-    })),
-    /** This node's services, if it is the active node. */
+    units: unitReports(cluster),
     services: valueIfKnown(found.services) ?? [],
     directory: settings?.directory,
     owner: owner && { node: owner.node, state: owner.state },
-    /** Pacemaker mounts the directory on the active node only, so this one sees neither the data nor its owner. */
     mountedElsewhere: isMountedElsewhere(found),
-    replication: facts?.replications.map((one) => replicationReport(facts, one)) ?? [],
-    /** Why the shared directory cannot be read, if it cannot. */
-    storageProblem: settings && !('known' in storage) ? storage.why : undefined,
-    lastMove: move && running && !running.some(({ name }) => name === 'named') ? withoutDnsEvent(move) : move,
-    /** Compute nodes that the last outage may have left stuck. They are no fault of the management node, and leave the exit code alone. */
+    replication: cluster?.replications.map((one) => replicationReport(cluster, one)) ?? [],
+    storageProblem: settings && 'why' in storage ? storage.why : undefined,
+    lastMove: cluster && moveToCurrentNode(cluster, found, history),
     stuckBoots: stuckBootReport(stuckBootsWithoutRepeat(found)),
-    /** Known only if this node can read the shared directory. */
     lastBackup: found.lastBackup,
-    retry: facts && members.length > 0 ? retryState(facts, found) : undefined,
-    /** The cluster's fencing history, newest first. */
-    fencing,
-    /** Resources that run and report that they are degraded. */
-    degraded: degraded.map(({ resource, node, reason }) => `${resource} on ${node}: ${reason}`),
-    /** Actions that have failed since the last cleanup. */
-    failures: [
-      ...failed.map((one) => `${crmTimeText(one.at)}: ${failedActionText(one)}`),
-      ...(facts ? overwrittenFailures(facts, history) : []),
-    ],
-    /** What blocks the cluster, such as an agent that is retrying or an administrator's setting. */
-    notes: [
-      ...interruptedRun(found),
-      ...(missing.length > 0 ? [{ evidence: `this node lacks ${packagesText(missing)}` }] : []),
-      ...(retrying === undefined ? [] : [{ evidence: `the agent on this node is retrying: ${retrying}` }]),
-      ...(valueIfKnown(found.actionWaits) ?? []).map((evidence) => ({ evidence })),
-      ...(facts ? notesOf(facts, found) : []),
-    ],
+    retry: cluster && retryState(cluster, found),
+    fencing: distinctEvents(situation?.fencing ?? []),
+    degraded: degradedTexts(cluster),
+    failures: failureTexts(cluster, history),
+    notes: statusNotes(found),
   };
 }
 
+function clusterProblem({ cluster }: StatusFacts): string | undefined {
+  if (!('known' in cluster)) return cluster.why;
+  return cluster.known ? whyStateUnknown(cluster.known.situation) : 'no cluster software on this node';
+}
+
+function memberReports(cluster: Cluster | undefined, history: readonly OperationRecord[]): MemberReport[] {
+  if (!cluster) return [];
+  return cluster.situation.resources.map(({ id, role, nodes: [node], managed }) => {
+    const isSettled = node !== undefined && role !== 'Unknown' && !isInTransition({ role });
+    return { id, role, node, since: isSettled ? startOf(history, id, node) : undefined, managed };
+  });
+}
+
+function earliestStart(members: readonly MemberReport[]): number | undefined {
+  const starts = members.flatMap(({ since }) => since ?? []);
+  return starts.length > 0 ? Math.min(...starts) : undefined;
+}
+
+function unitReports(cluster: Cluster | undefined): UnitReport[] {
+  const states = cluster ? unitStates(cluster.cib, cluster.situation) : [];
+  return states.map(({ id, name, critical, role, node }) => ({ id, unit: name, critical, role, node }));
+}
+
+/** How the group came to its node, even if not all resources are started there yet. */
+function moveToCurrentNode(
+  cluster: Cluster,
+  found: StatusFacts,
+  history: readonly OperationRecord[],
+): LastMove | undefined {
+  const { activeNode, resources } = cluster.situation;
+  const node = activeNode ?? resources[0]?.nodes[0];
+  if (node === undefined || isLeaving(cluster, node, history)) return undefined;
+  const move = recordedMove(cluster, found.log, node, found.moves);
+  const hasNoDns = valueIfKnown(found.roleServices)?.running.every(({ name }) => name !== 'named');
+  return move && hasNoDns ? withoutDnsEvent(move) : move;
+}
+
+function degradedTexts(cluster: Cluster | undefined): string[] {
+  if (!cluster) return [];
+  return groupFailures(cluster).degraded.map(({ resource, node, reason }) => `${resource} on ${node}: ${reason}`);
+}
+
+function failureTexts(cluster: Cluster | undefined, history: readonly OperationRecord[]): string[] {
+  if (!cluster) return [];
+  const recorded = groupFailures(cluster).failed.map((one) => `${crmTimeText(one.at)}: ${failedActionText(one)}`);
+  return [...recorded, ...overwrittenFailures(cluster, history)];
+}
+
 /** Leaves out why xcatd did not list the compute nodes, if the status shows that fault already. */
-function stuckBootsWithoutRepeat(found: StatusFacts): StatusFacts['stuckBoots'] {
+function stuckBootsWithoutRepeat(found: StatusFacts): Fact<StuckBoots> {
   const { stuckBoots } = found;
   const hasFailed = 'why' in stuckBoots && stuckBoots.applies !== false;
   return hasFailed && isXcatdFaultReported(found) ? { why: 'xcatd has not listed them' } : stuckBoots;
 }
 
-/** Whether xcatha-retry.timer clears transient failures. `inactive`: not turned off, but not running here. Undefined: systemd does not say. */
-function retryState({ cib }: Cluster, { isRetryTimerActive }: StatusFacts): 'on' | 'off' | 'inactive' | undefined {
+/** Undefined if the group is not registered, or systemd does not say. */
+function retryState({ cib, situation }: Cluster, { isRetryTimerActive }: StatusFacts): StatusReport['retry'] {
+  if (situation.resources.length === 0) return undefined;
   if (retryableIds(cib).length === 0) return 'off';
   const runs = valueIfKnown(isRetryTimerActive);
   if (runs === undefined) return undefined;
@@ -264,21 +395,40 @@ function startOf(history: readonly OperationRecord[], resource: string, node: st
 }
 
 function groupStateOf(cluster: Cluster | undefined): GroupState {
-  if (!cluster) return 'unknown';
+  if (!cluster || whyStateUnknown(cluster.situation)) return 'unknown';
   const { resources, activeNode, absentNode } = cluster.situation;
   if (resources.length === 0) return 'unregistered';
   if (activeNode !== undefined) return 'running';
   return !absentNode && resources.some(({ nodes }) => nodes.length > 0) ? 'partly' : 'stopped';
 }
 
-function nodeState({ online, standby, maintenance, unclean, isUnseen }: NodeStatus): string {
-  const words = [
-    unclean ? `${isUnseen ? 'offline' : 'failed'}, not yet known to be off` : online ? 'online' : 'offline',
-  ];
-  return [...words, ...(standby ? ['in standby'] : []), ...(maintenance ? ['in maintenance'] : [])].join(', ');
+function nodeState(node: NodeStatus): string {
+  const words = [membershipText(node)];
+  if (node.standby) words.push('in standby');
+  if (node.maintenance) words.push('in maintenance');
+  return words.join(', ');
 }
 
-function notesOf(cluster: Cluster, found: StatusFacts): Note[] {
+function membershipText({ online, unclean, isUnseen }: NodeStatus): string {
+  if (unclean) return `${isUnseen ? 'offline' : 'failed'}, not yet known to be off`;
+  return online ? 'online' : 'offline';
+}
+
+/** What blocks the cluster: first what only this node knows, then what the cluster shows. */
+function statusNotes(found: StatusFacts): Note[] {
+  const cluster = valueIfKnown(found.cluster);
+  const missing = valueIfKnown(found.roleServices)?.missing ?? [];
+  const retrying = valueIfKnown(found.retrying);
+  return [
+    ...interruptedRun(found),
+    ...(missing.length > 0 ? [{ evidence: `this node lacks ${packagesText(missing)}` }] : []),
+    ...(retrying === undefined ? [] : [{ evidence: `the agent on this node is retrying: ${retrying}` }]),
+    ...(valueIfKnown(found.actionWaits) ?? []).map((evidence) => ({ evidence })),
+    ...(cluster ? clusterNotes(cluster, found) : []),
+  ];
+}
+
+function clusterNotes(cluster: Cluster, found: StatusFacts): Note[] {
   const { resources } = cluster.situation;
   const general = [
     ...groupStartObstacles(cluster, found),

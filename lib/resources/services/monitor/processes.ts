@@ -17,7 +17,7 @@ import { diagnoseService, type ServiceFacts } from './diagnosis';
 export const evaluationMs = 2000;
 
 /** `wasIdle`: the resource's state does not list it yet. */
-type WatchedService = ServiceInstance & { readonly wasIdle?: boolean };
+export type WatchedService = ServiceInstance & { readonly wasIdle?: boolean };
 
 /** The expected state of a resource on this node. `database` is the engine from the parameter of that name. */
 export interface MonitoredState extends StartedState {
