@@ -20,7 +20,7 @@ function withUnit(local: object, { role = 'Started', constraints = unitOrder + u
           .replace('</resources>', `<primitive id="${unitId}" class="systemd" type="slurmctld"/></resources>`)
           .replace('</constraints>', `${constraints}</constraints>`),
       mon: (mon: string) =>
-        mon.replace('</resources>', `<resource id="${unitId}" role="${role}"/></resources>${failures}`),
+        mon.replace('</resources>', `<resource id="${unitId}" role="${role}" managed="true"/></resources>${failures}`),
     },
   };
 }
