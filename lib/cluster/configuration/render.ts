@@ -257,20 +257,36 @@ function resourceScope({ id, type, params, operations }: Resource, format?: Form
  */
 export function fillTemplate(text: string, scope: Scope, quote: (value: string) => string, file: string): string {
   const mistake = (line: number, problem: string) => new Failure('bad-template', `${file} line ${line}: ${problem}`);
-  const fill = (nodes: readonly Node[], known: Scope): string =>
-    nodes.map((node) => (typeof node === 'string' ? node : fillTag(node, known))).join('');
-  const fillTag = ({ kind, name, line, body }: Tag, known: Scope): string => {
-    if (!Object.hasOwn(known, name)) throw mistake(line, `{{${name}}} is not a known variable here`);
-    const value = known[name];
-    if (kind === 'if') return (Array.isArray(value) ? value.length > 0 : value) ? fill(body, known) : '';
-    if (kind === 'each') {
-      if (!Array.isArray(value)) throw mistake(line, `{{#each ${name}}}: ${name} is not a list`);
-      return value.map((item: Scope) => fill(body, { ...known, ...item })).join('');
-    }
-    if (typeof value !== 'string') throw mistake(line, `{{${name}}} is not a text value`);
-    return quote(value);
-  };
-  return fill(parse(text, mistake), scope);
+  return fillNodes(parse(text, mistake), scope, { quote, mistake });
+}
+
+/** Makes the error for a problem in a line of the template. */
+type Mistake = (line: number, problem: string) => Failure;
+
+/** What stays the same while one template is filled. */
+interface Filling {
+  readonly quote: (value: string) => string;
+  readonly mistake: Mistake;
+}
+
+function fillNodes(nodes: readonly Node[], scope: Scope, filling: Filling): string {
+  return nodes.map((node) => (typeof node === 'string' ? node : fillTag(node, scope, filling))).join('');
+}
+
+function fillTag({ kind, name, line, body }: Tag, scope: Scope, filling: Filling): string {
+  const { quote, mistake } = filling;
+  if (!Object.hasOwn(scope, name)) throw mistake(line, `{{${name}}} is not a known variable here`);
+  const value = scope[name];
+  if (kind === 'if') {
+    const isSet = Array.isArray(value) ? value.length > 0 : Boolean(value);
+    return isSet ? fillNodes(body, scope, filling) : '';
+  }
+  if (kind === 'each') {
+    if (!Array.isArray(value)) throw mistake(line, `{{#each ${name}}}: ${name} is not a list`);
+    return value.map((item: Scope) => fillNodes(body, { ...scope, ...item }, filling)).join('');
+  }
+  if (typeof value !== 'string') throw mistake(line, `{{${name}}} is not a text value`);
+  return quote(value);
 }
 
 interface Tag {
@@ -286,7 +302,7 @@ type Node = Tag | string;
 const tagPattern =
   /(?<=^|\n)[ \t]*\{\{(?<alone>!(?:(?!\}\}).)*|#\w+\s+[^{}]*|\/\w+)\}\}[ \t]*(?:\n|$)|\{\{(?<inline>!(?:(?!\}\}).)*|[^{}]*)\}\}/gs;
 
-function parse(text: string, mistake: (line: number, problem: string) => Failure): Node[] {
+function parse(text: string, mistake: Mistake): Node[] {
   const root: Node[] = [];
   const open: Tag[] = [];
   let at = 0;
@@ -296,20 +312,24 @@ function parse(text: string, mistake: (line: number, problem: string) => Failure
     at = match.index + match[0].length;
     const line = text.slice(0, match.index).split('\n').length;
     const tag = (match.groups?.alone ?? match.groups?.inline ?? '').trim();
-    const [, kind, name = tag] = /^#(if|each)\s+([\w-]+)$/.exec(tag) ?? [];
     if (tag.startsWith('!')) continue;
     if (tag.startsWith('/')) {
       if (open.pop()?.kind !== tag.slice(1)) throw mistake(line, `{{${tag}}} has no matching opening tag`);
-    } else if (/^[\w-]+$/.test(name)) {
-      const node: Tag = { kind: (kind ?? 'value') as Tag['kind'], name, line, body: [] };
-      body.push(node);
-      if (kind !== undefined) open.push(node);
-    } else {
-      throw mistake(line, `{{${tag}}} is not a valid tag`);
+      continue;
     }
+    const node = parseTag(tag, line, mistake);
+    body.push(node);
+    if (node.kind !== 'value') open.push(node);
   }
-  const left = open.at(-1);
-  if (left) throw mistake(left.line, `{{#${left.kind}}} is never closed`);
+  const unclosed = open.at(-1);
+  if (unclosed) throw mistake(unclosed.line, `{{#${unclosed.kind}}} is never closed`);
   root.push(text.slice(at));
   return root;
+}
+
+/** Reads a tag that inserts a value or opens a block. */
+function parseTag(tag: string, line: number, mistake: Mistake): Tag {
+  const [, kind = 'value', name = tag] = /^#(if|each)\s+([\w-]+)$/.exec(tag) ?? [];
+  if (!/^[\w-]+$/.test(name)) throw mistake(line, `{{${tag}}} is not a valid tag`);
+  return { kind: kind as Tag['kind'], name, line, body: [] };
 }
