@@ -19,24 +19,28 @@ export function groupFailures({ cib, situation }: { readonly cib: Cib; readonly 
   const history = endedOperations(cib);
   const published = publishedDegradedResults(cib);
   const ids = [...situation.resources.map(({ id }) => id), ...storageIds(cib)];
-  const own = situation.failures.filter(({ resource }) => ids.includes(resource));
-  const recorded = own.filter(({ code }) => code === ReturnCode.degraded);
-  const current = recorded.filter((one) => !isFailureOutdated(one, history) && !isReplaced(one, cib));
+  const ofGroup = situation.failures.filter(({ resource }) => ids.includes(resource));
+  const recorded = ofGroup.filter(({ code }) => code === ReturnCode.degraded);
+  const current = recorded.filter((result) => !isFailureOutdated(result, history) && !isReplaced(result, cib));
   const degraded = situation.resources.flatMap(({ id, nodes, managed }) => {
     // The cluster also keeps the last result of a formerly active node. Maintenance erases the results that have superseded one.
-    const said = [...published, ...(managed ? current : [])].filter(
+    const reported = [...published, ...(managed ? current : [])].filter(
       ({ resource, node }) => resource === id && nodes.includes(node),
     );
     // A monitor's attribute is newer than its result on record, and both monitors may report the same fault.
-    const isRepeated = (one: DegradedResult, earlier: DegradedResult) =>
-      one.interval === earlier.interval || idOfReason(one.reason) === idOfReason(earlier.reason);
-    const results = said.filter((one, at) => !said.slice(0, at).some((earlier) => isRepeated(one, earlier)));
-    return managed ? results : results.map((one) => ({ ...one, reason: reasonWhileUnmanaged(one.reason, id) }));
+    const isRepeated = (result: DegradedResult, earlier: DegradedResult) =>
+      result.interval === earlier.interval || idOfReason(result.reason) === idOfReason(earlier.reason);
+    const results = reported.filter(
+      (result, at) => !reported.slice(0, at).some((earlier) => isRepeated(result, earlier)),
+    );
+    return managed
+      ? results
+      : results.map((result) => ({ ...result, reason: reasonWhileUnmanaged(result.reason, id) }));
   });
-  const failed = own.filter((one) => !recorded.includes(one));
+  const failed = ofGroup.filter((failure) => !recorded.includes(failure));
   const counts = failCounts(cib).filter(
     ({ resource, node }) =>
-      ids.includes(resource) && !failed.some((one) => one.resource === resource && one.node === node),
+      ids.includes(resource) && !failed.some((failure) => failure.resource === resource && failure.node === node),
   );
   return { failed, counts, degraded };
 }

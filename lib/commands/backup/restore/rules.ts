@@ -74,8 +74,8 @@ function unmountedProblem({ options, cluster, storage, hadDrbd }: RestoreTarget)
     return problem(evidence, `mount the new storage there${otherwise}`);
   }
   const [node] = situation.allResources
-    .filter((one) => one.id === resource && isStarted(one))
-    .flatMap((one) => one.nodes);
+    .filter((status) => status.id === resource && isStarted(status))
+    .flatMap((status) => status.nodes);
   if (node !== undefined) return problem(evidence, `${resource} has mounted the storage on ${node}: run this there`);
   if (hasDiskResource(cib)) {
     // A stop of xcat-disk would fail while mkfs has the device.
