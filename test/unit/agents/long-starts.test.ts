@@ -42,13 +42,8 @@ async function node(t: Test) {
     if (args[0] !== 'show' || !mn1.systemd.running().includes('chrony')) return answer;
     return chrony.hangs ? 'ActiveState=activating\nJob=42\n' : 'ActiveState=active\nJob=\n';
   };
-  const mn1 = machine(t, { files, units, programs: { systemctl } });
+  const mn1 = machine(t, { files, units, programs: { systemctl }, simulatedTime: true });
   t.strictSame(await mn1.run(sharedData, 'start', { directory: '/shared', links: '/etc/xcat' }), success);
-  // An agent exits without waiting for the programs that it has given up on. Here their time limits would keep the test running.
-  const timers = t.capture(globalThis, 'setTimeout', setTimeout);
-  t.teardown(() => {
-    for (const { returned } of timers()) returned.unref();
-  });
   /** A monitor has left a child behind that has waited for the storage for so long. Returns its pid. */
   const storageStandsStill = (seconds: number) => {
     const pid = mn1.systemd.begin('dd', 4_999_999);

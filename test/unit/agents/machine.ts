@@ -15,6 +15,7 @@ import { runAction } from '../../../lib/ocf/dispatch';
 import type { ParameterTable } from '../../../lib/ocf/parameters';
 import { configReaderMain } from '../../../lib/resources/services/faults/configuration';
 import { sourceTree } from '../support';
+import { SimulatedTime } from './simulated-time';
 import { Systemd, type Units } from './systemd';
 
 /** A simulated program. It returns its stdout, a full result, undefined for success without output, or null if it runs until it is killed. */
@@ -30,6 +31,8 @@ export interface MachineOptions {
   readonly files?: Readonly<Record<string, string>>;
   readonly programs?: Readonly<Record<string, Program>>;
   readonly units?: Units;
+  /** Also simulates the timers, for tests of time limits. Otherwise only sleeps take no real time. */
+  readonly simulatedTime?: boolean;
 }
 
 /** A simulated machine. */
@@ -73,7 +76,7 @@ const unrecordedCommands = [
  * Creates a simulated machine for one test, on which the agents and all of lib/ run unmodified. It replaces Node's APIs for files,
  * programs, signals, addresses and the clock. All paths are redirected to a test directory, and no real program is started.
  */
-export function machine(t: Test, { files = {}, programs = {}, units = {} }: MachineOptions): Machine {
+export function machine(t: Test, { files = {}, programs = {}, units = {}, simulatedTime }: MachineOptions): Machine {
   const root = t.testdir({});
   const systemd = new Systemd(root, units);
   const changes: string[] = [];
@@ -107,8 +110,6 @@ export function machine(t: Test, { files = {}, programs = {}, units = {} }: Mach
     return known[program]?.(args, input);
   };
 
-  const { now } = performance;
-  let skippedMs = 0;
   const restorers = [
     replace(fs, filesBelow(root, isRefused)),
     replace(childProcess, {
@@ -121,14 +122,7 @@ export function machine(t: Test, { files = {}, programs = {}, units = {} }: Mach
       },
     }),
     replace(os, { hostname: () => hostname, networkInterfaces: addresses }),
-    // Sleeping advances the clock without waiting.
-    replace(performance, { now: () => now.call(performance) + skippedMs }),
-    replace(Deadline.prototype, {
-      async sleep(this: Deadline, ms: number) {
-        skippedMs += Math.min(ms, this.remaining());
-        await new Promise(setImmediate);
-      },
-    }),
+    ...(simulatedTime ? simulateTime() : skipSleeps()),
   ];
   syncBuiltinESMExports();
   t.teardown(() => {
@@ -165,6 +159,28 @@ export function machine(t: Test, { files = {}, programs = {}, units = {} }: Mach
       return { code, reason: said.join('').replace('ocf-exit-reason:', '').trim() };
     },
   };
+}
+
+/** Makes a sleep advance the clock without waiting. Returns the functions that undo this. */
+function skipSleeps(): (() => void)[] {
+  const { now } = performance;
+  let skippedMs = 0;
+  return [
+    replace(performance, { now: () => now.call(performance) + skippedMs }),
+    replace(Deadline.prototype, {
+      async sleep(this: Deadline, ms: number) {
+        skippedMs += Math.min(ms, this.remaining());
+        await new Promise(setImmediate);
+      },
+    }),
+  ];
+}
+
+/** Replaces the clock and the timers. Returns the functions that undo this. */
+function simulateTime(): (() => void)[] {
+  const time = new SimulatedTime();
+  void time.run();
+  return [replace(performance, { now: time.now }), replace(globalThis, time.timers), () => time.stop()];
 }
 
 /** Replaces functions of an object. Returns a function that restores them. */

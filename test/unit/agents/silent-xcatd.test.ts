@@ -13,10 +13,11 @@ const success = { code: 0, reason: '' };
 const answer = 'dbengine=SQLite\n';
 const lock = { id: 'db-locked', message: 'session 4711 holds a lock' };
 
-/** A node on which xcatd has been started and has then fallen silent. A second of the test is a minute of its uptime. */
+/** A node on which xcatd has been started and has then fallen silent. A simulated second is a minute of its uptime. */
 async function node(t: Test) {
   const world = { lsxcatd: answer as ReturnType<Program>, why: async (): Promise<unknown> => undefined };
   const mn1 = machine(t, {
+    simulatedTime: true,
     files: {
       '/etc/hosts': '',
       '/proc/loadavg': '31.20 0 0\n',
@@ -40,8 +41,7 @@ async function node(t: Test) {
   world.lsxcatd = null;
   writeFileSync('/proc/uptime', '3000\n');
   const later = () => writeFileSync('/proc/uptime', `${Number(readFileSync('/proc/uptime', 'utf8')) + 60}\n`);
-  const clock = setInterval(later, 1000);
-  t.teardown(() => clearInterval(clock));
+  setInterval(later, 1000);
   return { mn1, world, run };
 }
 
