@@ -12,8 +12,8 @@ export interface FakeClock {
 export function fakeClock(t: Test): FakeClock {
   let now = 0;
   const events = new Set<{ at: number; event: () => void }>();
-  t.capture(performance, 'now', () => now);
-  t.capture(Deadline.prototype, 'sleep', async function (this: Deadline, ms: number) {
+  replaceMethod(t, performance, 'now', () => now);
+  replaceMethod(t, Deadline.prototype, 'sleep', async function (this: Deadline, ms: number) {
     now += Math.min(ms, this.remaining());
     for (const due of [...events].filter(({ at }) => at <= now)) {
       events.delete(due);
@@ -21,4 +21,13 @@ export function fakeClock(t: Test): FakeClock {
     }
   });
   return { now: () => now, after: (ms, event) => void events.add({ at: now + ms, event }) };
+}
+
+/** t.capture would record a stack trace for each call, which takes most of the time of a test that polls. */
+function replaceMethod(t: Test, object: object, name: string, method: unknown): void {
+  const original = object[name];
+  object[name] = method;
+  t.teardown(() => {
+    object[name] = original;
+  });
 }

@@ -29,9 +29,13 @@ export interface Edits {
 
 const same = (text: string) => text;
 
+/** Rendered only once, because some files ask for hundreds of samples. */
+let usualXml: string | undefined;
+
 /** Adds xcat-network as the set-up registers it, since the recorded cluster did not have it. */
 function withNetwork(text: string): string {
-  const xml = render(buildModel(usual), 'cib', templates);
+  usualXml ??= render(buildModel(usual), 'cib', templates);
+  const xml = usualXml;
   const [primitive = ''] = /<primitive id="xcat-network".*?<\/primitive>/s.exec(xml) ?? [];
   const [, told = ''] =
     /type="xcat-services">\s*(<instance_attributes id="xcat-services-.*?<\/instance_attributes>)/s.exec(xml) ?? [];
