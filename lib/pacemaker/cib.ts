@@ -35,7 +35,15 @@ function toElement(raw: RawElement, parent: XmlElement | undefined): XmlElement 
 
 /** All elements of one name at any depth, in document order. */
 export function descendants(element: XmlElement, name: string): XmlElement[] {
-  return element.children.flatMap((child) => [...(child.name === name ? [child] : []), ...descendants(child, name)]);
+  const found: XmlElement[] = [];
+  const search = (parent: XmlElement): void => {
+    for (const child of parent.children) {
+      if (child.name === name) found.push(child);
+      search(child);
+    }
+  };
+  search(element);
+  return found;
 }
 
 /** The direct children of one name. */
