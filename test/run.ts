@@ -20,8 +20,11 @@ import { findFiles, isUnit, otherDistributions, selectFiles, usesGuests } from '
 // tap's own runner is not used: it sorts the files by name, holds back each result until all earlier files have ended, and adds loaders
 // to every Node process.
 
-/** Files in parallel. A container test uses a third to half of a core, so four fit on two cores. Each file with guests needs a core. */
-const jobs = { containers: 4, guests: 2 };
+/**
+ * Files in parallel. A container test uses a third to half of a core, so four fit on two cores. Each file with guests or with other
+ * versions needs a core.
+ */
+const jobs = { containers: 4, heavy: 2 };
 
 /** The length of the table of the slowest files. */
 const slowestShown = 10;
@@ -98,7 +101,8 @@ async function runFiles(
       results.push(result);
     }
   };
-  const usual = files.some(usesGuests) ? jobs.guests : jobs.containers;
+  const isHeavy = (file: string) => usesGuests(file) || file.startsWith('versions/');
+  const usual = files.some(isHeavy) ? jobs.heavy : jobs.containers;
   await Promise.all(Array.from({ length: natural('JOBS', process.env.JOBS || String(usual)) }, worker));
   return results;
 }
@@ -106,7 +110,11 @@ async function runFiles(
 /** Unit tests run as UNIT_USER, if that is set. A file in which that user had to skip a test then runs again as root. */
 function fileRunner(files: readonly string[], faultRecords: string): (file: string) => Promise<Result> {
   // The disks that many labs start from are prepared once for each run.
-  const own = ownAccount({ LAB_DISKS: scratchDirectory(), FAULT_RECORDS: faultRecords });
+  const own = ownAccount({
+    LAB_DISKS: scratchDirectory(),
+    FAULT_RECORDS: faultRecords,
+    MODULE_CACHE: scratchDirectory(),
+  });
   const user = process.env.UNIT_USER;
   if (!user || !isRoot || !files.some(isUnit)) return (file) => runFile(file, own);
   log(`== the unit tests run as ${user}`);

@@ -24,8 +24,8 @@ export function ownAccount(variables: NodeJS.ProcessEnv): Account {
  */
 export function unprivilegedAccount(user: string, home: string): Account {
   const ids = { uid: Number(run('id', '--user', user)), gid: Number(run('id', '--group', user)) };
-  const [tree, bin] = [join(home, 'xcatha'), join(home, 'bin')];
-  for (const directory of [tree, bin]) mkdirSync(directory);
+  const [tree, bin, cache] = [join(home, 'xcatha'), join(home, 'bin'), join(home, 'module-cache')];
+  for (const directory of [tree, bin, cache]) mkdirSync(directory);
   const sources = readdirSync(projectRoot()).filter((name) => !['build', '.git', '.tap'].includes(name));
   run('cp', '--archive', '--parents', '-H', '--', ...sources, 'build/js', tree);
 
@@ -42,7 +42,7 @@ export function unprivilegedAccount(user: string, home: string): Account {
     symlinkSync(join(npm, 'bin/npm-cli.js'), join(bin, 'npm'));
   }
   run('chown', '--recursive', '--no-dereference', `${ids.uid}:${ids.gid}`, home);
-  return { tree, node, ids, env: { HOME: home, PATH: `${bin}:/usr/local/bin:/usr/bin:/bin` } };
+  return { tree, node, ids, env: { HOME: home, PATH: `${bin}:/usr/local/bin:/usr/bin:/bin`, MODULE_CACHE: cache } };
 }
 
 function run(program: string, ...args: string[]): string {

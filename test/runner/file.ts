@@ -22,10 +22,15 @@ export async function runFile(name: string, { tree, node, env, ids }: Account): 
   const began = performance.now();
   const timeoutSeconds = limitSeconds(name);
   const privateRoot = join(tree, '.tap/hosts', `${process.pid}-${name.replaceAll('/', '-')}`);
-  const modules = isUnit(name) ? ['exact-patterns', 'private-host'] : ['exact-patterns'];
+  const modules = isUnit(name) ? ['module-cache', 'exact-patterns', 'private-host'] : ['exact-patterns'];
   const preload = modules.flatMap((module) => ['--require', join(tree, `build/js/test/runner/${module}.js`)]);
-  // Other programs, such as flock, are given paths of the agents' run state too.
-  const ofUnit = isUnit(name) && { PRIVATE_ROOT: privateRoot, HA_RSCTMP: join(privateRoot, 'run/resource-agents') };
+  const ofUnit = isUnit(name) && {
+    PRIVATE_ROOT: privateRoot,
+    // Other programs, such as flock, are given paths of the agents' run state too.
+    HA_RSCTMP: join(privateRoot, 'run/resource-agents'),
+    // Unit tests use no network, and with this variable each Node process parses all certificates when it starts.
+    NODE_EXTRA_CA_CERTS: undefined,
+  };
   const child = spawn(node, [...preload, join(tree, 'build/js/test', `${name}.test.js`)], {
     ...ids,
     cwd: tree,

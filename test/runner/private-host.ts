@@ -60,6 +60,13 @@ interface Launch {
   readonly envPairs: readonly string[];
 }
 
+const preloads = [join(__dirname, 'module-cache.js'), __filename];
+const nodeVariables = [
+  `NODE_OPTIONS=${preloads.map((file) => `--require ${JSON.stringify(file)}`).join(' ')}`,
+  `PRIVATE_ROOT=${root}`,
+  `MODULE_CACHE=${process.env.MODULE_CACHE ?? ''}`,
+];
+
 function isolated(launch: Launch): Launch {
   const { file, args, envPairs } = launch;
   const directories = envPairs.find((pair) => pair.startsWith('PATH='))?.slice('PATH='.length) ?? '/usr/bin:/bin';
@@ -71,9 +78,8 @@ function isolated(launch: Launch): Launch {
     const operands = /^\/(usr\/)?bin\//.test(program ?? '') ? args.indexOf('--') : -1;
     return operands < 0 ? launch : { ...launch, args: args.map((one, at) => (at > operands ? privately(one) : one)) };
   }
-  const others = envPairs.filter((pair) => !/^(NODE_OPTIONS|PRIVATE_ROOT)=/.test(pair));
-  const preload = [`NODE_OPTIONS=--require ${JSON.stringify(__filename)}`, `PRIVATE_ROOT=${root}`];
-  return { ...launch, envPairs: [...others, ...preload] };
+  const others = envPairs.filter((pair) => !/^(NODE_OPTIONS|PRIVATE_ROOT|MODULE_CACHE)=/.test(pair));
+  return { ...launch, envPairs: [...others, ...nodeVariables] };
 }
 
 type Launcher = { spawn(launch: Launch): unknown };

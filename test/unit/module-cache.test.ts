@@ -1,0 +1,41 @@
+import { execFileSync } from 'node:child_process';
+import { join } from 'node:path';
+import { test } from 'tap';
+
+// These tests pass only under test/run.ts, which preloads test/runner/module-cache.ts into each Node process.
+
+function output(cache: string, script: string): string {
+  const words = [`MODULE_CACHE=${cache}`, process.execPath, '--print', script];
+  return execFileSync('env', words, { cwd: __dirname, encoding: 'utf8' }).trim();
+}
+
+test('a second process searches for no module that the first has found, and has the same stack traces', async (t) => {
+  const cache = t.testdir();
+  const script = `
+    const Module = require('node:module');
+    const findPath = Module._findPath;
+    const searched = [];
+    Module._findPath = (...args) => searched.push(args[0]) && findPath(...args);
+    try {
+      require('../../lib/pacemaker/cib').childrenOf();
+    } catch (error) {
+      JSON.stringify({ searched, place: /cib.js:.*/.exec(error.stack)[0] });
+    }`;
+  const [uncached, first, second] = ['', cache, cache].map((one) => JSON.parse(output(one, script)));
+  t.ok(uncached.searched.length > 1);
+  t.strictSame(first, uncached);
+  t.strictSame(second, { searched: ['../../lib/pacemaker/cib'], place: uncached.place });
+});
+
+test('a module that a test has written is read anew by each process', async (t) => {
+  const directory = t.testdir({ cache: {} });
+  const file = JSON.stringify(join(directory, 'own.js'));
+  for (const value of ['1', '2']) {
+    const script = `fs.writeFileSync(${file}, 'module.exports = ${value}'); require(${file})`;
+    t.equal(output(join(directory, 'cache'), script), value);
+  }
+});
+
+test('a process that cannot use the cache works without it', async (t) => {
+  t.equal(output(join(t.testdir(), 'missing'), "require('../../lib/ocf/duration').durationMs('2s')"), '2000');
+});
