@@ -222,6 +222,11 @@ function filesBelow(root: string, isRefused: (change: string) => boolean): Recor
       calls.map(([name, call]) => [name, (path: unknown, ...others: unknown[]) => call(at(path), ...others)] as const),
     ),
     fsyncSync: () => undefined,
+    // ext4 writes a truncated file to the disk when it is next closed. That costs nothing while it is still empty.
+    ftruncateSync: (file: number, length?: number) => {
+      real.ftruncateSync(file, length);
+      real.closeSync(real.openSync(`/proc/self/fd/${file}`, 'r'));
+    },
     rmSync: remove(real.rmSync),
     unlinkSync: remove(real.unlinkSync),
     renameSync: (from: string, to: string) => {
