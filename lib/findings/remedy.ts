@@ -1,5 +1,6 @@
 import { isInstalled } from '../host/programs/run';
 import { shellWord } from '../host/programs/shell-word';
+import { isChangedByMasking } from '../ocf/secrets';
 
 /** The two shells that administrators use to manage a cluster. */
 export type ClusterShell = 'crm' | 'pcs';
@@ -18,9 +19,12 @@ export type RemedyStep = RemedyAction | Command | string;
 
 /** A command line that is the same with either shell. */
 export interface Command {
+  /** One line of any length. It is broken into lines when it is printed. */
   readonly command: string;
   /** The host on which to run it, if that matters. */
   readonly host?: string;
+  /** Whether it is a line to put into a file, such as a crontab, where it cannot be continued on the next line. */
+  readonly isFileLine?: boolean;
 }
 
 /** The words of each action for crm and for pcs. A string is the id of a resource, node or constraint, or several separated by blanks. */
@@ -104,7 +108,10 @@ function hostOf(step: RemedyStep | undefined): string | undefined {
   return typeof step === 'object' && 'command' in step ? step.host : undefined;
 }
 
-/** A command that may be pasted much later, or elsewhere. Unless the shell command `test` succeeds, it only prints `otherwise`, and fails. */
+/**
+ * A command that may be pasted much later, or elsewhere. Unless the shell command `test` succeeds, it only prints `otherwise`, and fails.
+ * Conditions that are joined with `&&` are printed on a line each.
+ */
 export function onlyIf(test: string, command: string, otherwise: string): Command {
   return { command: `if ${test}; then ${command}; else echo ${shellWord(`not done: ${otherwise}`)}; false; fi` };
 }
@@ -112,10 +119,6 @@ export function onlyIf(test: string, command: string, otherwise: string): Comman
 /** A shell command that succeeds only on `node`. The host name does not tell, because the active node has the virtual one. */
 export function nodeNameCondition(node: string): string {
   return `[ "$(crm_node --name)" = ${shellWord(node)} ]`;
-}
-
-export function onlyOnNode(node: string, command: string): Command {
-  return { ...onlyIf(nodeNameCondition(node), command, `this is for ${node}`), host: node };
 }
 
 export const reasonsPage = '/usr/share/doc/xcatha/docs/exit-reasons.md';
@@ -131,9 +134,21 @@ export function onlyInRole(role: 'active' | 'passive' | 'plain', command: string
   return [`on ${node}, run:`, onlyIf(hasRole, command, `this is for ${node}`)];
 }
 
+/** How the names of the directories begin in which printed commands keep what they replace or remove. */
+export const backupPrefix = '/root/xcat-before';
+
+/** Creates such a directory, and prints its name. Only root can read it, and each run gets a new one. */
+export const makeBackupDirectory = `mktemp -d ${backupPrefix}.$(date +%F).XXXX`;
+
+/** An rsync to the same paths on `node`, which keeps there what it replaces. `rsync` has its other options, and `sources` are shell words. */
+export function rsyncWithBackup(rsync: string, sources: string, node: string): string {
+  const prepare = `old=$(ssh -n ${shellWord(node)} ${makeBackupDirectory})`;
+  return `${prepare} && ${rsync} --backup --backup-dir="$old" ${sources} ${shellWord(`${node}:/`)}`;
+}
+
 /** For a command that overwrites `paths`, which are shell words. It first copies them to a new directory in /root. */
 export function commandAfterBackup(paths: string, command: string, test = isActiveCondition): Command {
-  const save = `cp -aH ${paths} "$(mktemp -d /root/xcat-before.XXXXXX)"`;
+  const save = `cp -aH ${paths} "$(${makeBackupDirectory})"`;
   return onlyIf(test, `${save} && ${command}`, 'this is for the active node');
 }
 
@@ -147,10 +162,23 @@ export function remedyText(given: Remedy, shell?: ClusterShell): string {
   const texts = remedySteps(given).map((step, at, all) => {
     const previous = all[at - 1];
     if (typeof step === 'string') return at === 0 ? step : `; ${step}`;
-    const joint = typeof previous === 'string' ? ' ' : 'command' in step ? '; ' : ' and ';
-    return `${at === 0 ? '' : joint}${commandLines(step, shell).join(' and ')}`;
+    const shown = commandLines(step, shell).map((command) => withheldNote(command) ?? command);
+    return `${jointBefore(step, previous)}${shown.join(' and ')}`;
   });
   return texts.join('');
+}
+
+function jointBefore(step: RemedyAction | Command, previous: RemedyStep | undefined): string {
+  if (previous === undefined) return '';
+  if (typeof previous === 'string') return ' ';
+  return 'command' in step ? '; ' : ' and ';
+}
+
+/** What is said in place of a command that masking would change. Undefined for any other command. */
+export function withheldNote(command: string): string | undefined {
+  return isChangedByMasking(command)
+    ? '(the command is not shown, because a part of it looks like a secret)'
+    : undefined;
 }
 
 export function commandLines(step: RemedyAction | Command, given?: ClusterShell): string[] {

@@ -1,11 +1,14 @@
 import { maskKeys } from '../ocf/secrets';
+import { layOutCommand } from './command-layout';
 import { type Message, partsOf, shortList } from './finding';
-import { type ClusterShell, commandLines, type Remedy, remedySteps } from './remedy';
+import { type ClusterShell, commandLines, type Remedy, remedySteps, withheldNote } from './remedy';
 
 /** The width of prose where the output is no terminal. */
 export const nonTerminalWidth = 100;
 /** What is left of it below the title of a step. */
 export const stepTextWidth = nonTerminalWidth - 15;
+/** The width of a command, with its margin. It is the same on every terminal. */
+const commandWidth = 100;
 
 export interface RenderOptions {
   readonly width?: number;
@@ -40,15 +43,23 @@ export function render(message: Message, layout: RenderOptions = {}): string[] {
   return [...(heading ? wrap(`${heading}:`, label, width) : []), ...lines];
 }
 
-/** A command has a line of its own, below the sentence that introduces it. It is never wrapped, so that it can be pasted. */
+/** A command has lines of its own, below the sentence that introduces it, so that it can be pasted. */
 export function remedyLines(remedy: Remedy, { label = '', width, shell }: RenderOptions): string[] {
   const margin = ' '.repeat(label.length);
   const given = remedySteps(remedy);
   const steps = typeof given[0] === 'object' ? ['run', ...given] : given;
   return steps.flatMap((step, at) => {
-    if (typeof step !== 'string') return commandLines(step, shell).map((command) => `${margin}  ${command}`);
-    const text = typeof steps[at + 1] === 'object' ? step.replace(/[,:]?$/, ':') : step;
-    return wrap(text, at === 0 ? label : margin, width);
+    if (typeof step === 'string') {
+      const text = typeof steps[at + 1] === 'object' ? step.replace(/[,:]?$/, ':') : step;
+      return wrap(text, at === 0 ? label : margin, width);
+    }
+    return commandLines(step, shell).flatMap((command) => {
+      const note = withheldNote(command);
+      if (note) return wrap(note, margin, width);
+      const isFileLine = 'command' in step && step.isFileLine;
+      const lines = isFileLine ? [command] : layOutCommand(command, commandWidth - margin.length - 2);
+      return lines.map((line) => `${margin}  ${line}`);
+    });
   });
 }
 

@@ -80,6 +80,15 @@ export function maskKeys(original: string): string {
   });
 }
 
+/**
+ * Whether masking has changed a command, or would change it in any output. Such a command must not be printed: to a shell, `***` matches
+ * every file. It is also tried word by word, as it may be broken into lines, in JSON, and after a parser's complaint in the same line.
+ */
+export function isChangedByMasking(command: string): boolean {
+  const forms = [command, command.replaceAll(' ', '\n'), JSON.stringify(`/file:1: run ${command}`)];
+  return forms.some((text) => maskKeys(text).includes('***'));
+}
+
 function isKey(run: string): boolean {
   return (
     hexKey.test(run) || encodesPassword(run) || randomness(run) >= (/[^/]{12}/.test(run) || padding.test(run) ? 3 : 5)

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Finding, problem } from '../findings/finding';
-import { remedy } from '../findings/remedy';
+import { onlyIf, remedy } from '../findings/remedy';
 import { isInstalled, runOk } from '../host/programs/run';
 import { installedUnit } from '../host/programs/unit-files';
 import { unitProcesses } from '../host/programs/unit-processes';
@@ -31,8 +31,9 @@ export function xcatInstallationProblems(sharedDirectory: string): Finding[] {
   // An attach was killed after it had moved the directory aside and before it created the link.
   if (!existsSync(configurationDirectory) && hasTables(originalPath(configurationDirectory))) return [];
   // xcatconfig -i would reset the site table of a configured xCAT.
-  const command = `[ -e ${configurationDirectory}/site.sqlite ] || [ -e ${configurationDirectory}/cfgloc ] || xcatconfig -i`;
-  return [problem(`xCAT is installed but not configured (no tables in ${configurationDirectory})`, { command })];
+  const hasNoTables = `[ ! -e ${configurationDirectory}/site.sqlite ] && [ ! -e ${configurationDirectory}/cfgloc ]`;
+  const configure = onlyIf(hasNoTables, 'xcatconfig -i', 'xCAT is already configured');
+  return [problem(`xCAT is installed but not configured (no tables in ${configurationDirectory})`, configure)];
 }
 
 /** Whether a directory holds a configured xCAT: SQLite tables, or a cfgloc that names a database server. */

@@ -1,5 +1,6 @@
 import { test } from 'tap';
 import type { LabNode } from '../lab';
+import { commandsMatching } from '../lab/command-lines';
 import { collectMail, commandsOfGuide, drill, hasConstraint, isBackHome, mails, signalledDrill } from './support/drill';
 import { Site } from './support/site';
 import { statusOn } from './support/status-text';
@@ -56,7 +57,7 @@ test('a drill from the passive node detects a service that runs but does not ser
     new RegExp(`${passive.name} is not ready: the last drill failed on .*: http: HEAD /install/: status 503`),
   );
   const checked = await home.exec(['xcatha-setup', 'check'], { timeoutMs: 120_000 });
-  await home.run(/^ +(crm_attribute .*drill.*)$/m.exec(checked.stdout)?.[1]?.split(' ') ?? ['false']);
+  await home.run(['sh', '-c', commandsMatching(checked.stdout, /^ +crm_attribute .*drill/s)[0] ?? 'false']);
   t.notMatch(await status(), 'the last drill failed', 'the printed command clears it');
 });
 

@@ -1,6 +1,7 @@
 import tap, { test } from 'tap';
 import { waitIdle } from '../bench/idle';
 import { type Bmcs, bmcPassword, type LabNode } from '../lab';
+import { commandsMatching } from '../lab/command-lines';
 import { waitFor } from '../lab/processes';
 import { freshSite, limit, type } from './support/backup-steps';
 import { check } from './support/check-results';
@@ -87,7 +88,7 @@ test('if the PDU fails too, nothing starts until an administrator confirms the p
   t.notMatch(waiting, /ready to take over|run this command on/);
   t.match(await type(passive, 'xcatha-failover --activate --dry-run'), 'mn2 has failed and is not yet fenced');
   t.strictSame(site.holders(), []);
-  await type(passive, /^ +(if .* stonith_admin --confirm mn2;.*)$/m.exec(waiting)?.[1] ?? 'false');
+  await type(passive, commandsMatching(waiting, /stonith_admin --confirm mn2/)[0] ?? 'false');
   await site.waitActive(passive.name);
   t.match((await site.lastMove(passive)).why, /^mn2 was confirmed to be off .*: contact with it was lost$/);
 });

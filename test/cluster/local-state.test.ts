@@ -1,5 +1,6 @@
 import { type Test, test } from 'tap';
 import type { LabNode } from '../lab';
+import { commandsMatching } from '../lab/command-lines';
 import { waitUntil } from '../lab/processes';
 import { check } from './support/check-results';
 import { Site } from './support/site';
@@ -55,15 +56,59 @@ async function isActive(node: LabNode): Promise<string> {
   return `${code}${stdout}${stderr}`;
 }
 
-/** mn2 is active, and has the management node's ssh key, which mn1 does not accept. */
-async function copiesAsPrinted(t: Test): Promise<void> {
-  const path = "/etc/rsyslog.d/the site's.conf";
-  await mn2.writeFile(path, '# new\n');
-  const { stdout } = await mn2.exec(['xcatha-setup', 'check'], { timeoutMs: 300_000 });
-  const [copy = '', removal = ''] = stdout.split('\n').filter((line) => / then (rsync|rm) .*the site/.test(line));
-  const paste = async (node: LabNode, line: string) => (await node.exec(['bash', '-c', line])).code;
-  t.same([await paste(mn1, copy), await paste(mn2, copy), await paste(mn2, removal)], [1, 0, 1], copy);
-  for (const node of [mn1, mn2]) t.equal(await node.readFile(path), '# new\n');
+/** Types a command into an interactive shell, and returns its exit code. */
+async function paste(node: LabNode, command: string): Promise<number> {
+  return (await node.exec(['bash', '--norc', '-i'], { input: `${command}\n` })).code;
+}
+
+/** What the printed commands have kept on a node: the mode of each directory, with the text of its file. */
+async function backups(node: LabNode): Promise<string[]> {
+  const list = `for one in /root/xcat-before.*; do find $one -type f -printf "$(stat -c %a $one) " -exec cat {} ';'; done`;
+  return (await node.run(['sh', '-c', list])).trim().split('\n').sort();
+}
+
+/** mn2 is active, and has the management node's ssh key, which mn1 does not accept. Returns the command for mn1's own copy. */
+async function copiesAsPrinted(t: Test): Promise<string> {
+  const [differing, added, stray] = ["the site's!", 'added', 'stray'].map((name) => `/etc/rsyslog.d/${name}.conf`);
+  for (const node of [mn2, mn1]) {
+    await node.writeFile(differing, `local1.* /var/log/${node.name}\n`);
+    await node.writeFile('/install/notes', `by ${node.name}\n`);
+  }
+  for (const path of [added, stray]) await mn2.writeFile(path, '# new\n');
+  let output = '';
+  const namesAll = async () => {
+    output = (await mn2.exec(['xcatha-setup', 'check'], { timeoutMs: 300_000 })).stdout;
+    return output.includes('.conf differs on mn1') && output.includes('unshare');
+  };
+  await waitUntil(namesAll, 300_000, 'check names the files');
+  t.comment(output);
+  const [copy, addition, removal, transfer] = [
+    /rsync -.*the site.* mn1:/s,
+    /rsync -.*added/s,
+    /mv -v.*stray/s,
+    /unshare/,
+  ].map((pattern) => commandsMatching(output, pattern)[0]);
+  for (const [command, node, other] of [
+    [copy, mn2, mn1],
+    [addition, mn2, mn1],
+    [removal, mn2, mn1],
+    [transfer, mn1, mn2],
+  ] as const) {
+    t.notMatch(command, /^.{101}/m);
+    await paste(other, command);
+    t.equal(await paste(node, command), 0, command);
+    await paste(node, command);
+  }
+  for (const node of [mn1, mn2]) {
+    t.equal(await node.readFile(differing), 'local1.* /var/log/mn2\n');
+    t.equal(await node.readFile(added), '# new\n');
+    t.equal((await node.exec(['test', '-e', stray])).code, 1);
+  }
+  t.equal(await mn2.readFile('/install/notes'), 'by mn1\n');
+  t.strictSame(await backups(mn1), ['700 local1.* /var/log/mn1']);
+  t.strictSame(await backups(mn2), ['700 # new', '700 by mn2']);
+  t.equal(await paste(mn2, 'cp -a /root/xcat-before.*/install/notes /install/notes'), 0);
+  return transfer;
 }
 
 function settle(): Promise<string> {
@@ -167,10 +212,12 @@ test('after a move the host keys are the same, and compute nodes get the time', 
   await mn2.run(['systemctl', 'restart', 'ssh', 'xcatha-ssh.socket']);
   t.equal(await login(site.lab.vip), 'mn2');
 
-  await copiesAsPrinted(t);
+  const transfer = await copiesAsPrinted(t);
 
   await site.move('mn1');
   await settle();
+  for (const node of [mn1, mn2]) t.equal(await paste(node, transfer), 1, 'after a move, the command refuses');
+  t.equal(await mn1.readFile('/install/notes'), 'by mn2\n', 'the recovered file stays');
   t.equal(await mn2.readFile(chronyConf), own, 'the passive node has its own configuration again');
   const keepsTime = async () => (await mn2.exec(['chronyc', 'accheck', '10.88.0.11'])).stdout.includes('Access denied');
   await waitUntil(keepsTime, 120_000, 'and its time service runs with it');

@@ -126,7 +126,7 @@ test('the second node is refused until the service account has the same uid, and
   await mustSetUp(mn1, ...own);
   t.match(await setUp(mn2), {
     code: 2,
-    stderr: /\/var\/spool\/jobd: user 450.*: on mn2:\n.* then usermod -u 450 jobd/,
+    stderr: /\/var\/spool\/jobd: user 450.*: on mn2:\n +if .*\n +then usermod -u 450 jobd/,
   });
   await mn2.run(['usermod', '-u', '450', 'jobd']);
   await mustSetUp(mn2);

@@ -107,7 +107,7 @@ test('a set-up that is killed during the copy resumes and makes an exact copy', 
   const done = await node.run([...site.setupCommand, '--checksum'], limit);
   t.match(
     done,
-    / are off until mn2 .*before that, run here:\n +umount \/srv\/xcat\n +and there:\n.* then mount -t ext4 /,
+    / are off until mn2 .*before that, run here:\n +umount \/srv\/xcat\n +and there:\n +if .*\n +then mount -t ext4 /,
   );
   await node.run(['crm_resource', '--wait', '--timeout=60s'], limit);
   t.match(await statusOn(node), {

@@ -1,5 +1,6 @@
 import { test } from 'tap';
 import type { LabNode } from '../lab';
+import { commandsMatching } from '../lab/command-lines';
 import { check } from './support/check-results';
 import { Site } from './support/site';
 
@@ -76,7 +77,7 @@ test('the printed commands update a running node', async (t) => {
   const running = site.lab.node('mn2');
   await running.run(['mkdir', '-p', '/etc/rsyslog.d']);
   for (const [path, text] of Object.entries(files(own, 'mn1.xl.test'))) await running.writeFile(path, text);
-  const commands = printed.match(/xdsh all .*/g) ?? [];
+  const commands = commandsMatching(printed, /^ +xdsh all /);
   t.equal(commands.length, 3);
   await running.run(['bash', '-ec', ['xdsh() { sh -c "$2"; }', ...commands].join('\n')]);
   for (const [path, text] of Object.entries(files(vip, vip))) t.equal(await running.readFile(path), text, path);
@@ -161,7 +162,7 @@ test('a corrected cell keeps its text outside ASCII, which tabdump prints as que
 
 test("the removal puts the host's address back", async (t) => {
   await node.run(['crm_resource', '--wait', '--timeout=120s'], limit);
-  t.match(await node.run(['xcatha-setup', 'remove'], limit), /xdsh all .*10\\\.88\\\.0\\\.100/);
+  t.match(await node.run(['xcatha-setup', 'remove'], limit), /xdsh all "[^"]*10\\\.88\\\.0\\\.100/);
   t.equal(await booted(), original);
   const left =
     'for table in site networks noderes nodehm statelite; do tabdump $table; done; cat /tftpboot/pxelinux.cfg/*';

@@ -193,7 +193,7 @@ test('a path can be shared again; a backup, a move and a removal ignore retired 
   await waitIdle(site);
   t.match(await passive.exec(['xcatha-setup', 'remove'], limit), {
     code: 2,
-    stderr: /old content .*\n +xcatha-setup retire.* --share \/etc\/jobd.key/,
+    stderr: /old content .*\n +xcatha-setup retire(.*\\\n)*.* --share \/etc\/jobd.key/,
   });
   await passive.run(retire, limit);
   for (const node of [passive, active]) await node.run(['xcatha-setup', 'remove'], limit);

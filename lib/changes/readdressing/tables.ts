@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { warning } from '../../findings/finding';
+import { withheldNote } from '../../findings/remedy';
 import { unitProcesses } from '../../host/programs/unit-processes';
 import { Deadline } from '../../ocf/deadline';
 import { errorText } from '../../ocf/failure';
@@ -62,7 +63,9 @@ export function correctionPlan(found: StaleReferences): string[] {
  */
 export async function correctReferences(find: () => Promise<StaleReferences>, work: StepIo): Promise<StaleReferences> {
   const first = await find();
-  for (const line of updateNodesAdvice(first)) work.say(line);
+  const advice = updateNodesAdvice(first);
+  // As one text, so that no time stamp stands before the lines of a command.
+  if (advice.length > 0) work.say(advice.join('\n'));
   for (let round = 1, found = first; ; round++, found = await find()) {
     await replaceServersInFiles(found.files, found.addressing.exchange, work);
     // As lines that stay: they are the record of the former values.
@@ -107,7 +110,7 @@ export function updateNodesAdvice(found: StaleReferences): string[] {
   if (commands.length === 0) return [];
   return [
     'when xCAT is up, update the running nodes yourself with:',
-    ...commands.map((command) => `  ${command}`),
+    ...commands.flatMap((command) => withheldNote(command) ?? command.split('\n').map((line) => `  ${line}`)),
     'repeat that for nodes outside the group all, and remount what has changed in /etc/fstab',
   ];
 }

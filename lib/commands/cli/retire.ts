@@ -4,6 +4,7 @@ import { hasWork, plannedWarnings } from '../../changes/runner/runner';
 import { type RetiredItems, retireCommand } from '../../cluster/state/retired';
 import type { RetireFacts } from '../../features/feature';
 import { retirableOptions } from '../../features/features';
+import { remedyLines } from '../../findings/render';
 import type { Options } from '../../options';
 import { optionKey } from '../setup/read-options';
 import { performRetirement, prepareRetirement } from '../setup/retire/plan';
@@ -73,5 +74,9 @@ function configWarnings(request: RetiredItems, file: string | undefined): string
 
 function closingText({ request, isActive, others }: RetireFacts): string {
   if (!isActive || others.length === 0) return 'done';
-  return `done; unless you already have, run this on ${others.join(', ')} too:\n  ${retireCommand(request)}`;
+  const advice = [
+    `done; unless you already have, run this on ${others.join(', ')} too`,
+    { command: retireCommand(request) },
+  ];
+  return remedyLines(advice, {}).join('\n');
 }

@@ -99,7 +99,7 @@ export const databaseChecks: readonly Check[] = [
     if (files.length === 0) {
       return warning(
         "no cron file or timer of this node calls xcatha-setup backup, or dumpxCATdb with xCAT's commands in PATH",
-        remedy`shared storage does not replace a backup: add this line to a file in /etc/cron.d on both nodes: ${{ command: '0 3 * * * root /usr/sbin/xcatha-setup backup DIR --keep 14 >/dev/null' }}`,
+        remedy`shared storage does not replace a backup: add this line to a file in /etc/cron.d on both nodes: ${{ command: '0 3 * * * root /usr/sbin/xcatha-setup backup DIR --keep 14 >/dev/null', isFileLine: true }}`,
       );
     }
     const last = valueIfKnown(facts.lastBackup);

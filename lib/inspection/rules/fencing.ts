@@ -268,8 +268,9 @@ function levelAdvice(fencing: Fencing, node: string, device: Device): Remedy {
   if (device.kind === 'kdump' || last?.by !== 'target' || last.devices.includes(watchdogId)) {
     return `give it a level, after kdump and before the watchdog, then ${repair}`;
   }
-  const level = `<fencing-level id="${device.id}-for-${node}" target="${node}" index="${last.index + 1}" devices="${arbiterId},${device.id}"/>`;
-  return remedy`if it can fence ${node} on its own: ${{ command: `cibadmin --create --scope fencing-topology --xml-text '${level}'` }}; then ${repair}`;
+  // In several words, so that it can be printed on several lines.
+  const level = `'<fencing-level id="${device.id}-for-${node}"' 'target="${node}" index="${last.index + 1}"' 'devices="${arbiterId},${device.id}"/>'`;
+  return remedy`if it can fence ${node} on its own: ${{ command: `echo ${level} | cibadmin --create --scope fencing-topology --xml-pipe` }}; then ${repair}`;
 }
 
 /** The addresses of --ping, as the arbiter takes them. */

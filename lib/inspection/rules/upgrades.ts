@@ -37,8 +37,8 @@ export const upgradeChecks: readonly Check[] = [
   check('upgrade-unattended', 'unattended upgrades exclude the cluster and the database server', (facts) => {
     const packages = valueOrSkip(facts.unattended);
     if (packages.length === 0) return ok('unattended-upgrades is off, or excludes them');
-    const entries = packages.map((name) => `"${name}";`).join(' ');
-    const command = `echo 'Unattended-Upgrade::Package-Blacklist { ${entries} };' >> /etc/apt/apt.conf.d/51xcatha`;
+    const entry = 'Unattended-Upgrade::Package-Blacklist { "%s"; };';
+    const command = `printf '${entry}\\n' ${packages.join(' ')} >> /etc/apt/apt.conf.d/51xcatha`;
     return ok(
       `unattended-upgrades may upgrade and restart ${listText(packages)}`,
       remedy`recommended on both nodes: ${{ command }}`,

@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import { countedList, type Finding, mergeFindings, ok, shortListText, unknown, warning } from '../../findings/finding';
-import { remedy } from '../../findings/remedy';
+import { backupPrefix, type Remedy, remedy, remedyText } from '../../findings/remedy';
 import { hashLimitMiB } from '../../host/files/fingerprint';
 import { NotApplicable } from '../../inspection/fact';
 import { versionFile } from '../../xcat/layout';
@@ -165,7 +165,7 @@ function filesFinding(
     ...(advice ? [advice] : []),
     ...new Set(differences.flatMap((one) => nonCopyRemedy(pair, one) ?? [])),
     // A verdict is logged, and has to fit into a node attribute.
-    ...(isForTakeover && choices.length > 0 ? ['xcatha-setup check gives the commands'] : choices),
+    ...(isForTakeover && choices.length > 0 ? ['xcatha-setup check gives the commands'] : withUndoAdvice(choices)),
     ignoreAdvice,
   ];
   const found = warning(
@@ -173,6 +173,11 @@ function filesFinding(
     steps,
   );
   return { ...mergeFindings(found, ...uncompared), pending };
+}
+
+function withUndoAdvice(choices: readonly Remedy[]): readonly Remedy[] {
+  if (!remedyText(choices).includes(backupPrefix)) return choices;
+  return [...choices, `a file that is replaced or removed stays in ${backupPrefix}.* on its host`];
 }
 
 function modeText({ own, other }: Pair, { name, here, there }: Difference<number>): string {

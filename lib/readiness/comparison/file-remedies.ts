@@ -1,12 +1,13 @@
-import { nodeNameCondition, onlyIf, onlyOnNode, type Remedy, remedy } from '../../findings/remedy';
+import { makeBackupDirectory, type Remedy, remedy, rsyncWithBackup } from '../../findings/remedy';
 import type { Fingerprint } from '../../host/files/fingerprint';
 import { shellWord } from '../../host/programs/shell-word';
+import { isChangedByMasking } from '../../ocf/secrets';
 import { isAccountFile, isOnHostOnlyList } from './compared-paths';
 import { exportPrefix, type HostListing, sharedStorageMarker } from './listing';
 import type { Difference, Pair } from './pair';
 
 // A digest and a time do not tell which host is right, so the administrator gets both choices. A command may be pasted much later, or on
-// the other host. It therefore acts only on its node, and only while both hosts are as they were compared.
+// the other host. It therefore keeps every file that it replaces or removes, and can be undone.
 
 /** A host, with what it has of a file. */
 interface Side extends HostListing {
@@ -28,6 +29,8 @@ export function nonCopyRemedy({ own, other }: Pair, { name, here, there }: Diffe
   if (mine !== theirs && !own.sections.packages.gap && !other.sections.packages.gap)
     return `install the same version of ${owner} on all nodes: ${own.node} has ${mine}, and ${other.node} has ${theirs}`;
   if (name.startsWith('~') && here && there) return 'move the outdated ~/.xcat aside, and check again';
+  if (paths.map(shellWord).some(isChangedByMasking))
+    return 'compare and copy the files with masked names yourself: no command is shown for a name that looks like a secret';
   return paths.some((path) => unprintable.test(path)) ? 'rename the files that have unprintable names' : undefined;
 }
 
@@ -41,24 +44,27 @@ export function fileRemedies({ own, other }: Pair, { name, here, there }: Differ
   // A user's credentials, whose home may be elsewhere on the other host.
   if (name.startsWith('~')) {
     const copy = `rsync -a --ignore-existing ${name}/ ${shellWord(`${second.node}:${name}/`)}`;
-    return [remedy`to copy ${name} to ${second.node} ${onlyOnNode(first.node, copy)}`];
+    return [remedy`to copy ${name} to ${second.node} ${{ command: copy, host: first.node }}`];
   }
-  const file = shellWord(name);
-  const list = ({ entry }: Side) => `ls -ld ${[name, entry?.[2] ?? []].flat().map(shellWord).join(' ')}`;
-  const show = second.entry
-    ? `${list(first)}; ${over(second, list(second))}; ${over(second, `cat ${file}`)} | diff -u ${file} -`
-    : `${list(first)}; diff -u /dev/null ${file}`;
-  const choice = (text: string, at: Side, peer: Side, command: string) =>
-    remedy`${text} ${ifUnchanged(at, fileTest(file, at.entry), command, over(peer, fileTest(file, peer.entry)))}`;
-  const copy = (from: Side, to: Side) => choice(`to copy it to ${to.node}`, from, to, copyCommand(name, from, to));
+  const copy = (from: Side, to: Side) =>
+    remedy`to copy it to ${to.node} ${{ command: copyCommand(name, from, to), host: from.node }}`;
+  const removal = { command: `mv -v ${shellWord(name)} "$(${makeBackupDirectory})"`, host: first.node };
   const copies = sides.some((side) => mayBelongTo(side, name))
     ? ["it may hold a host's own address, name or identity, so do not copy it, but edit it on each host"]
     : [copy(first, second), ...(second.entry ? [copy(second, first)] : [])];
   return [
-    remedy`to see how ${name} differs ${{ command: show, host: first.node }}`,
+    remedy`to see how ${name} differs ${{ command: showCommand(name, first, second), host: first.node }}`,
     ...copies,
-    ...(second.entry ? [] : [choice('or to remove it', first, second, `rm ${file}`)]),
+    ...(second.entry ? [] : [remedy`or to remove it ${removal}`]),
   ];
+}
+
+/** Runs on `first`, which has the file. */
+function showCommand(name: string, first: Side, second: Side): string {
+  const file = shellWord(name);
+  const list = ({ entry }: Side) => `ls -ld ${[name, entry?.[2] ?? []].flat().map(shellWord).join(' ')}`;
+  if (!second.entry) return `${list(first)} && diff -u /dev/null ${file}`;
+  return `${list(first)} && ${over(second, list(second))} && ${over(second, `cat ${file}`)} | diff -u ${file} -`;
 }
 
 /** Release 0.5.0 does not say which of its files name a host. */
@@ -67,43 +73,36 @@ function mayBelongTo({ entry, namingHosts }: Side, name: string): boolean {
   return !namingHosts || namingHosts.includes(name) || isOnHostOnlyList(name) || isOnHostOnlyList(entry[2] ?? '');
 }
 
-/** It replaces only the file that was tested. A new link gets its target too, unless that exists. */
+/** It replaces only the file that was compared. A new link gets its target too, unless that exists. */
 function copyCommand(name: string, { entry }: Side, to: Side): string {
-  const rsync = (...words: string[]) =>
-    ['rsync -acR --no-implied-dirs', ...[...words, `${to.node}:/`].map(shellWord)].join(' ');
+  const rsync = 'rsync -acR --no-implied-dirs';
   const target = entry?.[2];
-  if (target === undefined) return rsync(name);
-  if (!to.entry) return rsync('--ignore-existing', name, target);
-  return target === to.entry[2] ? rsync(target) : rsync('--copy-links', name);
+  if (!to.entry) {
+    const words = [name, target ?? [], `${to.node}:/`].flat().map(shellWord);
+    return `${rsync} --ignore-existing ${words.join(' ')}`;
+  }
+  if (target === undefined) return rsyncWithBackup(rsync, shellWord(name), to.node);
+  if (target === to.entry[2]) return rsyncWithBackup(rsync, shellWord(target), to.node);
+  return rsyncWithBackup(`${rsync} --copy-links`, shellWord(name), to.node);
 }
 
-/** A digest needs the key, so the modification time stands for the content. grep's dot also matches the decimal comma of a locale. */
-function fileTest(file: string, entry: Fingerprint | undefined): string {
-  if (!entry) return `[ ! -e ${file} ] && [ ! -L ${file} ]`;
-  const [, modified, target] = entry;
-  const [format, time] = Number.isInteger(modified) ? ['%Y', modified] : ['%.3Y', modified.toFixed(3)];
-  return `stat -${target === undefined ? '' : 'L'}c ${format} ${file} | grep -qx -- ${time}`;
-}
-
-/** For a directory, the command that gives each host the state of the other. rmdir leaves one that has got files since. */
+/** For a directory, the command that gives each host the state of the other, where it would change nothing. */
 export function directoryRemedies({ own, other }: Pair, { name, here, there }: Difference<number>): Remedy[] {
   if (unprintable.test(name)) return [];
-  const directory = shellWord(name);
-  const choice = (at: HostListing, mode: number | undefined, model: HostListing, wanted: number | undefined) => {
-    const test =
-      mode === undefined ? fileTest(directory, undefined) : `stat -Lc %a ${directory} | grep -qx ${mode.toString(8)}`;
-    const command = wanted === undefined ? 'rmdir' : `install -d -m ${wanted.toString(8).padStart(5, '0')}`;
-    return remedy`to have ${name} as on ${model.node} ${ifUnchanged(at, test, `${command} ${directory}`)}`;
-  };
-  return [choice(other, there, own, here), choice(own, here, other, there)];
+  const choice = (at: HostListing, model: HostListing, program: string) =>
+    remedy`to have ${name} as on ${model.node} ${{ command: `${program} ${shellWord(name)}`, host: at.node }}`;
+  return [choice(other, own, directoryProgram(there, here)), choice(own, other, directoryProgram(here, there))];
+}
+
+/** None of these loses anything: rmdir leaves a directory that has files, mkdir one that exists, and chmod prints the previous mode. */
+function directoryProgram(mode: number | undefined, wanted: number | undefined): string {
+  if (wanted === undefined) return 'rmdir';
+  // With fewer than five digits, a directory would keep its setgid bit.
+  const digits = wanted.toString(8).padStart(5, '0');
+  return mode === undefined ? `mkdir -p -m ${digits}` : `chmod -c ${digits}`;
 }
 
 /** `-n` keeps ssh from reading the next lines that were pasted. */
 function over({ node }: HostListing, command: string): string {
   return `ssh -n ${shellWord(node)} ${shellWord(command)}`;
-}
-
-function ifUnchanged({ node }: HostListing, test: string, command: string, ...more: readonly string[]): Remedy {
-  const otherwise = `this is for ${node}, and for the state that was compared`;
-  return { ...onlyIf([nodeNameCondition(node), test, ...more].join(' && '), command, otherwise), host: node };
 }

@@ -1,7 +1,15 @@
 import { type Finding, listText, mergeFindings, ok, unknown, warning } from '../../findings/finding';
-import { type Command, isActiveCondition, nodeNameCondition, onlyIf, remedy } from '../../findings/remedy';
+import {
+  type Command,
+  isActiveCondition,
+  nodeNameCondition,
+  onlyIf,
+  remedy,
+  rsyncWithBackup,
+} from '../../findings/remedy';
 import { shellWord } from '../../host/programs/shell-word';
 import { NotApplicable } from '../../inspection/fact';
+import { isChangedByMasking } from '../../ocf/secrets';
 import type { PassiveWrites } from './listing';
 import type { Pair } from './pair';
 import { passiveWritesFile } from './passive-writes';
@@ -24,16 +32,16 @@ export function passiveWritesFinding({ own, other, activeNode }: Pair): Finding 
 
 /**
  * After a move, the same paths lead to the shared files, which must not be removed. So both ends test their role, and the private mount
- * namespace keeps rsync on the own copy if this node takes over meanwhile. A shared file that is replaced stays, under a dated name.
+ * namespace keeps rsync on the own copy if this node takes over meanwhile.
  */
 function transferCommand(from: string, to: string, { files, count }: PassiveWrites): Command {
-  const areNamed = count === files.length && !/\p{Cc}/u.test(files.join());
-  const sources = areNamed ? files.map(shellWord).join(' ') : `--from0 --files-from=${passiveWritesFile} /`;
-  const options =
-    '-acR --no-implied-dirs --ignore-missing-args --update --backup --suffix=.$(date +%s)~ --remove-source-files';
+  const names = files.map(shellWord).join(' ');
+  const areNamed = count === files.length && !/\p{Cc}/u.test(names) && !isChangedByMasking(names);
+  const sources = areNamed ? names : `--from0 --files-from=${passiveWritesFile} /`;
+  const options = '-acR --no-implied-dirs --ignore-missing-args --update --remove-source-files';
   return onlyIf(
     `${nodeNameCondition(from)} && ! ${isActiveCondition}`,
-    `unshare --mount rsync ${options} --rsync-path='${isActiveCondition} && rsync' ${sources} ${to}:/`,
+    rsyncWithBackup(`unshare --mount rsync ${options} --rsync-path='${isActiveCondition} && rsync'`, sources, to),
     `this is for ${from} while it is passive`,
   );
 }

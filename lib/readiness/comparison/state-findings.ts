@@ -129,7 +129,7 @@ export function passiveJobFindings(jobs: readonly Job[], where = ''): Finding[] 
 }
 
 function editRemedy({ where, line }: ScheduleEdit): Remedy {
-  return remedy`${where}${line.includes(redactionMarker) ? ` (keep your command in place of ${redactionMarker})` : ''}: ${{ command: line }}`;
+  return remedy`${where}${line.includes(redactionMarker) ? ` (keep your command in place of ${redactionMarker})` : ''}: ${{ command: line, isFileLine: true }}`;
 }
 
 export function jobFinding({ own, other, isExempt }: Pair): Finding {

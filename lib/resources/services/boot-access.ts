@@ -8,6 +8,7 @@ import { readMounts, resolveMount, resolveSymlinks } from '../../host/storage/mo
 import { sharedStorage, storageTimeoutMs } from '../../host/storage/storage';
 import type { Deadline } from '../../ocf/deadline';
 import { errorText, type Problem, repairCommandPrefix } from '../../ocf/failure';
+import { isChangedByMasking } from '../../ocf/secrets';
 import type { SiteTable } from '../../xcat/client';
 import { configurationDirectory } from '../../xcat/layout';
 import type { ServiceInstance } from './selection';
@@ -50,7 +51,9 @@ export async function unreadableFiles(service: ServiceInstance, site: SiteTable,
   // in.tftpd enters its directory as root.
   const aboveRoot = name === 'tftp' ? parentDirs(resolveSymlinks(mounts, tftpDirectory)) : [];
   const closed = (found.stdout.match(/.+/g) ?? []).filter((path) => !aboveRoot.includes(path));
-  const message = `${name} may not read ${closed.join(', ')}, so nodes cannot boot${repairCommandPrefix}chmod a+rX ${closed.map(shellWord).join(' ')}`;
+  const command = `chmod a+rX ${closed.map(shellWord).join(' ')}`;
+  const repair = isChangedByMasking(command) ? '' : `${repairCommandPrefix}${command}`;
+  const message = `${name} may not read ${closed.join(', ')}, so nodes cannot boot${repair}`;
   return closed.length > 0 ? ({ id: 'files-unreadable', message } satisfies Problem) : undefined;
 }
 

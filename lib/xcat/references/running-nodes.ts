@@ -1,4 +1,5 @@
 import { statSync } from 'node:fs';
+import { continuedLines } from '../../findings/command-layout';
 import { isBelow } from '../../host/files/paths';
 import { shellWord } from '../../host/programs/shell-word';
 import { tryCall } from '../../ocf/failure';
@@ -20,6 +21,9 @@ const files = [
   '/etc/apt/sources.list.d/*',
   '/opt/xcat/xcatinfo',
 ];
+
+/** What is left of 100 columns for the nodes' command, after the margin of a plan and `xdsh all`. */
+const nodeCommandWidth = 78;
 
 /**
  * The commands with which an administrator makes running nodes use the new addresses. `nodes`: all that are defined; the hosts among them
@@ -47,7 +51,7 @@ export function readdressCommands(
     "systemctl try-restart 'rsyslog*.service' 'chrony*.service' 'ntp*.service'",
   ];
   const on = (targets: string, commands: readonly string[]): string[] =>
-    commands.map((command) => `xdsh ${targets} "${command}"`);
+    commands.map((command) => xdshCommand(targets, command));
   if (serviceNodes === '') return on(range, edits);
   return [
     `updatenode ${shellWord(serviceNodes)} -P servicenode`,
@@ -55,6 +59,11 @@ export function readdressCommands(
     ...on(shellWord(serviceNodes), [...edits, 'systemctl restart xcatd']),
     ...on(range, edits),
   ];
+}
+
+/** The command for the nodes is one quoted word, and is continued inside its quotes if it is long. */
+function xdshCommand(targets: string, command: string): string {
+  return `xdsh ${targets} "${continuedLines(command, nodeCommandWidth).join('\n')}"`;
 }
 
 /** No node mounts a single file, the management node's configuration, or its database. */

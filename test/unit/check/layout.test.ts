@@ -1,6 +1,7 @@
 import { spawnSync } from 'node:child_process';
 import { test } from 'tap';
 import { describeResults } from '../../../lib/commands/cli/check';
+import { layOutCommand } from '../../../lib/findings/command-layout';
 import { countedList, mergeFindings, warning } from '../../../lib/findings/finding';
 import { commandLines, remedySteps } from '../../../lib/findings/remedy';
 import { render, wrap } from '../../../lib/findings/render';
@@ -26,6 +27,12 @@ const commandInProse = new RegExp(
   ].join('|'),
 );
 
+/** The lines of a step's commands, without their indentation. */
+function linesOf(step, shell): string[] {
+  if (step.isFileLine) return [step.command];
+  return commandLines(step, shell).flatMap((command) => layOutCommand(command, 80).map((line) => line.trimStart()));
+}
+
 async function* samples() {
   for (const { id, evidence, look, edits, on } of defects) {
     const good = await (on === 'passive' ? passiveFacts : goodFacts)({}, edits);
@@ -38,7 +45,7 @@ test("for every check's sample fault, prose is wrapped, each command stands alon
   let commandCount = 0;
   for await (const { name, results } of samples()) {
     const commands = results.flatMap(({ remedy = '', shell }) =>
-      remedySteps(remedy).flatMap((step) => (typeof step === 'string' ? [] : commandLines(step, shell))),
+      remedySteps(remedy).flatMap((step) => (typeof step === 'string' ? [] : linesOf(step, shell))),
     );
     commandCount += commands.length;
     for (const [terminal, width] of [

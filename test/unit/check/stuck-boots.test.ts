@@ -67,7 +67,7 @@ test('check and status name the stuck nodes with the command, and the exit code 
   });
   t.match(
     text,
-    /\ncompute nodes +3 nodes have not advanced .*\n.*\n +to do: reset them.*:\n +if .* then rpower 'cn\[1-2\],cn4' boot; else .*; fi\nnodes /,
+    /\ncompute nodes +3 nodes have not advanced .*\n.*\n +to do: reset them.*:\n +if (.*\n){4} +then rpower 'cn\[1-2\],cn4' boot\n +else .*\n +fi\nnodes /,
   );
   t.strictSame(json.toReset, ['cn1', 'cn2', 'cn4']);
   t.strictSame(json.toInspect, []);
@@ -133,9 +133,9 @@ test('10,000 scattered nodes take one query, and each command fits on a line of 
   const { check, json, queries } = await shown(Array.from({ length: 10_000 }, (_, at) => booting(`compute${2 * at}`)));
   const commands = remedyLines(check.remedy).filter((line) => line.includes(' then rpower '));
   t.equal(queries, 1);
-  t.ok(commands.every((line) => line.length < 4096));
+  t.ok(commands.flatMap((command) => command.split('\n')).every((line) => line.length < 4096));
   t.strictSame(
-    commands.flatMap((line) => / then rpower (\S+) boot;/.exec(line)[1].split(',')),
+    commands.flatMap((line) => / then rpower[\s\\]+(\S+)[\s\\]+boot\n/.exec(line)[1].split(',')),
     json.toReset,
   );
 });

@@ -3,7 +3,7 @@ import { test } from 'tap';
 import { Refusal } from '../../../lib/changes/runner/refusal';
 import { describeError } from '../../../lib/commands/cli/errors';
 import { warning } from '../../../lib/findings/finding';
-import { onlyOnNode, remedy, remedyText } from '../../../lib/findings/remedy';
+import { nodeNameCondition, onlyIf, remedy, remedyText } from '../../../lib/findings/remedy';
 import { render } from '../../../lib/findings/render';
 import { remedyLines } from '../printed';
 
@@ -45,7 +45,7 @@ test('a command in advice is printed on its own line, also in a refusal and if i
 
 test('a command for one node refuses with a message on another node, or if the cluster does not answer', async (t) => {
   const pasted = (answer: string) => {
-    const script = `crm_node() { ${answer}; }\n${onlyOnNode('mn2', 'echo done').command}`;
+    const script = `crm_node() { ${answer}; }\n${onlyIf(nodeNameCondition('mn2'), 'echo done', 'this is for mn2').command}`;
     const { status, stdout } = spawnSync('sh', ['-c', script], { encoding: 'utf8' });
     return [status, stdout];
   };

@@ -81,6 +81,6 @@ export const harmless: Readonly<Record<string, Readonly<Record<string, readonly 
     'docs/guide/removal.md': ['>/etc/cron.d/xcat-single-host', 'chtab -d name=mn2,rule=trusted'],
   },
   'unit/readiness/comparison/file-remedies runs it as printed': {
-    'lib/readiness/comparison/file-remedies.ts': ['rsync -acR', 'rsync -a --ignore-existing', 'rm …'],
+    'lib/readiness/comparison/file-remedies.ts': ['rsync -acR', 'rsync -a --ignore-existing', 'mv -v …'],
   },
 };

@@ -26,7 +26,8 @@ const standIns: Readonly<Record<string, string>> = {
   nodels: 'xcatha-failover --is-active && cat "$TOP/state/nodelist"',
   nodestat: 'cat "$TOP/state/nodestat"',
   rpower: `xcatha-failover --is-active && ${record}`,
-  ssh: 'export HOST="$1"; shift; exec sh -c "$*"',
+  ssh: `[ "$1" = -n ] && shift; from=$HOST; export HOST="$1"; shift
+    exec sh -c "$(printf %s "$*" | sed "s|$TOP/$from/|$TOP/$HOST/|g")"`,
   systemctl: 'grep -x active "$TOP/$HOST/unit-$2"',
   xcatconfig: `${record}; echo "made by $$" >"$TOP/$HOST/etc/xcat/ca.pem"; touch "$TOP/$HOST/etc/xcat/site.sqlite"`,
   'xcatha-failover': '[ "$(cat "$TOP/state/active")" = "$HOST" ]',

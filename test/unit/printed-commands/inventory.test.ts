@@ -1,25 +1,17 @@
-import { readdirSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'tap';
 import { sourceTree } from '../support';
 import { harmless } from './harmless';
-import { commandTexts, destructive, pageTexts } from './scan';
+import { commandTexts, destructive, pages, pageTexts, sourceFiles } from './scan';
 import { rows } from './table';
-
-const filesIn = (folder: string) =>
-  readdirSync(join(sourceTree, folder), { recursive: true, encoding: 'utf8' }).map((name) => join(folder, name));
-
-const files = [
-  ...['xcatha.ts', ...['agents', 'lib', 'packaging'].flatMap(filesIn)].filter((file) => file.endsWith('.ts')),
-  ...['README.md', 'docs/checks.md', 'docs/exit-reasons.md', ...filesIn('docs/guide')],
-];
 
 const listed = [...Object.values(rows).map(({ source }) => source), ...Object.values(harmless)].flatMap(Object.entries);
 
 test('every command that deletes or overwrites has a row in table.ts, or a reason in harmless.ts', async (t) => {
   const unlisted = [];
   const unused = new Set(listed.flatMap(([file, parts]) => parts.map((part) => `${file}: ${part}`)));
-  for (const file of files) {
+  for (const file of [...sourceFiles, ...pages]) {
     const content = readFileSync(join(sourceTree, file), 'utf8');
     const parts = listed.flatMap(([name, some]) => (name === file ? some : []));
     for (const text of file.endsWith('.ts') ? commandTexts(content) : pageTexts(content)) {

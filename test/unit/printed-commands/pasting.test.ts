@@ -1,12 +1,12 @@
 import { spawnSync } from 'node:child_process';
-import { mkdirSync, rmSync } from 'node:fs';
+import { mkdirSync, readdirSync, rmSync, statSync } from 'node:fs';
 import { type Test, test } from 'tap';
 import { Hosts } from './hosts';
 import { ownCopyLines, type Row, rows } from './table';
 
 function commandIn(lines: readonly string[]): string {
   const commands = lines.filter((line) => line.startsWith(' '));
-  if (commands.length !== 1) throw new Error(`not one command on a line of its own: ${lines.join('\n')}`);
+  if (commands.length !== 1) throw new Error(`not one command on lines of its own: ${lines.join('\n')}`);
   return commands[0];
 }
 
@@ -29,6 +29,7 @@ function paste(t: Test, row: Row, hosts: Hosts, host: string, command: string, w
 for (const [title, row] of Object.entries(rows)) {
   test(`${title}: the printed command works once, and is harmless if run later or on the other host`, async (t) => {
     const command = commandIn(await row.print(t));
+    if (!title.startsWith('the guide')) t.notMatch(command, /^.{101}/m, 'no line is over 100 characters');
     const prepared = () => {
       const hosts = new Hosts(t);
       row.prepare(hosts);
@@ -40,8 +41,13 @@ for (const [title, row] of Object.entries(rows)) {
       if (expected instanceof RegExp) t.match(files[name], expected, name);
       else t.equal(files[name], expected, name);
     }
+    const [backup] = readdirSync(hosts.path('mn1/root')).filter((name) => /^xcat-before\.\d{4}-\d\d-\d\d/.test(name));
     row.afterwards?.(hosts);
-    paste(t, row, hosts, row.on, command, 'twice');
+    const afterTwo = paste(t, row, hosts, row.on, command, 'twice');
+    for (const [name, text] of Object.entries(row.keeps ?? {})) {
+      t.equal(afterTwo[`mn1/root/${backup}/${name}`], text, `${name} can be recovered`);
+      t.equal(statSync(hosts.path(`mn1/root/${backup}`)).mode & 0o777, 0o700, 'only by root');
+    }
     paste(t, row, prepared(), row.on === 'mn1' ? 'mn2' : 'mn1', command, 'on the other host');
     for (const [event, happen] of Object.entries({
       'a move': (one: Hosts) => one.activate('mn2'),
@@ -65,7 +71,18 @@ test('the command for writes on the passive node is idempotent, and refuses with
 });
 
 test('the command for writes on the passive node reads a name with a newline from a file list', async (t) => {
-  t.match(commandIn(ownCopyLines(['/install/a\nb'])), /^[^\n]* --files-from=[^\n]*$/);
+  t.match(commandIn(ownCopyLines(['/install/a\nb'])), /^(?!.*install).* --files-from=/s);
+});
+
+test('the command for writes on the passive node changes nothing if it cannot keep a backup', async (t) => {
+  const hosts = new Hosts(t);
+  hosts.write({ 'shared/a': 'shared', 'mn2/own/a': 'own' });
+  const before = hosts.files();
+  for (const mktemp of ['exit 1', 'echo "$TOP/calls/no-directory"']) {
+    hosts.standIn('mktemp', mktemp);
+    t.not(hosts.paste('mn2', commandIn(ownCopyLines(['/install/a']))).status, 0);
+    t.hasStrict(hosts.files(), before);
+  }
 });
 
 const asRoot = ['/usr/bin/unshare', '--map-root-user', '--mount'];

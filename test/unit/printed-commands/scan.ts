@@ -1,6 +1,17 @@
+import { readdirSync } from 'node:fs';
+import { join } from 'node:path';
 import ts from 'typescript';
+import { sourceTree } from '../support';
 
 // Finds the commands that delete or overwrite something in the texts of a source file or page.
+
+const filesIn = (folder: string) =>
+  readdirSync(join(sourceTree, folder), { recursive: true, encoding: 'utf8' }).map((name) => join(folder, name));
+
+export const sourceFiles = ['xcatha.ts', ...['agents', 'lib', 'packaging'].flatMap(filesIn)].filter((file) =>
+  file.endsWith('.ts'),
+);
+export const pages = ['README.md', 'docs/checks.md', 'docs/exit-reasons.md', ...filesIn('docs/guide')];
 
 /** A program counts if it is followed by an option, a path, a placeholder or a quote, and not by an ordinary word. */
 const programs =

@@ -31,6 +31,8 @@ export interface Row {
   prepare(hosts: Hosts): void;
   /** Patterns for the files after it has run. `undefined`: the file is gone. */
   readonly effect: Readonly<Record<string, string | RegExp | undefined>>;
+  /** What can be recovered from the backup directory, also after a second run. */
+  readonly keeps?: Readonly<Record<string, string>>;
   /** What a recorded program would have done. */
   afterwards?(hosts: Hosts): void;
   /** The files whose content it is meant to destroy. Every other content must still be in some file. */
@@ -84,6 +86,7 @@ const ownCopy: Row = {
     'mn2/own/repo/new': undefined,
     'mn2/own/repo/older': 'by mn2 3',
   },
+  keeps: { "install/repo/it's $both": 'shared 1', 'install/repo/same': 'shared 4' },
   outdatedBy: { 'a stop of the management node': (hosts) => hosts.activate('none') },
 };
 
@@ -237,6 +240,7 @@ export const rows: Readonly<Record<string, Row>> = {
       'mn2/etc/xcat/ca.pem': 'own CA',
     }),
     effect: { calls: 'mn1: xcatconfig -c\n' },
+    keeps: { 'xcat/ca.pem': 'the CA', '.xcat/cred': 'key' },
     alsoActs: ['twice'],
   },
   "reinstalling xCAT's packages": {
@@ -253,6 +257,7 @@ export const rows: Readonly<Record<string, Row>> = {
       hosts.standIn('dnf', 'echo "$*" >"$TOP/$HOST/install/postscripts/a"');
     },
     effect: { 'shared/postscripts/a': 'reinstall xCAT\n' },
+    keeps: { 'postscripts/a': 'edited' },
     alsoActs: ['twice'],
   },
   'regenerating the zones': {
@@ -266,6 +271,7 @@ export const rows: Readonly<Record<string, Row>> = {
       hosts.standIn('systemctl', '[ "$*" = "is-active xcatd" ] && xcatha-failover --is-active');
     },
     effect: { 'mn1/var/named/db.cluster': /^made by/ },
+    keeps: { 'named/db.cluster': 'added by hand' },
     alsoActs: ['twice'],
   },
   'regenerating the DHCP configuration': {
@@ -278,6 +284,7 @@ export const rows: Readonly<Record<string, Row>> = {
       hosts.standIn('makedhcp', 'cd "$TOP/$HOST/etc"; echo "$1 by $$" >dhcp/dhcpd.conf; echo "$1 by $$" >dhcpd.conf');
     },
     effect: { 'mn1/etc/dhcp/dhcpd.conf': /^-a by/ },
+    keeps: { 'dhcp/dhcpd.conf': 'edited', 'dhcpd.conf': 'edited on SUSE' },
     alsoActs: ['twice'],
   },
   'configuring a new xCAT': {

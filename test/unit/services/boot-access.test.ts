@@ -1,5 +1,6 @@
 import { execFileSync } from 'node:child_process';
-import { chmodSync, chownSync, mkdirSync, mkdtempSync, rmSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
+import { randomUUID } from 'node:crypto';
+import { chmodSync, chownSync, mkdirSync, rmSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type Test, test } from 'tap';
@@ -14,7 +15,8 @@ const [nobody, webGroup] = [65534, 4242];
 
 /** Real directories, linked to a shared one. The web server's worker and the TFTP server run as nobody. */
 function site(t: Test, tftpFlags?: string, prefix = 'xcatha-boot-') {
-  const top = mkdtempSync(join(tmpdir(), prefix));
+  // The mixed letters of mkdtemp can look like a key.
+  const top = join(tmpdir(), `${prefix}${randomUUID().slice(0, 8)}`);
   t.teardown(() => rmSync(top, { recursive: true }));
   const at = (path: string) => join(top, path);
   for (const path of ['install/postscripts', 'install/private', 'tftpboot'])
@@ -68,6 +70,12 @@ for (const [path, ofHttp, ofTftp] of [
     t.strictSame(await closed(), ['', '', '']);
   });
 }
+
+test('the reason has no chmod for a path that would be masked', asRoot, async (t) => {
+  const { at, problemOf } = site(t, undefined, 'qZxTkw7Rb2LmVc9XpJh4GdNs');
+  chmodSync(at('shared/install'), 0o700);
+  t.match((await problemOf('http')).message, /so nodes cannot boot$/);
+});
 
 test('the printed chmod opens several paths with a blank and a quote, and nothing else', asRoot, async (t) => {
   const { at, closed, repair } = site(t, undefined, "xcatha-boot site's ");

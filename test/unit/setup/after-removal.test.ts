@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { type Test, test } from 'tap';
 import type * as AfterRemoval from '../../../lib/commands/setup/after-removal';
 import { render } from '../../../lib/findings/render';
+import { commandsMatching } from '../../lab/command-lines';
 import { machine } from '../agents/machine';
 import { sourceTree } from '../support';
 
@@ -23,12 +24,13 @@ async function warnings(
   return (await manualCleanupWarnings({ ...context, ...changes })).flatMap((one) => render(one)).join('\n');
 }
 
-const commandsIn = (text: string) => Array.from(text.matchAll(/^ +((?:echo|chtab) .*)$/gm), ([, command]) => command);
+const commandsIn = (text: string) => commandsMatching(text, /^ +(echo|chtab) /);
+const inOneLine = (command: string) => command.replace(/\\\n +/g, '').trim();
 const guide = (page: string) => readFileSync(join(sourceTree, 'docs/guide', page), 'utf8');
 
 test('the commands are those of the guide, and work as printed', async (t) => {
   const commands = commandsIn(await warnings(t, {}));
-  t.strictSame(commands, commandsIn(guide('removal.md')));
+  t.strictSame(commands.map(inOneLine), commandsIn(guide('removal.md')).map(inOneLine));
   const record = '#!/bin/sh\necho "$(basename "$0") $* $(umask)"\n';
   const root = t.testdir({
     bin: { chtab: record },

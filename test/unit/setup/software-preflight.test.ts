@@ -59,7 +59,9 @@ test('DBD::MariaDB is enough only where cfgloc names it', async (t) => {
 test("MariaDB's data in Ubuntu 26.04's new place must be moved first", async (t) => {
   const problems = node(t, ['DBD::mysql']);
   mkdirSync('/var/lib/mariadb/mysql', { recursive: true });
-  t.match(await problems({ database: 'mariadb' }, null), [/ datadir=.* mv -T \/var\/lib\/mariadb \/var\/lib\/mysql$/]);
+  t.match(await problems({ database: 'mariadb' }, null), [
+    / datadir=.* mv -T \/var\/lib\/mariadb \/var\/lib\/mysql; else /,
+  ]);
   renameSync('/var/lib/mariadb', '/var/lib/mysql');
   t.same(await problems({ database: 'mariadb' }, null), []);
 });

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { problem } from '../../../findings/finding';
-import { remedy } from '../../../findings/remedy';
+import { onlyIf, remedy } from '../../../findings/remedy';
 import { removeFile, replaceFile } from '../../../host/files/atomic-file';
 import { listPaths, readLocalFile } from '../../../host/files/local-file';
 import { isBelow } from '../../../host/files/paths';
@@ -40,7 +40,8 @@ export const mariadbProvisioner: ServerProvisioner = {
     }
     const { data } = dbServerPaths('mariadb');
     if (holdsData(newDefaultData) && !holdsData(data)) {
-      const advice = remedy`on both nodes, stop MariaDB, write [mysqld] and datadir=${data} into ${join(dirname(settingsFile()), 'zz-site.cnf')}, and run: ${{ command: `systemctl is-active mariadb || mv -T ${newDefaultData} ${data}` }}`;
+      const move = onlyIf('! systemctl is-active mariadb', `mv -T ${newDefaultData} ${data}`, 'MariaDB is running');
+      const advice = remedy`on both nodes, stop MariaDB, write [mysqld] and datadir=${data} into ${join(dirname(settingsFile()), 'zz-site.cnf')}, and run: ${move}`;
       return [problem(`MariaDB's data is in ${newDefaultData}, but xcatha shares ${data}`, advice)];
     }
     const address = settingsAreShared() ? undefined : configuredAddress();

@@ -157,7 +157,7 @@ test('upgrade-unattended and vip-kept are ok when no action is required', async 
   const result = (facts: Parameters<typeof checked>[0], id: string) => checked(facts).find((one) => one.id === id);
   t.match(result(await goodFacts({ unattended: { known: ['pacemaker'] } }), 'upgrade-unattended'), {
     state: 'ok',
-    advice: /Package-Blacklist \{ "pacemaker"; \};/,
+    advice: /Package-Blacklist \{ "%s"; \};\\n' pacemaker >>/,
   });
   const passive = await passiveFacts({ networkdLinks: { known: [{ ...networkdLink, keeps: false }] } });
   t.match(result(passive, 'vip-kept'), { state: 'ok', evidence: /when it starts/ });

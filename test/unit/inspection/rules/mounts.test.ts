@@ -33,6 +33,6 @@ test('for a single-node file system, the advice is to unmount it before mounting
   t.strictSame(remountAdvice(nfs, '/shared'), []);
   t.match(
     remedyLines(remountAdvice(xfs, '/shared')).join('\n'),
-    /^before that, run here:\n {2}umount \/shared\nand there:\n.* then mount -t xfs /,
+    /^before that, run here:\n {2}umount \/shared\nand there:\n +if .*\n +then mount -t xfs /,
   );
 });

@@ -1,6 +1,6 @@
 import { spawnSync } from 'node:child_process';
 import fs from 'node:fs';
-import { dirname, join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import { type Test, test } from 'tap';
 import { synclistFinding } from '../../../../lib/readiness/comparison/file-findings';
 import { makePair } from '../../../../lib/readiness/comparison/pair';
@@ -13,10 +13,14 @@ import { key, minute, onHost } from './hosts';
 
 const ssh = `#!/bin/sh
 [ "$1" = -n ] && shift && exec </dev/null
-[ -z "$DOWN" ] && [ "$1" != "$NODE" ] || exit 255
-root=$HOSTS/$1; shift
+[ -z "$DOWN" ] || exit 255
+root=$HOSTS/$1
+[ "$1" = "$NODE" ] && root=
+export NODE=$1; shift
 exec sh -c "$(printf '%s' "$*" | sed -e "s|$HOSTS/top|$root&|g" -e "/^rsync --server/s| /\\$| $root/|")"
 `;
+/** Each host has its own /root. */
+const mktemp = '#!/bin/sh\nexec /bin/mktemp "$1" "$HOSTS/backups/$NODE$2"\n';
 const nodes = ['mn1', 'mn2'];
 const corosync = `nodelist {\n${nodes.map((node) => `node {\nname: ${node}\n}\n`).join('')}}\n`;
 
@@ -29,10 +33,10 @@ async function pair(
   second: Tree,
   { versions = ['1', '1'], source = '', isForTakeover = false } = {},
 ) {
-  const base = t.testdir({ bin: {}, mn1: {}, mn2: {} });
+  const base = t.testdir({ bin: {}, mn1: {}, mn2: {}, backups: { mn1: { root: {} }, mn2: { root: {} } } });
   const top = join(base, 'top');
   const at = (node: string, name = '') => join(base, node, top, name);
-  for (const [name, text] of Object.entries({ ssh, crm_node: '#!/bin/sh\necho $NODE\n' }))
+  for (const [name, text] of Object.entries({ ssh, mktemp }))
     fs.writeFileSync(join(base, 'bin', name), text, { mode: 0o755 });
   for (const [index, node] of nodes.entries()) {
     fs.mkdirSync(at(node), { recursive: true });
@@ -78,13 +82,25 @@ async function pair(
       cwd: base,
       encoding: 'utf8',
     }).stdout;
-  const refuses = async (node: string, command: string, why: string, more = {}) => {
+  const changesNothing = async (node: string, command: string, when: string, more = {}) => {
     const before = state();
-    t.match(await run(node, command, more), { status: 1, stdout: /^not done: / }, why);
-    t.equal(state(), before, 'nothing has changed');
+    await run(node, command, more);
+    t.equal(state(), before, `${when}, nothing changes`);
   };
-  return { at, lines, text: lines.join('\n'), compare, run, choice, refuses };
+  /** The backups of a file on a host. Each must be in a dated directory that only root can read. */
+  const backups = (node: string, name: string) => {
+    const home = join(base, 'backups', node, 'root');
+    return fs.readdirSync(home).flatMap((directory) => {
+      t.match(directory, /^xcat-before\.\d{4}-\d\d-\d\d\./);
+      t.equal(fs.statSync(join(home, directory)).mode & 0o777, 0o700);
+      const places = [join(home, directory, top, name), join(home, directory, basename(name))];
+      return places.filter((path) => fs.lstatSync(path, { throwIfNoEntry: false }));
+    });
+  };
+  return { base, at, lines, text: lines.join('\n'), compare, run, choice, changesNothing, backups };
 }
+
+const textOf = (path: string) => (fs.existsSync(path) ? fs.readFileSync(path, 'utf8') : undefined);
 
 const awkward = `it's a "$(touch x)" *.conf; \\ ! -ä`;
 
@@ -95,37 +111,56 @@ for (const [what, first, second, wanted, kept] of [
   ['a removal on the passive node', {}, { [awkward]: 'second' }, /remove it, on mn2/, undefined],
   ['a removal on the active node', { [awkward]: 'one' }, {}, /remove it, on mn1/, undefined],
 ] as const) {
-  test(`the command for ${what} works once and only on its host, and the alternative then refuses`, async (t) => {
-    const { at, lines, compare, run, choice, refuses } = await pair(t, first, second);
+  test(`the command for ${what} works once and only on its host, and can be undone`, async (t) => {
+    const { at, compare, run, choice, changesNothing, backups } = await pair(t, first, second);
     const { node, command } = choice(wanted);
-    await refuses(
+    const texts = () => nodes.map((one) => textOf(at(one, awkward)));
+    const before = texts();
+    await changesNothing(
       nodes.find((one) => one !== node),
       command,
       'on the other host',
     );
-    await refuses(node, command, 'while the other host is down', { DOWN: '1' });
+    if (kept) await changesNothing(node, command, 'while the other host is down', { DOWN: '1' });
     t.match(await run(node, command), { status: 0, stderr: /^$/ });
-    const texts = nodes.map((one) =>
-      fs.existsSync(at(one, awkward)) ? fs.readFileSync(at(one, awkward), 'utf8') : undefined,
-    );
-    t.strictSame(texts, [kept, kept]);
+    t.strictSame(texts(), [kept, kept]);
     t.equal((await compare()).severity, 'ok');
-    const acting = lines.filter((line) => / then (rsync|rm) /.test(line));
-    t.equal(acting.length, 2);
-    for (const line of acting) for (const one of nodes) await refuses(one, line, 'afterwards');
+    for (const one of nodes) await changesNothing(one, command, `repeated on ${one}`);
+    for (const one of nodes) for (const path of backups(one, awkward)) spawnSync('cp', ['-a', path, at(one, awkward)]);
+    t.strictSame(
+      texts(),
+      before.map((text) => text ?? kept),
+      'each host has its file back',
+    );
   });
 
-  test(`the command for ${what} refuses if either host has changed the file since`, async (t) => {
-    for (const changed of nodes)
-      await t.test(changed, async (t) => {
-        const { at, choice, refuses } = await pair(t, first, second);
-        fs.writeFileSync(at(changed, awkward), 'later');
-        // On mn2 this is within the same second.
-        fs.utimesSync(at(changed, awkward), 0, 2000.5);
-        await refuses(choice(wanted).node, choice(wanted).command, 'refused');
-      });
+  test(`the command for ${what} loses nothing that either host has written since`, async (t) => {
+    const { at, run, choice, backups } = await pair(t, first, second);
+    const replaced: string[] = [];
+    const { node, command } = choice(wanted);
+    for (const round of [1, 2]) {
+      for (const one of nodes) fs.writeFileSync(at(one, awkward), `${one} ${round}`);
+      await run(node, command);
+      replaced.push(
+        ...nodes.filter((one) => textOf(at(one, awkward)) !== `${one} ${round}`).map((one) => `${one} ${round}`),
+      );
+    }
+    t.strictSame(nodes.flatMap((one) => backups(one, awkward).map(textOf)).sort(), replaced.sort());
   });
 }
+
+test('nothing is replaced or removed if the backup directory cannot be created', async (t) => {
+  const { base, choice, changesNothing } = await pair(t, { a: 'one', b: 'one' }, { a: 'second' });
+  fs.rmSync(join(base, 'backups'), { recursive: true });
+  for (const wanted of [/copy it to mn2/, /remove it/])
+    await changesNothing('mn1', choice(wanted).command, `${wanted}`);
+});
+
+test('no command is advised for a name that would be masked, and other files keep theirs', async (t) => {
+  const { text } = await pair(t, { qZxTkw7Rb2LmVc9XpJh4GdNs: '', plain: '' }, {});
+  t.match(text, /files with masked names yourself.*mv -v.*plain/s);
+  t.notMatch(text, /qZx|\*\*\*/);
+});
 
 test('the first advised command shows the difference', async (t) => {
   for (const [first, shown] of [
@@ -144,13 +179,15 @@ test('a link that only one host has is removed or copied, and its target stays u
   for (const wanted of [/remove it/, /copy it to mn1/])
     await t.test(String(wanted), async (t) => {
       const second = { 'available/a': 'second', 'enabled/a': '-> ../available/a' };
-      const { at, run, choice } = await pair(
+      const { at, run, choice, backups } = await pair(
         t,
         { 'available/a': 'one', enabled: 0o755 },
         { enabled: 0o755, ...second },
         { source: 'enabled' },
       );
       t.equal((await run('mn2', choice(wanted).command)).status, 0);
+      const links = backups('mn2', 'enabled/a').map((path) => fs.readlinkSync(path));
+      t.strictSame(links, wanted.test('remove it') ? ['../available/a'] : []);
       t.same(
         nodes.map((node) => fs.existsSync(at(node, 'enabled/a'))),
         nodes.map(() => wanted.test('copy it to mn1')),
@@ -165,7 +202,7 @@ test('a link that only one host has is removed or copied, and its target stays u
 test('for a link that both hosts have, only the compared target file is replaced', async (t) => {
   const [first, second] = ['one', 'second'].map((text) => ({ 'to/a': `${text} a`, 'to/b': `${text} b` }));
   const links = (b: string) => ({ 'in/same': '-> ../to/a', 'in/other': `-> ../to/${b}` });
-  const { at, lines, run, compare } = await pair(
+  const { at, lines, run, compare, backups } = await pair(
     t,
     { ...first, ...links('b') },
     { ...second, 'to/c': 'c', ...links('c') },
@@ -177,17 +214,27 @@ test('for a link that both hosts have, only the compared target file is replaced
     ['a', 'b', 'c'].map((name) => fs.readFileSync(at('mn2', `to/${name}`), 'utf8')),
     ['one a', 'second b', 'c'],
   );
+  t.strictSame(backups('mn2', 'to/a').map(textOf), ['second a']);
+  t.strictSame(
+    backups('mn2', 'in/other').map((path) => fs.readlinkSync(path)),
+    ['../to/c'],
+    'a replaced link is kept',
+  );
 });
 
 test("the commands for a directory apply either host's state once, and do not remove a directory that has files", async (t) => {
-  const { at, run, choice, refuses, compare } = await pair(t, { [awkward]: 0o750, empty: 0o755 }, { [awkward]: 0o700 });
+  const { at, run, choice, changesNothing, compare } = await pair(
+    t,
+    { [awkward]: 0o750, empty: 0o755 },
+    { [awkward]: 0o700 },
+  );
   const [mode, removal] = [choice(/ä as on mn2/), choice(/empty as on mn2/)];
-  for (const { command } of [mode, removal]) await refuses('mn2', command, 'on the other host');
+  for (const { command } of [mode, removal]) await changesNothing('mn2', command, 'on the other host');
   fs.writeFileSync(at('mn1', 'empty/new'), '');
   t.equal((await run('mn1', removal.command)).status, 1);
   fs.rmSync(at('mn1', 'empty/new'));
-  t.equal((await run('mn1', mode.command)).status, 0);
-  await refuses('mn1', mode.command, 'a second time');
+  t.match(await run('mn1', mode.command), { status: 0, stdout: /from 0750/ }, 'it prints the previous mode');
+  await changesNothing('mn1', mode.command, 'a second time');
   t.equal((await run('mn2', choice(/empty as on mn1/).command)).status, 0);
   t.equal((await compare()).severity, 'ok');
 });
