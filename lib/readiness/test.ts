@@ -81,6 +81,12 @@ export async function testReadiness<Known>(
     closedPorts,
   };
   await publishVerdict(verdict, deadline);
+  await announceResult(verdict, last, say);
+}
+
+/** Updates the public attribute, and logs the result if other rules fail than in the last test. */
+async function announceResult(verdict: Verdict, last: Verdict | undefined, say: (line: string) => void): Promise<void> {
+  const { reasons } = verdict;
   if (needsRetest(verdict)) {
     await succeeds(deleteAttribute(nodeAttributes.ready));
     return;
@@ -120,37 +126,37 @@ interface Parties {
   readonly virtual: string;
 }
 
+/** What the exchange gives the rules, and what goes into the verdict as it is. */
+type Exchanged = ExchangeResult & Pick<Verdict, 'activeAt' | 'remarks' | 'closedPorts'>;
+
 /** Asks the active node to publish its requirements and its time, and to send packets that test this node's firewall. */
 async function exchange(
   { activeNode, canAnswer, own, virtual }: Parties,
   last: Verdict | undefined,
   deadline: Deadline,
-): Promise<ExchangeResult & Pick<Verdict, 'activeAt' | 'remarks' | 'closedPorts'>> {
+): Promise<Exchanged> {
   const hasNft = isInstalled('nft');
   const address = hasNft && own !== undefined && isIPv4(own) ? own : undefined;
+  const lacking = hasNft ? 'no IPv4 address' : 'no nft';
   const id = randomUUID().slice(0, 8);
   try {
     let obstacle = address
       ? await startRecordingProbes({ own: address, virtual }, deadline).then(() => undefined, errorText)
-      : `no ${hasNft ? 'IPv4 address' : 'nft'}`;
+      : lacking;
     const asked = Date.now() / 1000;
     await publishRequest({ id, address: obstacle ? undefined : address }, deadline);
     const activeAt = canAnswer ? await awaitAnswer(activeNode, id, deadline) : undefined;
     const needs = await readRequirements(activeNode, deadline);
     // Keep the last result, because an incomplete test must not clear a fault. Drop it if the firewall cannot be tested at all.
     let blocked = address ? (last?.blocked ?? []) : [];
-    if (activeAt === undefined || !needs) {
-      const what = needs
-        ? 'the firewall and the clock'
-        : 'programs, Perl modules, ports, accounts, versions and the clock';
+    if (activeAt === undefined || !needs)
       return {
         activeNode,
         needs,
         blocked,
         clockAhead: 0,
-        remarks: [`not tested, because ${activeNode} did not answer: ${what}`],
+        remarks: [unansweredRemark(activeNode, needs !== undefined)],
       };
-    }
     const clockAhead = minimumClockOffset(asked, Date.now() / 1000, activeAt);
     try {
       if (!obstacle) blocked = await blockedPorts(probedPorts(needs), deadline);
@@ -158,7 +164,6 @@ async function exchange(
       obstacle = errorText(error);
     }
     const closedPorts = await portsClosedOnBoth(needs.web, blocked, virtual);
-    const unknown = unknownRequirements(needs);
     return {
       activeNode,
       needs,
@@ -166,14 +171,31 @@ async function exchange(
       closedPorts,
       clockAhead,
       activeAt,
-      remarks: [
-        ...(obstacle ? [`the firewall was not tested: ${obstacle}`] : []),
-        ...(unknown.length > 0 ? [`${listText(unknown)} were not tested: ${activeNode} could not list them`] : []),
-      ],
+      remarks: untestedRemarks(activeNode, obstacle, unknownRequirements(needs)),
     };
   } finally {
     await stopRecordingProbes(deadline);
   }
+}
+
+/** Requirements that the active node has published earlier can be tested without its answer. */
+function unansweredRemark(activeNode: string, hasRequirements: boolean): string {
+  const what = hasRequirements
+    ? 'the firewall and the clock'
+    : 'programs, Perl modules, ports, accounts, versions and the clock';
+  return `not tested, because ${activeNode} did not answer: ${what}`;
+}
+
+/** What could not be tested although the active node has answered. */
+function untestedRemarks(
+  activeNode: string,
+  firewallObstacle: string | undefined,
+  unknown: readonly string[],
+): string[] {
+  return [
+    ...(firewallObstacle ? [`the firewall was not tested: ${firewallObstacle}`] : []),
+    ...(unknown.length > 0 ? [`${listText(unknown)} were not tested: ${activeNode} could not list them`] : []),
+  ];
 }
 
 /**

@@ -68,27 +68,43 @@ function readinessByVerdict(cluster: Cluster, node: string, published: Verdicts,
   const { verdicts, testing, isTimerActive } = published;
   const verdict = verdicts.get(node);
   const isOwn = node === cluster.node;
-  // By the reader's clock, since clocks may differ. One that was set back must not keep a verdict fresh.
-  const age = verdict ? Math.round(now - (isOwn ? verdict.at : (verdict.activeAt ?? verdict.at))) : 0;
-  const aheadSeconds = age < -clockToleranceSeconds ? -age : undefined;
-  const ageSeconds = verdict && !aheadSeconds ? Math.max(0, age) : undefined;
-  const untested = { node, state: 'untested', ageSeconds: undefined, reasons: [], remarks: [] } as const;
-  if (verdict && ageSeconds !== undefined && ageSeconds < staleSeconds) {
-    const { reasons, remarks, isCompared } = verdict;
-    const earlier =
-      isCompared === undefined ? ['the hosts are not compared: it runs an earlier release of xcatha'] : [];
-    if (needsRetest(verdict)) return { ...untested, remarks: [...earlier, ...remarks] };
-    return { node, state: reasons.length > 0 ? 'not-ready' : 'ready', ageSeconds, reasons, remarks };
-  }
+  const { ageSeconds, aheadSeconds } = verdictAge(verdict, isOwn, now);
+  if (verdict && ageSeconds !== undefined && ageSeconds < staleSeconds)
+    return byCurrentVerdict(node, verdict, ageSeconds);
   const since = passiveSince(cluster, node);
   // A node announces its support for the test when it is probed.
   if (!verdict && since !== undefined && !testing.includes(node))
-    return { ...untested, remarks: ['its release of xcatha has no readiness test: run xcatha-setup check there'] };
+    return untested(node, ['its release of xcatha has no readiness test: run xcatha-setup check there']);
   if (Math.abs(now - (since ?? now)) < firstVerdictSeconds)
-    return { ...untested, remarks: ['its first test has not finished yet'] };
+    return untested(node, ['its first test has not finished yet']);
   const late = notReportingFinding(node, isOwn ? isTimerActive : undefined, aheadSeconds);
-  if (!verdict) return { ...untested, reasons: [late] };
+  if (!verdict) return { ...untested(node, []), reasons: [late] };
   return { node, state: 'stale', ageSeconds, reasons: [late, ...verdict.reasons], remarks: [] };
+}
+
+/** How old a verdict is, or else how far in the future it is dated. */
+interface VerdictAge {
+  readonly ageSeconds?: number;
+  readonly aheadSeconds?: number;
+}
+
+/** By the reader's clock, since clocks may differ. One that was set back must not keep a verdict fresh. */
+function verdictAge(verdict: Verdict | undefined, isOwn: boolean, now: number): VerdictAge {
+  if (!verdict) return {};
+  const madeAt = isOwn ? verdict.at : (verdict.activeAt ?? verdict.at);
+  const age = Math.round(now - madeAt);
+  return age < -clockToleranceSeconds ? { aheadSeconds: -age } : { ageSeconds: Math.max(0, age) };
+}
+
+function byCurrentVerdict(node: string, verdict: Verdict, ageSeconds: number): Readiness {
+  const { reasons, remarks, isCompared } = verdict;
+  const earlier = isCompared === undefined ? ['the hosts are not compared: it runs an earlier release of xcatha'] : [];
+  if (needsRetest(verdict)) return untested(node, [...earlier, ...remarks]);
+  return { node, state: reasons.length > 0 ? 'not-ready' : 'ready', ageSeconds, reasons, remarks };
+}
+
+function untested(node: string, remarks: readonly string[]): Readiness {
+  return { node, state: 'untested', ageSeconds: undefined, reasons: [], remarks };
 }
 
 /** The later of the group's last start and the node's first probe; undefined if it is yet to be probed. */

@@ -22,12 +22,7 @@ export function includedFiles(inputs: TrackedFiles, skipped: readonly string[]):
     if (!stats || seen.has(`${stats.dev} ${stats.ino}`)) return;
     seen.add(`${stats.dev} ${stats.ino}`);
     if (stats.isDirectory()) for (const name of inputs.names(path)) read(join(path, name), root);
-    for (const line of textLines(inputs.text(path) ?? '')) {
-      const [, quoted, name = quoted] = directive.exec(line) ?? [];
-      const pattern =
-        name && join(name.startsWith('/') ? '/' : root, name, chronyFiles[/\w+/.exec(line)?.[0] ?? ''] ?? '');
-      if (!pattern || isLoadedByService(pattern) || isHostSpecific(pattern) || isBelow(pattern, ['/run', '/var/run']))
-        continue;
+    for (const pattern of includedPatterns(inputs.text(path) ?? '', root).filter(needsComparing)) {
       found.add(pattern);
       readAll(pattern, root);
     }
@@ -38,4 +33,19 @@ export function includedFiles(inputs: TrackedFiles, skipped: readonly string[]):
   };
   for (const pattern of loadedConfigPatterns) readAll(pattern, /^\/etc(\/[^/]+(?=\/))?/.exec(pattern)?.[0] ?? '/');
   return [...found].sort();
+}
+
+/** What the directives of one file name, as absolute paths with wildcards. */
+function includedPatterns(text: string, root: string): string[] {
+  return textLines(text).flatMap((line) => {
+    const [, quoted, name = quoted] = directive.exec(line) ?? [];
+    if (!name) return [];
+    const keyword = /\w+/.exec(line)?.[0] ?? '';
+    return join(name.startsWith('/') ? '/' : root, name, chronyFiles[keyword] ?? '');
+  });
+}
+
+/** False for what is compared anyway, belongs to one host, or is generated at each boot. */
+function needsComparing(pattern: string): boolean {
+  return !isLoadedByService(pattern) && !isHostSpecific(pattern) && !isBelow(pattern, ['/run', '/var/run']);
 }

@@ -75,17 +75,22 @@ function withScripts(command: string, job: ScheduleEntry, inputs: TrackedFiles):
     for (const [at, path] of words.map(pathOf).entries()) {
       if (path === undefined || seen.has(path) || texts.length > scriptLimit) continue;
       seen.add(path);
-      if (isBelow(path, [...packaged, ...notFiles])) continue;
-      const stats = inputs.stats(path);
-      if (!stats) inputs.watch(path);
-      if (!stats?.isFile()) continue;
-      const isScript =
-        (stats.mode & 0o111) !== 0 || /\.(sh|pl|py)$/.test(path) || interpreter.test(words[at - 1] ?? '');
-      const script = isScript ? inputs.text(path) : undefined;
-      if (script !== undefined && !script.includes('\0')) texts.push(stripComments(script));
+      const code = scriptCode(path, words[at - 1] ?? '', inputs);
+      if (code !== undefined) texts.push(code);
     }
   }
   return texts.join('\n');
+}
+
+/** The code of a file without its comments, if it is one of the site's scripts. `wordBefore` precedes its name in the command. */
+function scriptCode(path: string, wordBefore: string, inputs: TrackedFiles): string | undefined {
+  if (isBelow(path, [...packaged, ...notFiles])) return undefined;
+  const stats = inputs.stats(path);
+  if (!stats) inputs.watch(path);
+  if (!stats?.isFile()) return undefined;
+  const isScript = (stats.mode & 0o111) !== 0 || /\.(sh|pl|py)$/.test(path) || interpreter.test(wordBefore);
+  const text = isScript ? inputs.text(path) : undefined;
+  return text === undefined || text.includes('\0') ? undefined : stripComments(text);
 }
 
 /** Returns a function that gives the file which a word of the job may name. */

@@ -60,40 +60,44 @@ export async function findPassiveWrites(
   if (dataSetInUse()) return undefined;
   const kept = (tryParseJson(readLocalFile(sinceFile)) ?? {}) as PassiveWritesSearch['since'];
   const since = Object.fromEntries(Object.entries(given.since).map(([path, time]) => [path, kept[path] ?? time]));
-  const search = { ...given, since };
-  const tops = Object.keys(search.since);
   const former = loadCached<Progress>('own-copy') ?? { queue: [], found: [], isSearched: false };
+  const searched = continueSearch(former, { ...given, since }, deadline);
+  const packaged = new Set(searched.found.length > 0 ? await packagedPaths(deadline) : []);
+  // A takeover has begun, and the search may have seen the shared data.
+  if (dataSetInUse()) return undefined;
+  const progress = withinLimit({ ...searched, found: searched.found.filter((path) => !packaged.has(path)) });
+  const { found, isSearched, gap } = progress;
+  await saveCached('own-copy', progress);
+  if (found.join() !== former.found.join()) await replaceFile(passiveWritesFile, found.join('\0'), 0o600);
+  const isKept = Object.keys(kept).length > 0;
+  if (found.length > 0 && !isKept) await replaceFile(sinceFile, JSON.stringify(since), 0o600);
+  if (found.length === 0 && isKept && isSearched) resetPassiveWrites();
+  return { files: found.slice(0, namedLimit), count: found.length, isSearched, gap };
+}
+
+/** Searches for this run's slice of time, and drops the earlier findings that are gone or no longer count. */
+function continueSearch(former: Progress, search: PassiveWritesSearch, deadline: Deadline): Progress {
+  const tops = Object.keys(search.since);
   const isCurrent = (path: string) => isBelow(path, tops) && !search.isIgnored(path);
   const isNewPass = former.queue.length === 0;
   const queue = (isNewPass ? tops : former.queue).filter(isCurrent);
   const nearTop = isNewPass
     ? []
     : searchSome(tops.filter(isCurrent), { ...search, slice: deadline.within(topMs) }, 'shift').written;
-  const { written: inPass, gap } = searchSome(queue, search, 'pop');
-  const written = [...nearTop, ...inPass];
-  const found = new Set(former.found.filter((path) => isCurrent(path) && tryCall(() => lstatSync(path))));
-  const packaged = new Set(written.length + found.size > 0 ? await packagedPaths(deadline) : []);
-  // A takeover has begun, and the search may have seen the shared data.
-  if (dataSetInUse()) return undefined;
-  for (const path of written) found.add(path);
-  for (const path of packaged) found.delete(path);
-  const progress: Progress = {
+  const { written, gap } = searchSome(queue, search, 'pop');
+  const remaining = former.found.filter((path) => isCurrent(path) && tryCall(() => lstatSync(path)));
+  return {
     queue,
-    found: [...found].sort().slice(0, foundLimit),
+    found: [...new Set([...remaining, ...nearTop, ...written])].sort(),
     isSearched: tops.length > 0 && (former.isSearched || queue.length === 0),
-    gap:
-      found.size > foundLimit
-        ? `the list ends at the limit of ${foundLimit} files`
-        : (gap ?? (isNewPass ? undefined : former.gap)),
+    gap: gap ?? (isNewPass ? undefined : former.gap),
   };
-  await saveCached('own-copy', progress);
-  if (progress.found.join() !== former.found.join())
-    await replaceFile(passiveWritesFile, progress.found.join('\0'), 0o600);
-  const { found: files, isSearched } = progress;
-  const isKept = Object.keys(kept).length > 0;
-  if (files.length > 0 && !isKept) await replaceFile(sinceFile, JSON.stringify(since), 0o600);
-  if (files.length === 0 && isKept && isSearched && tops.length > 0) resetPassiveWrites();
-  return { files: files.slice(0, namedLimit), count: files.length, isSearched, gap: progress.gap };
+}
+
+function withinLimit(progress: Progress): Progress {
+  if (progress.found.length <= foundLimit) return progress;
+  const gap = `the list ends at the limit of ${foundLimit} files`;
+  return { ...progress, found: progress.found.slice(0, foundLimit), gap };
 }
 
 /** Throws system errors. */
@@ -121,23 +125,39 @@ function searchSome(queue: string[], { since, isIgnored, slice }: PassiveWritesS
   );
   const written: string[] = [];
   let gap: string | undefined;
-  for (let path = queue[take](); path !== undefined; path = slice.passed() ? undefined : queue[take]()) {
-    const place = path;
+  const visit = (place: string): void => {
     const after = since[tops.find((top) => isBelow(place, [top])) ?? ''] ?? 0;
+    for (const [path, stats] of directoriesAndWrites(place, after, foreign)) {
+      if (isIgnored(path) || isGenerated(path)) continue;
+      if (stats.isDirectory()) queue.push(path);
+      else written.push(path);
+    }
+  };
+  do {
+    const place = queue[take]();
+    if (place === undefined) break;
     try {
-      const parent = lstatSync(place);
-      // A start leaves an empty file as the mount point of a shared one.
-      if (parent.isSymbolicLink() || (parent.isFile() && parent.size === 0)) continue;
-      for (const file of parent.isDirectory() ? readdirSync(place).map((name) => `${place}/${name}`) : [place]) {
-        const stats = foreign.has(file) ? undefined : lstatSync(file, { throwIfNoEntry: false });
-        const isMeant = stats && (stats.isDirectory() || isWritten(stats, parent, after));
-        if (isMeant && !isIgnored(file) && !isGenerated(file)) (stats.isDirectory() ? queue : written).push(file);
-      }
+      visit(place);
     } catch (error) {
       if (errnoName(error) !== 'ENOENT') gap ??= `${place} cannot be read (${errnoName(error)})`;
     }
-  }
+  } while (!slice.passed());
   return { written, gap };
+}
+
+/**
+ * The directories in `place`, and its files that were written after a time. `place` may also be a single shared file. The `foreign` mount
+ * points are not accessed. Throws system errors.
+ */
+function* directoriesAndWrites(place: string, after: number, foreign: ReadonlySet<string>): Generator<[string, Stats]> {
+  const parent = lstatSync(place);
+  // A start leaves an empty file as the mount point of a shared one.
+  if (parent.isSymbolicLink() || (parent.isFile() && parent.size === 0)) return;
+  const paths = parent.isDirectory() ? readdirSync(place).map((name) => `${place}/${name}`) : [place];
+  for (const path of paths) {
+    const stats = foreign.has(path) ? undefined : lstatSync(path, { throwIfNoEntry: false });
+    if (stats && (stats.isDirectory() || isWritten(stats, parent, after))) yield [path, stats];
+  }
 }
 
 /** A new owner or SELinux label changes only the ctime. A copy may keep the mtime, and a moved file also its birth time. */

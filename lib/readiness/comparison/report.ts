@@ -68,12 +68,13 @@ export async function readHeaders(
   deadline: Deadline,
 ): Promise<Map<string, Header | ReadError>> {
   const texts = await readAttribute(nodeAttributes.listingHead, deadline);
-  return new Map(
-    [...texts].map(([node, text]) => {
-      const head = key && unseal<Header>(text, key);
-      return [node, head === undefined ? 'other-key' : head.format === format ? head : 'other-release'];
-    }),
-  );
+  return new Map([...texts].map(([node, text]) => [node, openHeader(text, key)]));
+}
+
+function openHeader(text: string, key: Buffer | undefined): Header | ReadError {
+  const head = key && unseal<Header>(text, key);
+  if (head === undefined) return 'other-key';
+  return head.format === format ? head : 'other-release';
 }
 
 /** Undefined if the pages do not fit the head, as while the node replaces them. */

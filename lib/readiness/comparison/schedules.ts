@@ -90,22 +90,30 @@ function linesOf({ file, owner, syntax }: Crontab, text: string): ScheduleEntry[
     const command = (owner ? rest : rest.slice(user.length)).trim();
     const code = stripComments(command.replace(/\$\{?(\w+)\}?/g, (word, name) => variables.get(name) ?? word));
     const place = `${file} line ${at + 1}`;
-    const shown = withoutPasswords(command);
-    // Only root can ask whether the node is active.
-    const asRoot = user === 'root' ? shown : `runuser -l ${shellWord(user)} -c ${shellWord(shown)}`;
-    const isList = user === 'root' && /;|\|\||&\s/.test(command.replaceAll('&&', ''));
-    const guarding = {
-      where: owner === undefined || owner === 'root' ? `replace ${place} with` : `move ${place} to /etc/cron.d as`,
-      line: `${times} ${owner === 'root' ? '' : 'root '}${guard} ${isList ? '|| exit 0;' : '&&'} ${asRoot}`,
-    };
     return [
       {
-        ...{ file, place, name: `${user} ${command.replace(/\s+/g, ' ')}`, user, searchPath, guarding },
+        file,
+        place,
+        name: `${user} ${command.replace(/\s+/g, ' ')}`,
+        user,
+        searchPath,
+        guarding: {
+          where: owner === undefined || owner === 'root' ? `replace ${place} with` : `move ${place} to /etc/cron.d as`,
+          line: `${times} ${owner === 'root' ? '' : 'root '}${guardedCommand(command, user)}`,
+        },
         commands: code.includes('$?') ? [code] : (code.match(listItem) ?? []),
-        line: `${times} ${owner ? '' : `${user} `}${shown}`,
+        line: `${times} ${owner ? '' : `${user} `}${withoutPasswords(command)}`,
       },
     ];
   });
+}
+
+/** A user's command in the form that runs on the active node only. It is for root, because nobody else can ask whether the node is active. */
+function guardedCommand(command: string, user: string): string {
+  const shown = withoutPasswords(command);
+  if (user !== 'root') return `${guard} && runuser -l ${shellWord(user)} -c ${shellWord(shown)}`;
+  const isList = /;|\|\||&\s/.test(command.replaceAll('&&', ''));
+  return isList ? `${guard} || exit 0; ${shown}` : `${guard} && ${shown}`;
 }
 
 /** None of their options takes a password. */

@@ -9,7 +9,7 @@ import {
   unknown,
   warning,
 } from '../../findings/finding';
-import { type Remedy, remedy } from '../../findings/remedy';
+import { type Remedy, type RemedyStep, remedy } from '../../findings/remedy';
 import { type Route, routeFinder } from '../../host/network/routes';
 import { NotApplicable } from '../../inspection/fact';
 import { timeConfigFiles } from '../../resources/services/ntp/time-config';
@@ -54,8 +54,49 @@ function rankOf(route: Route | undefined): number {
   return route.to.endsWith('/0') ? 1 : 2;
 }
 
+/** A network that the hosts reach in different ways. */
+interface RouteDifference {
+  readonly to: string;
+  readonly text: string;
+  /** What gives the other host the better route. */
+  readonly step: RemedyStep;
+}
+
+/** A destination, with the route that each host has to it. */
+interface Destination {
+  /** A network of the tables, or an address in `column`. */
+  readonly to: string;
+  readonly column: string | undefined;
+  readonly here: Route | undefined;
+  readonly there: Route | undefined;
+}
+
+function routeDifference(pair: Pair, { to, column, here, there }: Destination): RouteDifference | undefined {
+  const { own, other, activeNode, isForTakeover } = pair;
+  const haveSameRank = rankOf(here) === rankOf(there);
+  // Of an address it only matters whether both hosts have a route to it.
+  const areEquivalent = column ? haveSameRank : wayText(here) === wayText(there);
+  const isOwnBetter = haveSameRank ? activeNode !== other.node : rankOf(here) > rankOf(there);
+  if (areEquivalent || (isForTakeover && isOwnBetter)) return undefined;
+  const [better, worseHost] = isOwnBetter ? [here, other.node] : [there, own.node];
+  const specific = rankOf(better) === 2 ? better : undefined;
+  const network = column && specific ? specific.to : to;
+  const subject = column ? `${network} (${to} in ${column})` : network;
+  return {
+    to: network,
+    text: `${subject} ${wayText(here)} on ${own.node} and ${wayText(there)} on ${other.node}`,
+    step: routeStep(worseHost, network, specific),
+  };
+}
+
+/** Only a route with a single gateway can be given as a command. */
+function routeStep(host: string, network: string, route: Route | undefined): RemedyStep {
+  if (!route || !/^\S+$/.test(route.via)) return `connect ${host} to ${network}`;
+  return { host, command: `ip route replace ${route.to} via ${route.via}` };
+}
+
 export function routeFinding(pair: Pair): Finding {
-  const { own, other, scope, activeNode, isForTakeover, isExempt } = pair;
+  const { own, other, scope, isExempt } = pair;
   const networks = networksOf(pair).filter((network) => !scope.tables?.connected.includes(network));
   const areListed = own.routes && other.routes;
   if (networks.length > 0 && !areListed) {
@@ -63,23 +104,8 @@ export function routeFinding(pair: Pair): Finding {
     return unknown(evidence, `compare them yourself, and list the networks in ${ignoreFile}`);
   }
   const [mine, theirs] = [routeFinder(own.routes ?? []), routeFinder(other.routes ?? [])];
-  /** `to` is a network of the tables, or an address in `column`. Of an address it only matters whether both hosts have a route to it. */
-  const difference = (to: string, column?: string) => {
-    const [here, there] = [mine(to), theirs(to)];
-    const isEqual = rankOf(here) === rankOf(there);
-    const isOwnBetter = isEqual ? activeNode !== other.node : rankOf(here) > rankOf(there);
-    if ((column ? isEqual : wayText(here) === wayText(there)) || (isForTakeover && isOwnBetter)) return [];
-    const [better, worse] = isOwnBetter ? [here, other.node] : [there, own.node];
-    const specific = rankOf(better) === 2 ? better : undefined;
-    const network = column && specific ? specific.to : to;
-    return {
-      to: network,
-      text: `${network}${column ? ` (${to} in ${column})` : ''} ${wayText(here)} on ${own.node} and ${wayText(there)} on ${other.node}`,
-      step: /^\S+$/.test(specific?.via ?? '')
-        ? { host: worse, command: `ip route replace ${specific?.to} via ${specific?.via}` }
-        : `connect ${worse} to ${network}`,
-    };
-  };
+  const difference = (to: string, column?: string) =>
+    routeDifference(pair, { to, column, here: mine(to), there: theirs(to) }) ?? [];
   const ofNetworks = networks.flatMap((network) => difference(network));
   const exempt = (scope.tables?.networks ?? []).filter(isExempt).map((to) => ({ to }));
   const settled = routeFinder([...ofNetworks, ...exempt]);
@@ -132,23 +158,32 @@ function editRemedy({ where, line }: ScheduleEdit): Remedy {
   return remedy`${where}${line.includes(redactionMarker) ? ` (keep your command in place of ${redactionMarker})` : ''}: ${{ command: line, isFileLine: true }}`;
 }
 
+/** A job that the other host lacks, or has in another form. */
+interface JobDifference {
+  readonly isForXcat: boolean;
+  readonly text: string;
+  readonly steps: readonly Remedy[];
+}
+
+function jobDifference(job: Job, host: HostListing, second: HostListing): JobDifference | undefined {
+  const { file, place, line, guarding, isForXcat } = job;
+  const same = second.jobs.filter(({ id }) => id === job.id);
+  if (same.length > 0) {
+    if (!isForXcat || same.some(({ digest }) => digest === job.digest)) return undefined;
+    return { isForXcat, text: `${place}, or a script that it calls, differs between the hosts`, steps: [] };
+  }
+  // passiveJobFindings has the line for a job of xCAT's without the test.
+  const copy = line === undefined || guarding ? undefined : { where: `on ${second.node}, add to ${file}`, line };
+  const edit = isForXcat ? copy : guarding;
+  return { isForXcat, text: `only ${host.node} has ${place}`, steps: edit ? [editRemedy(edit)] : [] };
+}
+
 export function jobFinding({ own, other, isExempt }: Pair): Finding {
   const jobsOf = (host: HostListing) => host.jobs.filter(({ file }) => !isExempt(file));
   const onlyOn = (host: HostListing, second: HostListing) =>
-    jobsOf(host).flatMap((job): (Job & { text: string; steps: Remedy[] })[] => {
-      const { file, place, line, guarding, isForXcat } = job;
-      const same = second.jobs.filter(({ id }) => id === job.id);
-      if (same.length > 0) {
-        const text = `${place}, or a script that it calls, differs between the hosts`;
-        return isForXcat && !same.some(({ digest }) => digest === job.digest) ? [{ ...job, text, steps: [] }] : [];
-      }
-      // passiveJobFindings has the line for a job of xCAT's without the test.
-      const copy = line === undefined || guarding ? undefined : { where: `on ${second.node}, add to ${file}`, line };
-      const edit = isForXcat ? copy : guarding;
-      return [{ ...job, text: `only ${host.node} has ${place}`, steps: edit ? [editRemedy(edit)] : [] }];
-    });
+    jobsOf(host).flatMap((job) => jobDifference(job, host, second) ?? []);
   const lone = [...onlyOn(own, other), ...onlyOn(other, own)];
-  const found = (some: typeof lone, first: string) => {
+  const found = (some: readonly JobDifference[], first: string) => {
     const steps = some.slice(0, maxShownItems).flatMap((one) => one.steps);
     return warning(countedList('jobs differ', distinct(some.map(({ text }) => text))), [first, ...steps, ignoreAdvice]);
   };
