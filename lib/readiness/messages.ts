@@ -20,7 +20,7 @@ import type { Deadline } from '../ocf/deadline';
 import { succeeds, tryCall } from '../ocf/failure';
 import { publishRecord, readRecords } from '../pacemaker/attribute-records';
 import { deleteAttribute, nodeAttributes, noValue, readAttribute, setAttribute } from '../pacemaker/node-attributes';
-import { keyFromCorosync } from './comparison/report';
+import { keyFromCorosync } from './comparison/key';
 
 // What the nodes send each other for the readiness test. Every run of the timer reads some of it, so this file loads little.
 //

@@ -5,8 +5,8 @@ import { errorText } from '../../ocf/failure';
 import { obstacleFindings } from './checks';
 import { comparisons, runComparisons } from './comparisons';
 import { readPeers } from './facts';
+import { keyFromCorosync, keyFromXcatCa } from './key';
 import { makePair } from './pair';
-import { keyFromCorosync, keyFromXcatCa } from './report';
 import { localJobs, scanHost } from './scan';
 import { passiveJobFindings } from './state-findings';
 

@@ -23,14 +23,13 @@ import { isSetUp } from '../../xcat/records/local-data-set';
 import { loadCached, saveCached, stateDirectory } from '../cache';
 import { withdrawReadiness } from '../messages';
 import { globMatcher } from './compared-paths';
+import { keyFromCorosync, keyFromXcatCa } from './key';
 import { hasUnreadFiles, type Listing, type PassiveWrites } from './listing';
 import { findPassiveWrites, resetPassiveWrites } from './passive-writes';
 import {
   deleteReportPages,
   type Header,
   keyedDigest,
-  keyFromCorosync,
-  keyFromXcatCa,
   publishHeader,
   publishListing,
   publishNoKeyHeader,

@@ -1,18 +1,13 @@
 import { createCipheriv, createDecipheriv, createHmac, randomBytes } from 'node:crypto';
 import { deflateSync, inflateSync } from 'node:zlib';
-import { readLocalBytes } from '../../host/files/local-file';
 import { bootId } from '../../host/run-state';
-import { sharedStorage } from '../../host/storage/storage';
 import type { Deadline } from '../../ocf/deadline';
 import { succeeds, tryCall } from '../../ocf/failure';
-import { corosyncConf, corosyncValues } from '../../pacemaker/corosync';
 import { attributeOf, nodeAttributes, noValue, readAttribute, setAttribute } from '../../pacemaker/node-attributes';
-import { configurationDirectory } from '../../xcat/layout';
 import type { Listing } from './listing';
 
 // A host's report is its listing, in as many private node attributes as that takes, and a short head. Every member of haclient can read and
-// write these attributes, so both parts are encrypted and authenticated. The hosts have no ssh trust, and such a member could answer a key
-// exchange in a node's name, so the key is derived from a secret that root already has on both.
+// write these attributes, so both parts are encrypted and authenticated.
 
 const format = 1;
 const cipher = 'aes-256-gcm';
@@ -148,28 +143,4 @@ export async function withdrawReport(key: Buffer | undefined, deadline: Deadline
   await succeeds(replaceHead(noValue, deadline));
   for (const head of heads.values())
     if (typeof head === 'object' && head.boot === bootId()) await deleteReportPages(0, head.pages, deadline);
-}
-
-export const keyAdvice =
-  'give both hosts the same /etc/corosync/authkey, readable by root only; corosync-keygen creates one';
-
-/** From corosync's key. Undefined in a cluster without one. */
-export function keyFromCorosync(): Buffer | undefined {
-  const conf = tryCall(() => readLocalBytes(corosyncConf))?.toString() ?? '';
-  const [file = '/etc/corosync/authkey'] = corosyncValues(conf, 'totem.keyfile');
-  const secret = tryCall(() => readLocalBytes(file));
-  return secret?.length ? keyFrom(secret) : undefined;
-}
-
-/** From the key of xCAT's certificate authority. Undefined if this host cannot read the shared directory. */
-export async function keyFromXcatCa(directory: string, deadline: Deadline): Promise<Buffer | undefined> {
-  const file = `${directory}${configurationDirectory}/ca/private/ca-key.pem`;
-  const read = await sharedStorage(directory, deadline.within(5000))
-    .run(['/bin/cat', '--', file])
-    .catch(() => undefined);
-  return read?.code === 0 && read.stdout !== '' ? keyFrom(read.stdout) : undefined;
-}
-
-function keyFrom(secret: Buffer | string): Buffer {
-  return createHmac('sha256', secret).update('xcatha: comparison of the hosts').digest();
 }

@@ -6,7 +6,7 @@ import { render } from '../../../lib/findings/render';
 function exchange(t, key = Buffer.alloc(32, 1)) {
   const stored = new Map<string, { reasons: unknown[] }>();
   const { publishVerdict, readVerdicts } = t.mockRequire('../../../lib/readiness/messages', {
-    '../../../lib/readiness/comparison/report': { keyFromCorosync: () => key },
+    '../../../lib/readiness/comparison/key': { keyFromCorosync: () => key },
     '../../../lib/pacemaker/attribute-records': {
       publishRecord: async (_attribute, record) => stored.set('mn2', JSON.parse(JSON.stringify(record))),
       readRecords: async (_attribute, shape) => new Map([...stored].filter(([, one]) => shape(one) === undefined)),
