@@ -117,7 +117,7 @@ function xcatDouble(t: Test) {
     chtab: `#!/bin/sh\nexec "$BUN" "$TOP/chtab.ts" "$@"\n`,
     'chtab.ts': `import { changeTable } from ${from('commands/chtab')};
       process.exitCode = await changeTable(process.argv.slice(2));`,
-    'policy.ts': `import { openDatabase } from ${from('resources/database/database')};
+    'policy.ts': `import { openDatabase } from ${from('database/database')};
       import { isAllowed } from ${from('protocol/policy')};
       const database = openDatabase();
       if (process.argv[2]) await database.replace('policy', JSON.parse(process.argv[2]));
