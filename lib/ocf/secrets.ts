@@ -26,7 +26,8 @@ const candidate = /([A-Za-z\d+/]{4,}(?:={1,2}(?![\w/=]))?)/;
 /** The same in the alphabet for URLs, whose `-` and `_` also join the words of a name. */
 const urlCandidate = /([\w-]{20,}(?:={1,2}(?![\w/=]))?)/;
 const scannerFor = (run: RegExp) => new RegExp([...readable, run].map(({ source }) => source).join('|'), 'g');
-const [scanner, urlScanner] = [scannerFor(candidate), scannerFor(urlCandidate)];
+const scanner = scannerFor(candidate);
+const urlScanner = scannerFor(urlCandidate);
 
 /** The unused bits before the padding of base64 are zero, which rules out most names in `name=`. */
 const padding = /(?:[AEIMQUYcgkosw048]|=)=$/;

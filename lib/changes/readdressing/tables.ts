@@ -1,8 +1,7 @@
-import { setTimeout as sleep } from 'node:timers/promises';
 import { warning } from '../../findings/finding';
 import { withheldNote } from '../../findings/remedy';
 import { unitProcesses } from '../../host/programs/unit-processes';
-import { Deadline } from '../../ocf/deadline';
+import { Deadline, sleep } from '../../ocf/deadline';
 import { errorText } from '../../ocf/failure';
 import { conserver, remakeConserverEntries } from '../../resources/services/consoles';
 import type { Addressing } from '../../xcat/references/addressing';
