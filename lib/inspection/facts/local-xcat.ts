@@ -1,5 +1,7 @@
 import { statSync } from 'node:fs';
 import { listPaths, readLocalFile } from '../../host/files/local-file';
+import { ipFamily, sameIp } from '../../host/network/ip-address';
+import { localIps } from '../../host/network/local-ips';
 import { unitProcesses } from '../../host/programs/unit-processes';
 import { Deadline } from '../../ocf/deadline';
 import { databaseFor } from '../../resources/database/engines';
@@ -71,14 +73,22 @@ export function localDatabaseEngine(): DatabaseEngine | 'other' {
   return parseCfgloc(readLocalFile(cfglocFile) ?? null).engine;
 }
 
-/** A table of the xCAT on this node, through xcatd or without it. @throws Error where its database is stopped; Failure as readTable. */
+/** A table of the xCAT on this node, through xcatd or without it. @throws Error if its database cannot be reached; Failure as readTable. */
 export async function readLocalTable(table: string, deadline: Deadline): Promise<Row[]> {
   const limit = deadline.within(queryLimitMs);
   if (unitProcesses(xcatdUnit).length > 0) return readTable(table, limit);
-  const engine = localDatabaseEngine();
-  if (engine === 'sqlite' || (engine !== 'other' && databaseFor(engine).runningUnits().length > 0))
-    return readTableFile(table, limit);
-  throw new Error("xCAT's database does not run on this node");
+  requireLocalDatabase();
+  return readTableFile(table, limit);
+}
+
+/** Without its database, tabdump waits for a long time and then shows an empty table. */
+function requireLocalDatabase(): void {
+  const { engine, host = 'localhost' } = parseCfgloc(readLocalFile(cfglocFile) ?? null);
+  if (engine === 'sqlite') return;
+  if (engine === 'other' || databaseFor(engine).runningUnits().length === 0)
+    throw new Error("xCAT's database does not run on this node");
+  if (ipFamily(host) !== undefined && !localIps().some((own) => sameIp(own, host)))
+    throw new Error(`xCAT's database is at ${host}, which is not up on this node`);
 }
 
 /** The settings of this node's xCAT, or its defaults if it does not answer. */
