@@ -23,7 +23,7 @@ import { type AttributeChange, untrustedNames } from '../../xcat/tables';
 import { valueIfKnown, valueOrSkip } from '../fact';
 import type { TableFacts } from '../facts/xcat';
 import { type Check, check, type Facts, settingsOrSkip, skipIfPassive, skipWithoutTables } from '../queries';
-import { failedRequests, isXcatdFaultReported } from './xcatd-fault';
+import { type FailedRequest, failedRequests, isXcatdFaultReported } from './xcatd-fault';
 
 /** A finding names only this many rows, since a table may have thousands. */
 const shownRows = 5;
@@ -41,7 +41,7 @@ export const xcatChecks: readonly Check[] = [
   }),
   check('xcatd-answers', 'xcatd answers, on the right database', (facts) => {
     skipIfPassive(facts);
-    if (!('known' in facts.xcatd)) return referToMonitor(problem(facts.xcatd.why, requestAdvice), facts);
+    if (!('known' in facts.xcatd)) return referToMonitor(problem(facts.xcatd.why, requestAdvice), facts.xcatd, facts);
     const { engine, host } = facts.xcatd.known;
     const { database } = settingsOrSkip(facts);
     if (parseEngine(engine) === database)
@@ -122,14 +122,18 @@ export function attributesFinding(facts: Facts, only?: (wrong: AttributeChange) 
 
 /** xcatd may answer one request and not the next, as when a single table is locked. */
 function otherRequestFinding(facts: Facts): Finding | undefined {
-  const [error] = failedRequests(facts);
-  if (error === undefined) return undefined;
-  return referToMonitor(unknown(`xcatd has answered only some requests: ${error}`, requestAdvice), facts);
+  const [request] = failedRequests(facts);
+  if (!request) return undefined;
+  return referToMonitor(
+    unknown(`xcatd has answered only some requests: ${request.why}`, requestAdvice),
+    request,
+    facts,
+  );
 }
 
 /** The monitor looks for the cause of a failed request, so its report is the one to read. */
-function referToMonitor(finding: Finding, facts: Facts): Finding {
-  return isXcatdFaultReported(facts) ? { ...finding, sameAs: 'group-degraded' } : finding;
+function referToMonitor(finding: Finding, { failure }: FailedRequest, facts: Facts): Finding {
+  return isXcatdFaultReported(facts, failure) ? { ...finding, sameAs: 'group-degraded' } : finding;
 }
 
 function flowControlFinding(facts: Facts): Finding | undefined {

@@ -8,48 +8,61 @@ import type { Facts } from '../queries';
 
 // A slow or refusing xcatd fails every request of a command, and those of the monitor too. It is one fault, and is reported once.
 
-/** The reasons for which a request to xcatd gets no answer, or is refused. */
-const requestFaults: readonly (ReasonId | undefined)[] = [
-  'xcatd-busy',
-  'xcatd-waits',
-  'xcatd-hung',
-  'xcatd-silent',
-  'xcatd-denies',
-  'xcatd-certificates',
-  'db-locked',
-  'policy-denies',
-  'certificate-missing',
-  'certificate-expired',
-];
+type FaultKind = 'slow' | 'refusing' | 'down';
 
-/** Whether a degraded monitor's reason explains why requests to xcatd fail. */
-function explainsFailedRequests(reason: string): boolean {
-  return requestFaults.includes(idOfReason(reason)) || reason.includes('xcatd was stopped ');
+/** The reasons for which a request to xcatd fails. A monitor often has a more exact one than the request itself. */
+const faultKinds: Partial<Record<ReasonId, FaultKind>> = {
+  'xcatd-busy': 'slow',
+  'xcatd-waits': 'slow',
+  'xcatd-hung': 'slow',
+  'db-locked': 'slow',
+  'xcatd-silent': 'refusing',
+  'xcatd-denies': 'refusing',
+  'xcatd-certificates': 'refusing',
+  'policy-denies': 'refusing',
+  'certificate-missing': 'refusing',
+  'certificate-expired': 'refusing',
+};
+
+function kindOfReason(reason: string): FaultKind | undefined {
+  if (reason.includes('xcatd was stopped ')) return 'down';
+  const id = idOfReason(reason);
+  return id && faultKinds[id];
 }
 
-/** Whether a monitor has already reported why requests to xcatd fail. */
-export function isXcatdFaultReported(facts: Pick<Facts, 'cluster'>): boolean {
+/** Whether a monitor has already reported why a request failed. Its report may be a minute old, so one of another kind does not count. */
+export function isXcatdFaultReported(facts: Pick<Facts, 'cluster'>, failure?: Failure): boolean {
   const cluster = valueIfKnown(facts.cluster);
   const degraded = cluster ? groupFailures(cluster).degraded : [];
-  return degraded.some(({ resource, reason }) => resource === services.name && explainsFailedRequests(reason));
+  const reported = degraded
+    .filter(({ resource }) => resource === services.name)
+    .flatMap(({ reason }) => kindOfReason(reason) ?? []);
+  const kind = failure && faultKinds[failure.id];
+  return kind ? reported.includes(kind) : reported.length > 0;
 }
 
-/** The errors of the requests to xcatd that have failed while the facts were gathered. */
-export function failedRequests(facts: Facts): string[] {
+/** A fact that xcatd has not supplied. */
+export interface FailedRequest {
+  /** The text of the error. */
+  readonly why: string;
+  /** The error, if it has an exit reason. */
+  readonly failure?: Failure;
+}
+
+/** The requests to xcatd that have failed while the facts were gathered. */
+export function failedRequests(facts: Facts): FailedRequest[] {
   const others = Object.values<unknown>(facts).filter(isFailedRequest);
-  return [facts.xcatd, facts.tables, ...others].flatMap((one) =>
-    'why' in one && one.applies !== false ? [one.why] : [],
-  );
+  return [facts.xcatd, facts.tables, ...others].flatMap((one) => ('why' in one && one.applies !== false ? [one] : []));
 }
 
 function isFailedRequest(value: unknown): value is Fact<unknown> {
   const hasFailure = typeof value === 'object' && value !== null && 'failure' in value;
-  return hasFailure && value.failure instanceof Failure && requestFaults.includes(value.failure.id);
+  return hasFailure && value.failure instanceof Failure && value.failure.id in faultKinds;
 }
 
 /** Skips each check that has no result because of a failed request, if xcatd-answers reports the fault. */
 export function skipUnansweredChecks<Result extends Finding>(results: readonly Result[], facts: Facts): Result[] {
-  const errors = failedRequests(facts);
+  const errors = failedRequests(facts).map(({ why }) => why);
   const reporter = results.find(({ id, severity }) => id === 'xcatd-answers' && severity !== 'skipped');
   return results.map((result) => {
     const isUnanswered = result.severity === 'unknown' && errors.includes(result.evidence);

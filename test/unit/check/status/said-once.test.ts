@@ -46,6 +46,11 @@ test("a monitor's report of another fault does not hide that of xcatd", async (t
   t.equal(mentions(statusText(facts)), 1);
 });
 
+test("a monitor's earlier report of a refusal does not hide that xcatd is slow now", async (t) => {
+  const cib = degradedMonitor('[policy-denies] rule 1 of the policy table denies root');
+  t.equal(mentions(checkText(await goodFacts(withoutAnswers, { cib }))), 1);
+});
+
 test('a restart in place is not shown as a move', async (t) => {
   const line = (from?: string) => moveLines({ at: 0, from, to: 'mn1', why: 'why', course: [] })[0];
   t.match(line('mn1'), /\d on mn1: why$/);
