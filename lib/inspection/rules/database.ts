@@ -1,10 +1,19 @@
-import { mergeFindings, ok, problem, warning } from '../../findings/finding';
+import { type Finding, mergeFindings, ok, problem, warning } from '../../findings/finding';
 import { reasonsPage, remedy } from '../../findings/remedy';
 import { sameIp } from '../../host/network/ip-address';
 import { grantCommand } from '../../resources/database/postgresql/schema-privilege';
 import { locationsText } from '../../resources/database/unshared-files';
 import { NotApplicable, valueIfKnown, valueOrSkip } from '../fact';
-import { type Check, check, registeredCluster, settingsOrSkip, skipIfPassive, skipIfSetupUnfinished } from '../queries';
+import {
+  type Check,
+  check,
+  type Facts,
+  registeredCluster,
+  settingsOrSkip,
+  skipIfPassive,
+  skipIfSetupUnfinished,
+} from '../queries';
+import { containsReason, degradedFindings, exitReasonFinding } from './group-state';
 import { exitReasonObstacle } from './takeover-obstacles';
 
 const dayMs = 24 * 3600_000;
@@ -43,8 +52,7 @@ export const databaseChecks: readonly Check[] = [
       return ok(facts.role === 'active' ? 'the table site was read' : 'the table site was read at the virtual address');
     const remedy = exitReasonObstacle(id, why)?.remedy;
     if (remedy) return problem(why, remedy);
-    const advice = `let the server listen at the virtual address and accept both nodes; see xcat-db in ${reasonsPage}`;
-    return (facts.role === 'active' ? problem : warning)(why, advice);
+    return failedQueryFinding(why, facts);
   }),
   check('database-clients', 'all nodes and service nodes have access to the database', (facts) => {
     if (settingsOrSkip(facts).database === 'sqlite') throw new NotApplicable('SQLite has no server');
@@ -113,3 +121,13 @@ export const databaseChecks: readonly Check[] = [
     );
   }),
 ];
+
+/** The monitor of xcat-db makes the same query, and may have reported its failure already. */
+function failedQueryFinding(why: string, facts: Facts): Finding {
+  const advice = `let the server listen at the virtual address and accept both nodes; see xcat-db in ${reasonsPage}`;
+  if (facts.role !== 'active') return warning(why, advice);
+  const cluster = valueIfKnown(facts.cluster);
+  const { evidence, remedy: repair = advice } = exitReasonFinding(why, cluster?.node);
+  const isReported = cluster && degradedFindings(facts).some((one) => containsReason(one.evidence, evidence));
+  return { ...problem(evidence, repair), ...(isReported && { sameAs: 'group-degraded' }) };
+}

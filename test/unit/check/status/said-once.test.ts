@@ -51,6 +51,16 @@ test("a monitor's earlier report of a refusal does not hide that xcatd is slow n
   t.equal(mentions(checkText(await goodFacts(withoutAnswers, { cib }))), 1);
 });
 
+test('a lock on the database is named once, with its command on a line of its own', async (t) => {
+  const lock = 'sqlite3 holds a lock on policy.sqlite; run: kill 4711';
+  const locked = { ...withoutAnswers, databaseAnswer: { known: { problem: lock, risks: [] } } };
+  for (const edits of [{}, { cib: degradedMonitor(`[db-locked] ${lock}`) }]) {
+    const text = checkText(await goodFacts(locked, edits));
+    t.equal(text.match(/holds a lock/g).length, 1);
+    t.match(text, /^ +kill 4711$/m);
+  }
+});
+
 test('a restart in place is not shown as a move', async (t) => {
   const line = (from?: string) => moveLines({ at: 0, from, to: 'mn1', why: 'why', course: [] })[0];
   t.match(line('mn1'), /\d on mn1: why$/);
