@@ -261,7 +261,7 @@ export const repairedSeeds: readonly Seed[] = [
     on: 'active',
     make: 'systemctl stop xcatd',
     undo: `systemctl start xcatd; ${xcat} until lsxcatd -d; do sleep 1; done`,
-    also: ['services-running', 'tables-address', 'site-domain', 'policy-trust', 'nodes-interfaces', 'boots-finished'],
+    also: ['services-running'],
   },
 ];
 
