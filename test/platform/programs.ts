@@ -239,7 +239,7 @@ const services: readonly Package[] = [
     checkedIn: 'MariaDB 10.3.24',
     programs: {
       'mariadb mysql': `-P -e -h --batch --connect-timeout --defaults-file --force --max-allowed-packet --protocol --raw
-      --skip-column-names --skip-ssl-verify-server-cert`,
+      --skip-column-names --skip-ssl --skip-ssl-verify-server-cert`,
       'mariadb-dump mysqldump': `--add-drop-database --databases --events --hex-blob --no-tablespaces --protocol --routines
       --single-transaction --skip-ssl-verify-server-cert`,
       'mariadbd mysqld': '--datadir --help --skip-log-bin --verbose --version',

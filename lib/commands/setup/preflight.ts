@@ -62,6 +62,7 @@ import { Deadline } from '../../ocf/deadline';
 import type { Log } from '../../ocf/log';
 import { directoryLocationProblem, type ResolvedOptions, type SetupOptions } from '../../options';
 import { firewallWarnings } from '../../readiness/firewall';
+import { refuseMysql } from '../../resources/database/mariadb/server';
 import { notInstalledReason } from '../../xcat/installation';
 import { configuredSharedPaths, standardPaths } from '../../xcat/layout';
 import type { NodeAddress, NodeRecord } from '../../xcat/records/node-record';
@@ -183,6 +184,7 @@ async function examineHost(survey: Survey): Promise<ExaminedHost> {
   const { options, relayed, site, deadline, problems } = survey;
   const examined = await problems.attempt(() => examineCluster(site, options, deadline));
   const placed = await problems.attempt(() => placeVip(site, options));
+  if (options.database === 'mariadb') await problems.attempt(() => refuseMysql(deadline));
   const isProvided = storageFeature.isRequested(options);
   await problems.attempt(() => checkTemplates(options.templates, isProvided ? [storageFeature.sampleResource()] : []));
   const provided = examined && (await problems.attempt(() => storageFeature.examine({ ...survey, ...examined })));

@@ -11,7 +11,6 @@ import {
 import { toolFinding } from '../../inspection/rules/host';
 import type { Deadline } from '../../ocf/deadline';
 import type { SetupOptions } from '../../options';
-import { installedMysqlVersion } from '../../resources/database/mariadb/server';
 import { provisionerFor } from '../../resources/database/provisioners';
 import type { DatabaseLocation } from '../../xcat/cfgloc';
 
@@ -24,11 +23,6 @@ export async function softwareProblems(
   cfgloc: DatabaseLocation | undefined,
   deadline: Deadline,
 ): Promise<Message[]> {
-  const mysql = database === 'mariadb' ? await installedMysqlVersion(deadline) : undefined;
-  if (mysql !== undefined) {
-    const advice = "use MariaDB or PostgreSQL for xCAT's tables, on both nodes";
-    return [`this node has MySQL ${mysql} in place of MariaDB, and xcatha does not support MySQL: ${advice}`];
-  }
   const tools = [...requiredTools, rsync, ...(restore?.backup ? [tar] : [])];
   const installed = toolFacts();
   if (database !== 'sqlite') {

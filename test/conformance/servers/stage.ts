@@ -38,7 +38,7 @@ export interface ServerUnderTest {
   readonly mistakes: readonly (readonly [file: string, lines: string])[];
   readonly lackOfHost: readonly [file: string, lines: string];
   /** More cases of this server alone. */
-  readonly cases: Readonly<Record<string, (t: Test, agents: AgentNode) => Promise<void>>>;
+  readonly cases: ServerCases;
 }
 
 export const agent = 'xcat-db';

@@ -134,7 +134,10 @@ test('xcat-services learns which session holds a lock, and whether that is certa
   const why = () => databaseFor('mariadb').whyWaiting(context());
   t.equal(await why(), undefined);
   server.holders = '7 idle session of root\n';
-  t.match(await why(), { id: 'db-locked', message: /^idle session of root holds a lock; run: \w+ -e 'KILL 7'$/ });
+  t.match(await why(), {
+    id: 'db-locked',
+    message: /^idle session of root holds a lock; run: \w+ --skip-ssl -e 'KILL 7'$/,
+  });
   server.holders += '9 busy session of slurm\n';
   t.match(await why(), { id: 'db-locked', message: /root may hold a lock \(1 of 2\)/ });
   [server.holders, server.answer] = ['', () => noAnswer];

@@ -14,7 +14,7 @@ import { options } from './samples';
 const usualPrograms = ['ip', 'hostname', 'mount', 'rsync', 'tar', 'sqlite3', 'psql', 'pg_lsclusters', 'mariadb'];
 
 /** Makes a Debian node with both servers and these Perl modules. Returns a function that gives the problems of a set-up there. */
-function node(t: Test, modules: readonly string[], without: readonly string[] = [], banner = '') {
+function node(t: Test, modules: readonly string[], without: readonly string[] = []) {
   const programs = usualPrograms.filter((name) => !without.includes(name));
   const perl: Program = (args) => {
     const name = args.at(-1) ?? '';
@@ -23,7 +23,7 @@ function node(t: Test, modules: readonly string[], without: readonly string[] = 
   const files = Object.fromEntries(programs.map((name) => [`/usr/bin/${name}`, '']));
   machine(t, {
     files: { ...files, '/lib/systemd/system/mariadb.service': '' },
-    programs: { perl, mysqld: () => banner },
+    programs: { perl },
   });
   return async (asked: Partial<SetupOptions>, cfgloc?: string | null) => {
     const location = cfgloc === undefined ? undefined : parseCfgloc(cfgloc);
@@ -63,19 +63,6 @@ test("MariaDB's data in Ubuntu 26.04's new place must be moved first", async (t)
     / datadir=.* mv -T \/var\/lib\/mariadb \/var\/lib\/mysql; else /,
   ]);
   renameSync('/var/lib/mariadb', '/var/lib/mysql');
-  t.same(await problems({ database: 'mariadb' }, null), []);
-});
-
-test('MySQL is refused by its name, unless xCAT is to use another database', async (t) => {
-  const problems = node(t, ['DBD::Pg'], [], '/usr/sbin/mysqld  Ver 8.0.33 for Linux on x86_64 (conda-forge)');
-  t.same(await problems({ database: 'mariadb' }, null), [
-    "this node has MySQL 8.0 in place of MariaDB, and xcatha does not support MySQL: use MariaDB or PostgreSQL for xCAT's tables, on both nodes",
-  ]);
-  for (const database of ['postgresql', 'sqlite'] as const) t.same(await problems({ database }, null), []);
-});
-
-test('MariaDB under the name mysqld is not taken for MySQL', async (t) => {
-  const problems = node(t, ['DBD::mysql'], [], '/usr/libexec/mysqld  Ver 10.3.39-MariaDB for Linux on x86_64');
   t.same(await problems({ database: 'mariadb' }, null), []);
 });
 

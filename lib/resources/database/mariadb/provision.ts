@@ -19,7 +19,7 @@ import { type DatabaseSpec, databaseName, runStatements, type ServerProvisioner 
 import { fillTables } from '../sqlite-migration';
 import { likePattern, missingPrivileges } from './grants';
 import { configuredLocations, locationsQuery, parseVariablePaths } from './locations';
-import { mariadbUnit, mariadbUnits, runMariadb, sqlString } from './server';
+import { mariadbUnit, mariadbUnits, refuseMysql, runMariadb, sqlString } from './server';
 
 const account = 'xcatadmin';
 
@@ -98,6 +98,7 @@ export const mariadbProvisioner: ServerProvisioner = {
   },
 
   async fileLocations(deadline) {
+    await refuseMysql(deadline);
     const isRunning = unitProcesses(mariadbUnit()).length > 0;
     const inUse = isRunning ? parseVariablePaths(await runSql(locationsQuery, deadline)) : [];
     return [...inUse, ...(await configuredLocations(deadline))];

@@ -58,7 +58,8 @@ export const mariadb: ServerKind = {
       deadline,
       timeoutMs: statementTimeoutMs + 1000,
     }),
-  endSessionCommand: (id) => `${mariadbProgram('client')} -e 'KILL ${id}'`,
+  // The socket needs no TLS, and `optionalTls` is too long for an exit reason.
+  endSessionCommand: (id) => `${mariadbProgram('client')} --skip-ssl -e 'KILL ${id}'`,
   keyColumn: '`key`',
   // The latest writes are lost in a crash if the log is not flushed at each commit, or if a table does not use InnoDB.
   riskySettingsQuery: `SELECT CONCAT('innodb_flush_log_at_trx_commit=', @@innodb_flush_log_at_trx_commit) FROM DUAL WHERE @@innodb_flush_log_at_trx_commit = 0 OR @@innodb_flush_log_at_trx_commit = 2
@@ -198,10 +199,13 @@ async function installedVersion({ deadline }: DatabaseContext): Promise<string |
   return versionIn(await versionBanner(deadline));
 }
 
-/** The series of MySQL, if that is installed in place of MariaDB. Its programs and units have MariaDB's former names. */
-export async function installedMysqlVersion(deadline: Deadline): Promise<string | undefined> {
+/** MySQL's programs and units have MariaDB's former names. @throws Failure `db-provision` if it is installed in place of MariaDB. */
+export async function refuseMysql(deadline: Deadline): Promise<void> {
   const banner = await versionBanner(deadline);
-  return /mariadb/i.test(banner) ? undefined : versionIn(banner);
+  const version = versionIn(banner);
+  if (version === undefined || /mariadb/i.test(banner)) return;
+  const found = `this node has MySQL ${version} in place of MariaDB, and xcatha does not support MySQL`;
+  throw new Failure('db-provision', `${found}: use MariaDB or PostgreSQL for xCAT's tables, on both nodes`);
 }
 
 async function versionBanner(deadline: Deadline): Promise<string> {
