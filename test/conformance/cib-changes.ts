@@ -1,16 +1,18 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { setTimeout as setFileTimeout, test } from 'tap';
 import { setMainAddress, withPreferredNode } from '../../lib/cluster/change/main-address';
+import { enableGroup, writeTargetRole } from '../../lib/cluster/change/resource-settings';
 import { pinStorage, unpinStorage } from '../../lib/cluster/change/storage-pin';
 import { unregister } from '../../lib/cluster/change/unregister';
 import { readClusterStatus } from '../../lib/cluster/state/status';
 import { findPeerMount } from '../../lib/cluster/state/storage';
 import { queryCib } from '../../lib/pacemaker/access';
+import { findResource, metaOf } from '../../lib/pacemaker/cib';
 import { readFencing } from '../../lib/pacemaker/fencing/topology';
 import { usual } from '../unit/cluster/sources';
 import { all, cibFile, type Edit, location, placeOf, replace, runningCluster, setting, settled } from './takeover-cib';
 
-// What a removal and an address change do to the CIB, with Pacemaker's own tools. This runs inside a node's image: see in-image.ts.
+// What a removal, a restore and an address change do to the CIB, with Pacemaker's own tools. This runs in a node's image: see in-image.ts.
 setFileTimeout(0);
 
 const access = { cibFile };
@@ -100,4 +102,24 @@ test('a group that has stopped for an address change starts on the same node aga
   writeFileSync(cibFile, running);
   await withPreferredNode('mn1', async () => void t.equal(restarted(), 'mn1'), access);
   t.notMatch(current(), 'restarts-here');
+});
+
+test('a group that a restore has stopped starts again, even if a member has its own target-role', async (t) => {
+  const stoppedOutsider = all(
+    replace('</resources>', '<primitive id="own" class="ocf" provider="pacemaker" type="Dummy"/>$&'),
+    setting('own', 'target-role', 'Stopped'),
+  );
+  // `crm resource restart xcat-services` leaves the first, and `crm resource stop g-xcat` the second.
+  const roles = all(setting('xcat-services', 'target-role', 'Started'), setting('g-xcat', 'target-role', 'Stopped'));
+  settled(all(stoppedOutsider, roles)(pair));
+  await writeTargetRole('g-xcat', true, access);
+  for (const run of ['first', 'second']) {
+    await enableGroup('g-xcat', access);
+    t.equal(placeOf(settled(current())), 'mn1', `the group runs after the ${run} call`);
+  }
+  t.equal(
+    metaOf(findResource(await queryCib(access), 'own'))['target-role'],
+    'Stopped',
+    'other resources stay stopped',
+  );
 });

@@ -1,4 +1,5 @@
-import { type ClusterAccess, runToolOk, waitForIdleCluster } from '../../pacemaker/access';
+import { type ClusterAccess, queryCib, runToolOk, waitForIdleCluster } from '../../pacemaker/access';
+import { descendants, findResource } from '../../pacemaker/cib';
 import { readClusterStatus } from '../state/status';
 
 /** Longer than the stop or the start of any resource, ms. */
@@ -13,6 +14,16 @@ export function writeParameter(id: string, name: string, value: string, access: 
 /** Sets a resource's target-role to Stopped, or deletes it. @throws Failure `cluster-refused`. */
 export function writeTargetRole(id: string, isStopped: boolean, access: ClusterAccess = {}, ...flags: string[]) {
   return writeParameter(id, 'target-role', isStopped ? 'Stopped' : '', access, '--meta', ...flags);
+}
+
+/**
+ * Deletes the target-role of a group's members, and then its own. Without --force, crm_resource would do all that in one call, but that of
+ * Pacemaker 2.1.5 then deletes only the first, and may hang. @throws Failure `cluster-*`.
+ */
+export async function enableGroup(id: string, access: ClusterAccess = {}): Promise<void> {
+  const group = findResource(await queryCib(access), id);
+  const members = group ? descendants(group, 'primitive').flatMap(({ attributes }) => attributes.id ?? []) : [];
+  for (const resource of [...members, id]) await writeTargetRole(resource, false, access, '--force');
 }
 
 /** Sets a parameter of a registered resource, and waits until the cluster has acted on it. @throws Failure `cluster-refused`. */

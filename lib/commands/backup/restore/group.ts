@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { mustRunXcatHere } from '../../../changes/runner/membership';
 import { type SetupContext, type Step, StepPlan } from '../../../changes/runner/step';
-import { writeTargetRole } from '../../../cluster/change/resource-settings';
+import { enableGroup, writeTargetRole } from '../../../cluster/change/resource-settings';
 import { groupId } from '../../../cluster/configuration/model';
 import { network } from '../../../cluster/configuration/resources';
 import { disabledResourceIds } from '../../../cluster/state/group';
@@ -49,7 +49,7 @@ export const stopGroupStep: Step<{ readonly wasStopped: boolean }> = {
 
   async undo({ memo: { wasStopped } }) {
     if (dataSetInUse()) throw new Error('it stays stopped while incomplete data is attached on this node');
-    if (!wasStopped) await writeTargetRole(groupId, false);
+    if (!wasStopped) await enableGroup(groupId);
   },
 };
 
@@ -65,7 +65,7 @@ export const startGroupStep: Step = {
   async run({ warn }) {
     try {
       for (const id of [groupId, network.name]) await runToolOk('crm_resource', ['--cleanup', '--resource', id], {});
-      await writeTargetRole(groupId, false);
+      await enableGroup(groupId);
     } catch (error) {
       const commands = [{ cleanup: groupId }, { start: groupId }];
       warn(warning(`the data is restored, but ${groupId} is not started: ${errorText(error)}`, commands));
