@@ -56,7 +56,7 @@ export const harmless: Readonly<Record<string, Readonly<Record<string, readonly 
     'lib/inspection/rules/upgrades.ts': ['>> /etc/apt/apt.conf.d/51xcatha'],
     'docs/guide/backup.md': ['>/etc/cron.d/xcatha-backup', 'tar -xf xcat.tar -C /root/old'],
     'docs/guide/quick-start.md': ['>/etc/cron.d/xcatha-backup'],
-    'docs/guide/troubleshooting.md': ['>/root/report/'],
+    'docs/guide/troubleshooting.md': ['>/root/report/', 'tar -xf sqlite.tar --keep-old-files'],
   },
   "It deletes the one item of the cluster's configuration that it names, and no data": {
     'lib/findings/remedy.ts': ['configure delete …', 'constraint delete …'],
