@@ -65,7 +65,7 @@ export const harmless: Readonly<Record<string, Readonly<Record<string, readonly 
     'lib/inspection/rules/fencing.ts': ['--delete-parameter pcmk_on_action'],
     'docs/guide/administration.md': ['xcatha-drill-failed --delete'],
     'docs/guide/notifications.md': ['crm configure delete xcat-alert', 'pcs alert remove xcat-alert'],
-    'docs/guide/replacing-a-host.md': ['pcs cluster node remove', 'crm cluster remove', '--force --remove mn2'],
+    'docs/guide/replacing-a-host.md': ['pcs cluster node remove', 'crm cluster remove'],
   },
   'It interrupts the replication, and both copies stay': {
     'lib/features/drbd/preflight.ts': ['drbdadm detach …'],
