@@ -71,7 +71,8 @@ async function backups(node: LabNode): Promise<string[]> {
 async function copiesAsPrinted(t: Test): Promise<string> {
   const [differing, added, stray] = ["the site's!", 'added', 'stray'].map((name) => `/etc/rsyslog.d/${name}.conf`);
   for (const node of [mn2, mn1]) {
-    await node.writeFile(differing, `local1.* /var/log/${node.name}\n`);
+    // No copy is offered for a file that names a host.
+    await node.writeFile(differing, `local1.* /var/log/${node === mn1 ? 'old' : 'new'}\n`);
     await node.writeFile('/install/notes', `by ${node.name}\n`);
   }
   for (const path of [added, stray]) await mn2.writeFile(path, '# new\n');
@@ -100,12 +101,12 @@ async function copiesAsPrinted(t: Test): Promise<string> {
     await paste(node, command);
   }
   for (const node of [mn1, mn2]) {
-    t.equal(await node.readFile(differing), 'local1.* /var/log/mn2\n');
+    t.equal(await node.readFile(differing), 'local1.* /var/log/new\n');
     t.equal(await node.readFile(added), '# new\n');
     t.equal((await node.exec(['test', '-e', stray])).code, 1);
   }
   t.equal(await mn2.readFile('/install/notes'), 'by mn1\n');
-  t.strictSame(await backups(mn1), ['700 local1.* /var/log/mn1']);
+  t.strictSame(await backups(mn1), ['700 local1.* /var/log/old']);
   t.strictSame(await backups(mn2), ['700 # new', '700 by mn2']);
   t.equal(await paste(mn2, 'cp -a /root/xcat-before.*/install/notes /install/notes'), 0);
   return transfer;
