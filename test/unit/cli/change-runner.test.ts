@@ -12,13 +12,16 @@ const undisturbed = 'children: 0,0; interrupted: false\nfinished\n';
 /** script(1) gives the command a terminal, which hangs up when script is killed. */
 const onTerminal = (words: string) => `exec script --quiet --return --command "exec $RUN ${words}" /dev/null`;
 
+/** The runner preloads nothing into a process that a shell starts. */
+const node = [process.execPath, '--require', require.resolve('../../runner/module-cache')];
+
 /** Starts a shell line in a session of its own, in the directory that is switched. `driven` runs driven-command.ts. */
 function start(t: Test, line: string) {
   const directory = t.testdir({ install: {}, events: '', syslog: '' });
   const read = (name: string) => readFileSync(join(directory, name), 'utf8');
   writeFileSync(join(directory, 'logger'), '#!/bin/sh\nexec cat >>"$(dirname "$0")/syslog"\n', { mode: 0o755 });
-  const RUN = [process.execPath, join(__dirname, 'driven-command.js'), directory].map(shellWord).join(' ');
-  const env = { PATH: `${directory}:/usr/bin:/bin`, HA_RSCTMP: directory, RUN };
+  const RUN = [...node, join(__dirname, 'driven-command.js'), directory].map(shellWord).join(' ');
+  const env = { PATH: `${directory}:/usr/bin:/bin`, HA_RSCTMP: directory, MODULE_CACHE: process.env.MODULE_CACHE, RUN };
   const child = spawn('sh', ['-c', line.replace('driven', RUN)], {
     cwd: join(directory, 'install'),
     detached: true,
