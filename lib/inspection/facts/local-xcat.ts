@@ -87,8 +87,13 @@ function requireLocalDatabase(): void {
   if (engine === 'sqlite') return;
   if (engine === 'other' || databaseFor(engine).runningUnits().length === 0)
     throw new Error("xCAT's database does not run on this node");
-  if (ipFamily(host) !== undefined && !localIps().some((own) => sameIp(own, host)))
+  if (ipFamily(host) !== undefined && !isOwnAddress(host))
     throw new Error(`xCAT's database is at ${host}, which is not up on this node`);
+}
+
+/** No interface lists 127.0.1.1, to which Debian's installer maps the host name. */
+function isOwnAddress(address: string): boolean {
+  return address.startsWith('127.') || localIps().some((own) => sameIp(own, address));
 }
 
 /** The settings of this node's xCAT, or its defaults if it does not answer. */

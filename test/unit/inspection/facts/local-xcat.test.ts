@@ -21,7 +21,7 @@ test("the tables are unknown while the database's address is not up", async (t) 
 });
 
 test('a database on this node is read without xcatd', async (t) => {
-  for (const host of [';host=10.0.0.1', ';host=localhost', ''])
+  for (const host of [';host=10.0.0.1', ';host=127.0.1.1', ';host=localhost', ''])
     t.strictSame(await readSiteWith(t, `Pg:dbname=xcatdb${host}|xcatadm|x`), rows, `xcatdb${host}`);
   t.strictSame(await readSiteWith(t, ''), rows, 'SQLite');
 });
