@@ -22,7 +22,15 @@ import { oneHostAdvice, oneHostWarnings } from '../../xcat/references/single-hos
 import { type AttributeChange, untrustedNames } from '../../xcat/tables';
 import { valueIfKnown, valueOrSkip } from '../fact';
 import type { TableFacts } from '../facts/xcat';
-import { type Check, check, type Facts, settingsOrSkip, skipIfPassive, skipWithoutTables } from '../queries';
+import {
+  type Check,
+  check,
+  type Facts,
+  obstaclesForCheck,
+  settingsOrSkip,
+  skipIfPassive,
+  skipWithoutTables,
+} from '../queries';
 import { type FailedRequest, failedRequests, isXcatdFaultReported } from './xcatd-fault';
 
 /** A finding names only this many rows, since a table may have thousands. */
@@ -133,7 +141,9 @@ function otherRequestFinding(facts: Facts): Finding | undefined {
 
 /** The monitor looks for the cause of a failed request, so its report is the one to read. */
 function referToMonitor(finding: Finding, { failure }: FailedRequest, facts: Facts): Finding {
-  return isXcatdFaultReported(facts, failure) ? { ...finding, sameAs: 'group-degraded' } : finding;
+  if (!isXcatdFaultReported(facts, failure)) return finding;
+  const showsOnlyWorseFault = obstaclesForCheck('group-degraded', facts).length > 0;
+  return showsOnlyWorseFault ? finding : { ...finding, sameAs: 'group-degraded' };
 }
 
 function flowControlFinding(facts: Facts): Finding | undefined {

@@ -51,6 +51,15 @@ test("a monitor's earlier report of a refusal does not hide that xcatd is slow n
   t.equal(mentions(checkText(await goodFacts(withoutAnswers, { cib }))), 1);
 });
 
+test('xcatd-answers does not refer to group-degraded while that shows only a worse fault', async (t) => {
+  const duplicate = '<nvpair name="xcatha-degraded-xcat-vip-60000" value="[vip-duplicate] another host has it"/>';
+  const busy = degradedMonitor(`[xcatd-busy] ${slow(40)}`);
+  const cib = (text: string) => busy(text).replace('</node_state></status>', `${duplicate}$&`);
+  const text = checkText(await goodFacts(withoutAnswers, { cib }));
+  t.match(text, 'no start can succeed');
+  t.equal(mentions(text), 1);
+});
+
 test('a lock on the database is named once, with its command on a line of its own', async (t) => {
   const lock = 'sqlite3 holds a lock on policy.sqlite; run: kill 4711';
   const locked = { ...withoutAnswers, databaseAnswer: { known: { problem: lock, risks: [] } } };
