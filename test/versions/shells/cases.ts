@@ -80,6 +80,12 @@ export const cases: readonly ShellCase[] = [
     adds: `//crm_config/*/${pair('maintenance-mode', 'true')}`,
   },
   {
+    action: { setProperty: { name: 'maintenance-mode', value: 'false' } },
+    manual: /maintenance-mode=false/,
+    given: editBy('crm_attribute --type crm_config --name maintenance-mode --update true'),
+    removes: `//crm_config/*/${pair('maintenance-mode', 'true')}`,
+  },
+  {
     action: { ban: { resource: 'fence-mn1', node: 'mn1' } },
     adds: '//rsc_location[@rsc="fence-mn1"][@node="mn1"][@score="-INFINITY"]',
   },
