@@ -87,7 +87,7 @@ test('with --device, the set-up is refused until the device is mounted', async (
   const refused = await node.exec(site.setupCommand);
   t.match(refused, {
     code: 2,
-    stderr: /nothing is mounted at \/srv\/xcat: .*\n.* mount -t ext4 -o loop \/shared\/disk/,
+    stderr: /nothing is mounted at \/srv\/xcat: .*\n +if .*\n +then mount -t ext4 -o loop \/shared\/disk/,
   });
   await node.run(['mount', ...mount, site.directory]);
 });
