@@ -20,6 +20,11 @@ export function continuedLines(text: string, width: number): string[] {
   return filledLines(shellWords(text), width);
 }
 
+/** Joins the lines that end in a backslash, for JSON and for the system log, where each line gets a prefix. */
+export function joinContinuedLines(text: string): string {
+  return text.replace(/ \\\n */g, ' ');
+}
+
 /** Splits a command at the blanks that are not quoted, escaped or in parentheses. */
 function shellWords(command: string): string[] {
   const words: string[] = [];

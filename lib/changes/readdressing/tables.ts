@@ -62,9 +62,7 @@ export function correctionPlan(found: StaleReferences): string[] {
  */
 export async function correctReferences(find: () => Promise<StaleReferences>, work: StepIo): Promise<StaleReferences> {
   const first = await find();
-  const advice = updateNodesAdvice(first);
-  // As one text, so that no time stamp stands before the lines of a command.
-  if (advice.length > 0) work.say(advice.join('\n'));
+  for (const text of updateNodesAdvice(first)) work.say(text);
   for (let round = 1, found = first; ; round++, found = await find()) {
     await replaceServersInFiles(found.files, found.addressing.exchange, work);
     // As lines that stay: they are the record of the former values.
@@ -104,12 +102,13 @@ export async function undoCorrections(work: StepUndo<CorrectionsUndo>): Promise<
   await updateConsoles(memo, work);
 }
 
+/** Each command is one indented item, which may have several lines. */
 export function updateNodesAdvice(found: StaleReferences): string[] {
   const commands = nodeUpdateCommands(found);
   if (commands.length === 0) return [];
   return [
     'when xCAT is up, update the running nodes yourself with:',
-    ...commands.flatMap((command) => withheldNote(command) ?? command.split('\n').map((line) => `  ${line}`)),
+    ...commands.map((command) => withheldNote(command) ?? command.replace(/^/gm, '  ')),
     'repeat that for nodes outside the group all, and remount what has changed in /etc/fstab',
   ];
 }

@@ -9,7 +9,7 @@ export interface Reporter {
   end(result: StepResult, detail: string): void;
   undoing(title: string): void;
   progress(text: string): void;
-  /** Prints a line that stays on the screen. */
+  /** Prints a line that stays on the screen. An indented text is a command, and may be continued with backslashes. */
   say(text: string): void;
   warn(message: Message): void;
 }

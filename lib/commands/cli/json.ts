@@ -3,6 +3,7 @@ import { SetupFailure } from '../../changes/runner/refusal';
 import type { Reporter, StepResult } from '../../changes/runner/reporter';
 import { hasWork } from '../../changes/runner/runner';
 import { type SetupContext, skipReason } from '../../changes/runner/step';
+import { joinContinuedLines } from '../../findings/command-layout';
 import { findingText, type Message } from '../../findings/finding';
 import { errorText } from '../../ocf/failure';
 import type { PreparedSetup } from '../setup/setup';
@@ -64,7 +65,8 @@ export class JsonReporter implements Reporter {
     this.log(`rolling back: ${title}`);
   }
 
-  say(remark: string): void {
+  say(text: string): void {
+    const remark = joinContinuedLines(text);
     this.remarks.push(remark);
     this.log(remark);
   }
@@ -153,7 +155,7 @@ export function removalAsJson(node: string | null, reporter: JsonReporter, error
 }
 
 function planLineAsJson({ id, title, finding }: PlanLine) {
-  const plan = finding.state === 'todo' ? finding.plan : [];
+  const plan = finding.state === 'todo' ? finding.plan.map(joinContinuedLines) : [];
   return { id, title, state: finding.state, detail: skipReason(finding), plan };
 }
 

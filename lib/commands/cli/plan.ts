@@ -25,7 +25,7 @@ export function describePlan(plan: readonly PlanLine[]): string {
   const lines = needed.flatMap(({ title, finding }, index) => {
     const heading = `${String(index + 1).padStart(2)}/${needed.length} ${title}`;
     if (finding.state !== 'todo') return `${heading} [done] ${skipReason(finding)}`;
-    return [`${heading} [to do]`, ...finding.plan.map((line) => `        ${line}`)];
+    return [`${heading} [to do]`, ...finding.plan.map((item) => item.replace(/^/gm, '        '))];
   });
   return `${lines.join('\n')}\n`;
 }

@@ -1,4 +1,5 @@
 import type { Reporter, StepResult } from '../../changes/runner/reporter';
+import { joinContinuedLines } from '../../findings/command-layout';
 import { findingText, type Message, summaryOf, toObservation } from '../../findings/finding';
 import { coloured, elapsedText, formatMessage, type Terminal, waitingLine } from './terminal';
 
@@ -75,13 +76,20 @@ export class ProgressReporter implements Reporter {
   }
 
   say(text: string): void {
-    this.line(`      ${text}`);
+    if (text.startsWith(' ')) this.showCommand(text);
+    else this.line(`      ${text}`);
   }
 
   /** Writes a permanent line. */
   line(text: string): void {
     this.terminal.write(`${elapsedText(this.started)} ${text}\n`);
-    this.log(text.replace(/\x1b\[\d+m/g, ''));
+    this.log(joinContinuedLines(text).replace(/\x1b\[\d+m/g, ''));
+  }
+
+  /** Without the elapsed time, so that several commands can be pasted together. */
+  private showCommand(command: string): void {
+    this.terminal.write(`${command}\n`);
+    this.log(joinContinuedLines(command));
   }
 
   private showWarning(message: Message): void {
