@@ -72,6 +72,7 @@ export const harmless: Readonly<Record<string, Readonly<Record<string, readonly 
     'lib/resources/shared-data/suspension.ts': ['drbdadm disconnect --force …'],
     'docs/guide/drbd.md': ['drbdadm detach xcat'],
   },
+  'It asks before it overwrites': { 'docs/guide/local-state.md': ['cp -ai /root/xcat-before.'] },
   'The program itself refuses what is in use': {
     'docs/guide/drbd.md': ['drbdadm create-md'],
     'docs/guide/removal.md': ['xcatha-install --remove'],
