@@ -223,7 +223,7 @@ export function factQueries(deadline: Deadline, request?: SetupOptions) {
       const cib = await knownCib();
       return activatorFacts(await engine(), cib ? registeredUnits(cib) : [], deadline);
     }),
-    services: fact(async () => host.serviceFacts((await knownCluster())?.situation)),
+    services: fact(async () => host.serviceFacts(await knownCluster())),
     roleServices: ofXcat(async (_, directory) => serviceListFacts(await knownCluster(), directory, deadline)),
     flushing: fact(writeFlushFacts),
     namedVariants: fact(async () => conflictingDnsUnits(await knownCib(), hasExternalDns, deadline)),

@@ -1,6 +1,7 @@
 import { accessSync, constants, existsSync, readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { agentDefinitions } from '../../cluster/configuration/resources';
+import { registeredParameters } from '../../cluster/state/group';
 import type { ClusterStatus } from '../../cluster/state/status';
 import { reasonWhileUnmanaged } from '../../cluster/state/unmanaged-reason';
 import { configuredExports } from '../../host/exports';
@@ -32,12 +33,14 @@ import { catalogue } from '../../resources/services/catalogue';
 import { diagnosesOf } from '../../resources/services/faults/diagnosis-cache';
 import { serviceProblem, type WatchedService, watchedServices } from '../../resources/services/monitor/processes';
 import { exportsSharedPaths } from '../../resources/services/nfs/service';
+import { isExcluded } from '../../resources/services/required/managed-services';
 import { unitsToDisable } from '../../resources/services/selection';
 import { latestSite, type StartedState, startedState } from '../../resources/services/started-services';
 import { attachedPaths } from '../../xcat/attached-data';
 import type { DatabaseEngine } from '../../xcat/layout';
 import { unmergedFilesText } from '../../xcat/records/listings';
 import { NotApplicable } from '../fact';
+import type { Cluster } from './cluster';
 import { whyPathCannotBeShared } from './local-path';
 import type { Settings } from './settings';
 
@@ -249,14 +252,19 @@ export interface ServiceState {
   readonly notice?: string;
 }
 
-/** The services that xcat-services has started on this node, each with any problem that /proc, its checker or the last request shows. */
-export async function serviceFacts(situation?: ClusterStatus): Promise<ServiceState[]> {
+/**
+ * The services that xcat-services has started on this node and still manages, each with any problem that /proc, its checker or the last
+ * request shows.
+ */
+export async function serviceFacts(cluster?: Cluster): Promise<ServiceState[]> {
+  const parameters = cluster && registeredParameters(cluster.cib);
   const listening = listeningPorts();
   const deadline = Deadline.in(checkersMs);
   const factsOf = (resource: string, known: StartedState) => {
     const started = { ...known, site: latestSite(known) };
-    const isUnmanaged = situation?.resources.some(({ id, managed }) => id === resource && !managed);
-    return watchedServices(known).map(async (service) => {
+    const isUnmanaged = cluster?.situation.resources.some(({ id, managed }) => id === resource && !managed);
+    const services = watchedServices(known).filter(({ name }) => !isExcluded(name, parameters));
+    return services.map(async (service) => {
       const state = await serviceState(service, resource, started, listening, deadline);
       if (!isUnmanaged || state.problem === undefined) return state;
       return { ...state, problem: reasonWhileUnmanaged(state.problem, resource) };

@@ -6,6 +6,7 @@ import { unitProcesses } from '../../../lib/host/programs/unit-processes';
 import { serviceFacts } from '../../../lib/inspection/facts/host';
 import { Deadline } from '../../../lib/ocf/deadline';
 import { Failure } from '../../../lib/ocf/failure';
+import { parseCib } from '../../../lib/pacemaker/cib';
 import { savedStateIn } from '../../../lib/resources/saved-state/saved-state';
 import { catalogue } from '../../../lib/resources/services/catalogue';
 import { saveChanges } from '../../../lib/resources/services/data/save-state';
@@ -336,6 +337,23 @@ test('a service that was idle at the start is listed and monitored once it runs'
   mn1.systemd.end('conserver');
   t.match(await run('monitor'), { code: 190, reason: /^\[service-degraded\] conserver/ });
   t.match((await serviceFacts())[1].problem, 'has no process');
+});
+
+test('a stopped service is no fault once the parameters exclude it', async (t) => {
+  const { mn1 } = await withConserver(t, oneConsole);
+  mn1.systemd.end('conserver');
+  const faultyWith = async (name: string, value: string) => {
+    const cib = await parseCib(`<cib><configuration><resources><group id="g-xcat"><primitive id="xcat-services">
+      <instance_attributes id="own"><nvpair id="one" name="${name}" value="${value}"/></instance_attributes>
+    </primitive></group></resources></configuration></cib>`);
+    const services = await serviceFacts({ cib, situation: { resources: [] } });
+    return services.filter(({ problem }) => problem).map((service) => service.name);
+  };
+  t.strictSame(await faultyWith('except', 'network,conserver'), []);
+  t.strictSame(await faultyWith('services', 'xcatd,named'), []);
+  t.strictSame(await faultyWith('except', 'network'), ['conserver'], 'it is one while it is managed');
+  t.strictSame(await faultyWith('except', 'netwrok,conserver'), ['conserver'], 'or while `except` is mistyped');
+  t.strictSame(await faultyWith('services', 'xcatd,consrever'), ['conserver'], 'or `services`');
 });
 
 const unfinished = '/etc/xcat/.xcatha-makedns';

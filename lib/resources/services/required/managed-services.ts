@@ -67,6 +67,15 @@ export function configuredServices(parameters: ResourceParameters | undefined): 
   return [...new Set(told)];
 }
 
+/** Whether neither resource is to run a service. A mistyped parameter excludes nothing, because the agent ignores it. */
+export function isExcluded(name: ServiceName, parameters: ResourceParameters | undefined): boolean {
+  const isMistyped = serviceResources.some((id) => {
+    const { services = '', except = '' } = parameters?.[id] ?? {};
+    return servicesProblem(services) !== undefined || exceptParameterProblem(except) !== undefined;
+  });
+  return !isMistyped && !configuredServices(parameters).includes(name);
+}
+
 async function recorded(resource: string, directory: string | undefined, deadline: Deadline) {
   if (directory === undefined) return undefined;
   return (await readServiceRecord(resource, savedStateIn(directory, deadline)).catch(() => undefined))?.expected;
