@@ -19,6 +19,7 @@ const slowUnitTests: readonly string[] = ['unit/agents/hosts-large'];
 /** Files that need another distribution than Debian 12. A new machine takes minutes to build the image of each. */
 export const otherDistributions: readonly string[] = [
   'lab/debian13',
+  'conformance/cib-changes-debian13',
   'conformance/cluster-debian13',
   'conformance/contract-debian13',
   'conformance/takeover-debian13',

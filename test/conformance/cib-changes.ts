@@ -123,3 +123,8 @@ test('a group that a restore has stopped starts again, even if a member has its 
     'other resources stay stopped',
   );
 });
+
+test('a setting for a resource that does not exist is refused', async (t) => {
+  settled(pair);
+  await t.rejects(writeTargetRole('absent', true, access), { id: 'cluster-refused' });
+});

@@ -1,14 +1,25 @@
-import { type ClusterAccess, queryCib, runToolOk, waitForIdleCluster } from '../../pacemaker/access';
+import { type ClusterAccess, queryCib, runTool, toolFailure, waitForIdleCluster } from '../../pacemaker/access';
 import { descendants, findResource } from '../../pacemaker/cib';
 import { readClusterStatus } from '../state/status';
 
 /** Longer than the stop or the start of any resource, ms. */
 const settleMs = 900_000;
 
+/** The exit code of crm_resource, from Pacemaker 3 on, if there is nothing to delete. Earlier releases succeed. */
+const noSuchObject = 105;
+
 /** Sets a parameter of a resource, or deletes it if `value` is empty. @throws Failure `cluster-refused`. */
-export function writeParameter(id: string, name: string, value: string, access: ClusterAccess, ...flags: string[]) {
+export async function writeParameter(
+  id: string,
+  name: string,
+  value: string,
+  access: ClusterAccess,
+  ...flags: string[]
+): Promise<void> {
   const change = value ? ['--set-parameter', name, '--parameter-value', value] : ['--delete-parameter', name];
-  return runToolOk('crm_resource', ['--resource', id, ...flags, ...change], access);
+  const result = await runTool('crm_resource', ['--resource', id, ...flags, ...change], access);
+  const wasAbsent = !value && result.code === noSuchObject;
+  if (result.code !== 0 && !wasAbsent) throw toolFailure('crm_resource', result);
 }
 
 /** Sets a resource's target-role to Stopped, or deletes it. @throws Failure `cluster-refused`. */

@@ -1,6 +1,7 @@
 import { isActiveHere, isNewHost } from '../../../changes/runner/membership';
 import { askActiveNode } from '../../../changes/runner/relay/active-node';
 import { type SetupContext, type Step, StepPlan } from '../../../changes/runner/step';
+import { writeParameter } from '../../../cluster/change/resource-settings';
 import { vip } from '../../../cluster/configuration/resources';
 import { arbiterResources } from '../../../cluster/fencing/edits';
 import type { NicAddress } from '../../../host/network/addresses';
@@ -57,7 +58,7 @@ export const interfaceNamesStep: Step<{ readonly endsMaintenance: boolean }> = {
       await runToolOk('crm_attribute', ['--name', 'maintenance-mode', '--update', 'true'], {});
       const arbiters = ids.includes(vip.name) ? arbiterResources(cib).map(({ attributes: { id = '' } }) => id) : [];
       for (const id of [...arbiters, ...ids])
-        await runToolOk('crm_resource', ['--resource', id, '--delete-parameter', 'nic'], {});
+        await writeParameter(id, 'nic', '', {});
       await probeAddresses(context);
       if (endsMaintenance) await endMaintenance();
     }
