@@ -87,6 +87,7 @@ export const extended: readonly string[] = [
   'cluster/outages',
   'cluster/shared-storage',
   'cluster/week',
+  'cluster/without-pacemaker',
   // The lab and the stand-in for xCAT themselves, except for the comparison with recordings of the real xCAT.
   'lab/lab',
   ...['daemon', 'faults', 'move', 'kea', 'mariadb', 'postgresql'].map((name) => `cluster/xcat-double/${name}`),

@@ -1,0 +1,45 @@
+import { test } from 'tap';
+import { waitUntil } from '../lab/processes';
+import { guideBlocks } from './support/guide-commands';
+import { follow } from './support/quick-start-steps';
+import { SanDisk } from './support/san-disk';
+import { Site } from './support/site';
+
+// The emergency procedure of docs/guide/administration.md, on a pair with --device. cluster/failover has its refusals.
+
+const limit = { timeoutMs: 300_000 };
+const directory = '/srv/xcat';
+const mount = ['mount', SanDisk.path, directory];
+
+test('without Pacemaker, a host takes over from one that is off, and hands back to the cluster', async (t) => {
+  const words = ['--device', SanDisk.path, '--fstype', 'ext4', '--serve-at-once'];
+  const site = await Site.fresh('without-pacemaker', (line) => t.comment(line), { directory, words });
+  t.teardown(() => site.lab.down());
+  const disk = await SanDisk.attach(site.lab);
+  t.teardown(() => disk.detach());
+  const [mn1, mn2] = site.lab.nodes;
+  for (const node of [mn1, mn2]) await node.run(['mkdir', '-p', directory]);
+  await mn1.run(mount);
+  for (const node of [mn1, mn2]) await site.setUp(node.name);
+  await site.waitActive('mn1');
+  for (const node of [mn2, mn1]) await node.run(['systemctl', 'disable', '--now', 'pacemaker'], limit);
+
+  await mn1.run(mount);
+  await mn1.run(['xcatha-failover', '--activate'], limit);
+  await site.defineComputeNode(mn1, 'cn9', 19);
+  await mn1.powerCut();
+  await waitUntil(async () => disk.users().length === 0, limit.timeoutMs, 'mn1 has lost the disk');
+
+  await mn2.run(mount);
+  const unconfirmed = await mn2.exec(['xcatha-failover', '--activate'], limit);
+  t.match(unconfirmed.stdout + unconfirmed.stderr, '[owner-held]');
+  t.strictSame(site.holders(), [], 'nothing starts until the administrator confirms that mn1 is off');
+  await follow(mn2, guideBlocks('administration.md', 'Taking over without Pacemaker').flat());
+  t.match(await site.xcat(mn2, 'nodels', 'cn9'), /^cn9$/m, 'mn2 has the last change of mn1');
+
+  await mn2.run(['xcatha-failover', '--deactivate'], limit);
+  await mn2.run(['umount', directory]);
+  await mn2.run(['systemctl', 'start', 'pacemaker'], limit);
+  await site.waitActive('mn2', limit.timeoutMs);
+  t.match(await site.xcat(mn2, 'nodels', 'cn9'), /^cn9$/m, 'the cluster runs the same data');
+});
