@@ -52,7 +52,7 @@ export const databaseChecks: readonly Check[] = [
       return ok(facts.role === 'active' ? 'the table site was read' : 'the table site was read at the virtual address');
     const remedy = exitReasonObstacle(id, why)?.remedy;
     if (remedy) return problem(why, remedy);
-    return failedQueryFinding(why, facts);
+    return failedQueryFinding(why, id, facts);
   }),
   check('database-clients', 'all nodes and service nodes have access to the database', (facts) => {
     if (settingsOrSkip(facts).database === 'sqlite') throw new NotApplicable('SQLite has no server');
@@ -123,8 +123,12 @@ export const databaseChecks: readonly Check[] = [
 ];
 
 /** The monitor of xcat-db makes the same query, and may have reported its failure already. */
-function failedQueryFinding(why: string, facts: Facts): Finding {
-  const advice = `let the server listen at the virtual address and accept both nodes; see xcat-db in ${reasonsPage}`;
+function failedQueryFinding(why: string, id: string | undefined, facts: Facts): Finding {
+  const explanation = `see ${id ?? 'xcat-db'} in ${reasonsPage}`;
+  const advice =
+    id === 'db-silent'
+      ? `let the server listen at the virtual address and accept both nodes; ${explanation}`
+      : explanation;
   if (facts.role !== 'active') return warning(why, advice);
   const cluster = valueIfKnown(facts.cluster);
   const { evidence, remedy: repair = advice } = exitReasonFinding(why, cluster?.node);

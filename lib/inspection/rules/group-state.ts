@@ -23,6 +23,9 @@ import { groupStartObstacles } from './unfinished-setup';
 
 const commandInReason = new RegExp(`${repairCommandPrefix}(.*?)(?=; |$)`, 'g');
 
+const uncertainHolderAdvice =
+  'MariaDB does not say which session has the lock: look at SHOW PROCESSLIST before you end the likeliest one';
+
 /** Gives an agent's reason the next step, if it has one. Only the node that wrote the reason has the rest of a command that was cut. */
 export function exitReasonFinding(reason: string, host = 'the active node'): Finding {
   const evidence = reason.replace(commandInReason, '');
@@ -31,6 +34,7 @@ export function exitReasonFinding(reason: string, host = 'the active node'): Fin
     command: one.endsWith(ellipsis) ? 'xcatha-setup status' : one,
     host,
   }));
+  if (reason.includes(' may hold a lock ')) return warning(evidence, [uncertainHolderAdvice, ...commands]);
   if (commands.length > 0) return warning(evidence, commands);
   if (reason.includes(' is down: '))
     return warning(evidence, `repair its configuration on ${host}; a managed service then starts within a minute`);

@@ -206,7 +206,7 @@ function locationText(cib: Cib, constraint: XmlElement, node: string): string {
 function locationAdvice(constraint: XmlElement, node: string): Remedy {
   const { id = '' } = constraint.attributes;
   if (testedAttributes(constraint).length > 0)
-    return remedy`the attributes are wrong; repair what sets them on ${node}; to see them: ${{ command: 'crm_mon -1A' }}`;
+    return remedy`if the attributes are wrong or missing, repair what sets them on ${node}, and otherwise correct the constraint ${id}; to see the attributes: ${{ command: 'crm_mon -1A' }}`;
   return remedy`unless that is intended, ${{ deleteConstraint: id }}`;
 }
 

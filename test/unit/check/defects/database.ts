@@ -18,6 +18,13 @@ export const databaseDefects: readonly Defect[] = [
   {
     id: 'database-answers',
     state: 'problem',
+    evidence: /Too many connections/,
+    advice: /^see db-connections in /,
+    look: () => ({ databaseAnswer: { known: { problem: 'Too many connections', id: 'db-connections', risks: [] } } }),
+  },
+  {
+    id: 'database-answers',
+    state: 'problem',
     evidence: /damaged/,
     look: () => ({ databaseAnswer: { known: { problem: 'site.sqlite is damaged', risks: [] } } }),
   },
