@@ -57,8 +57,7 @@ export const interfaceNamesStep: Step<{ readonly endsMaintenance: boolean }> = {
       await note({ endsMaintenance });
       await runToolOk('crm_attribute', ['--name', 'maintenance-mode', '--update', 'true'], {});
       const arbiters = ids.includes(vip.name) ? arbiterResources(cib).map(({ attributes: { id = '' } }) => id) : [];
-      for (const id of [...arbiters, ...ids])
-        await writeParameter(id, 'nic', '', {});
+      for (const id of [...arbiters, ...ids]) await writeParameter(id, 'nic', '', {});
       await probeAddresses(context);
       if (endsMaintenance) await endMaintenance();
     }
