@@ -159,13 +159,15 @@ test('each defect is reported by its own check, and by no other', async (t) => {
   for (const defect of defects) await assertReported(t, defect);
 });
 
-async function assertReported(t: Test, { id, state, evidence, look, edits, also = [], on }: Defect): Promise<void> {
+async function assertReported(t: Test, defect: Defect): Promise<void> {
+  const { id, state, evidence, advice, look, edits, also = [], on } = defect;
   const make = on === 'passive' ? passiveFacts : goodFacts;
   const good = await make({}, edits);
   const results = checked({ ...good, ...look?.(good) });
   const own = results.find((result) => result.id === id);
   t.match(own, { state, evidence }, `${id}: ${evidence}`);
   t.ok(own?.advice, `${id} has advice`);
+  if (advice) t.match(own?.advice, advice);
   const others = idsOf(results, 'warning', 'problem').filter((other) => other !== id);
   t.same(
     others.filter((other) => !also.includes(other)),

@@ -7,6 +7,7 @@ export interface Defect {
   readonly id: string;
   readonly state: 'warning' | 'problem';
   readonly evidence: RegExp;
+  readonly advice?: RegExp;
   readonly look?: (good: CheckFacts) => Partial<CheckFacts>;
   readonly edits?: Edits;
   /** Other checks that report the same defect. */
