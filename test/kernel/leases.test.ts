@@ -65,7 +65,8 @@ test("a pair with its shared directory on NFSv4 fails over despite the lost node
     await waitUntil(resolves, 120_000, 'DNS answers');
     const waits = async () => {
       const { notes, owner } = await statusOf(next);
-      const says = (resource: string) => JSON.stringify(notes).includes(`${resource} is waiting for the NFS server`);
+      const says = (resource: string) =>
+        new RegExp(`${resource} is waiting (for .*, and )?for the NFS server`).test(notes.join('\n'));
       return owner?.node === next.name && says('xcat-db') && says('xcat-network');
     };
     await waitUntil(waits, 120_000, 'status says what the starts are waiting for');
