@@ -1,8 +1,13 @@
 /**
- * Perl for the module that xcatd loads. Before xcatd listens, it kills other TFTP servers, and on Debian and Ubuntu then sleeps for a second
- * (docs/xcat.md, section 1). That achieves nothing while xcatha's server has the port. An xcatd without these functions is left as it is.
+ * Perl for the module that xcatd loads. Before xcatd listens and before it exits, it kills other TFTP servers, and on Debian and Ubuntu then
+ * sleeps for a second (docs/xcat.md, section 1). That achieves nothing while xcatha's server has the port. An xcatd without these functions
+ * is left as it is.
  */
 export const tftpHookText = `# xcatd need not wait for other TFTP servers to end while xcatha-tftp.service has the port.
+sub is_tftp_replaced {
+    return system(qw(systemctl is-active --quiet xcatha-tftp)) == 0;
+}
+
 INIT {
     return unless defined &main::scan_plugins;
     my $scan_plugins = \\&main::scan_plugins;
@@ -10,8 +15,14 @@ INIT {
         my $is_rescan = $_[1];
         return &$scan_plugins if $is_rescan || !eval { require "$::XCATROOT/lib/perl/xCAT_plugin/AAsn.pm" };
         my $stop = xCAT_plugin::AAsn->can('stop_TFTP') or return &$scan_plugins;
-        local *xCAT_plugin::AAsn::stop_TFTP = sub { system(qw(systemctl is-active --quiet xcatha-tftp)) == 0 ? 0 : &$stop };
+        local *xCAT_plugin::AAsn::stop_TFTP = sub { is_tftp_replaced() ? 0 : &$stop };
         &$scan_plugins;
     };
+}
+
+INIT {
+    return unless defined &main::stop_tftp_service;
+    my $stop = \\&main::stop_tftp_service;
+    *main::stop_tftp_service = sub { &$stop unless is_tftp_replaced() };
 }
 `;
