@@ -11,7 +11,7 @@ const added = ' big[0-9]';
 /**
  * Times planned moves with one node in /etc/hosts, and with many. Only the file has them: xCAT would need an hour to define them. One
  * host has the lines in its own file, as after an adoption, and the other one gets them from the saved state. A round is a move in each
- * direction. Our group runs; afterwards the lines are gone again.
+ * direction. Our group must be running.
  */
 export async function measureLargeHostsFile(site: Site, rounds: number, say: (line: string) => void): Promise<Report> {
   const known = await defineComputeNodes(site, await whereStarted(site, 'ours'), 1);
@@ -35,7 +35,6 @@ export async function measureLargeHostsFile(site: Site, rounds: number, say: (li
   // This move saves them for the first time.
   await move(count);
   const withMany = await series(count);
-  for (const node of site.lab.nodes) await node.run(['sed', '-i', `/${added}/d`, '/etc/hosts']);
   return hostsFileReport(withOne, withMany, count);
 }
 
