@@ -128,25 +128,29 @@ export async function run(program: string, args: readonly string[], options: Run
 
 /** Starts a program with the input, output and environment that `options` ask for. Throws system errors if a file cannot be opened. */
 function spawnProgram(execa: typeof Execa, program: string, args: readonly string[], options: RunOptions) {
-  const inputFile = options.inputFile === undefined ? undefined : openSync(options.inputFile, 'r');
-  const outputFile = options.outputFile === undefined ? undefined : openSync(options.outputFile, 'wx', 0o600);
-  const child = execa(program, args, {
-    reject: false,
-    // The output of a copy of millions of files would exceed the maximum string length.
-    buffer: { stdout: options.onOutput === undefined },
-    maxBuffer: Number.POSITIVE_INFINITY,
-    stripFinalNewline: false,
-    cwd: '/',
-    detached: hasSeparateGroups,
-    extendEnv: false,
-    env: { ...plainEnvironment, ...options.env },
-    // execa's types know only the first few descriptors.
-    ...(options.input === undefined ? { stdin: (inputFile as 0) ?? 'ignore' } : { input: options.input }),
-    stdout: (outputFile as 1) ?? 'pipe',
-  });
-  if (inputFile !== undefined) closeSync(inputFile);
-  if (outputFile !== undefined) closeSync(outputFile);
-  return child;
+  let inputFile: number | undefined;
+  let outputFile: number | undefined;
+  try {
+    if (options.inputFile !== undefined) inputFile = openSync(options.inputFile, 'r');
+    if (options.outputFile !== undefined) outputFile = openSync(options.outputFile, 'wx', 0o600);
+    return execa(program, args, {
+      reject: false,
+      // The output of a copy of millions of files would exceed the maximum string length.
+      buffer: { stdout: options.onOutput === undefined },
+      maxBuffer: Number.POSITIVE_INFINITY,
+      stripFinalNewline: false,
+      cwd: '/',
+      detached: hasSeparateGroups,
+      extendEnv: false,
+      env: { ...plainEnvironment, ...options.env },
+      // execa's types know only the first few descriptors.
+      ...(options.input === undefined ? { stdin: (inputFile as 0) ?? 'ignore' } : { input: options.input }),
+      stdout: (outputFile as 1) ?? 'pipe',
+    });
+  } finally {
+    if (inputFile !== undefined) closeSync(inputFile);
+    if (outputFile !== undefined) closeSync(outputFile);
+  }
 }
 
 /** Passes each chunk of output to `onOutput`, if there is one. Returns a function that gives the end of what has been passed on. */

@@ -1,10 +1,28 @@
-import { writeFileSync } from 'node:fs';
+import { readdirSync, readFileSync, readlinkSync, writeFileSync } from 'node:fs';
 import { PassThrough } from 'node:stream';
 import { test } from 'tap';
 import { identityOf } from '../../../../lib/host/programs/processes';
 import { failureText, run, runOk, useSeparateProcessGroups } from '../../../../lib/host/programs/run';
 import { Deadline, waitUntil } from '../../../../lib/ocf/deadline';
+import { tryCall } from '../../../../lib/ocf/failure';
 import { failureFrom } from '../../support';
+
+test('run closes the files of a command, whether or not it can be started', async (t) => {
+  const directory = t.testdir({ input: 'text' });
+  const files = (output: string) => ({ inputFile: `${directory}/input`, outputFile: `${directory}/${output}` });
+  const openFiles = () =>
+    readdirSync('/proc/self/fd')
+      .map((descriptor) => tryCall(() => readlinkSync(`/proc/self/fd/${descriptor}`)))
+      .filter((path) => path?.startsWith(directory));
+
+  await run('cat', [], files('copy'));
+  t.equal(readFileSync(`${directory}/copy`, 'utf8'), 'text');
+  t.strictSame(openFiles(), [], 'it has run');
+  await t.rejects(run('cat', [], files('copy')), { code: 'EEXIST' });
+  t.strictSame(openFiles(), [], 'its output file exists');
+  await t.rejects(run('cat', ['\0'], files('other')), /null bytes/);
+  t.strictSame(openFiles(), [], 'its argument is invalid');
+});
 
 test("run returns a command's output and exit code", async (t) => {
   const result = await run('sh', ['-c', 'echo out; echo err >&2; exit 3']);
