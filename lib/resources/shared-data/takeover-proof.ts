@@ -120,7 +120,7 @@ export async function awaitOwnerStopped(owner: OwnerRecord, takeover: Takeover):
     whileFencing: deadline.within(deadline.remaining() - 2 * reportingMs),
   };
   let wasAway = false;
-  let hasAskedFencer = false;
+  let fencerAnswer: FencerAnswer | undefined;
   do {
     const proof = await proofOwnerStopped(owner, takeover);
     if (proof !== undefined) {
@@ -135,7 +135,7 @@ export async function awaitOwnerStopped(owner: OwnerRecord, takeover: Takeover):
 
     if (!peer?.isMember) {
       wasAway = true;
-      hasAskedFencer ||= await fenceOfflineOwner(state, wait);
+      fencerAnswer ??= await fenceOfflineOwner(state, wait);
     } else if (await hasHadTimeToFlush(wait)) {
       const isRequested = await requestFencingOfMember(peer, state, wait);
       if (!isRequested) break;
@@ -144,23 +144,32 @@ export async function awaitOwnerStopped(owner: OwnerRecord, takeover: Takeover):
     await deadline.sleep(pauseMs);
   } while (deadline.remaining() > reportingMs);
 
-  if (hasAskedFencer)
-    throw refusal(owner, `, and fencing it has not succeeded: see stonith_admin --history ${owner.node} --verbose`);
-  throw refusal(owner, `: repair its storage, or fence it with stonith_admin --reboot ${owner.node}`);
+  throw refusalWithoutProof(owner, fencerAnswer);
 }
 
-/** Fences an owner that is not a member, if that is due and allowed. Returns whether the fencer was asked. @throws Failure `storage-*`. */
-async function fenceOfflineOwner(state: ClusterState | undefined, wait: OwnerWait): Promise<boolean> {
+type FencerAnswer = 'fenced' | 'failed';
+
+/** A fencing that has succeeded is no proof if the owner has shown a sign of life since, or if no time was left to check that. */
+function refusalWithoutProof(owner: OwnerRecord, fencerAnswer: FencerAnswer | undefined): Failure {
+  if (fencerAnswer === 'fenced')
+    return refusal(owner, ', although it was fenced: check that it is off or has rebooted');
+  if (fencerAnswer === 'failed')
+    return refusal(owner, `, and fencing it has not succeeded: see stonith_admin --history ${owner.node} --verbose`);
+  return refusal(owner, `: repair its storage, or fence it with stonith_admin --reboot ${owner.node}`);
+}
+
+/** Fences an owner that is not a member, if that is due and allowed. Undefined if the fencer was not asked. @throws Failure `storage-*`. */
+async function fenceOfflineOwner(state: ClusterState | undefined, wait: OwnerWait): Promise<FencerAnswer | undefined> {
   const { owner, directory, deadline, log, whileHanging, whileFencing } = wait;
-  if (!whileHanging.passed()) return false;
-  if (!state || !isFencingAllowed(state, owner.node)) return false;
+  if (!whileHanging.passed()) return undefined;
+  if (!state || !isFencingAllowed(state, owner.node)) return undefined;
 
   const announce = () =>
     log.warning(`fencing ${owner.node}: it has neither released ${directory} nor left the cluster cleanly`);
   const answer = await fenceIfStateIsLost(owner.node, whileFencing, announce);
   // This start may still fail, as on read-only storage. The next one must not reboot a node that is booting.
   if (answer === 'fenced') await rememberFencing(directory, owner, deadline);
-  return answer !== undefined;
+  return answer;
 }
 
 async function hasHadTimeToFlush({ owner, deadline, whileHanging, whileSilent }: OwnerWait): Promise<boolean> {

@@ -204,6 +204,11 @@ test('the data is not taken if the fencing of an absent owner fails', async (t) 
   t.match(outcome, { code: 1, reason: /fencing it has not succeeded/, fencerCalls: /^--reboot mn2$/, owner: 'mn2' });
 });
 
+test('a fencing that has succeeded, but proves nothing, is not reported as failed', async (t) => {
+  const outcome = await takeOver(t, { ...forgotten, failing: ['touch'], attributes: { 'xcatha-pending-writes': '1' } });
+  t.match(outcome, { code: 1, reason: /although it was fenced/, fencerCalls: /^--reboot mn2$/, owner: 'mn2' });
+});
+
 const undatable: Readonly<Record<string, Peer>> = {
   'the storage gives no time for the claim': { ...forgotten, failing: ['touch'] },
   'neither the history nor the journal gives its time': { ...forgotten, logged: [] },
