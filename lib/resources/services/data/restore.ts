@@ -4,10 +4,12 @@ import { type Accounts, localAccounts } from '../../../host/accounts';
 import { installFile } from '../../../host/files/atomic-file';
 import { readLocalFile } from '../../../host/files/local-file';
 import { isBelow } from '../../../host/files/paths';
+import { errorLine } from '../../../host/programs/error-line';
 import { attachPath } from '../../../host/storage/attach-detach';
 import { copyToShared } from '../../../host/storage/copy-to-shared';
+import { isNfs, readMounts, resolveMount } from '../../../host/storage/mounts';
 import { type SharedPath, sharedPathState } from '../../../host/storage/shared-path';
-import { Failure } from '../../../ocf/failure';
+import { errorText, Failure } from '../../../ocf/failure';
 import type { Log } from '../../../ocf/log';
 import type { SiteTable } from '../../../xcat/client';
 import { toSharedPaths } from '../../../xcat/layout';
@@ -133,7 +135,7 @@ async function attachDirectories(
   const sources = alreadyShared.map(({ source }) => source);
   const saved = await remapOwners(service.name, accounts, sources, savedState, log);
 
-  await makeWritesSynchronous(places, data, savedState);
+  await makeWritesSynchronous(places, data, savedState, log);
   await Promise.all(places.map((place) => attachPath(place, 'bind', deadline)));
   await createSiteDirectories(siteDirectories, absent, accounts, savedState);
   return { saved, accounts };
@@ -144,13 +146,19 @@ async function makeWritesSynchronous(
   places: readonly SharedPath[],
   data: ServiceData,
   { directory, storage }: SavedState,
+  log: Log,
 ): Promise<void> {
   const unflushed = places.filter(({ source }) => data.unflushed?.some((path) => source === `${directory}${path}`));
   if (unflushed.length === 0) return;
-  const words = ['/usr/bin/chattr', '-R', '+S', ...unflushed.map(({ source }) => source)];
-  await storage.run(words).catch((error: unknown) => {
+  const sources = unflushed.map(({ source }) => source);
+  const { code, stderr } = await storage.run(['/usr/bin/chattr', '-R', '+S', ...sources]).catch((error: unknown) => {
     if (error instanceof Failure) throw error;
+    return { code: 1, stderr: errorText(error) };
   });
+  // NFS has no such attribute. There, the mount option `sync` decides.
+  if (code === 0 || isNfs(resolveMount(readMounts(), directory)?.type)) return;
+  const cause = errorLine(stderr) || 'no error message';
+  log.warning(`chattr +S failed (${cause}): a power cut may lose the last seconds of writes to ${sources.join(', ')}`);
 }
 
 /** A service's configuration, with the names of this node's interfaces. */
