@@ -24,7 +24,7 @@ import { groupStartObstacles } from './unfinished-setup';
 const commandInReason = new RegExp(`${repairCommandPrefix}(.*?)(?=; |$)`, 'g');
 
 const uncertainHolderAdvice =
-  'MariaDB does not say which session has the lock: look at SHOW PROCESSLIST before you end the likeliest one';
+  'MariaDB does not say which session has the lock: look at SHOW PROCESSLIST before you end any';
 
 /** Gives an agent's reason the next step, if it has one. Only the node that wrote the reason has the rest of a command that was cut. */
 export function exitReasonFinding(reason: string, host = 'the active node'): Finding {
@@ -34,7 +34,8 @@ export function exitReasonFinding(reason: string, host = 'the active node'): Fin
     command: one.endsWith(ellipsis) ? 'xcatha-setup status' : one,
     host,
   }));
-  if (reason.includes(' may hold a lock ')) return warning(evidence, [uncertainHolderAdvice, ...commands]);
+  // The agents of 0.6.0 offer to end a session that is only a guess.
+  if (reason.includes(' may hold a lock ')) return warning(evidence, uncertainHolderAdvice);
   if (commands.length > 0) return warning(evidence, commands);
   if (reason.includes(' is down: '))
     return warning(evidence, `repair its configuration on ${host}; a managed service then starts within a minute`);

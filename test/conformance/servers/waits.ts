@@ -41,10 +41,17 @@ async function locks(t: Test, agents: AgentNode, server: ServerUnderTest): Promi
     await waitUntil(isNamed, 120_000, 'the monitor has an answer');
     const situation = faulty(server, "a forgotten session holds a lock on xCAT's tables");
     fault(t, locked, { ...situation, action: 'monitor 10', code: 190, id: 'db-locked' });
-    const [, command = 'false'] = /idle session of \w+ holds a lock; run: (.*)/.exec(locked.reason.slice(0, 128)) ?? [];
-    await node.run(['sh', '-c', command]);
-    if (chain.length < 3) succeeds(t, await monitor(agents, server, 10), `after ${command}`);
-    else t.not((await monitor(agents, server, 10)).reason, locked.reason, 'the head of the chain has been ended');
+    const [, holder, command = 'false'] = /(.*) holds a lock; run: (.*)/.exec(locked.reason.slice(0, 128)) ?? [];
+    const output = await node.run(['sh', '-c', command]);
+    // MariaDB names only the holder of a row lock.
+    if (server.client[0] === 'mariadb' && !chain[0].includes('UPDATE')) {
+      t.match(holder, /an unidentified session$/);
+      t.match(output, /\bxcatdb\tSleep\b/, 'the command lists the forgotten session');
+    } else {
+      t.match(holder, /idle session of \w+$/);
+      if (chain.length < 3) succeeds(t, await monitor(agents, server, 10), `after ${command}`);
+      else t.not((await monitor(agents, server, 10)).reason, locked.reason, 'the head of the chain has been ended');
+    }
     await node.run(['systemctl', 'stop', 'forgotten.slice']);
     const areGone = async () => /^\s*0$/m.test(await node.run(server.sql(server.settledSessions)));
     await waitUntil(areGone, 120_000, 'the sessions have ended');

@@ -266,10 +266,11 @@ test('an interrupted removal is reported with the command that resumes it', asyn
   t.same(notesOf(await report({ removing: { known: true }, atWork: 42 })), [], 'no note while the removal is running');
 });
 
-test('status warns before it offers to end a session that only may hold the lock', async (t) => {
+test('status does not repeat the offer of 0.6.0 to end a session that only may hold the lock', async (t) => {
   const reason = "[db-locked] idle session of root may hold a lock (1 of 2); run: mariadb -e 'KILL 7'";
   const text = describeStatus({ ...(await report()), degraded: [`xcat-db on mn1: ${reason}`] }, plain, now);
-  t.match(text, /PROCESSLIST.*\n +mariadb -e 'KILL 7'\n/s);
+  t.match(text, /PROCESSLIST/);
+  t.notMatch(text, /KILL/);
 });
 
 test('status prints the command that releases a database lock on its own line', async (t) => {

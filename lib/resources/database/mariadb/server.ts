@@ -58,8 +58,12 @@ export const mariadb: ServerKind = {
       deadline,
       timeoutMs: statementTimeoutMs + 1000,
     }),
-  // The socket needs no TLS, and `optionalTls` is too long for an exit reason.
-  endSessionCommand: (id) => `${mariadbProgram('client')} --skip-ssl -e 'KILL ${id}'`,
+  endSessionCommand: (id) => printedCommand(`KILL ${id}`),
+  uncertainLocks: {
+    blockersQuery: `SELECT trx_mysql_thread_id FROM information_schema.innodb_trx
+      JOIN information_schema.innodb_lock_waits ON blocking_trx_id = trx_id`,
+    listSessionsCommand: () => printedCommand('SHOW PROCESSLIST'),
+  },
   keyColumn: '`key`',
   // The latest writes are lost in a crash if the log is not flushed at each commit, or if a table does not use InnoDB.
   riskySettingsQuery: `SELECT CONCAT('innodb_flush_log_at_trx_commit=', @@innodb_flush_log_at_trx_commit) FROM DUAL WHERE @@innodb_flush_log_at_trx_commit = 0 OR @@innodb_flush_log_at_trx_commit = 2
@@ -138,6 +142,11 @@ export const mariadb: ServerKind = {
     ORDER BY user = ${sqlString(user)} AND command = 'Sleep' AND trx_id IS NULL, NOT db <=> ${sqlString(database)}, trx_id IS NULL, time DESC`;
   },
 };
+
+/** The command line with which root runs a statement. The socket needs no TLS, and `optionalTls` is too long for an exit reason. */
+function printedCommand(statement: string): string {
+  return `${mariadbProgram('client')} --skip-ssl -e '${statement}'`;
+}
 
 /**
  * Away from the data, the checker does not know the options of plugins that were installed with SQL. Only a running server can list those;
