@@ -2,7 +2,8 @@ import { anyThreadIs, commandLine, cpuAndIo, isSuspended, topLevelPids } from '.
 import { type CommandResult, run } from '../../host/programs/run';
 import { lastRunLog, recentLogMs, unitError } from '../../host/programs/unit-log';
 import { unitProcesses } from '../../host/programs/unit-processes';
-import { raceTimeout } from '../../ocf/deadline';
+import { sharedStorage } from '../../host/storage/storage';
+import { type Deadline, raceTimeout } from '../../ocf/deadline';
 import { type Problem, repairCommandPrefix } from '../../ocf/failure';
 import { hasStuckStorageRequest } from '../../xcat/attached-data';
 import type { DatabaseConnection } from '../../xcat/cfgloc';
@@ -16,7 +17,8 @@ import { querySiteTable, type Server, type ServerKind } from './server-kind';
 /** An action that works on one server. */
 export interface ServerContext extends DatabaseContext {
   readonly kind: ServerKind;
-  readonly server: Server;
+  /** In a monitor, `mistake` is the one in its configuration that has kept it down so far. */
+  readonly server: Server & { readonly mistake?: string | undefined };
 }
 
 /** A start of the server's unit. */
@@ -102,7 +104,11 @@ const noSpace = /No space left on device|disk (is )?full|\b(error( number)?|errn
 async function whyDown({ kind, server, deadline }: ServerContext, start?: StartAttempt): Promise<DatabaseFacts> {
   const { name, engine } = kind;
   const { unit } = server;
-  const [ownLog, objection] = await Promise.all([kind.ownLog(server, deadline), kind.checkConfig(server, deadline)]);
+  const [ownLog, objection, isFull] = await Promise.all([
+    kind.ownLog(server, deadline),
+    kind.checkConfig(server, deadline),
+    isDiskFull(server.data, deadline),
+  ]);
   // Skip what the server has survived. If it failed before it wrote to this file, the cause is in the journal.
   const logFile = ownLog.replace(
     /^[\s\S]*(starting (PostgreSQL|MariaDB|as process)|ready (to accept|for) conn).*/i,
@@ -116,10 +122,32 @@ async function whyDown({ kind, server, deadline }: ServerContext, start?: StartA
   const down = `${name} (unit ${unit}) ${start ? 'exited after it started' : 'does not run'}`;
   // A unit that is masked or unknown logs nothing.
   const downMessage = error ? `${down}: ${error}` : (start?.error ?? down);
-  const problem: Problem = noSpace.test(error)
-    ? { id: 'db-disk-full', message: `${name} has no space left on the shared directory (${error}); free some space` }
-    : { id: 'db-down', message: downMessage };
-  return { name, problem, mistake };
+  if (noSpace.test(error)) {
+    const message = `${name} has no space left on the shared directory (${error}); free some space`;
+    return { name, problem: { id: 'db-disk-full', message }, mistake };
+  }
+  // A mistake in the configuration explains the failure better, and must not cause a failover.
+  if (isFull && !mistake && !server.mistake) {
+    const message = `the shared directory is full, so free some space; ${downMessage}`;
+    return { name, problem: { id: 'db-disk-full', message } };
+  }
+  return { name, problem: { id: 'db-down', message: downMessage }, mistake };
+}
+
+/** A segment of PostgreSQL's log. The server removes one that it could not finish, which leaves up to this much free. */
+const neededBytes = 16 * 1024 * 1024;
+
+/** Asks the file system, because the server's log may be in any language. False if it gives no figures. */
+async function isDiskFull(data: string, deadline: Deadline): Promise<boolean> {
+  const words = ['/usr/bin/stat', '--file-system', '--format=%S %b %a %c %d', '--', data];
+  const answer = await sharedStorage(data, deadline)
+    .run(words)
+    .catch(() => undefined);
+  if (answer?.code !== 0) return false;
+  const [blockSize = 0, blocks = 0, freeBlocks = 0, inodes = 0, freeInodes = 0] = answer.stdout.split(' ').map(Number);
+  const lacksBlocks = blocks > 0 && freeBlocks * blockSize < neededBytes;
+  const lacksInodes = inodes > 0 && freeInodes === 0;
+  return lacksBlocks || lacksInodes;
 }
 
 /** What a running server would reject at its next start. */
