@@ -33,6 +33,14 @@ export class SetupFailure extends Error {
   }
 }
 
+/** Thrown by a last step that only follows up on finished work. The command fails, but the run is complete and is not rolled back. */
+export class FollowUpFailure extends Error {
+  constructor(readonly finding: Message) {
+    super(findingText(finding));
+    this.name = 'FollowUpFailure';
+  }
+}
+
 /** The administrator interrupted the run. Its completed steps remain, to be resumed or rolled back. */
 export class Interrupted extends Error {
   constructor(readonly doneSteps: readonly string[]) {

@@ -2,7 +2,7 @@ import { appendRemedy, type Message, reworded, toError, toMessage, toObservation
 import { trackWait } from '../../host/waiting';
 import type { Journal } from '../../journal/journal';
 import { errorText } from '../../ocf/failure';
-import { errorToRefusal, Interrupted, Refusal, SetupFailure } from './refusal';
+import { errorToRefusal, FollowUpFailure, Interrupted, Refusal, SetupFailure } from './refusal';
 import type { Reporter } from './reporter';
 import { mayDataHaveChanged, rollbackProblem } from './rollback-safety';
 import {
@@ -77,7 +77,7 @@ export function plannedWarnings(checked: readonly CheckedStep<unknown>[]): Messa
  * Runs the steps of a set-up that have something to do. If one fails, all steps of this run are rolled back, unless a management node has
  * used the data.
  * @throws SetupFailure if a step failed; Interrupted if `stop` was signalled, in which case completed steps remain; Error if all steps
- * succeeded but the journal cannot be written.
+ * succeeded but the journal cannot be written; FollowUpFailure if the last step throws one.
  */
 export async function performPlan(
   checked: readonly CheckedStep<Step>[],
@@ -85,8 +85,17 @@ export async function performPlan(
   reporter: Reporter,
   stop: AbortSignal,
 ): Promise<void> {
-  await performSteps(checked, context, reporter, stop);
-  await context.journal.complete().catch((error: unknown) => {
+  try {
+    await performSteps(checked, context, reporter, stop);
+  } catch (error) {
+    if (error instanceof FollowUpFailure) await completeJournal(context.journal);
+    throw error;
+  }
+  await completeJournal(context.journal);
+}
+
+async function completeJournal(journal: Journal): Promise<void> {
+  await journal.complete().catch((error: unknown) => {
     // No rollback for that: the set-up itself is complete.
     throw new Error(
       `all steps finished, but the journal cannot be written: ${errorText(error)}; fix that and run the same command again`,
@@ -120,6 +129,7 @@ export async function performSteps<
   if (await mayDataHaveChanged(journal)) await journal.noteDataUsed();
   await runInOrder(checked, context, reporter, stop, perform, async (step, error) => {
     if (!step) return interrupted();
+    if (error instanceof FollowUpFailure) return error;
     const failure = reworded(toMessage(error), (text) => `failed at ${step.title(context)}: ${text}`);
     if (!mayUndo) return toError(appendRemedy(failure, 'fix that and run the same command again'));
     await hold.pause();

@@ -19,7 +19,8 @@ Examples:
 The options are those of the set-up. They are needed only on new hosts, for what neither the backup nor the cluster has: fencing, and
 storage that has changed. Then run xcatha-setup on the second host.
 
-Exit codes: 0 restored; 1 a step failed and the run was rolled back, or the run was interrupted; 2 refused, nothing was changed.`;
+Exit codes: 0 restored; 1 a step failed and the run was rolled back, the run was interrupted, or the data is restored but the
+group could not be enabled; 2 refused, nothing was changed.`;
 
 /** Adds `xcatha-setup restore`, a set-up whose options and data come from a backup. */
 export function addRestoreCommand(program: Command): void {

@@ -1,12 +1,13 @@
 import { join } from 'node:path';
 import { mustRunXcatHere } from '../../../changes/runner/membership';
+import { FollowUpFailure } from '../../../changes/runner/refusal';
 import { type SetupContext, type Step, StepPlan } from '../../../changes/runner/step';
 import { enableGroup, writeTargetRole } from '../../../cluster/change/resource-settings';
 import { groupId } from '../../../cluster/configuration/model';
 import { network } from '../../../cluster/configuration/resources';
 import { disabledResourceIds } from '../../../cluster/state/group';
 import { readClusterStatus } from '../../../cluster/state/status';
-import { problem, toError, warning } from '../../../findings/finding';
+import { problem, toError } from '../../../findings/finding';
 import { crmMonCommand, remedy } from '../../../findings/remedy';
 import { readLocalFile } from '../../../host/files/local-file';
 import { localOnlyFs, readMounts } from '../../../host/storage/mounts';
@@ -53,7 +54,7 @@ export const stopGroupStep: Step<{ readonly wasStopped: boolean }> = {
   },
 };
 
-/** The last step. It only warns, since a failure would roll back data that is complete. */
+/** The last step. Its failure rolls nothing back, since the data is complete. */
 export const startGroupStep: Step = {
   id: 'start-group',
   name: `the start of ${groupId}`,
@@ -62,13 +63,14 @@ export const startGroupStep: Step = {
 
   check: async () => StepPlan.todo(`clear the failures of ${groupId} and ${network.name}`, `start ${groupId}`),
 
-  async run({ warn }) {
+  async run() {
     try {
       for (const id of [groupId, network.name]) await runToolOk('crm_resource', ['--cleanup', '--resource', id], {});
       await enableGroup(groupId);
     } catch (error) {
-      const commands = [{ cleanup: groupId }, { start: groupId }];
-      warn(warning(`the data is restored, but ${groupId} is not started: ${errorText(error)}`, commands));
+      const advice = ['fix the cause, then run', { cleanup: groupId }, { cleanup: network.name }, { start: groupId }];
+      const evidence = `the data is restored, but ${groupId} is not started: ${errorText(error)}`;
+      throw new FollowUpFailure(problem(evidence, advice));
     }
   },
 };
