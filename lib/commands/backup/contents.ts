@@ -4,6 +4,7 @@ import { existsOnStorage } from '../../changes/transfer/file-operations';
 import { pack } from '../../host/files/archive';
 import { outermostPaths } from '../../host/files/paths';
 import { run } from '../../host/programs/run';
+import { trackWait } from '../../host/waiting';
 import { Deadline } from '../../ocf/deadline';
 import { errorText } from '../../ocf/failure';
 import { dumpTools } from '../../resources/database/server-dumps';
@@ -27,6 +28,8 @@ import { type BackupJob, saveSiteFiles } from './site-files';
 
 const queryMs = 60_000;
 const tableMs = 300_000;
+/** A wait for the database is reported after this time. */
+const longWaitMs = 30_000;
 const filePasses = 3;
 const zonePasses = 10;
 const savedState = savedStateDirectory('/');
@@ -63,7 +66,7 @@ export async function saveContents(saving: BackupJob): Promise<Pick<BackupIndex,
   const xcatPaths = [...sorted['xcat.tar'], ...(hasRoleState ? [savedState] : [])];
   const isSqlite = manifest.database === 'sqlite';
 
-  await saveDatabase(saving);
+  await waitForDatabase('the copy of the database', saving, () => saveDatabase(saving));
   const tables = isSqlite ? ['', '-*'].map((end) => `${configurationDirectory}/*.sqlite${end}`) : [];
   const excluded = [...tables, `${savedState}/*connections*`];
   // makedhcp and dhcpd replace their files, so retry if something changed. Leases may be appended at any time, so the last pass is accepted
@@ -74,7 +77,8 @@ export async function saveContents(saving: BackupJob): Promise<Pick<BackupIndex,
   const changes = [await save('shares.tar', shares, saving)];
   if (withInstall) changes.push(await save('install.tar', install, saving));
   const layout = { shared: [...manifest.paths, ...services], install };
-  const siteFiles = await saveSiteFiles(await readTables(saving), layout, saving);
+  const rows = await waitForDatabase("the file names in xCAT's tables", saving, () => readTables(saving));
+  const siteFiles = await saveSiteFiles(rows, layout, saving);
   for (const change of changes) if (change !== undefined) say(`saved while it was being written: ${change}`);
   return {
     trees: {
@@ -86,6 +90,17 @@ export async function saveContents(saving: BackupJob): Promise<Pick<BackupIndex,
     },
     siteFiles,
   };
+}
+
+/** Runs `work`, and says what the backup waits for if that takes long. It is no warning, which cron would mail for every large database. */
+async function waitForDatabase<T>(what: string, { say }: BackupJob, work: () => Promise<T>): Promise<T> {
+  const notice = `the backup is still waiting for ${what}; if a table is locked, it waits for that lock`;
+  const timer = setTimeout(() => say(notice), longWaitMs);
+  try {
+    return await trackWait(what, work);
+  } finally {
+    clearTimeout(timer);
+  }
 }
 
 /** Reads the tables, bypassing xcatd if it fails: that is when a backup is needed most. */
