@@ -140,9 +140,12 @@ export const backupPrefix = '/root/xcat-before';
 /** Creates such a directory, and prints its name. Only root can read it, and each run gets a new one. */
 export const makeBackupDirectory = `mktemp -d ${backupPrefix}.$(date +%F).XXXX`;
 
-/** An rsync to the same paths on `node`, which keeps there what it replaces. `rsync` has its other options, and `sources` are shell words. */
-export function rsyncWithBackup(rsync: string, sources: string, node: string): string {
-  const prepare = `old=$(ssh -n ${shellWord(node)} ${makeBackupDirectory})`;
+/**
+ * An rsync to the same paths on `node`, which keeps there what it replaces. `rsync` has its other options, and `sources` are shell words.
+ * The commands in `before` run first, and have the backup directory in $old.
+ */
+export function rsyncWithBackup(rsync: string, sources: string, node: string, before: readonly string[] = []): string {
+  const prepare = [`old=$(ssh -n ${shellWord(node)} ${makeBackupDirectory})`, ...before].join(' && ');
   return `${prepare} && ${rsync} --backup --backup-dir="$old" ${sources} ${shellWord(`${node}:/`)}`;
 }
 

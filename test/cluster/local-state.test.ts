@@ -63,7 +63,7 @@ async function paste(node: LabNode, command: string): Promise<number> {
 
 /** What the printed commands have kept on a node: the mode of each directory, with the text of its file. */
 async function backups(node: LabNode): Promise<string[]> {
-  const list = `for one in /root/xcat-before.*; do find $one -type f -printf "$(stat -c %a $one) " -exec cat {} ';'; done`;
+  const list = `for one in /root/xcat-before.*; do find $one -type f ! -name mode-and-owner -printf "$(stat -c %a $one) " -exec cat {} ';'; done`;
   return (await node.run(['sh', '-c', list])).trim().split('\n').sort();
 }
 

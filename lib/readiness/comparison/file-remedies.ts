@@ -81,9 +81,16 @@ function copyCommand(name: string, { entry }: Side, to: Side): string {
     const words = [name, target ?? [], `${to.node}:/`].flat().map(shellWord);
     return `${rsync} --ignore-existing ${words.join(' ')}`;
   }
-  if (target === undefined) return rsyncWithBackup(rsync, shellWord(name), to.node);
-  if (target === to.entry[2]) return rsyncWithBackup(rsync, shellWord(target), to.node);
-  return rsyncWithBackup(`${rsync} --copy-links`, shellWord(name), to.node);
+  if (target === undefined) return replaceCommand(rsync, name, to);
+  if (target === to.entry[2]) return replaceCommand(rsync, target, to);
+  return replaceCommand(`${rsync} --copy-links`, name, to);
+}
+
+/** If the contents are equal, rsync changes the mode and owner in place and makes no backup. So those are recorded first. */
+function replaceCommand(rsync: string, path: string, to: Side): string {
+  const file = shellWord(path);
+  const stat = over(to, `stat ${file}`);
+  return rsyncWithBackup(rsync, file, to.node, [`${stat} ">$old/mode-and-owner"`]);
 }
 
 /** For a directory, the command that gives each host the state of the other, where it would change nothing. */

@@ -149,6 +149,17 @@ for (const [what, first, second, wanted, kept] of [
   });
 }
 
+test('a copy that changes only the mode records the former mode and owner, on the host that it changes', async (t) => {
+  const { at, run, choice, backups } = await pair(t, { [awkward]: 'one' }, { [awkward]: 'second' });
+  fs.writeFileSync(at('mn2', awkward), 'one');
+  fs.chmodSync(at('mn1', awkward), 0o644);
+  fs.chmodSync(at('mn2', awkward), 0o600);
+  t.equal((await run('mn1', choice(/copy it to mn2/).command)).status, 0);
+  t.equal(fs.statSync(at('mn2', awkward)).mode & 0o777, 0o644);
+  t.match(backups('mn2', 'mode-and-owner').map(textOf), [/\(0600\/.*Uid: .*Gid: /]);
+  t.strictSame(backups('mn1', 'mode-and-owner'), []);
+});
+
 test('nothing is replaced or removed if the backup directory cannot be created', async (t) => {
   const { base, choice, changesNothing } = await pair(t, { a: 'one', b: 'one' }, { a: 'second' });
   fs.rmSync(join(base, 'backups'), { recursive: true });
