@@ -1,5 +1,6 @@
 import { statSync } from 'node:fs';
 import { continuedLines } from '../../findings/command-layout';
+import { makeBackupDirectory } from '../../findings/remedy';
 import { isBelow } from '../../host/files/paths';
 import { shellWord } from '../../host/programs/shell-word';
 import { tryCall } from '../../ocf/failure';
@@ -45,9 +46,11 @@ export function readdressCommands(
   const anywhere = scripts((old, address) => `s#(^|[ \\t=@,]|//)(${old})([^-_.[:alnum:]]|$)#\\1${address}\\3#g`);
   const paths = anyOf(shared.filter((path) => /^[\w./-]+$/.test(path) && isMountable(path)));
   const mounts = scripts((old, address) => `s#^(${old}):(${paths})([/[:blank:]])#${address}:\\2\\3#`);
+  const prepare = `old=$(${makeBackupDirectory})`;
+  const listFiles = `ls -d ${files.join(' ')} 2>/dev/null`;
   const edits = [
-    `ls -d ${files.join(' ')} 2>/dev/null | xargs -r sed -i --follow-symlinks -E ${anywhere}`,
-    `sed -i --follow-symlinks -E ${mounts} /etc/fstab`,
+    `${prepare} && ${listFiles} | while read file; do ${editAfterBackup('$file', anywhere)}; done`,
+    `${prepare} && ${editAfterBackup('/etc/fstab', mounts)}`,
     "systemctl try-restart 'rsyslog*.service' 'chrony*.service' 'ntp*.service'",
   ];
   const on = (targets: string, commands: readonly string[]): string[] =>
@@ -61,9 +64,18 @@ export function readdressCommands(
   ];
 }
 
-/** The command for the nodes is one quoted word, and is continued inside its quotes if it is long. */
+/**
+ * Edits a file once it has been copied to the directory $old. sed's own backup would lie beside the file, and a second run would overwrite
+ * it. cp gets no -p, with which --parents fails in coreutils 9.1.
+ */
+function editAfterBackup(file: string, scripts: string): string {
+  return `cp --parents ${file} $old && sed -i --follow-symlinks -E ${scripts} ${file}`;
+}
+
+/** The command for the nodes is one quoted word, and is continued inside its quotes if it is long. Only the nodes expand its variables. */
 function xdshCommand(targets: string, command: string): string {
-  return `xdsh ${targets} "${continuedLines(command, nodeCommandWidth).join('\n')}"`;
+  const escaped = command.replaceAll('$', '\\$');
+  return `xdsh ${targets} "${continuedLines(escaped, nodeCommandWidth).join('\n')}"`;
 }
 
 /** No node mounts a single file, the management node's configuration, or its database. */

@@ -49,7 +49,6 @@ export const harmless: Readonly<Record<string, Readonly<Record<string, readonly 
   'It changes one setting, which is right on every host and at any time': {
     'lib/commands/backup/restore/local-files.ts': ['chown -R … …'],
     'lib/inspection/rules/host.ts': ["sed -i 's/^SELINUX=", '--remove-args=enforcing'],
-    'lib/xcat/references/running-nodes.ts': ['sed -i --follow-symlinks -E …'],
   },
   "It writes a file that is xcatha's own, or new": {
     'lib/inspection/rules/vip.ts': ["\\n' > …"],
@@ -80,6 +79,9 @@ export const harmless: Readonly<Record<string, Readonly<Record<string, readonly 
   'It writes a file of its own, or deletes one named rule; unit/setup/after-removal runs it as printed': {
     'lib/commands/setup/after-removal.ts': ['>/etc/cron.d/xcat-single-host', 'chtab -d …'],
     'docs/guide/removal.md': ['>/etc/cron.d/xcat-single-host', 'chtab -d name=mn2,rule=trusted'],
+  },
+  'unit/xcat/references/running-nodes runs it as printed': {
+    'lib/xcat/references/running-nodes.ts': ['cp --parents … $old && sed -i --follow-symlinks -E …'],
   },
   'unit/readiness/comparison/file-remedies runs it as printed': {
     'lib/readiness/comparison/file-remedies.ts': ['rsync -acR', 'rsync -a --ignore-existing', 'mv -v …'],

@@ -1,5 +1,5 @@
-import { execFileSync } from 'node:child_process';
-import { readFileSync } from 'node:fs';
+import { execFileSync, spawnSync } from 'node:child_process';
+import { readdirSync, readFileSync } from 'node:fs';
 import { test } from 'tap';
 import { readdressCommands } from '../../../../lib/xcat/references/running-nodes';
 
@@ -15,14 +15,47 @@ test("the command that edits the nodes' fstab covers only sources that a node ca
   ]);
 });
 
-test("the commands fit into a plan's lines, and a node receives each as one line", async (t) => {
-  const commands = readdressCommands(new Map([['10.0.0.1', '10.0.0.100']]), ['cn1'], ['/install']);
-  t.notMatch(commands.join('\n'), /^.{91}/m);
+const commands = readdressCommands(new Map([['10.0.0.1', '10.0.0.100']]), ['cn1'], ['/install']);
+const before = { 'ntp.conf': 'server 10.0.0.1\n', fstab: '10.0.0.1:/install /install nfs\n' };
+
+/** The lines that a node receives when the commands are pasted. */
+function receivedLines(): string[] {
   const script = [`xdsh() { printf '%s\\n' "$2"; }`, ...commands].join('\n');
-  const received = execFileSync('bash', ['-c', script], { encoding: 'utf8' }).trimEnd().split('\n');
-  t.equal(received.length, 3);
-  const top = t.testdir({ etc: { 'ntp.conf': 'server 10.0.0.1\n', fstab: '10.0.0.1:/install /install nfs\n' } });
-  for (const edit of received.slice(0, 2)) execFileSync('sh', ['-c', edit.replaceAll(' /', ' ./')], { cwd: top });
-  t.equal(readFileSync(`${top}/etc/ntp.conf`, 'utf8'), 'server 10.0.0.100\n');
-  t.equal(readFileSync(`${top}/etc/fstab`, 'utf8'), '10.0.0.100:/install /install nfs\n');
+  return execFileSync('bash', ['-c', script], { encoding: 'utf8' }).trimEnd().split('\n');
+}
+
+/** Runs the two edits on a node whose root directory is `top`, and returns their exit codes. */
+function editNode(top: string) {
+  const edits = receivedLines().slice(0, 2);
+  return edits.map((edit) => spawnSync('sh', ['-c', edit.replaceAll(' /', ' ./')], { cwd: top }).status);
+}
+
+function filesIn(directory: string): [string, string][] {
+  return readdirSync(directory).map((name) => [name, readFileSync(`${directory}/${name}`, 'utf8')]);
+}
+
+test("the commands fit into a plan's lines, and a node receives each as one line", async (t) => {
+  t.notMatch(commands.join('\n'), /^.{91}/m);
+  t.equal(receivedLines().length, 3);
+  const top = t.testdir({ etc: before, root: {} });
+  t.strictSame(editNode(top), [0, 0]);
+  t.strictSame(Object.fromEntries(filesIn(`${top}/etc`)), {
+    'ntp.conf': 'server 10.0.0.100\n',
+    fstab: '10.0.0.100:/install /install nfs\n',
+  });
+});
+
+test('a node keeps the former contents, even of a linked file and after a second run', async (t) => {
+  const etc = { ...before, 'ntp.conf': t.fixture('symlink', '../linked') };
+  const top = t.testdir({ etc, linked: before['ntp.conf'], root: {} });
+  editNode(top);
+  const backups = readdirSync(`${top}/root`);
+  editNode(top);
+  t.strictSame(Object.fromEntries(backups.flatMap((name) => filesIn(`${top}/root/${name}/etc`))), before);
+});
+
+test('a node that cannot make the backup is not changed', async (t) => {
+  const top = t.testdir({ etc: before });
+  t.strictSame(editNode(top), [1, 1]);
+  t.strictSame(Object.fromEntries(filesIn(`${top}/etc`)), before);
 });
