@@ -37,9 +37,12 @@ export const clusterChecks: readonly Check[] = [
   // This runs even without an answer from the cluster: before Pacemaker 2.0.3, crm_mon has no output that xcatha can read.
   check('cluster-release', 'Pacemaker is 2.1.0 or later', (facts) => {
     const here = valueOrSkip(facts.pacemakerRelease);
-    const ofDc = valueIfKnown(facts.cluster)?.situation.release;
+    const cluster = valueIfKnown(facts.cluster);
+    const ofDc = cluster?.situation.release;
     const found = pacemakerReleaseFinding(here, ofDc);
-    if (found) return found;
+    // A first set-up refuses even a release of which a running pair is only warned.
+    const isSetUp = cluster ? registeredParameters(cluster.cib) !== undefined : facts.localSet !== undefined;
+    if (found) return isSetUp ? found : { ...found, severity: 'problem' };
     if (here === undefined && ofDc === undefined) throw new NotApplicable('this node has no Pacemaker');
     return ok(`Pacemaker ${here ?? ofDc}`);
   }),

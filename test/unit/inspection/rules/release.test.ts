@@ -1,7 +1,7 @@
 import { test } from 'tap';
 import { requireTargetNodes } from '../../../../lib/commands/failover/failover-state';
 import { examineCluster } from '../../../../lib/commands/setup/cluster-preflight';
-import { pacemakerReleaseFinding } from '../../../../lib/inspection/rules/cluster';
+import { clusterChecks, pacemakerReleaseFinding } from '../../../../lib/inspection/rules/cluster';
 import { Deadline } from '../../../../lib/ocf/deadline';
 import { clusterOf } from '../../check/samples';
 import { cib } from '../../cluster/sources';
@@ -67,6 +67,19 @@ test('a first set-up is refused if this node or the DC has Pacemaker before 2.1.
 test('a pair that already runs on Pacemaker 2.0.5 can be set up again, with a warning', async (t) => {
   const { findings } = await examine('2.0.5', await pairWith('2.0.5'));
   t.match(findings.filter(Boolean), [{ severity: 'warning', evidence: /older than 2\.1\.0/ }]);
+});
+
+test('check calls a release a problem exactly if the set-up refuses it', async (t) => {
+  const { judge } = clusterChecks.find(({ id }) => id === 'cluster-release');
+  const severity = (release: string, cluster: object, localSet?: string) =>
+    judge({ pacemakerRelease: { known: release }, cluster, localSet }).severity;
+  const pair = await pairWith('2.1.0');
+  const empty = { ...pair, cib: await cib() };
+  t.equal(severity('2.0.5', { known: empty }), 'problem');
+  t.equal(severity('2.0.5', { why: 'not running' }), 'problem');
+  t.equal(severity('2.1.0', { known: empty }), 'ok');
+  t.equal(severity('2.0.5', { known: pair }), 'warning', 'a node may join a running pair');
+  t.equal(severity('2.0.5', { why: 'not running' }, 'set-1'), 'warning');
 });
 
 test('a move that Pacemaker 2.0.5 cannot simulate is refused for that reason, and can be forced', async (t) => {
