@@ -7,6 +7,7 @@ import { commandLines, remedySteps } from '../../../lib/findings/remedy';
 import { render, wrap } from '../../../lib/findings/render';
 import { bindConflictFinding, serviceChecks } from '../../../lib/inspection/rules/services';
 import { maskKeys } from '../../../lib/ocf/secrets';
+import { pendingComparisonResult } from '../../../lib/readiness/judge';
 import { unwrapped } from '../printed';
 import { defects } from './defects';
 import { checked, goodFacts, passiveFacts } from './samples';
@@ -117,6 +118,22 @@ test('the readiness check refers to another check that reports the same fault, i
   t.match(await printedFor(here, 'database-dump', noDump), /ago\):\n +see database-dump\n/);
   t.match(await printedFor(other, 'nodes-files'), 'the verdict says so', 'this node does not see it');
   t.match(await printedFor(other, 'database-dump', noDump), 'the verdict says so', 'it is about the other node');
+});
+
+test('the readiness check does not advise running check, and keeps all other advice', async (t) => {
+  const differing = mergeFindings(warning('/etc/a differs', ['xcatha-setup check gives the commands', 'or ignore it']));
+  const [overdue] = pendingComparisonResult(['no report'], 86_400, 0).reasons;
+  for (const [reason, advice] of [
+    [{ ...differing, id: 'nodes-files' }, /the check nodes-files gives the commands; if it passes, wait.*or ignore it/],
+    [overdue, /on the other node too, and see:? journalctl -u xcatha-compare/],
+  ]) {
+    const readiness = [{ node: 'mn1', state: 'not-ready', ageSeconds: 12, reasons: [reason], remarks: [] }];
+    const result = checked(await goodFacts({ readiness })).find(({ id }) => id === 'nodes-ready');
+    for (const text of [result.advice, unwrapped(describeResults([result], file, 'found'))]) {
+      t.match(text, advice);
+      t.notMatch(text, 'xcatha-setup check');
+    }
+  }
 });
 
 test('a key is masked wherever the line breaks', async (t) => {
