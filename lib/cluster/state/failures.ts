@@ -9,7 +9,7 @@ import type { ClusterStatus, FailedAction } from './status';
 import { reasonWhileUnmanaged } from './unmanaged-reason';
 
 /** A monitor that reports a resource as degraded on a node. */
-type DegradedResult = Pick<FailedAction, 'resource' | 'node' | 'interval' | 'reason'>;
+export type DegradedResult = Pick<FailedAction, 'resource' | 'node' | 'interval' | 'reason'>;
 
 /**
  * What has `failed` in the group and its storage since the last cleanup, and which of its resources are `degraded`. Pacemaker keeps one

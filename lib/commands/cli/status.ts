@@ -2,7 +2,7 @@ import type { Command } from 'commander';
 import { isInTransition } from '../../cluster/state/status';
 import { adviceText, ageText, type Finding, findingText, listText, partsOf, severities } from '../../findings/finding';
 import { render } from '../../findings/render';
-import { containsReason, exitReasonFinding } from '../../inspection/rules/group-state';
+import { containsReason, exitReasonFinding, isOldReport } from '../../inspection/rules/group-state';
 import { replicationText } from '../../inspection/rules/replication';
 import { truncateText } from '../../ocf/failure';
 import { maskKeys } from '../../ocf/secrets';
@@ -100,7 +100,8 @@ function headline(report: StatusReport, now: Date): Finding {
   const name = hostname ? `${hostname}${address ? ` (${address})` : ''}` : (address ?? '');
   const faulty = report.services.filter(({ problem }) => problem).map((service) => service.name);
   if (state === 'running' && faulty.length + report.degraded.length > 0) {
-    const fault = faulty.length > 0 ? `has a fault in ${listText(faulty)}` : 'is degraded';
+    const degraded = report.degraded.every(isOldReport) ? 'was degraded when it was last monitored' : 'is degraded';
+    const fault = faulty.length > 0 ? `has a fault in ${listText(faulty)}` : degraded;
     return finding('warning', `${name} runs on ${activeNode}, but ${fault}`.trim());
   }
   const changing = report.members.find(isInTransition);

@@ -1,4 +1,4 @@
-import { groupFailures } from '../../cluster/state/failures';
+import { type DegradedResult, groupFailures } from '../../cluster/state/failures';
 import { failedActionText, isStarted, whyStateUnknown } from '../../cluster/state/status';
 import { distinct, type Finding, mergeFindings, ok, problem, warning } from '../../findings/finding';
 import { crmMonCommand, type Remedy, reasonsPage, remedy } from '../../findings/remedy';
@@ -20,6 +20,7 @@ import { cleanupCommands } from './placement-causes';
 import { outdatedReplicaFinding } from './replication';
 import { isStartRuledOut, isStoppedByFailures, startObstacles } from './start-obstacles';
 import { groupStartObstacles } from './unfinished-setup';
+import { areMonitorsPaused } from './unmanaged';
 
 const commandInReason = new RegExp(`${repairCommandPrefix}(.*?)(?=; |$)`, 'g');
 
@@ -49,18 +50,31 @@ export function exitReasonFinding(reason: string, host = 'the active node'): Fin
   ]);
 }
 
-/** Whether a report contains a reason. The measurements of a wait are ignored, because they differ with each request. */
+/** Whether a current report contains a reason. The measurements of a wait are ignored, because they differ with each request. */
 export function containsReason(report: string, reason: string): boolean {
-  return report.includes(reason.replace(/(?<= has not answered) in \d+ s \(.*/, ''));
+  return !isOldReport(report) && report.includes(reason.replace(/(?<= has not answered) in \d+ s \(.*/, ''));
+}
+
+/** Ends a degraded report that no monitor can renew or withdraw. */
+const oldReportNote = 'this was reported before monitoring was paused, and may no longer be true';
+
+export function isOldReport(report: string): boolean {
+  return report.endsWith(oldReportNote);
+}
+
+export function degradedText(cluster: Cluster, { resource, node, reason }: DegradedResult): string {
+  const text = `${resource} on ${node}: ${reason}`;
+  return areMonitorsPaused(cluster, resource) ? `${text}; ${oldReportNote}` : text;
 }
 
 /** What the monitors report as degraded. A fault that would keep the next start from succeeding comes alone. */
 export function degradedFindings(facts: Facts): Finding[] {
   const obstacles = obstaclesForCheck('group-degraded', facts);
   if (obstacles.length > 0) return obstacles;
-  return groupFailures(clusterOrSkip(facts)).degraded.map(({ resource, node, reason }) => ({
+  const cluster = clusterOrSkip(facts);
+  return groupFailures(cluster).degraded.map((result) => ({
     remedy: `${reasonsPage} explains the id in brackets`,
-    ...exitReasonFinding(`${resource} on ${node}: ${reason}`, node),
+    ...exitReasonFinding(degradedText(cluster, result), result.node),
   }));
 }
 

@@ -21,6 +21,19 @@ export function manageRemedy(site: Site, unmanaged: readonly ResourceStatus[]): 
   return findingsFor(site, unmanaged).map((finding) => finding.remedy ?? '');
 }
 
+/** Whether a resource's monitors do not run: in any kind of maintenance, or because they were disabled when it was unmanaged. */
+export function areMonitorsPaused(site: Site, id: string): boolean {
+  const { cib, situation } = site;
+  const resource = situation.resources.find((one) => one.id === id);
+  if (!resource || resource.managed) return false;
+  return (
+    situation.maintenanceMode ||
+    nodesInMaintenance(site, [resource]).length > 0 ||
+    unmanagingSettings(cib, id).some(({ attributes }) => attributes.name === 'maintenance') ||
+    enableMonitorCommands(cib, id).length > 0
+  );
+}
+
 function findingsFor(site: Site, unmanaged: readonly ResourceStatus[]): Finding[] {
   const when = site.situation.absentNode ? 'to start the management node now' : 'when the work is done';
   const findings = [

@@ -37,7 +37,7 @@ import {
 } from '../../../inspection/queries';
 import { notInCorosyncFinding, unlistedNodes } from '../../../inspection/rules/cluster';
 import { failedDeviceFindings } from '../../../inspection/rules/failed-devices';
-import { groupCleanupAdvice } from '../../../inspection/rules/group-state';
+import { degradedText, groupCleanupAdvice } from '../../../inspection/rules/group-state';
 import { type SetupRunFacts, setupRunFinding } from '../../../inspection/rules/host';
 import { probeFinding } from '../../../inspection/rules/placement-causes';
 import {
@@ -337,7 +337,7 @@ function moveToCurrentNode(
 
 function degradedTexts(cluster: Cluster | undefined): string[] {
   if (!cluster) return [];
-  return groupFailures(cluster).degraded.map(({ resource, node, reason }) => `${resource} on ${node}: ${reason}`);
+  return groupFailures(cluster).degraded.map((result) => degradedText(cluster, result));
 }
 
 function failureTexts(cluster: Cluster | undefined, history: readonly OperationRecord[]): string[] {

@@ -1,5 +1,5 @@
 import { test } from 'tap';
-import { goodFacts } from '../samples';
+import { checked, goodFacts } from '../samples';
 import { degradedMonitor, statusText } from './support';
 
 // test/conformance/stopped.ts runs the remedies.
@@ -25,4 +25,41 @@ test('no start is promised for a service of an unmanaged resource', async (t) =>
 test('the reason is unchanged if only another resource is unmanaged', async (t) => {
   for (const reason of reasons)
     t.match(statusText(await goodFacts({}, { cib: degradedMonitor(reason), mon: unmanage('xcat-db') })), reason);
+});
+
+const unchanged = (text: string) => text;
+const nodeMaintenance = (node: string) => (text: string) =>
+  text.replace(new RegExp(`(<node name="${node}"[^>]*maintenance=)"false"`), '$1"true"');
+const maintenanceSet = '<meta_attributes id="m"><nvpair id="m-1" name="maintenance" value="true"/></meta_attributes>';
+
+/** The facts of a pair whose xcat-services is degraded and unmanaged, after further edits. */
+function degradedFacts({ cib = unchanged, mon = unchanged }) {
+  const edits = {
+    cib: (text: string) => cib(degradedMonitor(reasons[2])(text)),
+    mon: (text: string) => mon(unmanage('xcat-services')(text)),
+  };
+  return goodFacts({}, edits);
+}
+
+for (const [when, edits] of Object.entries({
+  'the cluster is in maintenance': {
+    mon: (text) => text.replace('maintenance-mode="false"', 'maintenance-mode="true"'),
+  },
+  'its node is in maintenance': { mon: nodeMaintenance('mn2') },
+  'the group is in maintenance': { cib: (text) => text.replace('</group>', `${maintenanceSet}$&`) },
+  'the monitors are disabled': { cib: (text) => text.replaceAll('<op ', '<op enabled="false" ') },
+})) {
+  test(`a degraded report is shown as old while ${when}`, async (t) => {
+    const facts = await degradedFacts(edits);
+    t.match(statusText(facts), /but was degraded when it was last monitored.*semicolon.*may no longer be true/);
+    t.match(checked(facts).find(({ id }) => id === 'group-degraded').evidence, 'may no longer be true');
+  });
+}
+
+test('the report of a resource that is only unmanaged is current, because its monitors go on', async (t) => {
+  for (const edits of [{}, { mon: nodeMaintenance('mn1') }]) {
+    const text = statusText(await degradedFacts(edits));
+    t.match(text, 'but is degraded');
+    t.notMatch(text, 'may no longer be true');
+  }
 });
