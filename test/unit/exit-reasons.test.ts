@@ -17,11 +17,26 @@ function sources(): string[] {
   return ['xcatha.ts', ...below('agents'), ...below('lib')];
 }
 
-const rows = textOf('docs/exit-reasons.md')
-  .split('\n')
-  .filter((line) => line.startsWith('| `'))
-  .map((line) => line.split(/\s*\|\s*/).slice(1, -1))
-  .map(([id, codes, meaning, advice, again]) => ({ id: id.replaceAll('`', ''), codes, meaning, advice, again }));
+function cellsOf(text: string): string[][] {
+  const lines = text.split('\n').filter((line) => line.startsWith('| `'));
+  return lines.map((line) =>
+    line
+      .replaceAll('`', '')
+      .split(/\s*\|\s*/)
+      .slice(1, -1),
+  );
+}
+
+const [ofAgents, ofCommands] = textOf('docs/exit-reasons.md').split('\n## xcatha-setup\n').map(cellsOf);
+const agentRows = ofAgents.map(([id, codes, meaning, advice, again]) => ({ id, codes, meaning, advice, again }));
+const rows = [...agentRows, ...ofCommands.map(([id, meaning, advice]) => ({ id, meaning, advice }))];
+
+test("a command's reasons are listed without a code, because its exit code depends on how far it got", async (t) => {
+  t.strictSame(
+    ofCommands.filter((cells) => cells.length !== 3),
+    [],
+  );
+});
 
 test('docs/exit-reasons.md explains exactly the exit reasons of the table, each once', async (t) => {
   t.strictSame(rows.map(({ id }) => id).sort(), Object.keys(exitReasons).sort());
@@ -32,7 +47,7 @@ test('docs/exit-reasons.md explains exactly the exit reasons of the table, each 
 });
 
 test('docs/exit-reasons.md and the table agree on return codes, and on which failures are retried', async (t) => {
-  for (const { id, codes, again } of rows) {
+  for (const { id, codes, again } of agentRows) {
     const { code, onlyDegrades } = exitReasons[id];
     t.match(codes, /^\d+(, \d+)*$/, `${id}: return codes`);
     t.ok(codes.split(', ').includes(String(onlyDegrades ? 190 : code)), `${id}: its code`);
