@@ -5,7 +5,8 @@ import { findJobFiles } from '../../inspection/facts/host';
 import { Deadline } from '../../ocf/deadline';
 import { certificateFacts } from '../../xcat/certificates';
 
-const dumpJob = `echo '0 3 * * * root umask 077 && . /etc/profile.d/xcat.sh && dumpxCATdb -p /var/backups/xcat-tables' >/etc/cron.d/xcat-single-host`;
+/** The job is two words, which echo joins, so that the command can be printed on short lines. */
+const dumpJob = `echo '0 3 * * * root umask 077 && . /etc/profile.d/xcat.sh &&' 'dumpxCATdb -p /var/backups/xcat-tables' >/etc/cron.d/xcat-single-host`;
 
 /** Warns of what was made for the pair, and that only the administrator can change for a single host. */
 export async function manualCleanupWarnings(context: RemovalContext): Promise<Finding[]> {

@@ -49,6 +49,10 @@ test('the commands are those of the guide, and work as printed', async (t) => {
   t.equal(run(job.replace('./etc/', '/etc/')), 'dumpxCATdb -p /var/backups/xcat-tables 0077\n');
 });
 
+test('no printed line has more than 100 characters', async (t) => {
+  t.notMatch(await warnings(t, {}), /^.{101}/m);
+});
+
 test("the advice is to keep the policy rule for the name in xcatd's certificate", async (t) => {
   const text = await warnings(t, {}, 'mn2');
   t.match(text, /still trusts mn2\s+to do: keep that rule/);
