@@ -65,7 +65,7 @@ const parameters = {
     reloadable: true,
     shortdesc: 'when to regenerate configuration',
     longdesc:
-      'Whether a start regenerates the configuration of DNS, DHCP and the console server from the xCAT tables (makehosts, makedns -n, makedhcp -n and -a, makeconservercf or makegocons). That discards edits by hand, so a copy is kept first. auto: only if the shared data has none, or has one for another DHCP server or distribution. always: at every start. never: not at all.',
+      'Whether a start regenerates the configuration of DNS, DHCP and the console server from the xCAT tables (makehosts, makedns -n, makedhcp -n and -a, makeconservercf or makegocons). That discards edits by hand, so a copy is kept first. auto: only if the shared data has none, has one for another DHCP server or distribution, or names DHCP interfaces that cannot be matched to those of this node. always: at every start. never: not at all.',
   },
   database: {
     type: 'string',
