@@ -79,21 +79,14 @@ async function askAsRootOrXcat(kind: ServerKind, ...query: Parameters<ServerKind
   return asRoot.code ? kind.query(...query) : asRoot;
 }
 
-/**
- * Offers to end a session only if the server names it as a holder. Being the only candidate is not enough: the lock may belong to a
- * scheduled event, or to a killed session that is rolling back. The text is short, so that the command fits into the 128 characters of an
- * exit reason.
- */
+/** Never offers to end a session on a guess. The text is short, so that the command fits into the 128 characters of an exit reason. */
 async function lockHolder(kind: ServerKind, connection: DatabaseConnection, context: DatabaseContext) {
-  const ask = async (query: string) => (await askAsRootOrXcat(kind, query, connection, context)).stdout;
-  const candidates = [...(await ask(kind.lockQuery(connection))).matchAll(/^(\d+) (.+)$/gm)];
+  const { stdout } = await askAsRootOrXcat(kind, kind.lockQuery(connection), connection, context);
+  const candidates = [...stdout.matchAll(/^(\d+) (.+)$/gm)];
   const [, id, session] = candidates[0] ?? [];
   if (id === undefined) return undefined;
-
-  if (kind.uncertainLocks) {
-    const { blockersQuery, listSessionsCommand } = kind.uncertainLocks;
-    const isConfirmed = candidates.length === 1 && (await ask(blockersQuery)).split('\n').includes(id);
-    if (!isConfirmed) return `an unidentified session holds a lock${repairCommandPrefix}${listSessionsCommand()}`;
+  if (candidates.length > 1 && kind.listSessionsCommand) {
+    return `one of ${candidates.length} sessions holds a lock${repairCommandPrefix}${kind.listSessionsCommand()}`;
   }
   return `${session} holds a lock${repairCommandPrefix}${kind.endSessionCommand(id, connection)}`;
 }

@@ -59,17 +59,12 @@ export interface ServerKind extends Pick<Database, 'version' | 'runningUnits'> {
   /** As the server's superuser, through its socket. */
   readonly adminQuery: Query;
   /**
-   * Follows the waiting sessions of xCAT's account to the head of their chain of locks. Each row is "ID idle session of USER". With
-   * `uncertainLocks`, the rows are only candidates.
+   * Follows the waiting sessions of xCAT's account to the head of their chain of locks. Each row is "ID idle session of USER". If the
+   * server cannot tell which session holds the lock, there is a row for each one that may.
    */
   readonly lockQuery: (connection: DatabaseConnection) => string;
-  /** For a server that names the holders of only some kinds of lock. */
-  readonly uncertainLocks?: {
-    /** Lists the ids of the sessions that the server itself names as blocking another. */
-    readonly blockersQuery: string;
-    /** The command line with which root lists all sessions. */
-    readonly listSessionsCommand: () => string;
-  };
+  /** The command line with which root lists all sessions. Only a server that cannot always tell the holder of a lock has one. */
+  readonly listSessionsCommand?: () => string;
   /** The command line with which root ends a session. */
   readonly endSessionCommand: (id: string, connection: DatabaseConnection) => string;
   /** The column name `key`, quoted as this server requires. */

@@ -22,42 +22,60 @@ async function leaveOpen({ node }: AgentNode, server: ServerUnderTest, statement
   await node.run(['systemd-run', '--collect', '--slice=forgotten.slice', ...session]);
 }
 
+/** Leaves a session open for each item of `chain`, and returns what the deep monitor then finds. */
+async function monitorBehind(
+  agents: AgentNode,
+  server: ServerUnderTest,
+  chain: readonly string[],
+): Promise<CallResult> {
+  const { node } = agents;
+  for (const [index, statements] of chain.entries()) {
+    await leaveOpen(agents, server, statements);
+    const count = async () => /^\s*(\d+)$/m.exec(await node.run(server.sql(server.settledSessions)))?.[1];
+    await waitUntil(async () => Number(await count()) === index + 1, 120_000, `${statements} holds or waits`);
+  }
+  let locked!: CallResult;
+  const isNamed = async () => {
+    locked = await agents.monitor(agent, impatient(server, '120s'), 10);
+    return !/db-(waits|busy)/.test(locked.reason ?? '');
+  };
+  await waitUntil(isNamed, 120_000, 'the monitor has an answer');
+  return locked;
+}
+
+async function endSessions({ node }: AgentNode, server: ServerUnderTest): Promise<void> {
+  await node.run(['systemctl', 'stop', 'forgotten.slice']);
+  const areGone = async () => /^\s*0$/m.test(await node.run(server.sql(server.settledSessions)));
+  await waitUntil(areGone, 120_000, 'the sessions have ended');
+}
+
 async function locks(t: Test, agents: AgentNode, server: ServerUnderTest): Promise<void> {
   const { node } = agents;
   succeeds(t, await call(agents, server, 'start'));
   const pid = await mainPid(agents, server);
   await node.run(server.sql('CREATE TABLE other (a INT PRIMARY KEY); INSERT INTO other VALUES (1)', 'xcatdb'));
   for (const chain of server.lockChains) {
-    for (const [index, statements] of chain.entries()) {
-      await leaveOpen(agents, server, statements);
-      const count = async () => /^\s*(\d+)$/m.exec(await node.run(server.sql(server.settledSessions)))?.[1];
-      await waitUntil(async () => Number(await count()) === index + 1, 120_000, `${statements} holds or waits`);
-    }
-    let locked!: CallResult;
-    const isNamed = async () => {
-      locked = await agents.monitor(agent, impatient(server, '120s'), 10);
-      return !/db-(waits|busy)/.test(locked.reason ?? '');
-    };
-    await waitUntil(isNamed, 120_000, 'the monitor has an answer');
+    const locked = await monitorBehind(agents, server, chain);
     const situation = faulty(server, "a forgotten session holds a lock on xCAT's tables");
     fault(t, locked, { ...situation, action: 'monitor 10', code: 190, id: 'db-locked' });
-    const [, holder, command = 'false'] = /(.*) holds a lock; run: (.*)/.exec(locked.reason.slice(0, 128)) ?? [];
-    const output = await node.run(['sh', '-c', command]);
-    // MariaDB names only the holder of a row lock.
-    if (server.client[0] === 'mariadb' && !chain[0].includes('UPDATE')) {
-      t.match(holder, /an unidentified session$/);
-      t.match(output, /\bxcatdb\tSleep\b/, 'the command lists the forgotten session');
-    } else {
-      t.match(holder, /idle session of \w+$/);
-      if (chain.length < 3) succeeds(t, await monitor(agents, server, 10), `after ${command}`);
-      else t.not((await monitor(agents, server, 10)).reason, locked.reason, 'the head of the chain has been ended');
-    }
-    await node.run(['systemctl', 'stop', 'forgotten.slice']);
-    const areGone = async () => /^\s*0$/m.test(await node.run(server.sql(server.settledSessions)));
-    await waitUntil(areGone, 120_000, 'the sessions have ended');
+    const [, command = 'false'] = /idle session of \w+ holds a lock; run: (.*)/.exec(locked.reason.slice(0, 128)) ?? [];
+    await node.run(['sh', '-c', command]);
+    if (chain.length < 3) succeeds(t, await monitor(agents, server, 10), `after ${command}`);
+    else t.not((await monitor(agents, server, 10)).reason, locked.reason, 'the head of the chain has been ended');
+    await endSessions(agents, server);
   }
+  if (server.client[0] === 'mariadb') await uncertainHolder(t, agents, server);
   await node.run(server.sql('DROP TABLE other', 'xcatdb'));
   t.equal(await mainPid(agents, server), pid);
+}
+
+/** MariaDB does not say which of two idle sessions has locked a table. */
+async function uncertainHolder(t: Test, agents: AgentNode, server: ServerUnderTest): Promise<void> {
+  const { reason } = await monitorBehind(agents, server, ['SELECT 1', 'LOCK TABLES site WRITE']);
+  const [, command = 'false'] = /one of 2 sessions holds a lock; run: (.*)/.exec(reason.slice(0, 128)) ?? [];
+  const sessions = await agents.node.run(['sh', '-c', command]);
+  t.equal(sessions.match(/\bxcatdb\tSleep\b/g)?.length, 2, `${command} lists both sessions`);
+  await endSessions(agents, server);
 }
 
 async function standstill(t: Test, agents: AgentNode, server: ServerUnderTest): Promise<void> {

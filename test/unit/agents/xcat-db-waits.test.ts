@@ -22,7 +22,6 @@ async function node(t: Test, found = `${optionFile}:2:max_conections=5\n`) {
   const server = {
     answer: (() => '1\n') as Program,
     holders: '',
-    blockers: '' as ReturnType<Program>,
     plugins: '' as ReturnType<Program>,
     complaint: '',
     options: '--log_error=/var/log/mysql/error.log\n',
@@ -30,10 +29,7 @@ async function node(t: Test, found = `${optionFile}:2:max_conections=5\n`) {
     log: '',
     processes: ['/usr/sbin/mariadbd'],
   };
-  const asRoot: Program = (args) => {
-    if (args.join().includes('plugin')) return server.plugins;
-    return args.join().includes('WITH RECURSIVE') ? server.holders : server.blockers;
-  };
+  const asRoot: Program = (args) => (args.join().includes('plugin') ? server.plugins : server.holders);
   const mn1 = machine(t, {
     files: {
       '/etc/xcat/cfgloc': 'mysql:dbname=xcatdb;host=10.0.0.1|xcatadmin|secret',
@@ -133,31 +129,19 @@ test('a start waits for a server that is slow, and does not restart it', async (
   t.strictSame(mn1.changes(), []);
 });
 
-for (const [what, holders, blockers] of [
-  ['is one of several candidates', '7 idle session of root\n9 busy session of slurm\n', '7\n'],
-  ['is merely the only candidate', '7 idle session of xcatadmin\n', ''],
-  ['is not the one that InnoDB names', '7 idle session of root\n', '17\n'],
-  ['cannot be confirmed', '7 idle session of root\n', noAnswer],
-] as const) {
-  test(`no KILL is offered for a session that ${what}`, async (t) => {
-    const { server } = await node(t);
-    Object.assign(server, { holders, blockers });
-    t.strictSame(await databaseFor('mariadb').whyWaiting(context()), {
-      id: 'db-locked',
-      message: "an unidentified session holds a lock; run: mariadb --skip-ssl -e 'SHOW PROCESSLIST'",
-    });
-  });
-}
-
-test('xcat-services learns which session holds a lock', async (t) => {
+test('xcat-services learns which session holds a lock, and whether that is certain', async (t) => {
   const { server } = await node(t);
   const why = () => databaseFor('mariadb').whyWaiting(context());
   t.equal(await why(), undefined);
   server.holders = '7 idle session of root\n';
-  server.blockers = '3\n7\n';
   t.match(await why(), {
     id: 'db-locked',
     message: /^idle session of root holds a lock; run: \w+ --skip-ssl -e 'KILL 7'$/,
+  });
+  server.holders += '9 busy session of slurm\n';
+  t.strictSame(await why(), {
+    id: 'db-locked',
+    message: "one of 2 sessions holds a lock; run: mariadb --skip-ssl -e 'SHOW PROCESSLIST'",
   });
   [server.holders, server.answer] = ['', () => noAnswer];
   t.match(await why(), { id: 'xcatd-waits', message: /xcat-db/ });

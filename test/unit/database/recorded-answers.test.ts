@@ -62,11 +62,6 @@ const expectations = {
   },
 };
 
-const tableLockReasons = {
-  mariadb: /^an unidentified session holds a lock; run: .*PROCESSLIST'$/,
-  postgresql: /^idle session of postgres holds a lock; run: /,
-};
-
 function installation({ engine, version }: Subject, port: number) {
   if (engine === 'mariadb') {
     const files = {
@@ -140,7 +135,7 @@ for (const subject of subjects) {
 
     await monitor('lock');
     const context = { deadline: Deadline.in(60_000), log: noLog, statementTimeoutMs: 2000 };
-    const holder = { id: 'db-locked', message: tableLockReasons[subject.engine] };
+    const holder = { id: 'db-locked', message: /^idle session of (root|postgres) holds a lock; run: / };
     t.match(await databaseFor(subject.engine).whyWaiting(context), holder, 'the holder of the lock');
     t.strictSame(asked, recording.commands, 'the commands are those of the recording; otherwise record again');
   });

@@ -59,11 +59,7 @@ export const mariadb: ServerKind = {
       timeoutMs: statementTimeoutMs + 1000,
     }),
   endSessionCommand: (id) => printedCommand(`KILL ${id}`),
-  uncertainLocks: {
-    blockersQuery: `SELECT trx_mysql_thread_id FROM information_schema.innodb_trx
-      JOIN information_schema.innodb_lock_waits ON blocking_trx_id = trx_id`,
-    listSessionsCommand: () => printedCommand('SHOW PROCESSLIST'),
-  },
+  listSessionsCommand: () => printedCommand('SHOW PROCESSLIST'),
   keyColumn: '`key`',
   // The latest writes are lost in a crash if the log is not flushed at each commit, or if a table does not use InnoDB.
   riskySettingsQuery: `SELECT CONCAT('innodb_flush_log_at_trx_commit=', @@innodb_flush_log_at_trx_commit) FROM DUAL WHERE @@innodb_flush_log_at_trx_commit = 0 OR @@innodb_flush_log_at_trx_commit = 2
@@ -125,21 +121,20 @@ export const mariadb: ServerKind = {
   },
 
   /**
-   * InnoDB names the holder of a row lock. Without a plugin, nothing names that of a metadata lock or of LOCK TABLES, so every client that
-   * does not wait for one itself may be the holder.
+   * InnoDB names the holder of a row lock. Without a plugin, nothing names that of a metadata lock or of LOCK TABLES, so every session that
+   * does not wait for one itself may be the holder. That includes a scheduled event, and a killed session that is still rolling back.
    */
-  lockQuery({ user, database }) {
+  lockQuery({ user }) {
     return `WITH RECURSIVE
-    sessions AS (SELECT id, user, db, command, time, trx_id, COALESCE(state, '') RLIKE '^Waiting for .*(lock|table flush)$' AS is_queued
+    sessions AS (SELECT id, user, command, trx_id, COALESCE(state, '') RLIKE '^Waiting for .*(lock|table flush)$' AS is_queued
       FROM information_schema.processlist LEFT JOIN information_schema.innodb_trx ON trx_mysql_thread_id = id
-      WHERE id <> CONNECTION_ID() AND command IN ('Sleep', 'Query', 'Execute')),
+      WHERE id <> CONNECTION_ID() AND command NOT IN ('Daemon', 'Binlog Dump')),
     waits AS (SELECT w.id AS waiter, h.id AS holder FROM sessions w, sessions h WHERE w.is_queued AND NOT h.is_queued
       OR (w.trx_id, h.trx_id) IN (SELECT requesting_trx_id, blocking_trx_id FROM information_schema.innodb_lock_waits)),
     chain AS (SELECT holder FROM waits JOIN sessions ON id = waiter WHERE user = ${sqlString(user)}
       UNION SELECT waits.holder FROM waits JOIN chain ON waiter = chain.holder)
     SELECT CONCAT(id, IF(command = 'Sleep', ' idle', ' busy'), ' session of ', user) FROM sessions JOIN chain ON id = holder
-    WHERE id NOT IN (SELECT waiter FROM waits)
-    ORDER BY user = ${sqlString(user)} AND command = 'Sleep' AND trx_id IS NULL, NOT db <=> ${sqlString(database)}, trx_id IS NULL, time DESC`;
+    WHERE id NOT IN (SELECT waiter FROM waits)`;
   },
 };
 
