@@ -10,6 +10,13 @@ function runSetup(...args: string[]) {
   return { status, stdout, stderr };
 }
 
+/** Runs all these command lines in one child process. Not for generate, check and status, whose usage errors end the process. */
+function runEach(commandLines: readonly string[][]) {
+  const words = [join(__dirname, 'xcatha-setup-batch.js'), JSON.stringify(commandLines)];
+  const child = spawnSync(process.execPath, words, { encoding: 'utf8', cwd: '/' });
+  return [...child.stderr.matchAll(/(.*?)\0(\d+)\0/gs)].map(([, stderr, code]) => ({ status: Number(code), stderr }));
+}
+
 test('invalid arguments give exit code 2 and a one-line error', async (t) => {
   const cases: readonly (readonly [string[], string])[] = [
     [['--foo'], "xcatha-setup: unknown option '--foo': see xcatha-setup --help\n"],
@@ -22,6 +29,10 @@ test('invalid arguments give exit code 2 and a one-line error', async (t) => {
     [
       ['-p', '/s', '-i', 'eth0', '-v', '10.0.0.9', '-t', 'db2'],
       'xcatha-setup: --database "db2" must be sqlite or postgresql or mariadb\n',
+    ],
+    [
+      ['generate', '--format', 'yaml'],
+      "xcatha-setup: option '--format <format>' argument 'yaml' is invalid. Allowed choices are crm, pcs, cib.\n",
     ],
   ];
   for (const [args, line] of cases) t.same(runSetup(...args), { status: 2, stdout: '', stderr: line });
@@ -79,12 +90,12 @@ const invalidArguments: readonly (readonly [words: readonly string[], why: RegEx
   [['--config', '/nowhere.conf'], /there is no file \/nowhere\.conf/],
   [['surplus'], /there is no command/],
   [['rollback', 'surplus'], /too many arguments/],
-  [['generate', '--format', 'yaml'], /yaml/],
 ];
 
 test('each invalid value is refused with a one-line reason before the host is examined', async (t) => {
-  for (const [words, why] of invalidArguments) {
-    const { status, stderr } = runSetup(...withArguments(words));
+  const results = runEach(invalidArguments.map(([words]) => withArguments(words)));
+  for (const [at, [words, why]] of invalidArguments.entries()) {
+    const { status, stderr } = results[at];
     t.equal(status, 2, words.join(' '));
     t.match(stderr, why);
     t.match(stderr, /^xcatha-setup: .*\n$/, 'one line');
