@@ -8,7 +8,7 @@ import type { Cluster } from '../../../lib/inspection/facts/cluster';
 import { configuredSettings } from '../../../lib/inspection/facts/settings';
 import type { NodeLoss, Simulation, SimulationResult } from '../../../lib/inspection/facts/simulation';
 import { toolFacts } from '../../../lib/inspection/facts/tools';
-import { clusterNodes, parseCib, primitives } from '../../../lib/pacemaker/cib';
+import { type Cib, clusterNodes, parseCib, primitives } from '../../../lib/pacemaker/cib';
 import type { NodeRecord } from '../../../lib/xcat/records/node-record';
 import { pairAddressing } from '../../../lib/xcat/references/addressing';
 import { sectionOf, templates, usual } from '../cluster/sources';
@@ -66,9 +66,18 @@ function withTuning(text: string): string {
   return text.replace('</cluster_property_set>', `${pairs.join('')}$&`);
 }
 
+const parsedCibs = new Map<string, Cib>();
+
+/** Most samples have the same configuration, which is read-only. */
+async function parseCibOnce(text: string): Promise<Cib> {
+  const cib = parsedCibs.get(text) ?? (await parseCib(text));
+  parsedCibs.set(text, cib);
+  return cib;
+}
+
 /** The recorded cluster in a healthy state: the group runs on mn2, the local node. */
 export async function clusterOf({ cib = same, mon = same }: Edits = {}) {
-  const parsed = await parseCib(
+  const parsed = await parseCibOnce(
     edited(withTuning(withArbiter(withNetwork(withTimeouts(recorded('cib-fenced.xml'))))), cib),
   );
   const network =
