@@ -142,10 +142,15 @@ node_modules: package-lock.json
 	@touch $@
 
 # Compiles the sources and tests for Node, without checking types. `make lint` checks them.
+# Without isolatedModules, the compiler would still work out most types, to look for constants that it can inline.
 build/js/.stamp: node_modules tsconfig.json tsconfig.build.json package.json $(SOURCES) $(TESTS)
 	@$(CHECK_NODE)
 	$(BIN)/tsc -p tsconfig.build.json
 	@touch $@
+
+# The unit tests load execa from this bundle, which is faster (test/runner/module-cache.ts).
+build/js/execa.js: node_modules
+	$(BIN)/bun build --target=node --format=cjs node_modules/execa/index.js --outfile $@ $(OR_EXPLAIN)
 
 XCAT_DOUBLE := build/xcat-double-root
 # The stand-in for xCAT is one executable, with a link for each of these commands.
@@ -178,13 +183,15 @@ format: node_modules ## rewrite the sources in the project's format
 reference: build/js/.stamp ## write docs/reference.md from the option and parameter tables
 	node build/js/packaging/documents/write-reference.js
 
-unit: build/js/.stamp ## run the unit tests (no root, no network)
+unit: build/js/.stamp build/js/execa.js ## run the unit tests (no root, no network)
 	node build/js/test/run.js unit
 
 # Without root no lab can start, so its trees are not built.
 LAB_TREES := $(if $(filter 0,$(shell id -u)),trees build/node.stamp)
 
-test: lint build/js/.stamp $(LAB_TREES) ## run lint, the unit tests and, as root, one real pair (FILES='cluster/tie unit/ocf' or PHASE= selects others)
+# The compiler uses one core, so lint runs beside it.
+test: ## run lint, the unit tests and, as root, one real pair (FILES='cluster/tie unit/ocf' or PHASE= selects others)
+	$(MAKE) --no-print-directory --jobs=2 --output-sync build/js/.stamp lint build/js/execa.js $(LAB_TREES)
 	node build/js/test/run.js $(PHASE)
 
 test-ci: build/js/.stamp $(LAB_TREES) ## run the container tests that CI runs after make test (as root)
@@ -203,7 +210,7 @@ test-versions: ## run the tests with other versions of the programs that xcatha 
 	RESUME=1 node build/js/test/run.js $(if $(FILES),,versions)
 
 # A staged RUNTIME=node installation, for the conformance tests.
-build/node.stamp: build/node/xcatha $(DOCUMENTS) $(wildcard crm-templates/* docs/* docs/guide/* packaging/firewalld/* packaging/monitoring/* packaging/units/*) $(PAGES)
+build/node.stamp: build/node/xcatha build/node/THIRD-PARTY-NOTICES $(DOCUMENTS) $(wildcard crm-templates/* docs/* docs/guide/* packaging/firewalld/* packaging/monitoring/* packaging/units/*) $(PAGES)
 	rm -rf build/root-node
 	$(MAKE) --no-print-directory install RUNTIME=node DESTDIR=build/root-node
 	@touch $@
@@ -246,7 +253,7 @@ export LAB_XCAT
 .PHONY: trees
 trees: build/root.stamp $(if $(LAB_XCAT),,xcat-double)
 
-build/root.stamp: $(PROGRAM) $(DOCUMENTS) $(wildcard crm-templates/* docs/* docs/guide/* packaging/firewalld/* packaging/monitoring/* packaging/units/*) $(PAGES)
+build/root.stamp: $(PROGRAM) $(NOTICES) $(DOCUMENTS) $(wildcard crm-templates/* docs/* docs/guide/* packaging/firewalld/* packaging/monitoring/* packaging/units/*) $(PAGES)
 	rm -rf build/root
 	$(MAKE) --no-print-directory install DESTDIR=build/root
 	@touch $@

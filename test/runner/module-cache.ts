@@ -18,8 +18,12 @@ interface CachedModule {
 
 const directory = process.env.MODULE_CACHE ?? '';
 const tree = resolve(__dirname, '../../../..');
+const ownCode = join(tree, 'build/js/');
 /** The modules that tests write are elsewhere, and may change during a run. */
-const cachedTrees = [join(tree, 'build/js/'), `${fs.realpathSync(join(tree, 'node_modules'))}/`];
+const cachedTrees = [ownCode, `${fs.realpathSync(join(tree, 'node_modules'))}/`];
+/** execa consists of over a hundred ES modules, which cannot be cached. `make unit` and `make test` bundle them as CommonJS. */
+const execaBundle = join(ownCode, 'execa.js');
+const execa = fs.existsSync(execaBundle) ? execaBundle : 'execa';
 
 // Tests replace the functions of node:fs, including those with which readFileSync and writeFileSync handle a Buffer.
 const { closeSync, fstatSync, openSync, readFileSync, readSync, renameSync, writeSync } = fs;
@@ -63,18 +67,26 @@ function requireOf(module: Module) {
     resolve: (request: string, options?: object) => Module._resolveFilename(request, module, false, options),
     cache: require.cache,
     main: process.mainModule,
+    // Like a dynamic import, this ignores the mocks of mockRequire.
+    later: async (request: string) => Module._load(request === 'execa' ? execa : request, module),
   });
 }
 
 function cachedModule(filename: string): CachedModule {
   let cached = modules.get(filename) ?? readEntry(filename);
   if (!cached) {
-    const source = readFileSync(filename, 'utf8');
+    const source = readSource(filename);
     cached = { source, paths: {}, script: compile(filename, source) };
     unsaved.set(filename, cached);
   }
   modules.set(filename, cached);
   return cached;
+}
+
+/** Replaces the dynamic imports of our own code. They would keep it out of the cache, and start Node's slow loader of ES modules. */
+function readSource(filename: string): string {
+  const source = readFileSync(filename, 'utf8');
+  return filename.startsWith(ownCode) ? source.replace(/\bimport\((?=')/g, 'require.later(') : source;
 }
 
 function compile(filename: string, source: string, cachedData?: Buffer): Script | undefined {

@@ -27,6 +27,11 @@ test('a second process searches for no module that the first has found, and has 
   t.strictSame(second, { searched: ['../../lib/pacemaker/cib'], place: uncached.place });
 });
 
+test('a dynamic import gets the real module, even in a module that was loaded with mocks', async (t) => {
+  const { parseXml } = t.mockRequire('../../lib/pacemaker/cib', { xml2js: {} });
+  t.equal((await parseXml('<cib/>', 'the test')).name, 'cib');
+});
+
 test('a module that a test has written is read anew by each process', async (t) => {
   const directory = t.testdir({ cache: {} });
   const file = JSON.stringify(join(directory, 'own.js'));
