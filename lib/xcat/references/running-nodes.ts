@@ -46,36 +46,46 @@ export function readdressCommands(
   const anywhere = scripts((old, address) => `s#(^|[ \\t=@,]|//)(${old})([^-_.[:alnum:]]|$)#\\1${address}\\3#g`);
   const paths = anyOf(shared.filter((path) => /^[\w./-]+$/.test(path) && isMountable(path)));
   const mounts = scripts((old, address) => `s#^(${old}):(${paths})([/[:blank:]])#${address}:\\2\\3#`);
-  const prepare = `old=$(${makeBackupDirectory})`;
-  const listFiles = `ls -d ${files.join(' ')} 2>/dev/null`;
-  const edits = [
-    `${prepare} && ${listFiles} | while read file; do ${editAfterBackup('$file', anywhere)}; done`,
-    `${prepare} && ${editAfterBackup('/etc/fstab', mounts)}`,
-    "systemctl try-restart 'rsyslog*.service' 'chrony*.service' 'ntp*.service'",
+  const prepare = `old=$(${makeBackupDirectory}) &&`;
+  const editFiles = [
+    prepare,
+    'failed=no &&',
+    `for file in ${files.join(' ')};`,
+    'do test -f $file || continue;',
+    `${backUpCommand('$file')} &&`,
+    `${editCommand('$file', anywhere)} || failed=yes;`,
+    // After an `exit`, xdsh would get no return code.
+    'done && test $failed = no',
   ];
-  const on = (targets: string, commands: readonly string[]): string[] =>
-    commands.map((command) => xdshCommand(targets, command));
+  const editMounts = [prepare, `${backUpCommand('/etc/fstab')} &&`, editCommand('/etc/fstab', mounts)];
+  const edits = [editFiles, editMounts, ["systemctl try-restart 'rsyslog*.service' 'chrony*.service' 'ntp*.service'"]];
+  const on = (targets: string, commands: readonly string[][]): string[] =>
+    commands.map((steps) => xdshCommand(targets, steps));
   if (serviceNodes === '') return on(range, edits);
   return [
     `updatenode ${shellWord(serviceNodes)} -P servicenode`,
     // The postscript writes cfgloc, but a running xcatd keeps the old address.
-    ...on(shellWord(serviceNodes), [...edits, 'systemctl restart xcatd']),
+    ...on(shellWord(serviceNodes), [...edits, ['systemctl restart xcatd']]),
     ...on(range, edits),
   ];
 }
 
 /**
- * Edits a file once it has been copied to the directory $old. sed's own backup would lie beside the file, and a second run would overwrite
- * it. cp gets no -p, with which --parents fails in coreutils 9.1.
+ * Copies a file to the directory $old. sed's own backup would lie beside the file, and a second run would overwrite it. cp gets no -p, with
+ * which --parents fails in coreutils 9.1.
  */
-function editAfterBackup(file: string, scripts: string): string {
-  return `cp --parents ${file} $old && sed -i --follow-symlinks -E ${scripts} ${file}`;
+function backUpCommand(file: string): string {
+  return `cp --parents ${file} $old`;
 }
 
-/** The command for the nodes is one quoted word, and is continued inside its quotes if it is long. Only the nodes expand its variables. */
-function xdshCommand(targets: string, command: string): string {
-  const escaped = command.replaceAll('$', '\\$');
-  return `xdsh ${targets} "${continuedLines(escaped, nodeCommandWidth).join('\n')}"`;
+function editCommand(file: string, scripts: string): string {
+  return `sed -i --follow-symlinks -E ${scripts} ${file}`;
+}
+
+/** The command for the nodes is one quoted word, in which each step begins a line. Only the nodes expand its variables. */
+function xdshCommand(targets: string, steps: readonly string[]): string {
+  const texts = steps.map((step) => continuedLines(step.replaceAll('$', '\\$'), nodeCommandWidth).join('\n  '));
+  return `xdsh ${targets} "${texts.join(' \\\n  ')}"`;
 }
 
 /** No node mounts a single file, the management node's configuration, or its database. */

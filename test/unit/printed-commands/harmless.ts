@@ -81,7 +81,7 @@ export const harmless: Readonly<Record<string, Readonly<Record<string, readonly 
     'docs/guide/removal.md': ['>/etc/cron.d/xcat-single-host', 'chtab -d name=mn2,rule=trusted'],
   },
   'unit/xcat/references/running-nodes runs it as printed': {
-    'lib/xcat/references/running-nodes.ts': ['cp --parents … $old && sed -i --follow-symlinks -E …'],
+    'lib/xcat/references/running-nodes.ts': ['cp --parents … $old', 'sed -i --follow-symlinks -E …'],
   },
   'unit/readiness/comparison/file-remedies runs it as printed': {
     'lib/readiness/comparison/file-remedies.ts': ['rsync -acR', 'rsync -a --ignore-existing', 'mv -v …'],

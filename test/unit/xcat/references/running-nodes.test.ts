@@ -59,3 +59,9 @@ test('a node that cannot make the backup is not changed', async (t) => {
   t.strictSame(editNode(top), [1, 1]);
   t.strictSame(Object.fromEntries(filesIn(`${top}/etc`)), before);
 });
+
+test('a file that cannot be edited fails the command, and the others are edited all the same', async (t) => {
+  const top = t.testdir({ etc: { ...before, 'chrony.conf': t.fixture('symlink', '/proc/version') }, root: {} });
+  t.strictSame(editNode(top), [1, 0]);
+  t.equal(readFileSync(`${top}/etc/ntp.conf`, 'utf8'), 'server 10.0.0.100\n');
+});
