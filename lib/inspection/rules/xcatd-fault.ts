@@ -5,6 +5,7 @@ import { idOfReason, type ReasonId } from '../../ocf/exit-reasons';
 import { Failure } from '../../ocf/failure';
 import { type Fact, valueIfKnown } from '../fact';
 import type { Facts } from '../queries';
+import { areMonitorsPaused } from './unmanaged';
 
 // A slow or refusing xcatd fails every request of a command, and those of the monitor too. It is one fault, and is reported once.
 
@@ -33,7 +34,8 @@ function kindOfReason(reason: string): FaultKind | undefined {
 /** Whether a monitor has already reported why a request failed. Its report may be a minute old, so one of another kind does not count. */
 export function isXcatdFaultReported(facts: Pick<Facts, 'cluster'>, failure?: Failure): boolean {
   const cluster = valueIfKnown(facts.cluster);
-  const degraded = cluster ? groupFailures(cluster).degraded : [];
+  if (!cluster || areMonitorsPaused(cluster, services.name)) return false;
+  const { degraded } = groupFailures(cluster);
   const reported = degraded
     .filter(({ resource }) => resource === services.name)
     .flatMap(({ reason }) => kindOfReason(reason) ?? []);

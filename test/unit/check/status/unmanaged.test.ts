@@ -1,4 +1,5 @@
 import { test } from 'tap';
+import { isXcatdFaultReported } from '../../../../lib/inspection/rules/xcatd-fault';
 import { checked, goodFacts } from '../samples';
 import { degradedMonitor, statusText } from './support';
 
@@ -33,9 +34,9 @@ const nodeMaintenance = (node: string) => (text: string) =>
 const maintenanceSet = '<meta_attributes id="m"><nvpair id="m-1" name="maintenance" value="true"/></meta_attributes>';
 
 /** The facts of a pair whose xcat-services is degraded and unmanaged, after further edits. */
-function degradedFacts({ cib = unchanged, mon = unchanged }) {
+function degradedFacts({ cib = unchanged, mon = unchanged, reason = reasons[2] }) {
   const edits = {
-    cib: (text: string) => cib(degradedMonitor(reasons[2])(text)),
+    cib: (text: string) => cib(degradedMonitor(reason)(text)),
     mon: (text: string) => mon(unmanage('xcat-services')(text)),
   };
   return goodFacts({}, edits);
@@ -62,4 +63,15 @@ test('the report of a resource that is only unmanaged is current, because its mo
     t.match(text, 'but is degraded');
     t.notMatch(text, 'may no longer be true');
   }
+});
+
+test('only a current report of a lock explains a slow xcatd, and offers to end the session', async (t) => {
+  const reason = '[db-locked] idle session of root holds a lock; run: mariadb-admin kill 7';
+  const current = await degradedFacts({ reason });
+  t.equal(isXcatdFaultReported(current), true);
+  t.match(statusText(current), 'kill 7');
+
+  const old = await degradedFacts({ reason, mon: nodeMaintenance('mn2') });
+  t.equal(isXcatdFaultReported(old), false);
+  t.notMatch(statusText(old), 'kill 7');
 });
