@@ -123,7 +123,7 @@ const base: readonly Package[] = [
     },
   },
   { checkedIn: 'kmod 25', programs: { modinfo: '--field', modprobe: '--dry-run --quiet' } },
-  { checkedIn: 'e2fsprogs 1.45.6', programs: { chattr: '-R', 'mkfs.ext4': '-E -F -L -q' } },
+  { checkedIn: 'e2fsprogs 1.45.6', programs: { chattr: '', 'mkfs.ext4': '-E -F -L -q' } },
   {
     checkedIn: 'rpm 4.14.3',
     programs: { rpm: '--all --file --nodigest --nosignature --query --queryformat' },

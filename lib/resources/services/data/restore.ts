@@ -151,10 +151,14 @@ async function makeWritesSynchronous(
   const unflushed = places.filter(({ source }) => data.unflushed?.some((path) => source === `${directory}${path}`));
   if (unflushed.length === 0) return;
   const sources = unflushed.map(({ source }) => source);
-  const { code, stderr } = await storage.run(['/usr/bin/chattr', '-R', '+S', ...sources]).catch((error: unknown) => {
-    if (error instanceof Failure) throw error;
-    return { code: 1, stderr: errorText(error) };
-  });
+  // chattr -R would fail for each symbolic link or socket.
+  const find = ['/usr/bin/find', ...sources, '(', '-type', 'f', '-o', '-type', 'd', ')'];
+  const { code, stderr } = await storage
+    .run([...find, '-exec', '/usr/bin/chattr', '+S', '{}', '+'])
+    .catch((error: unknown) => {
+      if (error instanceof Failure) throw error;
+      return { code: 1, stderr: errorText(error) };
+    });
   // NFS has no such attribute. There, the mount option `sync` decides.
   if (code === 0 || isNfs(resolveMount(readMounts(), directory)?.type)) return;
   const cause = errorLine(stderr) || 'no error message';

@@ -8,7 +8,7 @@ import { machine, type Program } from '../../agents/machine';
 
 const unsupported = () => ({ code: 1, stderr: 'chattr: Operation not supported\n' });
 
-/** Attaches Kea's data from a file system of this type, and returns the warnings. */
+/** Attaches Kea's data from a file system of this type, and returns the warnings. find passes on chattr's result. */
 async function warningsOn(t: Test, type: string, chattr?: Program) {
   machine(t, {
     files: {
@@ -17,7 +17,7 @@ async function warningsOn(t: Test, type: string, chattr?: Program) {
       '/shared/var/lib/kea/kea-leases4.csv': '',
       '/shared/.xcatha/luggage/service-dhcpd.json': '{}',
     },
-    programs: { mount: () => '', ...(chattr && { chattr }) },
+    programs: { mount: () => '', ...(chattr && { find: chattr }) },
   });
   const warnings: string[] = [];
   const log = { ...noLog, warning: (text: string) => warnings.push(text) };
@@ -30,7 +30,7 @@ test('a failed chattr is logged, and the start goes on', async (t) => {
   t.match(await warningsOn(t, 'zfs', unsupported), /^chattr \+S failed .*not supported.* \/shared\/var\/lib\/kea$/);
 });
 
-test('a missing chattr is logged, and the start goes on', async (t) => {
+test('a missing program is logged, and the start goes on', async (t) => {
   t.match(await warningsOn(t, 'xfs'), /^chattr \+S failed /);
 });
 
