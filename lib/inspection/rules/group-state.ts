@@ -38,7 +38,7 @@ export function exitReasonFinding(reason: string, host = 'the active node'): Fin
   // The agents of 0.6.0 offer to end a session that is only a guess.
   if (reason.includes(' may hold a lock ')) return warning(evidence, uncertainHolderAdvice);
   // By now, the id in such a command may be that of another session or process.
-  if (commands.length > 0 && isOldReport(reason)) return warning(evidence);
+  if (commands.length > 0 && isOldReport(reason)) return warning(evidence, 'look again once monitoring has resumed');
   if (commands.length > 0) return warning(evidence, commands);
   if (reason.includes(' is down: '))
     return warning(evidence, `repair its configuration on ${host}; a managed service then starts within a minute`);
