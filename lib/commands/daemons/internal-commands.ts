@@ -63,6 +63,7 @@ const roles: Readonly<Record<string, Role>> = {
   },
   async retry({ say }) {
     await (await import('./retry.js')).retryFailedResources(say);
+    await (await import('./resume-monitors.js')).resumeMonitors(say);
   },
   async ssh() {
     await (await import('../../resources/services/ssh.js')).loadSshNftRules();

@@ -9,7 +9,7 @@ import { queryCib, runToolOk, thisNode, waitForIdleCluster } from '../../pacemak
 import { type ClusterState, clusterState, type ResourceStatus } from '../../pacemaker/crm-mon';
 import { parseCrmTime } from '../../pacemaker/time';
 
-// The one job of xcatha-retry.timer. A failed start bans a resource from its node until failure-timeout, which must be longer than any
+// xcatha-retry.timer runs this. A failed start bans a resource from its node until failure-timeout, which must be longer than any
 // operation. So a switch that restarts for a few minutes would leave the management node down for an hour (test/cluster/comeback.test.ts).
 
 /** How old a failure must be before it is cleared, in seconds. It doubles with each retry that could interrupt DNS and DHCP. */
