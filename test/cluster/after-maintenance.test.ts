@@ -60,7 +60,7 @@ test('with the timer both monitors resume, and xcatd and its fail count are unto
   const isHealthy = async () => !(await statusOn(active)).stdout.includes('degraded');
   await waitUntil(isHealthy, limitMs, 'the old report is withdrawn');
   await runTimer();
-  t.equal((await timerLog()).match(/clearing an old degraded result of xcat-services/g)?.length, 1);
+  t.equal((await timerLog()).match(/clearing a degraded result of xcat-services/g)?.length, 1);
   t.equal(await invocation(), before);
   t.match(await active.run([...failCount, '--query']), 'value="1"');
 });

@@ -9,17 +9,23 @@ import { clusterState } from '../../pacemaker/crm-mon';
 
 const toolMs = 30_000;
 
-/** Selects a degraded result of a recurring monitor that no longer has an entry of its own. */
+/**
+ * Selects a degraded result of a recurring monitor that has no entry of its own. A running monitor can look the same, after the election of
+ * a DC or with record-pending=false. It is then merely scheduled anew.
+ */
 const leftoverResult = `lrm_rsc_op[@rc-code='${ReturnCode.degraded}'][@interval!='0'][not(@operation_key=../lrm_rsc_op/@id)]`;
 
 /** Deletes and logs the results that keep monitors on this node from resuming. @throws Failure `cluster-refused`, ... */
 export async function resumeMonitors(log: (line: string) => void): Promise<void> {
   if (!(await isInCib(`//node_state[@join='member']//${leftoverResult}`))) return;
   const node = await thisNode();
+  const history = `//node_state[@uname='${node}']`;
+  if (!(await isInCib(`${history}//${leftoverResult}`))) return;
+
   for (const resource of await managedResources(node)) {
-    const result = `//node_state[@uname='${node}']//lrm_resource[@id='${resource}']/${leftoverResult}`;
+    const result = `${history}//lrm_resource[@id='${resource}']/${leftoverResult}`;
     if (!(await isInCib(result))) continue;
-    log(`clearing an old degraded result of ${resource} on ${node}; Pacemaker would not resume that monitor otherwise`);
+    log(`clearing a degraded result of ${resource} on ${node}, so that Pacemaker schedules its monitor again`);
     // A cleanup would also clear the fail counts.
     await runToolOk('cibadmin', ['--delete', '--xpath', result], {}, { timeoutMs: toolMs });
   }
