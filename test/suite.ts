@@ -24,6 +24,7 @@ export const otherDistributions: readonly string[] = [
   'conformance/contract-debian13',
   'conformance/takeover-debian13',
   'conformance/stopped-debian13',
+  'cluster/after-maintenance-debian13',
   'cluster/life-debian13',
   'cluster/next-distribution',
   'cluster/records',

@@ -1,3 +1,4 @@
+import { uptimeSeconds } from '../host/clock';
 import { run } from '../host/programs/run';
 import { dropState, loadState, storeState } from '../host/run-state';
 import type { Deadline } from '../ocf/deadline';
@@ -49,6 +50,24 @@ export function parseDegradedAttribute(name: string): Omit<ResourceAction, 'node
  * starved host, even starting a program can take the rest of Pacemaker's timeout. Never throws.
  */
 export async function publishDegraded(monitor: ResourceAction, reason: string, deadline: Deadline): Promise<boolean> {
+  const mayExitWithZero = await publishReason(monitor, reason, deadline);
+  const { resource, interval } = monitor;
+  tryCall(() => {
+    if (publishedIntervals(resource).includes(interval)) storeState(lastRunOf(resource, interval), uptimeSeconds());
+  });
+  return mayExitWithZero;
+}
+
+/** How much later than its interval a running monitor may report, in seconds. It may wait for the other monitor, and then be slow itself. */
+const latenessSeconds = 120;
+
+/** Whether a monitor on this node has reported "degraded" so recently that it may still be running. */
+export function isStillReporting({ resource, interval }: Omit<ResourceAction, 'node'>): boolean {
+  const lastRun = loadState(lastRunOf(resource, interval));
+  return typeof lastRun === 'number' && uptimeSeconds() - lastRun < interval / 1000 + latenessSeconds;
+}
+
+async function publishReason(monitor: ResourceAction, reason: string, deadline: Deadline): Promise<boolean> {
   if (deadline.passed()) return false;
   const { resource, node, interval } = monitor;
   // The CIB is asked because a monitor is also scheduled anew without a start: after a cleanup, a reload or maintenance mode.
@@ -81,6 +100,7 @@ export async function unpublishDegraded(action: ResourceAction, deadline: Deadli
   for (const interval of over) {
     if (deadline.passed()) return;
     tryCall(() => dropState(memoryOf(resource, interval)));
+    tryCall(() => dropState(lastRunOf(resource, interval)));
     const target = { node, deadline: deadline.within(toolMs) };
     if (!(await succeeds(deleteAttribute(nodeAttributes.degraded(resource, interval), target)))) continue;
     const left = publishedIntervals(resource).filter((one) => one !== interval);
@@ -101,4 +121,9 @@ function publishedIntervals(resource: string): number[] {
  */
 function memoryOf(resource: string, interval?: number): string {
   return `deferred+${encodeURIComponent(resource)}${interval ? `+${interval}` : ''}`;
+}
+
+/** Returns the name of the entry in the run state that holds the time of a degraded monitor's last run, in seconds after boot. */
+function lastRunOf(resource: string, interval: number): string {
+  return `${memoryOf(resource, interval)}+last-run`;
 }

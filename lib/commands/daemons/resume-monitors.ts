@@ -1,46 +1,60 @@
 import { retryableIds } from '../../cluster/state/group';
 import { ReturnCode } from '../../ocf/return-codes';
-import { queryCib, runTool, runToolOk, thisNode } from '../../pacemaker/access';
+import { queryCib, runTool, runToolOk, thisNode, waitForIdleCluster } from '../../pacemaker/access';
 import { clusterState } from '../../pacemaker/crm-mon';
+import { isStillReporting, type ResourceAction } from '../../pacemaker/degraded-attribute';
 
 // Maintenance cancels a resource's monitors and deletes their entries from its history, but keeps the last degraded result, however old.
 // The scheduler takes that result for a monitor that still runs, and so never starts that monitor again. xcatha-retry.timer therefore
-// deletes it (test/cluster/after-maintenance.test.ts).
+// clears it (test/cluster/after-maintenance.test.ts).
 
 const toolMs = 30_000;
 
-/**
- * Selects a degraded result of a recurring monitor that has no entry of its own. A running monitor can look the same, after the election of
- * a DC or with record-pending=false. It is then merely scheduled anew.
- */
-const leftoverResult = `lrm_rsc_op[@rc-code='${ReturnCode.degraded}'][@interval!='0'][not(@operation_key=../lrm_rsc_op/@id)]`;
-
-/** Deletes and logs the results that keep monitors on this node from resuming. @throws Failure `cluster-refused`, ... */
+/** Refreshes and logs each resource on this node that has lost a monitor in this way. @throws Failure `cluster-refused`, ... */
 export async function resumeMonitors(log: (line: string) => void): Promise<void> {
-  if (!(await isInCib(`//node_state[@join='member']//${leftoverResult}`))) return;
+  if ((await monitorsWithoutEntry("@join='member'")).length === 0) return;
   const node = await thisNode();
-  const history = `//node_state[@uname='${node}']`;
-  if (!(await isInCib(`${history}//${leftoverResult}`))) return;
+  // A degraded monitor that does run lacks its entry too, after the election of a DC or with record-pending=false.
+  const lost = (await monitorsWithoutEntry(`@uname='${node}'`)).filter((monitor) => !isStillReporting(monitor));
+  if (lost.length === 0) return;
 
-  for (const resource of await managedResources(node)) {
-    const result = `${history}//lrm_resource[@id='${resource}']/${leftoverResult}`;
-    if (!(await isInCib(result))) continue;
-    log(`clearing a degraded result of ${resource} on ${node}, so that Pacemaker schedules its monitor again`);
-    // A cleanup would also clear the fail counts.
-    await runToolOk('cibadmin', ['--delete', '--xpath', result], {}, { timeoutMs: toolMs });
+  const resources = lost.map(({ resource }) => resource);
+  for (const resource of await managedOn(node, resources)) {
+    // A refresh would cancel a monitor whose first result the cluster is waiting for, which then counts as timed out.
+    if (!(await waitForIdleCluster(1000))) return;
+    log(`refreshing ${resource} on ${node}: an old degraded result keeps Pacemaker from resuming its monitor`);
+    await refresh(resource, node);
   }
 }
 
-/** False too if the cluster does not answer. */
-async function isInCib(xpath: string): Promise<boolean> {
-  const { code } = await runTool('cibadmin', ['--query', '--xpath', xpath], {}, { timeoutMs: toolMs });
-  return code === 0;
+/**
+ * The recurring monitors that have a degraded result on record, but no entry of their own. `nodes` is an XPath condition for node_state.
+ * There are none if the cluster does not answer.
+ */
+async function monitorsWithoutEntry(nodes: string): Promise<Omit<ResourceAction, 'node'>[]> {
+  const isDegraded = `@rc-code='${ReturnCode.degraded}' and @interval!='0'`;
+  const hasEntry = '@operation_key=../lrm_rsc_op/@id';
+  const xpath = `//node_state[${nodes}]//lrm_rsc_op[${isDegraded} and not(${hasEntry})]`;
+  const { stdout } = await runTool('cibadmin', ['--query', '--xpath', xpath], {}, { timeoutMs: toolMs });
+  const keys = stdout.matchAll(/ operation_key="([^"]+)_monitor_(\d+)"/g);
+  return [...keys].map(([, resource = '', interval]) => ({ resource, interval: Number(interval) }));
 }
 
-/** The resources that run on a node under the cluster's control, and that the timer may touch. */
-async function managedResources(node: string): Promise<string[]> {
+/** Those of the resources `ids` that run on a node under the cluster's control, and that the timer may touch. */
+async function managedOn(node: string, ids: readonly string[]): Promise<string[]> {
   const { mayAct, maintenanceMode, resources } = await clusterState(['--inactive', '--exclude=operations']);
   if (!mayAct || maintenanceMode) return [];
-  const running = resources.filter(({ managed, nodes }) => managed && nodes.includes(node)).map(({ id }) => id);
-  return running.length === 0 ? [] : retryableIds(await queryCib()).filter((id) => running.includes(id));
+  const running = resources.filter(({ id, managed, nodes }) => ids.includes(id) && managed && nodes.includes(node));
+  if (running.length === 0) return [];
+  const permitted = retryableIds(await queryCib());
+  return running.map(({ id }) => id).filter((id) => permitted.includes(id));
+}
+
+/**
+ * Nothing gentler works on Pacemaker 3. The controller restores a result that is deleted from the CIB, and one that is older than
+ * failure-timeout is not among the failures that a cleanup clears. Without --force, the whole group would be refreshed.
+ */
+async function refresh(resource: string, node: string): Promise<void> {
+  const args = ['--refresh', '--force', '--resource', resource, '--node', node];
+  await runToolOk('crm_resource', args, {}, { timeoutMs: toolMs });
 }

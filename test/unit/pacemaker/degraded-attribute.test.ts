@@ -22,8 +22,16 @@ function simulated(t: Test) {
   const runOk = async (program: string, args: readonly string[]) => {
     if ((await run(program, args)).code !== 0) throw new Error('refused');
   };
-  const mocks = { '../../../lib/host/programs/run.js': { run, runOk } };
-  return { cluster, ...t.mockRequire<typeof FirstResult>('../../../lib/pacemaker/degraded-attribute.js', mocks) };
+  const clock = { uptime: 1000 };
+  const mocks = {
+    '../../../lib/host/programs/run.js': { run, runOk },
+    '../../../lib/host/clock.js': { uptimeSeconds: () => clock.uptime },
+  };
+  return {
+    cluster,
+    clock,
+    ...t.mockRequire<typeof FirstResult>('../../../lib/pacemaker/degraded-attribute.js', mocks),
+  };
 }
 
 test('a degraded result is deferred only while the monitor is pending, and its reason is published', async (t) => {
@@ -114,3 +122,19 @@ for (const [reason, isRewritten] of [
     t.equal(cluster.attributes.get(name), reason.replaceAll('#', isRewritten ? '42' : '17'));
   });
 }
+
+test('a degraded monitor counts as running until its next report is overdue, or it has recovered', async (t) => {
+  const { clock, publishDegraded, unpublishDegraded, isStillReporting } = simulated(t);
+  t.equal(isStillReporting(monitor), false);
+  await publishDegraded(monitor, 'reason', deadline);
+  t.equal(isStillReporting({ ...monitor, interval: 60_000 }), false, 'that says nothing of the other monitor');
+  clock.uptime += 139;
+  t.equal(isStillReporting(monitor), true);
+  clock.uptime += 2;
+  t.equal(isStillReporting(monitor), false);
+
+  await publishDegraded(monitor, 'reason', Deadline.in(0));
+  t.equal(isStillReporting(monitor), true, 'a run that has no time to publish counts too');
+  await unpublishDegraded(monitor, deadline);
+  t.equal(isStillReporting(monitor), false);
+});

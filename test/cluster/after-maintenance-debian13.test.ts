@@ -1,0 +1,3 @@
+import { afterMaintenanceTests } from './scenarios/after-maintenance';
+
+afterMaintenanceTests('resume13', 'debian13');
