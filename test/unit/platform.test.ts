@@ -11,6 +11,7 @@ import { sourceTree } from './support';
 /** The programs that get a file's options, where the file does not name them itself. */
 const passesOptionsTo: Readonly<Record<string, string>> = {
   'lib/cluster/state/status.ts': 'crm_mon',
+  'lib/commands/daemons/resume-monitors.ts': 'crm_mon',
   'lib/commands/daemons/retry.ts': 'crm_mon',
   'lib/resources/database/postgresql/provision.ts': 'psql',
   'lib/resources/database/postgresql/server.ts': 'psql',
