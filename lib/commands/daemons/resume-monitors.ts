@@ -1,8 +1,10 @@
 import { retryableIds } from '../../cluster/state/group';
+import { Deadline } from '../../ocf/deadline';
 import { ReturnCode } from '../../ocf/return-codes';
 import { queryCib, runTool, runToolOk, thisNode, waitForIdleCluster } from '../../pacemaker/access';
 import { clusterState } from '../../pacemaker/crm-mon';
 import { isStillReporting, type ResourceAction } from '../../pacemaker/degraded-attribute';
+import { whyDrbdBlocksWrites } from '../../resources/shared-data/suspension';
 
 // Maintenance cancels a resource's monitors and deletes their entries from its history, but keeps the last degraded result, however old.
 // The scheduler takes that result for a monitor that still runs, and so never starts that monitor again. xcatha-retry.timer therefore
@@ -20,8 +22,7 @@ export async function resumeMonitors(log: (line: string) => void): Promise<void>
 
   const resources = lost.map(({ resource }) => resource);
   for (const resource of await managedOn(node, resources)) {
-    // A refresh would cancel a monitor whose first result the cluster is waiting for, which then counts as timed out.
-    if (!(await waitForIdleCluster(1000))) return;
+    if (!(await mayRefreshNow(resource, node))) return;
     log(`refreshing ${resource} on ${node}: an old degraded result keeps Pacemaker from resuming its monitor`);
     await refresh(resource, node);
   }
@@ -48,6 +49,15 @@ async function managedOn(node: string, ids: readonly string[]): Promise<string[]
   if (running.length === 0) return [];
   const permitted = retryableIds(await queryCib());
   return running.map(({ id }) => id).filter((id) => permitted.includes(id));
+}
+
+async function mayRefreshNow(resource: string, node: string): Promise<boolean> {
+  // Unlike a recurring monitor, a probe can fail while DRBD blocks writes, and the stop would then get this node fenced.
+  if (await whyDrbdBlocksWrites(Deadline.in(toolMs))) return false;
+  // A refresh would cancel a monitor whose first result the cluster is waiting for, which then counts as timed out.
+  if (!(await waitForIdleCluster(1000))) return false;
+  // Maintenance or a move may have begun during these waits.
+  return (await managedOn(node, [resource])).length > 0;
 }
 
 /**
