@@ -21,6 +21,8 @@ async function names(t: Test, agents: AgentNode): Promise<void> {
   const { node } = agents;
   const own = await node.readFile('/etc/hosts');
   const resolve = (name: string) => node.run(['dig', '+short', '@10.88.0.100', name]);
+  // The run with the other build has deleted the printer, and a start would leave it out for that reason.
+  await node.run(['rm', '-f', `${luggage}/hosts-history.json`]);
   // The host where an administrator keeps a name.
   await node.writeFile('/etc/hosts', `${own}${printer}\n`);
   succeeds(t, await act(agents, 'start', dns));
