@@ -78,9 +78,13 @@ export class AgentNode {
     return outcomeOf(result);
   }
 
-  /** Runs a recurring monitor. It may use 20 s of its timeout. */
+  /**
+   * Runs a recurring monitor. A short timeout keeps the tests of hangs short. The deep monitor of xcat-services gets the timeout that the
+   * set-up registers: it runs the checker of every service, and leaves out the checks for which too little time is left.
+   */
   monitor(agent: AgentName, parameters: Parameters = {}, depth = 0): Promise<CallResult> {
-    return this.call(agent, 'monitor', parameters, { interval: 10_000, depth, timeoutMs: 25_000 });
+    const timeoutMs = agent === 'xcat-services' && depth >= 10 ? 60_000 : 25_000;
+    return this.call(agent, 'monitor', parameters, { interval: 10_000, depth, timeoutMs });
   }
 
   /** Starts an action and kills it and its children, as the cluster does, `afterMs` after it began. Returns when it is gone. */
