@@ -21,7 +21,7 @@ async function names(t: Test, agents: AgentNode): Promise<void> {
   const { node } = agents;
   const own = await node.readFile('/etc/hosts');
   const resolve = (name: string) => node.run(['dig', '+short', '@10.88.0.100', name]);
-  // The run with the other build has deleted the printer, and a start would leave it out for that reason.
+  // The run with the other build has deleted this case's entries, and a start would leave them out for that reason.
   await node.run(['rm', '-f', `${luggage}/hosts-history.json`]);
   // The host where an administrator keeps a name.
   await node.writeFile('/etc/hosts', `${own}${printer}\n`);
@@ -29,6 +29,7 @@ async function names(t: Test, agents: AgentNode): Promise<void> {
   t.match(await resolve('printer.xl.test'), '10.88.0.77');
   t.match(await node.readFile(`${luggage}/hosts.json`), printer, 'the entry is saved for the next node');
   t.notMatch(await node.readFile(`${luggage}/hosts.json`), /"(127|10\.88\.0\.(1|100)) /, 'nothing else is');
+  t.notMatch(await node.readFile(`${luggage}/hosts.json`), 'late.xl.test', 'the next entry is not saved yet');
   await node.run(['sed', '-i', '$ a 10.88.0.78 late.xl.test', '/etc/hosts']);
   succeeds(t, await act(agents, 'stop'));
   t.equal(
@@ -57,7 +58,7 @@ async function names(t: Test, agents: AgentNode): Promise<void> {
   succeeds(t, await act(agents, 'start', { ...dns, ...never }), 'after the power cut');
   t.equal((await node.readFile('/etc/hosts')).split(printer).length, 2);
   // A deleted entry must not come back at the next start.
-  await node.run(['sed', '-i', '/room 3/d', '/etc/hosts']);
+  await node.run(['sed', '-i', '/room 3/d; /late\\.xl\\.test/d', '/etc/hosts']);
   await xcat(node, 'mkdef', '-t', 'node', 'cn9', 'groups=all');
   await node.run(['sed', '-i', '$ a 10.88.0.19 cn9', '/etc/hosts']);
   succeeds(t, await act(agents, 'stop'));
