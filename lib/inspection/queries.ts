@@ -45,6 +45,7 @@ import { lastBackupFile } from '../xcat/records/last-backup';
 import { localSetId as readLocalSet } from '../xcat/records/local-data-set';
 import { removedManifestFile } from '../xcat/records/manifest';
 import { bootFilePaths, findBootFiles } from '../xcat/references/boot-files';
+import { afterXcatd } from './after-xcatd';
 import { type Fact, fact, NotApplicable, once, type Results, requiredValue, valueIfKnown, valueOrSkip } from './fact';
 import { type Cluster, localPacemakerRelease, passiveNodes, queryCluster } from './facts/cluster';
 import { clientsWithoutAccess, findUnsharedFiles, queryDatabase, serverIncompatibility } from './facts/database';
@@ -134,7 +135,8 @@ export function factQueries(deadline: Deadline, request?: SetupOptions) {
   const tables = ofXcat(() => tableFacts(deadline));
   const fileTables = once(async () => {
     const rows: Partial<Record<string, readonly Row[]>> = valueOrSkip(await tables());
-    return readFileTables(async (table) => rows[table] ?? readTable(table, deadline));
+    const limit = afterXcatd(deadline);
+    return readFileTables(async (table) => rows[table] ?? readTable(table, limit));
   });
   const addressing = ofSetup(async (own) => {
     const here = await knownCluster();
@@ -146,7 +148,8 @@ export function factQueries(deadline: Deadline, request?: SetupOptions) {
       records,
       clusterAddresses: here ? clusterAddresses(here.cib) : [],
     };
-    return readAddressing({ ...hosts, virtual: allVirtualAddresses(own) }, valueOrSkip(await tables()), deadline);
+    const rows = valueOrSkip(await tables());
+    return readAddressing({ ...hosts, virtual: allVirtualAddresses(own) }, rows, afterXcatd(deadline));
   });
 
   return {
@@ -272,14 +275,15 @@ export function factQueries(deadline: Deadline, request?: SetupOptions) {
       if (own.database === 'sqlite') return [];
       const { xcatdPort } = siteOf(valueOrSkip(await tables()).site);
       const virtual = allVirtualAddresses(own).map(({ ip }) => ip);
-      const nodes = await locateServiceNodes(virtual, deadline);
+      const nodes = await locateServiceNodes(virtual, afterXcatd(deadline));
       return Promise.all(nodes.map((node) => askServiceNode(node, xcatdPort, virtual)));
     }),
     /** The boot files that name a single host. */
     bootFiles: listOnActive(async (own) => {
       const shared = own.attachments.map(({ path }) => path);
       const paths = bootFilePaths(valueOrSkip(await tables()), shared);
-      return findBootFiles(paths, valueOrSkip(await addressing()).exchange, deadline);
+      const { exchange } = valueOrSkip(await addressing());
+      return findBootFiles(paths, exchange, afterXcatd(deadline));
     }),
     deadAddresses: listOnActive(async (own) => {
       const cib = await knownCib();
@@ -291,7 +295,7 @@ export function factQueries(deadline: Deadline, request?: SetupOptions) {
         registered: cib ? clusterAddresses(cib) : allVirtualAddresses(own).map(({ ip }) => ip),
         shared: own.attachments.map(({ path }) => path),
       };
-      return obsoleteAddresses(site, deadline);
+      return obsoleteAddresses(site, afterXcatd(deadline));
     }),
     /** The interfaces of all nodes; undefined where the virtual address is not started. */
     placement: ofXcat(async (_, directory) =>
@@ -304,11 +308,15 @@ export function factQueries(deadline: Deadline, request?: SetupOptions) {
       const rows = await fileTables();
       const paths = attachments.map(({ path }) => path);
       const shared = { directory, paths, isAttached: true, cib: await knownCib() };
-      const places = await unsharedPaths(await xcatPaths(async (table) => rows[table] ?? []), shared, deadline);
+      const used = await xcatPaths(async (table) => rows[table] ?? []);
+      const places = await unsharedPaths(used, shared, afterXcatd(deadline));
       return mergeUnsharedPaths(places, hostOnlyFiles(rows, shared).named);
     }),
     /** The files that tables and boot files name, and that do not exist. */
-    missingFiles: listOnActive(async ({ directory }) => missingFiles(await fileTables(), directory, deadline)),
+    missingFiles: listOnActive(async ({ directory }) => {
+      const rows = await fileTables();
+      return missingFiles(rows, directory, afterXcatd(deadline));
+    }),
     unfinishedImages: listOnActive(async ({ directory }) => unfinishedImages(await fileTables(), directory)),
     certificates: ofData(async (_, directory) =>
       certificateFacts(directory, deadline, directory && valueIfKnown(await siteTable())?.configDirectory),
@@ -418,7 +426,10 @@ export function setupFactQueries(deadline: Deadline, request: SetupOptions) {
     ownEngine,
     inventory: once(async () => localInventory(await ownEngine(), deadline)),
     /** The paths outside the standard ones that xCAT uses: this node's own xCAT on the first node, else the management node's. */
-    outside: fact(async () => unsharedPaths(await xcatPaths(ownTable), await standardData(), deadline)),
+    outside: fact(async () => {
+      const used = await xcatPaths(ownTable);
+      return unsharedPaths(used, await standardData(), afterXcatd(deadline));
+    }),
     hostFiles: fact(async () => hostOnlyFiles(await ownFileTables(), await standardData())),
     webFiles: fact(async () => hostWebFiles(await standardData())),
     /** The site's own files that name one of the pair's hosts. */

@@ -2,6 +2,7 @@ import { drbdChecks, drbdFactQueries } from '../../features/drbd/checks';
 import { extraVipChecks, extraVipFactQueries } from '../../features/extra-vips/checks';
 import { unitChecks, unitFactQueries } from '../../features/units/checks';
 import type { Finding, Severity } from '../../findings/finding';
+import { afterXcatd } from '../../inspection/after-xcatd';
 import { NotApplicable, type Results, runQueries } from '../../inspection/fact';
 import { type Check, factQueries } from '../../inspection/queries';
 import { certificateChecks } from '../../inspection/rules/certificates';
@@ -73,7 +74,7 @@ export interface CheckResult extends DetailedFinding {
   readonly title: string;
 }
 
-/** The overall timeout for gathering the facts. Each query also has its own. */
+/** The overall timeout for gathering the facts. Each query also has its own, and what has waited for xcatd can end later. */
 const gatherTimeoutMs = 60_000;
 
 /** Gathers the facts for all checks, and changes nothing. Never throws: a fact that cannot be determined is marked as unknown. */
@@ -81,7 +82,7 @@ export async function gatherSiteFacts(): Promise<CheckFacts> {
   const deadline = Deadline.in(gatherTimeoutMs);
   const facts = await runQueries(allFactQueries(deadline));
   // Gathering can take a minute, and a report may be written meanwhile.
-  return withFullExitReasons({ ...facts, now: new Date() }, deadline);
+  return withFullExitReasons({ ...facts, now: new Date() }, afterXcatd(deadline));
 }
 
 /** Runs every check on the gathered facts, in the order of `checkGroups`. Never throws. */

@@ -13,6 +13,7 @@ import { unsharedFiles } from '../../resources/database/unshared-files';
 import { parseCfgloc, parseConnection, readCfgloc } from '../../xcat/cfgloc';
 import { serviceNodes } from '../../xcat/client';
 import { type DatabaseEngine, standardPaths } from '../../xcat/layout';
+import { afterXcatd } from '../after-xcatd';
 import type { Settings } from './settings';
 
 /** The result of a test query to xCAT's database from this node. */
@@ -57,7 +58,7 @@ export async function clientsWithoutAccess(engine: DatabaseEngine, deadline: Dea
   if (provision === undefined) return [];
   const clients = await databaseClients(deadline);
   const all = clients.flatMap(({ addresses }) => addresses);
-  const out = await provision.withoutAccess(all, deadline);
+  const out = await provision.withoutAccess(all, afterXcatd(deadline));
   return clients.filter(({ addresses }) => addresses.some((address) => out.includes(address)));
 }
 
@@ -106,7 +107,8 @@ export async function databaseClients(deadline: Deadline) {
   }));
   const services = await serviceNodes(deadline).catch(() => []);
   const clients = [...nodes, ...services.map((name) => ({ name, kind: 'service' as const, hosts: [name] }))];
+  const limit = afterXcatd(deadline);
   return Promise.all(
-    clients.map(async ({ name, kind, hosts }) => ({ name, kind, addresses: await resolveHosts(hosts, deadline) })),
+    clients.map(async ({ name, kind, hosts }) => ({ name, kind, addresses: await resolveHosts(hosts, limit) })),
   );
 }

@@ -6,6 +6,7 @@ import { corosyncNodes } from '../../pacemaker/corosync';
 import { parseEngine } from '../../xcat/cfgloc';
 import { serviceNodes } from '../../xcat/client';
 import { askRemoteXcatd } from '../../xcat/remote-xcatd';
+import { afterXcatd } from '../after-xcatd';
 
 export interface ServiceNode {
   readonly name: string;
@@ -19,7 +20,8 @@ const answerMs = 20_000;
 export async function locateServiceNodes(virtual: readonly string[], deadline: Deadline): Promise<ServiceNode[]> {
   const hosts = corosyncNodes().map(({ name = '' }) => shortName(name));
   const names = (await serviceNodes(deadline)).filter((name) => !hosts.includes(shortName(name)));
-  const nodes = await Promise.all(names.map(async (name) => ({ name, ip: (await resolveHosts([name], deadline))[0] })));
+  const limit = afterXcatd(deadline);
+  const nodes = await Promise.all(names.map(async (name) => ({ name, ip: (await resolveHosts([name], limit))[0] })));
   return nodes.filter(({ ip = '' }) => !virtual.includes(ip));
 }
 
