@@ -3,7 +3,7 @@ import { parseHosts, readHosts, shortName } from '../host/names/hosts-file';
 import { resolveHosts } from '../host/names/resolver';
 import { ipAsBits, ipFamily, ipProblem, sameNetwork } from '../host/network/ip-address';
 import { failureText } from '../host/programs/run';
-import type { Deadline } from '../ocf/deadline';
+import { Deadline } from '../ocf/deadline';
 import { corosyncNodes } from '../pacemaker/corosync';
 import { virtualAddressesHere } from '../resources/vip/state';
 import { type Row, readTable, runXcat } from '../xcat/client';
@@ -53,7 +53,7 @@ async function find(known: TableRows, deadline: Deadline): Promise<ManagedAddres
     const found = words.filter(isOther).map((word) => hosts.get(word) ?? word);
     // Many nodes have no address yet, and DNS may be slow to say so.
     const unknown = column === 'nodelist.node' ? [] : found.filter((word) => !ipFamily(word));
-    const resolved = await resolveHosts(sample(unknown), deadline.within(resolvingMs));
+    const resolved = await resolveHosts(sample(unknown), Deadline.in(resolvingMs));
     return [column, outermost([...found, ...resolved].filter(isNeeded))];
   };
   return Object.fromEntries((await Promise.all(columns.map(addressesIn))).filter(([, found]) => found.length > 0));

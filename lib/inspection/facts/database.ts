@@ -14,6 +14,7 @@ import { parseCfgloc, parseConnection, readCfgloc } from '../../xcat/cfgloc';
 import { serviceNodes } from '../../xcat/client';
 import { type DatabaseEngine, standardPaths } from '../../xcat/layout';
 import { afterXcatd } from '../after-xcatd';
+import { fact, requiredValue, valueIfKnown } from '../fact';
 import type { Settings } from './settings';
 
 /** The result of a test query to xCAT's database from this node. */
@@ -51,14 +52,16 @@ export async function queryDatabase(
 
 /**
  * The clients of xCAT's database that have no access to its server, which runs on this node; none with SQLite.
- * @throws Failure `db-provision`.
+ * @throws Failure `db-provision`; as readTable if none was found, but the service nodes could not be listed.
  */
 export async function clientsWithoutAccess(engine: DatabaseEngine, deadline: Deadline) {
   const provision = provisionerFor(engine);
   if (provision === undefined) return [];
-  const clients = await databaseClients(deadline);
+  const services = await fact(() => serviceNodes(deadline))();
+  const clients = await resolveClients(valueIfKnown(services) ?? [], afterXcatd(deadline));
   const all = clients.flatMap(({ addresses }) => addresses);
   const out = await provision.withoutAccess(all, afterXcatd(deadline));
+  if (out.length === 0) requiredValue(services);
   return clients.filter(({ addresses }) => addresses.some((address) => out.includes(address)));
 }
 
@@ -94,21 +97,32 @@ export async function findUnsharedFiles(
   return unsharedFiles({ engine, sharedPaths, directory, isLocal: isActive || directory === undefined }, deadline);
 }
 
+interface DatabaseClient {
+  readonly name: string;
+  readonly kind: 'node' | 'service';
+  /** Empty if its name does not resolve. */
+  readonly addresses: readonly string[];
+}
+
 /**
  * The hosts that need access to xCAT's database, from any of their addresses. A cluster `node` connects from its own address, even as the
  * management node: the kernel does not send from the virtual one. `service` nodes are known while xcatd answers.
  */
-export async function databaseClients(deadline: Deadline) {
+export async function databaseClients(deadline: Deadline): Promise<DatabaseClient[]> {
+  const services = await serviceNodes(deadline).catch(() => []);
+  return resolveClients(services, afterXcatd(deadline));
+}
+
+/** Finds the addresses of the cluster's nodes, and of these service nodes. */
+function resolveClients(services: readonly string[], deadline: Deadline): Promise<DatabaseClient[]> {
   const nodes = corosyncNodes().map(({ name, address }) => ({
     name: name ?? address ?? '',
     kind: 'node' as const,
     // corosync may have a network of its own.
     hosts: [name, address].filter((host) => host !== undefined),
   }));
-  const services = await serviceNodes(deadline).catch(() => []);
   const clients = [...nodes, ...services.map((name) => ({ name, kind: 'service' as const, hosts: [name] }))];
-  const limit = afterXcatd(deadline);
   return Promise.all(
-    clients.map(async ({ name, kind, hosts }) => ({ name, kind, addresses: await resolveHosts(hosts, limit) })),
+    clients.map(async ({ name, kind, hosts }) => ({ name, kind, addresses: await resolveHosts(hosts, deadline) })),
   );
 }

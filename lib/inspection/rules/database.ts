@@ -12,6 +12,7 @@ import {
   settingsOrSkip,
   skipIfPassive,
   skipIfSetupUnfinished,
+  skipWithoutTables,
 } from '../queries';
 import { containsReason, degradedFindings, exitReasonFinding } from './group-state';
 import { exitReasonObstacle } from './takeover-obstacles';
@@ -57,6 +58,7 @@ export const databaseChecks: readonly Check[] = [
   check('database-clients', 'all nodes and service nodes have access to the database', (facts) => {
     if (settingsOrSkip(facts).database === 'sqlite') throw new NotApplicable('SQLite has no server');
     skipIfPassive(facts);
+    if (!valueIfKnown(facts.withoutAccess)) skipWithoutTables(facts);
     const out = valueOrSkip(facts.withoutAccess);
     if (out.length === 0) return ok('all have access');
     const advice = 'run xcatha-setup here again: it gives them access';

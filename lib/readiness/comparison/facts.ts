@@ -3,6 +3,7 @@ import { tryParseJson } from '../../host/files/json';
 import { failureCause, run } from '../../host/programs/run';
 import { selfCommand } from '../../host/programs/self';
 import { isActive } from '../../host/programs/units';
+import { afterXcatd } from '../../inspection/after-xcatd';
 import { NotApplicable, type Results, valueIfKnown, valueOrSkip } from '../../inspection/fact';
 import type { Cluster } from '../../inspection/facts/cluster';
 import { allVirtualAddresses } from '../../inspection/facts/settings';
@@ -43,7 +44,8 @@ export function comparisonFactQueries(site: FactQueries, deadline: Deadline) {
     const settings = await site.settings();
     if (!settings || directory === undefined || (await site.role()) !== 'active') return undefined;
     const virtual = allVirtualAddresses(settings).map(({ ip }) => ip);
-    return readScope(valueOrSkip(await site.tables()), { directory, virtual, isFromCheck: true }, deadline);
+    const rows = valueOrSkip(await site.tables());
+    return readScope(rows, { directory, virtual, isFromCheck: true }, afterXcatd(deadline));
   });
   return {
     /** What the nodes report of the files and settings that stay on each. */

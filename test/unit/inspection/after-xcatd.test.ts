@@ -1,0 +1,136 @@
+import { type Test, test } from 'tap';
+import { checkById, runCheck } from '../../../lib/commands/check/inspect';
+import { valueOrSkip } from '../../../lib/inspection/fact';
+import { Deadline } from '../../../lib/ocf/deadline';
+import { machine } from '../agents/machine';
+import { goodFacts } from '../check/samples';
+
+const lib = '../../../lib';
+
+/** Loads a module of lib/, with some functions of other modules replaced. */
+function load(t: Test, module: string, replaced: Record<string, object>) {
+  const mocks = Object.entries(replaced).map(([path, functions]) => [
+    `${lib}/${path}`,
+    { ...require(`${lib}/${path}`), ...functions },
+  ]);
+  return t.mockRequire(`${lib}/${module}`, Object.fromEntries(mocks));
+}
+
+/** Stands for work that needs `ms`, and takes its deadline as the last argument. */
+function needing(ms: number, result: unknown) {
+  return async (...args: unknown[]) => {
+    if ((args.at(-1) as Deadline).remaining() < ms) throw new Error('timed out');
+    return result;
+  };
+}
+
+/** Stands for a request that xcatd answers at the last moment. */
+function answeredLate(result: unknown) {
+  return async (deadline: Deadline) => {
+    // A mocked module has its own copy of Deadline, whose sleep takes real time.
+    await Deadline.in(deadline.remaining()).sleep(deadline.remaining());
+    return result;
+  };
+}
+
+/** The questions of an active node, on which each piece of work that follows a request to xcatd needs `ms`. */
+function queriesWith(t: Test, answered: (result: unknown) => unknown, ms: number) {
+  const settings = { directory: '/shared', ip: '10.0.0.100', database: 'postgresql', attachments: [], extraVips: [] };
+  const { factQueries } = load(t, 'inspection/queries', {
+    'xcat/attached-data': { dataSetInUse: () => ({ directory: '/shared' }) },
+    'inspection/facts/settings': { configuredSettings: () => settings },
+    'inspection/facts/shared-directory': { storageFacts: () => ({ records: [] }) },
+    'host/network/addresses': { nicAddresses: () => [] },
+    'xcat/remote-xcatd': { askRemoteXcatd: () => ({ engine: 'Pg', host: settings.ip }) },
+    'inspection/facts/xcat': { tableFacts: answered({ site: [] }) },
+    'xcat/client': { serviceNodes: answered(['sn1']), readTable: needing(ms, []) },
+    'host/names/resolver': { resolveHosts: needing(ms, ['10.0.0.3']) },
+    'inspection/facts/host-addresses': { readAddressing: needing(ms, {}) },
+    'xcat/references/boot-files': { findBootFiles: needing(ms, []) },
+    'inspection/facts/obsolete-addresses': { obsoleteAddresses: needing(ms, []) },
+    'inspection/facts/unshared-paths': { unsharedPaths: needing(ms, []) },
+    'xcat/files/missing': { missingFiles: needing(ms, []) },
+    'resources/database/provisioners': { provisionerFor: () => ({ withoutAccess: needing(ms, []) }) },
+  });
+  machine(t, {});
+  return () => factQueries(Deadline.in(600_000));
+}
+
+const facts = ['addressing', 'bootFiles', 'deadAddresses', 'outside', 'missingFiles', 'serviceNodes', 'withoutAccess'];
+
+test('work that follows a late answer of xcatd still has time', async (t) => {
+  const queries = queriesWith(t, answeredLate, 5000);
+  for (const name of facts) await t.resolves(queries()[name]().then(valueOrSkip), name);
+});
+
+test('that time is limited', async (t) => {
+  const queries = queriesWith(t, answeredLate, 30_000);
+  for (const name of facts) t.match(await queries()[name](), { why: 'timed out' }, name);
+});
+
+test('after a prompt answer, the work has all the time that is left', async (t) => {
+  const queries = queriesWith(t, (result) => async () => result, 300_000);
+  for (const name of facts) await t.resolves(queries()[name]().then(valueOrSkip), name);
+});
+
+test('check completes the exit reasons after xcatd has used up its time', async (t) => {
+  const { gatherSiteFacts } = load(t, 'commands/check/inspect', {
+    'inspection/fact': { runQueries: () => answeredLate({})(Deadline.in(600_000)) },
+    'commands/check/full-exit-reasons': { withFullExitReasons: needing(5000, 'completed') },
+  });
+  machine(t, {});
+  t.equal(await gatherSiteFacts(), 'completed');
+});
+
+test('the files to compare are found after a late answer of xcatd', async (t) => {
+  const scopes: unknown[] = [];
+  const readScope = async (...args: unknown[]) => scopes.push(await needing(5000, 'found')(...args));
+  const { comparisonFactQueries } = load(t, 'readiness/comparison/facts', {
+    'readiness/comparison/scope': { readScope },
+    'xcat/records/local-data-set': { isSetUp: () => true },
+  });
+  const site = {
+    cluster: async () => ({ known: undefined }),
+    role: async () => 'active',
+    settings: async () => ({ directory: '/shared', ip: '10.0.0.100', extraVips: [] }),
+    storage: async () => ({ known: { manifest: {} } }),
+    tables: async () => ({ known: {} }),
+  };
+  await comparisonFactQueries(site, Deadline.in(0)).comparison();
+  t.strictSame(scopes, ['found']);
+});
+
+test('the names in the tables are resolved after a late answer of xcatd', async (t) => {
+  const { managedAddresses } = load(t, 'readiness/managed-addresses', {
+    'xcat/client': { readTable: async () => [] },
+    'host/names/resolver': { resolveHosts: needing(1, ['10.5.0.1']) },
+  });
+  machine(t, {});
+  const found = await managedAddresses({ ipmi: [{ node: 'n1', bmc: 'n1-bmc' }] }, true, Deadline.in(0));
+  t.strictSame(found?.['ipmi.bmc'], ['10.5.0.1']);
+});
+
+test('without the list of service nodes, nobody says that all have access to the database', async (t) => {
+  const refused: string[] = [];
+  const { clientsWithoutAccess } = load(t, 'inspection/facts/database', {
+    'xcat/client': { serviceNodes: () => Promise.reject(new Error('xcatd has not answered')) },
+    'pacemaker/corosync': { corosyncNodes: () => [{ name: 'mn2' }] },
+    'host/names/resolver': { resolveHosts: async () => ['10.0.0.2'] },
+    'resources/database/provisioners': { provisionerFor: () => ({ withoutAccess: async () => refused }) },
+  });
+  const find = () => clientsWithoutAccess('postgresql', Deadline.in(60_000));
+  await t.rejects(find(), /xcatd has not answered/);
+  refused.push('10.0.0.2');
+  const known = await find();
+  t.match(known, [{ name: 'mn2' }], 'a cluster node without access is still found');
+
+  const good = await goodFacts();
+  const failed = { why: 'it failed' };
+  const stateWith = (changed: object) => {
+    const facts = { ...good, settings: { ...good.settings, database: 'postgresql' }, ...changed } as typeof good;
+    return runCheck(checkById('database-clients').judge, facts).severity;
+  };
+  t.equal(stateWith({ tables: failed, withoutAccess: failed }), 'skipped');
+  t.equal(stateWith({ tables: failed, withoutAccess: { known } }), 'problem');
+  t.equal(stateWith({ withoutAccess: failed }), 'unknown');
+});
