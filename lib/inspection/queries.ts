@@ -34,7 +34,7 @@ import { sshState } from '../resources/services/ssh';
 import { dataSetInUse } from '../xcat/attached-data';
 import { certificateFacts } from '../xcat/certificates';
 import { cfglocFile, parseCfgloc, readCfgloc } from '../xcat/cfgloc';
-import { databaseInUse, type Row, readTable, siteOf } from '../xcat/client';
+import { databaseInUse, type Row, siteOf } from '../xcat/client';
 import { dbServerPaths } from '../xcat/database-servers';
 import { unfinishedImages } from '../xcat/files/images';
 import { missingFiles } from '../xcat/files/missing';
@@ -74,7 +74,7 @@ import {
   xcatPaths,
 } from './facts/unshared-paths';
 import { localVersions } from './facts/versions';
-import { badFlowControlAddresses, requireXcatd, tableFacts } from './facts/xcat';
+import { badFlowControlAddresses, readNextTable, requireXcatd, tableFacts } from './facts/xcat';
 import { isMountedHere } from './rules/mounted-here';
 import { findMandatoryOrder } from './rules/registration';
 import { type Obstacle, takeoverObstacles } from './rules/takeover-obstacles';
@@ -135,8 +135,7 @@ export function factQueries(deadline: Deadline, request?: SetupOptions) {
   const tables = ofXcat(() => tableFacts(deadline));
   const fileTables = once(async () => {
     const rows: Partial<Record<string, readonly Row[]>> = valueOrSkip(await tables());
-    const limit = afterXcatd(deadline);
-    return readFileTables(async (table) => rows[table] ?? readTable(table, limit));
+    return readFileTables(async (table) => rows[table] ?? readNextTable(table, deadline));
   });
   const addressing = ofSetup(async (own) => {
     const here = await knownCluster();

@@ -3,6 +3,7 @@ import { parseHosts, readHosts, shortName } from '../host/names/hosts-file';
 import { resolveHosts } from '../host/names/resolver';
 import { ipAsBits, ipFamily, ipProblem, sameNetwork } from '../host/network/ip-address';
 import { failureText } from '../host/programs/run';
+import { afterXcatd } from '../inspection/after-xcatd';
 import { Deadline } from '../ocf/deadline';
 import { corosyncNodes } from '../pacemaker/corosync';
 import { virtualAddressesHere } from '../resources/vip/state';
@@ -30,15 +31,17 @@ const resolvingMs = 3000;
  * not answer it is the last one, if any. Never throws.
  */
 export function managedAddresses(known: TableRows, isFresh: boolean, deadline: Deadline) {
-  return cached<ManagedAddresses | undefined>('managed', (former) => find(known, deadline).catch(() => former), {
+  // Only `check` asks for a fresh result. Unlike the timer, it may take longer than its deadline.
+  const limit = () => (isFresh ? afterXcatd(deadline) : deadline);
+  return cached<ManagedAddresses | undefined>('managed', (former) => find(known, limit).catch(() => former), {
     key: JSON.stringify(virtualAddressesHere().map(({ ip, prefix }) => [ip, prefix])),
     isCurrent: (last) => !isFresh && last !== undefined,
   });
 }
 
-async function find(known: TableRows, deadline: Deadline): Promise<ManagedAddresses> {
+async function find(known: TableRows, limit: () => Deadline): Promise<ManagedAddresses> {
   const names = sortedUnique(columns.map((column) => column.replace(/\..*/, '')));
-  const tables = await readSeveralTables(names, async (table) => known[table] ?? readTable(table, deadline));
+  const tables = await readSeveralTables(names, async (table) => known[table] ?? readTable(table, limit()));
   // A site may define the pair's hosts as nodes. Each may reach its own BMC, or the other's, by a cable of its own.
   const pair = corosyncNodes().map(({ name = '' }) => shortName(name));
   const isOther = (name = '') => !pair.includes(shortName(name));
@@ -48,7 +51,7 @@ async function find(known: TableRows, deadline: Deadline): Promise<ManagedAddres
   const virtual = virtualAddressesHere();
   const isNeeded = (ip: string) => !ipProblem(ip) && !virtual.some((one) => sameNetwork(one.ip, ip, one.prefix));
   const addressesIn = async (column: string): Promise<[string, string[]]> => {
-    const values = await valuesIn(column, rowsOf, deadline);
+    const values = await valuesIn(column, rowsOf, limit());
     const words = sortedUnique(values.flatMap((value) => value.toLowerCase().match(/\w[\w.:-]*/g) ?? []));
     const found = words.filter(isOther).map((word) => hosts.get(word) ?? word);
     // Many nodes have no address yet, and DNS may be slow to say so.

@@ -2,10 +2,11 @@ import { flowControlReplyIp } from '../../host/network/datagrams';
 import { isIPv4 } from '../../host/network/ip-address';
 import { unitProcesses } from '../../host/programs/unit-processes';
 import type { Deadline } from '../../ocf/deadline';
-import { isRowEnabled, type Row, siteOf } from '../../xcat/client';
+import { isRowEnabled, type Row, readTable, siteOf } from '../../xcat/client';
 import { xcatdUnit } from '../../xcat/layout';
 import { readServerTables } from '../../xcat/references/corrections';
 import type { TableRows } from '../../xcat/references/rows';
+import { afterXcatd } from '../after-xcatd';
 
 /** The rows of xCAT's tables, by the name of the table. These three are always present. */
 export interface TableFacts extends TableRows {
@@ -20,8 +21,13 @@ export interface TableFacts extends TableRows {
 /** The tables that name the management node, as xcatd gives them. @throws Error where it does not run here; Failure as readTable. */
 export async function tableFacts(deadline: Deadline): Promise<TableFacts> {
   requireXcatd();
-  const tables = await readServerTables(deadline);
+  const tables = await readServerTables(deadline, readNextTable);
   return { ...tables, site: tables.site ?? [], networks: tables.networks ?? [], policy: tables.policy ?? [] };
+}
+
+/** Reads one of many tables, however long those before it took: an xcatd that keeps answering has not failed. @throws as readTable. */
+export function readNextTable(table: string, deadline: Deadline): Promise<Row[]> {
+  return readTable(table, afterXcatd(deadline));
 }
 
 /** @throws Error unless xcatd runs on this node, since xCAT's commands would only wait for it. */

@@ -15,11 +15,17 @@ export async function readSeveralTables(
   read: (table: string) => Promise<readonly Row[]>,
 ): Promise<TableRows> {
   const rows = new Map<string, readonly Row[]>();
-  const queue = names.values();
+  const pending = [...names];
+  const queue = pending.values();
   const readQueue = async () => {
     for (const table of queue) rows.set(table, await read(table));
   };
-  await Promise.all(Array.from({ length: requestsAtOnce }, readQueue));
+  try {
+    await Promise.all(Array.from({ length: requestsAtOnce }, readQueue));
+  } finally {
+    // After one failure, nobody uses the other tables.
+    pending.length = 0;
+  }
   return Object.fromEntries(names.map((table) => [table, rows.get(table) ?? []]));
 }
 

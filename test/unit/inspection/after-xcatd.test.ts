@@ -2,6 +2,7 @@ import { type Test, test } from 'tap';
 import { checkById, runCheck } from '../../../lib/commands/check/inspect';
 import { valueOrSkip } from '../../../lib/inspection/fact';
 import { Deadline } from '../../../lib/ocf/deadline';
+import { readSeveralTables } from '../../../lib/xcat/references/rows';
 import { machine } from '../agents/machine';
 import { goodFacts } from '../check/samples';
 
@@ -42,7 +43,8 @@ function queriesWith(t: Test, answered: (result: unknown) => unknown, ms: number
     'inspection/facts/shared-directory': { storageFacts: () => ({ records: [] }) },
     'host/network/addresses': { nicAddresses: () => [] },
     'xcat/remote-xcatd': { askRemoteXcatd: () => ({ engine: 'Pg', host: settings.ip }) },
-    'inspection/facts/xcat': { tableFacts: answered({ site: [] }) },
+    'host/programs/unit-processes': { unitProcesses: () => [4711] },
+    'xcat/references/corrections': { readServerTables: answered({}) },
     'xcat/client': { serviceNodes: answered(['sn1']), readTable: needing(ms, []) },
     'host/names/resolver': { resolveHosts: needing(ms, ['10.0.0.3']) },
     'inspection/facts/host-addresses': { readAddressing: needing(ms, {}) },
@@ -71,6 +73,37 @@ test('that time is limited', async (t) => {
 test('after a prompt answer, the work has all the time that is left', async (t) => {
   const queries = queriesWith(t, (result) => async () => result, 300_000);
   for (const name of facts) await t.resolves(queries()[name]().then(valueOrSkip), name);
+});
+
+test('all tables are read from an xcatd that keeps answering', async (t) => {
+  let elapsedMs = 0;
+  const readTable = async (_table: string, deadline: Deadline) => {
+    const rows = await needing(10_000, [])(deadline);
+    await Deadline.in(10_000).sleep(10_000);
+    elapsedMs += 10_000;
+    return rows;
+  };
+  const { tableFacts } = load(t, 'inspection/facts/xcat', {
+    'host/programs/unit-processes': { unitProcesses: () => [4711] },
+    'xcat/client': { readTable },
+  });
+  machine(t, {});
+  const tables = await tableFacts(Deadline.in(60_000));
+  t.strictSame(tables.servicenode, []);
+  t.ok(elapsedMs > 60_000, 'although they take longer than the deadline');
+});
+
+test('no further table is requested after one has failed', async (t) => {
+  const requested: string[] = [];
+  const read = async (table: string) => {
+    requested.push(table);
+    if (table === 'site') throw new Error('locked');
+    await new Promise(setImmediate);
+    return [];
+  };
+  await t.rejects(readSeveralTables(['site', 'hosts', 'mac', 'ipmi', 'policy'], read), /locked/);
+  await new Promise(setImmediate);
+  t.strictSame(requested, ['site', 'hosts', 'mac', 'ipmi']);
 });
 
 test('check completes the exit reasons after xcatd has used up its time', async (t) => {
@@ -102,10 +135,11 @@ test('the files to compare are found after a late answer of xcatd', async (t) =>
 
 test('the names in the tables are resolved after a late answer of xcatd', async (t) => {
   const { managedAddresses } = load(t, 'readiness/managed-addresses', {
-    'xcat/client': { readTable: async () => [] },
+    'xcat/client': { readTable: needing(5000, []) },
     'host/names/resolver': { resolveHosts: needing(1, ['10.5.0.1']) },
   });
   machine(t, {});
+  t.equal(await managedAddresses({}, false, Deadline.in(0)), undefined, 'the timer keeps to its deadline');
   const found = await managedAddresses({ ipmi: [{ node: 'n1', bmc: 'n1-bmc' }] }, true, Deadline.in(0));
   t.strictSame(found?.['ipmi.bmc'], ['10.5.0.1']);
 });
