@@ -2,7 +2,7 @@ import { test } from 'tap';
 import { mergeModel } from '../../../lib/cluster/change/reconcile';
 import { buildModel } from '../../../lib/cluster/configuration/model';
 import { render } from '../../../lib/cluster/configuration/render';
-import { resourceDefinitions } from '../../../lib/cluster/configuration/resources';
+import { agentDefinitions } from '../../../lib/cluster/configuration/resources';
 import { registeredParameters } from '../../../lib/cluster/state/group';
 import { configuredSettings } from '../../../lib/inspection/facts/settings';
 import { parameterProblems } from '../../../lib/ocf/parameters';
@@ -39,8 +39,8 @@ for (const release of releases) {
       const ours = primitives(cib).filter(({ attributes }) => attributes.provider === 'xcat');
       t.ok(ours.length >= 4);
       for (const resource of ours) {
-        const { id = '' } = resource.attributes;
-        const table = resourceDefinitions.find(({ name }) => name === id)?.parameters ?? {};
+        const { id = '', type } = resource.attributes;
+        const table = agentDefinitions.find(({ name }) => name === type)?.parameters ?? {};
         const given = nvpairValues(resource, 'instance_attributes');
         t.strictSame(parameterProblems(table, given), [], id);
         t.hasProps(table, Object.keys(given), `${id} knows them all`);
