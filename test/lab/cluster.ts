@@ -39,11 +39,13 @@ export interface ClusterStatus {
 }
 
 // By default, two nodes that start together wait 20 s for an existing DC.
+// With the default load-threshold, Pacemaker runs one action at a time on a busy machine. That hides the races of a site's faster hosts.
 const startingCib = `<cib validate-with="pacemaker-3.0" epoch="1" num_updates="0" admin_epoch="0">
   <configuration>
     <crm_config>
       <cluster_property_set id="cib-bootstrap-options">
         <nvpair id="cib-bootstrap-options-dc-deadtime" name="dc-deadtime" value="2s"/>
+        <nvpair id="cib-bootstrap-options-load-threshold" name="load-threshold" value="1000%"/>
       </cluster_property_set>
     </crm_config>
     <nodes/><resources/><constraints/>
