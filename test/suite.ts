@@ -76,6 +76,7 @@ export const extended: readonly string[] = [
   'cluster/switching',
   // Rare changes to a pair. cluster/adoption adds and retires an address.
   'cluster/address-change',
+  'cluster/changed-parameters',
   'cluster/retire',
   // Further faults and maintenance on a pair, beside those of cluster/life-postgresql, cluster/comeback and the conformance tests.
   'cluster/busy-day',
@@ -99,6 +100,7 @@ export const extended: readonly string[] = [
   'cluster/upgrade/from-9aee62a7',
   'cluster/upgrade/from-776a1100',
   'cluster/upgrade/from-bed2fe81',
+  'cluster/upgrade/from-6b39f865',
   'cluster/upgrade/between-hosts',
   'cluster/upgrade/device',
   'cluster/npm',
@@ -111,6 +113,7 @@ const longestFirst: readonly string[] = [
   'cluster/failover',
   'conformance/services',
   'conformance/services-data',
+  'cluster/upgrade/from-a0e2fe9f',
   'cluster/upgrade/from-6b39f865',
   'cluster/upgrade/from-bed2fe81',
   'cluster/upgrade/from-776a1100',

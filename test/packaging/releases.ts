@@ -6,10 +6,18 @@ import { projectRoot } from '../lab/paths';
 import { run } from './made';
 
 /** The commits that sites may run, and must be able to upgrade from. */
-export type Release = '3e3a6b7' | '4ca9e03' | 'e528c78' | '9aee62a7' | '776a1100' | 'bed2fe81' | '6b39f865';
+export type Release =
+  | '3e3a6b7'
+  | '4ca9e03'
+  | 'e528c78'
+  | '9aee62a7'
+  | '776a1100'
+  | 'bed2fe81'
+  | '6b39f865'
+  | 'a0e2fe9f';
 
 /** CI tests the upgrade from this one. */
-export const lastRelease: Release = '6b39f865';
+export const lastRelease: Release = 'a0e2fe9f';
 
 /** False in a shallow clone or an unpacked archive. */
 export function hasRelease(release: Release): boolean {
