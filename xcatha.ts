@@ -8,9 +8,8 @@ import { Deadline } from './lib/ocf/deadline';
 import { actionBudgetMs, readEnvironment, runAction } from './lib/ocf/dispatch';
 import { errorText, truncateText, tryCall } from './lib/ocf/failure';
 import type { ParameterTable } from './lib/ocf/parameters';
-import { ReturnCode } from './lib/ocf/return-codes';
 import { maskKeys } from './lib/ocf/secrets';
-import { publishDegraded, unpublishDegraded } from './lib/pacemaker/degraded-attribute';
+import { reportResult } from './lib/pacemaker/reported-code';
 import { release } from './lib/release';
 
 /**
@@ -64,7 +63,8 @@ async function runAgent<T extends ParameterTable>(agent: Agent<T>, [action = '']
   const deadline = Deadline.in((budget + (timeoutMs ?? Infinity)) / 2 - performance.now());
   let reason = '';
   const shutdown = action === 'start' ? await import('./lib/host/programs/shutdown.js') : undefined;
-  const code = await runAction(interval > 0 && existsSync('/proc/drbd') ? await onDrbd(agent) : agent, action, {
+  const isMonitorOnDrbd = action === 'monitor' && existsSync('/proc/drbd');
+  const code = await runAction(isMonitorOnDrbd ? await onDrbd(agent) : agent, action, {
     elapsedMs: performance.now(),
     reportDeadline: deadline,
     load: hostLoadText,
@@ -79,13 +79,9 @@ async function runAgent<T extends ParameterTable>(agent: Agent<T>, [action = '']
       write(2, `${exitReasonPrefix}${isRunByPacemaker() ? truncateText(reason, exitReasonBytes) : reason}\n`);
     },
   });
-  const isAnswer = (action === 'monitor' && interval > 0) || (action === 'stop' && code === ReturnCode.success);
-  if (!isAnswer || resource === undefined || node === undefined) return code;
-  const answered = { resource, node, interval };
-  if (code === ReturnCode.degraded)
-    return (await publishDegraded(answered, reason, deadline)) ? ReturnCode.success : code;
-  await unpublishDegraded(answered, deadline);
-  return code;
+  // An administrator who runs an action by hand gets its code unchanged.
+  if (resource === undefined || node === undefined) return code;
+  return reportResult({ action, resource, node, interval, code, reason }, deadline);
 }
 
 /** Pacemaker cuts an exit reason after this many bytes, even within a character. Other callers, and the log, get all of it. */
@@ -98,8 +94,10 @@ function isRunByPacemaker(): boolean {
 /** The agent with a monitor that waits out the loss of DRBD's peer. */
 async function onDrbd<T extends ParameterTable>({ definition, actions }: Agent<T>): Promise<Agent<T>> {
   const { degradeIfSuspended } = await import('./lib/resources/shared-data/suspension.js');
-  const monitor: typeof actions.monitor = (values, context) =>
-    degradeIfSuspended(actions.monitor(values, context), context.deadline);
+  const monitor: typeof actions.monitor = (values, context) => {
+    const outcome = actions.monitor(values, context);
+    return context.isInitialProbe ? outcome : degradeIfSuspended(outcome, context.deadline);
+  };
   return { definition, actions: { ...actions, monitor } };
 }
 

@@ -41,8 +41,10 @@ export interface ActionContext {
   readonly node: string | undefined;
   /** True if the set-up runs the action as a test, rather than the cluster or an administrator. */
   readonly isTrial?: boolean;
-  /** True for a monitor with interval 0, which Pacemaker runs before the first start and after a node joins. */
+  /** True for a monitor with interval 0, which Pacemaker runs before the first start, after a node joins and after a cleanup. */
   readonly isProbe: boolean;
+  /** True for a probe of a resource that this node has not started. Any other probe judges as a recurring monitor does. */
+  readonly isInitialProbe: boolean;
   /** The interval of a recurring monitor, in ms. Otherwise 0 or undefined. */
   readonly interval?: number;
   /** The check level: 0 or 10. */
@@ -60,7 +62,7 @@ export interface AgentActions<T extends ParameterTable> {
   /** Receives only the valid parameters, because an invalid one must never make a stop fail. */
   stop(values: StopParameters<T>, context: ActionContext): Promise<void>;
   monitor(values: ParameterValues<T>, context: ActionContext): Promise<Outcome>;
-  /** Whether a start on this node is on record. A probe that runs out of time is then only degraded. */
+  /** Whether a start on this node is on record. */
   isStarted?(instance: string): boolean;
   /** Checks combinations of parameters without examining the system. Returns the problem, if any. */
   validate?(values: ParameterValues<T>): string | undefined;

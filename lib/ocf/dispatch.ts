@@ -90,6 +90,7 @@ async function runClusterAction<T extends ParameterTable>(
   const context: ActionContext = {
     ...environment,
     instance,
+    isInitialProbe: environment.isProbe && !agent.actions.isStarted?.(instance),
     ignoredParameters: ignored,
     deadline: Deadline.in(actionBudgetMs(action, environment.timeoutMs, agent.definition.actions)).reserving(
       around.elapsedMs ?? 0,
@@ -113,7 +114,7 @@ async function runClusterAction<T extends ParameterTable>(
       `${action} did not finish in time${around.load ? ` (${around.load()})` : ''}${advice}`,
     );
   } catch (error) {
-    return finish(outcomeOf(error, action, !context.isProbe || agent.actions.isStarted?.(instance) === true));
+    return finish(outcomeOf(error, action, context));
   } finally {
     await log.flush();
   }
@@ -167,10 +168,10 @@ async function stopWithRetry(stop: () => Promise<void>, { deadline, log }: Actio
   }
 }
 
-function outcomeOf(error: unknown, action: string, runsHere: boolean): Outcome {
+function outcomeOf(error: unknown, action: string, { isInitialProbe }: ActionContext): Outcome {
   if (error instanceof Failure) {
     // "Degraded" also says that the resource runs here, which a probe that ran out of time may not know.
-    const isUnknown = !runsHere && ['timeout', 'command-timeout'].includes(error.id);
+    const isUnknown = isInitialProbe && ['timeout', 'command-timeout'].includes(error.id);
     const isDegraded = action === 'monitor' && exitReasons[error.id].onlyDegrades && !isUnknown;
     return { code: isDegraded ? ReturnCode.degraded : error.code, id: error.id, reason: error.message };
   }

@@ -101,7 +101,7 @@ async function interfaceGone(t: Test, agents: AgentNode): Promise<void> {
   succeeds(t, await agents.call('xcat-vip', 'start', there));
   await agents.node.run(['ip', 'link', 'delete', 'eth0.100']);
   ends(t, await agents.monitor('xcat-vip', there), 7, 'nic-absent');
-  ends(t, await agents.call('xcat-vip', 'monitor', there), 7, undefined, 'probe');
+  ends(t, await agents.call('xcat-vip', 'monitor', there), 7, 'nic-absent', 'probe');
   ends(t, await agents.call('xcat-vip', 'start', there), 5, 'nic-absent');
   succeeds(t, await agents.call('xcat-vip', 'stop', there));
 }

@@ -147,6 +147,9 @@ async function drift(t: Test, agents: AgentNode): Promise<void> {
       succeeds(t, await agents.call('xcat-vip', 'start', vip));
       await node.run(['sh', '-c', change]);
       ends(t, await agents.monitor('xcat-vip', vip), 190, 'names-drift', change);
+      ends(t, await agents.call('xcat-vip', 'monitor', vip), 0, 'names-drift', `${change}: probe`);
+      const byHand = { env: { OCF_RESKEY_CRM_meta_on_node: '' } };
+      ends(t, await agents.call('xcat-vip', 'monitor', vip, byHand), 190, 'names-drift', `${change}: by hand`);
       if (change.includes('mkdir')) await node.run(['rmdir', '/etc/hosts']);
       succeeds(t, await agents.call('xcat-vip', 'start', vip));
       succeeds(t, await agents.monitor('xcat-vip', vip), `${change}: a start repairs it`);

@@ -17,6 +17,7 @@ import type { Deadline } from '../../ocf/deadline';
 import { errorText, Failure } from '../../ocf/failure';
 import { ReturnCode } from '../../ocf/return-codes';
 import { readOnDiskCib } from '../../pacemaker/access';
+import { hasStoppedService } from '../../resources/services/faults/diagnosis-cache';
 import { packagesText } from '../../resources/services/required/required-services';
 import { actionOwnerId, readOwner } from '../../resources/shared-data/owner';
 import { standardPaths } from '../../xcat/layout';
@@ -96,6 +97,8 @@ async function areActive(resources: readonly ResourceDefinition[], record: Agent
   for (const definition of resources) {
     const code = await runAgent(definition, 'monitor', record).catch(() => ReturnCode.generic);
     if (code !== ReturnCode.success && code !== ReturnCode.degraded) return false;
+    // Without Pacemaker, no deep monitor follows.
+    if (hasStoppedService(definition.name)) return false;
   }
   return true;
 }

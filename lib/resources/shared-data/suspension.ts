@@ -9,7 +9,7 @@ import { ReturnCode } from '../../ocf/return-codes';
 /** A peer that completes no request for this long is stalled. */
 const stalledSeconds = 3;
 
-/** Returns the result of a recurring monitor, but no failure while DRBD blocks writes. @throws what `monitor` throws. */
+/** Returns the result of a monitor, but no failure while DRBD blocks writes. @throws what `monitor` throws. */
 export async function degradeIfSuspended(
   monitor: Promise<Outcome>,
   deadline: Deadline,

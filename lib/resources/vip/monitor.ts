@@ -26,31 +26,32 @@ export async function expectedNic(
 }
 
 /**
- * Returns "not running" if the address is gone or has no link; a probe gets no exit reason. @throws Failure `vip-taken`, `vip-elsewhere`.
+ * Returns "not running" if the address is gone or has no link; an initial probe gets no exit reason.
+ * @throws Failure `vip-taken`, `vip-elsewhere`.
  */
 export async function addressProblem(
   expected: ExpectedAddress,
   checkLink: boolean,
-  { deadline, isProbe }: ActionContext,
+  { deadline, isInitialProbe }: ActionContext,
 ): Promise<Outcome | undefined> {
   const { ip, nic, prefix } = expected;
   if (isOnActiveInterface(ip, nic, prefix)) return undefined;
 
   const places = (await nicAddresses(deadline)).filter((address) => address.ip === ip);
   const [held] = places;
-  if (!held) return notRunning(whyAbsent(expected), isProbe);
+  if (!held) return notRunning(whyAbsent(expected), isInitialProbe);
 
   const failure = placementFailure(expected, held, places);
-  if (failure && isProbe) return { code: ReturnCode.notRunning };
+  if (failure && isInitialProbe) return { code: ReturnCode.notRunning };
   if (failure) throw failure;
 
   if (!checkLink || linkState(held.nic) === 'up') return undefined;
   const message = `interface ${held.nic} of ${ip} has no link; check its cable and switch`;
-  return notRunning({ id: 'link-down', message }, isProbe);
+  return notRunning({ id: 'link-down', message }, isInitialProbe);
 }
 
-function notRunning({ id, message }: Problem, isProbe: boolean): Outcome {
-  return isProbe ? { code: ReturnCode.notRunning } : { code: ReturnCode.notRunning, id, reason: message };
+function notRunning({ id, message }: Problem, isInitialProbe: boolean): Outcome {
+  return isInitialProbe ? { code: ReturnCode.notRunning } : { code: ReturnCode.notRunning, id, reason: message };
 }
 
 function whyAbsent({ ip, nic }: ExpectedAddress): Problem {

@@ -190,7 +190,8 @@ export async function replacedPath(t: Test, { agents, node }: Scene): Promise<vo
   const ready = await waitFor(monitor, ({ code }) => code !== 190, 'the directory has stopped changing');
   ends(t, ready, 1, 'path-replaced', 'the directory has stopped changing');
   t.match(ready.reason, /\/root\/\.xcat: .* this restart copies it into the shared data$/);
-  ends(t, await agents.monitor(agent, data, 10), 190, 'path-replaced', 'one failure is enough');
+  const deep = await agents.call(agent, 'monitor', data, { interval: 60_000, depth: 10 });
+  ends(t, deep, 0, 'path-replaced', 'the deep monitor neither adds a failure nor overwrites that one');
   await unmountData(node);
   succeeds(t, await agents.call(agent, 'stop', data), 'without the storage');
   t.equal(await node.readFile('/root/.xcat.xcatha-newer/client-cred.pem'), 'second\n', 'it is kept on this node');

@@ -11,6 +11,7 @@ import { savedStateIn } from '../../../lib/resources/saved-state/saved-state';
 import { execStartPostHook } from '../../../lib/resources/services/actions/review-config';
 import { catalogue } from '../../../lib/resources/services/catalogue';
 import { saveChanges } from '../../../lib/resources/services/data/save-state';
+import { hasStoppedService } from '../../../lib/resources/services/faults/diagnosis-cache';
 import { sharedFault } from '../../../lib/resources/services/faults/shared-fault';
 import { xcatdPsTitles } from '../../../lib/resources/services/xcatd/service';
 import { siteOf } from '../../../lib/xcat/client';
@@ -77,6 +78,7 @@ async function node(t: Test, programs: Readonly<Record<string, Program>> = {}) {
   });
   const run = (action: 'start' | 'stop' | 'monitor', depth: 0 | 10 = 0) =>
     mn1.run(agent, action, { critical: 'xcatd,conserver,http' }, depth);
+  const probe = () => mn1.run(agent, 'monitor', { critical: 'xcatd,conserver,http', CRM_meta_interval: '0' });
   const restart = () => run('stop').then(() => run('start'));
   const takeOver = () => {
     writeFileSync(acceptedFile, readFileSync(acceptedFile, 'utf8').replace('this-boot', 'other-boot'));
@@ -90,7 +92,7 @@ async function node(t: Test, programs: Readonly<Record<string, Program>> = {}) {
   t.strictSame(await run('start'), success);
   writeFileSync('/proc/uptime', '3000.00 900.00\n');
   mn1.changes();
-  return { mn1, world, run, restart, takeOver, edit, text };
+  return { mn1, world, run, probe, restart, takeOver, edit, text };
 }
 
 test('a configuration error keeps only its own service down, and a restart in place does not revert the edit', async (t) => {
@@ -248,6 +250,21 @@ test('a unit that was stopped by hand is started by the deep monitor, and fails 
     t.match(await run('monitor', 10), { code });
     mn1.refuse('systemctl start apache2.service');
   }
+});
+
+test('a probe judges a unit that was stopped by hand as a recurring monitor does', async (t) => {
+  const { mn1, world, run, probe } = await node(t);
+  world.unitState = 'ActiveState=inactive\n';
+  mn1.systemd.end('apache2');
+  t.match(await probe(), { code: 190, reason: /^\[service-stopped\] http/ });
+  t.ok(hasStoppedService('xcat-services'), 'xcatha-failover --activate has something to start');
+  t.strictSame(await run('monitor', 10), success);
+  t.notOk(hasStoppedService('xcat-services'));
+});
+
+test('a probe fails for an xcatd that has exited by itself', async (t) => {
+  const { probe } = await withoutXcatd(t, 'xcatd.service: Deactivated successfully.');
+  t.match(await probe(), { code: 1, reason: /^\[service-down\] xcatd/ });
 });
 
 test('a unit that was stopped by hand does not fail while Pacemaker is silent, and is started afterwards', async (t) => {

@@ -42,6 +42,16 @@ test('start adds the address and then configures names; stop undoes both in reve
   t.strictSame(mn1.changes(), []);
 });
 
+test('a probe judges a misplaced address as a recurring monitor does, unless this node has not started it', async (t) => {
+  const mn1 = machine(t, { files });
+  const misplaced = { ...parameters, cidr_netmask: '16' };
+  const probe = (instance?: string) => mn1.run(agent, 'monitor', { ...misplaced, CRM_meta_interval: '0' }, 0, instance);
+  await mn1.run(agent, 'start', parameters);
+  t.match(await probe(), { code: 1, reason: /^\[vip-elsewhere\]/ });
+  t.strictSame(await probe(), await mn1.run(agent, 'monitor', misplaced));
+  t.strictSame(await probe('another-resource'), { code: 7, reason: '' });
+});
+
 test('start fails and changes nothing if another host has the address', async (t) => {
   const taken = () => 'Sent 1 probes (1 broadcast(s))\nUnicast reply from 10.0.0.100 [02:00:00:00:00:09]\n';
   const conflict = machine(t, { files, programs: { timeout: taken } });

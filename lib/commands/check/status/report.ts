@@ -373,7 +373,9 @@ function isLeaving({ situation }: Cluster, node: string, history: readonly Opera
 
 /** The log still has what a fail count without a failed action stands for. */
 function overwrittenFailures(cluster: Cluster, history: readonly OperationRecord[]): string[] {
-  const failures = history.filter(({ reason, code }) => reason !== '' && code !== ReturnCode.degraded);
+  // A degraded probe or first monitor returns 0, and has a reason too.
+  const noFailure: readonly number[] = [ReturnCode.success, ReturnCode.degraded];
+  const failures = history.filter(({ reason, code }) => reason !== '' && !noFailure.includes(code));
   const lines = groupFailures(cluster).counts.flatMap(({ resource, node }) => {
     const last = latestOperation(failures.filter((one) => one.resource === resource && one.node === node));
     return last ? [`${localTimeText(last.since)}: ${last.task} of ${resource} on ${node}: ${last.reason}`] : [];

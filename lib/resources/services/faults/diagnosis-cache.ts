@@ -39,6 +39,12 @@ export function hasUnfinishedStart(resource: string, name: ServiceName): boolean
   return diagnosesOf(resource)[name]?.down?.id === 'service-waits';
 }
 
+/** Whether a service of the resource was stopped by hand, and is left for the deep monitor to start. */
+export function hasStoppedService(resource: string): boolean {
+  const { reasons: _, ...services } = diagnosesOf(resource);
+  return Object.values(services).some(({ down }) => down?.id === 'service-stopped');
+}
+
 /** Never throws: on a full /run, the next monitor finds out again. */
 export function cacheDiagnosis(resource: string, name: ServiceName, change: CachedDiagnosis): void {
   const notes = diagnosesOf(resource);

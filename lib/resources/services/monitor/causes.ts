@@ -110,11 +110,11 @@ function markChanged(investigation: Investigation): Observation {
 async function awaitsStart(
   { name, units }: ServiceInstance,
   { pendingConfig = [] }: StartedState,
-  { instance, isProbe, deadline }: ActionContext,
+  { instance, deadline }: ActionContext,
 ): Promise<boolean> {
   const wasTried = diagnosesOf(instance)[name]?.down?.id === 'service-stopped';
   const canStart = !pendingConfig.includes(name) && units.every((unit) => unitsOf(name).includes(unit));
-  if (isProbe || wasTried || !canStart) return false;
+  if (wasTried || !canStart) return false;
   // xcatd's unit is also inactive after a SIGTERM, and after the crash of an xcatd that restartxcatd has started outside it.
   if (name === 'xcatd')
     return xcatdProcesses().length === 0 && wasStoppedOnRequest(xcatdUnit, Date.now() - recentLogMs, deadline);

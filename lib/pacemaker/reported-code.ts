@@ -1,0 +1,61 @@
+import { PerResourceState } from '../host/run-state';
+import type { Deadline } from '../ocf/deadline';
+import { tryCall } from '../ocf/failure';
+import { ReturnCode } from '../ocf/return-codes';
+import { publishDegraded, type ResourceAction, unpublishDegraded } from './degraded-attribute';
+
+/*
+ * Pacemaker's scheduler reads 190 as success, but its controller records it as a failure. That does harm in three cases, in which Pacemaker
+ * is therefore not told that a resource is degraded:
+ *
+ * - A probe. Only one that has returned 0 stands for a start. After one with 190, a changed parameter would restart nothing.
+ * - A monitor whose entry is still pending (degraded-attribute.ts).
+ * - A monitor of a resource whose other monitor has failed. A resource has one entry for its last failure, so 190 would overwrite the real
+ *   one and cancel the recovery. The executor reports only changes, and would not send that failure again.
+ */
+
+/** The result of an action that Pacemaker has run. */
+export interface ActionResult extends ResourceAction {
+  readonly action: string;
+  readonly code: ReturnCode;
+  readonly reason: string;
+}
+
+/** The return codes of the recurring monitors of a resource whose last run has failed, by interval. */
+type Failures = Readonly<Record<string, ReturnCode>>;
+
+const failedMonitors = new PerResourceState<Failures>('failed-monitors', 'xcat-services', {});
+
+/** Records a result for later actions and for `status`, and returns the code that Pacemaker is to get. Never throws. */
+export async function reportResult(result: ActionResult, deadline: Deadline): Promise<ReturnCode> {
+  const { action, resource, interval, code } = result;
+  if (action === 'monitor' && interval > 0) return reportRecurringResult(result, deadline);
+
+  // Pacemaker probes a resource only if it has no history of it, so a probe ends earlier failures as a restart does.
+  if (['start', 'stop', 'monitor'].includes(action)) storeFailures(resource, {});
+  if (action === 'stop' && code === ReturnCode.success) await unpublishDegraded(result, deadline);
+  return code === ReturnCode.degraded ? ReturnCode.success : code;
+}
+
+async function reportRecurringResult(result: ActionResult, deadline: Deadline): Promise<ReturnCode> {
+  const { resource, interval, code, reason } = result;
+  const { [interval]: ownFailure, ...otherFailures } = failedMonitors.recall(resource) ?? {};
+
+  if (code !== ReturnCode.degraded) {
+    storeFailures(resource, code === ReturnCode.success ? otherFailures : { ...otherFailures, [interval]: code });
+    await unpublishDegraded(result, deadline);
+    return code;
+  }
+
+  const isPending = await publishDegraded(result, reason, deadline);
+  // If both monitors have failed, Pacemaker's entry may be that of this one, and its success would end the recovery too.
+  if (Object.keys(otherFailures).length > 0) return ownFailure ?? ReturnCode.success;
+  storeFailures(resource, {});
+  return isPending ? ReturnCode.success : code;
+}
+
+/** Writes nothing while the resource stays healthy. */
+function storeFailures(resource: string, failures: Failures): void {
+  if (Object.keys(failures).length > 0) tryCall(() => failedMonitors.remember(resource, failures));
+  else if (failedMonitors.recall(resource)) tryCall(() => failedMonitors.forget(resource));
+}
