@@ -8,6 +8,7 @@ import { groupId } from '../configuration/model';
 import { network, vip } from '../configuration/resources';
 import { registeredParameters } from '../state/group';
 import { changeCib, deleteElements, verifyDraft } from './draft';
+import { repeatLostProbes } from './lost-probes';
 import { writeParameter } from './resource-settings';
 
 /** The main virtual address and its name. */
@@ -33,6 +34,9 @@ export async function setMainAddress(
   const isUnwanted = (resourceId: string | undefined) =>
     resourceId === addressResourceId(main.ip) || (resourceId === id && !isWanted);
   const parameters = registeredParameters(cib)?.[vip.name] ?? {};
+  // Without the parameter hostname, the agent takes the name from /etc/hosts, which is corrected only afterwards.
+  const isSame = parameters.ip === main.ip && (parameters.hostname ?? main.hostname) === main.hostname;
+  if (!isSame) await repeatLostProbes([vip.name], access);
   const outdated = [
     ...constraints(cib).filter(({ attributes: { rsc, first, then } }) => [rsc, first, then].some(isUnwanted)),
     ...primitives(cib).filter(({ attributes }) => isUnwanted(attributes.id)),
@@ -40,8 +44,6 @@ export async function setMainAddress(
   await changeCib(cib, access, async (draft) => {
     const setParameter = (id: string, name: keyof MainAddress) => writeParameter(id, name, main[name], draft.access);
     await deleteElements(outdated, draft.access);
-    // Without the parameter hostname, the agent takes the name from /etc/hosts, which is corrected only afterwards.
-    const isSame = parameters.ip === main.ip && (parameters.hostname ?? main.hostname) === main.hostname;
     for (const name of isSame ? [] : (['ip', 'hostname'] as const)) await setParameter(vip.name, name);
     // An arbiter recognises the active node by this address.
     for (const device of readFencing(cib).devices)

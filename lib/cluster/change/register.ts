@@ -15,6 +15,7 @@ import { hasDiskResource, othersBelowFilesystem } from '../state/disk';
 import { optInProblem, registeredParameters } from '../state/group';
 import { resolveStorage, usesMasterRole } from '../state/storage';
 import { applyPatch, backUpCib, type Draft, deleteElements, draftPatch, mergeXml, verifyDraft } from './draft';
+import { reconfiguredIds, repeatLostProbes } from './lost-probes';
 import { type MergedModel, mergeModel } from './reconcile';
 
 /** What is to be registered. */
@@ -51,6 +52,8 @@ export interface RegistrationPlan {
   readonly kept: readonly string[];
   /** The nodes that must be upgraded and set up again before xcat-disk is added. */
   readonly diskWaitsFor: readonly string[];
+  /** The resources whose parameters change. */
+  readonly reconfigured: readonly string[];
   /** The tool that makes the change. Undefined if nothing changes. */
   readonly shell: CibTool | undefined;
   /** The current CIB, for the backup. */
@@ -85,8 +88,10 @@ export async function planRegistration(
   const model = buildModel(request.options, { ...request, storage, further, notOn, existing, fences, withoutDisk });
   const carried = mergeModel(model, cib);
   const { changes, kept } = carried;
-  if (changes.length === 0) return { changes, kept, diskWaitsFor, shell: undefined, before: cib.text, patch: '' };
+  const plan = { changes, kept, diskWaitsFor, before: cib.text };
+  if (changes.length === 0) return { ...plan, reconfigured: [], shell: undefined, patch: '' };
   let shell: CibTool = 'cibadmin';
+  let reconfigured: string[] = [];
   const patch = await draftPatch(cib.text, access, async (draft) => {
     // An old schema requires the old role names. Pacemaker 3 warns about them, and crmsh 5 refuses a configuration with such warnings.
     const trouble =
@@ -101,9 +106,11 @@ export async function planRegistration(
     if (shell === 'crm' && valueProblem(carried.model, 'crm')) shell = 'cibadmin';
     await load(carried, shell, draft, request.templates);
     await verifyDraft(draft);
-    verifyStoredDevices(added, await queryCib(draft.access));
+    const drafted = await queryCib(draft.access);
+    verifyStoredDevices(added, drafted);
+    reconfigured = reconfiguredIds(cib, drafted);
   });
-  return { changes, kept, diskWaitsFor, shell, before: cib.text, patch };
+  return { ...plan, reconfigured, shell, patch };
 }
 
 /** Decides whether xcat-disk may be added. Once registered, it stays. */
@@ -124,6 +131,7 @@ export async function register(request: RegistrationRequest, access: ClusterAcce
   const plan = isCurrent ? drafted : await planRegistration(request, access);
   if (plan.patch === '') return { changed: false, plan };
   const backup = backUpCib(plan.before, backups);
+  await repeatLostProbes(plan.reconfigured, access);
   const remaining = async () => (await planRegistration(request, access)).changes;
   try {
     await applyPatch(plan.patch, access);

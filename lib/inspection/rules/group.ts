@@ -77,9 +77,8 @@ export const groupChecks: readonly Check[] = [
     const engines = groupResources.slice(1).map(({ name }) => [name, given[name]?.database ?? 'sqlite']);
     const said = engines.map((pair) => pair.join(' '));
     if (new Set(engines.map(([, engine]) => engine)).size === 1) return ok(said.join(', '));
-    return problem(`database is: ${said.join(', ')}`, {
-      setParameter: { resource: 'RESOURCE', name: 'database', value: 'ENGINE' },
-    });
+    const setParameter = { resource: 'RESOURCE', name: 'database', value: 'ENGINE' };
+    return problem(`database is: ${said.join(', ')}`, [{ setParameter }, { restart: 'RESOURCE' }]);
   }),
   check('group-timeouts', 'timeouts and monitors are as the agents recommend', (facts) => {
     const problems = operationProblems(registeredCluster(facts).cib);

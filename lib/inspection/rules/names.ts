@@ -10,7 +10,11 @@ import { type Check, check, isNodeActive, settingsOrSkip, skipIfPassive } from '
 import { hostnameProblem } from './node-mismatches';
 
 const restart = remedy`when the whole group may restart, ${{ restart: 'xcat-vip' }}`;
-const disableNameserver = remedy`${{ setParameter: { resource: 'xcat-vip', name: 'set_nameserver', value: 'false' } }}, which restarts the group`;
+const disableNameserver: Remedy = [
+  'when the whole group may restart, turn the parameter set_nameserver off',
+  { setParameter: { resource: 'xcat-vip', name: 'set_nameserver', value: 'false' } },
+  { restart: 'xcat-vip' },
+];
 
 /** Host names, and how they are resolved. */
 export const nameChecks: readonly Check[] = [

@@ -1,0 +1,49 @@
+import { ReturnCode } from '../../ocf/return-codes';
+import { type ClusterAccess, queryCib, runToolOk, waitForIdleCluster } from '../../pacemaker/access';
+import { type Cib, findResource, nvpairValues, primitives, type XmlElement } from '../../pacemaker/cib';
+import { allOperations, isProbe, type OperationRecord } from '../state/history';
+
+// Pacemaker restarts a resource for a changed parameter only if it has the former value on record, with a start or with a probe that has
+// returned 0. The controller keeps such a probe as the resource's last failure, so a degraded result replaces it, and it leaves the CIB
+// when the next node joins. Agents before 0.8.0 could also answer the probe itself with 190.
+
+/** Longer than any probe, ms. */
+const probeMs = 120_000;
+
+/** The ids of the resources that are in both configurations, with different parameters. */
+export function reconfiguredIds(before: Cib, after: Cib): string[] {
+  const parametersOf = (resource: XmlElement) =>
+    JSON.stringify(Object.entries(nvpairValues(resource, 'instance_attributes')).sort());
+  return primitives(after).flatMap((resource) => {
+    const { id = '' } = resource.attributes;
+    const former = findResource(before, id);
+    return former && parametersOf(former) !== parametersOf(resource) ? [id] : [];
+  });
+}
+
+/**
+ * Makes sure that Pacemaker will act when the parameters of these resources are changed: it probes those again that run without a record of
+ * their parameters. Unlike a stop by target-role, that leaves nothing behind if the command is killed. @throws Failure `cluster-*`.
+ */
+export async function repeatLostProbes(ids: readonly string[], access: ClusterAccess): Promise<void> {
+  if (ids.length === 0 || access.cibFile !== undefined) return;
+  const lost = lostProbes(await queryCib(access)).filter(({ resource }) => ids.includes(resource));
+  for (const { resource, node } of lost) {
+    await runToolOk('crm_resource', ['--refresh', '--resource', resource, '--node', node], access);
+    await waitForIdleCluster(probeMs);
+  }
+}
+
+/** The resources whose history on a node has only recurring monitors and degraded probes. */
+export function lostProbes(cib: Cib): Pick<OperationRecord, 'resource' | 'node'>[] {
+  const histories = new Map<string, OperationRecord[]>();
+  for (const operation of allOperations(cib)) {
+    const key = `${operation.resource} ${operation.node}`;
+    histories.set(key, [...(histories.get(key) ?? []), operation]);
+  }
+  const recordsNoParameters = (operation: OperationRecord) =>
+    operation.interval > 0 || (isProbe(operation) && operation.code === ReturnCode.degraded);
+  return [...histories.values()]
+    .filter((history) => history.every(recordsNoParameters))
+    .flatMap(([first]) => (first ? [{ resource: first.resource, node: first.node }] : []));
+}

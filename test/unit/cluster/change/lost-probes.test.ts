@@ -1,0 +1,52 @@
+import { test } from 'tap';
+import { lostProbes, reconfiguredIds } from '../../../../lib/cluster/change/lost-probes';
+import { parseCib } from '../../../../lib/pacemaker/cib';
+
+type Result = readonly [operation: string, interval: number, code: number];
+
+function withHistory(...results: Result[]) {
+  const entries = results.map(
+    ([operation, interval, code]) => `<lrm_rsc_op operation="${operation}" interval="${interval}" rc-code="${code}"/>`,
+  );
+  const history = `<lrm><lrm_resources><lrm_resource id="xcat-vip">${entries.join('')}</lrm_resource></lrm_resources></lrm>`;
+  return parseCib(`<cib><configuration/><status><node_state uname="mn1">${history}</node_state></status></cib>`);
+}
+
+function withParameters(resources: Record<string, Record<string, string>>) {
+  const primitives = Object.entries(resources).map(([id, parameters]) => {
+    const pairs = Object.entries(parameters).map(([name, value]) => `<nvpair name="${name}" value="${value}"/>`);
+    return `<primitive id="${id}"><instance_attributes id="${id}-set">${pairs.join('')}</instance_attributes></primitive>`;
+  });
+  return parseCib(`<cib><configuration><resources>${primitives.join('')}</resources></configuration><status/></cib>`);
+}
+
+const healthy: Result = ['monitor', 60_000, 0];
+const degraded: Result = ['monitor', 10_000, 190];
+
+test('a probe is lost if only recurring monitors are on record, or if it was degraded', async (t) => {
+  const lost = [{ resource: 'xcat-vip', node: 'mn1' }];
+  t.strictSame(lostProbes(await withHistory(degraded, healthy)), lost);
+  t.strictSame(lostProbes(await withHistory(['monitor', 0, 190], healthy)), lost);
+});
+
+test('no probe is lost after a start, a stop, or a probe with another result', async (t) => {
+  const others: Result[] = [
+    ['start', 0, 0],
+    ['stop', 0, 0],
+    ['monitor', 0, 0],
+    ['monitor', 0, 7],
+    ['monitor', 0, 193],
+  ];
+  for (const result of others) t.strictSame(lostProbes(await withHistory(degraded, result)), [], result.join(' '));
+});
+
+test('a resource is reconfigured if a parameter changes, but not if it is new or only their order differs', async (t) => {
+  const before = await withParameters({ changed: { a: '1' }, extended: {}, reordered: { a: '1', b: '2' } });
+  const after = await withParameters({
+    changed: { a: '2' },
+    extended: { a: '1' },
+    reordered: { b: '2', a: '1' },
+    added: { a: '1' },
+  });
+  t.strictSame(reconfiguredIds(before, after), ['changed', 'extended']);
+});
