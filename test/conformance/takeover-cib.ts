@@ -124,6 +124,19 @@ export const moveUntil = (end: string) =>
 export const property = (name: string, value: string) =>
   replace(/<cluster_property_set id="options">/, `$&${pair(`option-${name}`, name, value)}`);
 
+export const resourceDefault = (name: string, value: string) =>
+  replace(
+    '</configuration>',
+    `<rsc_defaults><meta_attributes id="defaults">${pair(`default-${name}`, name, value)}</meta_attributes></rsc_defaults>$&`,
+  );
+
+/** A node has left the cluster without shutting down. */
+export const lost = (node: string) =>
+  replace(
+    new RegExp(`(<node_state [^>]*uname="${node}")[^>]*>`),
+    '$1 in_ccm="false" crmd="offline" join="down" expected="member">',
+  );
+
 export const attribute = (node: string, name: string, value: string) =>
   replace(`<instance_attributes id="status-${node}">`, `$&${pair(`${node}-${name}`, name, value)}`);
 

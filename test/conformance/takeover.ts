@@ -4,6 +4,7 @@ import { readClusterStatus } from '../../lib/cluster/state/status';
 import { findingText } from '../../lib/findings/finding';
 import { remedyText } from '../../lib/findings/remedy';
 import { runStateDirectory } from '../../lib/host/run-state';
+import { valueIfKnown } from '../../lib/inspection/fact';
 import { type Move, simulateMove, simulateNodeLoss } from '../../lib/inspection/facts/simulation';
 import { takeoverObstacles } from '../../lib/inspection/rules/takeover-obstacles';
 import { Deadline } from '../../lib/ocf/deadline';
@@ -20,12 +21,14 @@ import {
   extraAddress,
   failCount,
   location,
+  lost,
   moveUntil,
   onMn2,
   order,
   placeOf,
   property,
   replace,
+  resourceDefault,
   resources,
   result,
   rule,
@@ -40,8 +43,8 @@ setFileTimeout(0);
 
 const pair = runningCluster();
 
-/** The obstacles that the product reports for a node, after a failure or for a move. */
-async function obstacles(text: string, node = 'mn2', move?: Move) {
+/** The cluster, and the product's forecast for a failure or for a move. */
+async function forecastOf(text: string, move?: Move) {
   writeFileSync(cibFile, text);
   const deadline = Deadline.in(600_000);
   const [cib, situation] = await Promise.all([queryCib({ cibFile }), readClusterStatus({ cibFile })]);
@@ -50,6 +53,12 @@ async function obstacles(text: string, node = 'mn2', move?: Move) {
     ? simulateMove(cluster, move, deadline)
     : simulateNodeLoss(cluster, deadline, Promise.resolve({ known: {} })));
   if (!forecast) throw new Error('the management node does not run');
+  return { cluster, forecast };
+}
+
+/** The obstacles that the product reports for a node. */
+async function obstacles(text: string, node = 'mn2', move?: Move) {
+  const { cluster, forecast } = await forecastOf(text, move);
   return takeoverObstacles(cluster, forecast, node);
 }
 
@@ -187,6 +196,58 @@ test('a planned move is simulated as that move', async (t) => {
     { evidence: /move away again at once: mn1 is preferred to mn2 by the constraint home/, isOverridable: true },
   ]);
   t.equal(await verdict(preferred, 'mn2', { ...there, isHeld: true }), 'ready', 'a drill holds it there');
+});
+
+const follower = colocation('with', 'lustre', 'g-xcat');
+const stickyFollower = all(resourceDefault('resource-stickiness', 'INFINITY'), follower);
+const sticky: Record<string, Edit> = {
+  'as the default, with a colocated resource': stickyFollower,
+  'on a colocated resource': all(setting('lustre', 'resource-stickiness', 'INFINITY'), follower),
+  'on a resource that the group follows': all(
+    setting('lustre', 'resource-stickiness', 'INFINITY'),
+    colocation('with', 'g-xcat', 'lustre'),
+  ),
+  'on a member of the group': setting('xcat-db', 'resource-stickiness', 'INFINITY'),
+};
+
+test('infinite stickiness prevents neither a failover nor a move', async (t) => {
+  for (const [name, edit] of Object.entries(sticky)) {
+    for (const move of [undefined, { from: 'mn1' }, { to: ['mn2'] }, { to: ['mn2'], isHeld: true }])
+      t.equal(await verdict(edit(pair), 'mn2', move), 'ready', `${name}: ${JSON.stringify(move)}`);
+  }
+});
+
+test('a move to a node bans the former one only if a preference is not enough', async (t) => {
+  const preference = location('move', 'g-xcat', 'INFINITY');
+  for (const [name, edit] of Object.entries({ ...sticky, finite: follower, 'on nothing': all() })) {
+    const { forecast } = await forecastOf(edit(pair), { to: ['mn2'] });
+    const isEnough = placeOf(settled(all(edit, preference)(pair))) === 'mn2';
+    t.equal(valueIfKnown(forecast.outcomeOn('mn2'))?.sticksTo, isEnough ? undefined : 'mn1', name);
+  }
+});
+
+test('with infinite stickiness, a constraint that prevents a move is named, and the colocation is not', async (t) => {
+  const cases: [Edit, RegExp][] = [
+    [ban('xcat-network'), /^mn2 is banned by the constraint ban \(for xcat-network\)[^\n]*$/],
+    [ban('lustre'), /^mn2 is banned by the constraint ban \(for lustre; see also with\)[^\n]*$/],
+    [location('home', 'g-xcat', 'INFINITY', 'mn1'), /^mn1 is preferred to mn2 by the constraint home[^\n]*$/],
+  ];
+  for (const [edit, cause] of cases) {
+    for (const isHeld of [false, true])
+      t.match(await verdict(all(stickyFollower, edit)(pair), 'mn2', { to: ['mn2'], isHeld }), cause);
+  }
+  t.match(await verdict(all(stickyFollower, ban('g-xcat'))(pair)), /^mn2 is banned by the constraint ban:[^\n]*$/);
+});
+
+test('no node can take over while a third one awaits fencing', async (t) => {
+  const three = runningCluster(['mn1', 'mn2', 'q3']);
+  for (const move of [{ from: 'mn1' }, { to: ['mn2'] }]) {
+    t.equal(await verdict(three, 'mn2', move), 'ready');
+    t.match(await verdict(lost('q3')(three), 'mn2', move), /^q3 has failed and is not yet fenced/);
+    const unfenced = all(lost('q3'), property('stonith-enabled', 'false'));
+    t.equal(await verdict(unfenced(three), 'mn2', move), 'ready', 'without fencing, the cluster waits for none');
+  }
+  t.match(await verdict(lost('q3')(three)), /^q3 has failed and is not yet fenced/, 'nor after a failure');
 });
 
 test('a promotion score that is still low after a synchronisation is named', async (t) => {

@@ -11,47 +11,68 @@ import type { Cib } from '../../pacemaker/cib';
 
 // The cluster moves the group by a constraint, which has to be cleared afterwards: one that stays keeps the group from failing over.
 
-/** The constraint expires after this time, in case the process that set it is killed before clearing it. */
-const lifetime = 'PT1H';
-const lifetimeSeconds = 3600;
+/** A constraint expires after this time, in case the process that set it is killed before clearing it. */
+const lifetimes = {
+  usual: { text: 'PT1H', seconds: 3600 },
+  brief: { text: 'PT5M', seconds: 300 },
+} as const;
 const askMs = 30_000;
 const clearMs = 60_000;
 /** CRM_EX_EXISTS: the resource is already on that node. */
 const alreadyThere = 108;
 
 /**
- * The run state entry that records a move constraint before it is set. A later run uses it to tell a constraint left by a killed run on
- * this node from somebody else's, which it must not clear. The entry is lost at a reboot. Keep the name: running clusters have it under
- * /run.
+ * The run state entries that record a preference and a ban before they are set. A later run uses them to tell a constraint left by a killed
+ * run on this node from somebody else's, which it must not clear. They are lost at a reboot. Keep the names: running clusters have them
+ * under /run, and earlier releases used the first for both.
  */
-const note = 'failover-wish';
+const notes = { to: 'failover-wish', from: 'failover-ban' } as const;
 
 /** Allows for clock skew between the nodes and for the cluster's response time. */
 const toleranceSeconds = 120;
 
 /** A move constraint that xcatha-failover sets on this node. */
-export type RequestedMove = Pick<MoveConstraint, 'resource' | 'way' | 'node'>;
+export interface RequestedMove extends Pick<MoveConstraint, 'resource' | 'way' | 'node'> {
+  /** It is needed only until the group has left its node. */
+  readonly isBrief?: boolean;
+}
 
 interface Noted extends RequestedMove {
   /** The time of the request, in seconds since 1970. */
   readonly asked: number;
 }
 
+function lifetimeOf({ isBrief }: RequestedMove) {
+  return isBrief ? lifetimes.brief : lifetimes.usual;
+}
+
+/** How long the constraint stays in effect if nobody clears it. */
+export function lifetimeSeconds(move: RequestedMove): number {
+  return lifetimeOf(move).seconds;
+}
+
 /** Notes that this constraint is about to be set. Throws system errors. */
-export function recordConstraint({ resource, way, node }: RequestedMove, now: number): void {
-  storeState(note, { resource, way, node, asked: now } satisfies Noted);
+export function recordConstraint(move: RequestedMove, now: number): void {
+  storeState(notes[move.way], { ...move, asked: now } satisfies Noted);
+}
+
+function recordedConstraints(): Noted[] {
+  return Object.values(notes).flatMap((note) => (loadState(note) as Noted | undefined) ?? []);
 }
 
 /** Whether a run on this node may have set a constraint that it has not cleared. */
 export function hasRecordedConstraint(): boolean {
-  return loadState(note) !== undefined;
+  return recordedConstraints().length > 0;
 }
 
 /** Whether this constraint was left by a killed run on this node. The expiry time tells it from a later one for the same move. */
 function isLeftHere(constraint: MoveConstraint): boolean {
-  const noted = loadState(note) as Noted | undefined;
-  if (noted === undefined || constraint.ends === undefined || !isSameMove(noted, constraint)) return false;
-  return Math.abs(constraint.ends - lifetimeSeconds - noted.asked) <= toleranceSeconds;
+  const { ends } = constraint;
+  if (ends === undefined) return false;
+  return recordedConstraints().some(
+    (noted) =>
+      isSameMove(noted, constraint) && Math.abs(ends - lifetimeSeconds(noted) - noted.asked) <= toleranceSeconds,
+  );
 }
 
 /** The move constraints in the CIB. */
@@ -76,9 +97,10 @@ export function refuseMoveConflict([other]: readonly MoveConstraint[]): void {
 }
 
 /** The command that moves the group to a node, or bans it from there. */
-export function moveCommand({ resource, way, node }: RequestedMove): string[] {
+export function moveCommand(move: RequestedMove): string[] {
+  const { resource, way, node } = move;
   const action = way === 'to' ? '--move' : '--ban';
-  return ['crm_resource', action, '--resource', resource, '--node', node, '--lifetime', lifetime];
+  return ['crm_resource', action, '--resource', resource, '--node', node, '--lifetime', lifetimeOf(move).text];
 }
 
 /**
@@ -93,7 +115,7 @@ export async function requestMove(own: RequestedMove): Promise<void> {
   const result = await runTool(program, args, {}, { timeoutMs: askMs });
   if (result.code === 0) return;
   if (result.code === alreadyThere) {
-    dropState(note);
+    dropState(notes[own.way]);
     throw alreadyOnNodeFailure(own.node);
   }
   await clearMove(own); // the constraint may have been set although the command failed
@@ -134,7 +156,7 @@ export async function clearMove(own: RequestedMove): Promise<void> {
     await clearConstraint(own, access);
     const left = moveConstraints(await queryCib(access)).find((constraint) => isSameMove(constraint, own));
     if (left) throw new Error(`${left.id} is still there`);
-    dropState(note);
+    dropState(notes[own.way]);
   } catch (error) {
     const advice = [`${groupId} cannot fail over until you run`, { command: clearCommand(own).join(' ') }];
     throw toFailure('constraint-stays', problem(`the move constraint was not cleared (${errorText(error)})`, advice));

@@ -34,6 +34,7 @@ import { requireFreeSpace } from './free-space';
 import { failedStopsAndFencing, newFailures, requireNoFailedStop } from './incidents';
 import { requireTargetPackages } from './missing-services';
 import type { FailoverAction, FailoverIo, FailoverOptions, FailoverPlan } from './plan';
+import { banUntilMoved, stickinessBan } from './stickiness';
 
 const silenceMs = 30_000;
 const progressMs = 5000;
@@ -77,11 +78,14 @@ export async function planWithPacemaker(
   if (!force) await requireFreeSpace(failoverState, deadline);
   const unchecked = force ? [] : await requireTargetPackages(targets, failoverState, dryRun, deadline);
   const requestedMove: RequestedMove = { resource: groupId, way: direction === 'activate' ? 'to' : 'from', node };
-  const plan = [...cleared, moveCommand(requestedMove).join(' '), clearCommand(requestedMove).join(' ')];
+  const ban = direction === 'activate' ? stickinessBan(forecast, node) : undefined;
+  const ofBan = ban ? [moveCommand(ban), clearCommand(ban)] : [];
+  const commands = [moveCommand(requestedMove), ...ofBan, clearCommand(requestedMove)];
+  const plan = [...cleared, ...commands.map((words) => words.join(' '))];
   const go = async (work: FailoverIo) => {
     for (const target of unchecked) work.show.say(`${target} does not report its packages: it may lack a service`);
     await clearLeftovers(work);
-    const now = await move(failoverState, requestedMove, targets, work);
+    const now = await move(failoverState, requestedMove, ban, targets, work);
     const findings = now.units.length > 0 ? unitFindings({ cib: failoverState.cib, situation: now }) : [];
     for (const finding of findings) work.show.warn(finding);
     requireNoFailedStop(situation, now);
@@ -103,6 +107,7 @@ export async function planWithPacemaker(
 async function move(
   failoverState: FailoverState,
   requestedMove: RequestedMove,
+  ban: RequestedMove | undefined,
   targets: readonly string[],
   work: FailoverIo,
 ) {
@@ -116,6 +121,7 @@ async function move(
     try {
       await requireNoConcurrentMove(requestedMove);
       return await stage(2, `${targets.join(' or ')} takes over`, async () => {
+        if (ban) await banUntilMoved(ban, requestedMove.node, stop);
         const now = await waitWithProgress(work);
         if (now.activeNode !== undefined && targets.includes(now.activeNode)) return now;
         throw await moveFailure(failoverState, now, requestedMove, targets);

@@ -30,6 +30,15 @@ export async function queryCluster(access: ClusterAccess & { readonly deadline: 
   return { cib, node, clusterNodes: clusterNodes(cib), situation, replications };
 }
 
+/**
+ * The nodes that are meant to run the management node, as far as the CIB tells. Of more than two, one that is not set up may be there only
+ * for quorum or for other resources.
+ */
+export function hostsInCib({ cib, clusterNodes }: Pick<Cluster, 'cib' | 'clusterNodes'>): readonly string[] {
+  if (clusterNodes.length <= 2) return clusterNodes;
+  return clusterNodes.filter((node) => !findConstraint(cib, `${locationPrefix}${node}`));
+}
+
 /** The nodes that are meant to take over. None unless the group runs. */
 export function passiveNodes({ cib, clusterNodes, situation: { activeNode } }: Cluster): string[] {
   if (activeNode === undefined) return [];

@@ -8,7 +8,7 @@ import type { Finding } from '../../findings/finding';
 import { readLocalFile } from '../../host/files/local-file';
 import type { Deadline } from '../../ocf/deadline';
 import { tryCall } from '../../ocf/failure';
-import { allNodes, findConstraint, findResource, isDisabled } from '../../pacemaker/cib';
+import { allNodes, descendants, findConstraint, findResource, isDisabled } from '../../pacemaker/cib';
 import { corosyncConf } from '../../pacemaker/corosync';
 import type { PropertiesById } from '../../pacemaker/fencing/devices';
 import { type Scenario, simulate } from '../../pacemaker/scheduler';
@@ -24,6 +24,8 @@ export interface SimulationResult {
   readonly missing: readonly string[];
   /** They would start there, and leave again when the move's constraint is cleared. */
   readonly leavesAgain?: boolean;
+  /** The node on which stickiness holds the group against any preference. The result is that of a move with a ban from there. */
+  readonly sticksTo?: string;
   /** Why resources are missing. Empty if that is not known. */
   readonly causes: readonly Finding[];
   /** All resources of the cluster afterwards. */
@@ -75,7 +77,9 @@ export async function simulateMove(cluster: Cluster, move: Move, deadline: Deadl
   if ('from' in move)
     return { outcomeOn: await outcomesWithout(cluster, move.from, trial(move.from, '-INFINITY'), deadline) };
   return {
-    outcomeOn: await outcomesOn(cluster, move.to, (node) => outcome(cluster, node, trial(node, 'INFINITY'), deadline)),
+    outcomeOn: await outcomesOn(cluster, move.to, (node) =>
+      outcomeOfPreferring(cluster, node, trial(node, 'INFINITY'), deadline),
+    ),
   };
 }
 
@@ -114,8 +118,44 @@ function outcomesWithout(cluster: Cluster, former: string, trial: Trial, deadlin
   });
 }
 
+/**
+ * The outcome of a trial that prefers a node. Stickiness of the group, or of a resource that is colocated with it, may add up to INFINITY,
+ * and at equal scores nothing moves. A ban overcomes that, but is tried only if nothing else is in the way: it would override more.
+ */
+async function outcomeOfPreferring(
+  cluster: Cluster,
+  node: string,
+  trial: Trial,
+  deadline: Deadline,
+): Promise<SimulationResult> {
+  const preferred = await play(cluster, node, trial, deadline);
+  const former = cluster.situation.resources.flatMap(({ nodes }) => nodes).find((other) => other !== node);
+  if (preferred.missing.length === 0 || preferred.leavesAgain || former === undefined)
+    return withCauses(preferred, cluster, node, trial, deadline);
+
+  const stickiness = descendants(cluster.cib.configuration, 'nvpair').filter(
+    ({ attributes }) => attributes.name === 'resource-stickiness',
+  );
+  const removed = [...(trial.removed ?? []), ...stickiness];
+  const withoutStickiness = await outcome(cluster, node, { ...trial, removed, isCleared: false }, deadline);
+  if (withoutStickiness.missing.length > 0) return withoutStickiness;
+
+  const added = [...(trial.added ?? []), { rsc: groupId, node: former, score: '-INFINITY' }];
+  return { ...(await outcome(cluster, node, { ...trial, added }, deadline)), sticksTo: former };
+}
+
 async function outcome(cluster: Cluster, node: string, trial: Trial, deadline: Deadline): Promise<SimulationResult> {
-  const found = await play(cluster, node, trial, deadline);
+  return withCauses(await play(cluster, node, trial, deadline), cluster, node, trial, deadline);
+}
+
+/** Adds to the result of a trial why resources are missing. */
+async function withCauses(
+  found: Omit<SimulationResult, 'causes'>,
+  cluster: Cluster,
+  node: string,
+  trial: Trial,
+  deadline: Deadline,
+): Promise<SimulationResult> {
   if (found.missing.length === 0) return { ...found, causes: [] };
   // The verdict does not depend on the causes, so the search for them gets only half of the time.
   const limit = deadline.within(deadline.remaining() / 2);

@@ -5,7 +5,7 @@ import { remedy } from '../../findings/remedy';
 import { fencingSetting } from '../../pacemaker/cib';
 import { readFencing } from '../../pacemaker/fencing/topology';
 import { type Fact, valueIfKnown } from '../fact';
-import type { Cluster } from '../facts/cluster';
+import { type Cluster, hostsInCib } from '../facts/cluster';
 import type { StartForecast } from '../facts/start-forecast';
 import { notSetUpFinding, type PossibleCause } from './placement-causes';
 import { onlineReplicaFindings } from './replication';
@@ -31,7 +31,7 @@ export function isStoppedByFailures(cluster: Cluster, forecast: Forecast): boole
 /** The reasons other than those failed actions. None if the scheduler was not asked. */
 export function startObstacles(cluster: Cluster, forecast: Forecast): Finding[] {
   if (!forecast || isBannedEverywhere(cluster.cib)) return [];
-  const ofNodes = cluster.clusterNodes.map((node) => nodeObstacle(cluster, node));
+  const ofNodes = hostsInCib(cluster).map((node) => nodeObstacle(cluster, node));
   const unfit = ofNodes.filter((finding) => finding !== undefined);
   if (unfit.length === ofNodes.length) return unfit;
   if (!('known' in forecast)) return [...unfit, simulationFailure(cluster, 'any node', forecast.why)];

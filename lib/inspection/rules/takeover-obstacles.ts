@@ -9,7 +9,7 @@ import { type Cib, clusterNodes, clusterProperty, fencingSetting, isFalse, isTru
 import { corosyncValues } from '../../pacemaker/corosync';
 import { isReleaseBefore, releaseNumber } from '../../pacemaker/release';
 import { type Fact, valueIfKnown } from '../fact';
-import type { Cluster } from '../facts/cluster';
+import { type Cluster, hostsInCib } from '../facts/cluster';
 import type { Simulation, SimulationResult } from '../facts/simulation';
 import { promotionObstacles } from './fence-peer';
 import { fencingFindings, ignoresQuorum, votesFinding } from './node-loss';
@@ -42,8 +42,12 @@ export function takeoverObstacles(cluster: Cluster, forecast: Simulation, node: 
     ({ reason }) => exitReasonObstacle(idOfReason(reason), reason) ?? [],
   );
   if (state || notSetUp) return general;
-  // The scheduler does not know the state of a copy. What it makes of these causes would only repeat them.
-  const known = [...general, ...copyObstacles(cluster, node)];
+  // The scheduler assumes that fencing succeeds, and does not know the state of a copy. What it makes of these causes would only repeat them.
+  const known = [
+    ...general,
+    ...reportedBy('cluster-nodes', restartObstacles(cluster)),
+    ...copyObstacles(cluster, node),
+  ];
   const outcome = forecast.outcomeOn(node);
   const placement = [...(known.length > 0 ? known : placementObstacles(cluster, outcome, node)), ...unstartable];
   const { loss } = forecast;
@@ -114,8 +118,11 @@ function placementObstacles(cluster: Cluster, outcome: Fact<SimulationResult>, n
 
 /** The other nodes that can take over from a node, and why the rest cannot. */
 export function failoverTargets(cluster: Cluster, node: string, obstaclesOf: (other: string) => readonly Obstacle[]) {
-  const others = cluster.clusterNodes.filter((name) => name !== node);
-  const alone = problem('the cluster has only this node', 'add a second one');
+  const others = hostsInCib(cluster).filter((name) => name !== node);
+  const alone =
+    cluster.clusterNodes.length > 1
+      ? problem('no other node is set up', 'run xcatha-setup on the second management host')
+      : problem('the cluster has only this node', 'add a second one');
   return {
     fit: others.filter((name) => obstaclesOf(name).length === 0),
     why: others.length === 0 ? alone : mergeFindings(...others.flatMap(obstaclesOf)),
@@ -172,6 +179,19 @@ function noQuorumFinding({ cib, situation }: GroupState, corosync: string | unde
     'this part of the cluster has no quorum, so it starts nothing',
     remedy`start ${names}, or repair the network; to see its links: ${{ command: 'corosync-cfgtool -s' }}; or continue without ${names} (${effect}): ${{ command }}`,
   );
+}
+
+/** The nodes that await fencing. Until it succeeds, Pacemaker stops resources when it is asked to, but starts none on any node. */
+export function awaitingFencing({ situation }: Pick<Cluster, 'situation'>): NodeStatus[] {
+  return situation.fencingEnabled ? situation.nodes.filter(({ unclean }) => unclean) : [];
+}
+
+/** Why resources of the management node that run on a healthy node would stay down if they were stopped now. None if there are no such resources. */
+export function restartObstacles({ situation }: Pick<Cluster, 'situation'>): Finding[] {
+  const unfenced = awaitingFencing({ situation });
+  const isHealthy = (node: string) => !unfenced.some(({ name }) => name === node);
+  if (!situation.resources.some(({ nodes }) => nodes.some(isHealthy))) return [];
+  return unfenced.flatMap((node) => nodeFinding(node.name, node) ?? []);
 }
 
 /** An unmanaged group is an outage if its node has left the cluster. */

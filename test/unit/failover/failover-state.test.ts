@@ -96,6 +96,43 @@ test("a move that the cluster's state prevents is refused before anything change
   t.equal(await failureOf(() => targets(cutOff, 'deactivate')), 'no-quorum');
 });
 
+const withFencing = (text: string) => text.replace('stonith-enabled="false"', 'stonith-enabled="true"');
+
+/** Adds a third node to the output of crm_mon, which has failed and is not yet fenced. */
+const withLostMember = (text: string) =>
+  withFencing(text).replace(
+    '</nodes>',
+    '<node name="q3" id="3" online="false" unclean="true" expected_up="true" type="member"/>$&',
+  );
+
+test('a running management node is not moved while any node awaits fencing, even by force', async (t) => {
+  const [here, there] = [
+    await situation({ status: withLostMember }),
+    await situation({ status: withLostMember, node: 'mn2' }),
+  ];
+  const message = /q3 has failed and is not yet fenced.*stonith_admin --confirm q3/;
+  t.match(await failureFrom(() => targets(here, 'deactivate', {}, true)), { id: 'no-other-node', message });
+  t.match(await failureFrom(() => targets(there, 'activate', {}, true)), { id: 'node-unfit', message });
+});
+
+test('--activate is accepted if it is the active node that awaits fencing', async (t) => {
+  const status = (text: string) =>
+    withFencing(text).replace(/(name="mn1".*?)online="true"(.*?)unclean="false"/, '$1online="false"$2unclean="true"');
+  t.same(targets(await situation({ status, node: 'mn2' }), 'activate'), ['mn2']);
+});
+
+test('a refused move does not advise setting up a third member', async (t) => {
+  const status = (text: string) => text.replace(/(name="mn2".*?)standby="false"/, '$1standby="true"');
+  const refusal = async (...banned: string[]) => {
+    const constraints = banned.map((node) => location(`g-xcat-not-on-${node}`, node, '-INFINITY')).join('');
+    const found = { ...(await situation({ status, constraints })), clusterNodes: ['mn1', 'mn2', 'q3'] };
+    return (await failureFrom(() => targets(found, 'deactivate'))).message;
+  };
+  t.match(await refusal('q3'), 'mn2 is in standby');
+  t.notMatch(await refusal('q3'), 'q3');
+  t.match(await refusal('mn2', 'q3'), /no other node is set up: run xcatha-setup on the second management host$/);
+});
+
 test('a move that the scheduler would not complete is refused, and a forced one only if nothing would start', async (t) => {
   const [here, there] = [await situation(), await situation({ node: 'mn2' })];
   const missing = ['xcat-network'];
@@ -227,6 +264,14 @@ test('a move constraint is left over if it has expired or if a killed command on
   t.equal((await situation({ constraints: later })).others.length, 1, 'created later by another command');
   const stays = location('cli-ban-g-xcat-on-mn1', 'mn1', '-INFINITY');
   t.equal((await situation({ constraints: stays })).others.length, 1, "an administrator's permanent ban");
+});
+
+test('a killed move that had set both a preference and a ban leaves both over', async (t) => {
+  process.env.HA_RSCTMP = t.testdir({});
+  recordConstraint({ resource: 'g-xcat', way: 'to', node: 'mn2' }, now - 60);
+  recordConstraint({ resource: 'g-xcat', way: 'from', node: 'mn1', isBrief: true }, now - 60);
+  const constraints = withEnd('prefer', 'mn2', '2026-11-25 12:59:00Z') + withEnd('ban', 'mn1', '2026-11-25 12:04:00Z');
+  t.match((await situation({ constraints })).leftovers, [{ node: 'mn2' }, { node: 'mn1' }]);
 });
 
 test('--activate is refused on a node that already runs part of the group', async (t) => {

@@ -30,7 +30,7 @@ export async function cleanUpAfterDrill(log: (line: string) => void): Promise<vo
   // The command that sets the constraint outlives a drill that is killed.
   const hasEnded = (): boolean =>
     lockHolder(lockFile) === undefined &&
-    findProcesses((words) => words.startsWith('crm_resource --move')).length === 0;
+    findProcesses((words) => /^crm_resource --(move|ban) /.test(words)).length === 0;
   await waitUntil(hasEnded, Deadline.in(Number.POSITIVE_INFINITY), 1000);
   if (!hasRecordedConstraint()) return;
   await withFailoverLock(async () => {

@@ -16,6 +16,7 @@ import { clearConstraint, clearMove, type RequestedMove, requestMove, requireNoC
 import { requireNoFailedStop } from '../incidents';
 import type { FailoverIo } from '../plan';
 import { waitForRequests } from '../running-requests';
+import { banUntilMoved, stickinessBan } from '../stickiness';
 import { moveFailure, waitUntilSettled, waitWithProgress } from '../with-pacemaker';
 import { startCleanupUnit } from './cleanup-unit';
 import { servicesToTest, type UntestedService } from './coverage';
@@ -64,7 +65,8 @@ export function stepTitles({ home, passive, ip }: DrillPlan): Record<StepId, str
 
 /**
  * Moves the management node to the passive node and back, and tests its services on both. It also moves back if that node has failed,
- * but not after an interruption. Both moves prefer a node and ban none, so the group can fail over at any moment.
+ * but not after an interruption. Both moves prefer a node, so the group can fail over at any moment. Only against infinite stickiness do
+ * they ban a node, until the group has left it.
  */
 export class Drill {
   private readonly steps: Step[] = [];
@@ -88,7 +90,7 @@ export class Drill {
 
   /** @throws Failure as startCleanupUnit and requestMove, before anything has moved. */
   async run(): Promise<DrillReport> {
-    const { found, home, passive, readiness } = this.plan;
+    const { found, home, passive, ban, readiness } = this.plan;
     const { stop } = this.work;
     await startCleanupUnit();
     await this.readSite();
@@ -100,7 +102,7 @@ export class Drill {
     const away = moveTo(passive);
     await requestMove(away);
     // Keep the constraint during the tests, or a location preference could move the group back too early.
-    if ((await this.step('move', () => this.arrive(away, found.situation))) && !stop.aborted) {
+    if ((await this.step('move', () => this.arrive(away, ban, found.situation))) && !stop.aborted) {
       await this.step('prove', () => this.proveOn(passive));
     }
     const isCleared = await this.step('clear', () => clearMove(away));
@@ -133,8 +135,9 @@ export class Drill {
     return result === 'passed';
   }
 
-  private async arrive(own: RequestedMove, before: ClusterStatus): Promise<void> {
+  private async arrive(own: RequestedMove, ban: RequestedMove | undefined, before: ClusterStatus): Promise<void> {
     await requireNoConcurrentMove(own);
+    if (ban) await banUntilMoved(ban, own.node, this.work.stop);
     const now = await waitWithProgress(this.work);
     if (now.activeNode !== own.node) {
       const failure = await moveFailure(this.plan.found, now, own, [own.node]);
@@ -152,11 +155,13 @@ export class Drill {
       await waitForRequests({ stops }, this.waitMs, false, (line) => show.say(line));
     }
     let obstacles: Finding[] = [];
+    let ban: RequestedMove | undefined;
     const isFit = async (): Promise<boolean> => {
       const deadline = Deadline.in(queryMs);
       const cluster = await queryCluster({ deadline });
       const forecast = await simulateMove(cluster, { to: [home], isHeld: true }, deadline);
       obstacles = takeoverObstacles(cluster, forecast, home).filter(({ isOverridable }) => !isOverridable);
+      ban = stickinessBan(forecast, home);
       if (obstacles[0]) show.progress(`waiting, because ${obstacles[0].evidence}`);
       return obstacles.length === 0 || stop.aborted;
     };
@@ -166,7 +171,7 @@ export class Drill {
     const back = moveTo(home);
     const before = await readClusterStatus();
     await requestMove(back);
-    await this.arrive(back, before).finally(() => clearMove(back));
+    await this.arrive(back, ban, before).finally(() => clearMove(back));
   }
 
   private async proveOn(node: string): Promise<void> {

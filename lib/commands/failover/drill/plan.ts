@@ -15,9 +15,11 @@ import { type Requirements, readRequirements } from '../../../readiness/requirem
 import { readinessText, withoutFailedDrill } from '../../../readiness/verdict';
 import { type ServiceName, serviceNames } from '../../../resources/services/catalogue';
 import { managedServices } from '../../../resources/services/required/managed-services';
+import type { RequestedMove } from '../constraint';
 import { type FailoverState, readFailoverState, requireTargetNodes } from '../failover-state';
 import { requireFreeSpace } from '../free-space';
 import type { FailoverOptions } from '../plan';
+import { stickinessBan } from '../stickiness';
 import { answersNtp, servedPorts } from './service-tests';
 
 /** A drill that has passed its preconditions. Nothing has been changed yet. */
@@ -34,6 +36,8 @@ export interface DrillPlan {
   readonly home: string;
   /** The node that is to take over. */
   readonly passive: string;
+  /** Set if stickiness holds the group on the active node against a preference. */
+  readonly ban: RequestedMove | undefined;
   /** The result of the passive node's readiness test, as a sentence. */
   readonly readiness: string;
   /** The node on which the first move stops the services, and whether this command runs there. */
@@ -67,7 +71,7 @@ export async function planDrill({ force, dryRun }: FailoverOptions, isTested: bo
   const ask = dryRun || force || isTested ? readReadiness : retestReadiness;
   const verdicts = await trackWait(`the readiness test of ${tested} (about a minute)`, () => ask(before, deadline));
   const failoverState = await readFailoverState(deadline);
-  const { home, candidates } = await nodesOf(failoverState, force, deadline);
+  const { home, candidates, forecast } = await nodesOf(failoverState, force, deadline);
   const ofCandidates = verdicts.filter(({ node }) => candidates.includes(node)).map(withoutFailedDrill);
   const verdict = ofCandidates.find(({ state }) => state === 'ready') ?? ofCandidates[0];
   const passive = verdict?.node ?? candidates[0] ?? '';
@@ -91,6 +95,7 @@ export async function planDrill({ force, dryRun }: FailoverOptions, isTested: bo
     directory,
     home,
     passive,
+    ban: stickinessBan(forecast, passive),
     readiness,
     stops: { node: home, isHere: home === node },
     extraIps: extraVips.map((extra) => extra.ip).filter(isIPv4),
@@ -102,7 +107,7 @@ export async function planDrill({ force, dryRun }: FailoverOptions, isTested: bo
   };
 }
 
-/** Returns the active node and the possible targets. A drill that is run on a passive node targets that node. */
+/** Returns the active node, the possible targets and the forecast of the move. A drill that is run on a passive node targets that node. */
 async function nodesOf(failoverState: FailoverState, force: boolean | undefined, deadline: Deadline) {
   const home = failoverState.situation.activeNode;
   if (home === undefined) {
@@ -111,7 +116,8 @@ async function nodesOf(failoverState: FailoverState, force: boolean | undefined,
   const isHome = home === failoverState.node;
   const to = isHome ? failoverState.clusterNodes.filter((node) => node !== home) : [failoverState.node];
   const forecast = await simulateMove(failoverState, { to, isHeld: true }, deadline);
-  return { home, candidates: requireTargetNodes(failoverState, isHome ? 'deactivate' : 'activate', forecast, force) };
+  const candidates = requireTargetNodes(failoverState, isHome ? 'deactivate' : 'activate', forecast, force);
+  return { home, candidates, forecast };
 }
 
 /** @throws Failure `services-unknown`. */
