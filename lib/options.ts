@@ -249,7 +249,8 @@ export const optionTable = {
   },
   nodes: {
     flags: '--nodes <names>',
-    setup: 'the cluster nodes that may run the management node; it is banned from all others (default: all)',
+    setup:
+      'the cluster nodes that may run the management node; it is banned from all others (default: those that are set up); give it if the cluster has more than two',
     problem: nodesProblem,
     read: uniqueWords,
     remembered: true,

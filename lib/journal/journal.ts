@@ -46,6 +46,7 @@ export type StepId =
   | 'main-address'
   | 'hosts-entry'
   | 'probes'
+  | 'host-references'
   | 'late-files'
   | 'first-start';
 

@@ -1,3 +1,4 @@
+import { managementHosts, recordedHosts } from '../../xcat/records/management-hosts';
 import type { RemovalContext, SetupContext } from './step';
 
 // Where this node and the others stand in the pair: which are set up, which is active, and where the group may therefore run.
@@ -26,17 +27,42 @@ export function mustRunXcatHere({ mode, journal }: SetupContext): boolean {
   return mode === 'create' && journal.entry('deactivate') === undefined;
 }
 
+/** The members of the cluster that are known to be management hosts. This node is one, and so is the active node even if its record is lost. */
+export function hostNodes(context: SetupContext): string[] {
+  const { node, activeOn, records, clusterNodes, registered, banned, options } = context;
+  // A backup may be older than a host, and a dump has no records.
+  const allowed = options.restore && registered ? clusterNodes.filter((name) => !banned.includes(name)) : [];
+  const joined = [node, activeOn ?? node, ...allowed, ...records.map((record) => record.node)];
+  return managementHosts(clusterNodes, joined, context.nodes);
+}
+
+/** Whether any of several other members may yet become the second host, because --nodes has not named it. */
+export function isSecondHostUnknown(context: SetupContext): boolean {
+  return context.nodes === undefined && context.clusterNodes.length > 2 && hostNodes(context).length < 2;
+}
+
+/** The management hosts, or all members while the second host is unknown. */
+export function possibleHosts(context: SetupContext): readonly string[] {
+  return isSecondHostUnknown(context) ? context.clusterNodes : hostNodes(context);
+}
+
+/** Whether the set-ups of the other nodes have taken this one for a management host, and so have provided for it. */
+export function wasExpected({ node, clusterNodes, records }: SetupContext): boolean {
+  const others = records.filter((record) => record.node !== node);
+  return recordedHosts(clusterNodes, others).includes(node);
+}
+
 /** The nodes that are to be set up, and have not been; this node counts as joined. */
-export function nodesNotSetUp({ nodes, clusterNodes, records, node }: SetupContext): string[] {
-  const joined = [node, ...records.map((record) => record.node)];
-  return (nodes ?? clusterNodes).filter((name) => !joined.includes(name));
+export function nodesNotSetUp(context: SetupContext): string[] {
+  const joined = [context.node, ...context.records.map((record) => record.node)];
+  return possibleHosts(context).filter((name) => !joined.includes(name));
 }
 
 /** The nodes that the group may run on after this run. The active node is one of them even if its record is lost. */
 export function allowedNodes(context: SetupContext): string[] {
   if (isAwaitingNodes(context)) return [];
   const missing = nodesNotSetUp(context).filter((name) => name !== context.activeOn);
-  return (context.nodes ?? context.clusterNodes).filter((name) => !missing.includes(name));
+  return hostNodes(context).filter((name) => !missing.includes(name));
 }
 
 /** Whether the group may run on no node yet. */

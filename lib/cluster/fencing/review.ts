@@ -41,10 +41,28 @@ export async function reviewFencing(
   deadline: Deadline,
 ): Promise<Message[]> {
   const { ip, directory, fencing, nodes, unlisted } = options;
-  const { fences } = await examineFencing(cib, { fences: requested, noFencing: !fencing, nodes, unlisted });
+  const { existing, fences } = await examineFencing(cib, { fences: requested, noFencing: !fencing, nodes, unlisted });
   const added = fences.filter(({ node }) => !findResource(cib, fenceId(node)));
   await requireStorableDevices(added, { ip, directory }, { deadline });
-  return [...(options.fences ?? []).flatMap(exposedSecretWarnings), ...fencingWarnings(cib, fences)];
+  const members = fencing ? clusterNodes(cib).filter((node) => !unlisted?.includes(node)) : [];
+  return [
+    ...(options.fences ?? []).flatMap(exposedSecretWarnings),
+    ...fencingWarnings(cib, fences),
+    ...gapWarnings(plannedFencing(existing, fences), members, readLocalFile(corosyncConf) ?? ''),
+  ];
+}
+
+/** Warns of members that cannot be fenced. That holds up the cluster even if they never run the group. */
+export function gapWarnings(planned: Fencing, members: readonly string[], corosync: string): Message[] {
+  return members.flatMap((node) => {
+    const gap = fencingGap(planned, node, corosync);
+    // Pacemaker goes on after storage fencing.
+    if (!gap || gap.isStorageOnly) return [];
+    return warning(
+      `${gap.evidence}, so while ${node} is lost, the management node can neither restart nor move`,
+      gap.remedy,
+    );
+  });
 }
 
 /**

@@ -1,4 +1,9 @@
-import { isAwaitingNodes, nodesNotSetUp, outdatedNodesText } from '../../changes/runner/membership';
+import {
+  isAwaitingNodes,
+  isSecondHostUnknown,
+  nodesNotSetUp,
+  outdatedNodesText,
+} from '../../changes/runner/membership';
 import { Refusal, XcatMissing } from '../../changes/runner/refusal';
 import { hasWork, performPlan } from '../../changes/runner/runner';
 import { attachmentPaths, type PreparationStep, StepPlan } from '../../changes/runner/step';
@@ -122,7 +127,7 @@ function nodeRoleText({ node, mode, records, options, isNew }: PreparedSetup['co
 
 /** What the administrator does next. */
 function nextSteps({ context }: PreparedSetup): Remedy {
-  const names = nodesNotSetUp(context).join(', ');
+  const names = isSecondHostUnknown(context) ? 'the second management host' : nodesNotSetUp(context).join(', ');
   if (context.options.restore && context.registered) {
     const watch = remedy`the cluster starts the management node; watch it with ${{ command: 'xcatha-setup status' }}`;
     return [watch, names && `then run xcatha-setup on ${names}`];

@@ -4,6 +4,8 @@ import { shellWord } from '../../host/programs/shell-word';
 import { findJobFiles } from '../../inspection/facts/host';
 import { Deadline } from '../../ocf/deadline';
 import { certificateFacts } from '../../xcat/certificates';
+import { readTable } from '../../xcat/client';
+import { untrustedNames } from '../../xcat/tables';
 
 /** The job is two words, which echo joins, so that the command can be printed on short lines. */
 const dumpJob = `echo '0 3 * * * root umask 077 && . /etc/profile.d/xcat.sh &&' 'dumpxCATdb -p /var/backups/xcat-tables' >/etc/cron.d/xcat-single-host`;
@@ -27,6 +29,15 @@ export async function manualCleanupWarnings(context: RemovalContext): Promise<Fi
   return [
     ...ofJobs,
     warning('xcatha-setup backup works only on a pair, so the site will have no backup', dump),
-    ...others.map((node) => warning(`xCAT's policy table still trusts ${node}`, trustAdvice(node))),
+    ...(await trustedAmong(others)).map((node) =>
+      warning(`xCAT's policy table still trusts ${node}`, trustAdvice(node)),
+    ),
   ];
+}
+
+/** Those of the nodes that have a policy rule, or all of them if xcatd does not answer. */
+async function trustedAmong(nodes: readonly string[]): Promise<string[]> {
+  const policy = await readTable('policy', Deadline.in(30_000)).catch(() => undefined);
+  const untrusted = policy ? untrustedNames(policy, nodes) : [];
+  return nodes.filter((node) => !untrusted.includes(node));
 }

@@ -72,6 +72,8 @@ export async function examineCluster(
   if (options.after !== undefined) resolveStorage(options.after, cib, parameters ? undefined : options.directory);
   const fenced = fences.map(({ node }) => node);
   refuseProblems(nodeNamesProblem(options, fenced, cluster), unsafeRepairProblem(cib, nodeRunningGroup(cluster)));
+  // Which of more than two members are management hosts is in the shared directory. The registration requires devices for those.
+  const nodes = options.nodes ?? (parameters && cluster.clusterNodes.length > 2 ? [cluster.node] : undefined);
   return {
     cluster,
     ofCluster: {
@@ -85,6 +87,6 @@ export async function examineCluster(
     },
     findings: [release, ...safety],
     addsLaterResources: [network.name, ...(fences.length > 0 ? [arbiterId] : [])].some((id) => !findResource(cib, id)),
-    fencingWarnings: await reviewFencing(cib, fences, { ...options, unlisted }, deadline),
+    fencingWarnings: await reviewFencing(cib, fences, { ...options, nodes, unlisted }, deadline),
   };
 }

@@ -13,6 +13,7 @@ import { databaseStep } from './steps/database';
 import { interfaceNamesStep } from './steps/interfaces';
 import { joinDataSetStep, leaveDataSetStep } from './steps/join';
 import { mergeLocalWritesStep } from './steps/merge-writes';
+import { hostReferencesStep } from './steps/new-host';
 import { policyStep } from './steps/policy';
 import { firstStartStep, refreshProbesStep, registerStep, removeGroupStep } from './steps/register';
 import { admitHostStep, removeFormerNodesStep } from './steps/replacement';
@@ -53,6 +54,7 @@ export const setupPlan: readonly Step[] = [
   refreshProbesStep,
   firstStartStep,
   mergeLocalWritesStep,
+  hostReferencesStep,
 ];
 
 /**

@@ -65,6 +65,7 @@ import { firewallWarnings } from '../../readiness/firewall';
 import { refuseMysql } from '../../resources/database/mariadb/server';
 import { notInstalledReason } from '../../xcat/installation';
 import { configuredSharedPaths, standardPaths } from '../../xcat/layout';
+import { managementHosts } from '../../xcat/records/management-hosts';
 import type { NodeAddress, NodeRecord } from '../../xcat/records/node-record';
 import { type ExaminedCluster, examineCluster } from './cluster-preflight';
 import { databasePassword } from './database-preflight';
@@ -322,7 +323,7 @@ async function hostOnlyFacts(
   virtual: readonly [VirtualAddress, ...VirtualAddress[]],
   resolved: ResolvedOptions,
 ) {
-  const nodes = resolved.nodes ?? cluster.clusterNodes;
+  const nodes = managementHosts(cluster.clusterNodes, [cluster.node], resolved.nodes);
   return {
     hostFiles: await site.hostFiles(),
     hostCredentials: await site.hostCredentials(),

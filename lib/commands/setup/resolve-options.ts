@@ -7,6 +7,7 @@ import { changeAddressAdvice, removeFirstAdvice } from '../../inspection/rules/n
 import { Journal } from '../../journal/journal';
 import type { OptionName, Options, ResolvedOptions, SetupOptions } from '../../options';
 import { queryCib } from '../../pacemaker/access';
+import { latestNodeList } from '../../xcat/records/management-hosts';
 import type { NodeRecord } from '../../xcat/records/node-record';
 import { optionKey, optionRowsHaving } from './read-options';
 
@@ -35,7 +36,7 @@ export function resolveOptions(given: SetupOptions, records: readonly NodeRecord
   return {
     ...(resolved as ResolvedOptions),
     hostname: resolved.hostname ?? nameFromHosts(given.ip, hosts),
-    nodes: given.nodes ?? widestNodes(records),
+    nodes: given.nodes ?? latestNodeList(records),
     // --device registers the storage resource and --after names an existing one, so giving either overrides the other's recorded value.
     after: given.device ? given.after : resolved.after,
     filesystem: parseFileSystem(given) ?? (given.after === undefined ? mounted : undefined),
@@ -55,11 +56,6 @@ export async function addFormerAddress(options: SetupOptions): Promise<SetupOpti
     throw new Refusal([`--change-address needs a registered management node: ${removeFirstAdvice}`]);
   const isSame = options.ip === ip && (options.hostname ?? hostname) === hostname;
   return isSame ? options : { ...options, hostname: options.hostname ?? hostname, former: { ip, hostname } };
-}
-
-/** A list of nodes can grow: the longest is the one that was given last. */
-function widestNodes(records: readonly NodeRecord[]): readonly string[] | undefined {
-  return records.flatMap(({ nodes }) => (nodes ? [nodes] : [])).sort((one, other) => other.length - one.length)[0];
 }
 
 function nameFromHosts(ip: string, hosts: string): string {

@@ -1,3 +1,4 @@
+import { hostNodes } from '../../changes/runner/membership';
 import { Interrupted, Refusal, SetupFailure } from '../../changes/runner/refusal';
 import type { Reporter } from '../../changes/runner/reporter';
 import { isManagedByCluster, rollbackProblem } from '../../changes/runner/rollback-safety';
@@ -10,7 +11,7 @@ import {
 } from '../../changes/runner/runner';
 import type { PreparationStep, SetupContext, Step } from '../../changes/runner/step';
 import { tablesNotUpdatedWarning } from '../../features/extra-vips/steps';
-import { type Message, warning } from '../../findings/finding';
+import { listText, type Message, warning } from '../../findings/finding';
 import { remedy, rollbackCmd } from '../../findings/remedy';
 import { withLock } from '../../host/lock';
 import { readHosts } from '../../host/names/hosts-file';
@@ -25,6 +26,7 @@ import type { SetupOptions } from '../../options';
 import { comparisonForPlan, type WarningsAndNotes } from '../../readiness/comparison/plan';
 import { assumedPlatformText } from '../../resources/services/assumed-platform';
 import { installXcat, notInstalledReason } from '../../xcat/installation';
+import { refuseStopBeforeFencing } from './pending-fencing';
 import { preflight } from './preflight';
 import { canonicalCommandLine } from './read-options';
 import { retirementPlan } from './retire/plan';
@@ -106,6 +108,7 @@ export async function prepareSetup(
   }
   const context = await preflight(options, earlier, log);
   if ('perform' in context) return context;
+  await refuseStopBeforeFencing(context);
   const plan = planOf(options);
   const checked = await checkPlan(plan.steps, context);
   const { warnings, notes } = await trackWait("the listing of this host's files", () => hostRemarks(context));
@@ -183,10 +186,24 @@ function warningsOf(context: SetupContext): Message[] {
         ? `/etc/hosts has no ${hostname}: add the line "${address.ip} ${hostname}" on both nodes`
         : `/etc/hosts maps ${address.ip} to ${otherName}, not ${hostname}: correct --hostname, or that line on both nodes`,
     );
-  warnings.push(...context.warnings, ...tablesNotUpdatedWarning(context));
+  warnings.push(...unnamedHostsWarning(context), ...context.warnings, ...tablesNotUpdatedWarning(context));
   const assumed = assumedPlatformText();
   if (assumed) warnings.push(assumed);
   return warnings;
+}
+
+/** Without --nodes, the set-up cannot tell which of more than two members will join. */
+function unnamedHostsWarning(context: SetupContext): Message[] {
+  const hosts = hostNodes(context);
+  const others = context.clusterNodes.filter((name) => !hosts.includes(name));
+  if (context.nodes !== undefined || others.length === 0) return [];
+  const option = hosts.length > 1 ? `--nodes ${hosts.join(',')}` : '--nodes';
+  return [
+    warning(
+      `references to ${listText(others)} stay unchanged: of more than two cluster nodes, only those that are set up count as management hosts`,
+      `name the management hosts with ${option}`,
+    ),
+  ];
 }
 
 /** The steps of an interrupted run, in the order in which they are rolled back; undefined where there is no such run. @throws Refusal. */

@@ -33,6 +33,7 @@ import { firstLabel, removeVipRecords } from '../../resources/services/dns/vip-r
 import { setSshAddresses, sshAddresses, sshDirectory, sshSocket } from '../../resources/services/ssh';
 import { dataSetInUse } from '../../xcat/attached-data';
 import { readSite, readTable, type SiteTable, siteOf } from '../../xcat/client';
+import { recordedHosts } from '../../xcat/records/management-hosts';
 import { bootFilePaths, findBootFiles } from '../../xcat/references/boot-files';
 import { manualFixLines, readServerTables } from '../../xcat/references/corrections';
 import { replacementsForRetired, retirementChanges } from '../../xcat/references/retired-addresses';
@@ -84,7 +85,7 @@ async function referencesTo(context: RetireFacts): Promise<{ references: StaleRe
   const succession = await successionIn(context, tables);
   const hosts = {
     virtual: remainingAddresses(context),
-    nodes: cluster.clusterNodes,
+    nodes: recordedHosts(cluster.clusterNodes, storage?.records ?? []),
     records: storage?.records ?? [],
     clusterAddresses: clusterAddresses(cluster.cib),
   };

@@ -13,6 +13,7 @@ import { unsharedFiles } from '../../resources/database/unshared-files';
 import { parseCfgloc, parseConnection, readCfgloc } from '../../xcat/cfgloc';
 import { serviceNodes } from '../../xcat/client';
 import { type DatabaseEngine, standardPaths } from '../../xcat/layout';
+import { readManagementHosts } from '../../xcat/records/management-hosts';
 import { afterXcatd } from '../after-xcatd';
 import { fact, requiredValue, valueIfKnown } from '../fact';
 import type { Settings } from './settings';
@@ -52,13 +53,14 @@ export async function queryDatabase(
 
 /**
  * The clients of xCAT's database that have no access to its server, which runs on this node; none with SQLite.
- * @throws Failure `db-provision`; as readTable if none was found, but the service nodes could not be listed.
+ * @throws Failure `db-provision`, `storage-*`; as readTable if none was found, but the service nodes could not be listed.
  */
 export async function clientsWithoutAccess(engine: DatabaseEngine, deadline: Deadline) {
   const provision = provisionerFor(engine);
   if (provision === undefined) return [];
+  const hosts = await readManagementHosts(deadline);
   const services = await fact(() => serviceNodes(deadline))();
-  const clients = await resolveClients(valueIfKnown(services) ?? [], afterXcatd(deadline));
+  const clients = await resolveClients(hosts, valueIfKnown(services) ?? [], afterXcatd(deadline));
   const all = clients.flatMap(({ addresses }) => addresses);
   const out = await provision.withoutAccess(all, afterXcatd(deadline));
   if (out.length === 0) requiredValue(services);
@@ -105,21 +107,25 @@ interface DatabaseClient {
 }
 
 /**
- * The hosts that need access to xCAT's database, from any of their addresses. A cluster `node` connects from its own address, even as the
+ * The hosts that need access to xCAT's database, from any of their addresses. Each `node` of `members` connects from its own address, even as the
  * management node: the kernel does not send from the virtual one. `service` nodes are known while xcatd answers.
  */
-export async function databaseClients(deadline: Deadline): Promise<DatabaseClient[]> {
+export async function databaseClients(members: readonly string[], deadline: Deadline): Promise<DatabaseClient[]> {
   const services = await serviceNodes(deadline).catch(() => []);
-  return resolveClients(services, afterXcatd(deadline));
+  return resolveClients(members, services, afterXcatd(deadline));
 }
 
-/** Finds the addresses of the cluster's nodes, and of these service nodes. */
-function resolveClients(services: readonly string[], deadline: Deadline): Promise<DatabaseClient[]> {
-  const nodes = corosyncNodes().map(({ name, address }) => ({
-    name: name ?? address ?? '',
+/** Finds the addresses of these members of the cluster, and of these service nodes. */
+function resolveClients(
+  members: readonly string[],
+  services: readonly string[],
+  deadline: Deadline,
+): Promise<DatabaseClient[]> {
+  const nodes = members.map((name) => ({
+    name,
     kind: 'node' as const,
     // corosync may have a network of its own.
-    hosts: [name, address].filter((host) => host !== undefined),
+    hosts: [name, corosyncNodes().find((node) => node.name === name)?.address].filter((host) => host !== undefined),
   }));
   const clients = [...nodes, ...services.map((name) => ({ name, kind: 'service' as const, hosts: [name] }))];
   return Promise.all(

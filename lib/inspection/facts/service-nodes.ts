@@ -2,9 +2,9 @@ import { shortName } from '../../host/names/hosts-file';
 import { resolveHosts } from '../../host/names/resolver';
 import { ipFamily, sameIp } from '../../host/network/ip-address';
 import { Deadline } from '../../ocf/deadline';
-import { corosyncNodes } from '../../pacemaker/corosync';
 import { parseEngine } from '../../xcat/cfgloc';
 import { serviceNodes } from '../../xcat/client';
+import { readManagementHosts } from '../../xcat/records/management-hosts';
 import { askRemoteXcatd } from '../../xcat/remote-xcatd';
 import { afterXcatd } from '../after-xcatd';
 
@@ -16,9 +16,9 @@ export interface ServiceNode {
 
 const answerMs = 20_000;
 
-/** xCAT's service nodes, without the management node and its hosts, which the table may list too. @throws as readTable. */
+/** xCAT's service nodes, without the management node and its hosts, which the table may list too. @throws as readTable and readManagementHosts. */
 export async function locateServiceNodes(virtual: readonly string[], deadline: Deadline): Promise<ServiceNode[]> {
-  const hosts = corosyncNodes().map(({ name = '' }) => shortName(name));
+  const hosts = (await readManagementHosts(deadline)).map(shortName);
   const names = (await serviceNodes(deadline)).filter((name) => !hosts.includes(shortName(name)));
   const limit = afterXcatd(deadline);
   const nodes = await Promise.all(names.map(async (name) => ({ name, ip: (await resolveHosts([name], limit))[0] })));

@@ -1,4 +1,4 @@
-import { type Finding, problem, warning } from '../../findings/finding';
+import { type Finding, listText, problem, warning } from '../../findings/finding';
 import { remedy } from '../../findings/remedy';
 import { conflictingAddress, namesOfAddress } from '../../host/names/name-service';
 import type { SetupOptions } from '../../options';
@@ -20,7 +20,7 @@ export function withoutRemovedNodes(
   return { ...record, nodes: [...new Set(nodes)] };
 }
 
-/** Why this node is not in the list of nodes, or why that list cannot be changed to this one: it can only grow. */
+/** Why the list of nodes cannot be used: it must have this node, and all that have joined. */
 export function nodeListProblem(
   node: string,
   nodes: readonly string[] | undefined,
@@ -33,12 +33,11 @@ export function nodeListProblem(
       `give --nodes ${given},${node} to add it`,
     );
   }
-  const narrower = records.find((record) => nodes && !record.nodes?.every((name) => nodes.includes(name)));
-  if (!narrower) return undefined;
-  const there = narrower.nodes?.join(',') ?? 'not given';
+  const omitted = records.map((record) => record.node).filter((name) => nodes && !nodes.includes(name));
+  if (omitted.length === 0) return undefined;
   return problem(
-    `--nodes is ${given} here and was ${there} on ${narrower.node}`,
-    'nodes can be added, but not removed',
+    `--nodes ${given} leaves out ${listText(omitted)}, where xcatha-setup has run`,
+    `give --nodes ${given},${omitted.join(',')}`,
   );
 }
 

@@ -1,6 +1,7 @@
 import { disabledResourceIds, isBannedEverywhere } from '../../cluster/state/group';
 import { type Finding, listText, problem } from '../../findings/finding';
 import { remedy, rollbackCmd } from '../../findings/remedy';
+import { recordedHosts } from '../../xcat/records/management-hosts';
 import { valueIfKnown } from '../fact';
 import type { Cluster } from '../facts/cluster';
 import { type Facts, isMountedElsewhere } from '../queries';
@@ -28,9 +29,9 @@ export function unfinishedSetupFinding(cluster: Cluster, facts: SetupStateFacts)
 export function awaitedNodesFinding({ cib, clusterNodes, node }: Cluster, facts: SetupStateFacts): Finding | undefined {
   if (!isBannedEverywhere(cib)) return undefined;
   const records = valueIfKnown(facts.storage)?.records ?? [];
-  const expected = records.find(({ nodes }) => nodes)?.nodes ?? clusterNodes;
+  const expected = recordedHosts(clusterNodes, records);
   const others = expected.filter((name) => name !== node && !records.some((record) => record.node === name));
-  const missing = listText(facts.role === 'plain' ? [node] : others);
+  const missing = listText(facts.role === 'plain' ? [node] : others) || 'the second management host';
   return problem(
     'the management node stays stopped until the last node is set up',
     remedy`move the storage to ${missing} and run xcatha-setup there; to start without it, run on a node that is set up and has the storage: ${{ command: 'xcatha-setup --serve-at-once' }}`,

@@ -14,6 +14,7 @@ import { crmMonCommand, reasonsPage, remedy } from '../../findings/remedy';
 import { isIPv4 } from '../../host/network/ip-address';
 import { redact } from '../../ocf/secrets';
 import { parseEngine } from '../../xcat/cfgloc';
+import { recordedHosts } from '../../xcat/records/management-hosts';
 import { bootFilesText } from '../../xcat/references/boot-files';
 import { commandText } from '../../xcat/references/change';
 import { attributeFixes, manualFixLines } from '../../xcat/references/corrections';
@@ -100,7 +101,7 @@ export const xcatChecks: readonly Check[] = [
   check('policy-trust', 'both nodes and the management node are trusted', (facts) => {
     const { hostname } = settingsOrSkip(facts);
     const names = [
-      ...(valueIfKnown(facts.cluster)?.clusterNodes ?? []),
+      ...recordedHosts(valueIfKnown(facts.cluster)?.clusterNodes ?? [], valueIfKnown(facts.storage)?.records ?? []),
       ...(hostname ? [hostname.split('.')[0] ?? hostname] : []),
     ];
     const missing = untrustedNames(tablesOrSkip(facts).policy, names);

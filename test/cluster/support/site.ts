@@ -24,6 +24,8 @@ const passwordFile = '/root/database-password';
 /** The options of a site. The defaults are Debian 12 and SQLite. */
 export interface SiteChoices {
   readonly profile?: ProfileName;
+  /** The cluster's members, if there are more than mn1 and mn2. */
+  readonly nodes?: readonly string[];
   /** Changes to the profile's image (`LabOptions.layers`). */
   readonly layers?: readonly string[];
   readonly engine?: EngineName;
@@ -104,13 +106,14 @@ export class Site {
    */
   static async fresh(name: string, log: (line: string) => void, choices: SiteChoices = {}): Promise<Site> {
     const { profile = 'debian12', fencedBy = 'lab', clusterNetwork = false, secondNetwork = false } = choices;
-    const { kernel, layers = [], keep = false } = choices;
+    const { kernel, nodes, layers = [], keep = false } = choices;
     const { xcathaTree, ...xcat } = builtTrees();
     const options = {
       name,
       log,
       profile,
       layers,
+      ...(nodes && { nodes }),
       ...xcat,
       ...(xcathaTree && !choices.withoutXcatha && { xcathaTree }),
     };
@@ -131,7 +134,7 @@ export class Site {
       return disks ? site : site.populate();
     }
     // All begin with an xCAT that has just been configured. Further networks are on the disks too: in corosync.conf, or in xCAT's tables.
-    const isUsual = profile === 'debian12' && layers.length === 0 && !clusterNetwork && !secondNetwork;
+    const isUsual = profile === 'debian12' && layers.length === 0 && !nodes && !clusterNetwork && !secondNetwork;
     const disks = isUsual ? await sharedDisks('xcat', { ...options, cluster: false }) : undefined;
     return new Site(await Lab.up({ ...options, ...cluster, ...(disks && { disks }) }), choices).populate();
   }

@@ -29,7 +29,7 @@ test('the data is copied first, the copy is changed, and DNS and DHCP are stoppe
         'deactivate',
       ],
       ...['admission', 'join', 'interfaces', 'drbd-release', 'register'],
-      ...['options', 'former-nodes', 'probes', 'first-start', 'late-files'],
+      ...['options', 'former-nodes', 'probes', 'first-start', 'late-files', 'host-references'],
     ],
   );
 });
@@ -65,6 +65,7 @@ test('every step that changes something has an undo, changes only the copy, or c
     'probes',
     'first-start',
     'late-files',
+    'host-references',
   ]);
 });
 
@@ -103,7 +104,7 @@ test('the group is allowed on the nodes that are set up, unless the storage may 
     t.same(allowed({ ...storage, nodes: ['mn1'] }), ['mn1']);
     t.same(allowed({ ...storage, registered: true, banned: ['mn2'] }), ['mn1'], 'a later run does not stop it');
     t.same(allowed({ ...storage, ...second, banned: ['mn1', 'mn2'] }), ['mn1', 'mn2']);
-    t.same(allowed({ ...storage, ...second, clusterNodes: three, banned: three }), []);
+    t.same(allowed({ ...storage, ...second, clusterNodes: three, nodes: three, banned: three }), []);
   }
 });
 

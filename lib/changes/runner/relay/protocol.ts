@@ -27,10 +27,12 @@ const requests = {
   record: fields({ record: optional(nodeRecordShape) }),
   /** Remove the records of nodes that have left the cluster. */
   forget: fields({ nodes: listOf(hostName) }),
-  /** Grant all cluster nodes access to the database, and trust them in xCAT's policy table. */
+  /** Grant the asking node and the other management hosts access to the database, and trust them in xCAT's policy table. */
   admit: fields({ database: oneOf(databaseEngines), ip: ipAddress }),
   /** Enter the interface names of the nodes' records in xCAT's tables. */
   interfaces: fields({}),
+  /** Replace the asking node, which has joined, with the virtual addresses. The answer is a list of lines for the administrator. */
+  references: fields({}),
   /** Make DRBD replicate to another peer. */
   replicate: fields({ survivor: hostName, peer: fields({ node: hostName, ip: ipAddress }) }),
 };
@@ -66,8 +68,7 @@ const storageShape = fields<StorageFacts>({
 }) as Validator<StorageFacts>;
 
 /**
- * The answer to `look`, the only request that returns a value. The keys and the resource file are whole files, so their content is not
- * validated.
+ * The answer to `look`. The keys and the resource file are whole files, so their content is not validated.
  */
 export const directoryInfoShape = fields({
   storage: storageShape,

@@ -79,7 +79,7 @@ export const loadDumpStep: Step<{ readonly database: DatabaseEngine; readonly se
         await provision.start(server, deadline);
       }
     }
-    const wanted = xcatAccountAccess(address.ip, await clientAddresses(deadline));
+    const wanted = xcatAccountAccess(address.ip, await clientAddresses(context, deadline));
     // Without server.tar, the server has the configuration of a new installation, which may listen on localhost only.
     await provision.listen(plannedAddresses(context), deadline);
     await provision.open(wanted, server, deadline);

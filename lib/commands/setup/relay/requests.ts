@@ -17,9 +17,12 @@ import { savedStateIn } from '../../../resources/saved-state/saved-state';
 import { storeNicsInTables } from '../../../resources/services/dhcp/adopt-interfaces';
 import { savedHostKeys } from '../../../resources/services/ssh';
 import { dataSetInUse } from '../../../xcat/attached-data';
+import { recordedHosts } from '../../../xcat/records/management-hosts';
 import { type Manifest, readManifest } from '../../../xcat/records/manifest';
+import type { NodeRecord } from '../../../xcat/records/node-record';
 import { forgetNodes, putNodeRecord } from '../node-records';
 import { grantClientAccess } from '../steps/database';
+import { adoptHost } from '../steps/new-host';
 import { addMissingTrustRules } from '../steps/policy';
 
 // What the active node does for the set-up of another node.
@@ -48,11 +51,13 @@ const handlers: {
     if (member !== undefined) throw new Error(`${member} is still a node of the cluster`);
     await forgetNodes(directory, nodes);
   },
-  async admit({ directory }, { database, ip }) {
+  async admit({ node, directory }, { database, ip }) {
     if (database !== (await manifestIn(directory))?.database) throw new Error(`xCAT does not run on ${database}`);
-    await grantClientAccess(database, ip);
-    await addMissingTrustRules(clusterNodes(await queryCib()));
+    const hosts = [node, ...recordedHosts(clusterNodes(await queryCib()), await recordsIn(directory))];
+    await grantClientAccess(database, ip, hosts);
+    await addMissingTrustRules(hosts);
   },
+  references: async ({ node, directory }) => adoptHost(node, await recordsIn(directory)),
   async interfaces({ directory }) {
     const deadline = Deadline.in(requestMs);
     await storeNicsInTables(savedStateIn(directory, deadline), false, { node: await thisNode(), deadline, log: noLog });
@@ -81,6 +86,13 @@ function perform<Name extends keyof RelayRequests>(asker: Requester, name: Name,
 
 function manifestIn(directory: string): Promise<Manifest | undefined> {
   return readManifest(directory, Deadline.in(requestMs));
+}
+
+/** The records of the cluster's nodes. */
+async function recordsIn(directory: string): Promise<NodeRecord[]> {
+  const members = clusterNodes(await queryCib());
+  const { records } = await storageFacts(directory, Deadline.in(requestMs));
+  return records.filter(({ node }) => members.includes(node));
 }
 
 async function viewOf(directory: string): Promise<SharedDirectoryInfo> {

@@ -1,5 +1,5 @@
 import { OwnerLease } from '../../../changes/runner/owner-lease';
-import { Refusal } from '../../../changes/runner/refusal';
+import { Refusal, refuseProblems } from '../../../changes/runner/refusal';
 import { shareddata } from '../../../cluster/configuration/resources';
 import { registeredParameters } from '../../../cluster/state/group';
 import {
@@ -17,12 +17,14 @@ import { type Cluster, queryCluster } from '../../../inspection/facts/cluster';
 import { configuredSettings } from '../../../inspection/facts/settings';
 import { storageFacts } from '../../../inspection/facts/shared-directory';
 import { nodeRunningGroup } from '../../../inspection/rules/prerequisites';
+import { awaitingFencing } from '../../../inspection/rules/takeover-obstacles';
 import { Journal } from '../../../journal/journal';
 import { Deadline } from '../../../ocf/deadline';
 import type { Log } from '../../../ocf/log';
 import type { Options } from '../../../options';
 import { dataSetOfResource } from '../../../xcat/attached-data';
 import { localSetId } from '../../../xcat/records/local-data-set';
+import { pendingFencingProblem } from '../pending-fencing';
 
 const preflightMs = 60_000;
 
@@ -106,4 +108,5 @@ function requireInControl(cluster: Cluster, isActive: boolean, { unfinished }: J
   const unmanaged = [...situation.resources, ...situation.units].filter(({ managed }) => !managed).map(({ id }) => id);
   if (unmanaged.length > 0)
     throw new Refusal([`the cluster does not manage ${unmanaged.join(', ')} now: end the maintenance first`]);
+  if (!unfinished) refuseProblems(pendingFencingProblem(awaitingFencing(cluster)));
 }

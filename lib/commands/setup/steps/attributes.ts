@@ -9,7 +9,7 @@ import {
   undoCorrections,
   updateNodesAdvice,
 } from '../../../changes/readdressing/tables';
-import { isActiveHere, mustRunXcatHere } from '../../../changes/runner/membership';
+import { hostNodes, isActiveHere, mustRunXcatHere } from '../../../changes/runner/membership';
 import {
   plannedAddresses,
   type RemovalContext,
@@ -142,7 +142,8 @@ function changesIn({ journal }: SetupContext): AttributeChange[] {
 
 /** @throws Failure `xcat-table`; Error. */
 async function hostReferences(context: SetupContext, read?: TableReader): Promise<StaleReferences> {
-  const { extraVips, nodes = context.clusterNodes, records, clusterAddresses } = context;
+  const { extraVips, records, clusterAddresses } = context;
+  const nodes = hostNodes(context);
   const deadline = Deadline.in(searchMs);
   const { networks = [], ...others } = await readServerTables(deadline, read);
   // The plan is made before the step extra-vips adds these rows.

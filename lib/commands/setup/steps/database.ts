@@ -1,5 +1,11 @@
 import { rmSync } from 'node:fs';
-import { isActiveHere, mustRunXcatHere } from '../../../changes/runner/membership';
+import {
+  hostNodes,
+  isActiveHere,
+  isAwaitingNodes,
+  mustRunXcatHere,
+  possibleHosts,
+} from '../../../changes/runner/membership';
 import {
   plannedAddresses,
   type RemovalContext,
@@ -59,7 +65,7 @@ export const databaseStep: Step<DatabaseMemo> = {
     if (context.journal.isDone('database') || !mustRunXcatHere(context)) return StepPlan.done('done by an earlier run');
     const refusal = context.journal.entry('database') ? undefined : await databaseProblem(context);
     if (refusal !== undefined) return StepPlan.impossible(refusal);
-    const clients = await clientAddresses();
+    const clients = await clientAddresses(context);
     if (context.engine !== context.database) {
       return StepPlan.todo(
         ...provisionOf(context).plan(wantedOf(context, clients)),
@@ -103,7 +109,7 @@ async function migrateTables(
   deadline: Deadline,
 ): Promise<string> {
   const provision = provisionOf(context);
-  const wanted = wantedOf(context, await clientAddresses());
+  const wanted = wantedOf(context, await clientAddresses(context));
   const names = await tableNames(deadline);
   progress(`starting ${context.database}; the migration takes ${duration}`);
   await provision.start(initialMemo.server, deadline);
@@ -131,7 +137,7 @@ async function listenOnVip(
 ): Promise<string> {
   const provision = provisionOf(context);
   const cfgloc = readLocalFile(cfglocFile) ?? '';
-  const wanted = xcatAccountAccess(context.address.ip, await clientAddresses());
+  const wanted = xcatAccountAccess(context.address.ip, await clientAddresses(context));
   await stopXcatd();
   await note({ ...known, hosts: known.hosts ?? (await provision.hosts(deadline)) });
   await provision.listen(plannedAddresses(context), deadline);
@@ -144,13 +150,13 @@ async function listenOnVip(
  * During a removal, points xCAT at localhost for the database server, which stays on this node. cfgloc is changed last, so that a killed
  * run repeats this.
  */
-export async function useLocalhost({ database, ip, virtual, journal }: RemovalContext): Promise<void> {
+export async function useLocalhost({ node, others, database, ip, virtual, journal }: RemovalContext): Promise<void> {
   const text = readLocalFile(cfglocFile);
   const provision = provisionerFor(database);
   if (text === undefined || provision === undefined || parseCfgloc(text).host !== ip) return;
   const deadline = Deadline.in(migrationMs / 3);
   // Service nodes keep their access.
-  const nodes = (await databaseClients(deadline)).filter(({ kind }) => kind === 'node');
+  const nodes = (await databaseClients([node, ...others], deadline)).filter(({ kind }) => kind === 'node');
   const clients = nodes.flatMap(({ addresses }) => addresses);
   const wanted = { ...xcatAccountAccess(ip, clients), virtual: virtual.map((one) => one.ip) };
   const moved = journal.pastMemo<DatabaseMemo>('database');
@@ -168,8 +174,13 @@ function withoutAccess(database: DatabaseEngine, clients: readonly string[]): Pr
     .catch(() => clients);
 }
 
-export async function clientAddresses(deadline = Deadline.in(serverRequestMs)): Promise<string[]> {
-  const clients = await databaseClients(deadline);
+export function clientAddresses(context: SetupContext, deadline = Deadline.in(serverRequestMs)): Promise<string[]> {
+  // While the group waits for the second host, no active node can admit that one, and the first start may be there.
+  return addressesOfClients(isAwaitingNodes(context) ? possibleHosts(context) : hostNodes(context), deadline);
+}
+
+async function addressesOfClients(hosts: readonly string[], deadline: Deadline): Promise<string[]> {
+  const clients = await databaseClients(hosts, deadline);
   return clients.flatMap(({ addresses }) => addresses);
 }
 
@@ -187,7 +198,7 @@ async function listenerChanges(context: SetupContext): Promise<{ added: string[]
 /** On the running management node: provides for service nodes and virtual addresses that were added since the set-up. */
 async function checkAccess(context: SetupContext): Promise<StepPlan> {
   if (context.database === 'sqlite' || !isActiveHere(context)) return StepPlan.unneeded('they are in the shared data');
-  const missing = await withoutAccess(context.database, await clientAddresses());
+  const missing = await withoutAccess(context.database, await clientAddresses(context));
   const { added, warnings } = await listenerChanges(context);
   const plan = missing.length > 0 ? [`grant xCAT access to ${context.database} from ${missing.join(', ')}`] : [];
   if (added.length > 0) {
@@ -200,15 +211,19 @@ async function checkAccess(context: SetupContext): Promise<StepPlan> {
 }
 
 async function extendAccess(context: SetupContext): Promise<void> {
-  await grantClientAccess(context.database, context.address.ip);
+  await grantClientAccess(context.database, context.address.ip, hostNodes(context));
   if (context.database !== 'sqlite' && (await listenerChanges(context)).added.length > 0)
     await provisionOf(context).listen(plannedAddresses(context), Deadline.in(serverRequestMs));
 }
 
-/** Grants database access to all clients that lack it. This is not rolled back if the run fails later. */
-export async function grantClientAccess(engine: DatabaseEngine, address: string): Promise<void> {
+/** Grants database access to those of the `hosts` and service nodes that lack it. This is not rolled back if the run fails later. */
+export async function grantClientAccess(
+  engine: DatabaseEngine,
+  address: string,
+  hosts: readonly string[],
+): Promise<void> {
   if (engine === 'sqlite') return;
-  const clients = await withoutAccess(engine, await clientAddresses());
+  const clients = await withoutAccess(engine, await addressesOfClients(hosts, Deadline.in(serverRequestMs)));
   if (clients.length > 0)
     await provisionerFor(engine).admit(xcatAccountAccess(address, clients), Deadline.in(serverRequestMs));
 }

@@ -5,6 +5,7 @@ import {
   isNoNodeAllowed,
   nodesWithoutDiskResource,
   outdatedNodesText,
+  possibleHosts,
 } from '../../../changes/runner/membership';
 import { type RemovalStep, type SetupContext, type Step, StepPlan, type StepRun } from '../../../changes/runner/step';
 import {
@@ -160,7 +161,7 @@ function requestOf(context: SetupContext): RegistrationRequest {
     further: (cib) => features.flatMap((feature) => feature.resources?.(context, cib) ?? []),
     after,
     filesystem,
-    nodes: context.nodes ?? context.clusterNodes,
+    nodes: possibleHosts(context),
     allowed: allowedNodes(context),
     withOlderAgent: nodesWithoutDiskResource(context),
     unlisted: context.unlisted,

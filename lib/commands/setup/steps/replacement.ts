@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
-import { isActiveHere, isNewHost } from '../../../changes/runner/membership';
+import { isActiveHere, isNewHost, isNoNodeAllowed, wasExpected } from '../../../changes/runner/membership';
 import { askActiveNode } from '../../../changes/runner/relay/active-node';
 import { type Step, StepPlan } from '../../../changes/runner/step';
 import { changeCib, deleteElements } from '../../../cluster/change/draft';
@@ -25,13 +25,17 @@ export const admitHostStep: Step = {
   title: ({ node }) => `xCAT and its database accept ${node}`,
   applies: (context) => context.registered && isNewHost(context) && !isActiveHere(context),
 
-  async check({ node, records, ownAddresses, activeOn, database, banned }) {
+  async check(context) {
+    const { node, records, ownAddresses, activeOn, database, banned } = context;
     const former = records.find((record) => record.node === node);
     if (isDeepStrictEqual(former?.addresses, ownAddresses)) return StepPlan.done('they know its name and addresses');
-    // The first node has admitted the nodes that it banned. Only a database server cares whether an address has changed since.
+    // The first node has admitted the hosts that it expected. Only a database server cares whether an address has changed since.
     const isSecond = banned.includes(node) && records.filter((record) => record !== former).length === 1;
-    if (isSecond && (database === 'sqlite' || activeOn === undefined))
+    if (isSecond && wasExpected(context) && (database === 'sqlite' || activeOn === undefined))
       return StepPlan.done("the first node's set-up has added it");
+    // The first node has given all members access to the database, since it could not tell which one the group waits for.
+    if (isSecond && records.every(({ nodes }) => !nodes) && isNoNodeAllowed(context))
+      return StepPlan.unneeded('xCAT trusts it after the first start');
     const later = 'once the management node runs, run xcatha-setup there';
     if (activeOn === undefined)
       return { ...StepPlan.unneeded(later), warnings: [`xCAT does not know ${node} yet: ${later}`] };

@@ -6,7 +6,7 @@ import {
   readdressProblems,
   runningServiceConfigs,
 } from '../../../changes/readdressing/service-files';
-import { isActiveHere, mustRunXcatHere } from '../../../changes/runner/membership';
+import { hostNodes, isActiveHere, mustRunXcatHere } from '../../../changes/runner/membership';
 import { plannedAddresses, type SetupContext, type Step, StepPlan, type StepRun } from '../../../changes/runner/step';
 import {
   existsOnStorage,
@@ -138,8 +138,8 @@ async function recordWarnings(configuration: ConfigFiles, hosts: ServerReplaceme
 }
 
 async function exchangeFor(context: SetupContext, { domain = '' }: SiteTable): Promise<ServerReplacements> {
-  const { nodes = context.clusterNodes, records, clusterAddresses } = context;
-  const hosts = { virtual: plannedAddresses(context), nodes, records, clusterAddresses };
+  const { records, clusterAddresses } = context;
+  const hosts = { virtual: plannedAddresses(context), nodes: hostNodes(context), records, clusterAddresses };
   return (await readAddressing(hosts, { site: [{ key: 'domain', value: domain }] }, Deadline.in(serviceDataMs)))
     .exchange;
 }

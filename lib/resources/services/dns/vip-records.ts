@@ -1,12 +1,14 @@
 import { hostname } from 'node:os';
 import { readHosts } from '../../../host/names/hosts-file';
 import { addressesOfName } from '../../../host/names/name-service';
+import { staticHostname } from '../../../host/names/static-hostname';
 import { isIPv4 } from '../../../host/network/ip-address';
 import type { VirtualAddress } from '../../../host/network/virtual-address';
 import { failureCause, run } from '../../../host/programs/run';
 import type { Deadline } from '../../../ocf/deadline';
 import { corosyncNodes } from '../../../pacemaker/corosync';
 import type { SiteTable } from '../../../xcat/client';
+import { readManagementHosts } from '../../../xcat/records/management-hosts';
 import { vipState } from '../../vip/state';
 import { absoluteName, parseTsigKeys, parseZones, readNamedConf } from './named-conf';
 
@@ -29,7 +31,7 @@ const ttl = 86400;
 /**
  * Adds records for the virtual addresses, and makes this node the name server of zones that name a former management node, because makedns
  * sends its updates to that server (docs/xcat.md, section 5). Costs one query if nothing has to change. `formerNames` are former host names
- * other than the cluster nodes'. Returns a message for each failed update. Throws system errors.
+ * other than the management hosts'. Returns a message for each failed update. Throws system errors, and as readManagementHosts.
  */
 export async function updateVipRecords(
   site: SiteTable,
@@ -44,7 +46,7 @@ export async function updateVipRecords(
     .all()
     .flatMap(({ address: { ip }, hostname: name, entry = name }) => (entry ? [{ ip, name: fullName(entry) }] : []));
   const own = fullName(firstLabel(hostname()));
-  const former = [...formerNames, ...corosyncNodes().flatMap(({ name }) => name ?? [])].map(firstLabel);
+  const former = [...formerNames, ...(await hostNames(deadline))].map(firstLabel);
   const xcatZone = absoluteName(domain);
 
   const existingRecords = await ask([
@@ -62,6 +64,14 @@ export async function updateVipRecords(
   const failures = await send([...updates, ...hostUpdates({ name: own, ip: ip ?? master })], site, deadline);
   const replace = (zone: string, apex: readonly DnsRecord[]) => nsTakeoverUpdates(zone, apex, own, former);
   return [...failures, ...(await updateApexes(site, replace, deadline))];
+}
+
+/** The names of the management hosts. Of more than two members, another one may be a name server of the site. */
+async function hostNames(deadline: Deadline): Promise<string[]> {
+  const members = corosyncNodes().flatMap(({ name }) => name ?? []);
+  if (members.length <= 2) return members;
+  // The first node has no record until the end of its set-up.
+  return [staticHostname() ?? [], await readManagementHosts(deadline)].flat();
 }
 
 /** Deletes the records that updateVipRecords has added for these addresses. Returns a message for each failed update. */

@@ -6,7 +6,7 @@ import { addedDeviceNvpairs } from '../../../../lib/cluster/fencing/edits';
 import { fencingGap } from '../../../../lib/cluster/fencing/gaps';
 import { plannedFencing } from '../../../../lib/cluster/fencing/plan';
 import type { FenceDeviceSpec } from '../../../../lib/cluster/fencing/request';
-import { fencingWarnings, requireFencing } from '../../../../lib/cluster/fencing/review';
+import { fencingWarnings, gapWarnings, requireFencing } from '../../../../lib/cluster/fencing/review';
 import { parseMetadata, parseMsgwaitMs } from '../../../../lib/cluster/fencing/traits';
 import type { Cib } from '../../../../lib/pacemaker/cib';
 import { deviceOf, readFencing } from '../../../../lib/pacemaker/fencing/topology';
@@ -88,6 +88,11 @@ test('a node that gets its first own device keeps the device for all nodes as it
 test("a new device that the site's own levels would not use is pointed out", async (t) => {
   const cib = await cluster([sbd], [level('mn1', 1, 'sbd', 'own')]);
   t.match(fencingWarnings(cib, bothNodes), [/^the fencing levels of mn1 do not name fence-mn1/]);
+});
+
+test('a member without a device causes a warning, and one with a device does not', async (t) => {
+  const fencing = readFencing(await cluster(ownDevices));
+  t.match(gapWarnings(fencing, ['mn1', 'mn2', 'q3'], ''), [{ evidence: /^no device fences q3, so while q3 is lost/ }]);
 });
 
 test('neither kdump alone nor diskless SBD on two nodes without a quorum device counts as fencing', async (t) => {

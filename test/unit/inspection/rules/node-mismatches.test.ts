@@ -35,9 +35,13 @@ test('--nodes may add nodes, but may not omit one that is set up', async (t) => 
   t.equal(printed(nodeListProblem)('mn2', ['mn2', 'mn1'], [one]), undefined);
   t.equal(
     printed(nodeListProblem)('mn1', ['mn1'], [one, both]),
-    '--nodes is mn1 here and was mn1,mn2 on mn2: nodes can be added, but not removed',
+    '--nodes mn1 leaves out mn2, where xcatha-setup has run: give --nodes mn1,mn2',
   );
-  t.match(printed(nodeListProblem)('mn1', ['mn1'], [record]), /was not given on mn1/);
+  const withoutList = [record, { ...record, node: 'mn2' }];
+  t.equal(printed(nodeListProblem)('mn1', ['mn1', 'mn2'], withoutList), undefined, 'the list may be given later');
+  t.match(printed(nodeListProblem)('mn1', ['mn1'], withoutList), /leaves out mn2/);
+  const withThird = { ...record, nodes: ['mn1', 'mn2', 'q3'] };
+  t.equal(printed(nodeListProblem)('mn1', ['mn1', 'mn2'], [withThird]), undefined, 'a node that has not joined may go');
   t.equal(printed(nodeListProblem)('mn1', undefined, [record]), undefined);
 });
 

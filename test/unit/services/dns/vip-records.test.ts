@@ -40,6 +40,25 @@ test('a cluster node that is left in the SOA record alone is replaced, but not a
   t.same(commands('hidden.xl.test. root.hidden.xl.test.', ['xcatmn.xl.test.']), []);
 });
 
+test('a third member of the cluster stays a name server', async (t) => {
+  const sent: string[] = [];
+  const nsupdate: Program = (_args, input) => void sent.push(...input.split('\n'));
+  const servers = ['ns', 'old', 'q3'].map((name) => `xl.test. 60 IN NS ${name}.xl.test.\n`);
+  const dig = () => `xl.test. 60 IN SOA ns.xl.test. admin.xl.test. 7 1 2 3 4\n${servers.join('')}`;
+  const files = {
+    '/etc/named.conf':
+      'key xcat_key { algorithm hmac-md5; secret "c2FtcGxl"; };\nzone "xl.test." { type master; allow-update { key xcat_key; }; };\n',
+    '/etc/hosts': '',
+    '/etc/corosync/corosync.conf': `nodelist {\n${['mn1', 'mn2', 'q3'].map((name) => `node {\nname: ${name}\n}\n`).join('')}}\n`,
+  };
+  machine(t, { files, programs: { dig, nsupdate } });
+  await updateVipRecords({ ...unknownSite, master: '10.0.0.100', domain: 'xl.test' }, Deadline.in(60_000), ['old']);
+  t.strictSame(
+    sent.filter((line) => line.startsWith('update delete')),
+    ['update delete xl.test. NS old.xl.test.'],
+  );
+});
+
 test("the SOA records change although the node's own records raise the serials first", async (t) => {
   const zones = ['xl.test.', '0.0.10.in-addr.arpa.'].map((name) => ({ name, primary: 'old.xl.test.', serial: 7 }));
   const dig = () =>
