@@ -31,8 +31,8 @@ docdir    := $(sharedir)/doc/xcatha
 AGENTS   := xcat-vip xcat-shareddata xcat-db xcat-services
 COMMANDS := xcatha-setup xcatha-failover
 FENCING  := fence_xcatha
-UNITS    := xcatha-tidy.service xcatha-carry.path xcatha-carry.service xcatha-retry.timer xcatha-retry.service \
-            xcatha-compare.timer xcatha-compare.service xcatha-ssh.socket xcatha-ssh@.service \
+UNITS    := xcatha-tidy.service xcatha-carry.path xcatha-carry@.path xcatha-carry.service \
+            xcatha-retry.timer xcatha-retry.service xcatha-compare.timer xcatha-compare.service xcatha-ssh.socket xcatha-ssh@.service \
             xcatha-tftp.service xcatha-clients.service xcatha-flush.service
 PAGES    := README.md CONTRIBUTING.md LICENSE CHANGELOG.md
 

@@ -83,8 +83,8 @@ const base: readonly Package[] = [
           UnitFileState Wants OnSuccess StopPropagatedFrom Upholds`,
       },
       'systemd-run': {
-        ...launcher('--collect --description --path-property --property --service-type=forking --unit'),
-        properties: 'PartOf PathChanged Restart RestartSec StartLimitBurst StartLimitIntervalSec SyslogIdentifier',
+        ...launcher('--collect --description --property --service-type=forking --unit'),
+        properties: 'Restart RestartSec StartLimitBurst StartLimitIntervalSec SyslogIdentifier',
       },
       timedatectl: { options: '--property --value', commands: 'show', properties: 'NTPSynchronized' },
     },

@@ -19,6 +19,7 @@ import { errorText } from '../../ocf/failure';
 import type { OptionTexts } from '../../options';
 import type { Cib } from '../../pacemaker/cib';
 import { provisionerFor } from '../../resources/database/provisioners';
+import { saveBeforeBackup } from '../../resources/services/data/save-state';
 import { readOwner } from '../../resources/shared-data/owner';
 import { dataSetInUse } from '../../xcat/attached-data';
 import { standardPaths } from '../../xcat/layout';
@@ -87,6 +88,9 @@ async function backUpHere(
 ): Promise<Written> {
   const { destination, withInstall, keep } = request;
   const { manifest, about, cib } = await describe(directory, site);
+  await saveBeforeBackup().catch((error: unknown) =>
+    running.warn(`the backup may lack the latest edits of local files such as /etc/hosts: ${errorText(error)}`),
+  );
   // Backup names have a resolution of one second.
   while (existsSync(join(destination, backupName(new Date())))) await sleep(watchMs);
   const now = new Date();

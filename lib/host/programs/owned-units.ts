@@ -7,7 +7,7 @@ import { listDir, readLocalFile } from '../files/local-file';
 import { stallTimeoutMs } from '../stall';
 import { run, runOk } from './run';
 import { dropInNames } from './unit-definition';
-import { hasUnitFile } from './unit-files';
+import { hasUnitFile, unitName } from './unit-files';
 
 const runtimeDirectory = '/run/systemd/system';
 
@@ -124,11 +124,15 @@ function permanentText(settings: readonly string[]): string {
   return `${['[Service]', ...settings].join('\n')}\n`;
 }
 
+/** Reloads systemd if the file of one of these units has changed since it was loaded. @throws Failure as runOk. */
+export async function reloadUnitsIfChanged(units: readonly string[], deadline: Deadline): Promise<void> {
+  if (await needReload(units, deadline)) await reloadUnits(deadline);
+}
+
 /** Whether systemd needs a daemon-reload for these units, as after an action that was killed before its reload. */
 async function needReload(units: readonly string[], deadline: Deadline): Promise<boolean> {
   if (units.length === 0) return false;
-  const names = units.map((unit) => `${unit}.service`);
-  const args = ['show', '--property=NeedDaemonReload', ...names];
+  const args = ['show', '--property=NeedDaemonReload', ...units.map(unitName)];
   const answer = await run('systemctl', args, { deadline, timeoutMs: 10_000 });
   return answer.code !== 0 || answer.stdout.includes('=yes');
 }

@@ -1,5 +1,5 @@
 import { existsSync, realpathSync } from 'node:fs';
-import { basename, dirname, join } from 'node:path';
+import { basename, dirname, join, normalize } from 'node:path';
 import { Deadline } from '../../ocf/deadline';
 import { tryCall } from '../../ocf/failure';
 import { type RunningAction, runningAction } from '../stall';
@@ -32,6 +32,15 @@ export function isTrigger(unit: string): boolean {
 /** The name for systemd. In xcatha, services are named without their suffix, and triggers with it. */
 export function unitName(unit: string): string {
   return isTrigger(unit) ? unit : `${unit}.service`;
+}
+
+/** Spells an absolute path as a unit's instance name, which the specifier %f turns back into the path (systemd.unit(5)). */
+export function escapeUnitPath(path: string): string {
+  const inHex = (character: string) => Buffer.from(character).toString('hex').replace(/../g, '\\x$&');
+  return normalize(path)
+    .slice(1)
+    .replace(/^\.|[^\w:./]/gu, inHex)
+    .replaceAll('/', '-');
 }
 
 /** The reverse of unitName. */

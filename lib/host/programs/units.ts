@@ -31,9 +31,9 @@ export function restartUnit(unit: string, deadline: Deadline): Promise<void> {
   return startUnit(unit, deadline, 'restart');
 }
 
-/** Starts a path or timer unit, which starts its service when files change or on a schedule. Does nothing where the unit is missing. */
-export async function startTrigger(unit: Trigger, deadline: Deadline): Promise<void> {
-  await systemctl(['start', unit], deadline);
+/** Starts path or timer units, which start their services when files change or on a schedule. Skips a unit that is missing. */
+export async function startTriggers(units: readonly Trigger[], deadline: Deadline): Promise<void> {
+  await systemctl(['start', ...units], deadline);
 }
 
 /** Stops a path or timer unit and its service. Tries twice, because no caller can do anything about a failure. */

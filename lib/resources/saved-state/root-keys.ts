@@ -36,6 +36,9 @@ export const rootKeyPaths = keyNames
   .flatMap((file) => [join(directory, file), asideOf(file)])
   .concat(clientConfiguration);
 
+/** ssh-keygen writes the public key last. */
+export const rootPublicKeyPaths = keyNames.map((name) => join(directory, `${name}.pub`));
+
 /** The contents of a private key file and its .pub file. */
 interface KeyPair {
   readonly private: string;

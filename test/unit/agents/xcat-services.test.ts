@@ -68,7 +68,9 @@ async function node(t: Test): Promise<Machine> {
 
 /** The systemctl and xCAT commands in order. Those for the web server are listed separately, since they run in parallel. */
 function commandsRun(mn1: Machine): { chain: string[]; web: string[] } {
-  const all = mn1.changes().filter((change) => /^(systemctl|make)/.test(change));
+  const commands = mn1.changes().filter((change) => /^(systemctl|make)/.test(change));
+  // watched-files.test.ts covers the units of the other files.
+  const all = commands.map((command) => command.replace(/ xcatha-carry@\S+/g, ''));
   return { chain: all.filter((change) => !change.includes(web)), web: all.filter((change) => change.includes(web)) };
 }
 

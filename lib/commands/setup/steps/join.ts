@@ -7,7 +7,7 @@ import { unpinStorage } from '../../../cluster/change/storage-pin';
 import { deleteDataSetProperties } from '../../../cluster/property-set';
 import { extraVipsToRecord } from '../../../features/extra-vips/steps';
 import { discardOriginalFiles } from '../../../host/files/original-files';
-import { isActive, startTrigger, stopTrigger } from '../../../host/programs/units';
+import { isActive, startTriggers, stopTrigger } from '../../../host/programs/units';
 import { clearDataSetMembership } from '../../../journal/removal-progress';
 import { Deadline } from '../../../ocf/deadline';
 import { errorText } from '../../../ocf/failure';
@@ -76,7 +76,7 @@ export const joinDataSetStep: Step<JoinMemo> = {
     const record = { ...recordOf(context), joined: Math.floor(Date.now() / 1000) };
     await (relayed ? askActiveNode(node, 'record', { record }) : putNodeRecord(directory, node, record));
     // At boot they start together with Pacemaker.
-    for (const timer of timers) await startTrigger(timer, Deadline.in(hostOperationMs));
+    await startTriggers(timers, Deadline.in(hostOperationMs));
   },
 
   async undo({ memo: { record, before, set, relayedFor }, warn }) {

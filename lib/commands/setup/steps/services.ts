@@ -66,6 +66,7 @@ import { fixLogrotateRule } from '../../../resources/services/console-logs';
 import { isConsoleServer } from '../../../resources/services/consoles';
 import { daemonConfigs, readdressDaemon } from '../../../resources/services/data/daemon-configs';
 import { savedFiles } from '../../../resources/services/data/saved-files';
+import { hasOutdatedWatches, updateWatches } from '../../../resources/services/data/watched-files';
 import { runningDhcp } from '../../../resources/services/dhcp/configuration';
 import { correctDnsConfiguration } from '../../../resources/services/dns/addresses';
 import { updateVipRecords } from '../../../resources/services/dns/vip-records';
@@ -136,6 +137,7 @@ export const servicesStep: Step<ServicesMemo> = {
       ...exported.map((line) => `leave this NFS export to the active node: ${line}`),
       ...(exported.length > 0 ? ['stop the NFS server, unless this node has exports of its own'] : []),
       ...(isOutdated ? ['update the systemd drop-ins of an earlier release'] : []),
+      ...(hasOutdatedWatches() ? ['update the path units that watch local files such as /etc/hosts'] : []),
       ...(dhcp ? [`systemctl restart ${dhcp}, so that DHCP hands out the virtual addresses`] : []),
     ];
     return StepPlan.todoOr(plan, StepPlan.done(bootUnits(context.database).join(', ')));
@@ -160,6 +162,7 @@ export const servicesStep: Step<ServicesMemo> = {
     // Do this now and at each boot, because reloading systemd would slow down a takeover.
     await takeOverUnits([...unitsToManage(), ...ofDatabase], Deadline.in(serviceOperationMs));
     await updateDropIns(Deadline.in(serviceOperationMs));
+    await updateWatches(Deadline.in(serviceOperationMs));
     const dhcp = await dhcpToRestart(context);
     if (dhcp) await restartUnit(dhcp, Deadline.in(serviceOperationMs));
     await disableBootUnits(context);

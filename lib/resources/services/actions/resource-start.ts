@@ -15,7 +15,7 @@ import { catalogue, groupUnits, type ServiceName, unitsOf } from '../catalogue';
 import { startClientTracking } from '../clients/client-tracker-unit';
 import { saveConsoleServer } from '../consoles';
 import { restoreServiceData } from '../data/restore';
-import { watchForChanges } from '../data/save-state';
+import { startWatching } from '../data/watched-files';
 import { storeNicsInTables } from '../dhcp/adopt-interfaces';
 import { reportEditBackups } from '../faults/accepted-config';
 import { readConfiguration } from '../faults/configuration';
@@ -399,5 +399,5 @@ async function startXcatdAndConsoles(pending: Promise<readonly ServiceName[]>, s
     hostsRestored,
     restoreWarnings: [...warnings, ...restoreWarnings],
   }));
-  if (savedState) await watchForChanges(site, deadline);
+  if (savedState) await startWatching(deadline);
 }

@@ -1,6 +1,5 @@
 import { releaseUnits } from '../../../host/programs/owned-units';
 import { unitProcesses } from '../../../host/programs/unit-processes';
-import { stopTrigger } from '../../../host/programs/units';
 import type { ActionContext } from '../../../ocf/agent';
 import { errorText, Failure } from '../../../ocf/failure';
 import { asWarning, type Log } from '../../../ocf/log';
@@ -13,8 +12,8 @@ import { vipState } from '../../vip/state';
 import { conflictingUnits, type ServiceName } from '../catalogue';
 import { stopClientTracking } from '../clients/client-tracker-unit';
 import { detachServiceData, pathsNotUsedBy, saveServiceDirectories } from '../data/directories';
-import { savePathUnit } from '../data/save-state';
 import { savedFiles, saveStateFiles } from '../data/saved-files';
+import { stopWatching } from '../data/watched-files';
 import { clearDiagnoses } from '../faults/diagnosis-cache';
 import { keepDisabled } from '../monitor/side-effects';
 import { handOverNfs, saveExportsBeforeStop } from '../nfs/stop';
@@ -59,7 +58,7 @@ export async function prepareStop(options: ServiceOptions, context: ActionContex
   const [storageAnswers] = await Promise.all([isStorageResponsive(), suppressPortRefusals(vipState.all(), context)]);
   const retry = { ...retryContext(options, context), hurried: !storageAnswers };
   const state = readStartedState(instance);
-  if (toServiceNames(state?.services ?? []).includes('xcatd')) await stopTrigger(savePathUnit, deadline);
+  if (toServiceNames(state?.services ?? []).includes('xcatd')) await stopWatching(deadline).catch(asWarning(log));
   // On slow storage, saving must leave time for stopping.
   const saving = deadline.reserving(Math.min(90_000, deadline.remaining() / 3));
   const savedState = storageAnswers ? await openSavedState(context.node, saving).catch(() => undefined) : undefined;

@@ -1,47 +1,50 @@
 import { hostsFile } from '../../../host/names/hosts-file';
-import { run, runOk } from '../../../host/programs/run';
-import { startTrigger } from '../../../host/programs/units';
+import { runOk } from '../../../host/programs/run';
 import { Deadline } from '../../../ocf/deadline';
 import { errorText, succeeds } from '../../../ocf/failure';
-import type { SiteTable } from '../../../xcat/client';
 import { openSavedState } from '../../saved-state/saved-state';
 import { flushSharedData } from '../../shared-data/flush';
 import type { ServiceName } from '../catalogue';
-import { unsharedBindConfig } from '../dns/named';
 import { toServiceNames } from '../selection';
 import { readStartedState, type StartedState, startedState } from '../started-services';
 import { restoreClusterHostLines, restoreVirtualNames } from './cluster-names';
-import { saveStateFiles } from './saved-files';
+import { type ActiveNode, saveStateFiles } from './saved-files';
+import { fileStamps, recordAsSaved } from './watched-files';
 
-/** Calls `saveChanges` whenever a file has changed that belongs to the saved state. */
-export const savePathUnit = 'xcatha-carry.path';
 const saveLimitMs = 100_000;
 /** After this long without a change, a script has probably finished writing /etc/hosts, ms. */
 const quietMs = 1000;
 
-/** Starts the trigger. A file that site.bindconf names gets a transient one: a drop-in would need a reload of systemd. Never throws. */
-export async function watchForChanges(site: SiteTable, deadline: Deadline): Promise<void> {
-  await startTrigger(savePathUnit, deadline);
-  for (const file of unsharedBindConfig(site)) {
-    const properties = [`PathChanged=${file}`, `PartOf=${savePathUnit}`].map((one) => `--path-property=${one}`);
-    const command = ['systemctl', 'start', 'xcatha-carry.service'];
-    await run('systemd-run', ['--unit=xcatha-carry-bindconf', '--collect', ...properties, ...command], {
-      deadline,
-      timeoutMs: 5000,
-    });
+/**
+ * Saves files of the saved state that have changed, for the next node. Run by xcatha-carry.service. systemd ignores changes while that
+ * runs, so the save is repeated until there has been none during it. Returns the exit code.
+ */
+export async function saveChanges(): Promise<number> {
+  const deadline = Deadline.in(saveLimitMs);
+  const timeToRepeat = deadline.within(saveLimitMs / 2);
+  for (;;) {
+    const node = await activeNode(deadline);
+    if (!node) return 0;
+    const stamps = fileStamps();
+    // The monitor of xcat-vip reports a name that stays missing.
+    await succeeds(restoreVirtualNames(quietMs, timeToRepeat));
+    await saveStateFiles('changed', node);
+    recordAsSaved(stamps);
+    if (fileStamps() === stamps || timeToRepeat.passed()) return 0;
   }
 }
 
-/** Saves files of the saved state that have changed, for the next node. Run by xcatha-carry.service. Returns the exit code. */
-export async function saveChanges(): Promise<number> {
-  const deadline = Deadline.in(saveLimitMs);
-  const known = restoredResource();
-  const savedState = known && (await openSavedState(known.node, deadline));
-  if (!known || !savedState) return 0;
-  // The monitor of xcat-vip reports a name that stays missing.
-  await succeeds(restoreVirtualNames(quietMs, deadline.within(saveLimitMs / 2)));
-  await saveStateFiles('changed', { site: known.site, services: serviceNamesHere(), savedState });
-  return 0;
+/** Saves the latest edits, so that a backup of the saved state has them. @throws as saveStateFiles. */
+export async function saveBeforeBackup(): Promise<void> {
+  const node = await activeNode(Deadline.in(saveLimitMs));
+  if (node) await saveStateFiles('backup', node);
+}
+
+/** Returns this node, if it has restored the saved state and still owns it. @throws Failure `storage-*`. */
+async function activeNode(deadline: Deadline): Promise<ActiveNode | undefined> {
+  const resource = restoredResource();
+  const savedState = resource && (await openSavedState(resource.node, deadline));
+  return savedState && { site: resource.site, services: serviceNamesHere(), savedState };
 }
 
 /**

@@ -33,12 +33,13 @@ import { recordInitialOwners, saveServiceFiles } from './record';
 
 /**
  * When the active node saves. `changed`: the path unit has fired. `command`: an xCAT command waits for it, so xCAT cannot be asked.
- * `stopping` and `stopped`: before and after a stop has ended the services.
+ * `backup`: the saved state is about to be copied, perhaps because xCAT is broken. `stopping` and `stopped`: before and after a stop has
+ * ended the services.
  */
-type Occasion = 'changed' | 'command' | 'stopping' | 'stopped';
+type Occasion = 'changed' | 'command' | 'backup' | 'stopping' | 'stopped';
 
 /** The node that saves. */
-interface ActiveNode {
+export interface ActiveNode {
   readonly site: SiteTable;
   /** The services whose files on this node are current. */
   readonly services: readonly ServiceName[];
@@ -90,6 +91,7 @@ export const savedFiles: readonly RoleFile[] = [
     save: {
       changed: saveFinishedHosts,
       command: saveFinishedHosts,
+      backup: saveFinishedHosts,
       stopping: ({ site, savedState }) => saveHostsEntries(site, savedState),
     },
     restoreOwn: { after: 'xcatd', run: ({ savedHosts }) => removeSavedLines(savedHosts) },
@@ -117,13 +119,14 @@ export const savedFiles: readonly RoleFile[] = [
     save: {
       changed: saveFilesWithLock,
       command: saveFilesWithLock,
+      backup: saveFilesWithLock,
       stopped: ({ services, savedState }) => saveServiceFiles(services, savedState),
     },
   },
   {
     what: 'the configuration of makentp',
     paths: Object.values(timeConfigFiles),
-    save: { changed: saveTime, stopped: saveTime },
+    save: { changed: saveTime, backup: saveTime, stopped: saveTime },
     restoreOwn: { after: 'ntp', run: ({ deadline, log }) => revertTimeConfig(deadline, log) },
     makePermanent: async (savedState, log) =>
       (await makeTimeConfigPermanent(savedState, log)).map(
@@ -154,7 +157,8 @@ export const savedFiles: readonly RoleFile[] = [
     saveInitial: (_site, savedState) => saveRootKeys(savedState),
     records: rootKeyRecordNames,
     save: {
-      changed: ({ savedState }) => saveRootKeys(savedState).then(() => savePendingRootKeys(savedState)),
+      changed: saveAllRootKeys,
+      backup: saveAllRootKeys,
       stopping: ({ savedState }) => saveRootKeys(savedState),
     },
     restoreOwn: { after: 'xcatd', run: ({ log }) => revertRootKeys(log) },
@@ -187,6 +191,11 @@ async function saveCurrentSite({ site: { master }, savedState }: ActiveNode): Pr
 
 function saveFilesWithLock({ services, savedState }: ActiveNode): Promise<void> {
   return withLockOrTimeout(savingLock, savedState.deadline, () => saveServiceFiles(services, savedState));
+}
+
+async function saveAllRootKeys({ savedState }: ActiveNode): Promise<void> {
+  await saveRootKeys(savedState);
+  await savePendingRootKeys(savedState);
 }
 
 async function saveTime({ services, savedState }: ActiveNode): Promise<void> {

@@ -13,6 +13,7 @@ import { openSavedState } from '../../saved-state/saved-state';
 import { nextStartProblem } from '../actions/review-config';
 import { catalogue } from '../catalogue';
 import { markConfigured } from '../data/record';
+import { hasUnsavedFiles, updateWatches } from '../data/watched-files';
 import { chooseDhcp, dhcpUnits } from '../dhcp/dhcpd';
 import { reportEditBackups, saveAcceptedConfig } from '../faults/accepted-config';
 import { isGeneratorRunning } from '../faults/configuration';
@@ -89,9 +90,10 @@ export async function remediate(
   const state = readStartedState(instance);
   if (depth < 10 || !state) return;
 
-  // The next node starts on the saved settings. A change of the site table touches no watched file, so the save is started from here.
+  // A change of the site table touches no watched file, and a path unit can miss an event.
   const { master } = target.expected().site;
-  if (observations.some(({ site }) => site && differsFromSaved({ ...site, master })))
+  const hasUnsavedSite = observations.some(({ site }) => site && differsFromSaved({ ...site, master }));
+  if (hasUnsavedSite || (state.hostsRestored && hasUnsavedFiles()))
     await run('systemctl', ['start', '--no-block', 'xcatha-carry.service'], { deadline, timeoutMs: 5000 });
   for (const observation of observations)
     await recordReview(observation, context).catch(
@@ -118,6 +120,7 @@ async function maintainUnits(
   if (names.includes('xcatd')) {
     const warn = asWarning(log, "the drop-ins of the cluster's units were not updated");
     await updateDropIns(deadline, unitsToManage()).catch(warn);
+    await updateWatches(deadline).catch(asWarning(log, 'the path units were not updated'));
   }
 }
 

@@ -1,0 +1,100 @@
+import { statSync } from 'node:fs';
+import { changeStamp } from '../../../host/files/fingerprint';
+import { isBelow } from '../../../host/files/paths';
+import { hostsFile } from '../../../host/names/hosts-file';
+import { reloadUnitsIfChanged } from '../../../host/programs/owned-units';
+import { escapeUnitPath, type Trigger } from '../../../host/programs/unit-files';
+import { startTriggers, stopTrigger } from '../../../host/programs/units';
+import { dropState, loadState, storeState } from '../../../host/run-state';
+import type { Deadline } from '../../../ocf/deadline';
+import { tryCall } from '../../../ocf/failure';
+import { attachedPaths, dataSetInUse } from '../../../xcat/attached-data';
+import { rootPublicKeyPaths } from '../../saved-state/root-keys';
+import { lastSavedSite } from '../../saved-state/saved-site';
+import { catalogue, serviceNames } from '../catalogue';
+import { unsharedBindConfig } from '../dns/named';
+import { timeConfigFiles } from '../ntp/time-config';
+import { startedState } from '../started-services';
+
+/*
+ * Notices changes of the local files that belong to the saved state, so that xcatha-carry.service saves them.
+ *
+ * Each file has its own path unit. For a missing file systemd watches the directory, and at each event there it renews all watches of the
+ * unit. That discards the pending event of any other file, such as that of an editor which has renamed its copy over /etc/hosts.
+ *
+ * systemd also ignores events while the service runs, and during a reload. So the service and the deep monitor compare the files' stamps.
+ */
+
+/** Watches /etc/hosts. The units of the other files stop with it. */
+const mainUnit = 'xcatha-carry.path';
+/** In the run state: the files whose units have been started. */
+const watchedName = 'watched-files';
+/** In the run state: the stamps that the files had before they were last saved. */
+const stampsName = 'saved-stamps';
+
+/** A file in a shared path needs no saving, and an agent must not access it. */
+export function watchedFiles(): string[] {
+  const site = lastSavedSite();
+  const shared = attachedPaths().map(({ path }) => path);
+  return [
+    hostsFile,
+    ...serviceNames.flatMap((name) => catalogue[name].data?.files ?? []),
+    ...(site ? unsharedBindConfig(site) : []),
+    ...Object.values(timeConfigFiles),
+    ...rootPublicKeyPaths,
+  ].filter((path) => !isBelow(path, shared));
+}
+
+/** For a start that has just restored the files. Throws system errors. */
+export async function startWatching(deadline: Deadline): Promise<void> {
+  recordAsSaved(fileStamps());
+  await startPathUnits(deadline);
+}
+
+async function startPathUnits(deadline: Deadline): Promise<void> {
+  const files = watchedFiles();
+  const instances = files
+    .filter((path) => path !== hostsFile)
+    .map((path): Trigger => `xcatha-carry@${escapeUnitPath(path)}.path`);
+  await startTriggers([mainUnit, ...instances], deadline);
+  storeState(watchedName, files);
+}
+
+/** Throws system errors. */
+export async function stopWatching(deadline: Deadline): Promise<void> {
+  await stopTrigger(mainUnit, deadline);
+  dropState(watchedName);
+  dropState(stampsName);
+}
+
+/** Whether this node has restored the saved state, and so has to keep it current. */
+function isSavingHere(): boolean {
+  return dataSetInUse() !== undefined && startedState.all().some(({ hostsRestored }) => hostsRestored);
+}
+
+/** Whether the active node lacks a file's unit: an earlier release has started the resource, or site.bindconf has changed. */
+export function hasOutdatedWatches(): boolean {
+  return isSavingHere() && JSON.stringify(loadState(watchedName)) !== JSON.stringify(watchedFiles());
+}
+
+/** Starts the missing units. A running path unit takes its new definition from the reload. @throws Failure as runOk; system errors. */
+export async function updateWatches(deadline: Deadline): Promise<void> {
+  if (!hasOutdatedWatches()) return;
+  await reloadUnitsIfChanged([mainUnit], deadline);
+  await startPathUnits(deadline);
+}
+
+/** Returns a text that changes whenever a watched file is written, replaced, created or deleted. */
+export function fileStamps(): string {
+  const stampOf = (path: string) => tryCall(() => changeStamp(statSync(path))) ?? 'missing';
+  return watchedFiles().map(stampOf).join('\n');
+}
+
+/** `stamps` must have been taken before the files were read. Throws system errors. */
+export function recordAsSaved(stamps: string): void {
+  storeState(stampsName, stamps);
+}
+
+export function hasUnsavedFiles(): boolean {
+  return isSavingHere() && loadState(stampsName) !== fileStamps();
+}

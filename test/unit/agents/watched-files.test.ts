@@ -1,0 +1,126 @@
+import { appendFileSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { type Test, test } from 'tap';
+import { agent } from '../../../agents/xcat-services';
+import { agent as sharedData } from '../../../agents/xcat-shareddata';
+import { runStateDirectory } from '../../../lib/host/run-state';
+import { saveBeforeBackup, saveChanges } from '../../../lib/resources/services/data/save-state';
+import { xcatdPsTitles } from '../../../lib/resources/services/xcatd/service';
+import { machine } from './machine';
+
+// The simulated systemd has no path units, so each edit here is one whose event was lost.
+
+const success = { code: 0, reason: '' };
+const manifest = { layout: 1, set: 'our-set', database: 'sqlite', xcatVersion: '2.17', paths: ['/etc/xcat'] };
+const saveCommand = 'systemctl start --no-block xcatha-carry.service';
+
+const savedHosts = () => readFileSync('/shared/.xcatha/luggage/hosts.json', 'utf8');
+
+/** An active node. `site` is its site table, and `xcatd.onQuery` runs whenever that is read. */
+async function activeNode(t: Test, site: Record<string, string> = {}) {
+  const xcatd = { onQuery: () => {} };
+  const mn1 = machine(t, {
+    files: {
+      '/etc/hosts': '127.0.0.1 localhost\n10.0.0.72 nas\n',
+      '/var/lib/xcatha/set.json': '{"set":"our-set"}',
+      '/shared/.xcatha/manifest.json': JSON.stringify(manifest),
+      '/shared/etc/xcat/site.sqlite': '',
+    },
+    units: { xcatd: { processes: [...xcatdPsTitles], ports: [3001, 3002] } },
+    programs: {
+      lsxcatd: () => 'dbengine=SQLite\n',
+      makehosts: () => '',
+      tabdump: ([table]) => {
+        xcatd.onQuery();
+        return table === 'site' ? ['#key,value', ...Object.entries({ master: '10.0.0.1', ...site })].join('\n') : '';
+      },
+    },
+  });
+  t.strictSame(await mn1.run(sharedData, 'start', { directory: '/shared', links: '/etc/xcat' }), success);
+  t.strictSame(await mn1.run(agent, 'start'), success);
+  const commandsOfMonitor = async (depth: 0 | 10 = 10) => {
+    mn1.changes();
+    t.strictSame(await mn1.run(agent, 'monitor', {}, depth), success);
+    return mn1.changes();
+  };
+  return { mn1, xcatd, commandsOfMonitor };
+}
+
+const edits: Readonly<Record<string, () => void>> = {
+  'an appended line': () => appendFileSync('/etc/hosts', '10.0.0.73 pdu\n'),
+  'a copy of the same size that is renamed over the file': () => {
+    writeFileSync('/etc/sedA1b2', readFileSync('/etc/hosts', 'utf8').replace('.72', '.82'));
+    renameSync('/etc/sedA1b2', '/etc/hosts');
+  },
+  'a file that is created': () => writeFileSync('/etc/conserver.cf', 'console cn1 {\n}\n'),
+  'a new key in a directory that root did not have': () => {
+    mkdirSync('/root/.ssh', { recursive: true });
+    writeFileSync('/root/.ssh/id_ed25519.pub', 'ssh-ed25519 KEY root\n');
+  },
+};
+
+for (const [name, edit] of Object.entries(edits)) {
+  test(`the deep monitor requests a save for ${name}, until it is saved`, async (t) => {
+    const { commandsOfMonitor } = await activeNode(t);
+    t.strictSame(await commandsOfMonitor(), [], 'not before the edit');
+    edit();
+    t.strictSame(await commandsOfMonitor(0), [], 'not at depth 0');
+    t.strictSame(await commandsOfMonitor(), [saveCommand]);
+    t.strictSame(await commandsOfMonitor(), [saveCommand]);
+    await saveChanges();
+    t.strictSame(await commandsOfMonitor(), []);
+  });
+}
+
+test('a save that has failed is requested again', async (t) => {
+  const { mn1, commandsOfMonitor } = await activeNode(t);
+  appendFileSync('/etc/hosts', '10.0.0.73 pdu\n');
+  mn1.refuse('write /shared/.xcatha/luggage/hosts.json');
+  await t.rejects(saveChanges(), /i\/o error|EIO/i);
+  t.strictSame(await commandsOfMonitor(), [saveCommand]);
+});
+
+test('edits during a save are saved before it ends', async (t) => {
+  const { xcatd, commandsOfMonitor } = await activeNode(t);
+  const lines = ['10.0.0.73 pdu1', '10.0.0.74 pdu2', '10.0.0.75 pdu3'];
+  xcatd.onQuery = () => lines.length > 0 && appendFileSync('/etc/hosts', `${lines.shift()}\n`);
+  await saveChanges();
+  t.match(savedHosts(), /pdu1.*pdu2.*pdu3/);
+  t.strictSame(await commandsOfMonitor(), []);
+});
+
+test('a backup saves the latest edit without asking xCAT', async (t) => {
+  const { xcatd } = await activeNode(t);
+  xcatd.onQuery = () => t.fail('xCAT was asked');
+  appendFileSync('/etc/hosts', '10.0.0.73 pdu\n');
+  await saveBeforeBackup();
+  t.match(savedHosts(), '10.0.0.73 pdu');
+});
+
+test('the start gives each file its own unit, including the one that site.bindconf names', async (t) => {
+  const { mn1 } = await activeNode(t, { bindconf: '/srv//dns-1/büro.conf' });
+  const units = mn1.changes().flatMap((change) => change.match(/xcatha-carry\S*\.path/g) ?? []);
+  for (const unit of [
+    'xcatha-carry.path',
+    'xcatha-carry@etc-named.conf.path',
+    'xcatha-carry@root-.ssh-id_rsa.pub.path',
+    String.raw`xcatha-carry@srv-dns\x2d1-b\xc3\xbcro.conf.path`,
+  ])
+    t.ok(units.includes(unit), unit);
+});
+
+test('after an upgrade, one deep monitor saves the files and starts their units', async (t) => {
+  const { commandsOfMonitor } = await activeNode(t);
+  for (const name of ['watched-files', 'saved-stamps']) rmSync(`${runStateDirectory()}/${name}.json`);
+  t.match(await commandsOfMonitor(), [saveCommand, /^systemctl start xcatha-carry\.path xcatha-carry@/]);
+  await saveChanges();
+  t.strictSame(await commandsOfMonitor(), []);
+});
+
+test('after the stop, nothing is saved and no record of the files remains', async (t) => {
+  const { mn1 } = await activeNode(t);
+  t.strictSame(await mn1.run(agent, 'stop'), success);
+  appendFileSync('/etc/hosts', '10.0.0.73 pdu\n');
+  await saveChanges().then(saveBeforeBackup);
+  t.notMatch(savedHosts(), 'pdu');
+  t.notMatch(readdirSync(runStateDirectory()).join(), /watched|stamps/);
+});
