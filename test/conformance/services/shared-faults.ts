@@ -171,14 +171,14 @@ async function refusedUpdate(t: Test, agents: AgentNode): Promise<void> {
   const once = { services: 'xcatd,named', retries: '1' };
   const written = () => shell(agents, 'stat -c %y /etc/bind/named.conf');
   succeeds(t, await act(agents, 'start', once));
-  await shell(agents, "echo '10.88.0.44 my_printer' >>/etc/hosts; ! makedns -n");
+  await shell(agents, "echo '10.88.0.44 printer-' >>/etc/hosts; ! makedns -n");
   const byHand = await written();
   await takeOver(t, agents, once);
   const byStart = await written();
   await takeOver(t, agents, once);
   t.strictSame([byStart === byHand, await written()], [false, byStart], 'only the first start runs makedns -n');
   ends(t, await agents.monitor(agent, once, 10), 190, 'zone-rejected');
-  await shell(agents, "sed -i '/my_printer/d' /etc/hosts; makedns -n");
+  await shell(agents, "sed -i '/printer-/d' /etc/hosts; makedns -n");
   succeeds(t, await agents.monitor(agent, once, 10));
 }
 

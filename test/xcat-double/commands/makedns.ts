@@ -54,7 +54,7 @@ export async function makeDns(context: Context): Promise<void> {
 async function chosenHosts({ args, database, output }: Context): Promise<HostEntry[] | undefined> {
   const range = args.find((arg) => !arg.startsWith('-'));
   const hosts = readHosts();
-  if (range === undefined) return hosts;
+  if (range === undefined) return usableHosts(hosts, output);
   try {
     const nodes = await expandNoderange(database, range);
     return nodes.flatMap((node) => hosts.find((host) => host.names.includes(node)) ?? []);
@@ -63,6 +63,16 @@ async function chosenHosts({ args, database, output }: Context): Promise<HostEnt
     output.plainError(error.message);
     return undefined;
   }
+}
+
+/** Skips the lines that have a name with an unusual character. Of several lines for an address, only the last counts. */
+function usableHosts(hosts: readonly HostEntry[], output: Context['output']): HostEntry[] {
+  const byAddress = new Map<string, HostEntry>();
+  for (const host of hosts) {
+    if (host.names.every((name) => /^[a-z\d-][a-z\d.-]*$/i.test(name))) byAddress.set(host.address, host);
+    else output.data(`Ignoring line ${[host.address, ...host.names].join(' ')} in /etc/hosts: invalid characters`);
+  }
+  return [...byAddress.values()];
 }
 
 /** Brings named up with all zones. False when it does not start, or this host's name has no address. */

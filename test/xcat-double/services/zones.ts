@@ -9,11 +9,11 @@ export interface Zone {
   readonly file: string;
 }
 
-/** One record: a name for an address, or an address for a name. */
+/** One record: a name for an address, an address for a name, or an alias. */
 export interface DnsRecord {
   readonly zone: string;
   readonly name: string;
-  readonly type: 'A' | 'PTR';
+  readonly type: 'A' | 'CNAME' | 'PTR';
   readonly value: string;
 }
 
@@ -36,12 +36,15 @@ export function reverseZones({ net = '', mask = '' }: Row): Zone[] {
   });
 }
 
-/** The records of a host: A for its name if that is in the domain, PTR if its address is in a zone of ours. */
+/** The records of a host: A for its name if that is in the domain, CNAME for its aliases, and PTR if its address is in a zone of ours. */
 export function recordsOf(entry: HostEntry, domain: string, zones: readonly Zone[]): DnsRecord[] {
-  const [first = ''] = entry.names;
+  const [first = '', ...others] = entry.names;
   const name = first.includes('.') ? first : `${first}.${domain}`;
   if (first === 'localhost' || !name.endsWith(`.${domain}`)) return [];
   const records: DnsRecord[] = [{ zone: domain, name: `${name}.`, type: 'A', value: entry.address }];
+  const aliases = new Set(others.map((alias) => (alias.endsWith(`.${domain}`) ? alias : `${alias}.${domain}`)));
+  aliases.delete(name);
+  for (const alias of aliases) records.push({ zone: domain, name: `${alias}.`, type: 'CNAME', value: `${name}.` });
   const reverse = `${entry.address.split('.').toReversed().join('.')}.IN-ADDR.ARPA.`;
   const zone = zones.find((candidate) => reverse.endsWith(`.${candidate.name}`));
   if (zone) records.push({ zone: zone.name, name: reverse, type: 'PTR', value: `${name}.` });
