@@ -7,6 +7,7 @@ import { countedFailures, runMonitors } from './ordinary-day/monitors';
 import { missingOffers, type Offer, offers } from './ordinary-day/offers';
 import { preamble, type Row, selectRows } from './ordinary-day/rows';
 import { liveIn } from './sites/hand-edited';
+import { editors, waitSaved } from './support/editors';
 import { serviceUnits } from './support/profile-names';
 import { Site } from './support/site';
 import { statusOn } from './support/status-text';
@@ -91,6 +92,20 @@ for (const [name, row] of rows) {
     if (failures.length > 0) await expected.run(['crm_resource', '--cleanup']).then(() => waitIdle(site));
   });
 }
+
+// A clean stop saves everything, so only a power cut shows whether an edit was saved when it was made.
+test('pair: edits of /etc/hosts with vim and sed -i survive a power cut', async (t) => {
+  const node = await site.waitActive();
+  const lines = { vim: '10.88.0.190 archive', 'sed -i': '10.88.0.191 filer' };
+  for (const [editor, line] of Object.entries(lines)) {
+    await editors[editor](node, '/etc/hosts', line);
+    await waitSaved(node, site.directory, 'hosts', line);
+  }
+  await node.powerCut();
+  const survivor = await site.waitActive(site.other(node).name);
+  const resolved = await survivor.run(['getent', '-s', 'files', 'hosts', 'archive', 'filer']);
+  t.strictSame(resolved.trim().replace(/ +/g, ' ').split('\n'), Object.values(lines));
+});
 
 async function isReported(t: Test, node: LabNode, { reported, breaks }: Row): Promise<void> {
   if (!reported) return;

@@ -40,8 +40,8 @@ const roles: Readonly<Record<string, Role>> = {
   },
 
   // Started by the unit xcatha-NAME.
-  async carry() {
-    return (await import('../../resources/services/data/save-state.js')).saveChanges();
+  async carry({ say }) {
+    return (await import('../../resources/services/data/save-state.js')).saveChanges(say);
   },
   async clients({ say }) {
     const stop = new AbortController();

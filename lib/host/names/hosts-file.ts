@@ -29,6 +29,11 @@ export function namesInLine(line: string): string[] {
   return parseHostsLine(line.toLowerCase())?.names.slice() ?? [];
 }
 
+/** makedns skips a whole line if one of its names has any other character, such as an underscore. The resolver accepts it. */
+export function isAcceptedByMakedns(name: string): boolean {
+  return /^[a-z0-9-][a-z0-9.-]*$/i.test(name);
+}
+
 type Host = { readonly ip: string; readonly hostname: string };
 
 /** Gives the entries of a host another address and name. Its aliases, domains and comments stay. */

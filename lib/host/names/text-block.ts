@@ -69,6 +69,19 @@ export function linesInBlock(text: string, owner: string): string[] {
   return lines.filter((line) => !isMadeFile(line) && !line.startsWith(replaced)).map((line) => line.trimEnd());
 }
 
+/** Takes the lines that pass `goes` out of the owner's blocks. Their markers stay, and so do equal lines elsewhere. */
+export function removeFromBlock(text: string, owner: string, goes: (line: string) => boolean): string {
+  let rest = text;
+  for (const { from, to, separator } of blocksIn(text, owner).toReversed()) {
+    const kept = text
+      .slice(from, to)
+      .split(separator)
+      .filter((line) => !goes(line));
+    rest = rest.slice(0, from) + kept.join(separator) + rest.slice(to);
+  }
+  return rest;
+}
+
 function isMadeFile(line: string): boolean {
   return line.trim() === madeFile;
 }

@@ -15,11 +15,18 @@ export interface HostIdentity {
 export function hostIdentity({ master, domain }: SiteTable): HostIdentity {
   const addresses = sortedUnique([...localIps(), master]);
   const hostNames = [hostname(), staticHostname() ?? ''].filter(Boolean);
-  const names = hostNames.flatMap((name) => {
-    const short = name.split('.')[0] ?? name;
-    return [name, short, ...(domain ? [`${short}.${domain}`] : [])];
-  });
-  return { addresses, names: sortedUnique(names.map((name) => name.toLowerCase())) };
+  return { addresses, names: sortedUnique(hostNames.flatMap((name) => spellingsOf(name, domain))) };
+}
+
+/** A host name as it is given, without its domain, and in the site's domain, all in lower case. */
+export function spellingsOf(name: string, domain: string | undefined): string[] {
+  const short = name.split('.')[0] ?? name;
+  return [name, short, ...(domain ? [`${short}.${domain}`] : [])].map((spelling) => spelling.toLowerCase());
+}
+
+/** Identifies this host in the saved state, also while it has the virtual host name. */
+export function thisHost(): string {
+  return staticHostname() ?? hostname();
 }
 
 /** Loopback, the unspecified address, link-local and multicast: every host has its own lines for these. */

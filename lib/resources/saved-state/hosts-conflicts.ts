@@ -8,6 +8,7 @@ import { type Mapping, MappingSet, parseEntries } from './hosts-mappings';
 import { mergeWithHistory } from './hosts-merge';
 import { readSavedList } from './saved-hosts';
 import type { SavedState } from './saved-state';
+import { aliasEdit, withAliases } from './virtual-aliases';
 
 // Both functions only read. They throw Failure `storage-*`, and system errors.
 
@@ -22,14 +23,16 @@ export interface HostsConflict {
 
 /** The conflicts that this node found when it took over, and that its file still has. */
 export async function conflictsOnActive(savedState: SavedState): Promise<HostsConflict[]> {
-  return conflictsWith(textLines(readHostsFile()), overriddenHere(await readHistory(savedState)));
+  const history = await readHistory(savedState, (await readSavedList(savedState)) ?? []);
+  return conflictsWith(textLines(readHostsFile()), overriddenHere(history));
 }
 
 /** The conflicts of this node's file with the saved list. xCAT cannot be asked here, so hand-written lines of its nodes count too. */
 export async function conflictsOnPassive(site: SiteTable, savedState: SavedState): Promise<HostsConflict[]> {
-  const text = hostsMinusRestored();
+  const ownText = hostsMinusRestored();
+  const text = withAliases(ownText, await aliasEdit(site, savedState, ownText));
   const saved = (await readSavedList(savedState)) ?? [];
-  const history = await readHistory(savedState);
+  const history = await readHistory(savedState, saved);
   const { hidden, restored, overridden } = await mergeWithHistory(text, saved, hostIdentity(site), history, {
     nodes: async () => [],
     clusterWords: async () => new Set(),

@@ -4,10 +4,19 @@ import { anyList, ifValid } from '../../host/files/json';
 import { checkSizeLimit } from '../../host/files/local-file';
 import { hostsFile, namesInLine, parseHostsLine } from '../../host/names/hosts-file';
 import { appendLines, lineMatcher, reinsertLines, removeLines } from '../../host/names/line-edits';
-import { editLatin1, isMarker, prependBlock, readLatin1, revertBlock } from '../../host/names/text-block';
+import { linesInSiteBlocks } from '../../host/names/site-blocks';
+import {
+  editLatin1,
+  isMarker,
+  linesInBlock,
+  prependBlock,
+  readLatin1,
+  removeFromBlock,
+  revertBlock,
+} from '../../host/names/text-block';
 import { findWriters } from '../../host/programs/writers';
 import { type Deadline, waitUntil } from '../../ocf/deadline';
-import { linesOf, MappingSet, mappingsOf, parseEntries } from './hosts-mappings';
+import { type Entry, linesOf, MappingSet, mappingsOf, parseEntries } from './hosts-mappings';
 import { looksGenerated, mayBeGenerated, nodeLineMatcher } from './makehosts-lines';
 
 // Edits this host's /etc/hosts while it is the management node, and reverts the edits afterwards. Every function throws system errors, and
@@ -15,6 +24,8 @@ import { looksGenerated, mayBeGenerated, nodeLineMatcher } from './makehosts-lin
 
 /** Records the original /etc/hosts while this node has the management node's lines. */
 export const hostsRecord = '/var/lib/xcatha/hosts-before.json';
+/** Where makehosts saves the previous file. */
+export const makehostsBackup = `${hostsFile}.xcatbak`;
 /** The owner of the block that holds the restored lines. */
 const blockOwner = 'xcat-services';
 /** How long to wait for a program that is writing /etc/hosts, ms. */
@@ -26,9 +37,9 @@ const sizeLimitMiB = 32;
 interface HostsRecord {
   /** /etc/hosts as it was. */
   readonly lines: readonly string[];
-  /** The nodes whose lines makehosts may have changed since. */
+  /** The nodes whose lines makehosts may have changed since. Only a record without `hidden` needs them, but every release expects the field. */
   readonly nodes: readonly string[];
-  /** The lines that makehosts wrote during a start. */
+  /** The lines that makehosts has written since. */
   readonly made?: readonly string[];
   /** The lines just before that makehosts, set while it runs. Any difference is attributed to makehosts, even if the agent is killed. */
   readonly making?: readonly string[];
@@ -52,6 +63,16 @@ export async function readHostsWhenIdle(deadline: Deadline): Promise<string> {
     return findWriters([resolveLinks(hostsFile)]).length === 0 && text === readHostsFile();
   };
   await waitUntil(isFinished, deadline.within(writingMs));
+  return text;
+}
+
+/** Returns the text of /etc/hosts once it has not changed for `quietMs`. Replacing it earlier could lose a line that a script appends. */
+export async function readHostsWhenQuiet(quietMs: number, deadline: Deadline): Promise<string> {
+  let text: string;
+  do {
+    text = await readHostsWhenIdle(deadline);
+    await deadline.sleep(quietMs);
+  } while (text !== readHostsFile() && !deadline.passed());
   return text;
 }
 
@@ -91,10 +112,10 @@ export async function installSavedLines({
 }
 
 /** Runs makehosts after `installSavedLines`, and records which lines it writes and replaces, for the stop. Also throws what `makehosts` throws. */
-export async function runMakehostsRecorded(nodes: readonly string[], makehosts: () => Promise<void>): Promise<void> {
+export async function runMakehostsRecorded(makehosts: () => Promise<void>): Promise<void> {
   const making = hostsMinusRestored().split('\n');
   const earlier = recordedHosts() ?? { lines: making, nodes: [] };
-  const record = { ...earlier, nodes: union(earlier.nodes, nodes), making };
+  const record = { ...earlier, making };
   await writeJsonFile(hostsRecord, record);
   await makehosts();
   await writeJsonFile(hostsRecord, afterMakehosts(record));
@@ -112,23 +133,45 @@ function afterMakehosts({ making, ...record }: HostsRecord): HostsRecord {
   return { ...record, made, ...(record.hidden && { hidden: union(record.hidden, replaced) }) };
 }
 
-/** Records the nodes that xCAT knows now. Their lines belong to the management node, whoever wrote them. */
-export async function saveNodeNames(nodes: readonly string[]): Promise<void> {
+/**
+ * After an administrator's makehosts, records the lines that it has written, for the stop. With aliases, they have a form that people write
+ * too.
+ */
+export async function recordMakehostsLines(): Promise<void> {
   const record = recordedHosts();
-  const all = union(record?.nodes ?? [], nodes);
-  if (record && all.length > record.nodes.length) await writeJsonFile(hostsRecord, { ...record, nodes: all });
+  const backedUp = statSync(makehostsBackup, { throwIfNoEntry: false })?.mtimeMs;
+  // A makehosts that refuses its arguments leaves the backup of an earlier run.
+  if (!record || backedUp === undefined || backedUp < statSync(hostsRecord).mtimeMs) return;
+  const lines = readHostsFile().split('\n');
+  const isSites = lineMatcher((readLatin1(makehostsBackup) ?? '').split('\n').concat(linesInSiteBlocks(lines)));
+  const written = lines.filter((line) => !isSites(line) && mayBeGenerated(line));
+  await writeJsonFile(hostsRecord, { ...record, made: union(record.made ?? [], written) });
 }
 
-/** Whether /etc/hosts has gained lines since the start that may belong to nodes, which only xCAT can tell. */
-export function hasUnknownLines(): boolean {
-  const record = recordedHosts();
-  if (!record) return false;
-  const isExplained = lineMatcher(record.lines.concat(afterMakehosts(record).made ?? []));
-  const lines = hostsMinusRestored(record)
-    .split('\n')
-    .filter((line) => !isExplained(line) && !looksGenerated(line));
-  const namesNode = nodeLineMatcher(record.nodes);
-  return lines.some((line) => addressOf(line) !== '' && !namesNode(line));
+/** What the start has made of /etc/hosts. */
+interface StartResult {
+  /** The restored lines that are still in the block. */
+  readonly restored: readonly string[];
+  /** The host's own lines that were left in the file. */
+  readonly own: readonly string[];
+  /** The lines that were taken out of other tools' blocks. */
+  readonly hiddenFromBlocks: readonly string[];
+}
+
+export function startResult(): StartResult {
+  const { lines = [], hidden = [], restored = [] } = recordedHosts() ?? {};
+  const isInBlock = lineMatcher(linesInBlock(readHostsFile(), blockOwner));
+  const isHidden = lineMatcher(hidden);
+  return {
+    restored: restored.filter((line) => isInBlock(line.trimEnd())),
+    own: lines.filter((line) => !isHidden(line)),
+    hiddenFromBlocks: linesInSiteBlocks(lines).filter(isHidden),
+  };
+}
+
+/** Takes restored lines out of the block. */
+export function dropRestoredLines(lines: readonly string[]): Promise<void> {
+  return editLatin1(hostsFile, (text) => text && removeFromBlock(text, blockOwner, lineMatcher(lines)));
 }
 
 /** Removes and appends lines, without a record. */
@@ -137,17 +180,30 @@ export function editHostsPermanently(removed: readonly string[], added: readonly
 }
 
 /**
- * Removes the management node's lines: the restored ones, and those of xCAT's nodes. `saved` are the lines that the next node is known to
- * get; it is undefined after a crash. A line that is not among them is removed only if makehosts can write it again.
+ * Removes the management node's lines: the restored ones, and those of makehosts. A line that the site wrote stays where it is. `saved` are
+ * the lines that the next node is known to get; it is undefined after a crash.
  */
 export async function removeSavedLines(saved?: readonly string[]): Promise<void> {
   removeTemporaryFile(hostsRecord);
   const recorded = recordedHosts();
   if (recorded === undefined) return editLatin1(hostsFile, withoutRestored);
-  const record = withoutEditedLines(afterMakehosts(recorded));
+  const record = withoutRewrittenLines(withoutEditedLines(afterMakehosts(recorded)));
   const text = repairedText(recorded) ?? hostsMinusRestored(recorded);
-  await editLatin1(hostsFile, () => withoutNodeLines(text, record, safeToRemove(saved, record.nodes)));
+  await editLatin1(hostsFile, () => withoutNodeLines(text, record, saved && lineMatcher(saved)));
   rmSync(hostsRecord, { force: true });
+}
+
+/** A line that a start has taken out of a marked block must not return if the block's tool has since written another one for its name. */
+function withoutRewrittenLines(record: HostsRecord): HostsRecord {
+  const { lines: before, hidden = [] } = record;
+  const fromBlocks = parseEntries(linesInSiteBlocks(before).filter(lineMatcher(hidden)));
+  if (fromBlocks.length === 0) return record;
+  const isOriginal = lineMatcher(before);
+  const written = linesInSiteBlocks(readHostsFile().split('\n')).filter((line) => !isOriginal(line));
+  const rewritten = MappingSet.of(parseEntries(written));
+  const isRewritten = (entry: Entry) => mappingsOf(entry).some((one) => rewritten.addressFor(one) !== undefined);
+  const isGone = lineMatcher(linesOf(fromBlocks.filter(isRewritten)));
+  return { ...record, hidden: hidden.filter((line) => !isGone(line)) };
 }
 
 /**
@@ -187,20 +243,14 @@ function repairedText({ lines, restored = [], made = [] }: HostsRecord): string 
   return appendLines(lines.join('\n'), survivors);
 }
 
-function safeToRemove(saved: readonly string[] | undefined, nodes: readonly string[]): (line: string) => boolean {
-  const isSaved = lineMatcher(saved ?? []);
-  const namesNode = nodeLineMatcher(nodes);
-  return (line) => isSaved(line) || (mayBeGenerated(line) && (saved === undefined || namesNode(line)));
-}
-
 function recordedHosts(): HostsRecord | undefined {
   const whole = (value: unknown) => ifValid<HostsRecord>(value, { lines: anyList, nodes: anyList });
   return readJsonFile(hostsRecord, whole, `take the lines of xCAT's nodes out of ${hostsFile} by hand, then delete it`);
 }
 
 /**
- * Returns the hosts text without the lines that name one of `nodes`, are in `made` or look generated, and puts back the lines of `before`
- * that they replaced. Other changes made in the meantime are kept. `isSafe`: whether a line can be removed without losing information.
+ * Returns the hosts text without the lines of makehosts, and puts back the lines of `before` that they replaced. Other changes made in the
+ * meantime are kept. A line that is not in `made` is removed only if it looks generated, stands in no marked block, and passes `isSafe`.
  */
 export function withoutNodeLines(
   text: string,
@@ -210,8 +260,10 @@ export function withoutNodeLines(
   const namesNode = nodeLineMatcher(nodes);
   const isOriginal = lineMatcher(before);
   const isMade = lineMatcher(made);
-  const isNodeLine = (line: string) => isMade(line) || ((looksGenerated(line) || namesNode(line)) && isSafe(line));
-  const going = text.split('\n').filter((line) => !isOriginal(line) && isNodeLine(line));
+  const lines = text.split('\n');
+  const isInBlock = lineMatcher(linesInSiteBlocks(lines));
+  const isNodeLine = (line: string) => isMade(line) || (looksGenerated(line) && !isInBlock(line) && isSafe(line));
+  const going = lines.filter((line) => !isOriginal(line) && isNodeLine(line));
   const isHidden = hidden ? lineMatcher(hidden) : (line: string) => looksGenerated(line) || namesNode(line);
   const taken = new Set(going.flatMap((line) => [addressOf(line), ...namesInLine(line)]));
   const wasReplaced = (line: string) =>

@@ -1,7 +1,6 @@
-import { hostname } from 'node:os';
 import { anyList, anyObject, ifValid } from '../../host/files/json';
-import { staticHostname } from '../../host/names/static-hostname';
-import type { HostIdentity } from './host-identity';
+import { namesInLine } from '../../host/names/hosts-file';
+import { type HostIdentity, thisHost } from './host-identity';
 import { filterNames, linesOf, type Mapping, MappingSet, parseEntries } from './hosts-mappings';
 import type { SavedState } from './saved-state';
 
@@ -21,6 +20,8 @@ export interface History {
   readonly hosts: Readonly<Record<string, KnownHost>>;
   /** The saved list is in the order of the file. Earlier releases sort it. */
   readonly isOrdered?: boolean;
+  /** Whether the saved list has a name that fails `isPlainName`. Releases up to 0.7.0 do not update this. */
+  readonly hasOtherNames?: boolean;
   /** The saved mappings that the host of the last start left out, because it has its own addresses for their names. */
   readonly overridden?: { readonly host: string; readonly mappings: readonly Mapping[] } | undefined;
 }
@@ -38,10 +39,15 @@ export interface StartDecisions {
   readonly overridden: readonly Mapping[];
 }
 
-/** @throws Failure `storage-*`. */
-export async function readHistory(savedState: SavedState): Promise<History> {
+/** Reads the history that belongs to the saved `list`. @throws Failure `storage-*`. */
+export async function readHistory(savedState: SavedState, list: readonly string[]): Promise<History> {
   const history = ifValid<History>(await savedState.read(historyFileName), { lines: anyList, hosts: anyObject });
-  return history ?? { lines: [], hosts: {} };
+  if (!history) return { lines: [], hosts: {} };
+  const isEarlierRelease = history.hasOtherNames === undefined || (history.hasOtherNames && !hasOtherNames(list));
+  if (!isEarlierRelease) return history;
+  // That release has dropped names such as ib_sw1 from the list. Nobody has deleted them.
+  const lines = linesOf(filterNames(parseEntries(history.lines), ({ name }) => isPlainName(name)));
+  return { ...history, lines };
 }
 
 /** Writes the history, unless it equals the `stored` one. @throws Failure `storage-*`. */
@@ -91,13 +97,18 @@ export function withStart(
 
 /** Records the list that this host has saved. A mapping that is back in the list is no longer overridden. */
 export function withSavedList(history: History, lines: readonly string[]): History {
-  const extended = { ...withLines(history, lines), isOrdered: true };
+  const extended = { ...withLines(history, lines), isOrdered: true, hasOtherNames: hasOtherNames(lines) };
   const overridden = overriddenHere(history);
   if (overridden.length === 0) return { ...extended, overridden: undefined };
   const saved = MappingSet.of(parseEntries(lines));
   return { ...extended, overridden: { host: thisHost(), mappings: overridden.filter((one) => !saved.has(one)) } };
 }
 
-function thisHost(): string {
-  return staticHostname() ?? hostname();
+/** The test of releases up to 0.7.0, which save no other name. */
+function isPlainName(name: string): boolean {
+  return /^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$/.test(name);
+}
+
+function hasOtherNames(lines: readonly string[]): boolean {
+  return lines.some((line) => !namesInLine(line).every(isPlainName));
 }

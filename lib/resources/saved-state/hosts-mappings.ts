@@ -1,3 +1,4 @@
+import { lineWords } from '../../host/files/text-file';
 import { type HostsLine, parseHostsLine } from '../../host/names/hosts-file';
 import { canonicalIp } from '../../host/network/ip-address';
 
@@ -48,6 +49,15 @@ export function linesOf(entries: readonly Entry[]): string[] {
   return entries.map(({ line }) => line);
 }
 
+const mostQuoted = 20;
+
+/** Lists lines for the log, without their comments. */
+export function quoteLines(lines: readonly string[]): string {
+  const quoted = lines.slice(0, mostQuoted).map((line) => `"${lineWords(line).join(' ')}"`);
+  const more = lines.length > mostQuoted ? ` and ${lines.length - mostQuoted} more` : '';
+  return quoted.join(', ') + more;
+}
+
 /** Identifies the lookup that a mapping answers. The resolver looks a name up in IPv4 and IPv6 separately. */
 export function lookupKey({ name, address }: Mapping): string {
   return isIPv6(address) ? `${name} IPv6` : name;
@@ -75,6 +85,11 @@ export class MappingSet {
   /** The first address that the set has for the mapping's name, in the same IP family. */
   addressFor(mapping: Mapping): string | undefined {
     return this.addresses.get(lookupKey(mapping))?.values().next().value;
+  }
+
+  /** Whether the set has more than one address for the mapping's name, in the same IP family. */
+  hasSeveralAddresses(mapping: Mapping): boolean {
+    return (this.addresses.get(lookupKey(mapping))?.size ?? 0) > 1;
   }
 
   /** Whether the set has the mapping's name, but only with other addresses. */

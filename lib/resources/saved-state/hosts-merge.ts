@@ -38,13 +38,9 @@ export interface NameQueries {
   readonly clusterWords: () => Promise<ReadonlySet<string>>;
 }
 
-/** A valid host name (RFC 1123): letters, digits, hyphens and dots. makedns fails on any other name in /etc/hosts. */
-const hostName = /^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$/;
-
-/** Returns what moves with the management node: all valid names, except in this host's own entries and those common to all hosts. */
+/** Returns what moves with the management node: all entries, except this host's own and those common to all hosts. */
 export function movingEntries(lines: readonly string[], own: HostIdentity): Entry[] {
-  const entries = parseEntries(lines).filter((entry) => !isHostOnly(entry, own));
-  return filterNames(entries, ({ name }) => hostName.test(name));
+  return parseEntries(lines).filter((entry) => !isHostOnly(entry, own));
 }
 
 /** Adds what a hosts text lacks, and takes nothing out of it. */

@@ -1,6 +1,6 @@
 import { replaceFile, resolveLinks } from '../../host/files/atomic-file';
 import { unusedPath } from '../../host/files/paths';
-import { lineWords, textLines } from '../../host/files/text-file';
+import { textLines } from '../../host/files/text-file';
 import { hostsFile } from '../../host/names/hosts-file';
 import { lineMatcher, removeLines } from '../../host/names/line-edits';
 import type { Deadline } from '../../ocf/deadline';
@@ -13,7 +13,6 @@ import {
   installSavedLines,
   readHostsFile,
   runMakehostsRecorded,
-  saveNodeNames,
 } from './hosts-entries';
 import {
   historyFileName,
@@ -25,17 +24,16 @@ import {
   withThisHost,
   writeHistory,
 } from './hosts-history';
-import { linesOf } from './hosts-mappings';
+import { linesOf, quoteLines } from './hosts-mappings';
 import { areEquivalent, type Merge, mergeByAdding, mergeWithHistory, movingEntries } from './hosts-merge';
 import { nodeLineMatcher } from './makehosts-lines';
 import type { SavedState } from './saved-state';
+import { aliasEdit, aliasRecordName, saveAliases, saveInitialAliases, withAliases } from './virtual-aliases';
 
 const savedName = 'hosts';
 /** The entries that the set-up saves for the first start. */
 const firstName = 'names';
-export const hostsRecordNames = [savedName, firstName, historyFileName];
-/** How many outdated lines the log quotes. */
-const mostLogged = 20;
+export const hostsRecordNames = [savedName, firstName, historyFileName, aliasRecordName];
 
 interface InitialHostsEntries {
   readonly lines: readonly string[];
@@ -58,37 +56,36 @@ export async function restoreHostsEntries(
   log: Log = noLog,
 ): Promise<void> {
   const own = hostIdentity(site);
-  const { lines, isComplete, nodes } = await readSavedEntries(savedState);
+  const { lines, isComplete } = await readSavedEntries(savedState);
   const saved = isRestored ? linesToSave(readHostsFile(), own) : lines;
-  const text = hostsMinusRestored();
+  if (savedState && isRestored) await saveAliases(site, savedState, readHostsFile());
+  const ownText = hostsMinusRestored();
+  const aliases = await aliasEdit(site, savedState, ownText, readHostsFile());
+  const text = withAliases(ownText, aliases);
   const merge =
     savedState && isComplete && !isRestored
       ? await mergeSavedList(text, saved, own, savedState)
       : mergeByAdding(text, saved, own);
-  logOutdated(merge.outdated, log);
+  if (merge.outdated.length > 0)
+    log.info(
+      `leaving out of ${hostsFile} what was changed or deleted on the management node: ${quoteLines(merge.outdated)}`,
+    );
+  const hidden = aliases.hidden.concat(merge.hidden);
   if (makehosts === 'always' || (makehosts === 'auto' && !isComplete)) {
-    await installSavedLines({ hidden: merge.hidden });
+    await installSavedLines({ hidden, restored: aliases.restored });
     const before = hostsMinusRestored();
-    await runMakehostsRecorded(nodes ?? (await definedNodes(deadline)), () => runMakeCommand(['makehosts'], deadline));
+    await runMakehostsRecorded(() => runMakeCommand(['makehosts'], deadline));
     const after = hostsMinusRestored();
     // What makehosts has written takes precedence. A saved line that it has replaced may have had further names.
     const written = removeLines(after, textLines(before));
     const replaced = textLines(removeLines(before, textLines(after))).filter(lineMatcher(saved));
-    await installSavedLines({ restored: linesToAdd(written, merge.restored.concat(replaced), own) });
+    await installSavedLines({
+      restored: aliases.restored.concat(linesToAdd(written, merge.restored.concat(replaced), own)),
+    });
   } else {
-    await installSavedLines(merge);
-    if (nodes) await saveNodeNames(nodes);
+    await installSavedLines({ hidden, restored: aliases.restored.concat(merge.restored) });
   }
   if (savedState) await saveHostsEntries(site, savedState, readHostsFile(), isRestored ? undefined : merge);
-}
-
-function logOutdated(lines: readonly string[], log: Log): void {
-  if (lines.length === 0) return;
-  const quoted = lines.slice(0, mostLogged).map((line) => `"${lineWords(line).join(' ')}"`);
-  const more = lines.length > mostLogged ? ` and ${lines.length - mostLogged} more` : '';
-  log.info(
-    `leaving out of ${hostsFile} what was changed or deleted on the management node: ${quoted.join(', ')}${more}`,
-  );
 }
 
 async function mergeSavedList(
@@ -98,7 +95,7 @@ async function mergeSavedList(
   savedState: SavedState,
 ): Promise<Merge> {
   const { deadline } = savedState;
-  return mergeWithHistory(text, saved, own, await readHistory(savedState), {
+  return mergeWithHistory(text, saved, own, await readHistory(savedState, saved), {
     nodes: () => definedNodes(deadline),
     clusterWords: async () => (await import('./cluster-words.js')).wordsOfCluster(deadline),
   });
@@ -110,19 +107,19 @@ export async function readSavedList(savedState: SavedState): Promise<string[] | 
 }
 
 /**
- * Returns the saved lines, whether they include those of xCAT's nodes, and the nodes if xCAT had to be asked. makehosts is avoided on a
- * site that already has its nodes in /etc/hosts: it would reformat their lines, and bring back those that `makehosts -d` removed.
+ * Returns the saved lines, and whether they include those of xCAT's nodes. makehosts is avoided on a site that already has its nodes in
+ * /etc/hosts: it would reformat their lines, and bring back those that `makehosts -d` removed.
  */
 async function readSavedEntries(
   savedState: SavedState | undefined,
-): Promise<{ readonly lines: readonly string[]; readonly isComplete: boolean; readonly nodes?: readonly string[] }> {
+): Promise<{ readonly lines: readonly string[]; readonly isComplete: boolean }> {
   const saved = savedState && (await readSavedList(savedState));
   if (saved) return { lines: saved, isComplete: true };
   const first = (await savedState?.read(firstName)) as Partial<InitialHostsEntries> | undefined;
   const lines = asLines(first?.lines) ?? [];
   if (!savedState || !first?.fitTables) return { lines, isComplete: false };
   const nodes = await definedNodes(savedState.deadline);
-  return { lines, isComplete: lines.some(nodeLineMatcher(nodes)), nodes };
+  return { lines, isComplete: lines.some(nodeLineMatcher(nodes)) };
 }
 
 /** Saves the present names for the next node, and returns the saved lines. @throws as restoreHostsEntries. */
@@ -141,12 +138,13 @@ export async function saveHostsEntries(
 
   // A line in the history that the list lacks counts as deleted. To survive a crash between the writes, the history gets the old lines
   // before the list changes, and the new ones only afterwards.
-  const stored = await readHistory(savedState);
+  const stored = await readHistory(savedState, before ?? []);
   const withOldLines = isChanged ? withLines(stored, before ?? []) : stored;
   const prepared = start ? withStart(withOldLines, own, start) : withThisHost(withOldLines, own);
   await writeHistory(prepared, stored, savedState);
   if (isChanged) await savedState.write(savedName, after);
   await writeHistory(withSavedList(prepared, after), prepared, savedState);
+  await saveAliases(site, savedState, text, start !== undefined);
   return after;
 }
 
@@ -155,15 +153,17 @@ export async function saveInitialHostsEntries(
   site: SiteTable,
   savedState: SavedState,
   fitTables = false,
+  furtherAddresses: readonly string[] = [],
 ): Promise<void> {
   const own = hostIdentity(site);
   // The other host may start first, and must know which lines are this one's.
-  const history = await readHistory(savedState);
+  const history = await readHistory(savedState, (await readSavedList(savedState)) ?? []);
   await writeHistory(withThisHost(history, own), history, savedState);
   await savedState.write(firstName, {
     lines: linesToSave(readHostsFile(), own),
     fitTables,
   } satisfies InitialHostsEntries);
+  await saveInitialAliases(site, savedState, readHostsFile(), furtherAddresses);
 }
 
 /**
@@ -175,12 +175,14 @@ export async function makeHostsEntriesPermanent(site: SiteTable, savedState: Sav
   const { lines, isComplete } = await readSavedEntries(savedState);
   if (!isComplete) await runMakeCommand(['makehosts'], savedState.deadline);
   const text = readHostsFile();
-  const { hidden, restored } = isComplete
-    ? await mergeSavedList(text, lines, own, savedState)
-    : mergeByAdding(text, lines, own);
+  const aliases = await aliasEdit(site, savedState, text);
+  const merge = isComplete
+    ? await mergeSavedList(withAliases(text, aliases), lines, own, savedState)
+    : mergeByAdding(withAliases(text, aliases), lines, own);
+  const hidden = aliases.hidden.concat(merge.hidden);
   const copy = hidden.length > 0 ? unusedPath(`${resolveLinks(hostsFile)}.xcatha-before`) : undefined;
   if (copy) await replaceFile(copy, Buffer.from(text, 'latin1'));
-  await editHostsPermanently(hidden, restored);
+  await editHostsPermanently(hidden, aliases.restored.concat(merge.restored));
   return copy;
 }
 

@@ -62,7 +62,8 @@ async function names(t: Test, agents: AgentNode): Promise<void> {
   await xcat(node, 'mkdef', '-t', 'node', 'cn9', 'groups=all');
   await node.run(['sed', '-i', '$ a 10.88.0.19 cn9', '/etc/hosts']);
   succeeds(t, await act(agents, 'stop'));
-  t.equal(await node.readFile('/etc/hosts'), own, 'the line of a node goes with the role');
+  t.equal(await node.readFile('/etc/hosts'), `${own}10.88.0.19 cn9\n`, "a node's hand-written line stays too");
+  await node.writeFile('/etc/hosts', own);
   t.match(await node.readFile(`${luggage}/hosts.json`), '10.88.0.19 cn9');
   succeeds(t, await act(agents, 'start', { ...dns, ...never }));
   t.match(

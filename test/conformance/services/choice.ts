@@ -31,21 +31,21 @@ async function withoutDomain(t: Test, agents: AgentNode): Promise<void> {
   t.notMatch(outcome.reason ?? '', 'named', 'the monitor does not report named');
 }
 
-/** The name makes makedns fail, but the start succeeds. */
+/** named refuses the name, so makedns fails, but the start succeeds. */
 async function oddName(t: Test, agents: AgentNode): Promise<void> {
   const { node } = agents;
   const few = { services: 'xcatd,named', retries: '1', regenerate: 'always' };
   succeeds(t, await act(agents, 'start', few), 'once without it: there is a zone');
   succeeds(t, await act(agents, 'stop', few));
-  await node.run(['sed', '-i', '$a 10.66.0.4 my_printer', '/etc/hosts']);
+  // The run with the other build has deleted the line, and a start would leave it out for that reason.
+  await node.run(['rm', '-f', '/shared/xcat/.xcatha/luggage/hosts-history.json']);
+  await node.run(['sed', '-i', '$a 10.88.0.44 printer-', '/etc/hosts']);
   succeeds(t, await act(agents, 'start', few), 'with it');
   const outcome = await agents.monitor(agent, few);
   ends(t, outcome, 190, 'make-outdated', 'the monitor reports the name');
-  t.match(outcome.reason, /^\[make-outdated\] named may lack entries: .*my_printer/);
-  const names = await node.run(['cat', '/shared/xcat/.xcatha/luggage/hosts.json']);
-  t.notMatch(names, 'my_printer', 'it does not go to the other node');
+  t.match(outcome.reason, /^\[make-outdated\] named may lack entries: .*printer-/);
+  await node.run(['sed', '-i', '/printer-/d', '/etc/hosts']);
   succeeds(t, await act(agents, 'stop', few));
-  await node.run(['sed', '-i', '/my_printer/d', '/etc/hosts']);
   succeeds(t, await act(agents, 'start', few), 'and without it again');
   succeeds(t, await agents.monitor(agent, few), 'all is well');
 }

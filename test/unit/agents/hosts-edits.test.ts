@@ -64,14 +64,40 @@ test('a start logs the outdated lines, and they all return if the file is overwr
   t.equal(read(), right);
 });
 
-test('a line that gains an invalid name still moves, without that name', async (t) => {
+test('a name that makedns skips is added, changed and deleted like any other', async (t) => {
   const { move } = await pair(t, withNas, withNas);
-  edit((text) => text.replace(oldLine, `${newLine} my_nas`));
-  await move();
-  t.strictSame(linesFor('nas'), ['10.0.0.82 nas']);
-  await move();
-  t.strictSame(linesFor('nas'), [`${newLine} my_nas`]);
+  for (const lines of [[`${newLine} my_nas`], [`${oldLine} my_nas b\xfcro`], []]) {
+    edit(() => production + lines.map((line) => `${line}\n`).join(''));
+    for (const host of ['the other host', 'this host']) {
+      await move();
+      t.strictSame(linesFor('(my_)?nas'), lines, host);
+    }
+  }
 });
+
+const ibSwitch = '10.0.0.60 ib_sw1 ib_sw1.cluster ';
+
+test('a node with an underscore from before the set-up resolves on either host', async (t) => {
+  const { move } = await pair(t, `${production}${ibSwitch}\n`);
+  t.strictSame(linesFor('ib_sw1'), [ibSwitch]);
+  await move();
+  t.strictSame(linesFor('ib_sw1'), [ibSwitch]);
+});
+
+for (const hasOtherNames of [undefined, true]) {
+  const when = hasOtherNames ? 'during an upgrade' : 'since the set-up';
+  test(`a name that 0.7.0 has dropped ${when} returns from its host's file`, async (t) => {
+    const { stop, start, move, savedState } = await pair(t, `${production}${ibSwitch}\n`);
+    await stop();
+    await savedState.write('hosts', linesFor('(cn1|right)'));
+    await savedState.write('hosts-history', {
+      ...((await savedState.read('hosts-history')) as History),
+      hasOtherNames,
+    });
+    await start().then(() => move());
+    t.strictSame(linesFor('ib_sw1'), [ibSwitch]);
+  });
+}
 
 test('a name that the cluster uses can be changed, but a host keeps it when the other one has lost it', async (t) => {
   const file = `${production}10.0.0.4\tfiler\n10.0.0.5\tarbiter\n10.0.0.6\tprinter\n`;

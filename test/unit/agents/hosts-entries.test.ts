@@ -1,6 +1,6 @@
 import { appendFileSync } from 'node:fs';
 import { test } from 'tap';
-import { removeSavedLines, saveNodeNames } from '../../../lib/resources/saved-state/hosts-entries';
+import { removeSavedLines } from '../../../lib/resources/saved-state/hosts-entries';
 import { restoreHostsEntries, saveInitialHostsEntries } from '../../../lib/resources/saved-state/saved-hosts';
 import type { Interface, LineForm } from '../../xcat-double/services/hosts-edit';
 import { base, cn1, cn9, deleteNode, edit, entries, pair, read, site, withNodes } from './hosts-pair';
@@ -138,7 +138,6 @@ for (const end of ['stop', 'power cut'] as const) {
   test(`${end}: unsaved hand-written lines stay on their host`, async (t) => {
     const { move, save, disks } = await pair(t, withNodes(base, [cn1]));
     await move();
-    await saveNodeNames(['cn1', 'cn9']);
     const inBlock = '# cn1 is on loan\n10.0.0.80 my_printer\n';
     edit((text) => text.replace('# END', `${inBlock}# END`));
     appendFileSync('/etc/hosts', '127.0.0.1 cn9\n');

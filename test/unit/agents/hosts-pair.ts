@@ -33,8 +33,11 @@ export const deleteNode = (node: Interface) =>
   edit((text) => edited(text, (lines) => withoutInterfaces(lines, [node])));
 export const entries = (text: string) => text.match(/^[\da-f].*$/gm)?.sort() ?? [];
 
-/** Simulates the hosts left and right in turn on one machine, each with its own /etc/hosts. left had xCAT first and is active. */
-export async function pair(t: Test, left: string, right = base) {
+/**
+ * Simulates the hosts left and right in turn on one machine, each with its own /etc/hosts. left had xCAT first and is active.
+ * `beforeStart` runs between the set-up and the first start.
+ */
+export async function pair(t: Test, left: string, right = base, beforeStart = () => {}) {
   const disks = { left, right };
   const nodes = new Set(['cn1', 'cn9']);
   const programs = {
@@ -77,6 +80,7 @@ export async function pair(t: Test, left: string, right = base) {
   };
   const remove = () => stop().then(() => makeHostsEntriesPermanent(site, savedState));
   await saveInitialHostsEntries(site, savedState, true);
+  beforeStart();
   await start();
   return { host, disks, nodes, savedState, start, save, stop, move, remove, passive, switchHost };
 }

@@ -57,7 +57,7 @@ test('a changed site setting is saved once for the next active node', async (t) 
   t.notOk(await savesAfterMonitor());
   settings.httpport = '8080';
   t.ok(await savesAfterMonitor());
-  await saveChanges();
+  await saveChanges(t.fail);
   t.match(JSON.parse(readFileSync(savedSite, 'utf8')), { httpPort: 8080 });
   t.notOk(await savesAfterMonitor());
 });

@@ -66,7 +66,7 @@ for (const [name, edit] of Object.entries(edits)) {
     t.strictSame(await commandsOfMonitor(0), [], 'not at depth 0');
     t.strictSame(await commandsOfMonitor(), [saveCommand]);
     t.strictSame(await commandsOfMonitor(), [saveCommand]);
-    await saveChanges();
+    await saveChanges(t.fail);
     t.strictSame(await commandsOfMonitor(), []);
   });
 }
@@ -75,7 +75,7 @@ test('a save that has failed is requested again', async (t) => {
   const { mn1, commandsOfMonitor } = await activeNode(t);
   appendFileSync('/etc/hosts', '10.0.0.73 pdu\n');
   mn1.refuse('write /shared/.xcatha/luggage/hosts.json');
-  await t.rejects(saveChanges(), /i\/o error|EIO/i);
+  await t.rejects(saveChanges(t.fail), /i\/o error|EIO/i);
   t.strictSame(await commandsOfMonitor(), [saveCommand]);
 });
 
@@ -83,7 +83,7 @@ test('edits during a save are saved before it ends', async (t) => {
   const { xcatd, commandsOfMonitor } = await activeNode(t);
   const lines = ['10.0.0.73 pdu1', '10.0.0.74 pdu2', '10.0.0.75 pdu3'];
   xcatd.onQuery = () => lines.length > 0 && appendFileSync('/etc/hosts', `${lines.shift()}\n`);
-  await saveChanges();
+  await saveChanges(t.fail);
   t.match(savedHosts(), /pdu1.*pdu2.*pdu3/);
   t.strictSame(await commandsOfMonitor(), []);
 });
@@ -112,7 +112,7 @@ test('after an upgrade, one deep monitor saves the files and starts their units'
   const { commandsOfMonitor } = await activeNode(t);
   for (const name of ['watched-files', 'saved-stamps']) rmSync(`${runStateDirectory()}/${name}.json`);
   t.match(await commandsOfMonitor(), [saveCommand, /^systemctl start xcatha-carry\.path xcatha-carry@/]);
-  await saveChanges();
+  await saveChanges(t.fail);
   t.strictSame(await commandsOfMonitor(), []);
 });
 
@@ -120,7 +120,7 @@ test('after the stop, nothing is saved and no record of the files remains', asyn
   const { mn1 } = await activeNode(t);
   t.strictSame(await mn1.run(agent, 'stop'), success);
   appendFileSync('/etc/hosts', '10.0.0.73 pdu\n');
-  await saveChanges().then(saveBeforeBackup);
+  await saveChanges(t.fail).then(saveBeforeBackup);
   t.notMatch(savedHosts(), 'pdu');
   t.notMatch(readdirSync(runStateDirectory()).join(), /watched|stamps/);
 });

@@ -53,8 +53,12 @@ test('after a crash, the lines of unrecorded nodes are recognised by their forma
   t.equal(without(text, []), `${before}10.0.0.9 printer printer.cluster\n`);
 });
 
-test('node lines are removed in any letter case, and from a file with CRLF', async (t) => {
-  t.equal(without(`${before}10.0.0.11 CN1\n`), before);
+test('a hand-written line stays, although an earlier release has recorded its node', async (t) => {
+  const text = `${before}10.0.0.11 CN1\n10.0.0.12 cn2 cn2.cluster login\n`;
+  t.equal(without(text), text);
+});
+
+test('node lines are removed from a file with CRLF', async (t) => {
   const crlf = (text: string) => text.replaceAll('\n', '\r\n');
   const own = `${before}10.0.0.11 cn1 # by hand\n`;
   const now = crlf(`${own}10.1.0.12 cn2-ib\n10.0.0.13 cn3 cn3.cluster \n`);

@@ -38,11 +38,10 @@ test("hosts entries are saved, except for the host's own and the standard loopba
   ]);
 });
 
-test('a name that is invalid in DNS is not saved', async (t) => {
-  const odd = '10.0.0.80 my_printer\n10.0.0.81 drucker-b\u00fcro\n10.0.0.82 -x\n10.0.0.83 good\n';
-  t.strictSame(linesToSave(odd, own), ['10.0.0.83 good']);
-  const poisoned = ['10.0.0.80 my_printer', '10.0.0.83 good'];
-  t.strictSame(linesToAdd('', poisoned, own), ['10.0.0.83 good'], 'it is also not restored from older saved state');
+test('a name that is invalid in DNS is saved and restored, because the resolver accepts it', async (t) => {
+  const odd = ['10.0.0.80 my_printer', '10.0.0.81 drucker-b\u00fcro', '10.0.0.82 -x', '10.0.0.83 good'];
+  t.strictSame(linesToSave(odd.join('\n'), own), odd);
+  t.strictSame(linesToAdd('', odd, own), odd);
 });
 
 const saved = [

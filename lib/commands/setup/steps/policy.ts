@@ -44,8 +44,9 @@ export const policyStep: Step<{ readonly directory: string }> = {
     // Save the saved state for the first start of the management node, which may be on another node.
     const savedState = savedStateIn(directory, deadline);
     const site = await readSite(deadline);
+    const further = context.extraVips.map(({ ip }) => ip);
     for (const { saveInitial } of savedFiles)
-      await saveInitial?.(site, savedState, context.options.restore === undefined);
+      await saveInitial?.(site, savedState, context.options.restore === undefined, further);
   },
 
   /** The rules exist only in the copy and need no undo. The saved state, with root's key, is outside it. */

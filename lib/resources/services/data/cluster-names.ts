@@ -5,26 +5,16 @@ import { applySetting, isApplied, type NameSetting, withoutNameEdits } from '../
 import { editLatin1, readLatin1 } from '../../../host/names/text-block';
 import type { Deadline } from '../../../ocf/deadline';
 import { wordsOfCluster } from '../../saved-state/cluster-words';
-import { readHostsFile, readHostsWhenIdle } from '../../saved-state/hosts-entries';
+import { makehostsBackup, readHostsWhenIdle, readHostsWhenQuiet } from '../../saved-state/hosts-entries';
 import { vipNameSettings, vipState, virtualAddressesHere } from '../../vip/state';
 
 // A pair needs entries in /etc/hosts that a single host does not, so whatever regenerates the file does not know them. makedns, for one,
 // stops the name server and then fails if the virtual host name does not resolve. Both functions throw system errors.
 
-/** Where makehosts saves the previous file. */
-const backupFile = `${hostsFile}.xcatbak`;
-
-/**
- * Enters the virtual host names again, if /etc/hosts has lost them. First waits until the file has not changed for `quietMs`, because
- * replacing it could lose a line that a script is appending.
- */
+/** Enters the virtual host names again, if /etc/hosts has lost them. First waits until the file has not changed for `quietMs`. */
 export async function restoreVirtualNames(quietMs: number, deadline: Deadline): Promise<void> {
   if (virtualEntries().every(isApplied)) return;
-  let text: string;
-  do {
-    text = await readHostsWhenIdle(deadline);
-    await deadline.sleep(quietMs);
-  } while (text !== readHostsFile() && !deadline.passed());
+  const text = await readHostsWhenQuiet(quietMs, deadline);
   // A makehosts that was killed has emptied the file. It stays empty, so that it does not replace the saved entries.
   if (text === '') return;
   await withNamesLock(deadline, async () => {
@@ -46,7 +36,7 @@ export async function restoreClusterHostLines(deadline: Deadline): Promise<void>
   const text = await readHostsWhenIdle(deadline);
   if (text === '') return;
   const remaining = new Set(ownLines(text).flatMap(namesInLine));
-  const dropped = ownLines(readLatin1(backupFile) ?? '').filter((line) =>
+  const dropped = ownLines(readLatin1(makehostsBackup) ?? '').filter((line) =>
     namesInLine(line).every((name) => !remaining.has(name)),
   );
   if (dropped.length === 0) return;

@@ -2,7 +2,9 @@ import { hostsFile } from '../../../host/names/hosts-file';
 import { runOk } from '../../../host/programs/run';
 import { Deadline } from '../../../ocf/deadline';
 import { errorText, succeeds } from '../../../ocf/failure';
+import { recordMakehostsLines } from '../../saved-state/hosts-entries';
 import { openSavedState } from '../../saved-state/saved-state';
+import { dropSupersededLines } from '../../saved-state/superseded-lines';
 import { flushSharedData } from '../../shared-data/flush';
 import type { ServiceName } from '../catalogue';
 import { toServiceNames } from '../selection';
@@ -19,13 +21,16 @@ const quietMs = 1000;
  * Saves files of the saved state that have changed, for the next node. Run by xcatha-carry.service. systemd ignores changes while that
  * runs, so the save is repeated until there has been none during it. Returns the exit code.
  */
-export async function saveChanges(): Promise<number> {
+export async function saveChanges(say: (line: string) => void): Promise<number> {
   const deadline = Deadline.in(saveLimitMs);
   const timeToRepeat = deadline.within(saveLimitMs / 2);
   for (;;) {
     const node = await activeNode(deadline);
     if (!node) return 0;
     const stamps = fileStamps();
+    await dropSupersededLines(node.site, timeToRepeat, say).catch((error: unknown) =>
+      say(`${hostsFile}: ${errorText(error)}`),
+    );
     // The monitor of xcat-vip reports a name that stays missing.
     await succeeds(restoreVirtualNames(quietMs, timeToRepeat));
     await saveStateFiles('changed', node);
@@ -59,7 +64,11 @@ export async function flushAfterCommand(say: (line: string) => void, command?: s
     if (!resource) return 0;
     const savedState = await openSavedState(resource.node, Deadline.in(saveLimitMs));
     if (!savedState) throw new Error('this node no longer owns the shared data');
-    if (command === 'makehosts') await restoreClusterHostLines(savedState.deadline);
+    if (command === 'makehosts') {
+      // Lines that are not recorded merely stay on this host after a stop.
+      await succeeds(recordMakehostsLines());
+      await restoreClusterHostLines(savedState.deadline);
+    }
     await succeeds(restoreVirtualNames(0, savedState.deadline));
     await saveStateFiles('command', { site: resource.site, services: serviceNamesHere(), savedState });
     // This node needs its own entries when it boots again.

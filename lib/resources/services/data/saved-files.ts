@@ -3,8 +3,8 @@ import { withLockOrTimeout } from '../../../host/lock';
 import { hostsFile } from '../../../host/names/hosts-file';
 import type { Deadline } from '../../../ocf/deadline';
 import type { Log } from '../../../ocf/log';
-import { definedNodes, readSite, type SiteTable } from '../../../xcat/client';
-import { hasUnknownLines, readHostsWhenIdle, removeSavedLines, saveNodeNames } from '../../saved-state/hosts-entries';
+import { readSite, type SiteTable } from '../../../xcat/client';
+import { readHostsWhenIdle, removeSavedLines } from '../../saved-state/hosts-entries';
 import {
   makeRootKeysPermanent,
   revertRootKeys,
@@ -59,8 +59,16 @@ interface RoleFile {
   readonly what: string;
   /** The local paths that differ between the active and a passive node. */
   readonly paths?: readonly string[];
-  /** For the set-up: saves it for the first start, which may be on another node. `fitsTables` is false in a restore. */
-  readonly saveInitial?: (site: SiteTable, savedState: SavedState, fitsTables: boolean) => Promise<void>;
+  /**
+   * For the set-up: saves it for the first start, which may be on another node. `fitsTables` is false in a restore. `furtherAddresses` are
+   * the virtual addresses besides site.master.
+   */
+  readonly saveInitial?: (
+    site: SiteTable,
+    savedState: SavedState,
+    fitsTables: boolean,
+    furtherAddresses: readonly string[],
+  ) => Promise<void>;
   /** For the rollback of a set-up: the names in the saved state to delete. */
   readonly records?: readonly string[];
   readonly save?: Partial<Record<Occasion, (node: ActiveNode) => Promise<unknown>>>;
@@ -72,8 +80,6 @@ interface RoleFile {
 
 /** Without it, a process that has read an older text could save it last. */
 const savingLock = '/run/xcatha-saving.lock';
-/** How long a stop waits for xCAT's list of nodes, ms. */
-const nodesLimitMs = 5000;
 
 export const savedFiles: readonly RoleFile[] = [
   // First, because its removal makes room on a full disk.
@@ -141,15 +147,6 @@ export const savedFiles: readonly RoleFile[] = [
     },
   },
   { what: 'the rotation of the console logs', restoreOwn: { after: 'xcatd', run: fixLogrotateRule } },
-  {
-    what: "the list of xCAT's nodes",
-    save: {
-      changed: async ({ savedState }) => saveNodeNames(await definedNodes(savedState.deadline)),
-      async stopping({ savedState }) {
-        if (hasUnknownLines()) await saveNodeNames(await definedNodes(savedState.deadline.within(nodesLimitMs)));
-      },
-    },
-  },
   // Last, because xcatconfig writes a new key before it authorizes it.
   {
     what: "root's ssh key",

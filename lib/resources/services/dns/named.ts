@@ -51,7 +51,7 @@ export const named: Service = {
     unfinishedMark: makednsMark,
     impossibleReason: ({ domain }) =>
       domain === undefined ? 'site.domain is not set, so makedns has nothing to generate' : undefined,
-    // makedns fails on a single invalid name in /etc/hosts, which must not stop the management node.
+    // makedns fails if named refuses a single name in /etc/hosts, which must not stop the management node.
     runsOnOldConfig: true,
   },
   externalReason: ({ externalDns }) => (externalDns ? 'site.externaldns is set' : undefined),

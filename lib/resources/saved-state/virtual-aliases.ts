@@ -1,0 +1,170 @@
+import { anyList, anyObject, ifValid } from '../../host/files/json';
+import { textLines } from '../../host/files/text-file';
+import { isAcceptedByMakedns } from '../../host/names/hosts-file';
+import { appendLines, removeLines } from '../../host/names/line-edits';
+import { canonicalIp } from '../../host/network/ip-address';
+import type { SiteTable } from '../../xcat/client';
+import { vipState } from '../vip/state';
+import { hostIdentity, spellingsOf, thisHost } from './host-identity';
+import { type Entry, linesOf, parseEntries } from './hosts-mappings';
+import type { SavedState } from './saved-state';
+
+/*
+ * Each host has its own line for a virtual address in /etc/hosts, but the aliases on it follow the management node. They cannot be restored
+ * on a line of their own: the resolver takes an address's name from its first line, and makedns reads only its last. So a host whose line
+ * differs gets a combined one in its place.
+ */
+
+export const aliasRecordName = 'virtual-aliases';
+/** Stands for site.master, so that its aliases survive a change of the address, and a restore on new hosts. */
+const mainKey = 'main';
+
+interface AliasRecord {
+  /** By address, or `mainKey`. */
+  readonly addresses: Readonly<Record<string, SavedAliases>>;
+  /** Aliases that an address has lost. Any other name on a host's line is new, and is kept. */
+  readonly removed: readonly string[];
+}
+
+interface SavedAliases {
+  readonly names: readonly string[];
+  /** The active host, if it was given these names. Only there does a missing name mean that somebody has removed it. */
+  readonly givenTo?: string | undefined;
+}
+
+/** How a host's lines for the virtual addresses become those of the management node. */
+export interface AliasEdit {
+  readonly hidden: readonly string[];
+  readonly restored: readonly string[];
+}
+
+/**
+ * Returns the edit that gives `ownText` the saved aliases. `wholeText` also has the lines that an earlier start has restored in the place
+ * of the host's own. @throws Failure `storage-*`.
+ */
+export async function aliasEdit(
+  site: SiteTable,
+  savedState: SavedState | undefined,
+  ownText: string,
+  wholeText = ownText,
+): Promise<AliasEdit> {
+  const { addresses, removed } = await readRecord(savedState);
+  const isAlias = aliasMatcher(site);
+  const hidden: string[] = [];
+  const restored: string[] = [];
+  for (const address of virtualAddresses(site)) {
+    const own = entriesFor(address, ownText);
+    const present = namesOf(entriesFor(address, wholeText));
+    const saved = addresses[keyOf(address, site)]?.names;
+    const isRemoved = (name: string) => isAlias(name) && removed.includes(name) && saved?.includes(name) === false;
+    const kept = present.filter((name) => !isRemoved(name));
+    const wanted = [...new Set([...kept.filter((name) => !isAlias(name)), ...(saved ?? []).filter(isAlias), ...kept])];
+    if (serves(own, wanted, isAlias)) continue;
+    hidden.push(...linesOf(own));
+    const groups = [wanted.filter(isAcceptedByMakedns), wanted.filter((name) => !isAcceptedByMakedns(name))];
+    restored.push(...groups.flatMap((names) => (names.length > 0 ? `${address} ${names.join(' ')}` : [])));
+  }
+  return { hidden, restored };
+}
+
+/** Returns a hosts text with the edit made, for the merge of its other lines: an alias may have become the name of another host. */
+export function withAliases(text: string, { hidden, restored }: AliasEdit): string {
+  return appendLines(removeLines(text, hidden), restored);
+}
+
+/** Whether an address's entries have exactly the `wanted` names, with the aliases on the line that makedns reads. */
+function serves(entries: readonly Entry[], wanted: readonly string[], isAlias: (name: string) => boolean): boolean {
+  const names = namesOf(entries);
+  if (names.length !== wanted.length || !wanted.every((name) => names.includes(name))) return false;
+  const inDns = entries.findLast((entry) => entry.names.every(isAcceptedByMakedns))?.names ?? [];
+  return wanted.every((name) => !isAlias(name) || !isAcceptedByMakedns(name) || inDns.includes(name));
+}
+
+/** Saves the aliases in a hosts text. `isStart`: it has just been given the saved ones. @throws Failure `storage-*`. */
+export async function saveAliases(
+  site: SiteTable,
+  savedState: SavedState,
+  text: string,
+  isStart = false,
+): Promise<void> {
+  const record = await readRecord(savedState);
+  const isAlias = aliasMatcher(site);
+  const removed = new Set(record.removed);
+  const addresses: Record<string, SavedAliases> = {};
+  // A further address may start after the services, and stop before them.
+  for (const [key, saved] of Object.entries(record.addresses))
+    addresses[key] = isStart ? { names: saved.names } : saved;
+
+  for (const address of virtualAddresses(site)) {
+    const entries = entriesFor(address, text);
+    // The file has just been overwritten, or the address is being changed.
+    if (entries.length === 0 && address === site.master) continue;
+    const key = keyOf(address, site);
+    const saved = record.addresses[key];
+    const names = namesOf(entries).filter(isAlias);
+    const missing = (saved?.names ?? []).filter((name) => isAlias(name) && !names.includes(name));
+    if (isStart || saved === undefined || saved.givenTo === thisHost()) {
+      addresses[key] = { names, givenTo: thisHost() };
+      for (const name of missing) removed.add(name);
+    } else {
+      addresses[key] = { names: [...names, ...missing] };
+    }
+  }
+  const updated: AliasRecord = { addresses, removed: [...removed] };
+  if (JSON.stringify(updated) !== JSON.stringify(record)) await savedState.write(aliasRecordName, updated);
+}
+
+/**
+ * For the set-up, whose first start may be on another host. `further` are the virtual addresses besides site.master. The aliases of a
+ * restored backup take precedence. @throws Failure `storage-*`.
+ */
+export async function saveInitialAliases(
+  site: SiteTable,
+  savedState: SavedState,
+  text: string,
+  further: readonly string[],
+): Promise<void> {
+  const record = await readRecord(savedState);
+  // The virtual host names are among these, until a start can tell them from the aliases.
+  const found = [site.master, ...further.map(canonicalIp)].map((address) => [
+    keyOf(address, site),
+    { names: namesOf(entriesFor(address, text)).filter(aliasMatcher(site)) },
+  ]);
+  await savedState.write(aliasRecordName, {
+    ...record,
+    addresses: { ...Object.fromEntries(found), ...record.addresses },
+  });
+}
+
+async function readRecord(savedState: SavedState | undefined): Promise<AliasRecord> {
+  const record = ifValid<AliasRecord>(await savedState?.read(aliasRecordName), {
+    addresses: anyObject,
+    removed: anyList,
+  });
+  return record ?? { addresses: {}, removed: [] };
+}
+
+function virtualAddresses({ master }: SiteTable): string[] {
+  return [...new Set([master, ...vipState.all().map(({ address }) => canonicalIp(address.ip))])];
+}
+
+function keyOf(address: string, { master }: SiteTable): string {
+  return address === master ? mainKey : address;
+}
+
+/** Returns a test for whether a name is neither this host's nor one that xcat-vip enters. */
+function aliasMatcher(site: SiteTable): (name: string) => boolean {
+  const virtual = vipState.all().flatMap(({ hostname, entry }) => hostname ?? entry ?? []);
+  const reserved = [...hostIdentity(site).names, ...virtual.flatMap((name) => spellingsOf(name, site.domain))];
+  return (name) => !reserved.includes(name);
+}
+
+/** Parses only the lines that can have the address, because the file lists all nodes. */
+function entriesFor(address: string, text: string): Entry[] {
+  const sign = address.includes(':') ? ':' : address;
+  return parseEntries(textLines(text).filter((line) => line.includes(sign))).filter((one) => one.address === address);
+}
+
+function namesOf(entries: readonly Entry[]): string[] {
+  return [...new Set(entries.flatMap(({ names }) => names))];
+}

@@ -1,0 +1,150 @@
+import { type Test, test } from 'tap';
+import { conflictsOnActive } from '../../../lib/resources/saved-state/hosts-conflicts';
+import { removeSavedLines } from '../../../lib/resources/saved-state/hosts-entries';
+import { restoreHostsEntries, saveInitialHostsEntries } from '../../../lib/resources/saved-state/saved-hosts';
+import { vipState } from '../../../lib/resources/vip/state';
+import { base, cn1, edit, pair, read, site, withNodes } from './hosts-pair';
+
+// Aliases on the line of a virtual address. makedns reads only the last line of an address, so a test expects exactly one.
+
+const virtual = '10.0.0.100 xcatmn.cluster xcatmn';
+const fileWith = (line: string) => `${withNodes(base, [cn1])}${line}\n`;
+const plain = fileWith(virtual);
+
+const linesOf = (address = '10.0.0.100') =>
+  read()
+    .split(/\r?\n/)
+    .filter((line) => line.split(/\s/)[0] === address);
+const setAliases = (names: string) => edit((text) => text.replace(/^10\.0\.0\.100 .*/m, `${virtual} ${names}`.trim()));
+
+function startAddress(resource: string, ip: string, hostname?: string): void {
+  vipState.remember(resource, { address: { ip, prefix: 24, nic: 'eth0' }, hostname });
+}
+
+async function pairWithAddress(t: Test, left: string, right = plain) {
+  return pair(t, left, right, () => startAddress('xcat-vip', site.master, 'xcatmn'));
+}
+
+for (const end of ['stop', 'power cut'] as const) {
+  test(`${end}: an alias is added, changed and removed on alternating hosts`, async (t) => {
+    const { move, save } = await pairWithAddress(t, plain);
+    for (const names of ['repo', 'repo ntp', 'mirror ntp', '', 'repo']) {
+      setAliases(names);
+      await save();
+      for (const host of ['the other host', 'this host', 'the other host again']) {
+        await move(end);
+        t.strictSame(linesOf(), [`${virtual} ${names}`.trim()], `"${names}" on ${host}`);
+      }
+    }
+  });
+}
+
+test('a host gets its own line back, and keeps it while the aliases agree', async (t) => {
+  const right = fileWith('10.0.0.100\tXCATMN.cluster xcatmn # virtual\r');
+  const { move, disks } = await pairWithAddress(t, plain, right);
+  await move();
+  t.equal(read(), right, 'no aliases');
+  await move();
+  setAliases('repo');
+  await move().then(() => move());
+  t.strictSame([read(), disks.right], [fileWith(`${virtual} repo`), right]);
+});
+
+test('an alias from before the set-up is there if the first start is on the other host', async (t) => {
+  const { stop, start, switchHost, savedState } = await pairWithAddress(t, fileWith(`${virtual} repo`));
+  await stop();
+  vipState.forget('xcat-vip');
+  for (const name of ['hosts', 'hosts-history', 'virtual-aliases']) await savedState.remove(name);
+  await saveInitialHostsEntries(site, savedState, true);
+  switchHost();
+  startAddress('xcat-vip', site.master, 'xcatmn');
+  await start();
+  t.strictSame(linesOf(), [`${virtual} repo`]);
+});
+
+test('the aliases of both hosts are combined, and one that both had can be removed', async (t) => {
+  const { move } = await pairWithAddress(
+    t,
+    fileWith(`${virtual} repo old`),
+    fileWith(`${virtual} old\n10.0.0.100 ntp`),
+  );
+  setAliases('repo');
+  await move();
+  t.strictSame(linesOf(), [`${virtual} repo ntp`]);
+  await move();
+  t.strictSame(linesOf(), [`${virtual} repo ntp`]);
+});
+
+test('a name that makedns would skip gets its own line', async (t) => {
+  const { move } = await pairWithAddress(t, fileWith(`${virtual} repo\n10.0.0.100 yum_repo`));
+  await move();
+  t.strictSame(linesOf(), [`${virtual} repo`, '10.0.0.100 yum_repo']);
+});
+
+test("a host's own name does not move as an alias", async (t) => {
+  const { move } = await pairWithAddress(t, fileWith(`${virtual} left repo`));
+  await move();
+  t.strictSame(linesOf(), [`${virtual} repo`]);
+});
+
+test('an alias can become the name of another server', async (t) => {
+  const file = fileWith(`${virtual} repo`);
+  const { move, savedState } = await pairWithAddress(t, file, file);
+  edit(() => fileWith(`${virtual}\n10.0.0.9 repo`));
+  await move();
+  t.strictSame([read().match(/^.* repo$/gm), await conflictsOnActive(savedState)], [['10.0.0.9 repo'], []]);
+});
+
+for (const makehosts of ['auto', 'always'] as const) {
+  test(`a repeated start with regenerate=${makehosts} keeps the line, and the stop undoes it`, async (t) => {
+    const { move, stop, nodes, savedState } = await pairWithAddress(t, fileWith(`${virtual} repo`));
+    nodes.delete('cn9');
+    await move();
+    await restoreHostsEntries(site, makehosts, true, savedState, savedState.deadline);
+    t.strictSame(linesOf(), [`${virtual} repo`]);
+    await stop();
+    t.equal(read(), plain);
+  });
+}
+
+test('the aliases follow a change of the virtual address and name', async (t) => {
+  const { stop, switchHost, disks, savedState } = await pairWithAddress(t, fileWith(`${virtual} repo`));
+  await stop();
+  disks.right = fileWith('10.0.0.200 mgmt');
+  switchHost();
+  startAddress('xcat-vip', '10.0.0.200', 'mgmt');
+  await restoreHostsEntries({ ...site, master: '10.0.0.200' }, 'auto', false, savedState, savedState.deadline);
+  t.strictSame([linesOf('10.0.0.200'), linesOf()], [['10.0.0.200 mgmt repo'], []]);
+});
+
+test('the aliases of a further address move, and survive a start at which it was late', async (t) => {
+  const { move, save, stop, start, switchHost } = await pairWithAddress(
+    t,
+    plain,
+    fileWith(`${virtual}\nfd00::100 mn6`),
+  );
+  startAddress('further', 'fd00::100');
+  edit((text) => `${text}fd00:0::100 mn6 repo6\n`);
+  await stop();
+  vipState.forget('further');
+  switchHost();
+  await start();
+  startAddress('further', 'fd00::100');
+  await save();
+  await move().then(() => move());
+  t.strictSame(linesOf('fd00::100'), ['fd00::100 mn6 repo6']);
+});
+
+test('a host that an earlier release has started does not delete the aliases that it never got', async (t) => {
+  const { stop, save, start, switchHost } = await pairWithAddress(t, fileWith(`${virtual} repo`));
+  await stop().then(switchHost);
+  await save();
+  await removeSavedLines().then(start);
+  t.strictSame(linesOf(), [`${virtual} repo`]);
+});
+
+test('after a removal, the host that keeps xCAT has the aliases', async (t) => {
+  const { move, remove } = await pairWithAddress(t, fileWith(`${virtual} repo`));
+  await move().then(remove);
+  t.strictSame(linesOf(), [`${virtual} repo`]);
+});
