@@ -21,8 +21,15 @@ export interface ActionResult extends ResourceAction {
   readonly reason: string;
 }
 
-/** The return codes of the recurring monitors of a resource whose last run has failed, by interval. */
-type Failures = Readonly<Record<string, ReturnCode>>;
+/** A failure that a recurring monitor has reported to Pacemaker, and not withdrawn. */
+interface MonitorFailure {
+  readonly code: ReturnCode;
+  /** The monitor now finds the resource only degraded, and repeats the code because the other monitor still fails. */
+  readonly isOver?: true;
+}
+
+/** The failures of a resource's monitors, by interval. */
+type Failures = Readonly<Record<string, MonitorFailure>>;
 
 const failedMonitors = new PerResourceState<Failures>('failed-monitors', 'xcat-services', {});
 
@@ -42,16 +49,21 @@ async function reportRecurringResult(result: ActionResult, deadline: Deadline): 
   const { [interval]: ownFailure, ...otherFailures } = failedMonitors.recall(resource) ?? {};
 
   if (code !== ReturnCode.degraded) {
-    storeFailures(resource, code === ReturnCode.success ? otherFailures : { ...otherFailures, [interval]: code });
+    storeFailures(resource, code === ReturnCode.success ? otherFailures : { ...otherFailures, [interval]: { code } });
     await unpublishDegraded(result, deadline);
     return code;
   }
 
   const isPending = await publishDegraded(result, reason, deadline);
-  // If both monitors have failed, Pacemaker's entry may be that of this one, and its success would end the recovery too.
-  if (Object.keys(otherFailures).length > 0) return ownFailure ?? ReturnCode.success;
-  storeFailures(resource, {});
-  return isPending ? ReturnCode.success : code;
+  if (Object.values(otherFailures).every(({ isOver }) => isOver)) {
+    storeFailures(resource, {});
+    return isPending ? ReturnCode.success : code;
+  }
+  if (!ownFailure) return ReturnCode.success;
+
+  // Both monitors have failed. Pacemaker's entry may be that of this one, whose success would then cancel the recovery too.
+  storeFailures(resource, { ...otherFailures, [interval]: { ...ownFailure, isOver: true } });
+  return ownFailure.code;
 }
 
 /** Writes nothing while the resource stays healthy. */

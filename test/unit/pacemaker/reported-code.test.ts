@@ -61,6 +61,14 @@ test('if both monitors have failed, one that becomes degraded repeats its failur
   t.equal(await monitor(deep, 190), 190);
 });
 
+test('two monitors that have failed return 190 once both find the resource only degraded', async (t) => {
+  const { monitor } = simulated(t);
+  for (const interval of [quick, deep]) await monitor(interval, 1);
+  const codes = [];
+  for (const interval of [quick, quick, deep, quick]) codes.push(await monitor(interval, 190));
+  t.strictSame(codes, [1, 1, 190, 190]);
+});
+
 for (const [title, action, interval, code, expected] of [
   ['a stop', 'stop', 0, 0, 190],
   ['a start', 'start', 0, 0, 190],
