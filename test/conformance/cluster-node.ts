@@ -121,6 +121,8 @@ export async function clusterLab(name: string, log: (line: string) => void, prof
   if (!xcathaTree) throw new Error('xcatha is not installed in build/root: make install DESTDIR=build/root');
   const lab = await Lab.up({ name, xcathaTree, log, ...(profile && { profile }) });
   try {
+    // These tests are about the properties that a registration sets and removes, so they begin with Pacemaker's default.
+    await lab.node('mn1').run(['crm_attribute', '--name', 'load-threshold', '--delete']);
     installRegistrar(lab);
     return lab;
   } catch (error) {
