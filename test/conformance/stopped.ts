@@ -14,10 +14,12 @@ import {
   all,
   attribute,
   cibFile,
+  colocation,
   constraint,
   type Edit,
   location,
   order,
+  placeOf,
   property,
   replace,
   result,
@@ -31,6 +33,8 @@ import {
 setFileTimeout(0);
 
 const pair = runningCluster();
+const withoutStorage = runningCluster(undefined, { filesystem: undefined });
+const onDisk = runningCluster(undefined, { filesystem: { device: '/dev/sdb', type: 'xfs' } });
 
 /** Moves the history into the past, so that the group does not seem to be starting. */
 const aged: Edit = (cib) => cib.replace(/last-rc-change="(\d+)"/g, (_, time) => `last-rc-change="${time - 60}"`);
@@ -42,8 +46,15 @@ async function reportsOn(text: string) {
   const startForecast = await simulateStart(cluster, Deadline.in(600_000));
   const facts = await passiveFacts({ cluster: { known: cluster }, forecast: undefined, startForecast });
   const { notes } = statusOf(facts);
-  const started = checked(facts).find(({ id }) => id === 'group-started');
-  return { situation, notes, status: notes.map(findingText).join('\n'), check: findingText(started) };
+  const results = checked(facts);
+  const resultOf = (check: string) => findingText(results.find(({ id }) => id === check));
+  return {
+    situation,
+    notes,
+    status: notes.map(findingText).join('\n'),
+    check: resultOf('group-started'),
+    inCharge: resultOf('cluster-in-charge'),
+  };
 }
 
 const onBoth = (edit: (node: string) => Edit) => all(edit('mn1'), edit('mn2'));
@@ -152,5 +163,67 @@ test('after the printed commands of either shell, all resources are managed and 
       );
       t.notMatch(repaired, / enabled="false"/);
     }
+  }
+});
+
+const afterLustre = all(order('after', 'lustre', 'g-xcat'), colocation('with', 'g-xcat', 'lustre'))(withoutStorage);
+const inMaintenance = (...ids: string[]) => all(...ids.map((id) => setting(id, 'maintenance', 'true')));
+const groupInMaintenance = inMaintenance('g-xcat', 'xcat-network');
+
+/** A CIB, and the storage that is still managed in it. */
+const managedStorage: Record<string, readonly [string, string]> = {
+  '--device': [groupInMaintenance(onDisk), 'fs-xcat and xcat-disk'],
+  '--device, with the file system in maintenance too': [
+    all(groupInMaintenance, inMaintenance('fs-xcat'))(onDisk),
+    'xcat-disk',
+  ],
+  '--device, with only the file system in maintenance': [inMaintenance('fs-xcat')(onDisk), 'xcat-disk'],
+  '--device, with only a unit in maintenance': [inMaintenance('xcat-unit-slurmctld')(onDisk), 'fs-xcat and xcat-disk'],
+  'DRBD, with an unmanaged member': [setting('xcat-db', 'is-managed', 'false')(pair), 'fs-xcat and drbd-xcat'],
+  '--after a resource that is no Filesystem': [groupInMaintenance(afterLustre), 'lustre'],
+};
+
+test('status and check name the storage that is managed below an unmanaged resource', async (t) => {
+  for (const [name, [cib, storage]] of Object.entries(managedStorage)) {
+    const { status, inCharge } = await reportsOn(cib);
+    const warning = `the cluster still manages the storage (${storage})`;
+    t.match({ status, inCharge }, { status: warning, inCharge: warning }, name);
+    t.notMatch(status + inCharge, 'does not move');
+  }
+});
+
+test('the first command of that warning keeps the disk in place during a standby', async (t) => {
+  const standby = attribute('mn1', 'standby', 'on');
+  const exposed = groupInMaintenance(onDisk).replace('set id="options"', 'set id="cib-bootstrap-options"');
+  t.not(placeOf(settled(standby(exposed)), ['fs-xcat']), 'mn1', 'without it, the disk leaves');
+  const { remedy } = (await reportsOn(exposed)).notes.find(({ evidence }) => evidence.includes('still manages'));
+  const step = remedySteps(remedy).find((one) => typeof one !== 'string');
+  for (const shell of ['crm', 'pcs'] as const) {
+    const protectedPair = all(...commandLines(step, shell).map(command))(exposed);
+    const { situation, status } = await reportsOn(settled(standby(protectedPair)));
+    const storage = situation.allResources.filter(({ id }) => id === 'fs-xcat' || id === 'xcat-disk');
+    t.strictSame(
+      storage.flatMap(({ nodes }) => nodes),
+      ['mn1', 'mn1'],
+      shell,
+    );
+    t.notMatch(status, 'still manages');
+  }
+});
+
+test('there is no such warning where no storage can be taken away', async (t) => {
+  const safe = {
+    'maintenance mode': property('maintenance-mode', 'true')(pair),
+    'maintenance of the active node': attribute('mn1', 'maintenance', 'true')(pair),
+    'maintenance of the passive node': attribute('mn2', 'maintenance', 'true')(pair),
+    'maintenance of all the storage too': all(groupInMaintenance, inMaintenance('fs-xcat', 'xcat-disk'))(onDisk),
+    'maintenance of the lowest resource alone': inMaintenance('xcat-disk')(onDisk),
+    'maintenance of an unrelated resource': inMaintenance('lustre')(onDisk),
+    'storage that the cluster does not mount': groupInMaintenance(withoutStorage),
+    'a group that is stopped': groupInMaintenance(settled(setting('g-xcat', 'target-role', 'Stopped')(onDisk))),
+  };
+  for (const [name, cib] of Object.entries(safe)) {
+    const { status, inCharge } = await reportsOn(cib);
+    t.notMatch(status + inCharge, 'still manages', name);
   }
 });

@@ -20,6 +20,7 @@ import { NotApplicable, valueIfKnown, valueOrSkip } from '../fact';
 import type { Cluster } from '../facts/cluster';
 import { crmHandlers } from '../facts/replication';
 import { type Check, check, clusterOrSkip, obstaclesForCheck, settingsOrSkip } from '../queries';
+import { managedStorageFinding } from './managed-storage';
 import { quorumFinding } from './node-loss';
 import { probeFinding } from './placement-causes';
 import { nodeFinding, shutdownLockFinding } from './takeover-obstacles';
@@ -84,7 +85,8 @@ export const clusterChecks: readonly Check[] = [
   check('cluster-in-charge', 'the cluster has quorum, and may start and move the group', (facts) => {
     const cluster = clusterOrSkip(facts);
     const well = ok('quorate, and nothing is stopped or unmanaged');
-    return mergeFindings(well, ...groupStartObstacles(cluster, facts), shutdownLockFinding(cluster.cib));
+    const obstacles = groupStartObstacles(cluster, facts);
+    return mergeFindings(well, ...obstacles, managedStorageFinding(cluster), shutdownLockFinding(cluster.cib));
   }),
   check('cluster-conflicts', 'no cluster property or resource keeps the group from being registered', (facts) => {
     const { cib, clusterNodes } = clusterOrSkip(facts);

@@ -4,6 +4,7 @@ import { distinct, type Finding, warning } from '../../findings/finding';
 import { type Remedy, remedy } from '../../findings/remedy';
 import { type Cib, descendants, findResource, isFalse } from '../../pacemaker/cib';
 import type { Cluster } from '../facts/cluster';
+import { managedStorageIds } from './managed-storage';
 import { modifyCommand, undoSetting, unmanagingSettings } from './meta-settings';
 import { cleanupCommands } from './placement-causes';
 
@@ -77,8 +78,14 @@ function settingsFinding(site: Site, unmanaged: readonly ResourceStatus[], when:
   const resources = unmanaged.filter((one) => unmanagingSettings(cib, one.id).length > 0 || !hasOtherReason(one));
   if (resources.length === 0) return undefined;
   const ids = idsOf(resources);
-  const effect = resources.some(isStopped) ? 'it is not started' : 'it does not move';
-  return warning(`unmanaged, so ${effect}: ${ids.join(', ')}`, remedy`${when}, ${manageCommands(cib, ids)}`);
+  const evidence = `unmanaged, so ${effectOfUnmanaged(site, resources)}: ${ids.join(', ')}`;
+  return warning(evidence, remedy`${when}, ${manageCommands(cib, ids)}`);
+}
+
+function effectOfUnmanaged(site: Site, resources: readonly ResourceStatus[]): string {
+  if (resources.some(isStopped)) return 'it is not started';
+  // Storage that is still managed does move.
+  return managedStorageIds(site).length > 0 ? 'it cannot fail over' : 'it does not move';
 }
 
 function nodesInMaintenance({ situation }: Site, resources: readonly ResourceStatus[]): string[] {

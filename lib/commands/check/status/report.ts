@@ -39,6 +39,7 @@ import { notInCorosyncFinding, unlistedNodes } from '../../../inspection/rules/c
 import { failedDeviceFindings } from '../../../inspection/rules/failed-devices';
 import { degradedText, groupCleanupAdvice } from '../../../inspection/rules/group-state';
 import { type SetupRunFacts, setupRunFinding } from '../../../inspection/rules/host';
+import { managedStorageFinding } from '../../../inspection/rules/managed-storage';
 import { probeFinding } from '../../../inspection/rules/placement-causes';
 import {
   onlineReplicaFindings,
@@ -442,8 +443,10 @@ function clusterNotes(cluster: Cluster, found: StatusFacts): Note[] {
   const stopped = whyNotRunning(cluster, found);
   const moves = movesInEffect(cluster.cib).filter(({ id }) => !stopped.some(({ evidence }) => evidence.includes(id)));
   const lock = resources.length > 0 ? shutdownLockFinding(cluster.cib) : undefined;
+  const managedStorage = managedStorageFinding(cluster);
   return [
     ...general,
+    ...(managedStorage ? [managedStorage] : []),
     ...(lock ? [lock] : []),
     ...unitFindings(cluster),
     ...stopped,
