@@ -19,7 +19,7 @@ const access = { cibFile };
 const pair = runningCluster();
 const current = () => readFileSync(cibFile, 'utf8');
 
-const withoutDrbd = replace(/<rsc_\w+ id="fs-xcat-(after|with)-drbd"[^>]*>/g, '');
+const withoutDrbd = replace(/<rsc_\w+ id="fs-xcat-(after|with)-drbd(-start)?"[^>]*>/g, '');
 const withoutStickiness = replace(/<nvpair id="fs-xcat-meta_attributes-resource-stickiness"[^>]*>/, '');
 const inOwnGroup = all(
   replace(/<primitive id="fs-xcat".*?<\/primitive>/s, '<group id="disks">$&</group>'),

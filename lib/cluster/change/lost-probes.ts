@@ -2,6 +2,7 @@ import { ReturnCode } from '../../ocf/return-codes';
 import { type ClusterAccess, queryCib, runToolOk, waitForIdleCluster } from '../../pacemaker/access';
 import { type Cib, findResource, nvpairValues, primitives, type XmlElement } from '../../pacemaker/cib';
 import { allOperations, isProbe, type OperationRecord } from '../state/history';
+import { addOrderCopies, removeOrderCopies } from './order-copies';
 
 // Pacemaker restarts a resource for a changed parameter only if it has the former value on record, with a start or with a probe that has
 // returned 0. The controller keeps such a probe as the resource's last failure, so a degraded result replaces it, and it leaves the CIB
@@ -23,15 +24,19 @@ export function reconfiguredIds(before: Cib, after: Cib): string[] {
 
 /**
  * Makes sure that Pacemaker will act when the parameters of these resources are changed: it probes those again that run without a record of
- * their parameters. Unlike a stop by target-role, that leaves nothing behind if the command is killed. @throws Failure `cluster-*`.
+ * their parameters. Unlike a stop by target-role, that leaves nothing stopped if the command is killed. @throws Failure `cluster-*`.
  */
 export async function repeatLostProbes(ids: readonly string[], access: ClusterAccess): Promise<void> {
   if (ids.length === 0 || access.cibFile !== undefined) return;
-  const lost = lostProbes(await queryCib(access)).filter(({ resource }) => ids.includes(resource));
+  const cib = await queryCib(access);
+  const lost = lostProbes(cib).filter(({ resource }) => ids.includes(resource));
+  if (lost.length === 0) return;
+  await addOrderCopies(cib, access);
   for (const { resource, node } of lost) {
     await runToolOk('crm_resource', ['--refresh', '--resource', resource, '--node', node], access);
     await waitForIdleCluster(probeMs);
   }
+  await removeOrderCopies(await queryCib(access), access);
 }
 
 /** The resources whose history on a node has only recurring monitors and degraded probes. */

@@ -34,6 +34,7 @@ import {
   ocfProvider,
   type Resource,
   sortedByName,
+  startOrderId,
   type UngroupedResource,
   ungroupedResources,
 } from '../configuration/model';
@@ -79,6 +80,7 @@ export function mergeModel(model: ClusterModel, cib: Cib): MergedModel {
     filesystem: model.filesystem && merge(withInitialMeta(model.filesystem, cib)),
   };
   mergeConstraint(model.order, cib, notes);
+  mergeStartOrder(model, cib, notes);
   mergeConstraint(model.colocation, cib, notes);
   mergeLocations(model, cib, notes);
   mergeConstraint(model.preference, cib, notes);
@@ -420,6 +422,15 @@ function mergeConstraint(wanted: Constraint | undefined, cib: Cib, notes: Notes)
   if (before === text) return;
   notes.changes.push(live ? `change: ${before} becomes ${text}` : `add ${text}`);
   if (live) notes.outdated.push(live);
+}
+
+/** The second order is removed when the storage is replaced by one that needs none. */
+function mergeStartOrder({ order, startOrder }: ClusterModel, cib: Cib, notes: Notes): void {
+  mergeConstraint(startOrder, cib, notes);
+  const live = findConstraint(cib, startOrderId);
+  if (!live || !order || startOrder) return;
+  notes.changes.push(`remove ${orderText(live.attributes)}`);
+  notes.outdated.push(live);
 }
 
 /** A ban is removed when its node has been set up meanwhile, or has left the cluster. */

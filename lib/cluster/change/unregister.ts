@@ -21,6 +21,7 @@ import {
   locationPrefix,
   orderId,
   pingId,
+  startOrderId,
   tuningProperties,
 } from '../configuration/model';
 import { groupResources, network, resourceDefinitions } from '../configuration/resources';
@@ -130,7 +131,7 @@ export function levelsWithoutArbiter(cib: Cib): Level[] {
 }
 
 function isOurs(constraintId: string): boolean {
-  return [orderId, colocationId].includes(constraintId) || constraintId.startsWith(locationPrefix);
+  return [orderId, startOrderId, colocationId].includes(constraintId) || constraintId.startsWith(locationPrefix);
 }
 
 /** Returns the clone that --ping created, or the primitive if an administrator has taken it out of the clone. */

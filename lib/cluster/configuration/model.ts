@@ -140,6 +140,8 @@ export interface ClusterModel {
   readonly filesystem: UngroupedResource | undefined;
   /** Starts the group after the storage. */
   readonly order: Constraint | undefined;
+  /** A second order, which storage needs if it is a group or a promotable clone. */
+  readonly startOrder: Constraint | undefined;
   /** Keeps the group on the node that has the storage. */
   readonly colocation: Constraint | undefined;
   /** Bans from each node that is not set up, where xcatd would start on its local tables. If undefined, the cluster's bans stay. */
@@ -157,6 +159,7 @@ export interface ClusterModel {
 
 export const groupId = 'g-xcat';
 export const orderId = 'g-xcat-after-storage';
+export const startOrderId = 'g-xcat-after-storage-start';
 export const colocationId = 'g-xcat-with-storage';
 /** The id of a ban is the resource's id, this, and the node's name. */
 export const banInfix = '-not-on-';
@@ -238,6 +241,7 @@ export function buildModel(options: GroupOptions, surroundings: ClusterOptions =
       'first-action': storage.promoted ? 'promote' : 'start',
       next: groupId,
     },
+    startOrder: buildStartOrder(storage),
     colocation: storage && {
       id: colocationId,
       rsc: groupId,
@@ -254,6 +258,15 @@ export function buildModel(options: GroupOptions, surroundings: ClusterOptions =
       ...(noFencing ? { 'stonith-enabled': 'false' } : {}),
     }),
   };
+}
+
+/**
+ * After a cleanup or refresh of the storage, Pacemaker plans to restart everything above it, until the probe finds the storage running. The
+ * stops wait for that probe only if the group is ordered after the start of a primitive or a clone, not after a group or a promotion.
+ */
+function buildStartOrder(storage: Storage | undefined): Constraint | undefined {
+  const first = storage?.promoted ? storage.id : storage?.lastMember;
+  return first === undefined ? undefined : { id: startOrderId, first, 'first-action': 'start', next: groupId };
 }
 
 /**

@@ -166,7 +166,7 @@ export function templateScope(model: ClusterModel, format: Format): Scope {
         ...variables,
       }));
   const ofDevice = model.further.flatMap(({ providesDevice, constraints }) => (providesDevice ? constraints : []));
-  const ofStorage: Constraint[] = [...ofDevice, model.order, model.colocation].filter((one) => one !== undefined);
+  const ofStorage = [...ofDevice, model.order, model.startOrder, model.colocation].filter((one) => one !== undefined);
   return {
     group: model.id,
     members: model.resources.map((resource, index) => ({ ...resourceScope(resource), first: index === 0 })),

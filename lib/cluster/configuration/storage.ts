@@ -9,6 +9,8 @@ export interface Storage {
   readonly id: string;
   /** It is a promotable clone (DRBD), and the group runs where it is promoted. */
   readonly promoted: boolean;
+  /** The id of its last member, if it is a group. */
+  readonly lastMember?: string;
   /** Whether the CIB's schema knows only the old role names, Master and Slave. */
   readonly oldRoles?: boolean;
 }

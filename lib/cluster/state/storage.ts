@@ -37,7 +37,13 @@ export function resolveStorage(text: string, cib: Cib, directory?: string): Stor
       `--after ${text}: ${directory} is mounted by ${mounts[0]?.[0]}, which need not be ready when ${wanted.id} is: write --after ${mounts[0]?.[0]}`,
     );
   }
-  return { id: resource.attributes.id ?? wanted.id, promoted: promotable, oldRoles: usesMasterRole(cib) };
+  const lastMember = resource.name === 'group' ? memberPrimitives(resource).at(-1)?.attributes.id : undefined;
+  return {
+    id: resource.attributes.id ?? wanted.id,
+    promoted: promotable,
+    oldRoles: usesMasterRole(cib),
+    ...(lastMember && { lastMember }),
+  };
 }
 
 /** Whether the element is a fencing device, or a group or clone of fencing devices. */

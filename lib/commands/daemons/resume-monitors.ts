@@ -1,3 +1,5 @@
+import { addOrderCopies, orderCopyPrefix, removeOrderCopies } from '../../cluster/change/order-copies';
+import { groupResources, services } from '../../cluster/configuration/resources';
 import { retryableIds } from '../../cluster/state/group';
 import { Deadline } from '../../ocf/deadline';
 import { ReturnCode } from '../../ocf/return-codes';
@@ -11,34 +13,55 @@ import { whyDrbdBlocksWrites } from '../../resources/shared-data/suspension';
 // clears it (test/cluster/after-maintenance.test.ts).
 
 const toolMs = 30_000;
+const orderCopies = `//rsc_order[starts-with(@id, '${orderCopyPrefix}')]`;
 
 /** Refreshes and logs each resource on this node that has lost a monitor in this way. @throws Failure `cluster-refused`, ... */
 export async function resumeMonitors(log: (line: string) => void): Promise<void> {
-  if ((await monitorsWithoutEntry("@join='member'")).length === 0) return;
+  // Usually this one query shows that there is nothing to do.
+  const found = await query(`${resultsWithoutEntry("@join='member'")} | ${orderCopies}`);
+  if (found === '') return;
   const node = await thisNode();
+  if (found.includes(orderCopyPrefix)) await removeUnneededCopies(node, log);
+
   // A degraded monitor that does run lacks its entry too, after the election of a DC or with record-pending=false.
-  const lost = (await monitorsWithoutEntry(`@uname='${node}'`)).filter((monitor) => !isStillReporting(monitor));
+  const lost = (await monitorsWithoutEntry(node)).filter((monitor) => !isStillReporting(monitor));
   if (lost.length === 0) return;
 
   const resources = lost.map(({ resource }) => resource);
   for (const resource of await managedOn(node, resources)) {
     if (!(await mayRefreshNow(resource, node))) return;
     log(`refreshing ${resource} on ${node}: an old degraded result keeps Pacemaker from resuming its monitor`);
+    if (groupResources.some(({ name }) => name === resource)) await addOrderCopies(await queryCib());
     await refresh(resource, node);
   }
 }
 
-/**
- * The recurring monitors that have a degraded result on record, but no entry of their own. `nodes` is an XPath condition for node_state.
- * There are none if the cluster does not answer.
- */
-async function monitorsWithoutEntry(nodes: string): Promise<Omit<ResourceAction, 'node'>[]> {
+/** The elements of the CIB that match an XPath, as text. There are none if the cluster does not answer. */
+async function query(xpath: string): Promise<string> {
+  const { code, stdout } = await runTool('cibadmin', ['--query', '--xpath', xpath], {}, { timeoutMs: toolMs });
+  return code === 0 ? stdout : '';
+}
+
+/** The XPath of the degraded results whose recurring monitor has no entry of its own. `nodes` is a condition for node_state. */
+function resultsWithoutEntry(nodes: string): string {
   const isDegraded = `@rc-code='${ReturnCode.degraded}' and @interval!='0'`;
   const hasEntry = '@operation_key=../lrm_rsc_op/@id';
-  const xpath = `//node_state[${nodes}]//lrm_rsc_op[${isDegraded} and not(${hasEntry})]`;
-  const { stdout } = await runTool('cibadmin', ['--query', '--xpath', xpath], {}, { timeoutMs: toolMs });
-  const keys = stdout.matchAll(/ operation_key="([^"]+)_monitor_(\d+)"/g);
+  return `//node_state[${nodes}]//lrm_rsc_op[${isDegraded} and not(${hasEntry})]`;
+}
+
+async function monitorsWithoutEntry(node: string): Promise<Omit<ResourceAction, 'node'>[]> {
+  const results = await query(resultsWithoutEntry(`@uname='${node}'`));
+  const keys = results.matchAll(/ operation_key="([^"]+)_monitor_(\d+)"/g);
   return [...keys].map(([, resource = '', interval]) => ({ resource, interval: Number(interval) }));
+}
+
+/** Only the active node removes the copies that an earlier run has added: another might do so just before the refresh. */
+async function removeUnneededCopies(node: string, log: (line: string) => void): Promise<void> {
+  if ((await managedOn(node, [services.name])).length === 0) return;
+  // The copies are needed until the probe has answered.
+  if (!(await waitForIdleCluster(1000))) return;
+  log(`removing the constraints ${orderCopyPrefix}*, which have kept other resources running during a refresh`);
+  await removeOrderCopies(await queryCib());
 }
 
 /** Those of the resources `ids` that run on a node under the cluster's control, and that the timer may touch. */

@@ -53,6 +53,8 @@ export function drbdClone(oldRoles: boolean): UngroupedResource {
     }),
     constraints: [
       { id: `${filesystemId}-after-drbd`, first: drbdCloneId, 'first-action': 'promote', next: filesystemId },
+      // Without this order, a cleanup or refresh of DRBD would stop everything above it without waiting for the probe.
+      { id: `${filesystemId}-after-drbd-start`, first: drbdCloneId, 'first-action': 'start', next: filesystemId },
       { id: `${filesystemId}-with-drbd`, rsc: filesystemId, 'with-rsc': drbdCloneId, 'with-rsc-role': promoted },
     ],
     addition: `add promotable clone ${drbdCloneId} of ${drbdId} (ocf:linbit:drbd)`,

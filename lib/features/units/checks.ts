@@ -1,5 +1,5 @@
 import { groupId } from '../../cluster/configuration/model';
-import { vip } from '../../cluster/configuration/resources';
+import { services, vip } from '../../cluster/configuration/resources';
 import { registeredUnits } from '../../cluster/state/colocated';
 import { failedActionText, isInTransition } from '../../cluster/state/status';
 import { type Finding, listText, mergeFindings, ok, problem, warning } from '../../findings/finding';
@@ -17,7 +17,7 @@ import {
   registeredCluster,
   settingsOrSkip,
 } from '../../inspection/queries';
-import { missingConstraints } from '../../inspection/rules/registration';
+import { findMandatoryOrder, isColocated } from '../../inspection/rules/registration';
 import { activatorFindings } from '../../inspection/rules/unit-activators';
 import { manageRemedy } from '../../inspection/rules/unmanaged';
 import type { Deadline } from '../../ocf/deadline';
@@ -103,10 +103,9 @@ function starterFindings(starters: UnitActivators, isActiveNode: boolean): Findi
 }
 
 function constraintFinding(cib: Cib, { id }: UnitState): Finding | undefined {
-  const missing = [
-    ...missingConstraints(cib, id, groupId).filter((bond) => bond === 'no order'),
-    ...missingConstraints(cib, id, vip.name).filter((bond) => bond === 'no colocation'),
-  ];
+  // Releases up to 0.7.0 ordered a unit after the group.
+  const isOrdered = [services.name, groupId].some((first) => findMandatoryOrder(cib, id, first));
+  const missing = [...(isOrdered ? [] : ['no order']), ...(isColocated(cib, id, vip.name) ? [] : ['no colocation'])];
   if (missing.length === 0) return undefined;
   const evidence = `${missing.join(' and ')} of ${id} and ${groupId}`;
   return problem({ evidence, effect: 'it may run without its data' }, 'run xcatha-setup again');

@@ -1,6 +1,6 @@
 import { type SiteUnit, unitResourceId } from '../../cluster/configuration/colocated';
 import { buildResource, colocatedMeta, groupId, type UngroupedResource } from '../../cluster/configuration/model';
-import { vip } from '../../cluster/configuration/resources';
+import { services, vip } from '../../cluster/configuration/resources';
 import { registeredUnits } from '../../cluster/state/colocated';
 import type { ClusterStatus } from '../../cluster/state/status';
 import { localUnits } from '../../host/programs/local-units';
@@ -48,6 +48,9 @@ export const unitTimeouts = { monitor: 100, start: 100, stop: 200 } as const;
  * A unit of the site starts after the group, and after the unit before it where both start. With critical=false Pacemaker ignores its
  * failures in placing the resource that it is colocated with, but only while that resource is active. So it is colocated with the
  * address, which stays active when other members restart.
+ *
+ * The order names the group's last member. If it named the group, a cleanup or refresh of any member would stop the unit without waiting
+ * for the probe.
  */
 export function unitResources(units: readonly SiteUnit[]): UngroupedResource[] {
   const operations = Object.entries(unitTimeouts).map(
@@ -57,7 +60,7 @@ export function unitResources(units: readonly SiteUnit[]): UngroupedResource[] {
     const id = unitResourceId(name);
     const previous = units[index - 1];
     const unitOrders = [
-      { id: `${id}-after-xcat`, first: groupId, next: id, kind: 'Mandatory' },
+      { id: `${id}-after-xcat`, first: services.name, next: id, kind: 'Mandatory' },
       ...(previous
         ? [{ id: `${id}-after-unit`, first: unitResourceId(previous.name), next: id, kind: 'Optional' }]
         : []),

@@ -9,6 +9,10 @@ import { statusOn } from '../support/status-text';
 
 const limitMs = 240_000;
 
+/** A service of --unit, and one that the site itself has ordered after the group. */
+const unit = 'jobd';
+const ownService = 'portal';
+
 let site: Site;
 let active: LabNode;
 
@@ -17,9 +21,10 @@ export function afterMaintenanceTests(labName: string, profile: ProfileName): vo
 
   test('a pair is set up, and a monitor reports that the console server is down', async (t) => {
     site = await Site.fresh(labName, (line) => t.comment(line), { profile });
-    for (const node of ['mn1', 'mn2']) await site.setUp(node);
+    for (const node of site.lab.nodes) await setUpWithUnit(node);
     active = await site.waitActive();
     await site.waitServed();
+    await addOwnResource();
     await waitForMonitors(2);
     await t.resolves(degrade());
   });
@@ -29,6 +34,26 @@ export function afterMaintenanceTests(labName: string, profile: ProfileName): vo
   test('with the timer both monitors resume, and nothing else is disturbed', withTimer);
   test('a degraded monitor that runs is left alone, even if it has no entry', stillRunning);
   test("without the timer, the guide's refresh resumes the monitor", refreshByHand);
+}
+
+async function setUpWithUnit(node: LabNode): Promise<void> {
+  for (const name of [unit, ownService]) {
+    await node.writeFile(`/etc/systemd/system/${name}.service`, '[Service]\nExecStart=/bin/sleep infinity\n', 0o644);
+  }
+  await node.run(['systemctl', 'daemon-reload']);
+  await node.run([...site.setupCommand, '--unit', unit], { timeoutMs: 600_000 });
+}
+
+async function addOwnResource(): Promise<void> {
+  const configure = (...words: string[]) => active.run(['crm', '--force', 'configure', ...words]);
+  await configure('primitive', ownService, `systemd:${ownService}`, 'meta', 'target-role=Stopped');
+  await configure('order', 'own-order', 'Mandatory:', 'g-xcat', ownService);
+  await configure('colocation', 'own-colocation', 'inf:', ownService, 'g-xcat');
+  await active.run(['crm', 'resource', 'start', ownService]);
+  for (const name of [unit, ownService]) {
+    const isActive = async () => (await active.exec(['systemctl', 'is-active', name])).code === 0;
+    await waitUntil(isActive, limitMs, `${name} runs`);
+  }
 }
 
 async function duringMaintenance(t: Test): Promise<void> {
@@ -61,15 +86,17 @@ async function withoutTimer(t: Test): Promise<void> {
 async function withTimer(t: Test): Promise<void> {
   const failCount = ['attrd_updater', '--name', 'fail-count-xcat-db#monitor_60000'];
   await active.run([...failCount, '--update', '1']);
-  const before = await xcatdInvocation();
+  const before = await invocations('xcatd', unit, ownService);
 
   await setGroupMeta('xcatha-retry', 'true');
   await waitForMonitors(2);
   const isHealthy = async () => !(await statusOn(active)).stdout.includes('degraded');
   await waitUntil(isHealthy, limitMs, 'the old report is withdrawn');
+  const hasNoCopy = async () => !(await active.run(['cibadmin', '--query'])).includes('xcatha-refresh-');
+  await waitUntil(hasNoCopy, limitMs, "the copy of the site's order is removed");
   await runTimer();
   t.strictSame((await timerLog()).match(/refreshing \S+/g), ['refreshing xcat-services']);
-  t.equal(await xcatdInvocation(), before, 'xcatd was not restarted');
+  t.strictSame(await invocations('xcatd', unit, ownService), before, 'no service was restarted');
   t.match(await active.run([...failCount, '--query']), 'value="1"', "another member's fail count stays");
 }
 
@@ -84,14 +111,14 @@ async function stillRunning(t: Test): Promise<void> {
 }
 
 async function refreshByHand(t: Test): Promise<void> {
-  const before = await xcatdInvocation();
+  const before = await invocations('xcatd', unit);
   await setGroupMeta('xcatha-retry', 'false');
   await beginMaintenance();
   await setMaintenance('false');
   const [, commands] = guideBlocks('footprint.md', 'The retry timer');
   for (const command of commands) await active.run(['sh', '-c', command], { timeoutMs: limitMs });
   await waitForMonitors(2);
-  t.equal(await xcatdInvocation(), before, 'xcatd was not restarted, although the resource is still degraded');
+  t.strictSame(await invocations('xcatd', unit), before, 'neither was restarted, although the resource is degraded');
 }
 
 async function degrade(): Promise<void> {
@@ -113,8 +140,10 @@ function waitForMonitors(count: number) {
   return waitUntil(async () => (await runningMonitors()) === count, limitMs, `${count} monitors run`);
 }
 
-function xcatdInvocation(): Promise<string> {
-  return active.run(['systemctl', 'show', '--property=InvocationID', 'xcatd']);
+/** The id of each service's current run. */
+async function invocations(...names: string[]): Promise<Record<string, string>> {
+  const idOf = (name: string) => active.run(['systemctl', 'show', '--value', '--property=InvocationID', name]);
+  return Object.fromEntries(await Promise.all(names.map(async (name) => [name, await idOf(name)])));
 }
 
 /** Selects the entries in the history of xcat-services on the active node that meet an XPath condition. */

@@ -4,7 +4,7 @@ import type { ActivatorFacts } from '../../../../lib/inspection/facts/unit-activ
 import { type Defect, provisioning, tables } from './edits';
 
 const unitId = 'xcat-unit-slurmctld';
-const unitOrder = `<rsc_order id="o" first="g-xcat" then="${unitId}"/>`;
+const unitOrder = `<rsc_order id="o" first="xcat-services" then="${unitId}"/>`;
 const unitColocation = `<rsc_colocation id="c" score="INFINITY" rsc="${unitId}" with-rsc="xcat-vip"/>`;
 const unitFailure = `<failures><failure op_key="${unitId}_start_0" node="mn1" exitstatus="error" exitcode="1" task="start"/></failures>`;
 
@@ -87,6 +87,13 @@ export const servicesDefects: readonly Defect[] = [
     on: 'passive',
   },
   { ...withUnit({}, { constraints: unitOrder }), state: 'problem', evidence: /^no colocation of xcat-unit-slurmctld/ },
+  // The order of releases up to 0.7.0 counts too.
+  {
+    ...withUnit({}, { constraints: unitOrder.replace('xcat-services', 'g-xcat') }),
+    state: 'problem',
+    evidence: /^no colocation of xcat-unit-slurmctld/,
+  },
+  { ...withUnit({}, { constraints: unitColocation }), state: 'problem', evidence: /^no order of xcat-unit-slurmctld/ },
   {
     ...withUnit({}, { role: 'Stopped', failures: unitFailure }),
     state: 'problem',

@@ -153,6 +153,7 @@ test('a different storage resource replaces the storage constraints', async (t) 
   t.same(idsOf(result), ['g-xcat-after-storage', 'g-xcat-with-storage']);
   t.same(result.changes, [
     'change: order: start fs, then start g-xcat becomes order: promote drbd-clone, then start g-xcat',
+    'add order: start drbd-clone, then start g-xcat',
     'change: colocation: g-xcat where fs is becomes colocation: g-xcat where drbd-clone is promoted',
   ]);
 });

@@ -18,9 +18,9 @@ test('with a cluster, --after is resolved against the resources in the CIB', asy
   const live = await cib(
     '<group id="g"><primitive id="inner" class="ocf" provider="pacemaker" type="Dummy"/></group><master id="old"><primitive id="old-drbd" class="ocf" provider="linbit" type="drbd"/></master>',
   );
-  const cases: [string, { id: string; promoted: boolean }][] = [
+  const cases: [string, object][] = [
     ['fs', { id: 'fs', promoted: false }],
-    ['g', { id: 'g', promoted: false }],
+    ['g', { id: 'g', promoted: false, lastMember: 'inner' }],
     ['inner', { id: 'inner', promoted: false }],
     ['gpfs-clone', { id: 'gpfs-clone', promoted: false }],
     ['gpfs', { id: 'gpfs-clone', promoted: false }],

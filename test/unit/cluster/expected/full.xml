@@ -125,6 +125,7 @@
     <rsc_colocation id="xcat-network-with-data" score="INFINITY" rsc="xcat-network" with-rsc="xcat-shareddata"/>
     <rsc_order id="xcat-network-stops-last" kind="Optional" first="xcat-db" first-action="stop" then="xcat-network" then-action="stop" symmetrical="false"/>
     <rsc_order id="g-xcat-after-storage" kind="Mandatory" first="drbd-clone" first-action="promote" then="g-xcat" then-action="start"/>
+    <rsc_order id="g-xcat-after-storage-start" kind="Mandatory" first="drbd-clone" first-action="start" then="g-xcat" then-action="start"/>
     <rsc_colocation id="g-xcat-with-storage" score="INFINITY" rsc="g-xcat" rsc-role="Started" with-rsc="drbd-clone" with-rsc-role="Promoted"/>
     <rsc_location id="g-xcat-not-on-mn3" rsc="g-xcat" node="mn3" score="-INFINITY" resource-discovery="never"/>
     <rsc_location id="xcat-network-not-on-mn3" rsc="xcat-network" node="mn3" score="-INFINITY" resource-discovery="never"/>

@@ -46,10 +46,10 @@ test('generate writes the paths, and each unit after the group and after the uni
   t.match(crm, /shares="?\/srv\/a,\/srv\/b/);
   t.strictSame(crm.match(/^\w+ xcat-unit-.*?(?= \\|$)/gm), [
     'primitive xcat-unit-munge systemd:munge',
-    'order xcat-unit-munge-after-xcat Mandatory: g-xcat:start xcat-unit-munge:start',
+    'order xcat-unit-munge-after-xcat Mandatory: xcat-services:start xcat-unit-munge:start',
     'colocation xcat-unit-munge-with-xcat inf: xcat-unit-munge xcat-vip',
     'primitive xcat-unit-jobs_a systemd:jobs@a',
-    'order xcat-unit-jobs_a-after-xcat Mandatory: g-xcat:start xcat-unit-jobs_a:start',
+    'order xcat-unit-jobs_a-after-xcat Mandatory: xcat-services:start xcat-unit-jobs_a:start',
     'order xcat-unit-jobs_a-after-unit Optional: xcat-unit-munge:start xcat-unit-jobs_a:start',
     'colocation xcat-unit-jobs_a-with-xcat inf: xcat-unit-jobs_a xcat-vip',
     'location xcat-unit-munge-not-on-login xcat-unit-munge resource-discovery=never -inf: login',

@@ -1,0 +1,3 @@
+import { testInImage } from './in-image';
+
+testInImage('debian12', 'harmless-commands', 900_000);
