@@ -14,6 +14,7 @@ import { wordsOf } from '../../ocf/parameters';
 import { type Cib, childrenOf, findConstraint, findResource } from '../../pacemaker/cib';
 import type { ServiceName } from '../../resources/services/catalogue';
 import { requestedServices } from '../../resources/services/selection';
+import { latestNodeList } from '../../xcat/records/management-hosts';
 import { NotApplicable, valueIfKnown, valueOrSkip } from '../fact';
 import {
   type Check,
@@ -111,6 +112,8 @@ export const groupChecks: readonly Check[] = [
     const { joined, banned, left } = bansOf(facts);
     const allowed = clusterNodes.filter((node) => !findConstraint(cib, `${locationPrefix}${node}`));
     const strange = allowed.filter((node) => !joined.includes(node));
+    const listed = latestNodeList(storageOrSkip(facts).records);
+    const isLeftOut = listed !== undefined && !strange.some((node) => listed.includes(node));
     return mergeFindings(
       left.length < 2 && strange.length + banned.length === 0 ? singleNodeWarning(left) : ok(listText(left)),
       strange.length > 0 &&
@@ -119,7 +122,9 @@ export const groupChecks: readonly Check[] = [
             evidence: `may run on ${listText(strange)}, where xcatha-setup has not run`,
             effect: 'xcatd would start on the local database there',
           },
-          'run xcatha-setup there, or keep the group off with --nodes',
+          isLeftOut
+            ? 'run xcatha-setup on this node again: it bans the group from the nodes outside --nodes'
+            : 'run xcatha-setup there, or keep the group off with --nodes',
         ),
       banned.length > 0 && bannedNodesFinding(facts),
     );

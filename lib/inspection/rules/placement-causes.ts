@@ -10,6 +10,7 @@ import { ReturnCode } from '../../ocf/return-codes';
 import {
   attributesOfNode,
   type Cib,
+  clusterNodes,
   constraints,
   descendants,
   findConstraint,
@@ -21,7 +22,7 @@ import {
   type XmlElement,
 } from '../../pacemaker/cib';
 import { withoutCloneSuffix } from '../../pacemaker/crm-mon';
-import type { Cluster } from '../facts/cluster';
+import { type Cluster, hostsInCib } from '../facts/cluster';
 import { undoSetting } from './meta-settings';
 
 // What in a CIB can keep the management node off a node, and how to describe it. Nothing here decides: a suspect is reported only if the
@@ -77,10 +78,10 @@ export function failureCauses({ cib, situation }: Cluster, node: string): Possib
   ];
 }
 
-/** Whether a node is still banned by a probe that returned "not installed". */
+/** Whether a management host is still banned by a probe that returned "not installed". */
 export function probeFinding(cib: Cib, name: string, resources = requiredPrimitiveIds(cib)): Finding | undefined {
   const ids = idsBannedByProbe(cib, name, resources);
-  if (ids.length === 0) return undefined;
+  if (ids.length === 0 || !hostsInCib({ cib, clusterNodes: clusterNodes(cib) }).includes(name)) return undefined;
   const foreign = ids
     .filter((id) => !isOwn(cib, id))
     .map((id) => ({ command: `crm_resource --refresh --resource ${id}` }));

@@ -122,7 +122,16 @@ export const groupDefects: readonly Defect[] = [
     state: 'problem',
     evidence: /mn3/,
     edits: inCib('</nodes>', '<node id="3" uname="mn3"/></nodes>'),
-    also: ['cluster-nodes', 'fencing-devices', 'nodes-resolve', 'policy-trust'],
+    also: ['cluster-nodes', 'fencing-devices', 'nodes-resolve'],
+  },
+  {
+    id: 'group-nodes',
+    state: 'problem',
+    evidence: /may run on q3/,
+    advice: /; run xcatha-setup on this node again: it bans/,
+    look: storage({ records: ['mn1', 'mn2'].map((node) => record(node, { nodes: ['mn1', 'mn2'] })) }),
+    edits: inCib('</nodes>', '<node id="3" uname="q3"/></nodes>'),
+    also: ['cluster-nodes', 'fencing-devices', 'nodes-resolve'],
   },
   {
     id: 'group-nodes',
