@@ -16,7 +16,7 @@ import {
 } from '../../../cluster/change/register';
 import { pinStorage, storageRunningHere } from '../../../cluster/change/storage-pin';
 import { foreignResourcesProblem, objectsToUnregister, unregister } from '../../../cluster/change/unregister';
-import { diskId } from '../../../cluster/configuration/model';
+import { diskId, groupId } from '../../../cluster/configuration/model';
 import type { GroupOptions } from '../../../cluster/configuration/resources';
 import { requestedDevices } from '../../../cluster/fencing/request';
 import { registeredUnits } from '../../../cluster/state/colocated';
@@ -26,8 +26,9 @@ import { idsBannedByProbe, relatedPrimitiveIds } from '../../../cluster/state/pr
 import { readClusterStatus } from '../../../cluster/state/status';
 import { features } from '../../../features/features';
 import { localUnitStates } from '../../../features/units/resources';
-import { toMessage } from '../../../findings/finding';
+import { addHeading, mergeFindings, toMessage } from '../../../findings/finding';
 import { stepTextWidth, wrap } from '../../../findings/render';
+import { restartObstacles } from '../../../inspection/rules/takeover-obstacles';
 import { lastCopyProgress, writeCopyProgress } from '../../../journal/removal-progress';
 import { Deadline, waitUntil } from '../../../ocf/deadline';
 import { errorText } from '../../../ocf/failure';
@@ -182,6 +183,12 @@ export const removeGroupStep: RemovalStep = {
     if (problem !== undefined) return StepPlan.impossible(problem);
     const objects = objectsToUnregister(cib);
     if (objects.length === 0) return StepPlan.done('the cluster has no group g-xcat');
+    // Each failed attempt to fence aborts the transition, so the group would stop only in part.
+    const obstacles = restartObstacles({ situation: await readClusterStatus({ deadline: Deadline.in(queryMs) }) });
+    if (obstacles.length > 0)
+      return StepPlan.impossible(
+        addHeading(`the cluster cannot stop ${groupId} completely now`, mergeFindings(...obstacles)),
+      );
     const storage = takesData ? await storageRunningHere(cib, node) : [];
     const staying = storage.map(({ attributes }) => attributes.id).filter((id) => id !== diskId);
     return StepPlan.todo(

@@ -1,7 +1,11 @@
 import { join } from 'node:path';
 import { test } from 'tap';
 import { nodesWithoutDiskResource, outdatedNodes } from '../../../../lib/changes/runner/membership';
+import { buildModel } from '../../../../lib/cluster/configuration/model';
+import { render } from '../../../../lib/cluster/configuration/render';
 import { registerStep } from '../../../../lib/commands/setup/steps/register';
+import { cib, expected, sectionOf, templates, usual } from '../../cluster/sources';
+import { parseSituation } from '../../crm-mon';
 import { record, sampleContext } from '../samples';
 
 test('nothing is registered that a node with release 3e3a6b7 cannot run', async (t) => {
@@ -51,4 +55,27 @@ test('the first start is reported as missing only if the status of the cluster s
   t.strictSame(await warningsWith(() => Promise.reject(new Error('crm_mon timed out'))), [
     'cannot tell whether the management node runs: crm_mon timed out',
   ]);
+});
+
+test('a removal is refused while a node awaits fencing, unless the group is stopped already', async (t) => {
+  const lib = '../../../../lib';
+  const registered = await cib(sectionOf(render(buildModel(usual), 'cib', templates), 'resources'));
+  // In this recording the group runs on mn1, and mn2 is unclean.
+  const recorded = { ...(await parseSituation(expected('crm_mon-started.xml'))), fencingEnabled: true };
+  const planWith = (changes: object) => {
+    const replacing = (module: string, members: object) => ({
+      [`${lib}/${module}`]: { ...require(`${lib}/${module}`), ...members },
+    });
+    const { removeGroupStep } = t.mockRequire(`${lib}/commands/setup/steps/register`, {
+      ...replacing('cluster/state/status', { readClusterStatus: async () => ({ ...recorded, ...changes }) }),
+      ...replacing('pacemaker/access', { queryCib: async () => registered }),
+    });
+    return removeGroupStep.check({ node: 'mn1' });
+  };
+  t.match(await planWith({}), {
+    state: 'impossible',
+    problems: [{ evidence: /mn2 has failed and is not yet fenced/ }],
+  });
+  t.match(await planWith({ fencingEnabled: false }), { state: 'todo' });
+  t.match(await planWith({ resources: recorded.resources.map((one) => ({ ...one, nodes: [] })) }), { state: 'todo' });
 });
