@@ -15,6 +15,7 @@ import { queryNodeGuarantee } from '../../../pacemaker/fencing/node-state';
 import { compareTimer, stopComparing } from '../../../readiness/comparison/refresh';
 import { clearFailedDrill } from '../../../readiness/failed-drill';
 import { localSetId, writeLocalSetId } from '../../../xcat/records/local-data-set';
+import { latestNodeList } from '../../../xcat/records/management-hosts';
 import { type NodeRecord, nodeRecordFile } from '../../../xcat/records/node-record';
 import { pendingSetupId } from '../compat/pending-options';
 import { putNodeRecord } from '../node-records';
@@ -55,7 +56,9 @@ export const joinDataSetStep: Step<JoinMemo> = {
     }
     const { joined: _when, ...found } = records.find((record) => record.node === node) ?? {};
     const wanted: unknown = JSON.parse(JSON.stringify(recordOf(context)));
-    const isEntered = isDeepStrictEqual(found, wanted) && localSetId() === set;
+    // Later runs inherit the list of the newest record, which may be another node's.
+    const isListInForce = isDeepStrictEqual(latestNodeList(records), context.nodes);
+    const isEntered = isDeepStrictEqual(found, wanted) && isListInForce && localSetId() === set;
     const areActive = await Promise.all(timers.map((timer) => isActive(timer, Deadline.in(hostOperationMs))));
     const stopped = timers.filter((_timer, index) => !areActive[index]);
     if (isEntered && stopped.length === 0)

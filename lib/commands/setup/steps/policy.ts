@@ -1,4 +1,4 @@
-import { isActiveHere } from '../../../changes/runner/membership';
+import { hostNodes, isActiveHere } from '../../../changes/runner/membership';
 import { type SetupContext, type Step, StepPlan } from '../../../changes/runner/step';
 import { staticHostname } from '../../../host/names/static-hostname';
 import { tableInterfaces } from '../../../inspection/facts/node-differences';
@@ -77,8 +77,9 @@ export async function addMissingTrustRules(names: readonly string[]): Promise<vo
   if (left.length > 0) throw new Error(`xCAT has no policy rule for ${left.join(', ')} although chdef succeeded`);
 }
 
-/** Returns the names to trust: all cluster nodes, this node's static host name, and the management node's. */
-function namesOf({ clusterNodes, hostname }: SetupContext): string[] {
+/** Returns the names to trust: the management hosts, this node's static host name, and the management node's. */
+function namesOf(context: SetupContext): string[] {
+  const { hostname } = context;
   const own = staticHostname()?.split('.')[0];
-  return [...new Set([...clusterNodes, ...(own ? [own] : []), hostname.split('.')[0] ?? hostname])];
+  return [...new Set([...hostNodes(context), ...(own ? [own] : []), hostname.split('.')[0] ?? hostname])];
 }
