@@ -53,6 +53,7 @@ export const extended: readonly string[] = [
   'cluster/extra-vips',
   'cluster/own-services',
   'cluster/drill',
+  'cluster/third-member',
   'cluster/drill-failures',
   'cluster/consoles',
   'cluster/replacement-renamed',
