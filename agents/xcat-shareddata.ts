@@ -3,7 +3,7 @@ import { stallTimeoutParameter, trackActions } from '../lib/host/stall';
 import type { ActionContext, Agent, AgentDefinition, Outcome } from '../lib/ocf/agent';
 import type { Deadline } from '../lib/ocf/deadline';
 import { durationMs } from '../lib/ocf/duration';
-import { Failure } from '../lib/ocf/failure';
+import { errorText, Failure } from '../lib/ocf/failure';
 import type { ParameterTable, ParameterValues, StopParameters } from '../lib/ocf/parameters';
 import { ReturnCode } from '../lib/ocf/return-codes';
 import { pacemakerRuns } from '../lib/pacemaker/installation';
@@ -184,6 +184,7 @@ async function stop(values: StopParameters<typeof parameters>, context: ActionCo
 async function detachData(values: StopParameters<typeof parameters>, context: ActionContext): Promise<void> {
   const steps = await import('../lib/resources/shared-data/stop.js');
   const { isDiskResourceBelow, releaseDisk } = await import('../lib/resources/shared-data/disk.js');
+  const { endDiskUsers } = await import('../lib/resources/shared-data/disk-users.js');
   const { deadline, log } = context;
   const dataSet = dataSetOfResource(context.instance);
   const directory = dataSet?.directory ?? (values.directory === undefined ? undefined : trimSlash(values.directory));
@@ -199,9 +200,16 @@ async function detachData(values: StopParameters<typeof parameters>, context: Ac
   const taken = [...attachments, ...others.flatMap((set) => set.attachments)];
   const configured = configuredSharedPaths(directory, values.links ?? standardPaths(values.database), values.shares);
   const all = [...attachments, ...configured.filter((own) => !taken.some((other) => other.path === own.path))];
-  await steps.detachPaths(all, deadline.reserving(7000), log, () => isDiskResourceBelow(directory, deadline));
+  const detachDeadline = deadline.reserving(7000);
+  const isLastUser = !others.some((set) => set.directory === directory);
+  if (isLastUser) {
+    await endDiskUsers(directory, { ...context, deadline: detachDeadline }).catch((error: unknown) =>
+      log.warning(`the users of ${directory} were not ended, which may delay its unmount: ${errorText(error)}`),
+    );
+  }
+  await steps.detachPaths(all, detachDeadline, log, () => isDiskResourceBelow(directory, deadline));
   steps.requireDetached(all);
-  if (!others.some((set) => set.directory === directory)) {
+  if (isLastUser) {
     await releaseDisk(directory, all, context);
     await steps.releaseStorage(directory, values.database, dataSet, context);
   }

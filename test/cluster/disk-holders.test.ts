@@ -4,6 +4,7 @@ import { teardown, test } from 'tap';
 import type { LabNode } from '../lab';
 import { waitUntil } from '../lab/processes';
 import { sourceTree } from '../unit/support';
+import { deviceChoices, setUpOnDevice } from './support/device-pair';
 import { Site } from './support/site';
 
 // Mount namespaces that hold a disk which the cluster mounts. conformance/disk-release has the kernel's side, and this file Pacemaker's.
@@ -21,14 +22,9 @@ const checkOn = async (node: LabNode) => (await node.exec(['xcatha-setup', 'chec
 const settled = () => mn1.run(['crm_resource', '--wait', '--timeout=240s'], limit);
 
 test('on a new pair with --device, check reports no process that blocks the unmount and no hidden mount', async (t) => {
-  const words = ['--device', '/shared/disk', '--fstype', 'ext4', '--mount-options', 'loop', '--serve-at-once'];
-  site = await Site.fresh('holders', (line) => t.comment(line), { directory: '/srv/xcat', words });
+  site = await Site.fresh('holders', (line) => t.comment(line), deviceChoices);
   [mn1, mn2] = site.lab.nodes;
-  // Containers have no loop device nodes.
-  const devices = 'mknod /dev/loop-control c 10 237; for n in $(seq 0 31); do mknod /dev/loop$n b 7 $n; done';
-  for (const node of site.lab.nodes) await node.run(['sh', '-ec', `${devices}; mkdir -p /srv/xcat`]);
-  await mn1.run(['sh', '-ec', 'mkfs.ext4 -q /shared/disk 2G; mount -o loop /shared/disk /srv/xcat']);
-  for (const name of ['mn1', 'mn2']) await site.setUp(name);
+  await setUpOnDevice(site);
   await site.waitActive(undefined, 300_000);
   await mn1.run(['systemd-run', '--unit=sandboxed', '--property=PrivateTmp=yes', 'sleep', 'infinity']);
   t.notMatch(await checkOn(mn1), /a move may end|shared data hides/);

@@ -7,7 +7,10 @@ import { pinStorage } from '../../lib/cluster/change/storage-pin';
 import { unregister } from '../../lib/cluster/change/unregister';
 import { objectsOfFormerNodes } from '../../lib/commands/setup/steps/replacement';
 import { setSelfCommand } from '../../lib/host/programs/self';
+import { Deadline } from '../../lib/ocf/deadline';
 import { queryCib } from '../../lib/pacemaker/access';
+import { parseCib } from '../../lib/pacemaker/cib';
+import { stopsBefore } from '../../lib/pacemaker/planned-stops';
 import { templates, usual } from '../unit/cluster/sources';
 import {
   all,
@@ -16,6 +19,7 @@ import {
   colocation,
   type Edit,
   location,
+  order,
   placeOf,
   property,
   replace,
@@ -151,3 +155,59 @@ test('a removal deletes it, and fs-xcat keeps running', async (t) => {
   t.notOk(transition(current()).stops.includes('fs-xcat_stop_0 mn1'));
   t.equal(placeOf(settled(current()), ['fs-xcat']), 'mn1');
 });
+
+/** The stops of other agents than xcatha's that precede the unmount on mn1. Undefined if the disk stays mounted. */
+async function stopsBeforeUnmount(cib: string): Promise<string[] | undefined> {
+  const stops = await stopsBefore(await parseCib(cib), ['fs-xcat'], 'mn1', Deadline.in(120_000));
+  return stops?.filter(({ provider }) => provider !== 'xcat').map(({ resource }) => resource);
+}
+
+const moved = location('move', 'g-xcat', 'INFINITY');
+const unit = 'xcat-unit-slurmctld';
+
+for (const [storage, cib] of [
+  ['--device', pair],
+  ['--device without xcat-disk', earlierPair],
+  ['--drbd', runningCluster()],
+]) {
+  test(`with ${storage}, the scheduler tells a stop whether the disk is unmounted next`, async (t) => {
+    for (const [what, edit] of [
+      ['a move', moved],
+      ['a ban', location('ban', 'g-xcat', '-INFINITY', 'mn1')],
+      ['a standby', attribute('mn1', 'standby', 'on')],
+      ['a shutdown', attribute('mn1', 'shutdown', '1')],
+      ['a stop of fs-xcat', setting('fs-xcat', 'target-role', 'Stopped')],
+    ] as const)
+      t.strictSame(await stopsBeforeUnmount(edit(cib)), [unit], what);
+    for (const [what, edit] of [
+      ['a stop of the group', setting('g-xcat', 'target-role', 'Stopped')],
+      ['a recovery in place', result('xcat-shareddata', 'monitor_10000', 1, 'mn1')],
+    ] as const)
+      t.equal(await stopsBeforeUnmount(edit(cib)), undefined, what);
+  });
+}
+
+test("a site's resource counts as preceding the unmount only if it is ordered after the file system", async (t) => {
+  const beside = all(moved, colocation('with-fs', 'lustre', 'fs-xcat'));
+  t.strictSame(await stopsBeforeUnmount(beside(pair)), [unit]);
+  const ordered = all(beside, order('after-fs', 'fs-xcat', 'lustre'));
+  t.strictSame((await stopsBeforeUnmount(ordered(pair)))?.sort(), ['lustre', unit]);
+});
+
+test('a stop that is under way still precedes the unmount', async (t) => {
+  const ordered = all(moved, colocation('with-fs', 'lustre', 'fs-xcat'), order('after-fs', 'fs-xcat', 'lustre'));
+  const asPending = replace(/<lrm_rsc_op [^>]*operation_key="lustre_stop_0"[^>]*>/g, pendingStop('lustre'));
+  const cib = all(ordered, result('lustre', 'stop_0', 0, 'mn1'), asPending)(pair);
+  const stops = await stopsBefore(await parseCib(cib), ['fs-xcat'], 'mn1', Deadline.in(120_000));
+  t.strictSame(
+    stops?.filter(({ isPending }) => isPending).map(({ resource }) => resource),
+    ['lustre'],
+  );
+});
+
+/** The entry that the controller records when it calls the agent. */
+function pendingStop(resource: string): string {
+  const key = '48:22:0:b79fc95d-7f0d-4371-8361-e30411d606e6';
+  return `<lrm_rsc_op id="${resource}_last_0" operation_key="${resource}_stop_0" operation="stop" transition-key="${key}"
+    transition-magic="-1:193;${key}" call-id="-1" rc-code="193" op-status="-1" interval="0"/>`;
+}

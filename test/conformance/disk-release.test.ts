@@ -7,6 +7,7 @@ const timeout = 900_000;
 const files = [
   ['the stop of xcat-disk succeeds only when the disk is free', 'disk-resource.js'],
   ['without xcat-disk, a stop frees the disk from other mount namespaces', 'cases.js'],
+  ['a stop ends the users of a disk that is about to be unmounted', 'users.js'],
 ];
 
 // The stop can reach only the processes of this PID namespace. They, their mounts and the loop device end with it.

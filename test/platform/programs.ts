@@ -159,7 +159,7 @@ const cluster: readonly Package[] = [
       crm_node: '--force --name --partition --remove',
       crm_resource: `--ban --cleanup --clear --delete-parameter --force --lifetime --meta --move --node --parameter-value --refresh
         --resource --set-parameter --timeout --wait`,
-      crm_simulate: '--node-fail --output-as=xml --save-output --simulate --xml-pipe',
+      crm_simulate: '--node-fail --op-inject --output-as=xml --save-graph --save-output --simulate --xml-pipe',
       crm_verify: '--verbose --xml-file',
       crmadmin: '--dc_lookup --status',
       pacemakerd: '--version',

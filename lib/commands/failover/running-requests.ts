@@ -2,7 +2,6 @@ import { problem, toFailure } from '../../findings/finding';
 import { remedy } from '../../findings/remedy';
 import { listOf } from '../../host/files/json';
 import { textLine } from '../../host/files/text-validators';
-import { processesToBeKilled } from '../../host/storage/disk-holders';
 import { killedProcessesText } from '../../inspection/rules/data';
 import { Deadline, pollUntil } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
@@ -14,6 +13,7 @@ import {
   runningRequests,
   type XcatdRequests,
 } from '../../resources/services/xcatd/requests';
+import { processesEndedByMove } from '../../resources/shared-data/disk-users';
 import { dataSetInUse } from '../../xcat/attached-data';
 import type { FailoverPlan } from './plan';
 
@@ -41,7 +41,7 @@ export async function killedProcessesWarning({ stops }: Pick<FailoverPlan, 'stop
   if (!stops) return undefined;
   const directory = stops.isHere ? dataSetInUse()?.directory : undefined;
   const processes = directory
-    ? await processesToBeKilled(directory)
+    ? await processesEndedByMove(directory)
     : (await readRecords(nodeAttributes.diskHolders, listOf(textLine), Deadline.in(5000))).get(stops.node);
   return processes?.length ? `on ${stops.node}, ${killedProcessesText(processes)}` : undefined;
 }

@@ -9,7 +9,7 @@ import {
   visibleLocations,
 } from '../storage/file-locations';
 import { readMounts, resolveSymlinks } from '../storage/mounts';
-import { allProcesses, commandLine, openFiles, procLink, procText } from './processes';
+import { allProcesses, commandLine, mappedFileDevices, openFiles, procLink, procText } from './processes';
 
 // Finding our processes outside a unit. /proc also lists those of containers, which can have the same names and paths.
 
@@ -59,12 +59,16 @@ export function isHostFile(pid: number, link: string): boolean {
  * Returns the processes that keep these directories of the host busy. The name has to match as well as the file: a bind mount of /dev is not
  * busy because of those who use /dev itself.
  */
-export function processesUsing(directories: readonly string[]): number[] {
+export function processesUsing(directories: readonly string[], among = allProcesses()): number[] {
   const locations = directories.flatMap(visibleLocations);
-  return allProcesses().filter((pid) => {
-    const named = fileLinks(pid).filter(({ target }) => isBelow(target, directories));
-    return named.some(({ link }) => isWithin(linkLocation(pid, link), locations));
-  });
+  const devices = locations.map(({ device }) => device);
+  const hasLink = (pid: number) =>
+    fileLinks(pid).some(
+      ({ link, target }) => isBelow(target, directories) && isWithin(linkLocation(pid, link), locations),
+    );
+  const hasMapping = (pid: number) =>
+    mappedFileDevices(pid).some(({ path, device }) => isBelow(path, directories) && devices.includes(device));
+  return among.filter((pid) => hasLink(pid) || hasMapping(pid));
 }
 
 /** The working directory, root, executable and open files of a process, as its own mount namespace names them. */

@@ -36,6 +36,28 @@ export function isSuspended(pid: number): boolean {
   return ['T', 't'].includes(statFields(pid)?.[0] ?? '');
 }
 
+/** Whether a process has a controlling terminal. */
+function hasTerminal(pid: number): boolean {
+  return (statFields(pid)?.[4] ?? '0') !== '0';
+}
+
+/** SIGTSTP, SIGTTIN and SIGTTOU, in a signal mask of /proc/PID/stat. */
+const jobControlSignals = 0x380000;
+
+/** Whether a process is a shell on a terminal. Such a shell ignores the signals with which its jobs are suspended. */
+export function isInteractiveShell(pid: number): boolean {
+  const ignored = Number(statFields(pid)?.[30]);
+  return hasTerminal(pid) && (ignored & jobControlSignals) === jobControlSignals;
+}
+
+/** The login UID of what systemd has started. su and runuser do not change it. */
+const noLoginUid = '4294967295';
+
+/** Whether a process is on a terminal, or descends from a login, even if it has left that session as tmux does. */
+export function isOfLogin(pid: number): boolean {
+  return hasTerminal(pid) || !['', noLoginUid].includes(procText(`${pid}/loginuid`));
+}
+
 /** Whether a thread of a process is in one of these states: R runs or waits for a processor, and D waits for I/O. */
 export function anyThreadIs(pid: number, ...states: readonly ('R' | 'D')[]): boolean {
   return namesIn(`${pid}/task`).some((thread) =>
@@ -115,6 +137,14 @@ export function mappedFiles(pid: number): string[] {
   return [...new Set(procText(`${pid}/maps`).match(/\/.*/g))];
 }
 
+/** The same files, each with the major:minor of its file system. */
+export function mappedFileDevices(pid: number): { readonly path: string; readonly device: string }[] {
+  return [...procText(`${pid}/maps`).matchAll(/ (\w+):(\w+) \d+ +(\/.*)/g)].map(([, major, minor, path = '']) => ({
+    path,
+    device: `${Number(`0x${major}`)}:${Number(`0x${minor}`)}`,
+  }));
+}
+
 /** Returns the link target of a file descriptor, or undefined if it is closed. */
 export function openFileTarget(pid: number, fd: string): string | undefined {
   return procLink(`${pid}/fd/${fd}`);
@@ -132,10 +162,10 @@ export function allProcesses(): number[] {
     .map(Number);
 }
 
-/** This process, its parent, that one's parent and so on. */
-export function ancestors(): number[] {
+/** A process, its parent, that one's parent and so on. */
+export function ancestors(first = process.pid): number[] {
   const line: number[] = [];
-  for (let pid: number | undefined = process.pid; pid; pid = parentPid(pid)) line.push(pid);
+  for (let pid: number | undefined = first; pid; pid = parentPid(pid)) line.push(pid);
   return line;
 }
 

@@ -32,6 +32,11 @@ export function singleNodeMount(directory: string): Mount | undefined {
   return home && isSingleNodeFileSystem(home) && !localOnlyFs(readMounts(), path) ? home : undefined;
 }
 
+/** Whether a mount shows what the disk's mount does, or a part of that. */
+export function isPartOf({ device, root }: Mount, disk: Mount): boolean {
+  return device === disk.device && (disk.root === '/' || isBelow(root, [disk.root]));
+}
+
 /** An overlay has only the names that its layers had when it was mounted, and the mounts behind those may be gone. */
 export interface OverlaySearch {
   /** Where the disk has been mounted or attached. */
@@ -44,8 +49,7 @@ export async function diskHolders(disk: Mount, { paths, overlays }: OverlaySearc
   const namespaces = await nonHostNamespaces();
   const ours = readMounts();
   const all = [...ours, ...namespaces.flatMap(({ mounts }) => mounts)];
-  const isOfDisk = ({ device, root }: Mount) =>
-    device === disk.device && (disk.root === '/' || isBelow(root, [disk.root]));
+  const isOfDisk = (mount: Mount) => isPartOf(mount, disk);
   const isHeldOverlay = ({ device, overlay }: Mount) => overlays.has(`${device} ${overlay}`);
   for (const { mounts } of [{ mounts: ours }, ...namespaces]) {
     for (const { device, overlay } of mounts) {
@@ -111,7 +115,7 @@ export async function processesToBeKilled(directory: string): Promise<string[]> 
 }
 
 /** Whether a process is of a service that the cluster stops. Our agents and Pacemaker each give those a drop-in. */
-function isStoppedFirst(pid: number): boolean {
+export function isStoppedFirst(pid: number): boolean {
   const directory = `/run/systemd/system/${processUnit(pid)}.service.d`;
   return [dropInNames.runtime, '50-pacemaker.conf'].some((name) => existsSync(join(directory, name)));
 }

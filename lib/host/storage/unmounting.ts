@@ -1,7 +1,15 @@
 import { Deadline, waitUntil } from '../../ocf/deadline';
 import { readLocalFile } from '../files/local-file';
 import { processesUsing } from '../programs/process-search';
-import { ancestors, anyThreadIs, programName } from '../programs/processes';
+import {
+  ancestors,
+  anyThreadIs,
+  cpuAndIo,
+  isInteractiveShell,
+  isSuspended,
+  procLink,
+  programName,
+} from '../programs/processes';
 import { type CommandResult, failureText, run } from '../programs/run';
 import { signalProcesses } from '../programs/signals';
 import { stallTimeoutMs } from '../stall';
@@ -27,16 +35,18 @@ export type Job = { readonly home: Mount; readonly deadline: Deadline; readonly 
 export const hungLimitMs = 5000;
 /** How long a process may take to end after SIGTERM, apart from the time for which it waits for the storage, ms. */
 const endingMs = 3000;
+/** How long a process has to be blocked without progress to count as waiting for the storage, and not as busy, ms. */
+const blockedMs = 1000;
 /** How long an ended process has to stay away, ms. It lies between the usual delays of supervisors, 5 s and 10 s. */
 export const respawnWaitMs = 7000;
 /** Acts on the path as given, without looking at a file system that may hang, and without helper programs. */
 export const plainly = ['--no-canonicalize', '--internal-only', '--no-mtab'];
 
 let hasWaitedInVain = false;
-/** Until when a supervisor is expected to restart what this action has ended. */
+/** Until when a supervisor is expected to restart a process with mounts of its own that this action has ended. */
 let restarts = Deadline.in(0);
 
-/** Whether a supervisor may yet restart a process that this action has ended. */
+/** Whether a supervisor may yet restart such a process, and mount the disk for it again. */
 export function mayRespawn(): boolean {
   return !restarts.passed();
 }
@@ -156,18 +166,29 @@ export function endProcessesUsing(path: string, deadline: Deadline): Promise<voi
   return endProcesses(() => processesUsing([path]), `it still uses ${path}`, deadline);
 }
 
-/** Ends processes with SIGTERM and then SIGKILL, as the Filesystem agent does. Spares init, our ancestors and the cluster's daemons. */
-export async function endProcesses(find: () => number[], reason: string, deadline: Deadline): Promise<void> {
+/**
+ * Ends processes with SIGTERM and then SIGKILL. Spares init, our ancestors and the cluster's daemons. `hasOwnMounts` tells which of them
+ * may mount the disk again if a supervisor restarts them.
+ */
+export async function endProcesses(
+  find: () => number[],
+  reason: string,
+  deadline: Deadline,
+  hasOwnMounts = isInOtherMountNamespace,
+): Promise<void> {
   const spared = [1, ...ancestors()];
   const isOfCluster = (pid: number) =>
     /^(pacemaker|corosync|sbd$)/.test(programName(pid)) && isInOurNamespace('user', pid);
   const left = () => [...new Set(find())].filter((pid) => !spared.includes(pid) && !isOfCluster(pid));
-  if (left().length === 0) return;
-  signalProcesses(left(), 'SIGTERM', reason);
+  const found = left();
+  if (found.length === 0) return;
+  const mayMountAgain = found.some((pid) => hasOwnMounts(pid));
+  askToEnd(found, reason);
+  const isBlocked = blockedProcessWatch();
   let grace = deadline.within(endingMs);
   const isGraceOver = () => {
     const pids = left();
-    if (pids.some((pid) => anyThreadIs(pid, 'D'))) grace = deadline.within(endingMs);
+    if (pids.some(isBlocked)) grace = deadline.within(endingMs);
     return pids.length === 0 || grace.passed();
   };
   await waitOnStorage(isGraceOver, deadline);
@@ -177,7 +198,31 @@ export async function endProcesses(find: () => number[], reason: string, deadlin
     return pids.length === 0;
   };
   await waitOnStorage(areKilled, deadline);
-  restarts = Deadline.in(respawnWaitMs);
+  if (mayMountAgain) restarts = Deadline.in(respawnWaitMs);
+}
+
+/** An interactive shell ignores SIGTERM, but exits in order on SIGHUP. A suspended process handles neither until it continues. */
+function askToEnd(pids: readonly number[], reason: string): void {
+  signalProcesses(pids, 'SIGTERM', reason);
+  signalProcesses(pids.filter(isInteractiveShell), 'SIGHUP', reason);
+  signalProcesses(pids.filter(isSuspended), 'SIGCONT', reason);
+}
+
+/** Returns a function to call repeatedly, which tells whether a process waits for I/O and has made no progress for `blockedMs`. */
+function blockedProcessWatch(): (pid: number) => boolean {
+  const lastProgress = new Map<number, { readonly work: number; readonly quiet: Deadline }>();
+  return (pid) => {
+    const work = cpuAndIo(pid);
+    const last = lastProgress.get(pid);
+    if (last?.work === work) return last.quiet.passed() && anyThreadIs(pid, 'D');
+    lastProgress.set(pid, { work, quiet: Deadline.in(blockedMs) });
+    return false;
+  };
+}
+
+/** A process that has just ended has none. */
+function isInOtherMountNamespace(pid: number): boolean {
+  return procLink(`${pid}/ns/mnt`) !== undefined && !isInOurNamespace('mnt', pid);
 }
 
 export function processNamesText(pids: readonly number[]): string {

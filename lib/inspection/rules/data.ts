@@ -37,7 +37,7 @@ import { lostStorageAdvice } from './removal';
 import { type SharedLayout, sharePathProblem } from './shareable-paths';
 
 export function killedProcessesText(processes: readonly string[]): string {
-  return `a move may end ${shortListText(processes)}, whose mount namespace keeps the shared disk mounted`;
+  return `a move may end ${shortListText(processes)}, to release the shared disk`;
 }
 
 /** Checks that the shared directory holds the right data set, and that it is attached on the active node only. */
@@ -136,10 +136,10 @@ export const dataChecks: readonly Check[] = [
   check('data-holders', 'no process has to be killed to release the shared disk', (facts) => {
     settingsOrSkip(facts);
     const processes = valueOrSkip(facts.diskHolders);
-    if (processes.length === 0) return ok('no mount namespace holds it');
+    if (processes.length === 0) return ok('only the cluster uses it');
     return warning(
       killedProcessesText(processes),
-      'end them first, or start them with slave mounts and without a bind of the shared data',
+      'leave the shared data, or end them, before a move; start a container with slave mounts and without a bind of the shared data',
     );
   }),
   check('data-attachable', 'nothing keeps the paths from being attached here', (facts) => {

@@ -8,14 +8,14 @@ import type { ActionContext } from '../../ocf/agent';
 import type { Deadline } from '../../ocf/deadline';
 import { tryCall } from '../../ocf/failure';
 import { queryCib } from '../../pacemaker/access';
-import { type Cib, constraints, descendants, nvpairValues } from '../../pacemaker/cib';
+import { type Cib, constraints, descendants, nvpairValues, type XmlElement } from '../../pacemaker/cib';
 import { dataSetOfResource } from '../../xcat/attached-data';
 import { diskRecords, recordMountedDisk } from './disk-record';
 
 // The Filesystem resource unmounts the disk after this agent's stop, and reports success even if another mount namespace still has it.
 
 /**
- * Lets that unmount free a disk that only one node may mount. No stop can know whether the disk will move, so each one does this, unless
+ * Lets that unmount free a disk that only one node may mount. The disk may move without another stop, so each one does this, unless
  * xcat-disk runs below the Filesystem resource and will do it when the disk leaves. @throws Failure `path-busy` as removeDiskHolders.
  */
 export async function releaseDisk(directory: string, detached: SharedPath[], context: ActionContext): Promise<void> {
@@ -72,11 +72,11 @@ export async function isBelowAnotherResource(resource: string, deadline: Deadlin
   return constraints(cib).some(({ name, attributes }) => name === 'rsc_order' && attributes.first === resource);
 }
 
-/** The ids of the Filesystem resources whose stop unmounts the disk. */
-function mountersOf({ mountPoint }: Mount, { configuration }: Cib): string[] {
-  return descendants(configuration, 'primitive').flatMap((one) => {
+/** The Filesystem resources whose stop unmounts the disk. */
+export function mountersOf({ mountPoint }: Mount, { configuration }: Cib): XmlElement[] {
+  return descendants(configuration, 'primitive').filter((one) => {
     const { directory } = nvpairValues(one, 'instance_attributes');
-    if (one.attributes.type !== 'Filesystem' || !directory) return [];
-    return isBelow(mountPoint, [resolve(resolveSymlinks(readMounts(), directory))]) ? (one.attributes.id ?? []) : [];
+    if (one.attributes.type !== 'Filesystem' || !directory) return false;
+    return isBelow(mountPoint, [resolve(resolveSymlinks(readMounts(), directory))]);
   });
 }

@@ -1,6 +1,6 @@
 import { execFileSync, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { closeSync, constants, mkdirSync, openSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import { closeSync, constants, mkdirSync, openSync, readFileSync, renameSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { agent } from '../../../agents/xcat-shareddata';
 import { allProcesses, identityOf, killProcess } from '../../../lib/host/programs/processes';
@@ -37,6 +37,8 @@ setSelfCommand([process.execPath, join(__dirname, '../../../xcatha.js')]);
 sh('mount', '-t', 'tmpfs', '-o', 'mode=755', 'tmpfs', '/run');
 // As systemd does. The peer groups are new, so nothing reaches the machine.
 sh('mount', '--make-rshared', '/');
+const programs = '/usr/local/sbin';
+sh('mount', '-t', 'tmpfs', 'tmpfs', programs);
 export const image = '/run/disk';
 sh('truncate', '--size=300M', image);
 sh(`mkfs.${process.env.FSTYPE ?? 'ext4'}`, '-q', image);
@@ -74,9 +76,13 @@ let isSupervised = false;
 const deadlineIn = Deadline.in;
 Deadline.in = (ms) => deadlineIn(ms === respawnWaitMs && !isSupervised ? 0 : ms);
 
+export function expectSupervisor(): void {
+  isSupervised = true;
+}
+
 /** Runs these commands one after the other, each in a new namespace with a bind of the disk. Returns how many have been started. */
 export async function supervise(commands: readonly string[]): Promise<() => number> {
-  isSupervised = true;
+  expectSupervisor();
   const inside = `mount --bind ${shared} ${places[0]} && eval "$0" && echo >>${top}/starts && exec sleep infinity`;
   const script = `for command; do unshare --mount --propagation slave sh -c '${inside}' "$command"; sleep 0.5; done`;
   writeFileSync(`${top}/starts`, '');
@@ -197,8 +203,11 @@ export async function tenant(steps: readonly Step[], anchor: Anchor = 'process')
 export function setCluster(state: 'ordered' | 'unordered' | 'down'): void {
   const order = state === 'ordered' ? '<rsc_order id="o" first="xcat-disk" then="fs-xcat"/>' : '';
   const cib = `<cib><configuration><resources/><constraints>${order}</constraints></configuration><status/></cib>`;
-  if (!readMounts().some(({ mountPoint }) => mountPoint === '/usr/local/sbin'))
-    sh('mount', '-t', 'tmpfs', 'tmpfs', '/usr/local/sbin');
-  const script = state === 'down' ? 'exit 1' : `echo '${cib}'`;
-  writeFileSync('/usr/local/sbin/cibadmin', `#!/bin/sh\n${script}\n`, { mode: 0o755 });
+  installProgram('cibadmin', state === 'down' ? 'exit 1' : `echo '${cib}'`);
+}
+
+/** Installs a shell script that only this mount namespace sees. */
+export function installProgram(name: string, script: string): void {
+  writeFileSync(`${programs}/new`, `#!/bin/sh\n${script}\n`, { mode: 0o755 });
+  renameSync(`${programs}/new`, `${programs}/${name}`);
 }

@@ -6,7 +6,6 @@ import {
   sendTickleAcks,
   type TcpConnection,
 } from '../../../host/network/connections';
-import { processesToBeKilled } from '../../../host/storage/disk-holders';
 import { sharedStorage, storageTimeoutMs } from '../../../host/storage/storage';
 import { Deadline, sleep } from '../../../ocf/deadline';
 import { errorText, succeeds } from '../../../ocf/failure';
@@ -15,6 +14,7 @@ import { pacemakerRuns } from '../../../pacemaker/installation';
 import { nodeAttributes } from '../../../pacemaker/node-attributes';
 import { dataSetInUse } from '../../../xcat/attached-data';
 import { savedStateDirectory } from '../../saved-state/saved-state';
+import { processesEndedByMove } from '../../shared-data/disk-users';
 import { nfsChangeSaver } from '../nfs/saved-clients';
 import { noRequests, publishRequests, runningRequests } from '../xcatd/requests';
 
@@ -106,7 +106,7 @@ export async function trackXcatdRequests(stop: AbortSignal): Promise<void> {
 export async function trackDiskHolders(directory: string, stop: AbortSignal): Promise<void> {
   let published: string | undefined;
   do {
-    const names = await processesToBeKilled(directory).catch(() => undefined);
+    const names = await processesEndedByMove(directory).catch(() => undefined);
     if (!names || names.join() === published || !pacemakerRuns()) continue;
     if (await succeeds(publishRecord(nodeAttributes.diskHolders, names, Deadline.in(5000)))) published = names.join();
   } while (await sleep(holdersEveryMs, stop));

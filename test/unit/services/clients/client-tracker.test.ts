@@ -28,7 +28,7 @@ test("the processes that block the disk's unmount are published when the list ch
   const published: unknown[] = [];
   const { trackDiskHolders } = t.mockRequire(`${lib}/resources/services/clients/client-tracker`, {
     [`${lib}/ocf/deadline`]: { ...deadlines, sleep: async () => rounds.length > 0 },
-    [`${lib}/host/storage/disk-holders`]: { processesToBeKilled: async () => rounds.shift() },
+    [`${lib}/resources/shared-data/disk-users`]: { processesEndedByMove: async () => rounds.shift() },
     [`${lib}/pacemaker/installation`]: { pacemakerRuns: () => true },
     [`${lib}/pacemaker/attribute-records`]: { publishRecord: async (_, names) => published.push(names) },
   });
@@ -39,10 +39,10 @@ test("the processes that block the disk's unmount are published when the list ch
 test('a failed search for those processes leaves the published list as it is', async (t) => {
   const rounds = [undefined, ['sleep (700)'], undefined, ['sleep (700)'], []];
   const published: unknown[] = [];
-  const processesToBeKilled = async () => rounds.shift() ?? Promise.reject(new Error('EMFILE'));
+  const processesEndedByMove = async () => rounds.shift() ?? Promise.reject(new Error('EMFILE'));
   const { trackDiskHolders } = t.mockRequire(`${lib}/resources/services/clients/client-tracker`, {
     [`${lib}/ocf/deadline`]: { ...deadlines, sleep: async () => rounds.length > 0 },
-    [`${lib}/host/storage/disk-holders`]: { processesToBeKilled },
+    [`${lib}/resources/shared-data/disk-users`]: { processesEndedByMove },
     [`${lib}/pacemaker/installation`]: { pacemakerRuns: () => true },
     [`${lib}/pacemaker/attribute-records`]: { publishRecord: async (_, names) => published.push(names) },
   });
