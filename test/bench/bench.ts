@@ -9,9 +9,10 @@ import { type Adoption, adopters, adoptionReport, measureAdoption } from './adop
 import { measureComparison } from './comparison';
 import { busyCores, describeCommit, describeHardware, describeSoftware } from './environment';
 import { measureFlushing } from './flushing';
+import { measureForgottenShell } from './forgotten-shell';
 import { measureLargeHostsFile } from './hosts-file';
 import { measureMonitors, monitorReport } from './monitors';
-import { labPair, type Pair, quickStartPair, type Recipe } from './pairs';
+import { devicePair, labPair, type Pair, quickStartPair, type Recipe } from './pairs';
 import { plot } from './plot';
 import { measureIncidents } from './quick-start';
 import { type Incident, quickStartReport } from './quick-start-report';
@@ -31,7 +32,7 @@ async function bench(environment: NodeJS.ProcessEnv): Promise<number> {
   // The group of stock agents has no database server.
   const possible =
     engine === 'sqlite'
-      ? ['quick-start', 'monitors', 'comparison', 'takeover', 'hosts', 'storm', 'flush', 'adoption']
+      ? ['quick-start', 'monitors', 'comparison', 'takeover', 'hosts', 'shell', 'storm', 'flush', 'adoption']
       : ['monitors', 'adoption'];
   const parts = environment.PART ? environment.PART.split(',').map((part) => oneOf('PART', part, possible)) : possible;
   const counts = new Set((environment.NODES || '1,10000').split(',').map((count) => natural('NODES', count)));
@@ -121,6 +122,9 @@ async function bench(environment: NodeJS.ProcessEnv): Promise<number> {
   // On a pair of its own: the added lines stay in the history of /etc/hosts, which each later takeover of our group would read.
   if (parts.includes('hosts')) {
     await onPair(labPair, async ({ site }) => note(await measureLargeHostsFile(site, extent.rounds, say)));
+  }
+  if (parts.includes('shell')) {
+    await onPair(devicePair, async ({ site }) => note(await measureForgottenShell(site, extent.rounds, say)));
   }
   if (parts.includes('storm')) {
     await collect<Storm>(

@@ -1,9 +1,10 @@
 import { type } from '../cluster/support/backup-steps';
+import { deviceChoices, setUpOnDevice } from '../cluster/support/device-pair';
 import { createCluster, prepareFencing, setUpPair } from '../cluster/support/quick-start-steps';
 import type { Site, SiteChoices } from '../cluster/support/site';
 import type { Bmcs, LabNode } from '../lab';
 
-// The two kinds of pair that are measured.
+// The kinds of pair that are measured.
 
 /** A pair on which xcatha's group runs. Only that of the quick start has BMCs. */
 export interface Pair {
@@ -22,6 +23,15 @@ export const labPair: Recipe = {
   choices: {},
   async setUp(site) {
     for (const node of site.lab.nodes) await site.setUp(node.name);
+    return { site };
+  },
+};
+
+/** The same, on a shared disk that the cluster mounts. */
+export const devicePair: Recipe = {
+  choices: deviceChoices,
+  async setUp(site) {
+    await setUpOnDevice(site);
     return { site };
   },
 };
