@@ -3,7 +3,8 @@ import { isBelow } from '../../host/files/paths';
 import { ancestors, openFiles, procLink, programName } from '../../host/programs/processes';
 import { isSingleNodeFileSystem, mountOf, readMounts } from '../../host/storage/mounts';
 import { processNamesText } from '../../host/storage/unmounting';
-import { attachedDataSets } from '../../xcat/attached-data';
+import { isUnmountedByMove, sharedMount } from '../../resources/shared-data/disk-users';
+import { attachedDataSets, dataSetInUse } from '../../xcat/attached-data';
 
 // The command's callers, such as the administrator's shell, wait for it, and so cannot leave a directory that it switches.
 
@@ -36,6 +37,24 @@ export function dirsAffectedByStop(stopper: 'pacemaker' | 'command'): AffectedDi
   });
 }
 
+/** What a move by Pacemaker switches on this node. A Filesystem resource may unmount more than the shared directory. */
+export async function dirsAffectedByMove(): Promise<AffectedDir[]> {
+  const switched = dirsAffectedByStop('pacemaker');
+  const directory = dataSetInUse()?.directory;
+  const disk = directory === undefined ? undefined : sharedMount(directory);
+  if (!disk || !(await isUnmountedByMove(disk))) return switched;
+  return [...switched.filter(({ path }) => path !== directory), ...affectedDirs('ended', [disk.mountPoint])];
+}
+
+/** The callers that Pacemaker may end during the change. */
+export function callersToBeEnded(switched: readonly AffectedDir[]): number[] {
+  return switched.flatMap(({ path, effect }) => (effect === 'ended' ? callersIn(path) : []));
+}
+
+function callersIn(path: string): number[] {
+  return ancestors().filter((pid) => isBelow(procLink(`${pid}/cwd`), [path]));
+}
+
 /** Returns a warning for each directory that a caller is in. @throws Refusal if the way it was called would break the command halfway. */
 export function callerCwdWarnings(switched: readonly AffectedDir[]): string[] {
   return switched.flatMap(({ path, effect }) => {
@@ -44,7 +63,7 @@ export function callerCwdWarnings(switched: readonly AffectedDir[]): string[] {
       throw new Refusal([
         `this command has ${open.target} open, and releases ${path}: redirect it to a file elsewhere`,
       ]);
-    const callers = ancestors().filter((pid) => isBelow(procLink(`${pid}/cwd`), [path]));
+    const callers = callersIn(path);
     if (callers.length === 0) return [];
     const fact = `${path} is the working directory of ${processNamesText(callers)}`;
     if (effect === 'left-behind')

@@ -5,7 +5,7 @@ import { staticHostname } from '../../host/names/static-hostname';
 import { maskKeys } from '../../ocf/secrets';
 import type { Options } from '../../options';
 import { withSetupLock } from '../setup/setup';
-import { type AffectedDir, callerCwdWarnings } from './caller-directories';
+import { type AffectedDir, callerCwdWarnings, callersToBeEnded } from './caller-directories';
 import { describeError, type ErrorReport } from './errors';
 import { JsonReporter } from './json';
 import { ProgressReporter } from './progress';
@@ -101,6 +101,7 @@ export class ChangeRunner {
     const { session, flags } = this;
     const { nothingToDo, result, switches = [] } = change;
     const warnings = [...(change.warnings ?? []), ...(nothingToDo === undefined ? callerCwdWarnings(switches) : [])];
+    session.outlive(callersToBeEnded(switches));
     const deferred = (!flags.dryRun && !flags.json && change.afterwards) || [];
     for (const one of warnings) session.say(toObservation(deferred.includes(one) ? summaryOf(one) : one), 'warning: ');
     if (flags.dryRun) {

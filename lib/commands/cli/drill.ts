@@ -3,13 +3,13 @@ import { remedyLines } from '../../findings/render';
 import type { Options } from '../../options';
 import { Drill, type DrillReport, stepTitles } from '../failover/drill/drill';
 import type { DrillPlan } from '../failover/drill/plan';
-import { dirsAffectedByStop } from './caller-directories';
+import { dirsAffectedByMove } from './caller-directories';
 import type { ChangeRunner } from './change-runner';
 import { ExitCode } from './command';
 import { jsonText } from './json';
 
 /** Runs the planned `xcatha-failover --drill`, and sets the exit code. @throws Failure as Drill.run. */
-export function performDrill(
+export async function performDrill(
   driver: ChangeRunner,
   plan: DrillPlan & { readonly warnings: readonly Message[] },
   { json, waitForRequests }: Options,
@@ -18,7 +18,7 @@ export function performDrill(
     name: 'the drill',
     plan: describeDrillPlan(plan),
     warnings: plan.warnings,
-    switches: dirsAffectedByStop('pacemaker'),
+    switches: await dirsAffectedByMove(),
     opening: plan.readiness,
     async run(show, stop) {
       const report = await new Drill(plan, { show, stop }, waitForRequests).run();

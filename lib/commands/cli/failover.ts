@@ -11,7 +11,7 @@ import { conflictingOptions, lostRaceFailureIds, planFailover, withFailoverLock 
 import type { FailoverPlan } from '../failover/plan';
 import { abortedRequestsWarning, killedProcessesWarning, waitForRequests } from '../failover/running-requests';
 import { flagsOf, optionValues } from '../setup/read-options';
-import { dirsAffectedByStop } from './caller-directories';
+import { dirsAffectedByMove, dirsAffectedByStop } from './caller-directories';
 import { ChangeRunner } from './change-runner';
 import { addOptions, ExitCode, newProgram, runProgram } from './command';
 import { performDrill } from './drill';
@@ -115,14 +115,15 @@ async function preparePlan<Plan extends Pick<FailoverPlan, 'parameters' | 'stops
   return { ...plan, warnings: [...cutOff, ...(plan.warnings ?? [])] };
 }
 
-function performMove(driver: ChangeRunner, move: FailoverPlan): Promise<void> {
+async function performMove(driver: ChangeRunner, move: FailoverPlan): Promise<void> {
   const { plan, stops, warnings = [] } = move;
   const nothingToDo = plan.length === 0 ? `nothing to do: ${move.currentState}\n` : undefined;
+  const affectedDirs = async () => (pacemakerRuns() ? dirsAffectedByMove() : dirsAffectedByStop('command'));
   return driver.carryOut({
     name: 'the move',
     plan: nothingToDo ?? `${plan.join('\n')}\n`,
     warnings,
-    switches: stops?.isHere ? dirsAffectedByStop(pacemakerRuns() ? 'pacemaker' : 'command') : [],
+    switches: stops?.isHere ? await affectedDirs() : [],
     nothingToDo,
     async run(show, stop) {
       if (nothingToDo) return;

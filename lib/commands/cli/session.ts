@@ -2,6 +2,7 @@ import { write } from 'node:fs';
 import { isatty } from 'node:tty';
 import { promisify } from 'node:util';
 import type { Message } from '../../findings/finding';
+import { hasEnded } from '../../host/programs/processes';
 import { useSeparateProcessGroups } from '../../host/programs/run';
 import { openSyslog } from '../../host/syslog';
 import { sleep } from '../../ocf/deadline';
@@ -29,6 +30,7 @@ export class Session {
   private written = Promise.resolve();
   private readonly hangup = new AbortController();
   private interruption: AbortController | undefined;
+  private endangeredCallers: readonly number[] = [];
 
   /** Relative paths must have been resolved before. */
   constructor(readonly program: string) {
@@ -61,6 +63,14 @@ export class Session {
     if (!this.interruption) for (const signal of interruptions) process.on(signal, this.interrupt);
     this.interruption ??= new AbortController();
     return this.interruption.signal;
+  }
+
+  /**
+   * Names the callers that the change may end. The rest of their session may then get SIGTERM, as with logind's KillUserProcesses, and that
+   * must not interrupt the change.
+   */
+  outlive(callers: readonly number[]): void {
+    this.endangeredCallers = callers;
   }
 
   /** Asks a question on the terminal. A hangup or an interruption, even an earlier one, counts as no. */
@@ -99,6 +109,7 @@ export class Session {
 
   private readonly interrupt = (signal: NodeJS.Signals): void => {
     if (this.interruption?.signal.aborted) return;
+    if (signal === 'SIGTERM' && this.endangeredCallers.some(hasEnded)) return;
     const text = `${signal}: stopping after the current step has finished or been undone`;
     this.say(text);
     this.syslog(text);

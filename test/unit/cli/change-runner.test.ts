@@ -35,6 +35,7 @@ function start(t: Test, line: string) {
     exited,
     release,
     events: () => read('events'),
+    syslog: () => read('syslog'),
     /** Signals the whole job, as a shell or a terminal does. */
     signal: (name: NodeJS.Signals) => process.kill(-Number(child.pid), name),
     waitFor: (part: string, file = 'events') => waitUntil(async () => read(file).includes(part), 120_000, part),
@@ -65,6 +66,21 @@ for (const signal of ['SIGINT', 'SIGTERM'] as const) {
     t.match(command.events(), 'children: 0,0; interrupted: true');
   });
 }
+
+test('SIGTERM does not interrupt a command whose change has ended its shell, but SIGINT does', async (t) => {
+  const command = start(t, 'driven ended; exit');
+  await command.waitFor('waiting\nwaiting');
+  command.child.kill('SIGKILL');
+  await command.exited;
+  command.signal('SIGTERM');
+  // Signals that are pending together arrive in the order of their numbers.
+  await command.waitFor('got SIGTERM');
+  command.signal('SIGINT');
+  await command.waitFor('SIGINT: stopping', 'syslog');
+  command.release();
+  await command.waitFor('children: 0,0; interrupted: true');
+  t.notMatch(command.syslog(), 'SIGTERM: stopping');
+});
 
 for (const words of ['yes', 'json']) {
   test(`a run with --${words} succeeds after its terminal has hung up`, async (t) => {
