@@ -87,6 +87,14 @@ const roles: Readonly<Record<string, Role>> = {
     await (await import('../../resources/services/actions/review-config.js')).execStartPostHook(unit);
   },
 
+  // Started by xcatd, before a command that reads /etc/hosts.
+  async 'update-hosts'() {
+    const { openLog } = await import('../../ocf/log.js');
+    const log = openLog(`xcatha-carry[${process.pid}]`, { HA_LOGFACILITY: 'daemon' });
+    await (await import('../../resources/services/data/save-state.js')).updateHostsBeforeCommand(log.info);
+    await log.flush();
+  },
+
   // Started by a drill, to clean up if the drill is killed.
   async 'drill-guard'({ say }) {
     await (await import('../failover/drill/cleanup-unit.js')).cleanUpAfterDrill(say);

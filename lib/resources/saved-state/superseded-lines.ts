@@ -13,7 +13,7 @@ import { looksGenerated } from './makehosts-lines';
  * block here, it does not know that line, and so could never change or delete it. The restored line therefore gives way to the block.
  */
 
-/** Short, because makedns may be the next step of the playbook that has written the block, ms. */
+/** Short, because makedns waits for it, ms. */
 const quietMs = 200;
 
 /** Takes such lines out of /etc/hosts, and reports them through `say`. @throws as definedNodes; system errors. */
@@ -24,7 +24,7 @@ export async function dropSupersededLines(
 ): Promise<void> {
   const text = readHostsFile();
   const lines = await findSupersededLines(text, site, deadline);
-  // After a further change, the caller comes back.
+  // A further change starts xcatha-carry again.
   if (lines.length === 0 || (await readHostsWhenQuiet(quietMs, deadline)) !== text) return;
   await withNamesLock(deadline, () => dropRestoredLines(lines));
   say(`removed restored lines from ${hostsFile}, because a marked block now has their names: ${quoteLines(lines)}`);

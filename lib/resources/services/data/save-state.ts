@@ -2,6 +2,7 @@ import { hostsFile } from '../../../host/names/hosts-file';
 import { runOk } from '../../../host/programs/run';
 import { Deadline } from '../../../ocf/deadline';
 import { errorText, succeeds } from '../../../ocf/failure';
+import type { SiteTable } from '../../../xcat/client';
 import { recordMakehostsLines } from '../../saved-state/hosts-entries';
 import { openSavedState } from '../../saved-state/saved-state';
 import { dropSupersededLines } from '../../saved-state/superseded-lines';
@@ -14,6 +15,7 @@ import { type ActiveNode, saveStateFiles } from './saved-files';
 import { fileStamps, recordAsSaved } from './watched-files';
 
 const saveLimitMs = 100_000;
+const commandDelayLimitMs = 10_000;
 /** After this long without a change, a script has probably finished writing /etc/hosts, ms. */
 const quietMs = 1000;
 
@@ -28,14 +30,27 @@ export async function saveChanges(say: (line: string) => void): Promise<number> 
     const node = await activeNode(deadline);
     if (!node) return 0;
     const stamps = fileStamps();
-    await dropSupersededLines(node.site, timeToRepeat, say).catch((error: unknown) =>
-      say(`${hostsFile}: ${errorText(error)}`),
-    );
+    await updateHosts(node.site, timeToRepeat, say);
     // The monitor of xcat-vip reports a name that stays missing.
     await succeeds(restoreVirtualNames(quietMs, timeToRepeat));
     await saveStateFiles('changed', node);
     recordAsSaved(stamps);
     if (fileStamps() === stamps || timeToRepeat.passed()) return 0;
+  }
+}
+
+/** makedns and makedhcp wait for this (flush-hook.ts), so that they do not find both the old and the new address of a name. */
+export async function updateHostsBeforeCommand(say: (line: string) => void): Promise<void> {
+  const resource = restoredResource();
+  if (resource) await updateHosts(resource.site, Deadline.in(commandDelayLimitMs), say);
+}
+
+/** Removes the restored lines that an edit has replaced. A failure is reported through `say`, and prevents nothing else. */
+async function updateHosts(site: SiteTable, deadline: Deadline, say: (line: string) => void): Promise<void> {
+  try {
+    await dropSupersededLines(site, deadline, say);
+  } catch (error) {
+    say(`${hostsFile} may have outdated lines: ${errorText(error)}`);
   }
 }
 

@@ -21,8 +21,18 @@ export const commandsNeedingFlush = [
   'saveimgdata',
 ];
 
-/** `flush`: the program to run after one of `commandsNeedingFlush`, with its name. `tables`: the directory of the SQLite files. */
-export function flushHookText(flush: readonly string[], tables = configurationDirectory): string {
+/** The commands that look up the nodes' addresses in /etc/hosts. */
+const commandsReadingHosts = ['makedns', 'makedhcp'];
+
+interface HookPrograms {
+  /** Runs after one of `commandsNeedingFlush`, with its name. */
+  readonly flush: readonly string[];
+  /** Runs before one of `commandsReadingHosts`. Its result is ignored. */
+  readonly updateHosts: readonly string[];
+}
+
+/** `tables`: the directory of the SQLite files. */
+export function flushHookText({ flush, updateHosts }: HookPrograms, tables = configurationDirectory): string {
   return `# Written by xcatha while this host is the active management node. It defines no table: it makes xCAT's commands wait until their
 # results would survive a power cut. See ocf_xcat_xcat-services(7).
 package xCAT_schema::xcatha;
@@ -34,6 +44,8 @@ our %tabspec = ();
 our $request;
 my %writes_files = map { $_ => 1 } qw(${commandsNeedingFlush.join(' ')});
 my @flush = (${flush.map(perlString).join(', ')});
+my %reads_hosts = map { $_ => 1 } qw(${commandsReadingHosts.join(' ')});
+my @update_hosts = (${updateHosts.map(perlString).join(', ')});
 my $tables = ${perlString(tables)};
 my $loading_process = $$;
 my $hooked;
@@ -54,6 +66,15 @@ sub flush_result {
     # SQLite commits by deleting its journal, and does not flush the deletion.
     return if (stat $tables)[9] < $began - 1;
     return flush_tables() ? () : "$failed: $tables: $!";
+}
+
+# The command may follow an edit of /etc/hosts so closely that xcatha-carry has not yet removed the lines which the edit replaces.
+sub update_hosts {
+    local ($!, $?, $_, $/);
+    local $SIG{CHLD} = 'DEFAULT';
+    open(my $child, '-|', @update_hosts) or return;
+    <$child>;
+    close($child);
 }
 
 sub flush_tables {
@@ -90,6 +111,7 @@ INIT {
     my ($plugin_command, $send_response) = (\\&main::plugin_command, \\&main::send_response);
     *main::plugin_command = sub {
         local $request = [ $_[0]{command}[0], time ];
+        update_hosts() if $reads_hosts{ $request->[0] };
         my @options = $request->[0] eq 'makedns' && ref $_[0]{arg} ? @{ $_[0]{arg} } : ();
         # A slave (-s) gets its zones from the master.
         my $rebuilds_zones = grep(/^(-[a-zA-Z]*n|--n)/, @options) && !grep(/^(-[a-zA-Z]*s|--s)/, @options);
@@ -124,7 +146,7 @@ function perlString(text: string): string {
 
 /** An xcatd that starts afterwards loads it. Throws system errors. */
 export async function installFlushHook(): Promise<void> {
-  const text = flushHookText(selfCommand(['flush', '--once']));
+  const text = flushHookText({ flush: selfCommand(['flush', '--once']), updateHosts: selfCommand(['update-hosts']) });
   if (readLocalFile(flushHookFile) !== text) await replaceFile(flushHookFile, text);
 }
 

@@ -16,6 +16,8 @@ plugin_command({ command => [$0] }, 'client');
 interface Conditions {
   /** The shell commands of the flush. */
   readonly flush?: string;
+  /** The shell commands of the update of /etc/hosts. */
+  readonly updateHosts?: string;
   readonly isRemoved?: boolean;
   readonly tablesChanged?: boolean;
   readonly env?: Readonly<Record<string, string>>;
@@ -25,7 +27,7 @@ function perl(
   t: Test,
   command: string,
   program: string,
-  { flush = '', isRemoved, tablesChanged, env }: Conditions = {},
+  { flush = '', updateHosts = '', isRemoved, tablesChanged, env }: Conditions = {},
 ) {
   const directory = t.testdir({});
   const [module, tables, shell] = ['xcatha.pm', 'tables', "it's a shell"].map((name) => join(directory, name));
@@ -33,7 +35,8 @@ function perl(
   if (!tablesChanged) utimesSync(tables, 0, 0);
   else utimesSync(tables, Date.now() / 1000 + 3600, Date.now() / 1000 + 3600);
   if (!isRemoved) symlinkSync('/bin/sh', shell);
-  writeFileSync(module, flushHookText([shell, '-c', `echo flushed >&2; ${flush}`], tables));
+  const programs = { flush: [shell, '-c', `echo flushed >&2; ${flush}`], updateHosts: [shell, '-c', updateHosts] };
+  writeFileSync(module, flushHookText(programs, tables));
   const start = `BEGIN { $0 = shift; require(shift); $| = 1; open(STDERR, '>&', STDOUT); *IO::Handle::sync = sub { print "tables flushed\\n" } }`;
   const { status, stdout } = spawnSync('perl', ['-e', `${start} ${program}`, command, module], {
     env: { PATH: process.env.PATH, TABLES: tables, ...env },
@@ -45,6 +48,15 @@ function perl(
 test('xcatd flushes after the output of a command, and before the client is told that it is done', async (t) => {
   for (const command of ['nodeset', 'rinstall', 'makehosts', 'makedns', 'makedhcp'])
     t.strictSame(perl(t, command, xcatd).lines, ['client: data', 'flushed', 'client: serverdone'], command);
+});
+
+test('makedns and makedhcp wait for the update of /etc/hosts, and run even if it fails', async (t) => {
+  const updateHosts = 'sleep 0.1; echo updated >&2; echo not for the client; exit 1';
+  const usual = ['client: data', 'flushed', 'client: serverdone'];
+  for (const command of ['makedns', 'makedhcp'])
+    t.strictSame(perl(t, command, xcatd, { updateHosts }).lines, ['updated', ...usual], command);
+  t.strictSame(perl(t, 'nodeset', xcatd, { updateHosts }).lines, usual, 'nodeset does not wait');
+  t.strictSame(perl(t, 'makedns', xcatd, { isRemoved: true }).lines, ['client: data', 'client: serverdone']);
 });
 
 /** xcatd runs the plugin in a child, and finishes the request however that has ended. */

@@ -9,7 +9,7 @@ const plugin =
 /** What a minimal imitation of xcatd prints while it scans its plugins, or runs `main`. `systemctl is-active` exits with `unitState`. */
 function xcatd(t: Test, unitState: number, text = plugin, main = "scan_plugins('pipe')") {
   const root = t.testdir({
-    'xcatha.pm': flushHookText(['true']),
+    'xcatha.pm': flushHookText({ flush: ['true'], updateHosts: ['true'] }),
     systemctl: `#!/bin/sh\n[ "$*" = 'is-active --quiet xcatha-tftp' ] && exit ${unitState}\n`,
     lib: { perl: { xCAT_plugin: { 'AAsn.pm': text } } },
   });
