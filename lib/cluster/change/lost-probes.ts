@@ -1,3 +1,4 @@
+import { Failure } from '../../ocf/failure';
 import { ReturnCode } from '../../ocf/return-codes';
 import { type ClusterAccess, queryCib, runToolOk, waitForIdleCluster } from '../../pacemaker/access';
 import { type Cib, findResource, nvpairValues, primitives, type XmlElement } from '../../pacemaker/cib';
@@ -28,15 +29,26 @@ export function reconfiguredIds(before: Cib, after: Cib): string[] {
  */
 export async function repeatLostProbes(ids: readonly string[], access: ClusterAccess): Promise<void> {
   if (ids.length === 0 || access.cibFile !== undefined) return;
+  const lostIn = (cib: Cib) => lostProbes(cib).filter(({ resource }) => ids.includes(resource));
   const cib = await queryCib(access);
-  const lost = lostProbes(cib).filter(({ resource }) => ids.includes(resource));
+  const lost = lostIn(cib);
   if (lost.length === 0) return;
+
   await addOrderCopies(cib, access);
+  // A refresh would cancel a monitor whose first result the cluster is waiting for, which then counts as timed out.
+  await waitForIdleCluster(probeMs);
   for (const { resource, node } of lost) {
     await runToolOk('crm_resource', ['--refresh', '--resource', resource, '--node', node], access);
     await waitForIdleCluster(probeMs);
   }
-  await removeOrderCopies(await queryCib(access), access);
+  const probed = await queryCib(access);
+  await removeOrderCopies(probed, access);
+
+  const [stillLost] = lostIn(probed);
+  if (!stillLost) return;
+  const { resource, node } = stillLost;
+  const advice = `upgrade xcatha on ${node}, or repair what makes the resource degraded, and run this again`;
+  throw new Failure('cluster-refused', `Pacemaker would not restart ${resource} for its new parameters: ${advice}`);
 }
 
 /** The resources whose history on a node has only recurring monitors and degraded probes. */

@@ -75,7 +75,7 @@ async function managedOn(node: string, ids: readonly string[]): Promise<string[]
 }
 
 async function mayRefreshNow(resource: string, node: string): Promise<boolean> {
-  // Unlike a recurring monitor, a probe can fail while DRBD blocks writes, and the stop would then get this node fenced.
+  // While DRBD blocks writes, a probe would only wait for the storage, and hold up the cluster meanwhile.
   if (await whyDrbdBlocksWrites(Deadline.in(toolMs))) return false;
   // A refresh would cancel a monitor whose first result the cluster is waiting for, which then counts as timed out.
   if (!(await waitForIdleCluster(1000))) return false;

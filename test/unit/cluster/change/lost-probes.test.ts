@@ -1,4 +1,4 @@
-import { test } from 'tap';
+import { type Test, test } from 'tap';
 import { lostProbes, reconfiguredIds } from '../../../../lib/cluster/change/lost-probes';
 import { parseCib } from '../../../../lib/pacemaker/cib';
 
@@ -38,6 +38,37 @@ test('no probe is lost after a start, a stop, or a probe with another result', a
     ['monitor', 0, 193],
   ];
   for (const result of others) t.strictSame(lostProbes(await withHistory(degraded, result)), [], result.join(' '));
+});
+
+/** Repeats the lost probes of these resources in a cluster whose probe returns `code`. Returns the commands. */
+async function repeat(t: Test, ids: string[], code: number): Promise<string[]> {
+  const commands: string[] = [];
+  const { repeatLostProbes } = t.mockRequire('../../../../lib/cluster/change/lost-probes.js', {
+    '../../../../lib/cluster/change/order-copies.js': {
+      addOrderCopies: async () => commands.push('add the copies'),
+      removeOrderCopies: async () => commands.push('remove the copies'),
+    },
+    '../../../../lib/pacemaker/access.js': {
+      queryCib: () => (commands.length === 0 ? withHistory(degraded) : withHistory(['monitor', 0, code])),
+      runToolOk: async (program, args) => commands.push([program, ...args].join(' ')),
+      waitForIdleCluster: async () => true,
+    },
+  });
+  await repeatLostProbes(ids, {});
+  return commands;
+}
+
+test('only the lost probe of a reconfigured resource is repeated', async (t) => {
+  t.strictSame(await repeat(t, ['xcat-vip'], 0), [
+    'add the copies',
+    'crm_resource --refresh --resource xcat-vip --node mn1',
+    'remove the copies',
+  ]);
+  t.strictSame(await repeat(t, ['xcat-db'], 0), []);
+});
+
+test('the change is refused if the agent of an earlier release answers the new probe with 190', async (t) => {
+  await t.rejects(repeat(t, ['xcat-vip'], 190), { message: /would not restart xcat-vip .*upgrade xcatha on mn1/ });
 });
 
 test('a resource is reconfigured if a parameter changes, but not if it is new or only their order differs', async (t) => {
