@@ -2,11 +2,11 @@ import { xmlAttributes } from '../../ocf/xml';
 import { type ClusterAccess, runToolOk } from '../../pacemaker/access';
 import { type Cib, childrenOf, constraints, descendants, type XmlElement } from '../../pacemaker/cib';
 import { groupId } from '../configuration/model';
-import { services } from '../configuration/resources';
+import { lastMemberId } from '../state/group';
 
 // When the history of a member is erased, Pacemaker stops a resource that is ordered after the group at once. If that resource is ordered
 // after the last member, the stop waits for the probe, whose result cancels it. So during a refresh, each such order has a copy that names
-// xcat-services. The copy demands nothing that the original does not, and is harmless if it stays (test/conformance/harmless-commands.ts).
+// that member. The copy demands nothing that the original does not, and is harmless if it stays (test/conformance/harmless-commands.ts).
 
 /** Precedes the id of the original in that of its copy. */
 export const orderCopyPrefix = 'xcatha-refresh-';
@@ -18,7 +18,7 @@ export async function addOrderCopies(cib: Cib, access: ClusterAccess = {}): Prom
   const names = namesOfGroup(cib);
   const copies = constraints(cib)
     .filter((constraint) => mayFollowGroup(constraint, names))
-    .map((order) => copyXml(order, names));
+    .map((order) => copyXml(order, names, lastMemberId(cib)));
   if (copies.length === 0) return;
   const input = `<constraints>${copies.join('')}</constraints>`;
   await runToolOk('cibadmin', ['--modify', '--allow-create', '--xml-pipe'], access, { input, timeoutMs: toolMs });
@@ -48,12 +48,12 @@ function mayFollowGroup(constraint: XmlElement, names: readonly string[]): boole
 }
 
 /** An element of an order, with new ids, and with the last member in the place of the group. */
-function copyXml({ name, attributes, children }: XmlElement, names: readonly string[]): string {
+function copyXml({ name, attributes, children }: XmlElement, names: readonly string[], lastMember: string): string {
   const reference = name === 'resource_ref' ? 'id' : 'first';
   const copied = Object.entries(attributes).map(([key, value = '']) => {
-    if (key === reference) return [key, names.includes(value) ? services.name : value];
+    if (key === reference) return [key, names.includes(value) ? lastMember : value];
     return [key, key === 'id' ? `${orderCopyPrefix}${value}` : value];
   });
-  const content = children.map((child) => copyXml(child, names)).join('');
+  const content = children.map((child) => copyXml(child, names, lastMember)).join('');
   return `<${name}${xmlAttributes(Object.fromEntries(copied))}>${content}</${name}>`;
 }

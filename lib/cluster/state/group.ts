@@ -18,7 +18,7 @@ import {
 import { localTimeText, parseCrmTime } from '../../pacemaker/time';
 import { isUngroupedCoreId } from '../configuration/colocated';
 import { diskId, filesystemId, groupId, locationPrefix, retryAttribute } from '../configuration/model';
-import { resourceDefinitions } from '../configuration/resources';
+import { resourceDefinitions, services } from '../configuration/resources';
 import { addressResourceIds } from './colocated';
 import { hasDiskResource } from './disk';
 
@@ -31,6 +31,12 @@ export function registeredParameters(cib: Cib): Record<string, Record<string, st
       return resource ? [[name, nvpairValues(resource, 'instance_attributes')]] : [];
     }),
   );
+}
+
+/** The id of the group's last member: xcat-services, unless the site has appended a resource of its own. */
+export function lastMemberId(cib: Cib): string {
+  const group = findResource(cib, groupId);
+  return (group && descendants(group, 'primitive').at(-1)?.attributes.id) ?? services.name;
 }
 
 /** The cluster nodes that the set-up has banned the group from. */

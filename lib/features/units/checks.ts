@@ -1,6 +1,7 @@
 import { groupId } from '../../cluster/configuration/model';
 import { services, vip } from '../../cluster/configuration/resources';
 import { registeredUnits } from '../../cluster/state/colocated';
+import { lastMemberId } from '../../cluster/state/group';
 import { failedActionText, isInTransition } from '../../cluster/state/status';
 import { type Finding, listText, mergeFindings, ok, problem, warning } from '../../findings/finding';
 import { crmMonCommand, remedy } from '../../findings/remedy';
@@ -104,7 +105,7 @@ function starterFindings(starters: UnitActivators, isActiveNode: boolean): Findi
 
 function constraintFinding(cib: Cib, { id }: UnitState): Finding | undefined {
   // Releases up to 0.7.0 ordered a unit after the group.
-  const isOrdered = [services.name, groupId].some((first) => findMandatoryOrder(cib, id, first));
+  const isOrdered = [lastMemberId(cib), services.name, groupId].some((first) => findMandatoryOrder(cib, id, first));
   const missing = [...(isOrdered ? [] : ['no order']), ...(isColocated(cib, id, vip.name) ? [] : ['no colocation'])];
   if (missing.length === 0) return undefined;
   const evidence = `${missing.join(' and ')} of ${id} and ${groupId}`;

@@ -1,5 +1,6 @@
 import { type SiteUnit, unitResourceId } from '../../cluster/configuration/colocated';
 import { registeredUnits } from '../../cluster/state/colocated';
+import { lastMemberId } from '../../cluster/state/group';
 import { loggerUnits } from '../../host/programs/loggers';
 import { type Cib, primitives } from '../../pacemaker/cib';
 import { catalogue, serviceNames, unitsOf } from '../../resources/services/catalogue';
@@ -14,7 +15,7 @@ export const unitsFeature: Feature = {
       valueProblems('unit', text, unitTextProblem(text) ?? whyUnitIsRefused(parseUnit(text).name, toEngine(database))),
     ),
   generated: async ({ units = [] }) => ({ further: unitResources(mergeUnits(units.map(parseUnit))) }),
-  resources: ({ units }) => unitResources(units),
+  resources: ({ units }, cib) => unitResources(units, lastMemberId(cib)),
   optionsOfPair: (_settings, { units = [] }, cib) => ({
     units: (cib ? registeredUnits(cib) : units).map(({ name, critical }) => (critical ? `${name}:critical` : name)),
   }),

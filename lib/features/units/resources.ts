@@ -52,7 +52,7 @@ export const unitTimeouts = { monitor: 100, start: 100, stop: 200 } as const;
  * The order names the group's last member. If it named the group, a cleanup or refresh of any member would stop the unit without waiting
  * for the probe.
  */
-export function unitResources(units: readonly SiteUnit[]): UngroupedResource[] {
+export function unitResources(units: readonly SiteUnit[], lastMember: string = services.name): UngroupedResource[] {
   const operations = Object.entries(unitTimeouts).map(
     ([action, timeout]) => [action, action === 'monitor' ? '30s' : '0s', `${timeout}s`] as const,
   );
@@ -60,7 +60,7 @@ export function unitResources(units: readonly SiteUnit[]): UngroupedResource[] {
     const id = unitResourceId(name);
     const previous = units[index - 1];
     const unitOrders = [
-      { id: `${id}-after-xcat`, first: services.name, next: id, kind: 'Mandatory' },
+      { id: `${id}-after-xcat`, first: lastMember, next: id, kind: 'Mandatory' },
       ...(previous
         ? [{ id: `${id}-after-unit`, first: unitResourceId(previous.name), next: id, kind: 'Optional' }]
         : []),

@@ -2,6 +2,7 @@ import { basename } from 'node:path';
 import { type Step, StepPlan } from '../../changes/runner/step';
 import { unitResourceId } from '../../cluster/configuration/colocated';
 import { registeredUnits } from '../../cluster/state/colocated';
+import { lastMemberId } from '../../cluster/state/group';
 import { registeredShares } from '../../cluster/state/retired';
 import { type Finding, listText, problem } from '../../findings/finding';
 import { remedy } from '../../findings/remedy';
@@ -84,7 +85,8 @@ export function runningUnits({ registered, cluster, node, journal }: RetireFacts
 
 /** The orders of the units that stay. One that started after a retired unit now starts after the unit before that. */
 export function remainingOrderConstraints({ request }: RetireFacts, cib: Cib) {
-  const staying = unitResources(registeredUnits(cib).filter(({ name }) => !request.units.includes(name)));
+  const units = registeredUnits(cib).filter(({ name }) => !request.units.includes(name));
+  const staying = unitResources(units, lastMemberId(cib));
   return staying.flatMap((one) => one.constraints).flatMap((one) => ('first' in one ? [one] : []));
 }
 

@@ -34,6 +34,14 @@ test('--unit refuses units that each host needs, or that xcatha or the cluster a
   t.equal(whyUnitIsRefused('slurmctld', 'sqlite', cib), undefined);
 });
 
+test('a unit starts after a member that the site has appended to the group', async (t) => {
+  const cib = await parseCib(`<cib><configuration><resources>
+    <group id="g-xcat"><primitive id="xcat-services"/><primitive id="licences"/></group>
+  </resources></configuration></cib>`);
+  const [unit] = unitsFeature.resources({ units: [{ name: 'munge', critical: false }] }, cib);
+  t.match(unit.constraints[0], { first: 'licences', next: 'xcat-unit-munge' });
+});
+
 test('generate writes the paths, and each unit after the group and after the unit before it', async (t) => {
   const given = {
     ...usual,
