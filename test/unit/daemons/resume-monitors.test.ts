@@ -8,7 +8,14 @@ const orderCopy = '<rsc_order id="xcatha-refresh-own"/>';
 /** Runs the timer on mn1, and returns the commands that change something. `found` is what its queries of the CIB return. */
 async function changes(
   t: Test,
-  { found = lostMonitor('xcat-db'), activeNode = 'mn1', isIdle = true, beginsMaintenance = false, drbdReason = '' },
+  {
+    found = lostMonitor('xcat-db'),
+    activeNode = 'mn1',
+    isIdle = true,
+    beginsMaintenance = false,
+    drbdReason = '',
+    setupPid = undefined,
+  },
 ) {
   const ids = ['xcat-db', 'xcat-services', 'xcat-network'];
   const resources = ids.map((id) => ({ id, managed: true, nodes: [activeNode] }));
@@ -21,6 +28,7 @@ async function changes(
       removeOrderCopies: async () => commands.push('remove the copies'),
     },
     '../../../lib/cluster/state/group.js': { retryableIds: () => ids },
+    '../../../lib/host/lock.js': { lockHolder: () => setupPid },
     '../../../lib/pacemaker/crm-mon.js': { clusterState: async () => state },
     '../../../lib/resources/shared-data/suspension.js': { whyDrbdBlocksWrites: async () => drbdReason || undefined },
     '../../../lib/pacemaker/access.js': {
@@ -55,6 +63,7 @@ test('a later run removes the copies, but only on the active node and once the p
   t.strictSame(await changes(t, { found: orderCopy }), ['remove the copies']);
   t.strictSame(await changes(t, { found: orderCopy, activeNode: 'mn2' }), []);
   t.strictSame(await changes(t, { found: orderCopy, isIdle: false }), []);
+  t.strictSame(await changes(t, { found: orderCopy, setupPid: 4711 }), [], 'a running set-up may need them');
 });
 
 for (const [when, situation] of Object.entries({
