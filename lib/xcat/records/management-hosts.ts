@@ -16,7 +16,7 @@ export function managementHosts(
   return members.filter((name) => joined.includes(name) || expected.includes(name));
 }
 
-/** The list of --nodes that was given last. Earlier releases did not date their records, but let the list only grow. */
+/** The list of --nodes that was given last. Of undated records the longest counts: their releases let the list only grow. */
 export function latestNodeList(records: readonly NodeRecord[]): readonly string[] | undefined {
   const lists = records.flatMap(({ nodes, joined = 0 }) => (nodes ? [{ nodes, joined }] : []));
   return lists.sort((one, other) => other.joined - one.joined || other.nodes.length - one.nodes.length)[0]?.nodes;

@@ -3,6 +3,7 @@ import { test } from 'tap';
 import { allowedNodes, hostNodes, nodesNotSetUp, wasExpected } from '../../../lib/changes/runner/membership';
 import type { SetupContext } from '../../../lib/changes/runner/step';
 import { resolveOptions } from '../../../lib/commands/setup/resolve-options';
+import { admitHostStep } from '../../../lib/commands/setup/steps/replacement';
 import { options, record, sampleContext } from './samples';
 
 // Which members of the cluster the set-up takes for management hosts.
@@ -35,6 +36,17 @@ test('the members that are management hosts', async (t) => {
   t.equal(wasExpected(context(second)), true, 'the first set-up has provided for the other one of two');
   t.equal(wasExpected(context({ ...three, ...second })), false);
   t.equal(wasExpected(context({ ...three, ...second, records: [{ ...record, nodes: ['mn1', 'mn2'] }] })), true);
+});
+
+test('an unexpected host may not join while nobody can grant it access to the database', async (t) => {
+  const stateOf = async (changes: Partial<SetupContext>) => {
+    const given = { ...three, ...second, database: 'postgresql', ...changes };
+    return (await admitHostStep.check(sampleContext(join(t.testdirName, 'journal.json'), given))).state;
+  };
+  t.equal(await stateOf({}), 'impossible');
+  t.equal(await stateOf({ activeOn: 'mn1' }), 'todo', 'the active node grants it');
+  t.equal(await stateOf({ database: 'sqlite' }), 'unneeded');
+  t.equal(await stateOf({ records: [{ ...record, nodes: ['mn1', 'mn2'] }] }), 'done', 'the first set-up has');
 });
 
 test('a shorter list of nodes is inherited if it was given later', async (t) => {

@@ -20,7 +20,7 @@ import { clusterAddresses, readAddressing } from '../../../inspection/facts/host
 import { allVirtualAddresses, configuredSettings } from '../../../inspection/facts/settings';
 import { Deadline } from '../../../ocf/deadline';
 import { errorText } from '../../../ocf/failure';
-import { queryCib } from '../../../pacemaker/access';
+import { queryCib, thisNode } from '../../../pacemaker/access';
 import { siteOf } from '../../../xcat/client';
 import type { NodeRecord } from '../../../xcat/records/node-record';
 import { bootFilePaths, findBootFiles } from '../../../xcat/references/boot-files';
@@ -97,9 +97,11 @@ async function referencesTo(node: string, records: readonly NodeRecord[]): Promi
     );
   };
   const after = await addressingOf(records);
-  const before = await addressingOf(records.filter((record) => record.node !== node));
-  const exchange = new Map([...after.exchange].filter(([word]) => !before.exchange.has(word)));
-  const unrelated = new Set(attributeFixes(tables, before).map((change) => JSON.stringify(change)));
+  // An addressing always includes the host that reads it. If the first start was on the new host, nothing can be left out.
+  const others = records.filter((record) => record.node !== node);
+  const before = (await thisNode()) === node ? undefined : await addressingOf(others);
+  const exchange = new Map([...after.exchange].filter(([word]) => !before?.exchange.has(word)));
+  const unrelated = new Set(before ? attributeFixes(tables, before).map((change) => JSON.stringify(change)) : []);
   const changes = attributeFixes(tables, after).filter((change) => !unrelated.has(JSON.stringify(change)));
   const shared = settings.attachments.map(({ path }) => path);
   const files = await findBootFiles(bootFilePaths(tables, shared), exchange, deadline);

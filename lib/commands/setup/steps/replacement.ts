@@ -36,6 +36,11 @@ export const admitHostStep: Step = {
     // The first node has given all members access to the database, since it could not tell which one the group waits for.
     if (isSecond && records.every(({ nodes }) => !nodes) && isNoNodeAllowed(context))
       return StepPlan.unneeded('xCAT trusts it after the first start');
+    // The group could start here at once, and xcatd could not log in.
+    if (isSecond && activeOn === undefined && database !== 'sqlite' && !isNoNodeAllowed(context)) {
+      const evidence = `${node} has no access to ${database} yet, and only the running management node can grant it`;
+      return StepPlan.impossible(`${evidence}: start it on the node that is set up, and run this again`);
+    }
     const later = 'once the management node runs, run xcatha-setup there';
     if (activeOn === undefined)
       return { ...StepPlan.unneeded(later), warnings: [`xCAT does not know ${node} yet: ${later}`] };
