@@ -106,6 +106,7 @@ export const extended: readonly string[] = [
   'cluster/upgrade/from-6b39f865',
   'cluster/upgrade/between-hosts',
   'cluster/upgrade/device',
+  'cluster/upgrade/habits',
   'cluster/npm',
   'cluster/ansible',
 ];
