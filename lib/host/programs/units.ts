@@ -36,9 +36,12 @@ export async function startTriggers(units: readonly Trigger[], deadline: Deadlin
   await systemctl(['start', ...units], deadline);
 }
 
-/** Stops a path or timer unit and its service. Tries twice, because no caller can do anything about a failure. */
-export async function stopTrigger(unit: Trigger, deadline: Deadline): Promise<void> {
-  const words = ['stop', ...(await jobMode(deadline)), unit, unit.replace(/\w+$/, 'service')];
+/**
+ * Stops a path or timer unit and its service. `parts` are the units that are PartOf it, which the job mode of a shutdown would leave
+ * running. Tries twice, because no caller can do anything about a failure.
+ */
+export async function stopTrigger(unit: Trigger, deadline: Deadline, parts: readonly Trigger[] = []): Promise<void> {
+  const words = ['stop', ...(await jobMode(deadline)), unit, ...parts, unit.replace(/\w+$/, 'service')];
   const { code, timedOut } = await systemctl(words, deadline);
   if (code !== 0 && !timedOut) await systemctl(words, deadline);
 }

@@ -2,6 +2,7 @@ import { mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'nod
 import { type Test, test } from 'tap';
 import { agent } from '../../../agents/xcat-services';
 import { agent as sharedData } from '../../../agents/xcat-shareddata';
+import { saveChanges } from '../../../lib/resources/services/data/save-state';
 import { xcatdPsTitles } from '../../../lib/resources/services/xcatd/service';
 import { type Machine, machine } from './machine';
 
@@ -178,6 +179,7 @@ test('a start replaces the drop-ins of an earlier release, and the deep monitor 
   const mn1 = await node(t, { [dropIn('xcatd')]: earlier + settings, [dropIn('mariadb')]: earlier + settings });
   await mn1.run(agent, 'start');
   t.equal(readFileSync(dropIn('xcatd'), 'utf8'), `${ordering}[Service]\nRestart=no\n`);
+  await saveChanges(t.fail);
   mn1.changes();
   t.strictSame(await mn1.run(agent, 'monitor', {}, 10), success);
   t.equal(readFileSync(dropIn('mariadb'), 'utf8'), ordering + settings);

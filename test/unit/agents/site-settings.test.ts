@@ -54,6 +54,7 @@ test('a changed site setting is saved once for the next active node', async (t) 
     t.strictSame(await mn1.run(agent, 'monitor', {}, 10), success);
     return mn1.changes().includes('systemctl start --no-block xcatha-carry.service');
   };
+  await saveChanges(t.fail);
   t.notOk(await savesAfterMonitor());
   settings.httpport = '8080';
   t.ok(await savesAfterMonitor());

@@ -1,9 +1,19 @@
-import { appendFileSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  appendFileSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { type Test, test } from 'tap';
 import { agent } from '../../../agents/xcat-services';
 import { agent as sharedData } from '../../../agents/xcat-shareddata';
 import { runStateDirectory } from '../../../lib/host/run-state';
 import { saveBeforeBackup, saveChanges } from '../../../lib/resources/services/data/save-state';
+import { watchedFiles } from '../../../lib/resources/services/data/watched-files';
 import { xcatdPsTitles } from '../../../lib/resources/services/xcatd/service';
 import { machine } from './machine';
 
@@ -61,6 +71,7 @@ const edits: Readonly<Record<string, () => void>> = {
 for (const [name, edit] of Object.entries(edits)) {
   test(`the deep monitor requests a save for ${name}, until it is saved`, async (t) => {
     const { commandsOfMonitor } = await activeNode(t);
+    await saveChanges(t.fail);
     t.strictSame(await commandsOfMonitor(), [], 'not before the edit');
     edit();
     t.strictSame(await commandsOfMonitor(0), [], 'not at depth 0');
@@ -70,6 +81,11 @@ for (const [name, edit] of Object.entries(edits)) {
     t.strictSame(await commandsOfMonitor(), []);
   });
 }
+
+test('the start does not count a file as saved, since it may have changed while the start was waiting', async (t) => {
+  const { commandsOfMonitor } = await activeNode(t);
+  t.strictSame(await commandsOfMonitor(), [saveCommand]);
+});
 
 test('a save that has failed is requested again', async (t) => {
   const { mn1, commandsOfMonitor } = await activeNode(t);
@@ -108,9 +124,25 @@ test('the start gives each file its own unit, including the one that site.bindco
     t.ok(units.includes(unit), unit);
 });
 
+test('a file on the shared storage is not watched, even if a link leads to it', async (t) => {
+  await activeNode(t, { bindconf: '/shared/dns/named.conf' });
+  mkdirSync('/root', { recursive: true });
+  symlinkSync('../shared/conserver.cf', '/etc/conserver.cf');
+  symlinkSync('../shared/ssh', '/root/.ssh');
+  symlinkSync('../srv/named.conf', '/etc/named.conf');
+  t.notMatch(watchedFiles().join(' '), /\/shared\/|\/etc\/conserver\.cf|\.ssh/);
+  t.ok(watchedFiles().includes('/etc/named.conf'), 'a link to a local file');
+});
+
+test("the stop names the other files' units, because systemd ignores PartOf while Pacemaker is stopping", async (t) => {
+  const { mn1 } = await activeNode(t);
+  t.strictSame(await mn1.run(agent, 'stop'), success);
+  t.ok(mn1.changes().includes('systemctl stop xcatha-carry.path xcatha-carry@*.path xcatha-carry.service'));
+});
+
 test('after an upgrade, one deep monitor saves the files and starts their units', async (t) => {
   const { commandsOfMonitor } = await activeNode(t);
-  for (const name of ['watched-files', 'saved-stamps']) rmSync(`${runStateDirectory()}/${name}.json`);
+  rmSync(`${runStateDirectory()}/watched-files.json`);
   t.match(await commandsOfMonitor(), [saveCommand, /^systemctl start xcatha-carry\.path xcatha-carry@/]);
   await saveChanges(t.fail);
   t.strictSame(await commandsOfMonitor(), []);

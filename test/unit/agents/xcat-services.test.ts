@@ -95,7 +95,7 @@ test('start runs xcatd, then makehosts, then the dependent services, and generat
   const again = ['systemctl start xcatd.service', `systemctl start ${trigger}`];
   t.strictSame(commandsRun(mn1), { chain: again, web: [] }, 'both run already');
   for (const depth of [0, 10] as const) t.strictSame(await mn1.run(agent, 'monitor', {}, depth), success);
-  t.strictSame(mn1.changes(), []);
+  t.strictSame(mn1.changes(), ['systemctl start --no-block xcatha-carry.service']);
 
   t.strictSame(await mn1.run(agent, 'stop'), success);
   t.strictSame(commandsRun(mn1), {
@@ -298,7 +298,7 @@ test("a stop that is repeated after a kill does not save the node's own names", 
 test('stop retries once if the path unit does not stop', async (t) => {
   const mn1 = await node(t);
   await mn1.run(agent, 'start');
-  const stop = `systemctl stop ${trigger} xcatha-carry.service`;
+  const stop = `systemctl stop ${trigger} xcatha-carry@*.path xcatha-carry.service`;
   mn1.refuse(stop);
   t.strictSame(await mn1.run(agent, 'stop'), success);
   t.equal(mn1.changes().filter((change) => change === stop).length, 2);

@@ -1,14 +1,15 @@
 import { statSync } from 'node:fs';
 import { changeStamp } from '../../../host/files/fingerprint';
-import { isBelow } from '../../../host/files/paths';
+import { leadsIntoAny } from '../../../host/files/path-lookup';
 import { hostsFile } from '../../../host/names/hosts-file';
 import { reloadUnitsIfChanged } from '../../../host/programs/owned-units';
 import { escapeUnitPath, type Trigger } from '../../../host/programs/unit-files';
 import { startTriggers, stopTrigger } from '../../../host/programs/units';
 import { dropState, loadState, storeState } from '../../../host/run-state';
+import { readMounts, resolveMount } from '../../../host/storage/mounts';
 import type { Deadline } from '../../../ocf/deadline';
 import { tryCall } from '../../../ocf/failure';
-import { attachedPaths, dataSetInUse } from '../../../xcat/attached-data';
+import { attachedDataSets, attachedPaths, dataSetInUse } from '../../../xcat/attached-data';
 import { rootPublicKeyPaths } from '../../saved-state/root-keys';
 import { lastSavedSite } from '../../saved-state/saved-site';
 import { catalogue, serviceNames } from '../catalogue';
@@ -25,33 +26,37 @@ import { startedState } from '../started-services';
  * systemd also ignores events while the service runs, and during a reload. So the service and the deep monitor compare the files' stamps.
  */
 
-/** Watches /etc/hosts. The units of the other files stop with it. */
+/** Watches /etc/hosts. */
 const mainUnit = 'xcatha-carry.path';
+/** The units of the other files, as a pattern for systemctl. */
+const otherUnits = 'xcatha-carry@*.path';
 /** In the run state: the files whose units have been started. */
 const watchedName = 'watched-files';
 /** In the run state: the stamps that the files had before they were last saved. */
 const stampsName = 'saved-stamps';
 
-/** A file in a shared path needs no saving, and an agent must not access it. */
+/** A file on the shared storage needs no saving, and neither an agent nor systemd must access it, even through a link. */
 export function watchedFiles(): string[] {
   const site = lastSavedSite();
-  const shared = attachedPaths().map(({ path }) => path);
+  const shared = sharedPlaces();
   return [
     hostsFile,
     ...serviceNames.flatMap((name) => catalogue[name].data?.files ?? []),
     ...(site ? unsharedBindConfig(site) : []),
     ...Object.values(timeConfigFiles),
     ...rootPublicKeyPaths,
-  ].filter((path) => !isBelow(path, shared));
+  ].filter((path) => !leadsIntoAny(path, shared));
 }
 
-/** For a start that has just restored the files. Throws system errors. */
+/** The attached paths, the shared directories, and the file systems that hold those. */
+function sharedPlaces(): string[] {
+  const directories = attachedDataSets().map(({ directory }) => directory);
+  const mountPoints = directories.flatMap((directory) => resolveMount(readMounts(), directory)?.mountPoint ?? []);
+  return [...attachedPaths().map(({ path }) => path), ...directories, ...mountPoints.filter((path) => path !== '/')];
+}
+
+/** Records no stamps: a file may have changed since the start saved it, so the first deep monitor requests a save. Throws system errors. */
 export async function startWatching(deadline: Deadline): Promise<void> {
-  recordAsSaved(fileStamps());
-  await startPathUnits(deadline);
-}
-
-async function startPathUnits(deadline: Deadline): Promise<void> {
   const files = watchedFiles();
   const instances = files
     .filter((path) => path !== hostsFile)
@@ -62,7 +67,7 @@ async function startPathUnits(deadline: Deadline): Promise<void> {
 
 /** Throws system errors. */
 export async function stopWatching(deadline: Deadline): Promise<void> {
-  await stopTrigger(mainUnit, deadline);
+  await stopTrigger(mainUnit, deadline, [otherUnits]);
   dropState(watchedName);
   dropState(stampsName);
 }
@@ -81,7 +86,7 @@ export function hasOutdatedWatches(): boolean {
 export async function updateWatches(deadline: Deadline): Promise<void> {
   if (!hasOutdatedWatches()) return;
   await reloadUnitsIfChanged([mainUnit], deadline);
-  await startPathUnits(deadline);
+  await startWatching(deadline);
 }
 
 /** Returns a text that changes whenever a watched file is written, replaced, created or deleted. */
