@@ -23,7 +23,8 @@ export interface NameSetting {
   readonly what: string;
   /** The program that manages the file and would overwrite the edit. If there is one, the file is not edited. */
   readonly keeper?: string | undefined;
-  readonly edited: (text: string | undefined) => string;
+  /** `earlier` are the lines that the block had. One that makes the setting is kept as it is, because the site may have added to it. */
+  readonly edited: (text: string | undefined, earlier?: readonly string[]) => string;
   readonly present: (text: string) => boolean;
 }
 
@@ -78,9 +79,9 @@ export function nsswitchSetting(): NameSetting {
 
 /** The edit that adds a line to the block, unless the setting is present. */
 function addingLine(line: string, present: NameSetting['present']): NameSetting['edited'] {
-  return (text) => {
+  return (text, earlier = []) => {
     if (text !== undefined && present(text)) return text;
-    return prependBlock(text, owner, [...linesInBlock(text ?? '', owner), line]);
+    return prependBlock(text, owner, [...linesInBlock(text ?? '', owner), earlier.find(present) ?? line]);
   };
 }
 
@@ -133,7 +134,10 @@ export async function applySetting(edit: NameSetting, others: readonly NameSetti
 async function applyOnly(settings: readonly NameSetting[], path: string): Promise<void> {
   const edits = settings.filter(({ where, keeper }) => where === path && keeper === undefined);
   if (path === resolvFile) (edits.length > 0 ? replaceResolvedLink : restoreResolvedLink)();
-  await editLatin1(path, (text) => edits.reduce((made, edit) => edit.edited(made), revertBlock(text, owner)));
+  await editLatin1(path, (text) => {
+    const earlier = linesInBlock(text ?? '', owner);
+    return edits.reduce((made, edit) => edit.edited(made, earlier), revertBlock(text, owner));
+  });
 }
 
 /** The text of a name service file without the edits. */

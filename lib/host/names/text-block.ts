@@ -69,15 +69,12 @@ export function linesInBlock(text: string, owner: string): string[] {
   return lines.filter((line) => !isMadeFile(line) && !line.startsWith(replaced)).map((line) => line.trimEnd());
 }
 
-/** Takes the lines that pass `goes` out of the owner's blocks. Their markers stay, and so do equal lines elsewhere. */
-export function removeFromBlock(text: string, owner: string, goes: (line: string) => boolean): string {
+/** Replaces each line of the owner's blocks by what `edited` returns for it. Equal lines elsewhere stay. */
+export function editBlock(text: string, owner: string, edited: (line: string) => readonly string[]): string {
   let rest = text;
   for (const { from, to, separator } of blocksIn(text, owner).toReversed()) {
-    const kept = text
-      .slice(from, to)
-      .split(separator)
-      .filter((line) => !goes(line));
-    rest = rest.slice(0, from) + kept.join(separator) + rest.slice(to);
+    const lines = text.slice(from, to).split(separator).flatMap(edited);
+    rest = rest.slice(0, from) + lines.join(separator) + rest.slice(to);
   }
   return rest;
 }

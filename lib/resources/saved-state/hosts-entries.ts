@@ -3,19 +3,21 @@ import { readJsonFile, removeTemporaryFile, resolveLinks, writeJsonFile } from '
 import { anyList, ifValid } from '../../host/files/json';
 import { checkSizeLimit } from '../../host/files/local-file';
 import { hostsFile, namesInLine, parseHostsLine } from '../../host/names/hosts-file';
-import { appendLines, lineMatcher, reinsertLines, removeLines } from '../../host/names/line-edits';
+import { appendLines, lineMatcher, reinsertLines, removeLines, withoutCr } from '../../host/names/line-edits';
+import { withoutNameEdits } from '../../host/names/name-service';
 import { linesInSiteBlocks } from '../../host/names/site-blocks';
 import {
+  editBlock,
   editLatin1,
   isMarker,
   linesInBlock,
   prependBlock,
   readLatin1,
-  removeFromBlock,
   revertBlock,
 } from '../../host/names/text-block';
 import { findWriters } from '../../host/programs/writers';
 import { type Deadline, waitUntil } from '../../ocf/deadline';
+import { virtualEntries } from '../vip/state';
 import { type Entry, linesOf, MappingSet, mappingsOf, parseEntries } from './hosts-mappings';
 import { looksGenerated, mayBeGenerated, nodeLineMatcher } from './makehosts-lines';
 
@@ -143,19 +145,20 @@ export async function recordMakehostsLines(): Promise<void> {
   // A makehosts that refuses its arguments leaves the backup of an earlier run.
   if (!record || backedUp === undefined || backedUp < statSync(hostsRecord).mtimeMs) return;
   const lines = readHostsFile().split('\n');
-  const isSites = lineMatcher((readLatin1(makehostsBackup) ?? '').split('\n').concat(linesInSiteBlocks(lines)));
-  const written = lines.filter((line) => !isSites(line) && mayBeGenerated(line));
+  const wasThere = lineMatcher((readLatin1(makehostsBackup) ?? '').split('\n'));
+  const written = lines.filter((line) => !wasThere(line) && mayBeGenerated(line));
   await writeJsonFile(hostsRecord, { ...record, made: union(record.made ?? [], written) });
 }
 
 /** What the start has made of /etc/hosts. */
 interface StartResult {
-  /** The restored lines that are still in the block. */
   readonly restored: readonly string[];
+  /** Those of the restored lines that are still in the block. */
+  readonly remaining: readonly string[];
   /** The host's own lines that were left in the file. */
   readonly own: readonly string[];
-  /** The lines that were taken out of other tools' blocks. */
-  readonly hiddenFromBlocks: readonly string[];
+  /** The lines that other tools' blocks had, including those that were taken out. */
+  readonly formerBlocks: readonly string[];
 }
 
 export function startResult(): StartResult {
@@ -163,15 +166,42 @@ export function startResult(): StartResult {
   const isInBlock = lineMatcher(linesInBlock(readHostsFile(), blockOwner));
   const isHidden = lineMatcher(hidden);
   return {
-    restored: restored.filter((line) => isInBlock(line.trimEnd())),
+    restored,
+    remaining: restored.filter((line) => isInBlock(line.trimEnd())),
     own: lines.filter((line) => !isHidden(line)),
-    hiddenFromBlocks: linesInSiteBlocks(lines).filter(isHidden),
+    formerBlocks: linesInSiteBlocks(lines),
   };
 }
 
-/** Takes restored lines out of the block. */
-export function dropRestoredLines(lines: readonly string[]): Promise<void> {
-  return editLatin1(hostsFile, (text) => text && removeFromBlock(text, blockOwner, lineMatcher(lines)));
+/** Replaces restored lines in the block by what remains of each, which may be nothing. */
+export async function reduceRestoredLines(remainders: ReadonlyMap<string, readonly string[]>): Promise<void> {
+  const record = recordedHosts();
+  const added = [...remainders.values()].flat();
+  if (record && added.length > 0)
+    await writeJsonFile(hostsRecord, { ...record, restored: union(record.restored ?? [], added) });
+  const reduced = (line: string) => remainders.get(withoutCr(line)) ?? [line];
+  await editLatin1(hostsFile, (text) => text && editBlock(text, blockOwner, reduced));
+}
+
+/** The host's own lines that a start has taken out of /etc/hosts, and that the stop puts back. */
+export function hiddenLines(): readonly string[] {
+  return recordedHosts()?.hidden ?? [];
+}
+
+/** Replaces lines in /etc/hosts, and in the record, so that the stop does not bring the old ones back. */
+export async function replaceHostsLines(replacements: ReadonlyMap<string, string>): Promise<void> {
+  const replaced = (lines: readonly string[]) => lines.map((line) => replacements.get(line) ?? line);
+  const record = recordedHosts();
+  if (record) {
+    const { lines, hidden, restored } = record;
+    await writeJsonFile(hostsRecord, {
+      ...record,
+      lines: replaced(lines),
+      hidden: hidden && replaced(hidden),
+      restored: restored && replaced(restored),
+    });
+  }
+  await editLatin1(hostsFile, (text) => text && replaced(text.split('\n')).join('\n'));
 }
 
 /** Removes and appends lines, without a record. */
@@ -187,10 +217,17 @@ export async function removeSavedLines(saved?: readonly string[]): Promise<void>
   removeTemporaryFile(hostsRecord);
   const recorded = recordedHosts();
   if (recorded === undefined) return editLatin1(hostsFile, withoutRestored);
-  const record = withoutRewrittenLines(withoutEditedLines(afterMakehosts(recorded)));
+  const record = withoutVirtualEntries(withoutRewrittenLines(withoutEditedLines(afterMakehosts(recorded))));
   const text = repairedText(recorded) ?? hostsMinusRestored(recorded);
-  await editLatin1(hostsFile, () => withoutNodeLines(text, record, saved && lineMatcher(saved)));
+  const own = withoutNodeLines(text, record, saved && lineMatcher(saved));
+  // A restored line may have been the only entry of a virtual address that is still here.
+  await editLatin1(hostsFile, () => virtualEntries().reduce((made, entry) => entry.edited(made), own));
   rmSync(hostsRecord, { force: true });
+}
+
+/** A line that a start has taken out of xcat-vip's block must not return, because its address and the block may be gone. */
+function withoutVirtualEntries(record: HostsRecord): HostsRecord {
+  return { ...record, lines: withoutNameEdits(record.lines.join('\n')).split('\n') };
 }
 
 /** A line that a start has taken out of a marked block must not return if the block's tool has since written another one for its name. */
@@ -250,7 +287,7 @@ function recordedHosts(): HostsRecord | undefined {
 
 /**
  * Returns the hosts text without the lines of makehosts, and puts back the lines of `before` that they replaced. Other changes made in the
- * meantime are kept. A line that is not in `made` is removed only if it looks generated, stands in no marked block, and passes `isSafe`.
+ * meantime are kept, and so is any line in a marked block. One that is not in `made` goes only if it looks generated and passes `isSafe`.
  */
 export function withoutNodeLines(
   text: string,
@@ -262,8 +299,8 @@ export function withoutNodeLines(
   const isMade = lineMatcher(made);
   const lines = text.split('\n');
   const isInBlock = lineMatcher(linesInSiteBlocks(lines));
-  const isNodeLine = (line: string) => isMade(line) || (looksGenerated(line) && !isInBlock(line) && isSafe(line));
-  const going = lines.filter((line) => !isOriginal(line) && isNodeLine(line));
+  const isNodeLine = (line: string) => isMade(line) || (looksGenerated(line) && isSafe(line));
+  const going = lines.filter((line) => !isOriginal(line) && !isInBlock(line) && isNodeLine(line));
   const isHidden = hidden ? lineMatcher(hidden) : (line: string) => looksGenerated(line) || namesNode(line);
   const taken = new Set(going.flatMap((line) => [addressOf(line), ...namesInLine(line)]));
   const wasReplaced = (line: string) =>

@@ -1,11 +1,20 @@
 import { withNamesLock } from '../../host/names/hostname';
 import { hostsFile } from '../../host/names/hosts-file';
-import { lineMatcher } from '../../host/names/line-edits';
+import { lineMatcher, withoutCr } from '../../host/names/line-edits';
 import { linesInSiteBlocks } from '../../host/names/site-blocks';
 import type { Deadline } from '../../ocf/deadline';
 import { definedNodes, type SiteTable } from '../../xcat/client';
-import { dropRestoredLines, readHostsFile, readHostsWhenQuiet, startResult } from './hosts-entries';
-import { type Entry, linesOf, type Mapping, MappingSet, mappingsOf, parseEntries, quoteLines } from './hosts-mappings';
+import { readHostsFile, readHostsWhenQuiet, reduceRestoredLines, startResult } from './hosts-entries';
+import {
+  type Entry,
+  filterNames,
+  linesOf,
+  type Mapping,
+  MappingSet,
+  mappingsOf,
+  parseEntries,
+  quoteLines,
+} from './hosts-mappings';
 import { looksGenerated } from './makehosts-lines';
 
 /*
@@ -23,25 +32,33 @@ export async function dropSupersededLines(
   say: (line: string) => void,
 ): Promise<void> {
   const text = readHostsFile();
-  const lines = await findSupersededLines(text, site, deadline);
+  const remainders = await findSupersededLines(text, site, deadline);
   // A further change starts xcatha-carry again.
-  if (lines.length === 0 || (await readHostsWhenQuiet(quietMs, deadline)) !== text) return;
-  await withNamesLock(deadline, () => dropRestoredLines(lines));
-  say(`removed restored lines from ${hostsFile}, because a marked block now has their names: ${quoteLines(lines)}`);
+  if (remainders.size === 0 || (await readHostsWhenQuiet(quietMs, deadline)) !== text) return;
+  await withNamesLock(deadline, () => reduceRestoredLines(remainders));
+  const lines = quoteLines([...remainders.keys()]);
+  say(`removed or shortened restored lines in ${hostsFile}, because a marked block now has their names: ${lines}`);
 }
 
 /**
- * Returns the restored lines that a marked block repeats, or whose first name it gives another address. A name that had several addresses
- * at the start keeps those that were in no block here, unless it is a node of xCAT.
+ * Returns the restored lines that a marked block repeats or replaces, each with what remains of it. A line is replaced if a tool has, since
+ * the start, given another address to its first name, or to a name that it took over from a block. It loses only the names that the blocks
+ * contradict. A name that had several addresses at the start keeps those that were in no block here.
  */
-async function findSupersededLines(text: string, { domain }: SiteTable, deadline: Deadline): Promise<string[]> {
+async function findSupersededLines(
+  text: string,
+  { domain }: SiteTable,
+  deadline: Deadline,
+): Promise<Map<string, string[]>> {
+  const remainders = new Map<string, string[]>();
   const inBlocks = parseEntries(linesInSiteBlocks(text.split('\n')));
-  if (inBlocks.length === 0) return [];
-  const { restored, own, hiddenFromBlocks } = startResult();
-  const candidates = parseEntries(restored);
+  if (inBlocks.length === 0) return remainders;
+  const { restored, remaining, own, formerBlocks } = startResult();
+  const candidates = parseEntries(remaining.map(withoutCr));
 
   const written = MappingSet.of(inBlocks);
-  const repeated = candidates.filter((entry) => mappingsOf(entry).every((mapping) => written.has(mapping)));
+  const isRepeated = (entry: Entry) => mappingsOf(entry).every((mapping) => written.has(mapping));
+  for (const { line } of candidates.filter(isRepeated)) remainders.set(line, []);
 
   // makedns makes the same record of a name with and without the site's domain.
   const suffix = `.${domain?.toLowerCase()}`;
@@ -49,22 +66,36 @@ async function findSupersededLines(text: string, { domain }: SiteTable, deadline
     name: name.endsWith(suffix) ? name.slice(0, -suffix.length) : name,
     address,
   });
-  const shortForms = (entries: readonly Entry[]) => new MappingSet(entries.flatMap(mappingsOf).map(shorten));
-  const subjectOf = ({ names: [name = ''], address }: Entry) => shorten({ name, address });
-  const writtenShort = shortForms(inBlocks);
-  const contradicted = candidates.filter((entry) => writtenShort.contradicts(subjectOf(entry)));
-  if (contradicted.length === 0) return linesOf(repeated);
+  const shortMappings = (entry: Entry) => mappingsOf(entry).map(shorten);
+  const shortForms = (entries: readonly Entry[]) => new MappingSet(entries.flatMap(shortMappings));
+  const isOwn = lineMatcher(own);
+  const current = shortForms(inBlocks);
+  const sinceStart = shortForms(inBlocks.filter(({ line }) => !isOwn(line)));
+  const isContradicted = (mapping: Mapping) => sinceStart.contradicts(mapping) && !current.has(mapping);
+  const contradicted = candidates.filter((entry) => shortMappings(entry).some(isContradicted));
+  if (contradicted.length === 0) return remainders;
 
-  const atStart = shortForms(candidates.concat(parseEntries(own)));
-  const ofBlocks = shortForms(parseEntries(hiddenFromBlocks));
-  const isReplaced = (subject: Mapping) => ofBlocks.has(subject) || !atStart.hasSeveralAddresses(subject);
-  const changed = contradicted.filter((entry) => isReplaced(subjectOf(entry)));
+  const atStart = shortForms(parseEntries(restored.concat(own)));
+  const former = shortForms(parseEntries(formerBlocks));
+  const isReplaced = (mapping: Mapping, at: number) =>
+    isContradicted(mapping) && (former.has(mapping) || (at === 0 && !atStart.hasSeveralAddresses(mapping)));
+  const replaced = contradicted.filter((entry) => shortMappings(entry).some(isReplaced));
+
   // Releases up to 0.7.0 took the lines of nodes out of their blocks, which left such a node with its old and its new address.
-  const isChanged = lineMatcher(linesOf(changed));
-  const doubtful = contradicted.filter(({ line }) => !isChanged(line) && !looksGenerated(line));
+  const subjectOf = ({ names: [name = ''], address }: Entry) => shorten({ name, address });
+  const isNewInBlocks = (mapping: Mapping) => isContradicted(mapping) && former.addressFor(mapping) === undefined;
+  const isSettled = lineMatcher(linesOf(replaced));
+  const doubtful = contradicted.filter(
+    (entry) => !isSettled(entry.line) && !looksGenerated(entry.line) && isNewInBlocks(subjectOf(entry)),
+  );
   const nodeNames = new Set(
     doubtful.length > 0 ? (await definedNodes(deadline)).map((node) => node.toLowerCase()) : [],
   );
   const ofNodes = doubtful.filter((entry) => nodeNames.has(subjectOf(entry).name));
-  return linesOf([...repeated, ...changed, ...ofNodes]);
+
+  for (const entry of replaced.concat(ofNodes)) {
+    const rest = filterNames([entry], (mapping) => !isContradicted(shorten(mapping)));
+    remainders.set(entry.line, linesOf(rest.filter((one) => !isRepeated(one))));
+  }
+  return remainders;
 }

@@ -1,7 +1,8 @@
 import { anyList, anyObject, ifValid } from '../../host/files/json';
 import { textLines } from '../../host/files/text-file';
 import { isAcceptedByMakedns } from '../../host/names/hosts-file';
-import { appendLines, removeLines } from '../../host/names/line-edits';
+import { appendLines, lineMatcher, removeLines } from '../../host/names/line-edits';
+import { linesInSiteBlocks } from '../../host/names/site-blocks';
 import { canonicalIp } from '../../host/network/ip-address';
 import type { SiteTable } from '../../xcat/client';
 import { vipState } from '../vip/state';
@@ -28,7 +29,7 @@ interface AliasRecord {
 
 interface SavedAliases {
   readonly names: readonly string[];
-  /** The active host, if it was given these names. Only there does a missing name mean that somebody has removed it. */
+  /** The `holderOf` the address, if it has had all these names. Only for it does a missing name mean that somebody has removed it. */
   readonly givenTo?: string | undefined;
 }
 
@@ -58,8 +59,11 @@ export async function aliasEdit(
     const saved = addresses[keyOf(address, site)]?.names;
     const isRemoved = (name: string) => isAlias(name) && removed.includes(name) && saved?.includes(name) === false;
     const kept = present.filter((name) => !isRemoved(name));
-    const wanted = [...new Set([...kept.filter((name) => !isAlias(name)), ...(saved ?? []).filter(isAlias), ...kept])];
-    if (serves(own, wanted, isAlias)) continue;
+    // The first name is the canonical one, which `hostname -f` prints.
+    const leading = kept.filter((name, at) => at === 0 || !isAlias(name));
+    const wanted = [...new Set([...leading, ...(saved ?? []).filter(isAlias), ...kept])];
+    // A tool could no longer change the names that a combined line has taken from its block.
+    if (haveExactly(own, wanted) && (areAliasesInDns(own, isAlias) || isAnyInBlock(own, ownText))) continue;
     hidden.push(...linesOf(own));
     const groups = [wanted.filter(isAcceptedByMakedns), wanted.filter((name) => !isAcceptedByMakedns(name))];
     restored.push(...groups.flatMap((names) => (names.length > 0 ? `${address} ${names.join(' ')}` : [])));
@@ -72,12 +76,19 @@ export function withAliases(text: string, { hidden, restored }: AliasEdit): stri
   return appendLines(removeLines(text, hidden), restored);
 }
 
-/** Whether an address's entries have exactly the `wanted` names, with the aliases on the line that makedns reads. */
-function serves(entries: readonly Entry[], wanted: readonly string[], isAlias: (name: string) => boolean): boolean {
+function haveExactly(entries: readonly Entry[], wanted: readonly string[]): boolean {
   const names = namesOf(entries);
-  if (names.length !== wanted.length || !wanted.every((name) => names.includes(name))) return false;
+  return names.length === wanted.length && wanted.every((name) => names.includes(name));
+}
+
+/** Whether an address's aliases are on the line that makedns reads. */
+function areAliasesInDns(entries: readonly Entry[], isAlias: (name: string) => boolean): boolean {
   const inDns = entries.findLast((entry) => entry.names.every(isAcceptedByMakedns))?.names ?? [];
-  return wanted.every((name) => !isAlias(name) || !isAcceptedByMakedns(name) || inDns.includes(name));
+  return namesOf(entries).every((name) => !isAlias(name) || !isAcceptedByMakedns(name) || inDns.includes(name));
+}
+
+function isAnyInBlock(entries: readonly Entry[], text: string): boolean {
+  return linesOf(entries).some(lineMatcher(linesInSiteBlocks(textLines(text))));
 }
 
 /** Saves the aliases in a hosts text. `isStart`: it has just been given the saved ones. @throws Failure `storage-*`. */
@@ -90,11 +101,8 @@ export async function saveAliases(
   const record = await readRecord(savedState);
   const isAlias = aliasMatcher(site);
   const removed = new Set(record.removed);
-  const addresses: Record<string, SavedAliases> = {};
   // A further address may start after the services, and stop before them.
-  for (const [key, saved] of Object.entries(record.addresses))
-    addresses[key] = isStart ? { names: saved.names } : saved;
-
+  const addresses = { ...record.addresses };
   for (const address of virtualAddresses(site)) {
     const entries = entriesFor(address, text);
     // The file has just been overwritten, or the address is being changed.
@@ -103,8 +111,9 @@ export async function saveAliases(
     const saved = record.addresses[key];
     const names = namesOf(entries).filter(isAlias);
     const missing = (saved?.names ?? []).filter((name) => isAlias(name) && !names.includes(name));
-    if (isStart || saved === undefined || saved.givenTo === thisHost()) {
-      addresses[key] = { names, givenTo: thisHost() };
+    const holder = holderOf(address);
+    if (isStart || missing.length === 0 || saved?.givenTo === holder) {
+      addresses[key] = { names, givenTo: holder };
       for (const name of missing) removed.add(name);
     } else {
       addresses[key] = { names: [...names, ...missing] };
@@ -146,6 +155,12 @@ async function readRecord(savedState: SavedState | undefined): Promise<AliasReco
 
 function virtualAddresses({ master }: SiteTable): string[] {
   return [...new Set([master, ...vipState.all().map(({ address }) => canonicalIp(address.ip))])];
+}
+
+/** Identifies this host and its start of the address. After a restart, xcat-vip enters the address's line without the aliases. */
+function holderOf(address: string): string {
+  const state = vipState.all().find((one) => canonicalIp(one.address.ip) === address);
+  return `${thisHost()} ${state?.startedAt ?? 0}`;
 }
 
 function keyOf(address: string, { master }: SiteTable): string {

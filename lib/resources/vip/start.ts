@@ -51,6 +51,7 @@ export async function planAddress(ip: string, options: Options, context: ActionC
     entry: options.hosts_entry,
     nameserver: options.set_nameserver,
     holdMs: options.hold_time,
+    startedAt: uptimeSeconds(),
   };
   vipState.remember(context.instance, state);
   return { state, held };

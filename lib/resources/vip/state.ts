@@ -1,5 +1,5 @@
 import { anyObject } from '../../host/files/json';
-import { shortName } from '../../host/names/hosts-file';
+import { hostsFile, shortName } from '../../host/names/hosts-file';
 import { type NameSetting, nameSettings } from '../../host/names/name-service';
 import { resolvFile } from '../../host/names/resolver';
 import type { NicAddress } from '../../host/network/addresses';
@@ -14,6 +14,8 @@ export interface VipState {
   readonly hostname: string | undefined;
   /** Its name in /etc/hosts, where it sets no host name. */
   readonly entry?: string | undefined;
+  /** When the address was started, in seconds after boot. Releases up to 0.7.0 do not record it. */
+  readonly startedAt?: number;
   /** When the start checked the network for a conflict, in seconds after boot. */
   readonly askedAt?: number;
   /** Whether the address is a name server of this node. */
@@ -36,6 +38,14 @@ export function vipNameSettings({ address, hostname, entry, nameserver = true }:
   const isTaken = name !== undefined && vipHostnames(before).map(shortName).includes(shortName(name));
   const isFirstServer = before.every((other) => other.nameserver === false);
   return nameSettings(address.ip, isTaken ? undefined : name, nameserver && isFirstServer);
+}
+
+/** The entries that the started addresses need in /etc/hosts. */
+export function virtualEntries(): NameSetting[] {
+  return vipState
+    .all()
+    .flatMap(vipNameSettings)
+    .filter(({ where }) => where === hostsFile);
 }
 
 /** Whether /etc/resolv.conf is to list the address. */

@@ -1,8 +1,12 @@
+import { writeFileSync } from 'node:fs';
 import { type Test, test } from 'tap';
+import { agent as vip } from '../../../agents/xcat-vip';
+import { hostsEntryStep } from '../../../lib/commands/setup/steps/address-change';
 import { conflictsOnActive } from '../../../lib/resources/saved-state/hosts-conflicts';
 import { removeSavedLines } from '../../../lib/resources/saved-state/hosts-entries';
 import { restoreHostsEntries, saveInitialHostsEntries } from '../../../lib/resources/saved-state/saved-hosts';
 import { vipState } from '../../../lib/resources/vip/state';
+import { sampleContext } from '../setup/samples';
 import { base, cn1, edit, pair, read, site, withNodes } from './hosts-pair';
 
 // Aliases on the line of a virtual address. makedns reads only the last line of an address, so a test expects exactly one.
@@ -147,4 +151,111 @@ test('after a removal, the host that keeps xCAT has the aliases', async (t) => {
   const { move, remove } = await pairWithAddress(t, fileWith(`${virtual} repo`));
   await move().then(remove);
   t.strictSame(linesOf(), [`${virtual} repo`]);
+});
+
+test('the combined line keeps the canonical name, although that is in another domain', async (t) => {
+  const own = '10.0.0.100 xcatmn.example.org xcatmn';
+  const { move } = await pairWithAddress(t, fileWith(`${own} repo`), fileWith(own));
+  await move();
+  t.strictSame(linesOf(), [`${own} repo`]);
+});
+
+for (const isUndone of [false, true]) {
+  test(`a change of the address reaches the line that a start has hidden${isUndone ? ', and so does its undo' : ''}`, async (t) => {
+    const right = fileWith(`${virtual} old`);
+    const { move, stop } = await pairWithAddress(t, right, right);
+    setAliases('repo');
+    await move();
+    const former = { ip: site.master, hostname: 'xcatmn' };
+    const context = sampleContext('', { former, ip: '10.0.0.200', hostname: 'xcatmn' });
+    let memo: Record<string, string> = {};
+    const note = async (lines: Record<string, string>) => {
+      memo = lines;
+    };
+    await hostsEntryStep.run({ context, note } as Parameters<typeof hostsEntryStep.run>[0]);
+    if (isUndone) await hostsEntryStep.undo?.({ memo } as Parameters<NonNullable<typeof hostsEntryStep.undo>>[0]);
+    vipState.forget('xcat-vip');
+    await stop();
+    t.equal(read(), isUndone ? right : right.replace('10.0.0.100', '10.0.0.200'));
+  });
+}
+
+const entered = { main: '10.0.0.100 xcatmn', bmc: '10.0.0.101 xcatmn-bmc', ib: '10.0.0.102 xcatmn-ib' };
+const withoutAddresses = withNodes(base, [cn1]);
+
+/** A pair whose addresses have no line but the one that xcat-vip enters. `run` starts or stops them in the given order. */
+async function pairWithEnteredLines(t: Test) {
+  const hosts = await pair(t, withoutAddresses, withoutAddresses);
+  let uptime = 1000;
+  const run = async (action: 'start' | 'stop', ...resources: (keyof typeof entered)[]) => {
+    for (const resource of resources) {
+      const [ip = '', name = ''] = entered[resource].split(' ');
+      const parameters = { ip, hosts_entry: name, set_hostname: 'false', set_nameserver: 'false' };
+      writeFileSync('/proc/uptime', `${++uptime}.00 900.00\n`);
+      t.equal((await hosts.host.run(vip, action, parameters, 0, resource)).code, 0);
+    }
+  };
+  /** A further address is outside the group, so it may stop before the services. */
+  const move = async () => {
+    await run('stop', 'bmc');
+    await hosts.stop();
+    await run('stop', 'main');
+    hosts.switchHost();
+    await run('start', 'main', 'bmc');
+    await hosts.start();
+  };
+  const setLine = async (resource: keyof typeof entered, aliases: string) => {
+    edit((text) => text.replace(new RegExp(`^${entered[resource]}.*`, 'm'), `${entered[resource]} ${aliases}`.trim()));
+    await hosts.save();
+  };
+  await run('start', 'main', 'bmc');
+  return { ...hosts, run, move, setLine };
+}
+
+test("an alias in xcat-vip's block survives the start and stop of another address", async (t) => {
+  const { run, save, move, setLine } = await pairWithEnteredLines(t);
+  await setLine('main', 'ntp');
+  await setLine('bmc', 'repo');
+  for (const step of [() => run('start', 'ib'), () => run('stop', 'ib'), move]) {
+    await step().then(save);
+    t.strictSame([linesOf(), linesOf('10.0.0.101')], [[`${entered.main} ntp`], [`${entered.bmc} repo`]]);
+  }
+});
+
+test("an alias in xcat-vip's block can be removed, but a restart of its address does not remove it", async (t) => {
+  const { run, save, move, setLine } = await pairWithEnteredLines(t);
+  await setLine('main', 'ntp');
+  await setLine('main', '');
+  await setLine('bmc', 'repo');
+  await run('stop', 'bmc').then(() => run('start', 'bmc'));
+  await save().then(move);
+  t.strictSame([linesOf(), linesOf('10.0.0.101')], [[entered.main], [`${entered.bmc} repo`]]);
+});
+
+test("a line that a start has taken out of xcat-vip's block does not stay on the passive host", async (t) => {
+  const { move, setLine, disks } = await pairWithEnteredLines(t);
+  await setLine('main', 'ntp');
+  await setLine('bmc', 'repo');
+  await move().then(move);
+  t.strictSame(disks, { left: withoutAddresses, right: withoutAddresses });
+});
+
+test('an address that outlasts the services has its entry again, and one that has stopped has none', async (t) => {
+  const { run, stop, move, setLine } = await pairWithEnteredLines(t);
+  await setLine('main', 'ntp');
+  await setLine('bmc', 'repo');
+  await move();
+  await run('stop', 'bmc').then(stop);
+  t.strictSame([linesOf(), linesOf('10.0.0.101')], [[entered.main], []]);
+  await run('stop', 'main');
+  t.equal(read(), withoutAddresses);
+});
+
+test("the site's line returns although xcat-vip has entered the same one", async (t) => {
+  const { move, setLine, disks } = await pairWithEnteredLines(t);
+  const shadowed = `${withoutAddresses}127.0.1.1 xcatmn\n${entered.main}\n`;
+  disks.right = shadowed;
+  await setLine('main', 'ntp');
+  await move().then(move);
+  t.equal(disks.right, shadowed);
 });

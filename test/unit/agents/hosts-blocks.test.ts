@@ -1,5 +1,6 @@
 import { appendFileSync, utimesSync, writeFileSync } from 'node:fs';
 import { type Test, test } from 'tap';
+import { linesInSiteBlocks } from '../../../lib/host/names/site-blocks';
 import { Deadline } from '../../../lib/ocf/deadline';
 import { recordMakehostsLines } from '../../../lib/resources/saved-state/hosts-entries';
 import { dropSupersededLines } from '../../../lib/resources/saved-state/superseded-lines';
@@ -145,4 +146,80 @@ test('a line outside of a block adds an address to a restored name', async (t) =
   appendFileSync('/etc/hosts', `# start of the new rack\n${newLine}\n`);
   await writeBlock('10.0.0.73 pdu');
   t.strictSame(linesFor('cn9'), [oldLine, newLine]);
+});
+
+for (const markers of [
+  ansible,
+  salt,
+  ['# START managed zone gpu -DO-NOT-EDIT-', '# END managed zone gpu --'],
+  ['# gpu nodes BEGIN', '# gpu nodes END'],
+  ['# BEGIN front-end nodes', '# END front-end nodes'],
+  ['#BEGIN_GPU', '#END_GPU'],
+]) {
+  test(`comments neither end the block below "${markers[0]}" nor begin another`, async (t) => {
+    for (const comment of ['# back-end nodes', '#10.0.0.5 back-end', '# start of rack 2', '# end of rack 1']) {
+      const lines = [oldLine, comment, newLine];
+      const text = `${withBlock(`${comment}\n${base}`, lines, markers)}10.0.0.73 pdu\n`;
+      t.strictSame(linesInSiteBlocks(text.split('\n')), lines, comment);
+    }
+  });
+}
+
+test('a block may contain another one, and may end with the keyword alone', async (t) => {
+  const lines = [oldLine, salt[0], '10.0.0.73 pdu', salt[1], newLine];
+  t.strictSame(linesInSiteBlocks(withBlock(base, lines, ['# BEGIN gpu', '# END']).split('\n')), lines);
+});
+
+test('a line of makehosts stays once the administrator has moved it into a block', async (t) => {
+  const { move, disks } = await pair(t, production);
+  await makehosts([cn9]);
+  const moved = withBlock(production, linesFor('cn9'));
+  edit(() => moved);
+  await move();
+  t.equal(disks.left, moved);
+});
+
+for (const byHand of ['10.1.0.22 cn9 cn9-ib', '10.1.0.22 cn9.cluster cn9-ib']) {
+  test(`"${byHand}" stays beside a block that already had the node`, async (t) => {
+    const left = withBlock(`${production}${byHand}\n`, [oldLine]);
+    const { move, writeBlock } = await managedPair(t, left, withBlock(production, [oldLine]));
+    await move();
+    await dropSupersededLines(site, Deadline.in(60_000), t.fail);
+    t.strictSame(linesFor('cn9'), [byHand, oldLine], 'before the tool has run');
+    for (const line of [oldLine, newLine]) {
+      await writeBlock(line);
+      t.strictSame(linesFor('cn9'), [byHand, line]);
+    }
+  });
+}
+
+test('a block takes over only the names that it has, and the rest of the line still moves', async (t) => {
+  const { move, writeBlock, disks } = await managedPair(t, `${production}10.0.0.72 nas backup\n`, production);
+  await move();
+  await writeBlock('10.0.0.82 nas');
+  t.strictSame(linesFor('(nas|backup)'), ['10.0.0.72 backup', '10.0.0.82 nas']);
+  await move();
+  t.strictSame(linesFor('(nas|backup)').sort(), ['10.0.0.72 backup', '10.0.0.82 nas']);
+  t.equal(disks.right, withBlock(production, ['10.0.0.82 nas']));
+});
+
+const withVirtual = `${production}10.0.0.100 xcatmn.cluster xcatmn\n`;
+const aliases = ['10.0.0.100 repo', '10.0.0.100 ntp'];
+
+test('a start leaves the aliases of the virtual address in a block that is up to date', async (t) => {
+  const file = withBlock(withVirtual, aliases);
+  const { move, writeBlock } = await managedPair(t, file, file);
+  await move();
+  t.equal(read(), file);
+  await writeBlock('10.0.0.9 repo', '10.0.0.100 ntp');
+  t.strictSame(linesFor('repo'), ['10.0.0.9 repo']);
+});
+
+test('a block that was out of date can give an alias of the virtual address to another server', async (t) => {
+  const right = withBlock(withVirtual, ['10.0.0.100 repo']);
+  const { move, writeBlock } = await managedPair(t, withBlock(withVirtual, aliases), right);
+  await move();
+  await writeBlock('10.0.0.9 repo', '10.0.0.100 ntp');
+  t.strictSame(linesFor('repo'), ['10.0.0.9 repo']);
+  t.strictSame(linesFor('xcatmn'), ['10.0.0.100 xcatmn.cluster xcatmn ntp']);
 });

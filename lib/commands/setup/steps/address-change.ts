@@ -30,7 +30,7 @@ import {
 import { writeConfigFiles } from '../../../host/files/config-files';
 import { readLocalFile } from '../../../host/files/local-file';
 import { hostsFile, renameHost } from '../../../host/names/hosts-file';
-import { editLatin1, readLatin1, revertBlock } from '../../../host/names/text-block';
+import { readLatin1, revertBlock } from '../../../host/names/text-block';
 import { nicAddresses } from '../../../host/network/addresses';
 import { sameNetwork } from '../../../host/network/ip-address';
 import { findDuplicateHost } from '../../../host/network/neighbours';
@@ -41,6 +41,7 @@ import { errorText } from '../../../ocf/failure';
 import { noLog } from '../../../ocf/log';
 import { queryCib, waitForIdleCluster } from '../../../pacemaker/access';
 import { provisionerFor } from '../../../resources/database/provisioners';
+import { hiddenLines, replaceHostsLines } from '../../../resources/saved-state/hosts-entries';
 import { readSavedSite, saveSite } from '../../../resources/saved-state/saved-site';
 import { savedStateIn } from '../../../resources/saved-state/saved-state';
 import { reloadConserverIfChanged } from '../../../resources/services/consoles';
@@ -342,28 +343,19 @@ export const hostsEntryStep: Step<Record<string, string>> = {
   async run({ context, memo, note }) {
     const lines = { ...memo, ...renamedLines(context) };
     await note(lines);
-    await replaceHostsLines(Object.entries(lines));
+    await replaceHostsLines(new Map(Object.entries(lines)));
   },
 
-  undo: ({ memo }) => replaceHostsLines(Object.entries(memo).map(([before, after]) => [after, before])),
+  undo: ({ memo }) => replaceHostsLines(new Map(Object.entries(memo).map(([before, after]) => [after, before]))),
 };
 
 function renamedLines({ former, ip, hostname }: SetupContext): Record<string, string> {
   if (!former) return {};
   const lines = (revertBlock(readLatin1(hostsFile), 'xcat-vip') ?? '')
     .split('\n')
+    .concat(hiddenLines())
     .map((line) => [line, renameHost(line, former, { ip, hostname })] as const);
   return Object.fromEntries(lines.filter(([before, after]) => before !== after));
-}
-
-function replaceHostsLines(pairs: readonly [string, string][]): Promise<void> {
-  const replacements = new Map(pairs);
-  return editLatin1(hostsFile, (text) =>
-    text
-      ?.split('\n')
-      .map((line) => replacements.get(line) ?? line)
-      .join('\n'),
-  );
 }
 
 /** The undo of "attributes" would give up on a passive node. Here the new address must stay for as long as the tables name it. */

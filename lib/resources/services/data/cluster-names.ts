@@ -1,12 +1,12 @@
 import { withNamesLock } from '../../../host/names/hostname';
 import { hostsFile, namesInLine, parseHostsLine } from '../../../host/names/hosts-file';
 import { appendLines } from '../../../host/names/line-edits';
-import { applySetting, isApplied, type NameSetting, withoutNameEdits } from '../../../host/names/name-service';
+import { applySetting, isApplied, withoutNameEdits } from '../../../host/names/name-service';
 import { editLatin1, readLatin1 } from '../../../host/names/text-block';
 import type { Deadline } from '../../../ocf/deadline';
 import { wordsOfCluster } from '../../saved-state/cluster-words';
 import { makehostsBackup, readHostsWhenIdle, readHostsWhenQuiet } from '../../saved-state/hosts-entries';
-import { vipNameSettings, vipState, virtualAddressesHere } from '../../vip/state';
+import { virtualAddressesHere, virtualEntries } from '../../vip/state';
 
 // A pair needs entries in /etc/hosts that a single host does not, so whatever regenerates the file does not know them. makedns, for one,
 // stops the name server and then fails if the virtual host name does not resolve. Both functions throw system errors.
@@ -22,13 +22,6 @@ export async function restoreVirtualNames(quietMs: number, deadline: Deadline): 
     const last = entries.pop();
     if (last) await applySetting(last, entries);
   });
-}
-
-function virtualEntries(): NameSetting[] {
-  return vipState
-    .all()
-    .flatMap(vipNameSettings)
-    .filter(({ where }) => where === hostsFile);
 }
 
 /** After makehosts, puts back the lines that it has dropped although the cluster uses them. */
