@@ -41,6 +41,12 @@ function hasTerminal(pid: number): boolean {
   return (statFields(pid)?.[4] ?? '0') !== '0';
 }
 
+/** Whether a process has a terminal, but is not in its foreground process group. */
+export function isInBackground(pid: number): boolean {
+  const fields = statFields(pid);
+  return hasTerminal(pid) && fields?.[2] !== fields?.[5];
+}
+
 /** SIGTSTP, SIGTTIN and SIGTTOU, in a signal mask of /proc/PID/stat. */
 const jobControlSignals = 0x380000;
 

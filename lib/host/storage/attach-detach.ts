@@ -217,7 +217,7 @@ async function unmountImages({ path, source }: SharedPath, deadline: Deadline, s
     say(`unmounting ${mountPoint}: its image ${image} is in the shared data`);
     const unmounted = async () => (await runMountCommand(['umount', mountPoint], deadline)).code === 0;
     if (await unmounted()) continue;
-    await endProcessesUsing(mountPoint, deadline);
+    await endProcessesUsing(mountPoint, { home, deadline });
     await unmounted();
   }
 }
@@ -236,7 +236,7 @@ async function unmount(
 
   let problem = stuckChild(path) ? 'it hangs' : await tryUnmount(attachment, '--recursive', deadline);
   if (problem && isSingleNode) {
-    await endProcessesUsing(path, deadline);
+    await endProcessesUsing(path, { home: mount, deadline });
     if (!stuckChild(path)) problem = await tryUnmount(attachment, '--recursive', deadline);
     // Storage that has stalled would only make the later stop wait again before the node is fenced.
     if (problem && (hasStorageStalled() || !(await isVerifiedLater()))) await requireUnused(path, problem);

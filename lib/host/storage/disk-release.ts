@@ -63,7 +63,7 @@ export async function removeDeviceHolders(
   await diskHolders(disk, search);
 
   const users = survivorsOf(await processesOnDevice(disk.device, deadline));
-  await endProcesses(users, `it uses a file or directory on ${disk.source}`, deadline);
+  await endProcesses(users, `it uses a file or directory on ${disk.source}`, job, search);
 
   for (const { mountPoint } of hostMounts()) say(`unmounting ${mountPoint}: it is a mount of ${disk.source}`);
   await unmountIn([], readMounts(), hostMounts(), job);
@@ -94,10 +94,10 @@ async function removeByForce(holders: readonly Holder[], search: OverlaySearch, 
   if (holders.length === 0) return;
   const { home: disk, deadline, say } = job;
   const users = () => holders.flatMap((holder) => holder.users());
-  await endProcesses(users, `it uses a mount that keeps ${disk.source} in use`, deadline);
+  await endProcesses(users, `it uses a mount that keeps ${disk.source} in use`, job, search);
   const left = await unmountHolders(holders, search, job);
   const members = survivorsOf(left.flatMap(({ pids }) => pids));
-  await endProcesses(members, `it keeps a mount namespace in which ${disk.source} cannot be unmounted`, deadline);
+  await endProcesses(members, `it keeps a mount namespace in which ${disk.source} cannot be unmounted`, job, search);
   for (const { route, mountPoint } of left.flatMap(({ pins }) => pins).reverse()) {
     say(`unmounting ${mountPoint}: it keeps a mount namespace that has ${disk.source} mounted`);
     await runMountCommand(['umount', ...plainly, `.${mountPoint}`], deadline, route);

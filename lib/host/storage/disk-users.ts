@@ -9,25 +9,18 @@ import { loopBackingFile } from './unmounting';
 
 // The processes that keep the shared storage from being unmounted, and that nothing in the cluster stops.
 
-export interface DiskUserSearch {
-  /** Lists them as they are now. It sends no request to the storage. */
-  readonly users: () => number[];
-  /** Whether a process is in a namespace whose mounts of the disk the host's unmount would not reach. */
-  readonly hasOwnMounts: (pid: number) => boolean;
-}
-
-export async function diskUserSearch(disk: Mount): Promise<DiskUserSearch> {
+/** Returns a function that lists them as they are now. It sends no request to the storage. */
+export async function diskUserSearch(disk: Mount): Promise<() => number[]> {
   const isSingleNode = isSingleNodeFileSystem(disk);
   // The attached paths of other storage are unmounted lazily, which disturbs nobody.
   const places = isSingleNode ? hostMountPoints(disk) : [disk.mountPoint];
   const holders = isSingleNode ? await diskHolders(disk, { paths: [], overlays: new Set() }) : [];
-  const users = () => {
+  return () => {
     // The services are left out before the search, because they may have a file open for each compute node.
     const candidates = allProcesses().filter((pid) => !isClusterProcess(pid));
     const inHolders = holders.flatMap((holder) => holder.users()).filter((pid) => candidates.includes(pid));
     return [...new Set([...processesUsing(places, candidates), ...inHolders])];
   };
-  return { users, hasOwnMounts: (pid) => holders.some(({ pids }) => pids.includes(pid)) };
 }
 
 /** Where the host has mounted the disk, a part of it, or an image on it. */

@@ -1,21 +1,24 @@
 import { Deadline, waitUntil } from '../../ocf/deadline';
+import { succeeds } from '../../ocf/failure';
 import { readLocalFile } from '../files/local-file';
 import { processesUsing } from '../programs/process-search';
 import {
+  allProcesses,
   ancestors,
   anyThreadIs,
   cpuAndIo,
+  isInBackground,
   isInteractiveShell,
   isSuspended,
-  procLink,
   programName,
 } from '../programs/processes';
 import { type CommandResult, failureText, run } from '../programs/run';
 import { signalProcesses } from '../programs/signals';
 import { stallTimeoutMs } from '../stall';
-import { isInOurNamespace } from './disk-holders';
+import { diskHolders, isInOurNamespace, type OverlaySearch } from './disk-holders';
 import { isSingleNodeFileSystem, type Mount, mountAt, readMounts } from './mounts';
 import { type NsRoute, namespaceMounts, nonHostNamespaces, nsenterCommand } from './namespaces';
+import { sharedStorage } from './storage';
 import { hasStorageStalled, rememberStuckChild } from './stuck-child';
 import { childrenOf, isMountVisible, mountText, mountTree, outermostMounts } from './submounts';
 
@@ -35,7 +38,7 @@ export type Job = { readonly home: Mount; readonly deadline: Deadline; readonly 
 export const hungLimitMs = 5000;
 /** How long a process may take to end after SIGTERM, apart from the time for which it waits for the storage, ms. */
 const endingMs = 3000;
-/** How long a process has to be blocked without progress to count as waiting for the storage, and not as busy, ms. */
+/** How long a process or the storage has to stand still to count as waiting, and not as busy, ms. */
 const blockedMs = 1000;
 /** How long an ended process has to stay away, ms. It lies between the usual delays of supervisors, 5 s and 10 s. */
 export const respawnWaitMs = 7000;
@@ -43,7 +46,7 @@ export const respawnWaitMs = 7000;
 export const plainly = ['--no-canonicalize', '--internal-only', '--no-mtab'];
 
 let hasWaitedInVain = false;
-/** Until when a supervisor is expected to restart a process with mounts of its own that this action has ended. */
+/** Until when a supervisor is expected to restart a process that this action has ended, and that may have mounted the disk. */
 let restarts = Deadline.in(0);
 
 /** Whether a supervisor may yet restart such a process, and mount the disk for it again. */
@@ -60,7 +63,7 @@ function patience(deadline: Deadline): Deadline {
 }
 
 /** Waits for something that the storage may hold up. */
-export async function waitOnStorage(isOver: () => boolean, deadline: Deadline): Promise<void> {
+export async function waitOnStorage(isOver: () => boolean | Promise<boolean>, deadline: Deadline): Promise<void> {
   if (!(await waitUntil(isOver, patience(deadline)))) hasWaitedInVain = true;
 }
 
@@ -80,10 +83,10 @@ export async function runMountCommand(
 
 /** Unmounts these mounts, and their copies. Failures are only logged: the caller looks at what is left. */
 export async function unmountAll(mounts: readonly Mount[], job: Job): Promise<void> {
-  const { home, deadline, say } = job;
+  const { home, say } = job;
   for (const top of outermostMounts(mounts)) {
     say(`unmounting ${mountText(top)}: it is mounted in the shared data`);
-    if (isSingleNodeFileSystem(home)) await endProcessesUsing(top.mountPoint, deadline);
+    if (isSingleNodeFileSystem(home)) await endProcessesUsing(top.mountPoint, job);
   }
   if (await unmountIn([], readMounts(), mounts, job)) await unmountInNamespaces(mounts, job);
 }
@@ -162,19 +165,18 @@ export function loopBackingFile(device: string): string | undefined {
   return loop === undefined ? undefined : readLocalFile(`/sys/block/${loop}/loop/backing_file`)?.trim();
 }
 
-export function endProcessesUsing(path: string, deadline: Deadline): Promise<void> {
-  return endProcesses(() => processesUsing([path]), `it still uses ${path}`, deadline);
+export function endProcessesUsing(path: string, { home, deadline }: Omit<Job, 'say'>): Promise<void> {
+  // The bind mount of an attached path shows only a part of the disk.
+  const wholeDisk = { ...home, root: '/' };
+  return endProcesses(() => processesUsing([path]), `it still uses ${path}`, { home: wholeDisk, deadline });
 }
 
-/**
- * Ends processes with SIGTERM and then SIGKILL. Spares init, our ancestors and the cluster's daemons. `hasOwnMounts` tells which of them
- * may mount the disk again if a supervisor restarts them.
- */
+/** Ends processes with SIGTERM and then SIGKILL. Spares init, our ancestors and the cluster's daemons. */
 export async function endProcesses(
   find: () => number[],
   reason: string,
-  deadline: Deadline,
-  hasOwnMounts = isInOtherMountNamespace,
+  { home, deadline }: Omit<Job, 'say'>,
+  search: OverlaySearch = { paths: [], overlays: new Set() },
 ): Promise<void> {
   const spared = [1, ...ancestors()];
   const isOfCluster = (pid: number) =>
@@ -182,13 +184,13 @@ export async function endProcesses(
   const left = () => [...new Set(find())].filter((pid) => !spared.includes(pid) && !isOfCluster(pid));
   const found = left();
   if (found.length === 0) return;
-  const mayMountAgain = found.some((pid) => hasOwnMounts(pid));
-  askToEnd(found, reason);
+  const mayMountAgain = await mayHaveMounted(found, home, search);
+  askToEnd(left(), reason);
   const isBlocked = blockedProcessWatch();
   let grace = deadline.within(endingMs);
-  const isGraceOver = () => {
+  const isGraceOver = async () => {
     const pids = left();
-    if (pids.some(isBlocked)) grace = deadline.within(endingMs);
+    if (pids.some(isBlocked) && (await hasPaused(home, deadline))) grace = deadline.within(endingMs);
     return pids.length === 0 || grace.passed();
   };
   await waitOnStorage(isGraceOver, deadline);
@@ -201,10 +203,22 @@ export async function endProcesses(
   if (mayMountAgain) restarts = Deadline.in(respawnWaitMs);
 }
 
-/** An interactive shell ignores SIGTERM, but exits in order on SIGHUP. A suspended process handles neither until it continues. */
+/** Whether one of these processes may have made a mount that outlasts the host's unmount. An overlay of the host may be anybody's. */
+async function mayHaveMounted(processes: readonly number[], disk: Mount, search: OverlaySearch): Promise<boolean> {
+  const holders = isSingleNodeFileSystem(disk) ? await diskHolders(disk, search) : [];
+  return holders.some(({ pids }) => pids.length === 0 || pids.some((pid) => processes.includes(pid)));
+}
+
+/**
+ * An interactive shell ignores SIGTERM, but exits in order on SIGHUP. It passes that on to its jobs, so it gets none if one of them is to
+ * keep running. A suspended process handles neither signal until it continues.
+ */
 function askToEnd(pids: readonly number[], reason: string): void {
+  const otherJobs = allProcesses().filter((pid) => !pids.includes(pid) && isInBackground(pid));
+  const withOtherJobs = otherJobs.flatMap((pid) => ancestors(pid));
+  const shells = pids.filter((pid) => isInteractiveShell(pid) && !withOtherJobs.includes(pid));
   signalProcesses(pids, 'SIGTERM', reason);
-  signalProcesses(pids.filter(isInteractiveShell), 'SIGHUP', reason);
+  signalProcesses(shells, 'SIGHUP', reason);
   signalProcesses(pids.filter(isSuspended), 'SIGCONT', reason);
 }
 
@@ -220,9 +234,15 @@ function blockedProcessWatch(): (pid: number) => boolean {
   };
 }
 
-/** A process that has just ended has none. */
-function isInOtherMountNamespace(pid: number): boolean {
-  return procLink(`${pid}/ns/mnt`) !== undefined && !isInOurNamespace('mnt', pid);
+/** Writes to the storage, and waits for that. Returns whether it was late: a blocked process may wait for other storage. */
+async function hasPaused({ mountPoint }: Mount, deadline: Deadline): Promise<boolean> {
+  // After the host's unmount, a pause cannot be ruled out.
+  if (mountPoint === '') return true;
+  const storage = sharedStorage(mountPoint, patience(deadline));
+  const promptly = Deadline.in(blockedMs);
+  // A frozen file system blocks the first request, and a paused device the second.
+  const write = storage.run(['touch', '-a', '--no-create', mountPoint]).then(() => storage.run(['sync', mountPoint]));
+  return !(await succeeds(write)) || promptly.passed();
 }
 
 export function processNamesText(pids: readonly number[]): string {

@@ -2,14 +2,14 @@ import { ancestors, hasEnded, isOfLogin, programName } from '../../host/programs
 import { pipelinePids } from '../../host/programs/writers';
 import { isInOurNamespace, processesToBeKilled } from '../../host/storage/disk-holders';
 import { diskUserSearch } from '../../host/storage/disk-users';
-import { localOnlyFs, type Mount, readMounts, resolveMount } from '../../host/storage/mounts';
+import { isSingleNodeFileSystem, localOnlyFs, type Mount, readMounts, resolveMount } from '../../host/storage/mounts';
 import { hasStorageStalled } from '../../host/storage/stuck-child';
 import { endProcesses, processNamesText } from '../../host/storage/unmounting';
 import type { ActionContext } from '../../ocf/agent';
 import { Deadline, pollUntil } from '../../ocf/deadline';
 import { printable } from '../../ocf/parameters';
 import { queryCib } from '../../pacemaker/access';
-import type { XmlElement } from '../../pacemaker/cib';
+import { nvpairValues, type XmlElement } from '../../pacemaker/cib';
 import { type PlannedStop, stopsBefore } from '../../pacemaker/planned-stops';
 import { mountersOf } from './disk';
 
@@ -22,39 +22,57 @@ const askAgainMs = 500;
 /** Ends the processes that would delay the unmount of the shared storage, if that is to follow. @throws Failure as queryCib, stopsBefore. */
 export async function endDiskUsers(directory: string, { node, deadline, log }: ActionContext): Promise<void> {
   const disk = sharedMount(directory);
-  if (node === undefined || !disk || hasStorageStalled()) return;
-  const { users, hasOwnMounts } = await diskUserSearch(disk);
+  if (node === undefined || !disk || hasStorageStalled() || !(await mayBeUnmounted(disk, deadline))) return;
+  const users = await diskUserSearch(disk);
   if (users().length === 0) return;
 
-  // The unmount waits for these stops anyway.
-  const siteStops = await pollUntil(
-    () => siteStopsBeforeUnmount(disk, node, deadline),
-    (stops) => !stops?.some(({ isPending }) => isPending),
-    deadline.within(deadline.remaining() / 3),
-    askAgainMs,
-  );
+  const siteStops = await waitForSiteStops(disk, node, deadline);
   if (siteStops === undefined) return;
+  const job = { home: disk, deadline };
   const reason = `it uses ${disk.mountPoint}, which the cluster is about to unmount`;
-  if (siteStops.length === 0) return endProcesses(users, reason, deadline, hasOwnMounts);
+  if (siteStops.length === 0) return endProcesses(users, reason, job);
 
   // Nothing tells which processes a resource has started, but they come from no login.
-  await endProcesses(() => users().filter(isInHostLogin), reason, deadline);
+  await endProcesses(() => users().filter(isInHostLogin), reason, job);
   const spared = processNamesText(users());
   const resources = siteStops.map(({ resource }) => resource).join(', ');
   if (spared) log.info(`${disk.mountPoint} is still used by ${spared}, which the stop of ${resources} may end`);
 }
 
-/** The stops of the site's own resources that have to precede the unmount. Undefined if the storage stays mounted. */
+/** Saves the search of all processes where storage such as NFS is mounted outside the cluster. */
+async function mayBeUnmounted(disk: Mount, deadline: Deadline): Promise<boolean> {
+  return isSingleNodeFileSystem(disk) || (await queryMounters(disk, deadline)).length > 0;
+}
+
+/** Waits while the site's resources are stopping, as the unmount has to. Returns what siteStopsBeforeUnmount says in the end. */
+function waitForSiteStops(disk: Mount, node: string, deadline: Deadline): Promise<PlannedStop[] | undefined> {
+  let idleLooks = 0;
+  const isFinal = (stops: PlannedStop[] | undefined) => {
+    if (!stops?.length) return true;
+    idleLooks = stops.some(({ isPending }) => isPending) ? 0 : idleLooks + 1;
+    // A single look may fall between two stops.
+    return idleLooks > 1;
+  };
+  const look = () => siteStopsBeforeUnmount(disk, node, deadline);
+  return pollUntil(look, isFinal, deadline.within(deadline.remaining() / 3), askAgainMs);
+}
+
+/** The stops of the site's own resources that have to precede the unmount. Undefined if no unmount is planned that would end users. */
 async function siteStopsBeforeUnmount(
   disk: Mount,
   node: string,
   deadline: Deadline,
 ): Promise<PlannedStop[] | undefined> {
   const cib = await queryCib({ deadline });
-  const mounters = mountersOf(disk, cib).flatMap(({ attributes }) => attributes.id ?? []);
+  const forceful = mountersOf(disk, cib).filter((mounter) => !sparesUsers(mounter));
+  const mounters = forceful.flatMap(({ attributes }) => attributes.id ?? []);
   if (mounters.length === 0) return undefined;
   const stops = await stopsBefore(cib, mounters, node, deadline);
   return stops?.filter(({ provider }) => provider !== 'xcat');
+}
+
+function sparesUsers(mounter: XmlElement): boolean {
+  return /^(false|no|off|0)$/i.test(nvpairValues(mounter, 'instance_attributes').force_unmount ?? '');
 }
 
 /** A container may have a terminal of its own. */
@@ -62,16 +80,18 @@ function isInHostLogin(pid: number): boolean {
   return isOfLogin(pid) && isInOurNamespace('mnt', pid);
 }
 
-/** Names the processes that a move away from this node may end, apart from this command and its callers. */
+/** Names the processes that a move away from this node may end. */
 export async function processesEndedByMove(directory: string): Promise<string[]> {
-  const holders = await processesToBeKilled(directory);
+  return [...new Set([...(await diskUserNames(directory)), ...(await processesToBeKilled(directory))])];
+}
+
+/** Names the users of the shared storage if a move unmounts it, apart from this command and its callers. */
+export async function diskUserNames(directory: string): Promise<string[]> {
   const disk = sharedMount(directory);
-  if (!disk) return holders;
-  const search = await diskUserSearch(disk);
-  const users = withoutThisCommand(search.users());
-  const names = users.map((pid) => `${printable(programName(pid))} (${pid})`);
-  if (users.length === 0 || !(await isUnmountedByMove(disk))) return holders;
-  return [...new Set([...names, ...holders])];
+  if (!disk || !(await mayBeUnmounted(disk, Deadline.in(cibQueryMs)))) return [];
+  const users = await diskUserSearch(disk);
+  const names = withoutThisCommand(users()).map((pid) => `${printable(programName(pid))} (${pid})`);
+  return names.length > 0 && (await isUnmountedByMove(disk)) ? names : [];
 }
 
 function withoutThisCommand(pids: readonly number[]): number[] {
@@ -81,10 +101,15 @@ function withoutThisCommand(pids: readonly number[]): number[] {
   return pids.filter((pid) => !callers.has(pid) && !ancestors(pid).includes(process.pid) && !hasEnded(pid));
 }
 
-/** Whether a Filesystem resource mounts the storage on the active node only. False without a cluster, since nothing unmounts it then. */
+/** Whether a Filesystem resource mounts the storage on the active node only. */
 export async function isUnmountedByMove(disk: Mount): Promise<boolean> {
-  const cib = await queryCib({ deadline: Deadline.in(cibQueryMs) }).catch(() => undefined);
-  return cib !== undefined && mountersOf(disk, cib).some((mounter) => !isCloned(mounter));
+  return (await queryMounters(disk, Deadline.in(cibQueryMs))).some((mounter) => !isCloned(mounter));
+}
+
+/** The Filesystem resources that mount the storage. None without a cluster, since nothing unmounts it then. */
+async function queryMounters(disk: Mount, deadline: Deadline): Promise<XmlElement[]> {
+  const cib = await queryCib({ deadline: deadline.within(cibQueryMs) }).catch(() => undefined);
+  return cib ? mountersOf(disk, cib) : [];
 }
 
 function isCloned({ parent }: XmlElement): boolean {

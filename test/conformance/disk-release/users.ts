@@ -1,15 +1,15 @@
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import fs, { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import type { Test } from 'tap';
-import { hasEnded, isSuspended } from '../../../lib/host/programs/processes';
+import { anyThreadIs, hasEnded, isSuspended } from '../../../lib/host/programs/processes';
 import { mayRespawn } from '../../../lib/host/storage/unmounting';
 import { Deadline } from '../../../lib/ocf/deadline';
 import { noLog } from '../../../lib/ocf/log';
 import { endDiskUsers, processesEndedByMove } from '../../../lib/resources/shared-data/disk-users';
 import { waitUntil } from '../../lab/processes';
 import * as host from './host';
-import { install, places, type Step, shared, top } from './host';
+import { install, over, places, type Step, shared, top } from './host';
 import { own, service, started, test } from './support';
 
 // The stop of xcat-shareddata, while processes use the disk that a Filesystem resource mounts. disk-placement.ts has the real scheduler.
@@ -19,14 +19,16 @@ interface Plan {
   /** A resource of the site that has to stop before the unmount. */
   readonly siteStop?: 'pending' | 'later';
   readonly isCloned?: boolean;
+  readonly forceUnmount?: string;
 }
 
 const pendingStop = '<lrm_resource id="site"><lrm_rsc_op operation="stop" op-status="-1"/></lrm_resource>';
 
 /** Installs stand-ins for cibadmin and crm_simulate. */
-function setPlan({ unmounts, siteStop, isCloned }: Plan): void {
-  const directory = `<instance_attributes id="i"><nvpair name="directory" value="${shared}"/></instance_attributes>`;
-  const primitive = `<primitive id="fs" type="Filesystem">${directory}</primitive>`;
+function setPlan({ unmounts, siteStop, isCloned, forceUnmount }: Plan): void {
+  const force = forceUnmount ? `<nvpair name="force_unmount" value="${forceUnmount}"/>` : '';
+  const parameters = `<instance_attributes id="i"><nvpair name="directory" value="${shared}"/>${force}</instance_attributes>`;
+  const primitive = `<primitive id="fs" type="Filesystem">${parameters}</primitive>`;
   const resources = `<resources>${isCloned ? `<clone id="c">${primitive}</clone>` : primitive}</resources>`;
   const history = siteStop === 'pending' ? pendingStop : '';
   const cib = `<cib><configuration>${resources}</configuration><status><node_state uname="mn1">${history}</node_state></status></cib>`;
@@ -48,14 +50,14 @@ async function startScript(script: string): Promise<number> {
 }
 
 /** An interactive bash on a terminal, which saves its history if it exits in order. */
-async function startShell(directory: string): Promise<number> {
+async function startShell(directory: string, firstCommand = 'true'): Promise<number> {
   const pidFile = `${top}/shell.pid`;
   writeFileSync(pidFile, '');
   const words = ['--fork', 'script', '--quiet', '--command', 'exec bash --norc -i', '/dev/null'];
   const env = { PATH: process.env.PATH, HISTFILE: `${top}/history` };
   const terminal = spawn('setsid', words, { cwd: '/', env, stdio: ['pipe', 'ignore', 'ignore'] });
   // Node closes the input when its own child has exited, and script would pass that on as Ctrl-D.
-  spawn('sh', ['-c', 'echo "$0"; exec sleep infinity', `cd ${directory}; echo $$ >${pidFile}`], {
+  spawn('sh', ['-c', 'echo "$0"; exec sleep infinity', `${firstCommand}; cd ${directory}; echo $$ >${pidFile}`], {
     cwd: '/',
     stdio: ['ignore', terminal.stdin, 'ignore'],
   });
@@ -144,7 +146,37 @@ test('a process that ignores SIGTERM is killed although it keeps waiting for its
   t.match(signalLines(log, 'SIGKILL').join(), `(${pid}): it uses ${shared}`);
 });
 
+test('a process that is blocked on something else than the disk is killed without a wait for the storage', async (t) => {
+  setPlan({ unmounts: true });
+  host.sh('mkfifo', `${top}/fifo`);
+  // Until its child has opened the FIFO, the parent is in state D and can be killed, as on a dead NFS mount.
+  const program = `import os; os.posix_spawn("/bin/true", ["true"], {}, file_actions=[(os.POSIX_SPAWN_OPEN, 0, "${top}/fifo", 0, 0)])`;
+  const pid = await startScript(`trap '' TERM; cd ${shared}; ready; exec python3 -c '${program}'`);
+  await waitUntil(() => anyThreadIs(pid, 'D'), 120_000, 'it is blocked');
+  const move = moves(t);
+  // A wait for the storage would last for stall_timeout, 120 s.
+  await t.resolves(waitUntil(() => host.log().includes('sending SIGKILL'), 60_000, 'it is killed'));
+  host.sh('sh', '-c', `: <>${top}/fifo`);
+  await move;
+});
+
+for (const unmounts of [true, false]) {
+  test(`a shell's background job outside the disk outlives ${unmounts ? 'a move' : 'a restart in place'}`, async (t) => {
+    setPlan({ unmounts });
+    const shell = await startShell(install, `sleep infinity & echo $! >${top}/job.pid`);
+    await stops(t);
+    t.strictSame([shell, Number(readFileSync(`${top}/job.pid`, 'utf8'))].map(runs), [false, true]);
+  });
+}
+
+test('a shell whose background job also uses the disk exits in order', async (t) => {
+  setPlan({ unmounts: true, forceUnmount: 'safe' });
+  const shell = await startShell(shared, `cd ${shared}; sleep infinity & true`);
+  t.match(await moves(t), `sending SIGHUP to bash (${shell})`);
+});
+
 for (const [what, prepare] of [
+  ['the Filesystem resource has force_unmount=false', () => setPlan({ unmounts: true, forceUnmount: 'false' })],
   ['the group restarts in place', () => setPlan({ unmounts: false })],
   ['no resource mounts the storage', () => host.setCluster('unordered')],
   ['the cluster does not answer', () => host.setCluster('down')],
@@ -169,6 +201,31 @@ test('the scheduler is not asked if nothing uses the disk', async (t) => {
   setPlan({ unmounts: true });
   await moves(t);
   t.notOk(existsSync(`${top}/asked`));
+});
+
+test('processes are not searched for storage that several nodes may mount, unless a resource mounts it', async (t) => {
+  setPlan({ unmounts: true });
+  for (const directory of [places[0], `${shared}/other`])
+    host.sh('mount', '-t', 'overlay', '-o', over(places[1]), 'overlay', directory);
+  const reads = t.capture(fs, 'readFileSync', fs.readFileSync);
+  const isSearched = async (directory: string) => {
+    await endDiskUsers(directory, { node: 'mn1', deadline: Deadline.in(120_000), log: noLog });
+    await processesEndedByMove(directory);
+    return reads().some(({ args }) => String(args[0]).endsWith('/maps'));
+  };
+  t.notOk(await isSearched(places[0]));
+  t.ok(await isSearched(`${shared}/other`));
+});
+
+test("a look between the stops of two of the site's resources does not end the wait for them", async (t) => {
+  setPlan({ unmounts: true });
+  host.sh('cp', '/usr/local/sbin/cibadmin', '/usr/local/sbin/next');
+  setPlan({ unmounts: true, siteStop: 'later' });
+  // Only the first look finds a stop that has not begun.
+  host.sh('sh', '-c', 'echo cp /usr/local/sbin/next /usr/local/sbin/cibadmin >>/usr/local/sbin/crm_simulate');
+  const daemon = await stubborn(`printf 4294967295 >/proc/self/loginuid; cd ${shared}`);
+  await moves(t);
+  t.notOk(runs(daemon));
 });
 
 test("nothing is ended while a site's resource is stopping, and all that is left afterwards", async (t) => {
@@ -204,4 +261,24 @@ for (const [what, steps, isAwaited] of [
     t.notOk(runs(pid));
     t.equal(mayRespawn(), isAwaited);
   });
+}
+
+for (const unmounts of [true, false]) {
+  for (const [where, directory] of [
+    ['the overlay', places[0]],
+    ['an attached path', install],
+  ]) {
+    const stop = unmounts ? 'a move' : 'a stop with no unmount planned';
+    test(`${stop} sees a supervisor mount an overlay of the host again, for a process in ${where}`, async (t) => {
+      setPlan({ unmounts });
+      host.expectSupervisor();
+      const mount = `mount -t overlay -o ${over(`${shared}/other`)} overlay ${places[0]}`;
+      const job = `${mount}; (cd ${directory}; ready; exec sleep infinity)`;
+      await startScript(`${job}; sleep 2; ${mount}; echo >${top}/restarted`);
+      const log = await stops(t);
+      await waitUntil(() => existsSync(`${top}/restarted`), 120_000, 'the supervisor has mounted it');
+      await host.unmountDisk();
+      t.ok(host.isFree(), 'the disk is free', { log });
+    });
+  }
 }
