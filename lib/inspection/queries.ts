@@ -13,6 +13,7 @@ import { kernelNicName, linkState, splitAlias } from '../host/network/interfaces
 import { autoUpgradedPackages } from '../host/packages';
 import { isInstalled } from '../host/programs/run';
 import { selinuxState } from '../host/selinux';
+import { processesToBeKilled } from '../host/storage/disk-holders';
 import { readMounts } from '../host/storage/mounts';
 import { Journal, lockFile } from '../journal/journal';
 import { lastCopyProgress } from '../journal/removal-progress';
@@ -30,7 +31,7 @@ import { assumedPlatformText } from '../resources/services/assumed-platform';
 import { runningDhcp } from '../resources/services/dhcp/configuration';
 import { activeNodeNics } from '../resources/services/dhcp/node-interfaces';
 import { sshState } from '../resources/services/ssh';
-import { processesEndedByMove } from '../resources/shared-data/disk-users';
+import { diskUserNames } from '../resources/shared-data/disk-users';
 import { dataSetInUse } from '../xcat/attached-data';
 import { certificateFacts } from '../xcat/certificates';
 import { cfglocFile, parseCfgloc, readCfgloc } from '../xcat/cfgloc';
@@ -196,7 +197,8 @@ export function factQueries(deadline: Deadline, request?: SetupOptions) {
     coveredMounts: ofXcat(async (_, directory) =>
       host.coveredMounts((await settings())?.attachments ?? [], directory, deadline),
     ),
-    diskHolders: ofXcat((_, directory) => (directory === undefined ? [] : processesEndedByMove(directory))),
+    diskHolders: ofXcat((_, directory) => (directory === undefined ? [] : processesToBeKilled(directory))),
+    diskUsers: ofXcat((_, directory) => (directory === undefined ? [] : diskUserNames(directory))),
     addresses,
     /** The hardware address of another host that answers for the virtual address; undefined: none. */
     otherHolder: ofSetup(async (own) =>

@@ -133,13 +133,20 @@ export const dataChecks: readonly Check[] = [
       'copy the content into the shared data; then unmount it on both nodes, and remove it from /etc/fstab or disable its mount unit',
     );
   }),
-  check('data-holders', 'no process has to be killed to release the shared disk', (facts) => {
+  check('data-holders', 'no container or overlay keeps the shared disk in use', (facts) => {
     settingsOrSkip(facts);
-    const processes = valueOrSkip(facts.diskHolders);
-    if (processes.length === 0) return ok('only the cluster uses it');
-    return warning(
-      killedProcessesText(processes),
-      'leave the shared data, or end them, before a move; start a container with slave mounts and without a bind of the shared data',
+    const holders = valueOrSkip(facts.diskHolders);
+    if (holders.length > 0) {
+      return warning(
+        killedProcessesText(holders),
+        'end them first, or start them with slave mounts and without a bind of the shared data',
+      );
+    }
+    const users = valueOrSkip(facts.diskUsers);
+    if (users.length === 0) return ok('only the cluster uses it');
+    return ok(
+      killedProcessesText(users),
+      'before a move, let jobs finish and leave the shared data; the cluster stops its own resources',
     );
   }),
   check('data-attachable', 'nothing keeps the paths from being attached here', (facts) => {

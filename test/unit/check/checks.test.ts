@@ -107,6 +107,14 @@ test('data-retired is ok only if the cluster answers', async (t) => {
   t.equal(await stateOf(), 'ok');
 });
 
+test('a process that only works in the shared data is named, and does not change the exit code', async (t) => {
+  const results = checked({ ...(await goodFacts()), diskUsers: { known: ['bash (700)'] } });
+  const result = results.find(({ id }) => id === 'data-holders');
+  t.match(result, { state: 'ok', evidence: /a move may end bash \(700\)/ });
+  t.match(remedyText(result.remedy), 'before a move', 'a recommendation is always shown');
+  t.equal(worstExitCode(results.map(({ state }) => state)), 0);
+});
+
 test('hung storage is reported by storage-answers, and the checks that read it are skipped', async (t) => {
   const results = checked(await passiveFacts({ storage: { why: 'the storage under /shared/xcat hangs' } }));
   t.same(idsOf(results, 'problem'), ['storage-answers']);

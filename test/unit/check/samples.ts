@@ -202,6 +202,7 @@ export async function goodFacts(changes: Partial<CheckFacts> = {}, edits: Edits 
     },
     coveredMounts: { known: [] },
     diskHolders: { known: [] },
+    diskUsers: { known: [] },
     addresses: { known: [own, vip] },
     accounts: { known: { users: { www: 33 }, groups: { www: 33 } } },
     owners: { known: { from: 'mn1', users: [33], groups: [33] } },
