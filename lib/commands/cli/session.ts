@@ -66,8 +66,8 @@ export class Session {
   }
 
   /**
-   * Names the callers that the change may end. The rest of their session may then get SIGTERM, as with logind's KillUserProcesses, and that
-   * must not interrupt the change.
+   * Names the callers that the change may end. The rest of their session may then get SIGTERM, as with logind's KillUserProcesses, so the
+   * first one after their end does not interrupt the change.
    */
   outlive(callers: readonly number[]): void {
     this.endangeredCallers = callers;
@@ -109,12 +109,19 @@ export class Session {
 
   private readonly interrupt = (signal: NodeJS.Signals): void => {
     if (this.interruption?.signal.aborted) return;
-    if (signal === 'SIGTERM' && this.endangeredCallers.some(hasEnded)) return;
-    const text = `${signal}: stopping after the current step has finished or been undone`;
-    this.say(text);
-    this.syslog(text);
+    if (signal === 'SIGTERM' && this.endangeredCallers.some(hasEnded)) {
+      this.endangeredCallers = [];
+      this.announce('SIGTERM: ignored, because the end of the session may have sent it; send it again to interrupt');
+      return;
+    }
+    this.announce(`${signal}: stopping after the current step has finished or been undone`);
     this.interruption?.abort();
   };
+
+  private announce(text: string): void {
+    this.say(text);
+    this.syslog(text);
+  }
 }
 
 async function writeOrDrop(descriptor: number, text: string): Promise<void> {

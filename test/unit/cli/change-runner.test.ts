@@ -67,20 +67,21 @@ for (const signal of ['SIGINT', 'SIGTERM'] as const) {
   });
 }
 
-test('SIGTERM does not interrupt a command whose change has ended its shell, but SIGINT does', async (t) => {
-  const command = start(t, 'driven ended; exit');
-  await command.waitFor('waiting\nwaiting');
-  command.child.kill('SIGKILL');
-  await command.exited;
-  command.signal('SIGTERM');
-  // Signals that are pending together arrive in the order of their numbers.
-  await command.waitFor('got SIGTERM');
-  command.signal('SIGINT');
-  await command.waitFor('SIGINT: stopping', 'syslog');
-  command.release();
-  await command.waitFor('children: 0,0; interrupted: true');
-  t.notMatch(command.syslog(), 'SIGTERM: stopping');
-});
+for (const signal of ['SIGINT', 'SIGTERM'] as const) {
+  test(`a command whose change has ended its shell logs and ignores one SIGTERM, and a further ${signal} interrupts it`, async (t) => {
+    const command = start(t, 'driven ended; exit');
+    await command.waitFor('waiting\nwaiting');
+    command.child.kill('SIGKILL');
+    await command.exited;
+    command.signal('SIGTERM');
+    await command.waitFor('SIGTERM: ignored', 'syslog');
+    t.notMatch(command.syslog(), 'stopping');
+    command.signal(signal);
+    await command.waitFor(`${signal}: stopping`, 'syslog');
+    command.release();
+    await command.waitFor('children: 0,0; interrupted: true');
+  });
+}
 
 for (const words of ['yes', 'json']) {
   test(`a run with --${words} succeeds after its terminal has hung up`, async (t) => {

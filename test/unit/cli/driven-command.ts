@@ -44,7 +44,6 @@ async function command(driver: ChangeRunner): Promise<void> {
   if (words.includes('slow-plan')) await waitUntil(() => existsSync(go), Deadline.in(limitMs));
   // More than any pipe or terminal buffers.
   if (words.includes('flood')) driver.session.stdout.write(`${'x'.repeat(2_000_000)}\n`);
-  if (effect === 'ended') process.on('SIGTERM', () => note('got SIGTERM'));
   await driver.carryOut({
     name: 'the test',
     plan: 'the plan\n',
