@@ -37,12 +37,12 @@ export function mariadb(series: string): ServerUnderTest {
       ['/etc/mysql/conf.d/site.cnf', '[mysqld]\nmax-connections = 1,000'],
     ],
     lackOfHost: ['/etc/mysql/conf.d/site.cnf', '[mysqld]\nplugin_load_add = absent\nabsent = force'],
-    cases: { 'start removes a blank tc.log, and no other': blankCoordinatorLog },
+    cases: { 'start removes a blank or discarded tc.log, and no other': staleCoordinatorLog },
   };
 }
 
-/** Version 11.8 refuses to start with either of these files. Versions 10.5 and 10.11 ignore them. */
-async function blankCoordinatorLog(t: Test, agents: AgentNode, server: ServerUnderTest): Promise<void> {
+/** Version 11.8 refuses to start with any of these files. Versions 10.5 and 10.11 ignore them. */
+async function staleCoordinatorLog(t: Test, agents: AgentNode, server: ServerUnderTest): Promise<void> {
   const { node } = agents;
   const file = `${server.data}/tc.log`;
   const asServer = ['runuser', '-u', 'mysql', '--'];
@@ -50,6 +50,12 @@ async function blankCoordinatorLog(t: Test, agents: AgentNode, server: ServerUnd
   succeeds(t, await call(agents, server, 'start'), 'start');
   succeeds(t, await call(agents, server, 'stop'), 'stop');
   t.notOk(await agents.has(file), 'the blank file is gone');
+
+  await node.run([...asServer, 'truncate', '--size=24K', file]);
+  await node.run(['dd', `of=${file}`, 'conv=notrunc'], { input: 'A\x23\x05\x74\x02' });
+  succeeds(t, await call(agents, server, 'start'), 'start after an interrupted shutdown');
+  succeeds(t, await call(agents, server, 'stop'), 'stop');
+  t.notOk(await agents.has(file), 'the discarded file is gone');
 
   await node.run([...asServer, 'truncate', '--size=24K', file]);
   await node.run(['dd', `of=${file}`, 'seek=1', 'conv=notrunc'], { input: 'a transaction' });

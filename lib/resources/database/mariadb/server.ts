@@ -29,6 +29,9 @@ const programNames = {
   upgrade: ['mariadb-upgrade', 'mysql_upgrade'],
 } as const;
 
+/** At the end of a clean shutdown, the server replaces the first byte of tc.log with "A", and then deletes the file. */
+const discardedLogSignature = 'A\x23\x05\x74';
+
 /** The name that a program has on this node, or its last name if it is not installed. */
 export function mariadbProgram(role: keyof typeof programNames): string {
   return programNames[role].find(isInstalled) ?? programNames[role].at(-1) ?? '';
@@ -85,14 +88,16 @@ export const mariadb: ServerKind = {
   },
 
   /**
-   * A start that is killed, or finds the disk full, can leave the transaction coordinator's log without its header. The server then refuses
-   * to start on either node. A file of zeros records no transaction, so nothing is lost with it.
+   * The server refuses to start, on either node, if the transaction coordinator's log lacks its signature. An interrupted start can leave
+   * a file of zeros, which records no transaction. An interrupted shutdown can leave one that the server was about to delete.
    */
   async removeStaleFiles({ data }, { deadline, log }) {
     const path = join(data, 'tc.log');
     const contents = await sharedStorage(data, deadline).read(path);
-    if (contents === null || /[^\0]/.test(contents)) return;
-    log.info(`${path} is blank (an interrupted start left it): removing it`);
+    if (contents === null) return;
+    const isBlank = !/[^\0]/.test(contents);
+    if (!isBlank && !contents.startsWith(discardedLogSignature)) return;
+    log.info(`removing ${path}, which an interrupted ${isBlank ? 'start' : 'shutdown'} has left`);
     await sharedStorage(data, deadline).remove(path);
   },
 
