@@ -20,6 +20,8 @@ export interface OriginalServerState {
   readonly unit: string;
   /** The listen addresses that an administrator had set, for an engine where the set-up changes them. */
   readonly listens?: string;
+  /** The set-up leaves PostgreSQL's lc_messages unchanged. That of releases up to 0.7.0 did not. */
+  readonly keepsLanguage?: boolean;
 }
 
 /** A file or directory that a database needs. */

@@ -8,13 +8,15 @@ import { machine } from '../agents/machine';
 const virtual = ['10.0.0.100', '10.1.0.100', '10.2.0.100'].map((ip) => ({ ip, prefix: 24 }));
 const limit = () => Deadline.in(600_000);
 const unit = 'postgresql@15-main';
+const autoConf = '/var/lib/postgresql/15/main/postgresql.auto.conf';
 
 /** A PostgreSQL with listen_addresses in postgresql.conf, and perhaps from ALTER SYSTEM. Returns a reader of the value that applies. */
-function postgresql(t: Test, inFile: string, altered?: string): () => string {
-  const autoConf = '/var/lib/postgresql/15/main/postgresql.auto.conf';
+function postgresql(t: Test, inFile: string, altered?: string, statements: string[] = []): () => string {
   const runuser = (_args: readonly string[], input: string) => {
+    statements.push(input);
     const change = /^ALTER SYSTEM (?:RESET listen|SET (listen.*);)/.exec(input);
-    if (change) writeFileSync(autoConf, change[1] ?? '');
+    const others = readFileSync(autoConf, 'utf8').replace(/^listen.*/m, '');
+    if (change) writeFileSync(autoConf, `${others}${change[1] ?? ''}`);
     if (input.includes('pg_file_settings')) return inFile;
     return input.startsWith('SHOW listen') ? (altered ?? inFile) : 'md5';
   };
@@ -66,6 +68,24 @@ test("an administrator's later listen_addresses survives a set-up and a removal"
   await removeSetup();
   t.equal(listeners(), own);
 });
+
+for (const [title, language, original, isReset] of [
+  ['the lc_messages that an earlier release has set', 'C', { unit }, true],
+  ['no lc_messages that the site has set since', 'de_DE.UTF-8', { unit }, false],
+  ['no lc_messages of a pair that this release has set up', 'C', undefined, false],
+] as const) {
+  test(`a removal resets ${title}`, async (t) => {
+    const statements: string[] = [];
+    postgresql(t, 'localhost', undefined, statements);
+    writeFileSync(autoConf, `lc_messages = '${language}'\n`);
+    const wanted = { address: '10.0.0.100', virtual: [], clients: [], password: '' };
+    const before = original ?? (await postgresqlProvisioner.before(limit()));
+    await postgresqlProvisioner.open(wanted, before, limit());
+    t.notMatch(statements.join(), 'lc_messages', 'the set-up leaves it alone');
+    await postgresqlProvisioner.localize(wanted, before, [], limit());
+    t.equal(statements.join().includes('RESET lc_messages'), isReset);
+  });
+}
 
 for (const [before, missing, after] of [
   ['10.0.0.100,10.1.0.1', ['10.1.0.100'], '0.0.0.0'],

@@ -35,7 +35,7 @@ export const postgresqlProvisioner: ServerProvisioner = {
   passwordVariable: 'XCATPGPW',
   plan: ({ address, clients }) => [
     'start PostgreSQL',
-    `add ${address} to listen_addresses; ALTER SYSTEM SET lc_messages = 'C'`,
+    `add ${address} to listen_addresses`,
     `pg_hba.conf: let ${account} in from ${[address, ...clients].join(', ')}`,
     `CREATE ROLE ${account}; CREATE DATABASE ${databaseName} OWNER ${account}`,
   ],
@@ -101,8 +101,6 @@ export const postgresqlProvisioner: ServerProvisioner = {
   },
 
   async open({ address, clients }, { unit }, deadline) {
-    // Exit reasons quote the server, and the monitors of releases up to 0.6.0 understand only English.
-    await runSql("ALTER SYSTEM SET lc_messages = 'C'", deadline);
     await grantAccess([address, ...clients], mark, deadline);
     await restartUnit(unit, deadline);
   },
@@ -143,6 +141,7 @@ export const postgresqlProvisioner: ServerProvisioner = {
   async close(before, _hosts, deadline) {
     await start(before, deadline);
     await listenAt(before.listens, deadline);
+    await restoreLanguage(before, deadline);
     await editHbaRules([mark], [], deadline);
     await restartUnit(before.unit, deadline);
   },
@@ -154,6 +153,7 @@ export const postgresqlProvisioner: ServerProvisioner = {
     // A value that the administrator has extended since the set-up stays.
     if (now.every((one) => ['localhost', ...virtual, ...original].includes(one)))
       await listenAt(original.some((one) => virtual.includes(one)) ? undefined : before.listens, deadline);
+    await restoreLanguage(before, deadline);
     // Red Hat's default for localhost is ident authentication, which fails because xCAT runs as root, not as xcatadm.
     await grantAccess(['127.0.0.1', '::1'], localMark, deadline);
     await restartUnit(before.unit, deadline);
@@ -184,8 +184,14 @@ export async function localServer(deadline: Deadline): Promise<Server> {
 
 async function before(deadline: Deadline): Promise<OriginalServerState> {
   const { unit, data } = await localServer(deadline);
-  const own = /^listen_addresses = '(.*)'/m.exec(readLocalFile(join(data, 'postgresql.auto.conf')) ?? '')?.[1];
-  return { unit, ...(own === undefined ? {} : { listens: own }) };
+  const own = alteredSetting(data, 'listen_addresses');
+  return { unit, keepsLanguage: true, ...(own === undefined ? {} : { listens: own }) };
+}
+
+/** The value that ALTER SYSTEM has given a setting. */
+function alteredSetting(data: string, name: string): string | undefined {
+  const text = readLocalFile(join(data, 'postgresql.auto.conf')) ?? '';
+  return new RegExp(`^${name} = '(.*)'`, 'm').exec(text)?.[1];
 }
 
 async function start({ unit }: OriginalServerState, deadline: Deadline): Promise<void> {
@@ -308,11 +314,17 @@ async function drop(deadline: Deadline): Promise<void> {
   await runSql(`DROP ROLE IF EXISTS ${account}`, deadline);
 }
 
-/** Reverts the settings of `listen` and `open`. If `listens` is undefined, the value in postgresql.conf applies again. */
+/** Reverts the setting of `listen`. If `listens` is undefined, the value in postgresql.conf applies again. */
 async function listenAt(listens: string | undefined, deadline: Deadline): Promise<void> {
   const setting = listens === undefined ? 'RESET listen_addresses' : `SET listen_addresses = '${listens}'`;
-  // One call each: ALTER SYSTEM cannot run in a transaction, which two statements in one call would form.
-  for (const each of [setting, 'RESET lc_messages']) await runSql(`ALTER SYSTEM ${each}`, deadline);
+  await runSql(`ALTER SYSTEM ${setting}`, deadline);
+}
+
+/** Reverts the lc_messages = 'C' that the set-up of releases up to 0.7.0 has set. */
+async function restoreLanguage({ keepsLanguage }: OriginalServerState, deadline: Deadline): Promise<void> {
+  if (keepsLanguage) return;
+  const { data } = await localServer(deadline);
+  if (alteredSetting(data, 'lc_messages') === 'C') await runSql('ALTER SYSTEM RESET lc_messages', deadline);
 }
 
 /** Runs statements as the server's superuser. */
