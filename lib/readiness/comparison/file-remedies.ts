@@ -1,5 +1,6 @@
 import { makeBackupDirectory, type Remedy, remedy, rsyncWithBackup } from '../../findings/remedy';
 import type { Fingerprint } from '../../host/files/fingerprint';
+import { parentDirs } from '../../host/files/paths';
 import { shellWord } from '../../host/programs/shell-word';
 import { isChangedByMasking } from '../../ocf/secrets';
 import { isAccountFile, isOnHostOnlyList } from './compared-paths';
@@ -78,12 +79,26 @@ function copyCommand(name: string, { entry }: Side, to: Side): string {
   const rsync = 'rsync -acR --no-implied-dirs';
   const target = entry?.[2];
   if (!to.entry) {
-    const words = [name, target ?? [], `${to.node}:/`].flat().map(shellWord);
-    return `${rsync} --ignore-existing ${words.join(' ')}`;
+    const paths = [name, target ?? []].flat();
+    const words = [...paths, `${to.node}:/`].map(shellWord);
+    return [...directoryCommands(paths, to), `${rsync} --ignore-existing ${words.join(' ')}`].join(' && ');
   }
   if (target === undefined) return replaceCommand(rsync, name, to);
   if (target === to.entry[2]) return replaceCommand(rsync, target, to);
   return replaceCommand(`${rsync} --copy-links`, name, to);
+}
+
+/**
+ * The command that creates the directories of these files with their mode and owner, unless the host is known to have them. rsync would
+ * either make a new directory readable for all, or change those that exist too.
+ */
+function directoryCommands(paths: readonly string[], { node, sections }: HostListing): string[] {
+  const listed = Object.values(sections).flatMap(({ files, directories }) => Object.keys({ ...files, ...directories }));
+  const exists = (directory: string) => listed.some((path) => `${path}/`.startsWith(`${directory}/`));
+  const missing = [...new Set(paths.flatMap(parentDirs))].filter((directory) => !exists(directory));
+  if (missing.length === 0) return [];
+  const directories = missing.map(shellWord).join(' ');
+  return [`tar -chP --no-recursion ${directories} | ssh ${shellWord(node)} tar -xpP --skip-old-files`];
 }
 
 /** If the contents are equal, rsync changes the mode and owner in place and makes no backup. So those are recorded first. */

@@ -84,6 +84,12 @@ export const harmless: Readonly<Record<string, Readonly<Record<string, readonly 
     'lib/xcat/references/running-nodes.ts': ['cp --parents … $old', 'sed -i --follow-symlinks -E …'],
   },
   'unit/readiness/comparison/file-remedies runs it as printed': {
-    'lib/readiness/comparison/file-remedies.ts': ['rsync -acR', 'rsync -a --ignore-existing', 'mv -v …'],
+    'lib/readiness/comparison/file-remedies.ts': [
+      'rsync -acR',
+      'rsync -a --ignore-existing',
+      'mv -v …',
+      'tar -chP',
+      'tar -xpP --skip-old-files',
+    ],
   },
 };

@@ -17,6 +17,7 @@ const ssh = `#!/bin/sh
 root=$HOSTS/$1
 [ "$1" = "$NODE" ] && root=
 export NODE=$1; shift
+[ "$1" = tar ] && exec "$@" --transform="s|^/|$root/|"
 exec sh -c "$(printf '%s' "$*" | sed -e "s|$HOSTS/top|$root&|g" -e "/^rsync --server/s| /\\$| $root/|")"
 `;
 /** Each host has its own /root. */
@@ -158,6 +159,30 @@ test('a copy that changes only the mode records the former mode and owner, on th
   t.equal(fs.statSync(at('mn2', awkward)).mode & 0o777, 0o644);
   t.match(backups('mn2', 'mode-and-owner').map(textOf), [/\(0600\/.*Uid: .*Gid: /]);
   t.strictSame(backups('mn1', 'mode-and-owner'), []);
+});
+
+test('a copy gives a new directory the mode that it has on the other host', async (t) => {
+  const { at, run, choice } = await pair(t, { keys: 0o750, 'keys/new': 0o700, 'keys/new/key': 'secret' }, {});
+  t.match(await run('mn1', choice(/copy it to mn2/).command), { status: 0, stderr: /^$/ });
+  t.equal(textOf(at('mn2', 'keys/new/key')), 'secret');
+  t.strictSame(
+    ['keys', 'keys/new'].map((name) => fs.statSync(at('mn2', name)).mode & 0o777),
+    [0o750, 0o700],
+  );
+});
+
+test('a copy changes no directory or link that has been created since', async (t) => {
+  const { at, run, choice } = await pair(t, { keys: 0o755, 'keys/new/key': 'secret' }, {});
+  for (const name of ['keys', 'elsewhere']) fs.mkdirSync(at('mn2', name), { mode: 0o700 });
+  fs.symlinkSync('../elsewhere', at('mn2', 'keys/new'));
+  t.match(await run('mn1', choice(/copy it to mn2/).command), { status: 0, stderr: /^$/ });
+  t.equal(fs.statSync(at('mn2', 'keys')).mode & 0o777, 0o700);
+  t.equal(textOf(at('mn2', 'elsewhere/key')), 'secret');
+});
+
+test('a copy into a directory that the other host has is a single rsync', async (t) => {
+  const { choice } = await pair(t, { 'keys/key': 'secret' }, { keys: 0o755 });
+  t.match(choice(/copy it to mn2/).command, /^ *rsync [^&|]*$/);
 });
 
 test('nothing is replaced or removed if the backup directory cannot be created', async (t) => {
