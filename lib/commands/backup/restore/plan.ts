@@ -124,13 +124,12 @@ export function restoreWarnings(context: SetupContext): Message[] {
  * Names the storage options of the backup that a new pair will lack. They are not taken over for another directory or disk, to which they
  * may not apply, and --drbd never is. A registered pair keeps its own storage resources.
  */
-function storageWarnings(saved: OptionTexts, { registered, filesystem, after, directory }: SetupContext): Message[] {
+function storageWarnings(saved: OptionTexts, context: SetupContext): Message[] {
+  const { registered, filesystem, after, directory } = context;
   if (registered || after !== undefined) return [];
   if (filesystem) {
-    if (saved.mountOptions === undefined || filesystem.options !== undefined) return [];
-    return [
-      warning(`not restored: --mount-options ${saved.mountOptions}`, 'give that option if the new storage needs it'),
-    ];
+    const lacking = lackingDiskOptions(saved, context).join(' ');
+    return lacking ? [warning(`not restored: ${lacking}`, 'give whichever of these the new storage needs')] : [];
   }
   const dropped = (['drbd', 'device', 'fstype', 'mountOptions', 'after'] as const)
     .filter((name) => saved[name] !== undefined)
@@ -142,4 +141,15 @@ function storageWarnings(saved: OptionTexts, { registered, filesystem, after, di
       'unless that directory is network storage that both hosts mount themselves, give --device, --drbd or --after',
     ),
   ];
+}
+
+/** The options of the backup that would also apply to the disk of the new pair, and that it does not have. */
+function lackingDiskOptions(saved: OptionTexts, { filesystem, options }: SetupContext): string[] {
+  const { drbdAddresses = [], fstype, mountOptions } = saved;
+  const isDrbd = options.drbd !== undefined;
+  const lacking: string[] = [];
+  if (isDrbd && !options.drbdAddresses?.length) lacking.push(...drbdAddresses.map((one) => `--drbd-address ${one}`));
+  if (isDrbd && fstype !== undefined && fstype !== filesystem?.type) lacking.push(`--fstype ${fstype}`);
+  if (mountOptions !== undefined && filesystem?.options === undefined) lacking.push(`--mount-options ${mountOptions}`);
+  return lacking;
 }

@@ -27,9 +27,13 @@ export interface RestoreTarget {
 export function restoreProblem(target: RestoreTarget): Finding | undefined {
   const { options, cluster, storage, leftovers } = target;
   if (storage.manifest) {
+    const mayStart = registeredParameters(cluster.cib) && !disabledResourceIds(cluster.cib).includes(groupId);
+    const emptying = 'move everything out of that directory, .xcatha too';
     return problem(
       `${options.directory} holds data set ${storage.manifest.set}, and a restore never overwrites data`,
-      remedy`to go back to the backup, stop the management node: ${{ stop: groupId }}; then move everything out of that directory, .xcatha too`,
+      mayStart
+        ? remedy`to go back to the backup, stop the management node: ${{ stop: groupId }}; then ${emptying}`
+        : `to go back to the backup, ${emptying}`,
     );
   }
   const inTheWay = problem(

@@ -110,7 +110,7 @@ test('the options saved in a backup are valid set-up options', async (t) => {
 
 test('a restore onto new hosts warns of the storage options that it does not take from the backup', async (t) => {
   const journal = join(t.testdirName, 'journal');
-  const warningsOf = (saved: object, changes: Partial<DrbdContext> = {}) => {
+  const warningsOf = (saved: object, changes: Partial<DrbdContext> = {}, given = {}) => {
     const backup = {
       options: { directory: '/old', ...saved },
       shares: [],
@@ -118,7 +118,7 @@ test('a restore onto new hosts warns of the storage options that it does not tak
       trees: {},
     };
     const context = sampleContext(journal, {
-      options: { ...options, restore: { ...restore, backup } },
+      options: { ...options, ...given, restore: { ...restore, backup } },
       attachments: [],
       ...changes,
     });
@@ -134,7 +134,14 @@ test('a restore onto new hosts warns of the storage options that it does not tak
   t.match(warningsOf({ drbd: '/dev/sdb' }), /^not restored: --drbd \/dev\/sdb, so/);
   const tuned = { ...disk, mountOptions: 'noatime' };
   t.match(warningsOf(tuned), /--fstype xfs --mount-options noatime, so/);
-  t.match(warningsOf(tuned, { filesystem }), /^not restored: --mount-options noatime\W+give that option/);
+  t.match(warningsOf(tuned, { filesystem }), /^not restored: --mount-options noatime\W+give whichever/);
+  const replicated = { drbd: '/dev/sdb', drbdAddresses: ['mn1=10.9.0.1', 'mn2=10.9.0.2'], fstype: 'xfs' };
+  t.match(
+    warningsOf(replicated, { filesystem: { device: '/dev/drbd0', type: 'ext4' } }, { drbd: '/dev/sdc' }),
+    /^not restored: --drbd-address mn1=10.9.0.1 --drbd-address mn2=10.9.0.2 --fstype xfs\W/,
+  );
+  t.equal(warningsOf(replicated, { filesystem }, replicated), '', 'they are given again');
+  t.equal(warningsOf(replicated, { filesystem: { ...filesystem, type: 'ext4' } }), '', 'the new pair has no DRBD');
 
   t.equal(warningsOf({}), '', 'the pair had no storage resource');
   t.equal(warningsOf(disk, { filesystem }), '', 'the new pair has a device');
