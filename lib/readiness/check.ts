@@ -1,5 +1,4 @@
 import { addHeading, type Finding, mergeFindings, ok, partsOf } from '../findings/finding';
-import type { Remedy } from '../findings/remedy';
 import { NotApplicable, once, type Results, valueIfKnown } from '../inspection/fact';
 import { type Check, check, type FactQueries } from '../inspection/queries';
 import type { Deadline } from '../ocf/deadline';
@@ -33,7 +32,7 @@ export const readinessCheck: Check<Results<FactQueries & ReturnType<typeof verdi
 function verdictFinding(readiness: Readiness, here: string | undefined): Finding {
   const text = readinessText(readiness);
   // The state of the cluster has its own checks.
-  const reasons = readiness.reasons.filter(({ id }) => id !== 'cluster-nodes').map(forReaderOfCheck);
+  const reasons = readiness.reasons.filter(({ id }) => id !== 'cluster-nodes');
   // Both nodes see a difference between them. Any other check looks only at the node on which it runs.
   const isSeenHere = (id = '') => readiness.node === here || comparisons.some((one) => one.id === id);
   const parts = reasons.flatMap(({ id, ...reason }) =>
@@ -43,18 +42,4 @@ function verdictFinding(readiness: Readiness, here: string | undefined): Finding
     return { ...addHeading(text, mergeFindings(...reasons)), severity: 'warning', summary: text, parts };
   const evidence = [text, ...readiness.remarks].join('; ');
   return readiness.state === 'ready' ? ok(evidence) : { severity: 'skipped', evidence };
-}
-
-/** A verdict is written for the log and for `status`, and refers to `check`. It may come from an earlier release, with the same words. */
-function forReaderOfCheck(reason: Finding): Finding {
-  const seeComparison = `the check ${reason.id} gives the commands; if it passes, wait five minutes for the next test`;
-  const reword = (advice: Remedy): Remedy => {
-    if (Array.isArray(advice)) return advice.map(reword);
-    if (typeof advice !== 'string') return advice;
-    return advice
-      .replaceAll('xcatha-setup check gives the commands', seeComparison)
-      .replaceAll('xcatha-setup check on both nodes', 'this command on the other node too');
-  };
-  const withNewAdvice = (one: Finding): Finding => (one.remedy ? { ...one, remedy: reword(one.remedy) } : one);
-  return { ...withNewAdvice(reason), ...(reason.parts && { parts: reason.parts.map(withNewAdvice) }) };
 }

@@ -22,7 +22,7 @@ export const localStateChecks: readonly Check<ComparisonFacts>[] = [
     skipIfSetupUnfinished(facts);
     const comparison = valueOrSkip(facts.comparison);
     const obstacles = obstacleFindings(comparison.own !== undefined, comparison.others);
-    return mergeFindings(timerFinding(comparison.timerRuns), ...obstacles);
+    return mergeFindings(timerFinding(comparison.timerRuns), ...obstacles, ...outdatedScopeFindings(comparison));
   }),
   ...comparisons.map((one) => check<ComparisonFacts>(one.id, one.title, (facts) => compareWithEach(facts, one, false))),
 ];
@@ -32,6 +32,11 @@ function timerFinding(runs: boolean | undefined): Finding {
   return runs
     ? ok(`${compareTimer} runs`)
     : warning(`${compareTimer} does not run`, 'run xcatha-setup again on this node');
+}
+
+function outdatedScopeFindings({ tablesError }: NodeListings): Finding[] {
+  if (tablesError === undefined) return [];
+  return [unknown(`the list of the files to compare may be outdated: ${tablesError}`, 'run this command again')];
 }
 
 /** The comparisons for the readiness test of a passive node. */

@@ -34,6 +34,8 @@ export interface NodeListings {
   readonly own: Listing | undefined;
   readonly others: readonly Peer[];
   readonly timerRuns: boolean | undefined;
+  /** Why the files that xCAT's tables name could not be listed anew, although xcatd has answered other requests. */
+  readonly tablesError?: string | undefined;
 }
 
 export type ComparisonFacts = Facts & Results<ReturnType<typeof comparisonFactQueries>>;
@@ -51,7 +53,11 @@ export function comparisonFactQueries(site: FactQueries, deadline: Deadline) {
     /** What the nodes report of the files and settings that stay on each. */
     comparison: ofSetup(async () => {
       if ((await site.role()) === 'plain' || !isSetUp()) throw new NotApplicable('this node is not set up');
-      return freshComparison(valueIfKnown(await site.cluster()), valueIfKnown(await tables()));
+      const scope = await tables();
+      const listings = await freshComparison(valueIfKnown(await site.cluster()), valueIfKnown(scope));
+      // If xcatd answers nothing, xcatd-answers reports that.
+      const hasFailed = 'why' in scope && scope.applies !== false && 'known' in (await site.tables());
+      return hasFailed ? { ...listings, tablesError: scope.why } : listings;
     }),
   };
 }

@@ -124,6 +124,10 @@ function fromTables(
     : compareSection(pair, section, isMeant);
 }
 
+/** A verdict is shown in the log, by `status`, and by `check` itself. */
+const adviceInVerdict =
+  'xcatha-setup check gives the commands with its own comparison; if that finds no difference, wait five minutes for the next test';
+
 const notAll = 'not all files were compared';
 const gapAdvice = remedy`if this lasts, see ${{ command: 'journalctl -u xcatha-compare' }}; share a large tree with --share, or list it in ${ignoreFile}`;
 
@@ -165,7 +169,7 @@ function filesFinding(
     ...(advice ? [advice] : []),
     ...new Set(differences.flatMap((one) => nonCopyRemedy(pair, one) ?? [])),
     // A verdict is logged, and has to fit into a node attribute.
-    ...(isForTakeover && choices.length > 0 ? ['xcatha-setup check gives the commands'] : withUndoAdvice(choices)),
+    ...(isForTakeover && choices.length > 0 ? [adviceInVerdict] : withUndoAdvice(choices)),
     ignoreAdvice,
   ];
   const found = warning(

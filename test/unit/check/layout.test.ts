@@ -120,19 +120,16 @@ test('the readiness check refers to another check that reports the same fault, i
   t.match(await printedFor(other, 'database-dump', noDump), 'the verdict says so', 'it is about the other node');
 });
 
-test('the readiness check does not advise running check, and keeps all other advice', async (t) => {
-  const differing = mergeFindings(warning('/etc/a differs', ['xcatha-setup check gives the commands', 'or ignore it']));
+test('the readiness check shows all advice of a verdict', async (t) => {
+  const differing = mergeFindings(warning('/etc/a differs', ['copy it', 'or ignore it']));
   const [overdue] = pendingComparisonResult(['no report'], 86_400, 0).reasons;
   for (const [reason, advice] of [
-    [{ ...differing, id: 'nodes-files' }, /the check nodes-files gives the commands; if it passes, wait.*or ignore it/],
-    [overdue, /on the other node too, and see:? journalctl -u xcatha-compare/],
+    [{ ...differing, id: 'nodes-files' }, /copy it.*or ignore it/],
+    [overdue, /on both nodes, and see:? journalctl -u xcatha-compare/],
   ]) {
     const readiness = [{ node: 'mn1', state: 'not-ready', ageSeconds: 12, reasons: [reason], remarks: [] }];
     const result = checked(await goodFacts({ readiness })).find(({ id }) => id === 'nodes-ready');
-    for (const text of [result.advice, unwrapped(describeResults([result], file, 'found'))]) {
-      t.match(text, advice);
-      t.notMatch(text, 'xcatha-setup check');
-    }
+    for (const text of [result.advice, unwrapped(describeResults([result], file, 'found'))]) t.match(text, advice);
   }
 });
 
@@ -180,4 +177,14 @@ test('a timer of unknown state is not reported as stopped, and hides no obstacle
   t.match(await reporting({}), { state: /^(unknown|skipped)$/, evidence: /systemd does not say/ });
   t.match(await reporting({ timerRuns: false }), { state: 'warning', evidence: /does not run/ });
   t.match(await reporting({ own: undefined }), { evidence: /key/ });
+});
+
+test('a comparison that rests on an earlier reading of the tables is not reported as complete', async (t) => {
+  const { comparison } = await goodFacts();
+  const reporting = async (tablesError?: string) => {
+    const facts = await goodFacts({ comparison: { known: { ...comparison.known, tablesError } } });
+    return checked(facts).find(({ id }) => id === 'nodes-reporting');
+  };
+  t.match(await reporting('tabdump routes: no answer'), { severity: 'unknown', evidence: /outdated.*tabdump routes/ });
+  t.match(await reporting(), { severity: 'ok' });
 });
