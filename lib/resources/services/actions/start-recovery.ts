@@ -17,7 +17,14 @@ import {
 } from '../faults/accepted-config';
 import { readConfiguration } from '../faults/configuration';
 import { cacheDiagnosis } from '../faults/diagnosis-cache';
-import { failedNodes, failureOnAllNodes, mayFailOnBoth, recordFailedStart, sharedFault } from '../faults/shared-fault';
+import {
+  failedNodes,
+  failureOnAllNodes,
+  mayFailOnBoth,
+  RejectedConfig,
+  recordFailedStart,
+  sharedFault,
+} from '../faults/shared-fault';
 import type { ServiceInstance } from '../selection';
 import { recordStarted } from '../started-services';
 import { type NonXcatdService, startService } from './start-service';
@@ -54,7 +61,8 @@ export async function startOrFallBack(
     // A start that is still under way has rejected no configuration.
     if (isUnfinishedStart(error)) throw error;
     try {
-      const started = await startOnAccepted(service, errorText(fault ?? error), conditions);
+      const cause = fault instanceof RejectedConfig ? fault.complaint : errorText(fault ?? error);
+      const started = await startOnAccepted(service, cause, conditions);
       if (started) return started;
     } catch (again) {
       context.log.warning(
@@ -88,7 +96,7 @@ async function startOnAccepted(
   const files = await acceptedFilesForNode(service, accepted, site, savedState);
   const { kept, edits } = await backUpEdits(service, files, savedState);
   const paths = Object.keys(edits);
-  const fallback = `${name} runs on its last accepted configuration: ${cause.replace(`${name} is down: `, '')}`;
+  const fallback = `${name} runs on its last accepted configuration: ${cause}`;
   const message = `${fallback}; the edit is kept in ${kept}; delete that to end this notice`;
   log.warning(`trying the last configuration that ${name} accepted; edited files are kept in ${kept}`);
   const earlier = await readEditBackups(name, savedState);

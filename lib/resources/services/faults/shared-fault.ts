@@ -73,7 +73,7 @@ async function configurationFault(
     // If a server has accepted these very files, it is this host that differs.
     if (accepted && !isEdited) return undefined;
     const isMistake = await isEditRejected(checked, current, former, savedState);
-    return isMistake ? rejectedConfig(service, checked.text) : undefined;
+    return isMistake ? new RejectedConfig(service, checked.text) : undefined;
   }
 
   const fault = former && (await interfaceFault(service, problem, current.files, former, savedState));
@@ -90,7 +90,7 @@ async function interfaceFault(
 ): Promise<Failure | undefined> {
   const sign = wrongInterfaces(service, files, former, problem);
   if (sign === undefined || (await namesPeerInterface(sign, savedState))) return undefined;
-  return rejectedConfig(service, sign);
+  return new RejectedConfig(service, sign);
 }
 
 /** Returns a fault if a zone file in the shared data explains a problem of named. */
@@ -172,8 +172,15 @@ function listenSettings(files: FileTexts): string {
   return String(words.join(' ').match(/(listen-on|"interfaces-config")[^}]*|port\W+\d+/g));
 }
 
-function rejectedConfig({ name }: ServiceInstance, cause: string): Failure {
-  return new Failure('config-rejected', `${name} is down: ${cause}`);
+/** A service is down because it rejects its configuration. */
+export class RejectedConfig extends Failure {
+  constructor(
+    { name }: ServiceInstance,
+    /** What the server has objected to. */
+    readonly complaint: string,
+  ) {
+    super('config-rejected', `${name} is down: ${complaint}`);
+  }
 }
 
 export function rejectedZone(cause: string): Failure {

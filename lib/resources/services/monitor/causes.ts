@@ -43,7 +43,7 @@ export async function investigateCause(
   if (!problem) return symptoms;
   const investigation: Investigation = { symptoms, problem, since, expectedState, context };
 
-  if (problem.id === 'site-changed' && (await hasSiteChanged(investigation))) return markChanged(investigation);
+  if (problem.id === 'site-changed' && (await adoptSiteChanges(investigation))) return markChanged(investigation);
   if (hasKnownCause(symptoms)) return symptoms;
 
   const wait = await awaitRestart(investigation);
@@ -53,7 +53,7 @@ export async function investigateCause(
   const fault = wait.fault ?? (await findSharedFault(investigation));
   const wouldFail = isCritical && !fault;
   // The site may have moved the service to other hosts.
-  if (wouldFail && catalogue[name].externalReason && (await hasSiteChanged(investigation)))
+  if (wouldFail && catalogue[name].externalReason && (await adoptSiteChanges(investigation)))
     return markChanged(investigation);
 
   const mayBeStopped = wouldFail && wait.restart === 'none' && problem.id === 'service-down';
@@ -68,8 +68,8 @@ export async function investigateCause(
   return hasComeBack ? markChanged(investigation) : observation;
 }
 
-/** Reads the site table again, and saves it if it has changed. */
-function hasSiteChanged({ expectedState, context }: Investigation): Promise<boolean> {
+/** Reads the site table again, and saves it if it has changed. Returns whether it has. */
+function adoptSiteChanges({ expectedState, context }: Investigation): Promise<boolean> {
   return refreshSiteSettings(expectedState, context).catch(() => false);
 }
 
