@@ -80,6 +80,12 @@ test("the playbook sets up the pair with the inventory's options", async (t) => 
   }
 });
 
+test('the xdsh commands for the running nodes are saved in a form that the shell reads', async (t) => {
+  const commands = (await mn1.readFile('/root/xcatha-remarks.txt')).match(/^xdsh .*/gm) ?? [];
+  const printed = await type(mn1, `xdsh() { echo "$# $1"; }; ${commands.join('; ')}`);
+  t.match(printed, /^(2 all\n){3}$/);
+});
+
 test('a second run changes nothing, and refused options leave the accepted file', async (t) => {
   const before = await filesOf(mn1);
   t.match(await play([mn1, mn2]), { code: 0, output: /mn1 +: ok=\d+ +changed=0 .*\nmn2 +: ok=\d+ +changed=0 / });

@@ -47,6 +47,17 @@
         msg: "{{ (xcat_mn_run.stdout | from_json).remarks }}"
       when: xcat_mn_run is changed and (xcat_mn_run.stdout | from_json).remarks | length > 0
 
+    # Ansible escapes what it shows, so the commands among the remarks cannot be pasted from its output.
+    - name: Save the remarks in /root/xcatha-remarks.txt, from which their commands can be pasted
+      ansible.builtin.copy:
+        content: "{{ (xcat_mn_run.stdout | from_json).remarks | join('\n') }}\n"
+        dest: /root/xcatha-remarks.txt
+        backup: true
+        owner: root
+        group: root
+        mode: "0600"
+      when: xcat_mn_run is changed and (xcat_mn_run.stdout | from_json).remarks | length > 0
+
     - name: Write /etc/xcatha.conf
       ansible.builtin.copy:
         src: "{{ xcat_mn_draft }}"
