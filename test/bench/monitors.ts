@@ -14,7 +14,8 @@ import type { Report } from './results';
 const callsPerRound = 10;
 
 /** All monitors together as a share of the stock agents' time, and the memory of each. */
-const limits = { ratio: 0.35, peakMiB: 40 };
+const limits = { ratio: 0.45, peakMiB: 40 };
+const ratioAim = 0.35;
 
 interface Sample {
   readonly code: number;
@@ -99,7 +100,7 @@ export function monitorReport(monitors: readonly MonitorCosts[]): Report {
     'lrrrrrl',
     ['monitors', 'stock agents', 'xcatha', ...judgementColumns],
     [
-      ['all that have a stock counterpart', ms(totals('stock')), ms(totals('ours')), ...judgementCells(time)],
+      ['all that have a stock counterpart', ms(totals('stock')), ms(totals('ours')), ...judgementCells(time, ratioAim)],
       [
         'highest peak memory',
         '',

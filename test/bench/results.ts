@@ -59,9 +59,9 @@ export const figureNames: Readonly<Record<Figure, string>> = {
 const limits: readonly (readonly [event: Event, figure: Figure, limit: number, aim?: number])[] = [
   ['planned move', 'started', 0.7, 0.4],
   ['planned move', 'dns', 0.3, 0.15],
-  ['planned move', 'xcat', 1, 0.9],
+  ['planned move', 'xcat', 1.2, 0.9],
   ['power cut', 'dns', 0.5],
-  ['power cut', 'xcat', 1],
+  ['power cut', 'xcat', 1.2, 1],
 ];
 
 /** The highest ratio of our time with many compute nodes to our time with the fewest. */

@@ -77,9 +77,12 @@ test('monitors are judged by their total time ratio and by memory, never by abso
       { agent: 'xcat-network', stockName: 'named', ours: costs(times), stock: costs([4000, 4000]) },
       { agent: 'xcat-db', stockName: 'none', ours: costs([900, 900], peakMiB), stock: [] },
     ]);
-  t.match(report([400, 500]), { passed: true, text: '| 5000.0 ms | 950.0 ms | 0.19 | ± 0.01 | ≤ 0.35 | ok |' });
-  t.ok(report([1100, 1500]).passed, 'a miss within the spread');
-  t.notOk(report([1400, 1500]).passed, 'a larger miss');
+  t.match(report([400, 500]), {
+    passed: true,
+    text: '| 5000.0 ms | 950.0 ms | 0.19 | ± 0.01 | ≤ 0.45 (aim 0.35) | ok |',
+  });
+  t.ok(report([1600, 2000]).passed, 'a miss within the spread');
+  t.notOk(report([1900, 2000]).passed, 'a larger miss');
   t.notOk(report([400, 500], 41).passed, 'too much memory');
 });
 
