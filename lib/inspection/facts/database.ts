@@ -52,7 +52,7 @@ export async function queryDatabase(
 }
 
 /**
- * The clients of xCAT's database that have no access to its server, which runs on this node; none with SQLite.
+ * The clients of xCAT's database that have no access to its server on this node, or no address to test that for. None with SQLite.
  * @throws Failure `db-provision`, `storage-*`; as readTable if none was found, but the service nodes could not be listed.
  */
 export async function clientsWithoutAccess(engine: DatabaseEngine, deadline: Deadline) {
@@ -64,7 +64,9 @@ export async function clientsWithoutAccess(engine: DatabaseEngine, deadline: Dea
   const all = clients.flatMap(({ addresses }) => addresses);
   const out = await provision.withoutAccess(all, afterXcatd(deadline));
   if (out.length === 0) requiredValue(services);
-  return clients.filter(({ addresses }) => addresses.some((address) => out.includes(address)));
+  return clients.filter(
+    ({ addresses }) => addresses.length === 0 || addresses.some((address) => out.includes(address)),
+  );
 }
 
 /** Why the server that is installed here cannot work on the shared data; undefined where it can. @throws Failure `storage-*`. */
@@ -99,7 +101,7 @@ export async function findUnsharedFiles(
   return unsharedFiles({ engine, sharedPaths, directory, isLocal: isActive || directory === undefined }, deadline);
 }
 
-interface DatabaseClient {
+export interface DatabaseClient {
   readonly name: string;
   readonly kind: 'node' | 'service';
   /** Empty if its name does not resolve. */

@@ -1,9 +1,10 @@
-import { type Finding, mergeFindings, ok, problem, warning } from '../../findings/finding';
+import { type Finding, mergeFindings, ok, problem, unknown, warning } from '../../findings/finding';
 import { reasonsPage, remedy } from '../../findings/remedy';
 import { sameIp } from '../../host/network/ip-address';
 import { grantCommand } from '../../resources/database/postgresql/schema-privilege';
 import { locationsText } from '../../resources/database/unshared-files';
 import { NotApplicable, valueIfKnown, valueOrSkip } from '../fact';
+import type { DatabaseClient } from '../facts/database';
 import {
   type Check,
   check,
@@ -59,12 +60,11 @@ export const databaseChecks: readonly Check[] = [
     if (settingsOrSkip(facts).database === 'sqlite') throw new NotApplicable('SQLite has no server');
     skipIfPassive(facts);
     if (!valueIfKnown(facts.withoutAccess)) skipWithoutTables(facts);
-    const out = valueOrSkip(facts.withoutAccess);
-    if (out.length === 0) return ok('all have access');
-    const advice = 'run xcatha-setup here again: it gives them access';
-    const found = out.map(({ name, addresses }) => `${name} (${addresses.join(', ')})`).join(', ');
-    const canMove = out.every(({ kind }) => kind === 'service');
-    return (canMove ? warning : problem)(`no access: ${found}`, advice);
+    const clients = valueOrSkip(facts.withoutAccess);
+    if (clients.length === 0) return ok('all have access');
+    const unresolved = clients.filter(({ addresses }) => addresses.length === 0);
+    const refused = clients.filter(({ addresses }) => addresses.length > 0);
+    return mergeFindings(refusedClientsFinding(refused), unresolvedClientsFinding(unresolved));
   }),
   check('database-schema', 'xCAT may create tables in PostgreSQL', (facts) => {
     if (settingsOrSkip(facts).database !== 'postgresql') throw new NotApplicable('xCAT does not use PostgreSQL');
@@ -136,4 +136,17 @@ function failedQueryFinding(why: string, id: string | undefined, facts: Facts): 
   const { evidence, remedy: repair = advice } = exitReasonFinding(why, cluster?.node);
   const isReported = cluster && degradedFindings(facts).some((one) => containsReason(one.evidence, evidence));
   return { ...problem(evidence, repair), ...(isReported && { sameAs: 'group-degraded' }) };
+}
+
+function refusedClientsFinding(clients: readonly DatabaseClient[]): Finding | undefined {
+  if (clients.length === 0) return undefined;
+  const names = clients.map(({ name, addresses }) => `${name} (${addresses.join(', ')})`).join(', ');
+  const canMove = clients.every(({ kind }) => kind === 'service');
+  return (canMove ? warning : problem)(`no access: ${names}`, 'run xcatha-setup here again: it gives them access');
+}
+
+function unresolvedClientsFinding(clients: readonly DatabaseClient[]): Finding | undefined {
+  if (clients.length === 0) return undefined;
+  const names = clients.map(({ name }) => name).join(', ');
+  return unknown(`not tested, because the name does not resolve: ${names}`, 'add it to /etc/hosts, as with makehosts');
 }

@@ -168,3 +168,15 @@ test('without the list of service nodes, nobody says that all have access to the
   t.equal(stateWith({ tables: failed, withoutAccess: { known } }), 'problem');
   t.equal(stateWith({ withoutAccess: failed }), 'unknown');
 });
+
+test('a client whose name does not resolve is not said to have access to the database', async (t) => {
+  const { clientsWithoutAccess } = load(t, 'inspection/facts/database', {
+    'xcat/client': { serviceNodes: async () => ['sn1', 'sn2'] },
+    'host/names/resolver': { resolveHosts: async ([name]) => (name === 'sn1' ? ['10.0.0.51'] : []) },
+    'resources/database/provisioners': { provisionerFor: () => ({ withoutAccess: async () => [] }) },
+  });
+  const withoutAccess = { known: await clientsWithoutAccess('postgresql', Deadline.in(60_000)) };
+  const good = await goodFacts();
+  const facts = { ...good, settings: { ...good.settings, database: 'postgresql' }, withoutAccess };
+  t.match(runCheck(checkById('database-clients').judge, facts), { severity: 'unknown', evidence: /resolve: sn2$/ });
+});
