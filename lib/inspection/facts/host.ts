@@ -30,7 +30,7 @@ import { nextStartProblem } from '../../resources/services/actions/review-config
 import { unfinishedStartProblem } from '../../resources/services/actions/unfinished-start';
 import { unreadableFiles } from '../../resources/services/boot-access';
 import { catalogue } from '../../resources/services/catalogue';
-import { diagnosesOf } from '../../resources/services/faults/diagnosis-cache';
+import { type CachedDiagnosis, diagnosesOf } from '../../resources/services/faults/diagnosis-cache';
 import { serviceProblem, type WatchedService, watchedServices } from '../../resources/services/monitor/processes';
 import { exportsSharedPaths } from '../../resources/services/nfs/service';
 import { isExcluded } from '../../resources/services/required/managed-services';
@@ -40,6 +40,7 @@ import { attachedPaths } from '../../xcat/attached-data';
 import type { DatabaseEngine } from '../../xcat/layout';
 import { unmergedFilesText } from '../../xcat/records/listings';
 import { NotApplicable } from '../fact';
+import { areMonitorsPaused } from '../rules/unmanaged';
 import type { Cluster } from './cluster';
 import { whyPathCannotBeShared } from './local-path';
 import type { Settings } from './settings';
@@ -263,9 +264,13 @@ export async function serviceFacts(cluster?: Cluster): Promise<ServiceState[]> {
   const factsOf = (resource: string, known: StartedState) => {
     const started = { ...known, site: latestSite(known) };
     const isUnmanaged = cluster?.situation.resources.some(({ id, managed }) => id === resource && !managed);
+    const isMonitored = cluster === undefined || !areMonitorsPaused(cluster, resource);
     const services = watchedServices(known).filter(({ name }) => !isExcluded(name, parameters));
     return services.map(async (service) => {
-      const state = await serviceState(service, resource, started, listening, deadline);
+      const diagnosis = diagnosesOf(resource)[service.name] ?? {};
+      // Only a monitor repeats the request that has failed, so nothing would withdraw that result after a repair.
+      const current = isMonitored ? diagnosis : { ...diagnosis, unanswered: undefined };
+      const state = await serviceState(service, current, started, listening, deadline);
       if (!isUnmanaged || state.problem === undefined) return state;
       return { ...state, problem: reasonWhileUnmanaged(state.problem, resource) };
     });
@@ -283,7 +288,7 @@ export async function serviceFacts(cluster?: Cluster): Promise<ServiceState[]> {
 /** Combines what /proc and the service's checker show now with what the monitors have found. */
 async function serviceState(
   service: WatchedService,
-  resource: string,
+  { down, unanswered, refusal, replaced }: CachedDiagnosis,
   started: StartedState,
   listening: ListeningPorts,
   deadline: Deadline,
@@ -292,7 +297,6 @@ async function serviceState(
   // xcatd may also run outside its unit.
   const stillStarting = name === 'xcatd' ? undefined : await unfinishedStartProblem(service, deadline);
   const loss = serviceProblem(service, started, listening) ?? stillStarting;
-  const { down, unanswered, refusal, replaced } = diagnosesOf(resource)[name] ?? {};
   const withProblems = (...problems: readonly ({ readonly message: string } | undefined)[]): ServiceState => {
     const problem = problems.flatMap((one) => one?.message ?? []).join('; ') || undefined;
     return { name, units, problem, ...(replaced && { notice: replaced.message }) };

@@ -4,8 +4,9 @@ import { distinct, type Finding, mergeFindings, ok, problem, warning } from '../
 import { crmMonCommand, type Remedy, reasonsPage, remedy } from '../../findings/remedy';
 import { shellWord } from '../../host/programs/shell-word';
 import { ellipsis, repairCommandPrefix } from '../../ocf/failure';
-import { NotApplicable } from '../fact';
+import { NotApplicable, valueIfKnown } from '../fact';
 import type { Cluster } from '../facts/cluster';
+import type { ServiceState } from '../facts/host';
 import {
   type Check,
   check,
@@ -64,9 +65,19 @@ export function isOldReport(report: string): boolean {
   return report.endsWith(oldReportNote);
 }
 
-export function degradedText(cluster: Cluster, { resource, node, reason }: DegradedResult): string {
+/** `services` are those of this node, as they are now. */
+export function degradedText(cluster: Cluster, result: DegradedResult, services: readonly ServiceState[]): string {
+  const { resource, node, reason } = result;
   const text = `${resource} on ${node}: ${reason}`;
-  return areMonitorsPaused(cluster, resource) ? `${text}; ${oldReportNote}` : text;
+  const isCurrent = !areMonitorsPaused(cluster, resource) || isConfirmed(reason, services);
+  return isCurrent ? text : `${text}; ${oldReportNote}`;
+}
+
+/** Whether the services still have every problem that a reason names. */
+function isConfirmed(reason: string, services: readonly ServiceState[]): boolean {
+  const problems = services.flatMap(({ problem: text }) => text?.split('; ') ?? []);
+  const reported = reason.replace(/^\[[\w-]+\] /, '').split('; ');
+  return reported.every((text) => problems.includes(text));
 }
 
 /** What the monitors report as degraded. A fault that would keep the next start from succeeding comes alone. */
@@ -76,7 +87,7 @@ export function degradedFindings(facts: Facts): Finding[] {
   const cluster = clusterOrSkip(facts);
   return groupFailures(cluster).degraded.map((result) => ({
     remedy: `${reasonsPage} explains the id in brackets`,
-    ...exitReasonFinding(degradedText(cluster, result), result.node),
+    ...exitReasonFinding(degradedText(cluster, result, valueIfKnown(facts.services) ?? []), result.node),
   }));
 }
 

@@ -7,6 +7,7 @@ import { rememberStuckChild } from '../../../lib/host/storage/stuck-child';
 import { serviceFacts } from '../../../lib/inspection/facts/host';
 import { Deadline } from '../../../lib/ocf/deadline';
 import { Failure } from '../../../lib/ocf/failure';
+import { parseCib } from '../../../lib/pacemaker/cib';
 import { savedStateIn } from '../../../lib/resources/saved-state/saved-state';
 import { execStartPostHook } from '../../../lib/resources/services/actions/review-config';
 import { catalogue } from '../../../lib/resources/services/catalogue';
@@ -250,6 +251,20 @@ test('a unit that was stopped by hand is started by the deep monitor, and fails 
     t.match(await run('monitor', 10), { code });
     mn1.refuse('systemctl start apache2.service');
   }
+});
+
+test('status does not repeat the result of a failed request while no monitor can withdraw it', async (t) => {
+  const { world, run } = await node(t);
+  world.lsxcatd = denial;
+  world.rule = 'deny';
+  t.match(await run('monitor', 10), { code: 190, reason: /^\[policy-denies\]/ });
+  const cib = await parseCib('<cib><configuration><resources/></configuration><status/></cib>');
+  const problemOfXcatd = async (maintenanceMode: boolean) => {
+    const situation = { maintenanceMode, resources: [{ id: 'xcat-services', managed: !maintenanceMode }] };
+    return (await serviceFacts({ cib, situation })).find(({ name }) => name === 'xcatd').problem;
+  };
+  t.match(await problemOfXcatd(false), 'policy');
+  t.equal(await problemOfXcatd(true), undefined);
 });
 
 test('a probe judges a unit that was stopped by hand as a recurring monitor does', async (t) => {

@@ -293,7 +293,7 @@ export function buildStatusReport(found: StatusFacts): StatusReport {
     lastBackup: found.lastBackup,
     retry: cluster && retryState(cluster, found),
     fencing: distinctEvents(situation?.fencing ?? []),
-    degraded: degradedTexts(cluster),
+    degraded: degradedTexts(cluster, valueIfKnown(found.services) ?? []),
     failures: failureTexts(cluster, history),
     notes: statusNotes(found),
   };
@@ -336,9 +336,9 @@ function moveToCurrentNode(
   return move && hasNoDns ? withoutDnsEvent(move) : move;
 }
 
-function degradedTexts(cluster: Cluster | undefined): string[] {
+function degradedTexts(cluster: Cluster | undefined, services: readonly ServiceState[]): string[] {
   if (!cluster) return [];
-  return groupFailures(cluster).degraded.map((result) => degradedText(cluster, result));
+  return groupFailures(cluster).degraded.map((result) => degradedText(cluster, result, services));
 }
 
 function failureTexts(cluster: Cluster | undefined, history: readonly OperationRecord[]): string[] {

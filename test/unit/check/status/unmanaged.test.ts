@@ -57,6 +57,18 @@ for (const [when, edits] of Object.entries({
   });
 }
 
+test('in maintenance, a fault that the service still has is shown once, and as current', async (t) => {
+  const problem = 'dhcpd is down, and stays down until xcat-services is managed again: line 85: semicolon expected';
+  const paused = await degradedFacts({ mon: nodeMaintenance('mn2') });
+  const withProblem = (text: string) => ({
+    ...paused,
+    services: { known: [{ name: 'dhcpd', units: ['isc-dhcp-server'], problem: text }] },
+  });
+  const text = statusText(withProblem(problem));
+  t.strictSame(text.match(/semicolon expected|may no longer be true/g), ['semicolon expected']);
+  t.match(statusText(withProblem('dhcpd: isc-dhcp-server has no process')), 'may no longer be true');
+});
+
 test('the report of a resource that is only unmanaged is current, because its monitors go on', async (t) => {
   for (const edits of [{}, { mon: nodeMaintenance('mn1') }]) {
     const text = statusText(await degradedFacts(edits));
