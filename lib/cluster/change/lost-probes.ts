@@ -3,6 +3,7 @@ import { ReturnCode } from '../../ocf/return-codes';
 import { type ClusterAccess, queryCib, runToolOk, waitForIdleCluster } from '../../pacemaker/access';
 import { type Cib, findResource, nvpairValues, primitives, type XmlElement } from '../../pacemaker/cib';
 import { allOperations, isProbe, type OperationRecord } from '../state/history';
+import { readClusterStatus } from '../state/status';
 import { addOrderCopies, removeOrderCopies } from './order-copies';
 
 // Pacemaker restarts a resource for a changed parameter only if it has the former value on record, with a start or with a probe that has
@@ -33,6 +34,10 @@ export async function repeatLostProbes(ids: readonly string[], access: ClusterAc
   const cib = await queryCib(access);
   const lost = lostIn(cib);
   if (lost.length === 0) return;
+  // Pacemaker does not probe a node in maintenance, and would take the resource for stopped.
+  const { nodes } = await readClusterStatus(access);
+  const unprobed = lost.find(({ node }) => nodes.some(({ name, maintenance }) => name === node && maintenance));
+  if (unprobed) throw ignoredChange(unprobed.resource, `end the maintenance of ${unprobed.node}`);
 
   await addOrderCopies(cib, access);
   // A refresh would cancel a monitor whose first result the cluster is waiting for, which then counts as timed out.
@@ -45,10 +50,13 @@ export async function repeatLostProbes(ids: readonly string[], access: ClusterAc
   await removeOrderCopies(probed, access);
 
   const [stillLost] = lostIn(probed);
-  if (!stillLost) return;
-  const { resource, node } = stillLost;
-  const advice = `upgrade xcatha on ${node}, or repair what makes the resource degraded, and run this again`;
-  throw new Failure('cluster-refused', `Pacemaker would not restart ${resource} for its new parameters: ${advice}`);
+  if (stillLost)
+    throw ignoredChange(stillLost.resource, `upgrade xcatha on ${stillLost.node}, or repair what degrades it`);
+}
+
+function ignoredChange(resource: string, advice: string): Failure {
+  const effect = `Pacemaker would not restart ${resource} for its new parameters`;
+  return new Failure('cluster-refused', `${effect}: ${advice}, and run this again`);
 }
 
 /** The resources whose history on a node has only recurring monitors and degraded probes. */

@@ -41,12 +41,15 @@ test('no probe is lost after a start, a stop, or a probe with another result', a
 });
 
 /** Repeats the lost probes of these resources in a cluster whose probe returns `code`. Returns the commands. */
-async function repeat(t: Test, ids: string[], code: number): Promise<string[]> {
+async function repeat(t: Test, ids: string[], code: number, maintenance = false): Promise<string[]> {
   const commands: string[] = [];
   const { repeatLostProbes } = t.mockRequire('../../../../lib/cluster/change/lost-probes.js', {
     '../../../../lib/cluster/change/order-copies.js': {
       addOrderCopies: async () => commands.push('add the copies'),
       removeOrderCopies: async () => commands.push('remove the copies'),
+    },
+    '../../../../lib/cluster/state/status.js': {
+      readClusterStatus: async () => ({ nodes: [{ name: 'mn1', maintenance }] }),
     },
     '../../../../lib/pacemaker/access.js': {
       queryCib: () => (commands.length === 0 ? withHistory(degraded) : withHistory(['monitor', 0, code])),
@@ -69,6 +72,10 @@ test('only the lost probe of a reconfigured resource is repeated', async (t) => 
 
 test('the change is refused if the agent of an earlier release answers the new probe with 190', async (t) => {
   await t.rejects(repeat(t, ['xcat-vip'], 190), { message: /would not restart xcat-vip .*upgrade xcatha on mn1/ });
+});
+
+test('nothing is refreshed on a node that is in maintenance', async (t) => {
+  await t.rejects(repeat(t, ['xcat-vip'], 0, true), { message: /end the maintenance of mn1/ });
 });
 
 test('a resource is reconfigured if a parameter changes, but not if it is new or only their order differs', async (t) => {
