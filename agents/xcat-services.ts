@@ -49,7 +49,8 @@ const parameters = {
     default: '5',
     reloadable: true,
     shortdesc: 'attempts for each service',
-    longdesc: 'Number of attempts to start or stop a service before it counts as [Failed].',
+    longdesc:
+      'Number of attempts to start or stop a service before it counts as [Failed]. For a service that is not critical, no attempt to start it begins after 30 s (for nfs, after stall_timeout).',
   },
   retry_delay: {
     type: 'duration',
