@@ -61,10 +61,11 @@ test("a move ends a forgotten shell, and keeps the site's names", async (t) => {
   await writeBlock('10.88.0.22 gpu02');
   await mn1.run(['sed', '-i', `/^${site.lab.vip}\\s/s/$/ repo/`, '/etc/hosts']);
   const shell = await openShell(mn1, 'forgotten', site.directory);
+  const isNamed = async () =>
+    (await mn2.exec(['xcatha-failover', '--activate', '--dry-run'], limit)).stderr.includes(`bash (${shell})`);
+  await t.resolves(waitUntil(isNamed, 60_000, 'the plan on the passive node names the shell'));
 
-  const { stdout, stderr } = await mn2.exec(['xcatha-failover', '--activate'], limit);
-  t.comment(stdout + stderr);
-  t.match(stderr, `bash (${shell})`);
+  t.comment(await mn2.run(['xcatha-failover', '--activate'], limit));
   t.strictSame(disk.users(), ['mn2']);
   t.notMatch(await mn1.run(['journalctl', '--boot']), "Couldn't unmount");
   t.match(await mn2.run(['getent', '-s', 'files', 'hosts', 'ib_sw1']), '10.88.0.60');

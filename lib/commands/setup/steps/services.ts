@@ -62,6 +62,7 @@ import {
   serviceNames,
   unitsOf,
 } from '../../../resources/services/catalogue';
+import { outdatedClientTracker } from '../../../resources/services/clients/client-tracker-unit';
 import { fixLogrotateRule } from '../../../resources/services/console-logs';
 import { isConsoleServer } from '../../../resources/services/consoles';
 import { daemonConfigs, readdressDaemon } from '../../../resources/services/data/daemon-configs';
@@ -129,6 +130,7 @@ export const servicesStep: Step<ServicesMemo> = {
     const enabled = await enabledAmong(bootUnits(context.database));
     const isOutdated = hasOutdatedDropIns(unitsToManage());
     const dhcp = await dhcpToRestart(context);
+    const tracker = outdatedClientTracker();
     const exported = exportsToWithdraw(context);
     const plan = [
       ...[...running].reverse().map((unit) => `systemctl stop ${unit}`),
@@ -138,6 +140,7 @@ export const servicesStep: Step<ServicesMemo> = {
       ...(exported.length > 0 ? ['stop the NFS server, unless this node has exports of its own'] : []),
       ...(isOutdated ? ['update the systemd drop-ins of an earlier release'] : []),
       ...(hasOutdatedWatches() ? ['update the path units that watch local files such as /etc/hosts'] : []),
+      ...(tracker ? [`systemctl restart ${tracker}, which still runs the earlier release`] : []),
       ...(dhcp ? [`systemctl restart ${dhcp}, so that DHCP hands out the virtual addresses`] : []),
     ];
     return StepPlan.todoOr(plan, StepPlan.done(bootUnits(context.database).join(', ')));
@@ -163,6 +166,8 @@ export const servicesStep: Step<ServicesMemo> = {
     await takeOverUnits([...unitsToManage(), ...ofDatabase], Deadline.in(serviceOperationMs));
     await updateDropIns(Deadline.in(serviceOperationMs));
     await updateWatches(Deadline.in(serviceOperationMs));
+    const tracker = outdatedClientTracker();
+    if (tracker) await restartUnit(tracker, Deadline.in(serviceOperationMs));
     const dhcp = await dhcpToRestart(context);
     if (dhcp) await restartUnit(dhcp, Deadline.in(serviceOperationMs));
     await disableBootUnits(context);

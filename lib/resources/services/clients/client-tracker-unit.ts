@@ -1,4 +1,6 @@
+import { procLink } from '../../../host/programs/processes';
 import { hasUnitFile } from '../../../host/programs/unit-files';
+import { unitProcesses } from '../../../host/programs/unit-processes';
 import { startUnit, stopUnit } from '../../../host/programs/units';
 import type { ActionContext } from '../../../ocf/agent';
 import { asWarning } from '../../../ocf/log';
@@ -20,6 +22,11 @@ export async function startClientTracking(asked: RequestedServices, { deadline, 
   await startUnit(unit, deadline.within(10_000)).catch(
     asWarning(log, 'connections will not be reset after a failover'),
   );
+}
+
+/** The unit, if it still runs an executable that an upgrade has replaced. Restarting it interrupts no client. */
+export function outdatedClientTracker(): string | undefined {
+  return unitProcesses(unit).some((pid) => procLink(`${pid}/exe`)?.endsWith(' (deleted)')) ? unit : undefined;
 }
 
 /** Call it after the resource has left `startedState`: the unit stays while another resource needs it. */
