@@ -3,8 +3,8 @@ import type { CibTool, RegistrationRequest } from '../../lib/cluster/change/regi
 import { buildModel } from '../../lib/cluster/configuration/model';
 import { render } from '../../lib/cluster/configuration/render';
 import type { Lab, LabNode } from '../lab';
-import { recorded } from '../unit/check/samples';
 import { templates, usual } from '../unit/cluster/sources';
+import { recorded } from '../unit/commands/check/samples';
 import { difference, freshCib, load, nodeTemplates, oldDrbd, onFile, registrar, type Shells } from './cluster-node';
 
 const request: RegistrationRequest = { options: usual, templates: nodeTemplates };

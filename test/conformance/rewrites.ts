@@ -7,7 +7,7 @@ import { checkConfiguration, checkNewConfig } from '../../lib/resources/services
 import { readdressDaemon } from '../../lib/resources/services/data/daemon-configs';
 import { readdressIfValid } from '../../lib/resources/services/data/peer-addresses';
 import { unknownSite } from '../../lib/xcat/client';
-import { rewritten, servers, spellings } from '../unit/services/data/rewrite-samples';
+import { rewritten, servers, spellings } from '../unit/resources/services/data/rewrite-samples';
 
 // The rewrites of the site's files, judged by the real dhcpd, kea-dhcp4 and named-checkconf.
 

@@ -8,8 +8,8 @@ import { simulateStart } from '../../lib/inspection/facts/start-forecast';
 import { Deadline } from '../../lib/ocf/deadline';
 import { queryCib } from '../../lib/pacemaker/access';
 import { clusterNodes } from '../../lib/pacemaker/cib';
-import { checked, passiveFacts } from '../unit/check/samples';
-import { statusOf } from '../unit/check/status/support';
+import { checked, passiveFacts } from '../unit/commands/check/samples';
+import { statusOf } from '../unit/commands/check/status/support';
 import {
   all,
   attribute,

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import tap from 'tap';
 import { ensurePrograms } from '../lab/prerequisites';
-import { shortDirectory } from '../unit/transfer/switch/support';
+import { shortDirectory } from '../unit/changes/transfer/switch/support';
 
 const timeout = 300_000;
 

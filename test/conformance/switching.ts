@@ -11,8 +11,8 @@ import {
   writersUnderMount,
 } from '../../lib/changes/transfer/switch/hidden-writes';
 import { waitUntil } from '../lab/processes';
+import { filesIn, startWriter, switchedPath } from '../unit/changes/transfer/switch/support';
 import { sourceTree } from '../unit/support';
-import { filesIn, startWriter, switchedPath } from '../unit/transfer/switch/support';
 
 // switching.test.ts runs this in a mount namespace of its own.
 setFileTimeout(300_000);

@@ -3,7 +3,7 @@ import { test } from 'tap';
 import { fetchedPackage } from '../lab/extra-packages';
 import { run } from '../lab/host';
 import { projectRoot } from '../lab/paths';
-import { sampleMetrics } from '../unit/cli/metrics-samples';
+import { sampleMetrics } from '../unit/commands/cli/metrics-samples';
 
 // The metrics and the example rules, as Prometheus's own tool judges them.
 

@@ -2,7 +2,7 @@ import { existsSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'tap';
 import { Journal } from '../../lib/journal/journal';
-import { options } from './setup/samples';
+import { options } from './commands/setup/samples';
 
 const run = { options, mode: 'create', node: 'mn1', set: 'set-1' } as const;
 

@@ -4,7 +4,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { test } from 'tap';
 import { describeDrill } from '../../lib/commands/cli/drill';
 import { describePlan } from '../../lib/commands/cli/plan';
-import { sampleContext } from './setup/samples';
+import { sampleContext } from './commands/setup/samples';
 import { sourceTree } from './support';
 
 // The manual's examples of output must be what the commands would print.

@@ -11,7 +11,7 @@ import { errorLine } from '../../lib/host/programs/error-line';
 import { openLog } from '../../lib/ocf/log';
 import * as secrets from '../../lib/ocf/secrets';
 import { parseTable } from '../../lib/xcat/client';
-import { goodFacts } from './check/samples';
+import { goodFacts } from './commands/check/samples';
 import { unwrapped } from './printed';
 import { sourceTree } from './support';
 

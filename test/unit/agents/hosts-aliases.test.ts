@@ -6,7 +6,7 @@ import { conflictsOnActive } from '../../../lib/resources/saved-state/hosts-conf
 import { removeSavedLines } from '../../../lib/resources/saved-state/hosts-entries';
 import { restoreHostsEntries, saveInitialHostsEntries } from '../../../lib/resources/saved-state/saved-hosts';
 import { vipState } from '../../../lib/resources/vip/state';
-import { sampleContext } from '../setup/samples';
+import { sampleContext } from '../commands/setup/samples';
 import { base, cn1, edit, pair, read, site, withNodes } from './hosts-pair';
 
 // Aliases on the line of a virtual address. makedns reads only the last line of an address, so a test expects exactly one.

@@ -9,7 +9,7 @@ import { Deadline } from '../../../lib/ocf/deadline';
 import { flushAfterCommand } from '../../../lib/resources/services/data/save-state';
 import { startedState } from '../../../lib/resources/services/started-services';
 import { flushHookFile } from '../../../lib/resources/services/xcatd/flush-hook';
-import { checked, goodFacts } from '../check/samples';
+import { checked, goodFacts } from '../commands/check/samples';
 import { type Machine, machine } from './machine';
 
 const titles = [

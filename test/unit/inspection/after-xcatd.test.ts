@@ -4,7 +4,7 @@ import { valueOrSkip } from '../../../lib/inspection/fact';
 import { Deadline } from '../../../lib/ocf/deadline';
 import { readSeveralTables } from '../../../lib/xcat/references/rows';
 import { machine } from '../agents/machine';
-import { goodFacts } from '../check/samples';
+import { goodFacts } from '../commands/check/samples';
 
 const lib = '../../../lib';
 

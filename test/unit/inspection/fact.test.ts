@@ -2,7 +2,7 @@ import { test } from 'tap';
 import { runCheck } from '../../../lib/commands/check/inspect';
 import { ok } from '../../../lib/findings/finding';
 import { fact, NotApplicable, once, runQueries, valueIfKnown, valueOrSkip } from '../../../lib/inspection/fact';
-import { goodFacts } from '../check/samples';
+import { goodFacts } from '../commands/check/samples';
 
 test('a fact is gathered on first use, and only once', async (t) => {
   let calls = 0;

@@ -76,7 +76,7 @@ export const harmless: Readonly<Record<string, Readonly<Record<string, readonly 
     'docs/guide/drbd.md': ['drbdadm create-md'],
     'docs/guide/removal.md': ['xcatha-install --remove'],
   },
-  'It writes a file of its own, or deletes one named rule; unit/setup/after-removal runs it as printed': {
+  'It writes a file of its own, or deletes one named rule; unit/commands/setup/after-removal runs it as printed': {
     'lib/commands/setup/after-removal.ts': ['>/etc/cron.d/xcat-single-host', 'chtab -d …'],
     'docs/guide/removal.md': ['>/etc/cron.d/xcat-single-host', 'chtab -d name=mn2,rule=trusted'],
   },

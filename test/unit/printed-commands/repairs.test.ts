@@ -8,7 +8,7 @@ import { accessFindings } from '../../../lib/inspection/rules/storage';
 import { nodeFinding } from '../../../lib/inspection/rules/takeover-obstacles';
 import { notReportingFinding } from '../../../lib/readiness/verdict';
 import { policyDenialCause } from '../../../lib/resources/services/xcatd/policy';
-import { checked, goodFacts, passiveFacts } from '../check/samples';
+import { checked, goodFacts, passiveFacts } from '../commands/check/samples';
 import { printedCommands } from '../printed';
 import { sourceTree } from '../support';
 import { Hosts } from './hosts';

@@ -1,6 +1,6 @@
 import { commandLines, remedySteps } from '../../../lib/findings/remedy';
-import { defects } from '../check/defects';
-import { checked, goodFacts, passiveFacts } from '../check/samples';
+import { defects } from '../commands/check/defects';
+import { checked, goodFacts, passiveFacts } from '../commands/check/samples';
 
 /** Every command that a check prints for its sample faults, for both cluster shells, each as one line. */
 export async function sampleCommands(): Promise<string[]> {

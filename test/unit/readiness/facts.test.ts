@@ -2,7 +2,7 @@ import { test } from 'tap';
 import { Deadline } from '../../../lib/ocf/deadline';
 import { readinessFactQueries } from '../../../lib/readiness/facts';
 import { machine } from '../agents/machine';
-import { clusterOf } from '../check/samples';
+import { clusterOf } from '../commands/check/samples';
 
 const mount = `<primitive id="fs" class="ocf" provider="heartbeat" type="Filesystem"><instance_attributes id="i">
   <nvpair id="d" name="directory" value="/shared"/><nvpair id="t" name="fstype" value="xfs"/>

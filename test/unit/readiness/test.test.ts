@@ -14,9 +14,9 @@ import {
   type Verdicts,
   withoutFailedDrill,
 } from '../../../lib/readiness/verdict';
-import { drbdFacts } from '../check/drbd-samples';
-import { comparison } from '../check/reports';
-import { clusterOf, lossForecast, passiveFacts } from '../check/samples';
+import { drbdFacts } from '../commands/check/drbd-samples';
+import { comparison } from '../commands/check/reports';
+import { clusterOf, lossForecast, passiveFacts } from '../commands/check/samples';
 
 const service = { programs: [], users: [], groups: [] };
 const needs: Requirements = {

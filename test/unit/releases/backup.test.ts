@@ -8,8 +8,8 @@ import { openSource } from '../../../lib/commands/backup/restore/source';
 import { unpack } from '../../../lib/host/files/archive';
 import { setSelfCommand } from '../../../lib/host/programs/self';
 import { standardPaths, toSharedPaths } from '../../../lib/xcat/layout';
-import { writeFiles } from '../backup/lived-in-files';
-import { options, recordingReporter, sampleContext } from '../setup/samples';
+import { writeFiles } from '../commands/backup/lived-in-files';
+import { options, recordingReporter, sampleContext } from '../commands/setup/samples';
 import { compiledProgram, sourceTree } from '../support';
 
 // e528c78/backup.tar.gz has a backup that was written by the code of that commit, from a small data set with site.tftpdir=/srv/tftp.

@@ -19,7 +19,7 @@ import { standardPaths, toSharedPaths } from '../../../lib/xcat/layout';
 import { manifestFile } from '../../../lib/xcat/records/manifest';
 import { machine } from '../agents/machine';
 import { cibText, sectionOf, templates } from '../cluster/sources';
-import { recordingReporter, sampleContext } from '../setup/samples';
+import { recordingReporter, sampleContext } from '../commands/setup/samples';
 import { sourceTree } from '../support';
 import { adminsLine, ownFiles, rootKey, sharedFiles, software } from './sample-node';
 import { publicSurface } from './surface';

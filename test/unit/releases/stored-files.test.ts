@@ -23,7 +23,7 @@ import { readManifest } from '../../../lib/xcat/records/manifest';
 import { nodeRecordFile } from '../../../lib/xcat/records/node-record';
 import { type Machine, machine } from '../agents/machine';
 import { cibText, sectionOf } from '../cluster/sources';
-import { recordingReporter } from '../setup/samples';
+import { recordingReporter } from '../commands/setup/samples';
 import { recordOf, releases } from './recorded';
 import { adminsLine, nodeLine, ownFiles, rootKey, sharedFiles, software } from './sample-node';
 

@@ -14,9 +14,9 @@ import { setupCommand } from '../../../lib/commands/cli/setup';
 import { statusAsJson } from '../../../lib/commands/cli/status';
 import { removalPlan, setupPlan } from '../../../lib/commands/setup/plan';
 import type { AgentDefinition } from '../../../lib/ocf/agent';
-import { clusterOf, goodFacts, recorded } from '../check/samples';
+import { clusterOf, goodFacts, recorded } from '../commands/check/samples';
+import { sampleContext } from '../commands/setup/samples';
 import { parseSituation } from '../crm-mon';
-import { sampleContext } from '../setup/samples';
 import { sourceTree } from '../support';
 
 /** Every name that a site's scripts, configuration or templates can depend on, one per line, sorted. */

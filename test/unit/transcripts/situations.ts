@@ -9,9 +9,9 @@ import { valueOrSkip } from '../../../lib/inspection/fact';
 import { takeoverChecks } from '../../../lib/readiness/comparison/checks';
 import { judgeReadiness } from '../../../lib/readiness/verdict';
 import { policyDenialCause } from '../../../lib/resources/services/xcatd/policy';
-import { drbdFacts, fenced } from '../check/drbd-samples';
-import { comparison, listing } from '../check/reports';
-import { checked, goodFacts, lossForecast, passiveFacts } from '../check/samples';
+import { drbdFacts, fenced } from '../commands/check/drbd-samples';
+import { comparison, listing } from '../commands/check/reports';
+import { checked, goodFacts, lossForecast, passiveFacts } from '../commands/check/samples';
 
 // Each situation changes the recorded pair, and gives both commands the same facts. mn2 has been active since 04:06:25.
 

@@ -2,9 +2,9 @@ import { basename } from 'node:path';
 import type { LoginResult } from '../../../lib/resources/database/postgresql/login';
 import { defaultServers, type ServerVersion, servers } from '../table';
 
-// What the recorder writes, and test/unit/database/recorded-answers.test.ts replays.
+// What the recorder writes, and test/unit/resources/database/recorded-answers.test.ts replays.
 
-export const recordingsDirectory = 'test/unit/database/recorded';
+export const recordingsDirectory = 'test/unit/resources/database/recorded';
 
 /** A server whose answers are recorded. */
 export interface Subject extends ServerVersion {

@@ -2,7 +2,7 @@ import { test } from 'tap';
 import { fileSystemProblems, mountCommand, parseFileSystem } from '../../../../lib/cluster/configuration/storage';
 import { generate } from '../../../../lib/commands/cli/generate';
 import { optionMismatches, resolveOptions } from '../../../../lib/commands/setup/resolve-options';
-import { options, record } from '../../setup/samples';
+import { options, record } from '../../commands/setup/samples';
 import { templates } from '../sources';
 
 const uuid = '3e6be9de-8139-41d1-9106-a43f08d823a6';

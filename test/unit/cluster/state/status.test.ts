@@ -1,7 +1,7 @@
 import { test } from 'tap';
 import { endedOperations, failCounts } from '../../../../lib/cluster/state/history';
 import { parseCib } from '../../../../lib/pacemaker/cib';
-import { recorded } from '../../check/samples';
+import { recorded } from '../../commands/check/samples';
 import { parseSituation } from '../../crm-mon';
 import { cib, failureOf } from '../sources';
 

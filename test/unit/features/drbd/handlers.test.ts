@@ -6,7 +6,7 @@ import * as configuration from '../../../../lib/host/storage/drbd-configuration'
 import { quorumFinding } from '../../../../lib/inspection/rules/node-loss';
 import { Deadline } from '../../../../lib/ocf/deadline';
 import { parseCib } from '../../../../lib/pacemaker/cib';
-import { clusterOf } from '../../check/samples';
+import { clusterOf } from '../../commands/check/samples';
 
 // What the set-up finds out about DRBD's fence-peer handler before the group is registered.
 

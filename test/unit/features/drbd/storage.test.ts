@@ -4,7 +4,7 @@ import type { DrbdSetup } from '../../../../lib/features/drbd/preflight';
 import { providedStorage } from '../../../../lib/features/drbd/storage';
 import { storageFeature } from '../../../../lib/features/features';
 import { Deadline } from '../../../../lib/ocf/deadline';
-import { clusterOf } from '../../check/samples';
+import { clusterOf } from '../../commands/check/samples';
 
 // What the set-up's preflight learns from DRBD about the shared directory.
 

@@ -5,9 +5,9 @@ import { render } from '../../../../lib/cluster/configuration/render';
 import { type ExtraVipFacts, resolveExtraVips } from '../../../../lib/features/extra-vips/preflight';
 import { addressesToRegister, extraVipResources } from '../../../../lib/features/extra-vips/resources';
 import { missingNetworks } from '../../../../lib/xcat/references/extra-networks';
-import { record } from '../../check/samples';
 import { cib, sectionOf, templates, usual } from '../../cluster/sources';
-import { sampleContext } from '../../setup/samples';
+import { record } from '../../commands/check/samples';
+import { sampleContext } from '../../commands/setup/samples';
 
 const own = [
   { nic: 'eth0', ip: '10.88.0.1', prefix: 24, label: undefined },

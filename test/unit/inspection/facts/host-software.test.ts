@@ -15,7 +15,7 @@ import {
   packagesText,
 } from '../../../../lib/resources/services/required/required-services';
 import { machine, type Program } from '../../agents/machine';
-import { checked, goodFacts, networkdLink, passiveFacts } from '../../check/samples';
+import { checked, goodFacts, networkdLink, passiveFacts } from '../../commands/check/samples';
 import { remedyLines } from '../../printed';
 
 const soon = () => Deadline.in(60_000);

@@ -3,7 +3,7 @@ import { fact } from '../../../../lib/inspection/fact';
 import { findDuplicateAddress } from '../../../../lib/inspection/facts/host';
 import { Deadline } from '../../../../lib/ocf/deadline';
 import { machine } from '../../agents/machine';
-import { clusterOf } from '../../check/samples';
+import { clusterOf } from '../../commands/check/samples';
 
 test('no other holder of the virtual address is reported only after a probe', async (t) => {
   const { situation } = await clusterOf();

@@ -3,7 +3,7 @@ import { bootServerAddresses, obsoleteAddresses } from '../../../../lib/inspecti
 import { Deadline } from '../../../../lib/ocf/deadline';
 import { pairAddressing } from '../../../../lib/xcat/references/addressing';
 import { machine } from '../../agents/machine';
-import { checked, goodFacts } from '../../check/samples';
+import { checked, goodFacts } from '../../commands/check/samples';
 
 const hosts = '10.0.0.50 old\n10.0.0.21 sn1\n10.0.0.22 sn1-eth1\n';
 const held = [{ ip: '10.0.0.1', prefix: 24 }];

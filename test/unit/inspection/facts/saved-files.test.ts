@@ -11,7 +11,7 @@ import { parseCfgloc } from '../../../../lib/xcat/cfgloc';
 import { localSetId } from '../../../../lib/xcat/records/local-data-set';
 import { readManifest } from '../../../../lib/xcat/records/manifest';
 import { machine } from '../../agents/machine';
-import { checked, passiveFacts } from '../../check/samples';
+import { checked, passiveFacts } from '../../commands/check/samples';
 import { printed } from '../../support';
 
 function resultOf(id: string, facts: CheckFacts) {

@@ -1,7 +1,7 @@
 import { test } from 'tap';
 import { votesFinding } from '../../../../lib/inspection/rules/node-loss';
 import { parseVotes } from '../../../../lib/pacemaker/votequorum';
-import { clusterOf } from '../../check/samples';
+import { clusterOf } from '../../commands/check/samples';
 
 /** What `corosync-quorumtool -s -p -i` prints on mn2. */
 function printed(expected: number, quorum: number, flags: string, [first, second] = ['NR', 'NR'], device = ''): string {

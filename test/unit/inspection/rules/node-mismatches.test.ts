@@ -9,7 +9,7 @@ import {
   withoutRemovedNodes,
 } from '../../../../lib/inspection/rules/node-mismatches';
 import type { Manifest } from '../../../../lib/xcat/records/manifest';
-import { options, record } from '../../setup/samples';
+import { options, record } from '../../commands/setup/samples';
 import { printed } from '../../support';
 
 const manifest: Manifest = {

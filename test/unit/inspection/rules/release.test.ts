@@ -3,9 +3,9 @@ import { requireTargetNodes } from '../../../../lib/commands/failover/failover-s
 import { examineCluster } from '../../../../lib/commands/setup/cluster-preflight';
 import { clusterChecks, pacemakerReleaseFinding } from '../../../../lib/inspection/rules/cluster';
 import { Deadline } from '../../../../lib/ocf/deadline';
-import { clusterOf } from '../../check/samples';
 import { cib } from '../../cluster/sources';
-import { options } from '../../setup/samples';
+import { clusterOf } from '../../commands/check/samples';
+import { options } from '../../commands/setup/samples';
 
 test('Pacemaker before 2.0.5 is refused, and before 2.1.0 gets a warning', async (t) => {
   for (const release of ['1.1.23-1.el7_9.1', '2.0.1', '2.0.4-6.el8_3.2-2deceaa3ae']) {

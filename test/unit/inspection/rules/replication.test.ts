@@ -5,8 +5,8 @@ import { buildStatusReport, statusCode } from '../../../../lib/commands/check/st
 import { describeStatus, statusAsJson } from '../../../../lib/commands/cli/status';
 import { requireTargetNodes } from '../../../../lib/commands/failover/failover-state';
 import { requiredCluster } from '../../../../lib/inspection/facts/cluster';
-import { drbdFacts, fenced, type Pair } from '../../check/drbd-samples';
-import { checked, moveForecast } from '../../check/samples';
+import { drbdFacts, fenced, type Pair } from '../../commands/check/drbd-samples';
+import { checked, moveForecast } from '../../commands/check/samples';
 
 /** What status, check and xcatha-failover say on a node of that pair. */
 async function answers(pair: Pair) {

@@ -2,8 +2,8 @@ import { test } from 'tap';
 import { requestedDevices } from '../../../../lib/cluster/fencing/request';
 import type { CheckFacts } from '../../../../lib/commands/check/inspect';
 import { exportsFinding } from '../../../../lib/inspection/rules/services';
-import { storage } from '../../check/defects/edits';
-import { checked, goodFacts, passiveFacts } from '../../check/samples';
+import { storage } from '../../commands/check/defects/edits';
+import { checked, goodFacts, passiveFacts } from '../../commands/check/samples';
 
 // The set-up and `check` apply the same rules.
 

@@ -3,8 +3,8 @@ import { type CheckFacts, worstExitCode } from '../../../../lib/commands/check/i
 import { describeResults } from '../../../../lib/commands/cli/check';
 import { whyComparisonPending } from '../../../../lib/readiness/comparison/checks';
 import { compareSection, makePair } from '../../../../lib/readiness/comparison/pair';
-import { comparison, listing } from '../../check/reports';
-import { checked, goodFacts } from '../../check/samples';
+import { comparison, listing } from '../../commands/check/reports';
+import { checked, goodFacts } from '../../commands/check/samples';
 import { unwrapped } from '../../printed';
 
 // This node is mn2, and it is active.

@@ -8,7 +8,7 @@ import { comparisonForPlan } from '../../../../lib/readiness/comparison/plan';
 import { refreshReport, reportKey } from '../../../../lib/readiness/comparison/refresh';
 import { publishHeader, publishListing } from '../../../../lib/readiness/comparison/report';
 import { machine } from '../../agents/machine';
-import { listing } from '../../check/reports';
+import { listing } from '../../commands/check/reports';
 import { attributeStore, key, minute, onHost } from './hosts';
 
 const cluster = { node: 'mn2', clusterNodes: ['mn1', 'mn2'] };

@@ -3,7 +3,7 @@ import { remedyText } from '../../../../lib/findings/remedy';
 import * as addresses from '../../../../lib/host/network/ip-address';
 import { makePair } from '../../../../lib/readiness/comparison/pair';
 import { routeFinding } from '../../../../lib/readiness/comparison/state-findings';
-import { listing } from '../../check/reports';
+import { listing } from '../../commands/check/reports';
 
 const link = (to: string) => ({ to, via: '' });
 const gateway = (via: string, to = '0.0.0.0/0') => ({ to, via });

@@ -1,0 +1,38 @@
+import { mock } from 'node:test';
+import { type Test, test } from 'tap';
+
+const lib = '../../../../lib';
+
+/** What a backup says if the dump and the reading of the tables take these simulated times. */
+async function saidDuring(t: Test, dumpMs: number, readMs: number): Promise<string[]> {
+  const taking = (ms: number) => async () => mock.timers.tick(ms);
+  const postgresql = { dump: taking(dumpMs), configuration: async () => [] };
+  const { saveContents } = t.mockRequire(`${lib}/commands/backup/contents`, {
+    [`${lib}/resources/database/server-dumps`]: { dumpTools: { postgresql } },
+    [`${lib}/xcat/files/table-files`]: { readFileTables: taking(readMs) },
+    [`${lib}/resources/saved-state/saved-site`]: { readSavedSite: async () => ({}) },
+    [`${lib}/resources/services/data/directories`]: { sharedServiceDirectories: async () => [] },
+    [`${lib}/changes/transfer/file-operations`]: { existsOnStorage: async () => false },
+    [`${lib}/host/files/archive`]: { pack: async () => undefined },
+    [`${lib}/commands/backup/site-files`]: { saveSiteFiles: async () => ({}) },
+  });
+  const said: string[] = [];
+  const manifest = { database: 'postgresql', paths: [] };
+  mock.timers.enable({ apis: ['setTimeout'] });
+  try {
+    await saveContents({ directory: '/shared', target: '/backup', manifest, say: (text) => said.push(text) });
+    mock.timers.runAll();
+  } finally {
+    mock.timers.reset();
+  }
+  return said;
+}
+
+test('a backup says once what it has long been waiting for, and still succeeds', async (t) => {
+  t.match(await saidDuring(t, 3600_000, 0), { length: 1, 0: /waiting for the copy of the database.*lock/ });
+  t.match(await saidDuring(t, 0, 60_000), { length: 1, 0: /waiting for the file names in xCAT's tables/ });
+});
+
+test('a backup says nothing of short waits', async (t) => {
+  t.strictSame(await saidDuring(t, 29_000, 29_000), []);
+});

@@ -1,0 +1,51 @@
+import { execFileSync } from 'node:child_process';
+import { existsSync, linkSync, readdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'tap';
+import { renewBootFiles } from '../../../../../lib/commands/backup/restore/boot-files';
+import { CsvScanner } from '../../../../../lib/commands/backup/restore/source';
+import { pack } from '../../../../../lib/host/files/archive';
+import { findPaths } from '../../../../../lib/host/files/find';
+import { writeFiles } from '../lived-in-files';
+
+const stop = new AbortController().signal;
+
+test('the CSV row count does not depend on chunk boundaries', async (t) => {
+  const text = '#key,value\r\n"a","two\nlines, ""quoted"""\r\n\r\n"b",\n\n"c","ä"';
+  for (const size of [1, 2, 7, 100]) {
+    const scan = new CsvScanner();
+    for (let at = 0; at < text.length; at += size) scan.add(text.slice(at, at + size));
+    t.same([scan.rows, scan.isCut], [3, false]);
+  }
+});
+
+test('a dump larger than the heap limit can be checked', async (t) => {
+  const directory = t.testdir({ 'site.csv': '#key\n"master"\n', 'policy.csv': '#priority\n"1"\n' });
+  writeFileSync(join(directory, 'nodelist.csv'), `#node,groups\n${'"cn000001","compute,all"\n'.repeat(1_200_000)}`);
+  const script = 'require(process.argv[1]).openSource(process.argv[2]).then(({ path }) => console.log(path))';
+  const words = [
+    '--max-old-space-size=24',
+    '-e',
+    script,
+    require.resolve('../../../../../lib/commands/backup/restore/source'),
+    directory,
+  ];
+  t.equal(execFileSync(process.execPath, words, { encoding: 'utf8' }), `${directory}\n`);
+});
+
+test('backup and restore handle more boot files than fit on a command line', async (t) => {
+  const top = t.testdir();
+  // Long names instead of 100,000 nodes: 9 MB, above the kernel's highest limit.
+  const tftp = join(top, ...Array(6).fill('d'.repeat(250)));
+  writeFiles(tftp, { 'petitboot/cn1': '#install rhels9\n', kernel: '' });
+  const links = Array.from({ length: 6000 }, (_, at) => join(tftp, (0xaa000000 + at).toString(16).toUpperCase()));
+  for (const link of links) linkSync(join(tftp, 'petitboot/cn1'), link);
+  t.equal((await findPaths(links, {})).length, links.length);
+  await pack(join(top, 'all.tar'), { top: '/', paths: [], entries: links }, stop);
+
+  writeFiles(top, { 'site.csv': `#key,value\n"tftpdir","${tftp}"\n` });
+  const restore = { path: top, kept: [], shares: [], records: [] };
+  await renewBootFiles(restore, { directory: '', copied: [tftp], xcatVersion: '2.19.0' }, { stop, warn: t.fail });
+  t.same(readdirSync(tftp), ['kernel', 'petitboot']);
+  t.notOk(existsSync(join(tftp, 'petitboot/cn1')));
+});

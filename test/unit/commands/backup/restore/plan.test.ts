@@ -1,0 +1,168 @@
+import { join } from 'node:path';
+import { test } from 'tap';
+import { setupOptionsForRestore } from '../../../../../lib/commands/backup/backup';
+import { restorePlan, restoreWarnings } from '../../../../../lib/commands/backup/restore/plan';
+import { type RestoreTarget, restoreProblem } from '../../../../../lib/commands/backup/restore/rules';
+import { canonicalCommandLine, readOptions } from '../../../../../lib/commands/setup/read-options';
+import type { DrbdContext } from '../../../../../lib/features/drbd/preflight';
+import { findingText } from '../../../../../lib/findings/finding';
+import { requestedSettings } from '../../../../../lib/inspection/facts/settings';
+import { Journal } from '../../../../../lib/journal/journal';
+import { printed } from '../../../support';
+import { clusterOf } from '../../check/samples';
+import { options, record, sampleContext } from '../../setup/samples';
+
+const restore = { path: '/backups/dump', shares: [], kept: [], records: [] };
+
+const drbdValues = { set: 'set-1', first: 'mn1', device: '/dev/sdb', addresses: 'mn1=10.9.0.1 mn2=10.9.0.2' };
+const drbdRecord = Object.entries(drbdValues).map(
+  ([name, value]) => `<nvpair id="d-${name}" name="xcatha-drbd-${name}" value="${value}"/>`,
+);
+const filesystem = `<primitive id="fs-xcat" class="ocf" provider="heartbeat" type="Filesystem">
+  <instance_attributes id="fs"><nvpair id="fs-directory" name="directory" value="/shared/xcat"/></instance_attributes></primitive>`;
+
+/** The recorded pair on DRBD, where nothing has mounted the file system. */
+function drbdPair() {
+  return clusterOf({
+    cib: (text) =>
+      text
+        .replace(
+          '</crm_config>',
+          `<cluster_property_set id="xcatha-drbd">${drbdRecord.join('')}</cluster_property_set>$&`,
+        )
+        .replace('</resources>', `${filesystem}$&`),
+    mon: (text) => text.replaceAll('role="Started"', 'role="Stopped"'),
+  });
+}
+
+test('a restore onto DRBD formats first and hands the disk over; a registered group is never registered again', async (t) => {
+  const stepsOf = (changes: Partial<DrbdContext>) => {
+    const context = sampleContext(join(t.testdirName, 'journal'), { options: { ...options, restore }, ...changes });
+    const ids = restorePlan.filter((step) => step.applies?.(context) ?? true).map(({ id }) => id);
+    return ids.filter((id) => /drbd|group|register|restore/.test(id));
+  };
+  const drbd = { part: 'first' } as DrbdContext['drbd'];
+  t.same(stepsOf({ drbd }), ['drbd', 'restore-files', 'restore-tables', 'restore-missing', 'drbd-release', 'register']);
+  t.same(stepsOf({ registered: true }), [
+    'stop-group',
+    'restore-files',
+    'restore-tables',
+    'restore-missing',
+    'start-group',
+  ]);
+});
+
+test("an interrupted restore is not resumed as a set-up, and a completed one is removed from the journal's options", async (t) => {
+  const path = join(t.testdir(), 'journal');
+  const journal = Journal.begin(
+    { options: { ...options, restore }, mode: 'create', node: 'mn1', set: 's' },
+    undefined,
+    path,
+  );
+  await journal.begin('restore-files');
+  t.not(canonicalCommandLine(Journal.read(path)?.options ?? options), canonicalCommandLine(options));
+  await journal.complete();
+  t.same(Journal.read(path)?.options, options);
+});
+
+test("a restore refuses the node's root file system, with advice on making the storage available", async (t) => {
+  const cluster = await drbdPair();
+  const refusal = (changes: Partial<RestoreTarget>) =>
+    printed(restoreProblem)({
+      ...{ options: { directory: '/shared/xcat' }, cluster, leftovers: [], hadDrbd: true },
+      storage: { manifest: undefined, ownFileSystem: 'the root file system of this node' },
+      ...changes,
+    });
+  t.match(
+    refusal({}),
+    /fs-xcat does not run: if both DRBD disks are lost, run on both nodes: xcatha-setup remove --without-storage/,
+  );
+  t.match(refusal({}), /if a disk is up to date, .*start fs-xcat/);
+  const removed = await clusterOf({
+    cib: (text) => text.replaceAll('g-xcat', 'other'),
+    mon: (text) => text.replaceAll('g-xcat', 'other'),
+  });
+  t.match(refusal({ cluster: removed }), /mount the new storage there, or name a blank disk with --drbd/);
+  t.equal(refusal({ cluster: removed, options: { directory: '/shared/xcat', drbd: '/dev/sdb' } }), undefined);
+  const storage = { manifest: undefined, ownFileSystem: undefined };
+  t.equal(refusal({ storage }), undefined);
+  t.match(refusal({ storage, leftovers: ['/shared/xcat/var/lib/bind'] }), /var\/lib\/bind: already exists/);
+  t.match(refusal({ storage, cluster: await clusterOf() }), /runs on mn2 with its data/);
+});
+
+test('the options saved in a backup are valid set-up options', async (t) => {
+  const extraVips = ['10.1.0.100/24,eth1,xcatmn-bmc', 'fd00::100/64,eth0'];
+  const saved = setupOptionsForRestore(
+    requestedSettings({ ...options, extraVips }),
+    { ...record, ping: ['10.0.0.1', '10.0.0.2'], filesystem: { device: '/dev/drbd0', type: 'xfs' } },
+    (await drbdPair()).cib,
+  );
+  const drbdAddresses = ['mn1=10.9.0.1', 'mn2=10.9.0.2'];
+  t.has(readOptions(saved), {
+    ip: options.ip,
+    extraVips,
+    ping: ['10.0.0.1', '10.0.0.2'],
+    fstype: 'xfs',
+    drbdAddresses,
+  });
+  t.notOk(saved.device, 'the DRBD device is not saved as --device');
+});
+
+test('a restore onto new hosts warns of the storage options that it does not take from the backup', async (t) => {
+  const journal = join(t.testdirName, 'journal');
+  const warningsOf = (saved: object, changes: Partial<DrbdContext> = {}, given = {}) => {
+    const backup = {
+      options: { directory: '/old', ...saved },
+      shares: [],
+      versions: sampleContext(journal).versions,
+      trees: {},
+    };
+    const context = sampleContext(journal, {
+      options: { ...options, ...given, restore: { ...restore, backup } },
+      attachments: [],
+      ...changes,
+    });
+    return restoreWarnings(context).map(findingText).join('\n');
+  };
+  const disk = { device: '/dev/sdb', fstype: 'xfs' };
+  const filesystem = { device: '/dev/sdc', type: 'xfs' };
+  t.match(
+    warningsOf(disk),
+    /^not restored: --device \/dev\/sdb --fstype xfs, so the cluster will neither mount \/shared .*give --device/,
+  );
+  t.match(warningsOf({ after: 'fs-site' }), /^not restored: --after fs-site, so/);
+  t.match(warningsOf({ drbd: '/dev/sdb' }), /^not restored: --drbd \/dev\/sdb, so/);
+  const tuned = { ...disk, mountOptions: 'noatime' };
+  t.match(warningsOf(tuned), /--fstype xfs --mount-options noatime, so/);
+  t.match(warningsOf(tuned, { filesystem }), /^not restored: --mount-options noatime\W+give whichever/);
+  const replicated = { drbd: '/dev/sdb', drbdAddresses: ['mn1=10.9.0.1', 'mn2=10.9.0.2'], fstype: 'xfs' };
+  t.match(
+    warningsOf(replicated, { filesystem: { device: '/dev/drbd0', type: 'ext4' } }, { drbd: '/dev/sdc' }),
+    /^not restored: --drbd-address mn1=10.9.0.1 --drbd-address mn2=10.9.0.2 --fstype xfs\W/,
+  );
+  t.equal(warningsOf(replicated, { filesystem }, replicated), '', 'they are given again');
+  t.equal(warningsOf(replicated, { filesystem: { ...filesystem, type: 'ext4' } }), '', 'the new pair has no DRBD');
+
+  t.equal(warningsOf({}), '', 'the pair had no storage resource');
+  t.equal(warningsOf(disk, { filesystem }), '', 'the new pair has a device');
+  t.equal(warningsOf(tuned, { filesystem: { ...filesystem, options: 'relatime' } }), '', 'it has mount options');
+  t.equal(warningsOf(disk, { after: 'fs-site' }), '', 'it follows a resource of the site');
+  t.equal(warningsOf(disk, { registered: true }), '', 'a registered pair keeps its resources');
+});
+
+test('a restore names the units, paths and addresses of the backup that the pair will not have', async (t) => {
+  const { versions, address } = sampleContext(join(t.testdirName, 'journal'));
+  const saved = { units: ['munge', 'slurmctld:critical'], extraVips: ['10.1.0.100/24,eth1', '10.2.0.100,eth2'] };
+  const backup = { options: saved, shares: ['/srv/a', '/srv/b'], versions, trees: { 'shares.tar': ['/srv/a'] } };
+  const context = sampleContext(join(t.testdirName, 'journal'), {
+    options: { ...options, restore: { ...restore, backup } },
+    attachments: [{ path: '/srv/a', source: '/shared/srv/a' }],
+    units: [{ name: 'munge', critical: false }],
+    extraVips: [{ ...address, ip: '10.1.0.100' }],
+  });
+  t.strictSame(restoreWarnings(context).map(findingText), [
+    'not restored: --unit slurmctld:critical; install it on both nodes, then add it with xcatha-setup',
+    'the pair no longer shares /srv/b: its saved data goes to /shared/srv/b, unused',
+    'the backup names 10.2.0.100, which the pair no longer has: afterwards run xcatha-setup retire --extra-vip 10.2.0.100',
+  ]);
+});

@@ -1,0 +1,29 @@
+import { test } from 'tap';
+import { renameHost } from '../../../../../lib/host/names/hosts-file';
+import { mainAddressReplacements } from '../../../../../lib/xcat/references/addressing';
+import { interfaceHostFixes } from '../../../../../lib/xcat/references/rows';
+
+const from = { ip: '10.0.0.10', hostname: 'xcatmn' };
+const to = { ip: '10.0.0.20', hostname: 'head' };
+
+test('the former address and name are each replaced only if they change', async (t) => {
+  t.same([...mainAddressReplacements(from, { ...from, ip: to.ip }, 'site').keys()], ['10.0.0.10']);
+  t.same([...mainAddressReplacements(from, { ...to, ip: from.ip }, 'site').keys()], ['xcatmn', 'xcatmn.site']);
+});
+
+test('the line in /etc/hosts keeps its aliases, spacing and comment, and other lines stay', async (t) => {
+  const others = '10.0.0.100 xcatmn-bmc\n# 10.0.0.10 xcatmn\n';
+  t.equal(
+    renameHost(`10.0.0.10\tXcatmn.site xcatmn repo # was xcatmn\r\n${others}`, from, to),
+    `10.0.0.20\thead.site head repo # was xcatmn\r\n${others}`,
+  );
+});
+
+test('interface entries for the former address or name get the new address', async (t) => {
+  const site = [{ key: 'dhcpinterfaces', value: 'sn1,10.0.0.10|br0;10.0.0.100|xcatmn;xcatmn|ib0' }];
+  const changes = interfaceHostFixes({ site }, mainAddressReplacements(from, to, undefined));
+  t.same(
+    changes.map(({ wanted }) => wanted),
+    ['sn1,10.0.0.20|br0;10.0.0.100|xcatmn;10.0.0.20|ib0'],
+  );
+});

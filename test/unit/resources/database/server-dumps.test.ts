@@ -1,0 +1,45 @@
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'tap';
+import * as programs from '../../../../lib/host/programs/run';
+
+for (const [client, dumper] of [
+  ['mariadb', 'mariadb-dump'],
+  ['mysql', 'mysqldump'],
+]) {
+  test(`MariaDB is dumped on a host that has only ${client} and ${dumper}`, async (t) => {
+    const directory = t.testdir();
+    writeFileSync(join(directory, client), '#!/bin/sh\ncat >/dev/null; echo xcatdb\n', { mode: 0o755 });
+    writeFileSync(join(directory, dumper), `#!/bin/sh\necho dump of ${dumper}\n`, { mode: 0o755 });
+    const { dumpTools } = t.mockRequire('../../../../lib/resources/database/server-dumps', {
+      '../../../../lib/host/programs/run': {
+        ...programs,
+        isInstalled: (name) => programs.isInstalled(join(directory, name)),
+        run: (name, args, options) => programs.run(join(directory, name), args, options),
+      },
+    });
+    await dumpTools.mariadb.dump(directory, new AbortController().signal);
+    t.equal(readFileSync(join(directory, 'database.sql'), 'utf8'), `dump of ${dumper}\n`);
+  });
+}
+
+test('rejected accounts are a warning, and a load of the accounts that breaks off is an error', async (t) => {
+  const directory = t.testdir({ 'database.sql': '', 'accounts.sql': '' });
+  const load = (script: string) => {
+    const { dumpTools } = t.mockRequire('../../../../lib/resources/database/server-dumps', {
+      '../../../../lib/host/programs/run': {
+        ...programs,
+        run: (_name, args) => programs.run('sh', ['-c', args.includes('--force') ? script : '']),
+      },
+    });
+    return dumpTools.mariadb.load(directory, new AbortController().signal);
+  };
+  const rejection = 'echo "ERROR 1959 (OP000) at line 3: Invalid role specification" >&2';
+  t.strictSame(await load(''), []);
+  for (const code of [0, 1])
+    t.strictSame(await load(`${rejection}; exit ${code}`), ['MariaDB rejected these lines of accounts.sql: 3']);
+  await t.rejects(load('echo "ERROR 2002 (HY000): Cannot connect" >&2; exit 1'), /accounts\.sql: ERROR 2002/);
+  for (const code of [0, 1])
+    await t.rejects(load(`echo "ERROR 2013 (HY000) at line 2: Lost connection" >&2; exit ${code}`), /ERROR 2013/);
+  await t.rejects(load(`${rejection}; kill -KILL $$`), /accounts\.sql: it was killed/);
+});

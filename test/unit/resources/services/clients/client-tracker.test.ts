@@ -1,0 +1,51 @@
+import { test } from 'tap';
+import * as deadlines from '../../../../../lib/ocf/deadline';
+
+const lib = '../../../../../lib';
+
+test('publishing the running requests is retried after a failure', async (t) => {
+  const stop = new AbortController();
+  let attempts = 0;
+  let rounds = 0;
+  const { trackXcatdRequests } = t.mockRequire(`${lib}/resources/services/clients/client-tracker`, {
+    [`${lib}/ocf/deadline`]: { ...deadlines, sleep: async () => ++rounds < 5 },
+    // A lab on this machine may be running xCAT requests.
+    [`${lib}/host/programs/process-search`]: { findProcesses: () => [] },
+    [`${lib}/pacemaker/installation`]: { pacemakerRuns: () => true },
+    [`${lib}/pacemaker/node-attributes`]: {
+      nodeAttributes: {},
+      setAttribute: async () => {
+        if (++attempts < 3) throw new Error('attrd does not answer');
+      },
+    },
+  });
+  await trackXcatdRequests(stop.signal);
+  t.equal(attempts, 3, 'retries stop after a success');
+});
+
+test("the processes that block the disk's unmount are published when the list changes", async (t) => {
+  const rounds = [[], [], ['sleep (700)'], ['sleep (700)'], []];
+  const published: unknown[] = [];
+  const { trackDiskHolders } = t.mockRequire(`${lib}/resources/services/clients/client-tracker`, {
+    [`${lib}/ocf/deadline`]: { ...deadlines, sleep: async () => rounds.length > 0 },
+    [`${lib}/resources/shared-data/disk-users`]: { processesEndedByMove: async () => rounds.shift() },
+    [`${lib}/pacemaker/installation`]: { pacemakerRuns: () => true },
+    [`${lib}/pacemaker/attribute-records`]: { publishRecord: async (_, names) => published.push(names) },
+  });
+  await trackDiskHolders('/shared', new AbortController().signal);
+  t.strictSame(published, [[], ['sleep (700)'], []]);
+});
+
+test('a failed search for those processes leaves the published list as it is', async (t) => {
+  const rounds = [undefined, ['sleep (700)'], undefined, ['sleep (700)'], []];
+  const published: unknown[] = [];
+  const processesEndedByMove = async () => rounds.shift() ?? Promise.reject(new Error('EMFILE'));
+  const { trackDiskHolders } = t.mockRequire(`${lib}/resources/services/clients/client-tracker`, {
+    [`${lib}/ocf/deadline`]: { ...deadlines, sleep: async () => rounds.length > 0 },
+    [`${lib}/resources/shared-data/disk-users`]: { processesEndedByMove },
+    [`${lib}/pacemaker/installation`]: { pacemakerRuns: () => true },
+    [`${lib}/pacemaker/attribute-records`]: { publishRecord: async (_, names) => published.push(names) },
+  });
+  await trackDiskHolders('/shared', new AbortController().signal);
+  t.strictSame(published, [['sleep (700)'], []]);
+});

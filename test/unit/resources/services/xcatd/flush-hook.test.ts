@@ -1,0 +1,125 @@
+import { spawnSync } from 'node:child_process';
+import { mkdirSync, symlinkSync, utimesSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { type Test, test } from 'tap';
+import { flushHookText } from '../../../../../lib/resources/services/xcatd/flush-hook';
+
+// The module runs in Perl, inside minimal imitations of xCAT's programs that print each event in order.
+
+const xcatd = `
+sub send_response { my ($response, $socket) = @_; print "$socket: ", join(' ', sort keys %$response), map(" ($_)", @{ $response->{error} }), "\\n" }
+sub plugin_command { send_response({ data => ['cn1'] }, $_[1]); send_response({ serverdone => [undef] }, $_[1]) }
+$SIG{CHLD} = sub { 1 while waitpid(-1, 1) > 0 };
+plugin_command({ command => [$0] }, 'client');
+`;
+
+interface Conditions {
+  /** The shell commands of the flush. */
+  readonly flush?: string;
+  /** The shell commands of the update of /etc/hosts. */
+  readonly updateHosts?: string;
+  readonly isRemoved?: boolean;
+  readonly tablesChanged?: boolean;
+  readonly env?: Readonly<Record<string, string>>;
+}
+
+function perl(
+  t: Test,
+  command: string,
+  program: string,
+  { flush = '', updateHosts = '', isRemoved, tablesChanged, env }: Conditions = {},
+) {
+  const directory = t.testdir({});
+  const [module, tables, shell] = ['xcatha.pm', 'tables', "it's a shell"].map((name) => join(directory, name));
+  mkdirSync(tables);
+  if (!tablesChanged) utimesSync(tables, 0, 0);
+  else utimesSync(tables, Date.now() / 1000 + 3600, Date.now() / 1000 + 3600);
+  if (!isRemoved) symlinkSync('/bin/sh', shell);
+  const programs = { flush: [shell, '-c', `echo flushed >&2; ${flush}`], updateHosts: [shell, '-c', updateHosts] };
+  writeFileSync(module, flushHookText(programs, tables));
+  const start = `BEGIN { $0 = shift; require(shift); $| = 1; open(STDERR, '>&', STDOUT); *IO::Handle::sync = sub { print "tables flushed\\n" } }`;
+  const { status, stdout } = spawnSync('perl', ['-e', `${start} ${program}`, command, module], {
+    env: { PATH: process.env.PATH, TABLES: tables, ...env },
+    encoding: 'utf8',
+  });
+  return { status, lines: stdout.split('\n').filter(Boolean) };
+}
+
+test('xcatd flushes after the output of a command, and before the client is told that it is done', async (t) => {
+  for (const command of ['nodeset', 'rinstall', 'makehosts', 'makedns', 'makedhcp'])
+    t.strictSame(perl(t, command, xcatd).lines, ['client: data', 'flushed', 'client: serverdone'], command);
+});
+
+test('makedns and makedhcp wait for the update of /etc/hosts, and run even if it fails', async (t) => {
+  const updateHosts = 'sleep 0.1; echo updated >&2; echo not for the client; exit 1';
+  const usual = ['client: data', 'flushed', 'client: serverdone'];
+  for (const command of ['makedns', 'makedhcp'])
+    t.strictSame(perl(t, command, xcatd, { updateHosts }).lines, ['updated', ...usual], command);
+  t.strictSame(perl(t, 'nodeset', xcatd, { updateHosts }).lines, usual, 'nodeset does not wait');
+  t.strictSame(perl(t, 'makedns', xcatd, { isRemoved: true }).lines, ['client: data', 'client: serverdone']);
+});
+
+/** xcatd runs the plugin in a child, and finishes the request however that has ended. */
+const makedns = (args: string, plugin: string) => `
+sub marked { print "$_[0]: ", (-e "$ENV{TABLES}/.xcatha-makedns" ? 'marked' : 'unmarked'), "\\n" }
+sub xCAT::Utils::stopservice { marked("stop $_[1]") }
+sub xCAT::SvrUtils::sendmsg { marked($_[0]) }
+sub send_response { marked('done') }
+sub plugin_command { fork ? wait : do { ${plugin}; exit }; send_response({}) }
+plugin_command({ command => [$0], arg => [qw(${args})] });
+`;
+const stop = "xCAT::Utils->stopservice('named')";
+const complete = "xCAT::SvrUtils::sendmsg('DNS setup is completed')";
+
+test('makedns -n is marked from before it deletes the zones until its result is flushed', async (t) => {
+  const ended = ['flushed', 'tables flushed', 'DNS setup is completed: unmarked', 'done: unmarked'];
+  for (const args of ['-n', '--new', '-Vn', 'cn1 -n']) {
+    const { lines } = perl(t, 'makedns', makedns(args, `${stop}; ${complete}`));
+    t.strictSame(lines, ['tables flushed', 'stop named: marked', ...ended]);
+  }
+});
+
+test('the marker file stays only if makedns -n has deleted the zones and has not completed', async (t) => {
+  const earlier = `open(my $mark, '>', "$ENV{TABLES}/.xcatha-makedns")`;
+  for (const [what, command, args, plugin, expected] of [
+    ['killed', 'makedns', '-n', `${stop}; kill TERM => $$`, 'marked'],
+    ['an error', 'makedns', '-n', `${stop}; xCAT::SvrUtils::sendmsg('No reply')`, 'marked'],
+    ['killed before the deletion', 'makedns', '-n', 'kill TERM => $$', 'unmarked'],
+    ['help after an interrupted run', 'makedns', '-n -h', earlier, 'marked'],
+    ['external DNS after an interrupted run', 'makedns', '-n -e', `${earlier}; ${complete}`, 'marked'],
+    ['as a slave, which reports no success', 'makedns', '-ns', stop, 'unmarked'],
+    ['without -n', 'makedns', '-d cn-n1', stop, 'unmarked'],
+    ['another command', 'makedhcp', '-n', stop, 'unmarked'],
+  ])
+    t.equal(perl(t, command, makedns(args, plugin)).lines.at(-1), `done: ${expected}`, what);
+});
+
+test('a flush that fails is an error of the command', async (t) => {
+  const error = 'client: error errorcode (xcatha: a power cut may lose the result of this command: no space left)';
+  const { lines } = perl(t, 'makehosts', xcatd, { flush: 'echo no space left; exit 1' });
+  t.strictSame(lines, ['client: data', 'flushed', error, 'client: serverdone']);
+});
+
+test('a module that is left after xcatha was removed or downgraded fails no command', async (t) => {
+  t.strictSame(perl(t, 'nodeset', xcatd, { isRemoved: true }).lines, ['client: data', 'client: serverdone']);
+  t.strictSame(perl(t, 'nodeset', xcatd, { flush: 'exit 2' }).lines, ['client: data', 'flushed', 'client: serverdone']);
+});
+
+test('other commands wait only for the SQLite files, and only if those have changed', async (t) => {
+  t.strictSame(perl(t, 'lsxcatd', xcatd).lines, ['client: data', 'client: serverdone']);
+  const { lines } = perl(t, 'chdef', xcatd, { tablesChanged: true });
+  t.strictSame(lines, ['client: data', 'tables flushed', 'client: serverdone']);
+});
+
+test('programs that bypass xcatd flush when they exit, and keep their exit code', async (t) => {
+  const env = { XCATBYPASS: '1' };
+  t.strictSame(perl(t, 'chtab', 'exit 0', { tablesChanged: true }), { status: 0, lines: ['tables flushed'] });
+  t.strictSame(perl(t, '/opt/xcat/sbin/nodeset', 'exit 3', { env }), { status: 3, lines: ['flushed'] });
+  t.strictSame(perl(t, 'nodeset', 'fork ? wait : exit', { env }), { status: 0, lines: ['flushed'] }, 'not in children');
+  t.match(perl(t, 'nodeset', 'exit 0', { env, flush: 'exit 1' }), { status: 1, lines: ['flushed', /^Error: xcatha/] });
+  t.strictSame(perl(t, 'nodeset', 'exit 0'), { status: 0, lines: [] }, 'a client leaves it to xcatd');
+});
+
+test('the flush is told which command has run', async (t) => {
+  t.match(perl(t, 'makehosts', xcatd, { flush: 'echo after $0 >&2' }).lines.join(), 'after makehosts');
+});
