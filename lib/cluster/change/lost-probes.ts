@@ -2,6 +2,7 @@ import { Failure } from '../../ocf/failure';
 import { ReturnCode } from '../../ocf/return-codes';
 import { type ClusterAccess, queryCib, runToolOk, waitForIdleCluster } from '../../pacemaker/access';
 import { type Cib, findResource, nvpairValues, primitives, type XmlElement } from '../../pacemaker/cib';
+import { agentDefinitions } from '../configuration/resources';
 import { allOperations, isProbe, type OperationRecord } from '../state/history';
 import { readClusterStatus } from '../state/status';
 import { addOrderCopies, removeOrderCopies } from './order-copies';
@@ -13,10 +14,16 @@ import { addOrderCopies, removeOrderCopies } from './order-copies';
 /** Longer than any probe, ms. */
 const probeMs = 120_000;
 
-/** The ids of the resources that are in both configurations, with different parameters. */
+/**
+ * The ids of the resources that are in both configurations, and must restart for their new parameters. A reloadable parameter does not
+ * count: the next monitor gets its value anyway, and after a probe Pacemaker would restart the resource for it.
+ */
 export function reconfiguredIds(before: Cib, after: Cib): string[] {
-  const parametersOf = (resource: XmlElement) =>
-    JSON.stringify(Object.entries(nvpairValues(resource, 'instance_attributes')).sort());
+  const parametersOf = (resource: XmlElement) => {
+    const agent = agentDefinitions.find(({ name }) => name === resource.attributes.type);
+    const values = Object.entries(nvpairValues(resource, 'instance_attributes'));
+    return JSON.stringify(values.filter(([name]) => !agent?.parameters[name]?.reloadable).sort());
+  };
   return primitives(after).flatMap((resource) => {
     const { id = '' } = resource.attributes;
     const former = findResource(before, id);

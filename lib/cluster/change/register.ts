@@ -52,7 +52,7 @@ export interface RegistrationPlan {
   readonly kept: readonly string[];
   /** The nodes that must be upgraded and set up again before xcat-disk is added. */
   readonly diskWaitsFor: readonly string[];
-  /** The resources whose parameters change. */
+  /** The resources that must restart for their new parameters. */
   readonly reconfigured: readonly string[];
   /** The tool that makes the change. Undefined if nothing changes. */
   readonly shell: CibTool | undefined;

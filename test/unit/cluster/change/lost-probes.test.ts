@@ -15,7 +15,7 @@ function withHistory(...results: Result[]) {
 function withParameters(resources: Record<string, Record<string, string>>) {
   const primitives = Object.entries(resources).map(([id, parameters]) => {
     const pairs = Object.entries(parameters).map(([name, value]) => `<nvpair name="${name}" value="${value}"/>`);
-    return `<primitive id="${id}"><instance_attributes id="${id}-set">${pairs.join('')}</instance_attributes></primitive>`;
+    return `<primitive id="${id}" type="${id}"><instance_attributes id="${id}-set">${pairs.join('')}</instance_attributes></primitive>`;
   });
   return parseCib(`<cib><configuration><resources>${primitives.join('')}</resources></configuration><status/></cib>`);
 }
@@ -87,4 +87,13 @@ test('a resource is reconfigured if a parameter changes, but not if it is new or
     added: { a: '1' },
   });
   t.strictSame(reconfiguredIds(before, after), ['changed', 'extended']);
+});
+
+test('a reloadable parameter does not make a resource reconfigured', async (t) => {
+  const before = await withParameters({ 'xcat-shareddata': { shares: '/a' }, 'xcat-db': { database: 'sqlite' } });
+  const after = await withParameters({
+    'xcat-shareddata': { shares: '/a /b', stall_timeout: '120s' },
+    'xcat-db': { database: 'postgresql', stall_timeout: '120s' },
+  });
+  t.strictSame(reconfiguredIds(before, after), ['xcat-db']);
 });
