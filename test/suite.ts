@@ -91,6 +91,7 @@ export const extended: readonly string[] = [
   'cluster/network',
   'cluster/outages',
   'cluster/shared-storage',
+  'cluster/standby',
   'cluster/week',
   'cluster/without-pacemaker',
   // The lab and the stand-in for xCAT themselves, except for the comparison with recordings of the real xCAT.

@@ -123,8 +123,13 @@ const notices = [
   ['registered', /^\+\+ .*<group id="g-xcat"()/],
   // The group is no longer stopped by its target-role.
   ['enabled', /^(?:-- (?=.*\]$)|\+ (?=.*@value=Started)).*'g-xcat'\]\/meta_attributes.*target-role'\]()/],
-  ['standby', /^\+\+ .*<nvpair id="nodes-(\d+)-standby".* value="(?:on|true)"/],
-  ['standby', /^\+ .*\[@id='nodes-(\d+)-standby'\]: .*@value=(?:on|true)\b/],
+  // The attribute standby was created. Its id has the node's id or name, in a form that depends on the tool.
+  [
+    'standby',
+    /^\+\+ .*<nvpair id="(?:nodes-|status-|num-)?([^"]+?)(?:-instance_attributes)?-standby".* value="(?:on|true)"/,
+  ],
+  // It existed, and was changed.
+  ['standby', /^\+ .*\/node(?:_state)?\[@id='([^']+)'\].*-standby'\]: .*@value=(?:on|true)\b/],
 ] as const;
 
 /** Parses lines of the log. They have no year, so the latest possible one is assumed. */

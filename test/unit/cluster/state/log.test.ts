@@ -116,3 +116,24 @@ test('a shortened exit reason is completed from the log on the node that wrote i
   ];
   t.strictSame(await completed([result, ...unchanged]), [{ ...result, reason: whole }, ...unchanged]);
 });
+
+test('a standby is found whichever tool has set it', (t) => {
+  const found = (said: string) =>
+    parseLog(line('Dec 17 11:00:01', said), names, now).notices.map(({ what, subject }) => `${what} ${subject}`);
+  const changed = (path: string, id: string, value: string) => `+  ${path}/nvpair[@id='${id}']:  @value=${value}`;
+  const created = (id: string, value: string) => `++     <nvpair id="${id}" name="standby" value="${value}"/>`;
+  const permanent = "/cib/configuration/nodes/node[@id='2']/instance_attributes";
+  const untilReboot = "/cib/status/node_state[@id='2']/transient_attributes[@id='2']/instance_attributes";
+  for (const [path, set] of [
+    [permanent, 'nodes-2'],
+    [permanent, 'num-2-instance_attributes'],
+    [permanent, 'mn2-instance_attributes'],
+    [untilReboot, 'status-2'],
+  ]) {
+    const id = `${set}-standby`;
+    t.same(found(created(id, 'on')), ['standby mn2'], `${id} is created`);
+    t.same(found(changed(`${path}[@id='${set}']`, id, 'on')), ['standby mn2'], `${id} is changed`);
+    t.same([...found(created(id, 'off')), ...found(changed(`${path}[@id='${set}']`, id, 'off'))], [], `${id} is off`);
+  }
+  t.end();
+});
