@@ -40,6 +40,22 @@ test('a refresh just after DNS was stopped by hand starts it again, and restarts
   t.notMatch(await active.run(['cibadmin', '--query', '--scope', 'status']), 'fail-count-');
 });
 
+test("after a refresh, the guide's commands change a reloadable parameter without a restart", async (t) => {
+  const services = () => active.run(['systemctl', 'show', '--property=InvocationID', 'xcatd', site.names.named]);
+  const before = await services();
+  await active.run(['crm', 'resource', 'refresh'], limit);
+  await settle();
+  const resources = ['xcat-network', 'xcat-services'];
+  for (const resource of resources)
+    t.match(await planFor(resource, 'stall_timeout', '240s'), RegExp(`Restart +${resource} `), 'a plain change would');
+  for (const command of guideBlocks('administration.md', 'After a cleanup or refresh').flat())
+    await active.run(['sh', '-c', command], limit);
+  await settle();
+  for (const resource of resources)
+    t.match(await active.run(['crm_resource', '--resource', resource, '--get-parameter', 'stall_timeout']), '240s');
+  t.equal(await services(), before);
+});
+
 test("the guide's commands change a parameter of a resource whose probe has been lost", async (t) => {
   await loseProbe();
   t.notMatch(await planForNewHostname(), /Restart/, 'Pacemaker alone would restart nothing');
@@ -81,11 +97,15 @@ async function loseProbe(): Promise<void> {
   await settle();
 }
 
-/** What the scheduler would do if the parameter hostname of xcat-vip were changed now. */
-async function planForNewHostname(): Promise<string> {
+function planForNewHostname(): Promise<string> {
+  return planFor('xcat-vip', 'hostname', 'other');
+}
+
+/** What the scheduler would do if the parameter were changed now. */
+async function planFor(resource: string, parameter: string, value: string): Promise<string> {
   const file = '/root/changed.xml';
   await active.writeFile(file, await active.run(['cibadmin', '--query']));
-  const change = ['--resource', 'xcat-vip', '--set-parameter', 'hostname', '--parameter-value', 'other'];
+  const change = ['--resource', resource, '--set-parameter', parameter, '--parameter-value', value];
   await active.run(['crm_resource', ...change], { env: { CIB_file: file } });
   return active.run(['crm_simulate', '--run', '--xml-file', file]);
 }

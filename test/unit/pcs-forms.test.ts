@@ -22,6 +22,7 @@ const pcsForms: Readonly<Record<string, readonly string[]>> = {
   'resource meta': ['resource meta'],
   'resource move': ['resource move'],
   'resource param': ['resource update'],
+  'resource refresh': ['resource refresh'],
   'resource restart': ['resource restart'],
   'resource start': ['resource enable'],
   'resource stop': ['resource disable'],
