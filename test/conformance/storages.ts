@@ -38,8 +38,8 @@ export const storages: readonly Storage[] = [
   }),
   served('the shared directory has become read-only', 'readonly', {
     'xcat-shareddata': { monitor: broken, 'monitor 10': broken, start: broken },
-    // DHCP has nowhere to write its leases.
-    'xcat-services': { start: [1, 'services-failed'] },
+    // The start cannot save the aliases of the virtual address.
+    'xcat-services': { start: broken },
   }),
   {
     situation: 'the shared directory is full',
