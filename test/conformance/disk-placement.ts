@@ -38,6 +38,8 @@ const access = { cibFile };
 const current = () => readFileSync(cibFile, 'utf8');
 const filesystem = { device: '/dev/sdb', type: 'xfs' };
 const everything = [...resources, 'fs-xcat', 'xcat-disk'];
+// These are made before the first test starts, because making one overwrites `cibFile`.
+const replicatedPair = runningCluster();
 const pair = runningCluster(undefined, { filesystem });
 const earlierPair = replace(
   'timeout="150s"',
@@ -168,7 +170,7 @@ const unit = 'xcat-unit-slurmctld';
 for (const [storage, cib] of [
   ['--device', pair],
   ['--device without xcat-disk', earlierPair],
-  ['--drbd', runningCluster()],
+  ['--drbd', replicatedPair],
 ]) {
   test(`with ${storage}, the scheduler tells a stop whether the disk is unmounted next`, async (t) => {
     for (const [what, edit] of [
