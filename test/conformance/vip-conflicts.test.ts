@@ -131,7 +131,7 @@ async function givenUp(t: Test, agents: AgentNode): Promise<void> {
     await keepAddresses(0);
     await node.run(['sh', '-c', 'until ip -6 address show dev eth0 | grep -q dadfailed; do sleep 0.2; done']);
     ends(t, await agents.monitor('xcat-vip', vip6), 1, 'vip-taken');
-    ends(t, await agents.call('xcat-vip', 'monitor', vip6), 7, undefined, 'probe');
+    ends(t, await agents.call('xcat-vip', 'monitor', vip6), 1, 'vip-taken', 'a probe of the started resource agrees');
     ends(t, await agents.call('xcat-vip', 'start', vip6), 1, 'vip-taken', 'start tries again');
     t.equal(await placesOf(agents, ip6), '');
     succeeds(t, await agents.call('xcat-vip', 'stop', vip6));
