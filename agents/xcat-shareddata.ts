@@ -54,7 +54,7 @@ const parameters = {
     reloadable: true,
     shortdesc: "the site's own paths on the shared directory",
     longdesc:
-      'Further directories and files to attach, always as bind mounts. Add one with xcatha-setup --share, which copies its data first and needs no restart. A path that has not been copied stays local, and the resource is degraded.',
+      'Further directories and files to attach, always as bind mounts. Add one with xcatha-setup --share, which copies its data first. A path that has not been copied stays local, and the resource is degraded.',
     check: absolutePathListProblem,
   },
   attach: {

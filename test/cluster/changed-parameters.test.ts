@@ -56,6 +56,36 @@ test("after a refresh, the guide's commands change a reloadable parameter withou
   t.equal(await services(), before);
 });
 
+test('the plans of --share and its retirement announce a restart only if one follows', async (t) => {
+  const xcatd = () => active.run(['systemctl', 'show', '--property=InvocationID', 'xcatd']);
+  const change = async (...words: string[]) => {
+    const before = await xcatd();
+    const { stdout, stderr } = await active.exec([...words, '--dry-run'], limit);
+    await active.run(words, { timeoutMs: 600_000 });
+    await settle();
+    await site.waitServed();
+    const isAnnounced = /Pacemaker\s+will\s+restart/.test(stdout + stderr);
+    return { isAnnounced, hasRestarted: (await xcatd()) !== before };
+  };
+  const share = (path: string) => change(...site.setupCommand, '--share', path);
+  const retire = (path: string) => change('xcatha-setup', 'retire', '--share', path);
+  const refresh = () => active.run(['crm', 'resource', 'refresh', 'g-xcat'], limit).then(settle);
+  const withRestart = { isAnnounced: true, hasRestarted: true };
+  const withoutRestart = { isAnnounced: false, hasRestarted: false };
+  const paths = ['/srv/first', '/srv/second'];
+  await active.run(['mkdir', '-p', ...paths]);
+  for (const path of paths) await active.writeFile(`${path}/note`, path);
+
+  await refresh();
+  t.strictSame(await share('/srv/first'), withRestart, '--share after a refresh');
+  t.strictSame(await share('/srv/second'), withoutRestart, '--share after a start');
+  t.strictSame(await retire('/srv/second'), withoutRestart, 'retire after a reload');
+  await refresh();
+  t.strictSame(await retire('/srv/first'), withRestart, 'retire after a refresh');
+  for (const path of paths) t.equal(await active.readFile(`${path}/note`), path);
+  t.notMatch(await active.run(['findmnt', '--list']), '/srv/');
+});
+
 test("the guide's commands change a parameter of a resource whose probe has been lost", async (t) => {
   await loseProbe();
   t.notMatch(await planForNewHostname(), /Restart/, 'Pacemaker alone would restart nothing');

@@ -39,6 +39,7 @@ import { customSharedPaths } from '../../xcat/layout';
 import { forgetListings } from '../../xcat/records/listings';
 import { addToManifest, readManifest } from '../../xcat/records/manifest';
 import { runningSiteUnits, startUnits, stopUnits } from '../units/steps';
+import { restartWarnings } from './restart';
 import { unpausedWriters, writingResources } from './writers';
 
 const shareOperationMs = 60_000;
@@ -102,15 +103,16 @@ export const sharesStep: Step<SharesMemo> = {
     const paths = local.map(({ path }) => path);
     const { units, resources } = await servicesToPause(context, paths);
     const paused = [...units, ...resources].join(', ');
-    return StepPlan.todo(
+    const plan = StepPlan.todo(
       `copy ${sizeText(size)} while all services run`,
       paused
         ? `stop ${paused} for the last pass, and start again after ${outageEstimateText(restartSeconds, size, context.options.checksum)}`
-        : 'nothing is stopped',
+        : 'nothing is stopped for the copy',
       ...local.map(({ path, source }) => `copy ${path} of ${node} to ${source}, and mount that over it`),
       ...singleFileNote(paths),
       `set ${shareddata.name} shares=${context.shares.join(',')}`,
     );
+    return { ...plan, warnings: await restartWarnings(await queryCib(), context.shares, node) };
   },
 
   async run(work) {

@@ -18,6 +18,7 @@ import { readClusterStatus } from '../../../cluster/state/status';
 import { extraVipResources } from '../../../features/extra-vips/resources';
 import type { RetireFacts } from '../../../features/feature';
 import { retirableOptions } from '../../../features/features';
+import { restartWarnings } from '../../../features/shares/restart';
 import { archiveCopiesPlan, archiveSharedCopies, deleteShares, remainingShares } from '../../../features/shares/retire';
 import { servicesToPause, stopServicesForCopy } from '../../../features/shares/steps';
 import { unitResources } from '../../../features/units/resources';
@@ -107,11 +108,11 @@ export const unregisterStep: Step<never, RetireFacts> = {
         `these constraints of your own refer to the items to retire: ${ids}; delete or change them first`,
       );
     }
+    const deletions = resourceIds(context).map((id) => `delete the resource ${id} and its constraints`);
+    if (registered.shares.length === 0) return StepPlan.todo(...deletions);
     const staying = remainingShares(context, cluster.cib);
-    return StepPlan.todo(
-      ...resourceIds(context).map((id) => `delete the resource ${id} and its constraints`),
-      ...(registered.shares.length > 0 ? [`set ${shareddata.name} shares=${staying.join(',')}`] : []),
-    );
+    const plan = StepPlan.todo(...deletions, `set ${shareddata.name} shares=${staying.join(',')}`);
+    return { ...plan, warnings: await restartWarnings(cluster.cib, staying, context.node) };
   },
 
   async run({ context, say }) {
