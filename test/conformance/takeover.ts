@@ -217,6 +217,12 @@ test('infinite stickiness prevents neither a failover nor a move', async (t) => 
   }
 });
 
+test('infinite stickiness also holds the group on a node that reaches no ping address', async (t) => {
+  const isolated = replace(/(?<start>id="ping-mn1"[^>]*)10000/, '$<start>0');
+  t.equal(placeOf(settled(all(follower, isolated)(pair))), 'mn2');
+  t.equal(placeOf(settled(all(stickyFollower, isolated)(pair))), 'mn1');
+});
+
 test('a move to a node bans the former one only if a preference is not enough', async (t) => {
   const preference = location('move', 'g-xcat', 'INFINITY');
   for (const [name, edit] of Object.entries({ ...sticky, finite: follower, 'on nothing': all() })) {
