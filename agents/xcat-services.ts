@@ -50,7 +50,7 @@ const parameters = {
     reloadable: true,
     shortdesc: 'attempts for each service',
     longdesc:
-      'Number of attempts to start or stop a service before it counts as [Failed]. For a service that is not critical, no attempt to start it begins after 30 s (for nfs, after stall_timeout).',
+      'Number of attempts to start or stop a service before it counts as [Failed]. The start of a service that is not critical is retried only during the first 30 s, or stall_timeout if that is shorter (for nfs, during stall_timeout).',
   },
   retry_delay: {
     type: 'duration',
