@@ -149,6 +149,17 @@ export function rsyncWithBackup(rsync: string, sources: string, node: string, be
   return `${prepare} && ${rsync} --backup --backup-dir="$old" ${sources} ${shellWord(`${node}:/`)}`;
 }
 
+/**
+ * Creates directories on `node` with the mode and owner that they have here, and leaves alone those that exist. rsync would either make a
+ * new directory readable for all, or change the existing ones too. `directories` are arguments of tar, with parents before their children.
+ * `condition` is tested on that node.
+ */
+export function copyDirectoriesCommand(directories: string, node: string, condition?: string): string {
+  const extract = 'tar -xpP --skip-old-files';
+  const remote = condition ? `'${condition} && ${extract}'` : extract;
+  return `tar -chP --no-recursion ${directories} | ssh ${shellWord(node)} ${remote}`;
+}
+
 /** For a command that overwrites `paths`, which are shell words. It first copies them to a new directory in /root. */
 export function commandAfterBackup(paths: string, command: string, test = isActiveCondition): Command {
   const save = `cp -aH ${paths} "$(${makeBackupDirectory})"`;

@@ -1,4 +1,10 @@
-import { makeBackupDirectory, type Remedy, remedy, rsyncWithBackup } from '../../findings/remedy';
+import {
+  copyDirectoriesCommand,
+  makeBackupDirectory,
+  type Remedy,
+  remedy,
+  rsyncWithBackup,
+} from '../../findings/remedy';
 import type { Fingerprint } from '../../host/files/fingerprint';
 import { parentDirs } from '../../host/files/paths';
 import { shellWord } from '../../host/programs/shell-word';
@@ -42,10 +48,9 @@ export function fileRemedies({ own, other }: Pair, { name, here, there }: Differ
     { ...other, entry: there },
   ] as const;
   const [first, second] = here ? sides : [sides[1], sides[0]];
-  // A user's credentials, whose home may be elsewhere on the other host.
   if (name.startsWith('~')) {
-    const copy = `rsync -a --ignore-existing ${name}/ ${shellWord(`${second.node}:${name}/`)}`;
-    return [remedy`to copy ${name} to ${second.node} ${{ command: copy, host: first.node }}`];
+    const command = homeCopyCommand(name, second.node);
+    return [remedy`to copy ${name} to ${second.node} ${{ command, host: first.node }}`];
   }
   const copy = (from: Side, to: Side) =>
     remedy`to copy it to ${to.node} ${{ command: copyCommand(name, from, to), host: from.node }}`;
@@ -74,6 +79,15 @@ function mayBelongTo({ entry, namingHosts }: Side, name: string): boolean {
   return !namingHosts || namingHosts.includes(name) || isOnHostOnlyList(name) || isOnHostOnlyList(entry[2] ?? '');
 }
 
+/** Copies a user's credentials, such as ~alice/.xcat, and changes nothing that exists. The home may be elsewhere on the other host. */
+function homeCopyCommand(name: string, node: string): string {
+  const [home, ...below] = name.split('/');
+  const path = below.join('/');
+  const parents = parentDirs(path);
+  const members = parents.length === 0 ? path : `--no-recursion ${parents.join(' ')} --recursion ${path}`;
+  return `tar -C ${home} -ch ${members} | ssh ${shellWord(node)} ${shellWord(`tar -C ${home} -xp --skip-old-files`)}`;
+}
+
 /** It replaces only the file that was compared. A new link gets its target too, unless that exists. */
 function copyCommand(name: string, { entry }: Side, to: Side): string {
   const rsync = 'rsync -acR --no-implied-dirs';
@@ -88,17 +102,12 @@ function copyCommand(name: string, { entry }: Side, to: Side): string {
   return replaceCommand(`${rsync} --copy-links`, name, to);
 }
 
-/**
- * The command that creates the directories of these files with their mode and owner, unless the host is known to have them. rsync would
- * either make a new directory readable for all, or change those that exist too.
- */
+/** The command that creates the directories of these files, unless the host is known to have them. */
 function directoryCommands(paths: readonly string[], { node, sections }: HostListing): string[] {
   const listed = Object.values(sections).flatMap(({ files, directories }) => Object.keys({ ...files, ...directories }));
   const exists = (directory: string) => listed.some((path) => `${path}/`.startsWith(`${directory}/`));
   const missing = [...new Set(paths.flatMap(parentDirs))].filter((directory) => !exists(directory));
-  if (missing.length === 0) return [];
-  const directories = missing.map(shellWord).join(' ');
-  return [`tar -chP --no-recursion ${directories} | ssh ${shellWord(node)} tar -xpP --skip-old-files`];
+  return missing.length === 0 ? [] : [copyDirectoriesCommand(missing.map(shellWord).join(' '), node)];
 }
 
 /** If the contents are equal, rsync changes the mode and owner in place and makes no backup. So those are recorded first. */

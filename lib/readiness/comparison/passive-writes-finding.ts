@@ -1,12 +1,14 @@
 import { type Finding, listText, mergeFindings, ok, unknown, warning } from '../../findings/finding';
 import {
   type Command,
+  copyDirectoriesCommand,
   isActiveCondition,
   nodeNameCondition,
   onlyIf,
   remedy,
   rsyncWithBackup,
 } from '../../findings/remedy';
+import { parentDirs } from '../../host/files/paths';
 import { shellWord } from '../../host/programs/shell-word';
 import { NotApplicable } from '../../inspection/fact';
 import { isChangedByMasking } from '../../ocf/secrets';
@@ -39,9 +41,23 @@ function transferCommand(from: string, to: string, { files, count }: PassiveWrit
   const areNamed = count === files.length && !/\p{Cc}/u.test(names) && !isChangedByMasking(names);
   const sources = areNamed ? names : `--from0 --files-from=${passiveWritesFile} /`;
   const options = '-acR --no-implied-dirs --ignore-missing-args --update --remove-source-files';
+  const rsync = `unshare --mount rsync ${options} --rsync-path='${isActiveCondition} && rsync'`;
+  const directories = areNamed ? namedDirectoriesCommands(files, to) : [listedDirectoriesCommand(to)];
   return onlyIf(
     `${nodeNameCondition(from)} && ! ${isActiveCondition}`,
-    rsyncWithBackup(`unshare --mount rsync ${options} --rsync-path='${isActiveCondition} && rsync'`, sources, to),
+    rsyncWithBackup(rsync, sources, to, directories),
     `this is for ${from} while it is passive`,
   );
+}
+
+function namedDirectoriesCommands(files: readonly string[], to: string): string[] {
+  const directories = [...new Set(files.flatMap(parentDirs))];
+  if (directories.length === 0) return [];
+  return [copyDirectoriesCommand(directories.map(shellWord).join(' '), to, isActiveCondition)];
+}
+
+/** sed prints every directory above each file in the list, by removing one name after another from the end of its path. */
+function listedDirectoriesCommand(to: string): string {
+  const list = `sed -Ezn ':up; s|(.)/[^/]+$|\\1|p; t up' ${passiveWritesFile} | sort -zu`;
+  return `${list} | ${copyDirectoriesCommand('--null -T -', to, isActiveCondition)}`;
 }

@@ -84,12 +84,12 @@ export const harmless: Readonly<Record<string, Readonly<Record<string, readonly 
     'lib/xcat/references/running-nodes.ts': ['cp --parents … $old', 'sed -i --follow-symlinks -E …'],
   },
   'unit/readiness/comparison/file-remedies runs it as printed': {
+    'lib/findings/remedy.ts': ['tar -chP', 'tar -xpP --skip-old-files'],
     'lib/readiness/comparison/file-remedies.ts': [
       'rsync -acR',
-      'rsync -a --ignore-existing',
       'mv -v …',
-      'tar -chP',
-      'tar -xpP --skip-old-files',
+      'tar -C … -ch',
+      'tar -C … -xp --skip-old-files',
     ],
   },
 };

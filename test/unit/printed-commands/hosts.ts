@@ -7,9 +7,8 @@ import type { Test } from 'tap';
 // Two hosts as directories, on which a real shell runs a printed line. Its absolute paths are moved into the host's directory, and PATH
 // has only the programs below, so that nothing can reach this machine's own files.
 
-const realPrograms = 'basename cat cp cut date dd grep ls mkdir mktemp mv rm rsync sed sh touch unshare wipefs'.split(
-  ' ',
-);
+const realPrograms =
+  'basename cat cp cut date dd grep ls mkdir mktemp mv rm rsync sed sh sort tar touch unshare wipefs'.split(' ');
 
 /** Programs that change the cluster or the host. Their calls are only recorded. */
 const recorded = 'cibadmin crm find groupmod mount restorexCATdb stonith_admin usermod'.split(' ');
@@ -29,6 +28,12 @@ const standIns: Readonly<Record<string, string>> = {
   ssh: `[ "$1" = -n ] && shift; from=$HOST; export HOST="$1"; shift
     exec sh -c "$(printf %s "$*" | sed "s|$TOP/$from/|$TOP/$HOST/|g")"`,
   systemctl: 'grep -x active "$TOP/$HOST/unit-$2"',
+  // The paths in a list and in an archive are moved into the host's directory too.
+  tar: `case $* in
+    -x*) exec "$TOP/real/tar" "$@" --transform="s|^$TOP/mn./|$TOP/$HOST/|" ;;
+    *'-T -') sed -z "s|^|$TOP/$HOST|" | "$TOP/real/tar" "$@" ;;
+    *) exec "$TOP/real/tar" "$@" ;;
+    esac`,
   xcatconfig: `${record}; echo "made by $$" >"$TOP/$HOST/etc/xcat/ca.pem"; touch "$TOP/$HOST/etc/xcat/site.sqlite"`,
   'xcatha-failover': '[ "$(cat "$TOP/state/active")" = "$HOST" ]',
   // Without privileges there is no mount namespace. The test that needs one removes this.

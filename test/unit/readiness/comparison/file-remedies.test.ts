@@ -3,6 +3,7 @@ import fs from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { type Test, test } from 'tap';
 import { synclistFinding } from '../../../../lib/readiness/comparison/file-findings';
+import { fileRemedies } from '../../../../lib/readiness/comparison/file-remedies';
 import { makePair } from '../../../../lib/readiness/comparison/pair';
 import { scanHost } from '../../../../lib/readiness/comparison/scan';
 import { remedyLines } from '../../printed';
@@ -179,6 +180,34 @@ test('a copy changes no directory or link that has been created since', async (t
   t.equal(fs.statSync(at('mn2', 'keys')).mode & 0o777, 0o700);
   t.equal(textOf(at('mn2', 'elsewhere/key')), 'secret');
 });
+
+/** Runs the command that copies `name` from the home on mn1 to that on mn2. Returns the text of `file` there, and its directory's mode. */
+function copyToOtherHome(t: Test, name: string, file: string, modeThere?: number) {
+  const base = t.testdir({ bin: {}, mn1: {}, mn2: {} });
+  fs.writeFileSync(join(base, 'bin/ssh'), `#!/bin/sh\nHOME=${base}/$1 exec sh -c "$2"\n`, { mode: 0o755 });
+  const directoryOn = (node: string) => dirname(join(base, node, file));
+  fs.mkdirSync(directoryOn('mn1'), { mode: 0o700 });
+  fs.writeFileSync(join(base, 'mn1', file), 'secret');
+  if (modeThere) fs.mkdirSync(directoryOn('mn2'), { mode: modeThere });
+  const [remedy] = fileRemedies({ own: { node: 'mn1' }, other: { node: 'mn2' } }, { name, here: ['digest'] });
+  const command = remedyLines(remedy).find((line) => line.startsWith(' '));
+  const env = { PATH: `${base}/bin:${process.env.PATH}`, HOME: join(base, 'mn1') };
+  t.match(spawnSync('sh', ['-c', command], { env, encoding: 'utf8' }), { status: 0, stderr: /^$/ });
+  return [textOf(join(base, 'mn2', file)), fs.statSync(directoryOn('mn2')).mode & 0o777];
+}
+
+for (const [name, file] of [
+  ['~/.xcat', '.xcat/client-cred.pem'],
+  ['~/.ssh/id_ed25519', '.ssh/id_ed25519'],
+]) {
+  test(`a copy of ${name} creates its directory with the same mode`, async (t) => {
+    t.strictSame(copyToOtherHome(t, name, file), ['secret', 0o700]);
+  });
+
+  test(`a copy of ${name} does not change a directory that exists`, async (t) => {
+    t.strictSame(copyToOtherHome(t, name, file, 0o710), ['secret', 0o710]);
+  });
+}
 
 test('a copy into a directory that the other host has is a single rsync', async (t) => {
   const { choice } = await pair(t, { 'keys/key': 'secret' }, { keys: 0o755 });
