@@ -59,6 +59,17 @@ export async function thisNode(access: ClusterAccess = {}): Promise<string> {
   return (await runToolOk('crm_node', ['--name'], access, { timeoutMs: 15_000 })).stdout.trim();
 }
 
+/** CRM_EX_DISCONNECT: the daemon that a tool has asked does not accept connections. */
+const notConnected = 102;
+
+/** Like thisNode, but undefined while the controller is not up: when Pacemaker starts, the CIB answers earlier. */
+export async function thisNodeIfUp(): Promise<string | undefined> {
+  const result = await runTool('crm_node', ['--name'], {}, { timeoutMs: 15_000 });
+  if (result.code === notConnected) return undefined;
+  if (result.code !== 0) throw toolFailure('crm_node', result);
+  return result.stdout.trim();
+}
+
 /** The exit code of crm_resource on a timeout. */
 const timedOut = 124;
 const longestWaitSeconds = 5;

@@ -5,7 +5,7 @@ import { lockHolder } from '../../host/lock';
 import { lockFile } from '../../journal/journal';
 import { Deadline } from '../../ocf/deadline';
 import { ReturnCode } from '../../ocf/return-codes';
-import { queryCib, runTool, runToolOk, thisNode, waitForIdleCluster } from '../../pacemaker/access';
+import { queryCib, runTool, runToolOk, thisNodeIfUp, waitForIdleCluster } from '../../pacemaker/access';
 import { clusterState } from '../../pacemaker/crm-mon';
 import { isStillReporting, type ResourceAction } from '../../pacemaker/degraded-attribute';
 import { whyDrbdBlocksWrites } from '../../resources/shared-data/suspension';
@@ -22,7 +22,8 @@ export async function resumeMonitors(log: (line: string) => void): Promise<void>
   // Usually this one query shows that there is nothing to do.
   const found = await query(`${resultsWithoutEntry("@join='member'")} | ${orderCopies}`);
   if (found === '') return;
-  const node = await thisNode();
+  const node = await thisNodeIfUp();
+  if (node === undefined) return;
   if (found.includes(orderCopyPrefix)) await removeUnneededCopies(node, log);
 
   // A degraded monitor that does run lacks its entry too, after the election of a DC or with record-pending=false.

@@ -5,7 +5,7 @@ import { ifValid, number } from '../../host/files/json';
 import { loadState, storeState } from '../../host/run-state';
 import { exitReasons, idOfReason } from '../../ocf/exit-reasons';
 import { ReturnCode } from '../../ocf/return-codes';
-import { queryCib, runToolOk, thisNode, waitForIdleCluster } from '../../pacemaker/access';
+import { queryCib, runToolOk, thisNodeIfUp, waitForIdleCluster } from '../../pacemaker/access';
 import { type ClusterState, clusterState, type ResourceStatus } from '../../pacemaker/crm-mon';
 import { parseCrmTime } from '../../pacemaker/time';
 
@@ -42,8 +42,9 @@ export async function retryFailedResources(log: (line: string) => void): Promise
   const state = await clusterState(['--inactive', '--exclude=operations']).catch(() => undefined);
   if (!state?.resources.some(({ role }) => role === 'Stopped')) return;
   if (state.failCounts.length === 0 && state.nodes.every(({ online }) => online)) return;
+  const node = await thisNodeIfUp();
+  if (node === undefined) return;
   const cib = await queryCib();
-  const node = await thisNode();
   const now = Date.now() / 1000;
   const earlier = ifValid<RetryHistory>(loadState('retry'), { count: number, at: number });
   const { bans, count } = dueRetry(state, retryableIds(cib), node, now, earlier, endedOperations(cib));

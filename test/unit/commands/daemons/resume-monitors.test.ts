@@ -11,6 +11,7 @@ async function changes(
   {
     found = lostMonitor('xcat-db'),
     activeNode = 'mn1',
+    isControllerUp = true,
     isIdle = true,
     beginsMaintenance = false,
     drbdReason = '',
@@ -32,7 +33,7 @@ async function changes(
     '../../../../lib/pacemaker/crm-mon.js': { clusterState: async () => state },
     '../../../../lib/resources/shared-data/suspension.js': { whyDrbdBlocksWrites: async () => drbdReason || undefined },
     '../../../../lib/pacemaker/access.js': {
-      thisNode: async () => 'mn1',
+      thisNodeIfUp: async () => (isControllerUp ? 'mn1' : undefined),
       queryCib: async () => ({}),
       runTool: async () => ({ code: 0, stdout: found }),
       runToolOk: async (program, args) => commands.push([program, ...args].join(' ')),
@@ -51,6 +52,10 @@ test('a member that has lost a monitor is refreshed on this node only, after the
     'add the copies',
     'crm_resource --refresh --force --resource xcat-db --node mn1',
   ]);
+});
+
+test('nothing is refreshed while Pacemaker is still starting on this node', async (t) => {
+  t.strictSame(await changes(t, { isControllerUp: false }), []);
 });
 
 test('a resource outside the group needs no copies', async (t) => {

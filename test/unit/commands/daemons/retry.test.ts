@@ -1,8 +1,9 @@
 import { test } from 'tap';
 import { retryableIds } from '../../../../lib/cluster/state/group';
-import { dueRetry } from '../../../../lib/commands/daemons/retry';
+import { dueRetry, retryFailedResources } from '../../../../lib/commands/daemons/retry';
 import { parseClusterState } from '../../../../lib/pacemaker/crm-mon';
 import { parseCrmTime } from '../../../../lib/pacemaker/time';
+import { machine } from '../../agents/machine';
 import { cib } from '../../cluster/sources';
 import { recorded } from '../check/samples';
 
@@ -140,4 +141,15 @@ test('only resources that the set-up registered are retried, unless that is turn
   t.same(retryableIds(await cib(`<group id="g-xcat"/>${registered}`)), ['fs-xcat', ...ours]);
   t.same(retryableIds(await cib(`<group id="g-xcat">${meta('g', 'no')}</group>${registered}`)), []);
   t.same(await cleared(noLink, 20, undefined, ours.slice(1)), [], 'failures of any other resource stay');
+});
+
+test('a controller that is not up yet is no failure, but another error of crm_node is', async (t) => {
+  let answer = { code: 102, stderr: 'error: Could not connect to controller: Transport endpoint is not connected' };
+  machine(t, { programs: { crm_mon: () => noLink, cibadmin: () => '<cib/>', crm_node: () => answer } });
+  await t.resolves(retryFailedResources((line) => t.fail(line)));
+  answer = { code: 4, stderr: 'error: Permission denied' };
+  await t.rejects(
+    retryFailedResources((line) => t.fail(line)),
+    { id: 'cluster-refused', message: /Permission denied/ },
+  );
 });
