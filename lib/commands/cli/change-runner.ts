@@ -51,6 +51,8 @@ export class ChangeRunner {
   progress: ProgressReporter;
   private readonly stepIds: string[] = [];
   private readonly collected: JsonReporter;
+  /** What warnOfCallers has said, and carryOut need not repeat. */
+  private readonly earlyWarnings = new Set<Message>();
   private hasBegun = false;
   /** Returns what is printed last, given the error that has ended the command, if any. */
   private result: (error?: unknown) => string = () => '';
@@ -96,6 +98,14 @@ export class ChangeRunner {
     return withSetupLock(() => work(stop));
   }
 
+  /** Gives carryOut's warnings about the callers at once, for a change that takes long to plan and asks no question. @throws Refusal. */
+  warnOfCallers(switches: readonly AffectedDir[]): void {
+    for (const one of callerCwdWarnings(switches)) {
+      if (!this.earlyWarnings.has(one)) this.session.say(toObservation(one), 'warning: ');
+      this.earlyWarnings.add(one);
+    }
+  }
+
   /** Shows a change, and makes it unless this is a dry run. @throws Refusal if it is not confirmed; what `change.run` throws. */
   async carryOut(change: PlannedChange): Promise<void> {
     const { session, flags } = this;
@@ -103,7 +113,8 @@ export class ChangeRunner {
     const warnings = [...(change.warnings ?? []), ...(nothingToDo === undefined ? callerCwdWarnings(switches) : [])];
     session.outlive(callersToBeEnded(switches));
     const deferred = (!flags.dryRun && !flags.json && change.afterwards) || [];
-    for (const one of warnings) session.say(toObservation(deferred.includes(one) ? summaryOf(one) : one), 'warning: ');
+    const unsaid = warnings.filter((one) => !this.earlyWarnings.has(one));
+    for (const one of unsaid) session.say(toObservation(deferred.includes(one) ? summaryOf(one) : one), 'warning: ');
     if (flags.dryRun) {
       this.printLast((flags.json && change.planAsJson?.(warnings)) || change.plan);
     } else if (flags.json && result) {

@@ -62,7 +62,8 @@ async function failOver(driver: ChangeRunner, texts: OptionTexts): Promise<void>
   const options = optionValues(texts);
   const problem = optionProblem(texts, options);
   if (problem) throw new Failure('bad-option', problem);
-  const drill = (isRepeated: boolean) => planDrill(options, isRepeated);
+  const warnOfCallers = async () => driver.warnOfCallers(await dirsAffectedByMove());
+  const drill = (isRepeated: boolean) => planDrill(options, isRepeated, warnOfCallers);
   const move = () => planFailover(options.activate ? 'activate' : 'deactivate', options);
   await withFailoverLock(async () => {
     if (options.drill) await performDrill(driver, await preparePlan(drill, options, driver.session), options);

@@ -60,14 +60,20 @@ const planningMs = 300_000;
 
 /**
  * Runs the passive node's readiness test and finds the services in use. With `dryRun`, `force` or `isTested`, the last test result is used.
+ * `beforeTest` is called once a move is known to be possible, while the administrator still has time to interrupt.
  * @throws Failure `cluster-down`, `not-running`, `standby-not-ready`; as readFailoverState, requireTargetNodes and requireFreeSpace.
  */
-export async function planDrill({ force, dryRun }: FailoverOptions, isTested: boolean): Promise<DrillPlan> {
+export async function planDrill(
+  { force, dryRun }: FailoverOptions,
+  isTested: boolean,
+  beforeTest: () => Promise<void>,
+): Promise<DrillPlan> {
   if (!pacemakerRuns()) throw new Failure('cluster-down', 'a drill needs Pacemaker, which does not run on this node');
   const deadline = Deadline.in(planningMs);
   const before = await readFailoverState(deadline);
   // Fail at once if no move is possible, without waiting for the readiness test.
   const tested = listText((await nodesOf(before, force, deadline)).candidates);
+  await beforeTest();
   const ask = dryRun || force || isTested ? readReadiness : retestReadiness;
   const verdicts = await trackWait(`the readiness test of ${tested} (about a minute)`, () => ask(before, deadline));
   const failoverState = await readFailoverState(deadline);

@@ -34,6 +34,7 @@ function start(t: Test, line: string) {
     child,
     exited,
     release,
+    read,
     events: () => read('events'),
     syslog: () => read('syslog'),
     /** Signals the whole job, as a shell or a terminal does. */
@@ -233,6 +234,15 @@ for (const [title, line, code, stderr] of [
     t.equal(command.events().includes('waiting'), code === 0, 'a refusal comes before the first step');
   });
 }
+
+test('a command that plans for long warns the shell before that, and only once', async (t) => {
+  const command = start(t, 'driven ended early slow-plan 2>../stderr; exit');
+  await command.waitFor('planning');
+  await command.waitFor('Pacemaker', 'stderr');
+  t.notMatch(command.read('stderr'), 'planned');
+  t.match(await command.finish(), { code: 0 });
+  t.strictSame(command.read('stderr').match(/Pacemaker|planned/g), ['Pacemaker', 'planned']);
+});
 
 test('a dry run prints the plan with the warning about the shell, and runs nothing', async (t) => {
   const command = start(t, 'driven dry-run json; exit');

@@ -41,6 +41,7 @@ async function step(reporter: Reporter, stop: AbortSignal): Promise<void> {
 
 async function command(driver: ChangeRunner): Promise<void> {
   note(`planning in ${process.cwd()}`);
+  if (words.includes('early')) driver.warnOfCallers(switches);
   if (words.includes('slow-plan')) await waitUntil(() => existsSync(go), Deadline.in(limitMs));
   // More than any pipe or terminal buffers.
   if (words.includes('flood')) driver.session.stdout.write(`${'x'.repeat(2_000_000)}\n`);
