@@ -121,8 +121,8 @@ const notices = [
   ['constraint', /^\+\+ .*<rsc_location id="(cli-(?:ban|prefer)-(?:g-)?xcat[^"]*)"/],
   // The group was added to the configuration.
   ['registered', /^\+\+ .*<group id="g-xcat"()/],
-  // The group is no longer stopped by its target-role.
-  ['enabled', /^(?:-- (?=.*\]$)|\+ (?=.*@value=Started)).*'g-xcat'\]\/meta_attributes.*target-role'\]()/],
+  // The group is no longer stopped by its target-role, or by that of its first resource.
+  ['enabled', /^(?:-- (?=.*\]$)|\+ (?=.*@value=Started)).*'(?:g-xcat|xcat-vip)'\]\/meta_attributes.*target-role'\]()/],
   // The attribute standby was created. Its id has the node's id or name, in a form that depends on the tool.
   [
     'standby',

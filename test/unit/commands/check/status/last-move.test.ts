@@ -510,6 +510,18 @@ test('a start after a restore is not attributed to the failure before it, nor do
   t.match(why(`-- ${role}`, '04:05:30.000'), failed, 'the failure came later');
 });
 
+test('a restart of the first resource by hand is attributed to an administrator', async (t) => {
+  const history = [operation('mn1', 'stop', at - 3), operation('mn1', 'start', at)];
+  const why = (id: string) => {
+    const resource = `/cib/configuration/resources/group[@id='g-xcat']/primitive[@id='${id}']`;
+    const role = `meta_attributes[@id='${id}-meta_attributes']/nvpair[@id='${id}-meta_attributes-target-role']`;
+    const line = `Nov 25 04:06:26.512 mn1 pacemaker-based     [333] (cib_perform_op) \tinfo: +  ${resource}/${role}:  @value=Started`;
+    return lastMove(history, [], 'mn1', parseLog(line, new Map(), new Date('2026-11-26')).notices)?.why;
+  };
+  t.equal(why('xcat-vip'), 'started by an administrator or by a restore');
+  t.match(why('xcat-db'), /^restarted in place: cause unknown/, 'a later resource does not start the first one');
+});
+
 test('an unknown cause is published with the name of the node, and counts for a node that was down', async (t) => {
   const situation = { ...(await parseSituation(recorded('crm_mon-fenced.xml'))), fencing: [] };
   const cluster = { cib: await parseCib(recorded('cib-fenced.xml')), node: 'mn1', situation };
