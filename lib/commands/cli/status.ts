@@ -96,7 +96,7 @@ export function describeStatus(report: StatusReport, terminal: Terminal, now: Da
 }
 
 function headline(report: StatusReport, now: Date): Finding {
-  const { state, hostname, address, activeNode, since, clusterProblem } = report;
+  const { state, hostname, address, activeNode, since, clusterProblem, thisNode } = report;
   const name = hostname ? `${hostname}${address ? ` (${address})` : ''}` : (address ?? '');
   const faulty = report.services.filter(({ problem }) => problem).map((service) => service.name);
   if (state === 'running' && faulty.length + report.degraded.length > 0) {
@@ -110,7 +110,8 @@ function headline(report: StatusReport, now: Date): Finding {
     partly: changing ? `is ${placeText(changing)}` : 'is incomplete: some resources of the group are not started',
     stopped: 'does not run',
     unregistered: `${name ? 'is not managed' : 'none'}: the cluster has no group g-xcat (${absenceText(report)})`,
-    unknown: `may be down: ${clusterProblem}`,
+    // Without an answer from the cluster, nothing suggests that the management node is down.
+    unknown: `${thisNode === undefined ? 'is in an unknown state' : 'may be down'}: ${clusterProblem}`,
   };
   return finding(state === 'running' ? 'ok' : 'problem', `${name} ${texts[state]}`.trim());
 }
@@ -200,10 +201,14 @@ function serviceMessages({ state, services, members, degraded, activeNode, thisN
   return [...unreported.map((text) => exitReasonFinding(text, thisNode)), listing];
 }
 
-function dataMessage({ directory, owner, storageProblem, activeNode, mountedElsewhere }: StatusReport): Line {
+function dataMessage(report: StatusReport): Line {
+  const { directory, owner, storageProblem, activeNode, mountedElsewhere, thisNode } = report;
   if (directory === undefined) return '';
   if (storageProblem !== undefined) return finding('problem', `${storageProblem} ${seeCheck}`);
   if (mountedElsewhere) return `${directory}: not mounted here; the cluster mounts it on the active node`;
+  // Only the cluster knows whether it mounts the directory.
+  if (!owner && thisNode === undefined)
+    return `${directory}: owner unknown; the storage may not be mounted on this node`;
   if (!owner) return `${directory}: no owner record found`;
   const text = `${directory}: ${owner.state} by ${owner.node}`;
   const isRight = activeNode === undefined || (owner.state === 'held' && owner.node === activeNode);

@@ -146,7 +146,7 @@ async function reportsStoppedCluster(t: Test, site: Site): Promise<void> {
   );
   const status = await statusOn(passive);
   t.equal(status.code, 2);
-  t.match(status.stdout, /may be down: the cluster does not answer on this node/);
+  t.match(status.stdout, /is in an unknown state: the cluster does not answer on this node/);
   t.same(named(await check(active)), ['cluster-nodes'], 'the active node reports the offline node');
   await passive.run(['systemctl', 'start', 'corosync', 'pacemaker']);
   await site.lab.cluster.waitQuorate();

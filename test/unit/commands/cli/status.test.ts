@@ -186,10 +186,21 @@ test('status notes shutdown-lock, but not an expired move constraint', async (t)
 test('status reports a cluster that is absent or does not answer', async (t) => {
   const down = await report({ cluster: { why: 'the cluster does not answer on this node' } });
   t.equal(statusCode(down), 2);
-  t.match(describeStatus(down, plain, now), /may be down: the cluster does not answer on this node\n/);
+  t.match(describeStatus(down, plain, now), /is in an unknown state: the cluster does not answer on\s+this\s+node\n/);
   const none = await report({ cluster: { known: undefined }, settings: undefined, storage: { why: 'not set up' } });
-  t.match(describeStatus(none, plain, now), /^management node {2}may be down: no cluster software on this node\n/);
+  t.match(
+    describeStatus(none, plain, now),
+    /^management node {2}is in an unknown state: no cluster software on this node\n/,
+  );
   t.equal(none.storageProblem, undefined);
+});
+
+test('without the cluster, an empty shared directory does not prove that there is no owner record', async (t) => {
+  const cluster = { why: 'the cluster does not answer on this node' };
+  const storage = { known: { ...valueOrSkip((await goodFacts()).storage), manifest: undefined, owner: undefined } };
+  t.match(describeStatus(await report({ cluster, storage }), plain, now), /\ndata +\S+: owner unknown; /);
+  t.match(describeStatus(await report({ storage }), plain, now), /\ndata +\S+: no owner record found\n/);
+  t.match(describeStatus(await report({ cluster }), plain, now), /\ndata +\S+: held by mn2\n/);
 });
 
 test('status reports hung storage, and an owner record that names another node', async (t) => {
