@@ -183,6 +183,6 @@ function tableInterfaceFindings(facts: ReadinessFacts): Finding[] {
   const own = { node, addresses: valueOrSkip(facts.addresses).filter(({ nic }) => !facts.linksDown.includes(nic)) };
   const anyway = interfaceDifferences(interfaces, [active, { node, addresses }], hostname, ip).map(({ text }) => text);
   return interfaceDifferences(interfaces, [active, own], hostname, ip)
-    .filter(({ text }) => text.includes(`on ${node}`) && !anyway.includes(text))
+    .filter(({ text, nodes }) => nodes?.includes(node) && !anyway.includes(text))
     .map(({ text, advice }) => problem(text, remedy`bring it up with its address, or name another one: ${advice}`));
 }

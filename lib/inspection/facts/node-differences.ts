@@ -19,6 +19,8 @@ export interface Difference {
   readonly advice: Remedy;
   /** For interfaces: the attribute that names them, such as site.dhcpinterfaces. */
   readonly source?: string;
+  /** For interfaces: the nodes that lack one. */
+  readonly nodes?: readonly string[];
 }
 
 /**
@@ -169,6 +171,7 @@ function missingInterfaces(
   ].join(';');
   return {
     source: where,
+    nodes: [...new Set(lacking.map(({ node }) => node))],
     text: `${where} names ${lacking.map(({ name, node }) => `${name}, which has no address on ${node}`).join('; ')}`,
     advice: { command: `chdef -t site ${shellWord(`${attribute}=${value}`)}` },
   };

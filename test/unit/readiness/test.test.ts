@@ -99,6 +99,21 @@ test("DRBD's fence-peer handler is examined on the node that would need it", asy
   t.match((await tested({ cluster })).reasons, [/^drbd-settings: the host name is mn1.example.org/]);
 });
 
+test('an interface that only the active node lacks does not count, even if its name begins with that of this node', async (t) => {
+  const addresses = [
+    { nic: 'eth0', ip: '10.88.0.1', prefix: 24 },
+    { nic: 'gone0', ip: '10.99.0.1', prefix: 24 },
+  ];
+  const { reasons } = await tested({
+    exchanged: { ...exchanged, activeNode: 'mn10' },
+    addresses: { known: addresses },
+  });
+  t.strictSame(
+    reasons.filter((reason) => reason.startsWith('nodes-interfaces')),
+    [],
+  );
+});
+
 test('files and settings that only the active node lacks do not affect readiness', async (t) => {
   const active = {
     node: 'mn2',

@@ -113,11 +113,13 @@ test('the advice names the interface of each node that faces the same network', 
   t.strictSame(interfaceDifferences({ ...configured('eth0'), dns: 'eth1' }, [mn1, mn2], 'xcatmn'), [
     {
       source: 'site.dhcpinterfaces',
+      nodes: ['mn2'],
       text: 'site.dhcpinterfaces names eth0, which has no address on mn2',
       advice: "chdef -t site 'dhcpinterfaces=mn1|eth0;mn2|ens3'",
     },
     {
       source: 'site.dnsinterfaces',
+      nodes: ['mn2'],
       text: 'site.dnsinterfaces names eth1, which has no address on mn2',
       advice: "chdef -t site 'dnsinterfaces=mn1|eth1;mn2|ens4'",
     },
