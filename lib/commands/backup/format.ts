@@ -147,6 +147,7 @@ function readPart(directory: string, name: string): string {
 
 /** Returns `PATH: REASON, SIZE` for each item that was left out. The files of an image are grouped under their directory. */
 export function excludedPathTexts(leftOut: readonly ExcludedPath[]): string[] {
+  // In the manifest of a stored backup, only the reason tells that a path belongs to an image.
   const groups = groupBy(
     leftOut,
     ({ path, reason }) => `${reason.startsWith('image ') ? dirname(path) : path}: ${reason}`,

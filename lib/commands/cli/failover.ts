@@ -134,7 +134,7 @@ async function performMove(driver: ChangeRunner, move: FailoverPlan): Promise<vo
         .then(buildStatusReport)
         .catch(() => undefined);
       if (report?.lastMove) driver.conclude(`last move: ${moveLines(report.lastMove).join('\n')}\n`);
-      for (const line of report?.degraded ?? []) driver.conclude(`degraded: ${line}\n`);
+      for (const { text } of report?.degraded ?? []) driver.conclude(`degraded: ${text}\n`);
     },
   });
 }

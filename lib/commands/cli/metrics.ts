@@ -27,7 +27,7 @@ function gauges(report: StatusReport, now: number): Gauge[] {
   const hasCluster = thisNode !== undefined;
   const pair = { address: report.address ?? '' };
   // A resource has a line for each of its reasons.
-  const degraded = new Set(report.degraded.map((line) => line.split(' on ')[0]));
+  const degraded = new Set(report.degraded.map(({ resource }) => resource));
   const count = (list: readonly unknown[]): Sample[] => (hasCluster ? [[list.length]] : []);
   return [
     ['build_info', 'The installed version of xcatha.', [[1, { version: release }]]],

@@ -2,7 +2,12 @@ import type { Command } from 'commander';
 import { isInTransition } from '../../cluster/state/status';
 import { adviceText, ageText, type Finding, findingText, listText, partsOf, severities } from '../../findings/finding';
 import { render } from '../../findings/render';
-import { containsReason, exitReasonFinding, isOldReport } from '../../inspection/rules/group-state';
+import {
+  containsReason,
+  type DegradedReport,
+  exitReasonFinding,
+  type ReasonFacts,
+} from '../../inspection/rules/group-state';
 import { replicationText } from '../../inspection/rules/replication';
 import { truncateText } from '../../ocf/failure';
 import { maskKeys } from '../../ocf/secrets';
@@ -67,7 +72,7 @@ export function describeStatus(report: StatusReport, terminal: Terminal, now: Da
   const once = reasonDeduplicator(notes);
   const rows: Readonly<Record<string, readonly Line[]>> = {
     'management node': [headline(report, now)],
-    degraded: report.degraded.map((text) => exitReasonFinding(once(text), / on (\S+): /.exec(text)?.[1])),
+    degraded: report.degraded.map((one) => degradedFinding(one, once(one.text))),
     // In an outage, a note has the next step.
     failed: report.failures
       .map(once)
@@ -100,7 +105,9 @@ function headline(report: StatusReport, now: Date): Finding {
   const name = hostname ? `${hostname}${address ? ` (${address})` : ''}` : (address ?? '');
   const faulty = report.services.filter(({ problem }) => problem).map((service) => service.name);
   if (state === 'running' && faulty.length + report.degraded.length > 0) {
-    const degraded = report.degraded.every(isOldReport) ? 'was degraded when it was last monitored' : 'is degraded';
+    const degraded = report.degraded.every(({ isOld }) => isOld)
+      ? 'was degraded when it was last monitored'
+      : 'is degraded';
     const fault = faulty.length > 0 ? `has a fault in ${listText(faulty)}` : degraded;
     return finding('warning', `${name} runs on ${activeNode}, but ${fault}`.trim());
   }
@@ -114,6 +121,11 @@ function headline(report: StatusReport, now: Date): Finding {
     unknown: `${thisNode === undefined ? 'is in an unknown state' : 'may be down'}: ${clusterProblem}`,
   };
   return finding(state === 'running' ? 'ok' : 'problem', `${name} ${texts[state]}`.trim());
+}
+
+/** `shown` is the report's text, or only its id if the reason has been given above, with its advice. */
+function degradedFinding(report: DegradedReport, shown: string): Finding {
+  return shown === report.text ? exitReasonFinding(shown, report.node, report) : finding('warning', shown);
 }
 
 /** Explains why the group is not registered. If this node is set up, a removal is under way, or it was set up by an earlier release. */
@@ -194,11 +206,17 @@ function serviceMessages({ state, services, members, degraded, activeNode, thisN
   if (services.length === 0)
     return state === 'running' && activeNode !== thisNode ? [`run this command on ${activeNode} to see them`] : [];
   const isChanging = members.some((member) => member.node === thisNode && isInTransition(member));
-  const texts = services.flatMap((one) => [(!isChanging && one.problem) || [], one.notice ?? []].flat());
-  const unreported = texts.filter((text) => !degraded.some((line) => containsReason(line, text)));
+  const unlessReported = (reason: string | undefined, facts?: ReasonFacts): Finding[] => {
+    if (!reason || degraded.some(({ text, isOld }) => !isOld && containsReason(text, reason))) return [];
+    return [exitReasonFinding(reason, thisNode, facts)];
+  };
+  const unreported = services.flatMap(({ problem, reasonFacts, notice }) => [
+    ...(isChanging ? [] : unlessReported(problem, reasonFacts)),
+    ...unlessReported(notice),
+  ]);
   const settled = services.filter(({ problem }) => !(isChanging && problem));
   const listing = byState(settled.map(({ name, problem }) => [problem ? 'faulty' : 'running', name]));
-  return [...unreported.map((text) => exitReasonFinding(text, thisNode)), listing];
+  return [...unreported, listing];
 }
 
 function dataMessage(report: StatusReport): Line {
@@ -218,10 +236,10 @@ function dataMessage(report: StatusReport): Line {
 /** Formats the status as JSON. Times are in ISO 8601, and unknown values are null. */
 export function statusAsJson(report: StatusReport): string {
   const { since, members, lastMove, stuckBoots, ...rest } = report;
-  const seconds = elapsedSeconds(lastMove?.course ?? []).map((text) => text && Number(text));
-  const course = lastMove?.course.map(({ event, at }, index) => ({ event, at: isoTime(at), seconds: seconds[index] }));
   const whole = {
     ...rest,
+    services: report.services.map(({ reasonFacts, ...published }) => published),
+    degraded: report.degraded.map(({ text }) => text),
     notes: report.notes.map((note) => findingText(note)),
     readiness: report.readiness.map(({ reasons, ...one }) => ({
       ...one,
@@ -232,10 +250,16 @@ export function statusAsJson(report: StatusReport): string {
     })),
     since: isoTime(since),
     members: members.map((resource) => ({ ...resource, since: isoTime(resource.since) })),
-    lastMove: lastMove && { ...lastMove, at: isoTime(lastMove.at), course },
+    lastMove: lastMove && moveAsJson(lastMove),
     stuckBoots: stuckBoots && { ...stuckBoots, findings: stuckBoots.findings.map((one) => findingText(one)) },
   };
   return `${JSON.stringify(whole, (_key, value: unknown) => (value === undefined ? null : value), 2)}\n`;
+}
+
+function moveAsJson({ at, from, to, why, course }: LastMove): object {
+  const seconds = elapsedSeconds(course).map((text) => text && Number(text));
+  const events = course.map((one, index) => ({ event: one.event, at: isoTime(one.at), seconds: seconds[index] }));
+  return { at: isoTime(at), from, to, why, course: events };
 }
 
 function isoTime(seconds: number | undefined): string | null {

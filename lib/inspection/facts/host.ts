@@ -23,6 +23,8 @@ import { sharedStorage } from '../../host/storage/storage';
 import { isPseudo } from '../../host/storage/submounts';
 import { bootUnits } from '../../local-services';
 import { Deadline } from '../../ocf/deadline';
+import type { ReasonId } from '../../ocf/exit-reasons';
+import type { Problem } from '../../ocf/failure';
 import { tryCall } from '../../ocf/failure';
 import { corosyncConf, hasQuorumDevice } from '../../pacemaker/corosync';
 import { databaseFor } from '../../resources/database/engines';
@@ -249,6 +251,8 @@ export interface ServiceState {
   readonly units: readonly string[];
   /** What is wrong with it. Undefined if it works. */
   readonly problem: string | undefined;
+  /** The id of its first problem, and whether its resource is unmanaged. They decide the advice. */
+  readonly reasonFacts?: { readonly reasonId: ReasonId | undefined; readonly isUnmanaged?: boolean };
   /** Says that it runs on its last accepted configuration, because it has rejected an edit. */
   readonly notice?: string;
 }
@@ -272,7 +276,9 @@ export async function serviceFacts(cluster?: Cluster): Promise<ServiceState[]> {
       const current = isMonitored ? diagnosis : { ...diagnosis, unanswered: undefined };
       const state = await serviceState(service, current, started, listening, deadline);
       if (!isUnmanaged || state.problem === undefined) return state;
-      return { ...state, problem: reasonWhileUnmanaged(state.problem, resource) };
+      const reasonId = state.reasonFacts?.reasonId;
+      const problem = reasonWhileUnmanaged(state.problem, resource, reasonId);
+      return { ...state, problem, reasonFacts: { reasonId, isUnmanaged } };
     });
   };
   const facts = await Promise.all(
@@ -297,9 +303,11 @@ async function serviceState(
   // xcatd may also run outside its unit.
   const stillStarting = name === 'xcatd' ? undefined : await unfinishedStartProblem(service, deadline);
   const loss = serviceProblem(service, started, listening) ?? stillStarting;
-  const withProblems = (...problems: readonly ({ readonly message: string } | undefined)[]): ServiceState => {
-    const problem = problems.flatMap((one) => one?.message ?? []).join('; ') || undefined;
-    return { name, units, problem, ...(replaced && { notice: replaced.message }) };
+  const withProblems = (...found: readonly (Problem | undefined)[]): ServiceState => {
+    const problems = found.filter((one) => one !== undefined);
+    const problem = problems.map(({ message }) => message).join('; ') || undefined;
+    const reasonFacts = { reasonId: problems[0]?.id };
+    return { name, units, problem, reasonFacts, ...(replaced && { notice: replaced.message }) };
   };
   if (loss && down) return withProblems(stillStarting ?? down);
 

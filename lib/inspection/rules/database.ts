@@ -134,7 +134,8 @@ function failedQueryFinding(why: string, id: string | undefined, facts: Facts): 
   if (facts.role !== 'active') return warning(why, advice);
   const cluster = valueIfKnown(facts.cluster);
   const { evidence, remedy: repair = advice } = exitReasonFinding(why, cluster?.node);
-  const isReported = cluster && degradedFindings(facts).some((one) => containsReason(one.evidence, evidence));
+  const isReported =
+    cluster && degradedFindings(facts, { withOld: false }).some((one) => containsReason(one.evidence, evidence));
   return { ...problem(evidence, repair), ...(isReported && { sameAs: 'group-degraded' }) };
 }
 

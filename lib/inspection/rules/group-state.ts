@@ -1,8 +1,10 @@
-import { type DegradedResult, groupFailures } from '../../cluster/state/failures';
+import { groupFailures } from '../../cluster/state/failures';
+import { clausesOf } from '../../cluster/state/reason-clauses';
 import { failedActionText, isStarted, whyStateUnknown } from '../../cluster/state/status';
 import { distinct, type Finding, mergeFindings, ok, problem, warning } from '../../findings/finding';
 import { crmMonCommand, type Remedy, reasonsPage, remedy } from '../../findings/remedy';
 import { shellWord } from '../../host/programs/shell-word';
+import { idOfReason, type ReasonId } from '../../ocf/exit-reasons';
 import { ellipsis, repairCommandPrefix } from '../../ocf/failure';
 import { NotApplicable, valueIfKnown } from '../fact';
 import type { Cluster } from '../facts/cluster';
@@ -28,8 +30,27 @@ const commandInReason = new RegExp(`${repairCommandPrefix}(.*?)(?=; |$)`, 'g');
 const uncertainHolderAdvice =
   'MariaDB does not say which session has the lock: look at SHOW PROCESSLIST before you end any';
 
+/** What is known about a reason besides its text. */
+export interface ReasonFacts {
+  /** The id of its first problem. */
+  readonly reasonId?: ReasonId | undefined;
+  /** Its resource is unmanaged, so the cluster starts no service. */
+  readonly isUnmanaged?: boolean | undefined;
+  /** No monitor can renew or withdraw it. */
+  readonly isOld?: boolean | undefined;
+}
+
+/** A monitor's report that a resource is degraded. */
+export interface DegradedReport extends ReasonFacts {
+  readonly resource: string;
+  readonly node: string;
+  /** The whole report, which begins with the resource and the node. */
+  readonly text: string;
+}
+
 /** Gives an agent's reason the next step, if it has one. Only the node that wrote the reason has the rest of a command that was cut. */
-export function exitReasonFinding(reason: string, host = 'the active node'): Finding {
+export function exitReasonFinding(reason: string, host = 'the active node', facts: ReasonFacts = {}): Finding {
+  const { reasonId, isUnmanaged, isOld } = facts;
   const evidence = reason.replace(commandInReason, '');
   const given = Array.from(reason.matchAll(commandInReason), ([, command = '']) => command);
   const commands = distinct(given).map((one) => ({
@@ -39,11 +60,13 @@ export function exitReasonFinding(reason: string, host = 'the active node'): Fin
   // The agents of 0.6.0 offer to end a session that is only a guess.
   if (reason.includes(' may hold a lock ')) return warning(evidence, uncertainHolderAdvice);
   // By now, the id in such a command may be that of another session or process.
-  if (commands.length > 0 && isOldReport(reason)) return warning(evidence, 'look again once monitoring has resumed');
+  if (commands.length > 0 && isOld) return warning(evidence, 'look again once monitoring has resumed');
   if (commands.length > 0) return warning(evidence, commands);
-  if (reason.includes(' is down: '))
-    return warning(evidence, `repair its configuration on ${host}; a managed service then starts within a minute`);
-  if (reason.includes(' is down, and stays down ')) return warning(evidence, `repair its configuration on ${host}`);
+  if (clausesOf(reason, reasonId).some(({ id }) => id === 'config-rejected')) {
+    const repair = `repair its configuration on ${host}`;
+    return warning(evidence, isUnmanaged ? repair : `${repair}; a managed service then starts within a minute`);
+  }
+  // The CIB has the unit's name only in this text, and the id service-degraded stands for other problems too.
   const unit = /(\S+) has no process/.exec(reason)?.[1];
   if (!unit) return { severity: 'warning', evidence };
   return warning(evidence, [
@@ -53,24 +76,28 @@ export function exitReasonFinding(reason: string, host = 'the active node'): Fin
   ]);
 }
 
-/** Whether a current report contains a reason. The measurements of a wait are ignored, because they differ with each request. */
+/** Whether a report contains a reason. The measurements of a wait are ignored, because they differ with each request. */
 export function containsReason(report: string, reason: string): boolean {
-  return !isOldReport(report) && report.includes(reason.replace(/(?<= has not answered) in \d+ s \(.*/, ''));
+  return report.includes(reason.replace(/(?<= has not answered) in \d+ s \(.*/, ''));
 }
 
 /** Ends a degraded report that no monitor can renew or withdraw. */
 const oldReportNote = 'this was reported before monitoring was paused, and may no longer be true';
 
-export function isOldReport(report: string): boolean {
-  return report.endsWith(oldReportNote);
-}
-
-/** `services` are those of this node, as they are now. */
-export function degradedText(cluster: Cluster, result: DegradedResult, services: readonly ServiceState[]): string {
-  const { resource, node, reason } = result;
-  const text = `${resource} on ${node}: ${reason}`;
-  const isCurrent = !areMonitorsPaused(cluster, resource) || isConfirmed(reason, services);
-  return isCurrent ? text : `${text}; ${oldReportNote}`;
+/** What the monitors report as degraded. `services` are those of this node, as they are now. */
+export function degradedReports(cluster: Cluster, services: readonly ServiceState[]): DegradedReport[] {
+  return groupFailures(cluster).degraded.map(({ resource, node, reason }) => {
+    const text = `${resource} on ${node}: ${reason}`;
+    const isOld = areMonitorsPaused(cluster, resource) && !isConfirmed(reason, services);
+    return {
+      resource,
+      node,
+      text: isOld ? `${text}; ${oldReportNote}` : text,
+      reasonId: idOfReason(reason),
+      isUnmanaged: cluster.situation.resources.some(({ id, managed }) => id === resource && !managed),
+      isOld,
+    };
+  });
 }
 
 /** Whether the services still have every problem that a reason names. */
@@ -80,15 +107,17 @@ function isConfirmed(reason: string, services: readonly ServiceState[]): boolean
   return reported.every((text) => problems.includes(text));
 }
 
-/** What the monitors report as degraded. A fault that would keep the next start from succeeding comes alone. */
-export function degradedFindings(facts: Facts): Finding[] {
+/** The monitors' reports as findings. A fault that would keep the next start from succeeding comes alone. */
+export function degradedFindings(facts: Facts, { withOld = true } = {}): Finding[] {
   const obstacles = obstaclesForCheck('group-degraded', facts);
   if (obstacles.length > 0) return obstacles;
-  const cluster = clusterOrSkip(facts);
-  return groupFailures(cluster).degraded.map((result) => ({
-    remedy: `${reasonsPage} explains the id in brackets`,
-    ...exitReasonFinding(degradedText(cluster, result, valueIfKnown(facts.services) ?? []), result.node),
-  }));
+  const reports = degradedReports(clusterOrSkip(facts), valueIfKnown(facts.services) ?? []);
+  return reports
+    .filter(({ isOld }) => withOld || !isOld)
+    .map((report) => ({
+      remedy: `${reasonsPage} explains the id in brackets`,
+      ...exitReasonFinding(report.text, report.node, report),
+    }));
 }
 
 /** The cleanup after which the cluster tries again to start whatever has failed or is not started. */

@@ -42,12 +42,13 @@ export const serviceChecks: readonly Check[] = [
     }
     const services = valueOrSkip(facts.services);
     if (services.length === 0) throw new NotApplicable('the agent xcat-services has not started any service yet');
-    const wrong = services.flatMap(({ problem: why }) => why ?? []);
+    const wrong = services.filter((service) => service.problem !== undefined);
     if (wrong.length === 0) return ok(services.map(({ name }) => name).join(', '));
     const cluster = valueIfKnown(facts.cluster);
-    const reported = cluster ? degradedFindings(facts) : [];
-    const findings = wrong.map((reason) => {
-      const { evidence, remedy = `see xcat-services in ${reasonsPage}` } = exitReasonFinding(reason, cluster?.node);
+    const reported = cluster ? degradedFindings(facts, { withOld: false }) : [];
+    const findings = wrong.map(({ problem: reason = '', reasonFacts }) => {
+      const found = exitReasonFinding(reason, cluster?.node, reasonFacts);
+      const { evidence, remedy = `see xcat-services in ${reasonsPage}` } = found;
       const isReported = reported.some((one) => containsReason(one.evidence, evidence));
       return { ...problem(evidence, remedy), ...(isReported && { sameAs: 'group-degraded' }) };
     });

@@ -1,5 +1,6 @@
 import { services } from '../../cluster/configuration/resources';
 import { groupFailures } from '../../cluster/state/failures';
+import { clausesOf } from '../../cluster/state/reason-clauses';
 import type { Finding } from '../../findings/finding';
 import { idOfReason, type ReasonId } from '../../ocf/exit-reasons';
 import { Failure } from '../../ocf/failure';
@@ -26,7 +27,7 @@ const faultKinds: Partial<Record<ReasonId, FaultKind>> = {
 };
 
 function kindOfReason(reason: string): FaultKind | undefined {
-  if (reason.includes('xcatd was stopped ')) return 'down';
+  if (clausesOf(reason).some(({ id, subject }) => id === 'service-stopped' && subject === 'xcatd')) return 'down';
   const id = idOfReason(reason);
   return id && faultKinds[id];
 }

@@ -38,6 +38,8 @@ export interface LastMove {
   readonly from?: string | undefined;
   readonly to: string;
   readonly why: string;
+  /** Whether `why` only says that the cause is unknown. Undefined in a move that release 0.7.0 or an earlier one has published. */
+  readonly isCauseUnknown?: boolean | undefined;
   /** The timeline of the move. */
   readonly course: readonly MoveEvent[];
 }
@@ -70,7 +72,14 @@ export async function publishMove(deadline: Deadline): Promise<void> {
 
 export function publishedMoves(deadline: Deadline): Promise<Map<string, LastMove>> {
   const course = listOf(fields<MoveEvent>({ event: safeName, at: optional(number), exact: flag }));
-  const shape = fields<LastMove>({ at: number, from: optional(safeName), to: safeName, why: textLine, course });
+  const shape = fields<LastMove>({
+    at: number,
+    from: optional(safeName),
+    to: safeName,
+    why: textLine,
+    isCauseUnknown: optional(flag),
+    course,
+  });
   return readRecords(nodeAttributes.lastMove, shape, deadline);
 }
 
@@ -90,7 +99,9 @@ export function recordedMove(cluster: Cluster, log: ClusterLog, node: string, mo
   if (!move || !published || Math.abs(published.at - move.at) >= logDelaySeconds) return move;
   // A node that was up at the time may know the cause that the active node has missed.
   const wasDown = log.notices.some(({ what, at }) => what === 'began' && at > move.at);
-  return wasDown || !published.why.includes('cause unknown') ? { ...move, ...published, from: published.from } : move;
+  // Earlier releases say that only in the text.
+  const isCauseUnknown = published.isCauseUnknown ?? published.why.includes('cause unknown');
+  return wasDown || !isCauseUnknown ? { ...published, from: published.from, isCauseUnknown } : move;
 }
 
 /**
@@ -115,9 +126,9 @@ export function lastMove(
   const arrival: Arrival = { active, at, history, own, notices };
   const period = periodBefore(arrival);
   const clues = cluesIn(period, arrival);
-  const toMove = ({ from, why, beginning }: Explanation): LastMove => {
+  const toMove = ({ from, why, isCauseUnknown = false, beginning }: Explanation): LastMove => {
     const begun = beginning.length > 0 ? beginning : [{ event: 'begun', at, exact }];
-    return { at, from, to: active, why, course: [...begun, ...milestonesOf(history, active, at)] };
+    return { at, from, to: active, why, isCauseUnknown, course: [...begun, ...milestonesOf(history, active, at)] };
   };
 
   const fenced = [...fencing, ...loggedFencing(notices)].find((event) =>
@@ -127,7 +138,7 @@ export function lastMove(
   const explanation = explainEnabling(arrival, period, clues) ?? explainStopOrFailure(arrival, clues);
   if (explanation) return toMove(explanation);
   if (period.registered) return withoutDnsEvent(toMove({ why: 'first start after the set-up', beginning: [] }));
-  return toMove({ why: unknownCauseText(period, logNode), beginning: [] });
+  return toMove({ why: unknownCauseText(period, logNode), isCauseUnknown: true, beginning: [] });
 }
 
 /** The start that is to be explained, and what is on record. */
@@ -172,7 +183,7 @@ interface Clues {
   readonly earliest: number;
 }
 
-interface Explanation extends Pick<LastMove, 'from' | 'why'> {
+interface Explanation extends Pick<LastMove, 'from' | 'why' | 'isCauseUnknown'> {
   /** The events before the first start. */
   readonly beginning: readonly MoveEvent[];
 }
@@ -273,8 +284,8 @@ function explainFailure(failure: OperationRecord): Explanation {
   return { why: failureText(failure), beginning: [failed(failure)] };
 }
 
-function asRestart({ why, beginning }: Explanation, node: string): Explanation {
-  return { from: node, why: `restarted in place: ${why}`, beginning };
+function asRestart(explanation: Explanation, node: string): Explanation {
+  return { ...explanation, from: node, why: `restarted in place: ${explanation.why}` };
 }
 
 function unknownCauseText({ rejoin, began }: Period, logNode: string): string {
@@ -362,7 +373,8 @@ function explainFencing(
     return { why: `the cluster started without ${target}, which ${fencingText(event)}`, beginning };
   const isRequested = !(controller.test(client) || relay.test(client) || isManualFence(event));
   const why = isRequested ? `${client} asked for it` : cause.why;
-  return { from: target, why: `${target} ${fencingText(event)}: ${why}`, beginning };
+  const isCauseUnknown = !isRequested && cause.isCauseUnknown;
+  return { from: target, why: `${target} ${fencingText(event)}: ${why}`, isCauseUnknown, beginning };
 }
 
 /** The notices about the target that belong to its fencing at time `at`. A confirmation may come hours after the loss. */
@@ -382,7 +394,7 @@ function fencingCause(
   if (failure) return explainFailure(failure);
   if (lost) return { why: 'contact with it was lost', beginning: [{ event: 'lost', at: lost.at, exact: lost.exact }] };
   const stated = reason?.replace(activeReason, 'it had left the cluster while resources ran on it');
-  return { why: stated ?? 'cause unknown', beginning: [] };
+  return { why: stated ?? 'cause unknown', isCauseUnknown: stated === undefined, beginning: [] };
 }
 
 function fencingText(event: FencingEvent): string {
@@ -404,6 +416,7 @@ function wasUnseen(node: string, at: number, notices: readonly LogEvent[]): bool
 
 /** The failure for which a node was fenced at time `at`: a stop of any resource there, or a start that asked for the fencing. */
 function failureBehind(target: string, at: number, history: readonly OperationRecord[]): OperationRecord | undefined {
+  // The CIB has the former owner's name only in the text of the exit reason.
   const isCause = ({ node, task, reason }: OperationRecord) =>
     (node === target && task === 'stop') || reason.startsWith(`[owned] ${target} may still write`);
   // The fencing history has whole seconds.
@@ -425,9 +438,11 @@ function explainDeparture(stop: OperationRecord, arrival: Arrival, failures: rea
   const stopped = moveEventOf('stopped', stop);
   if (failure && !(request && request.at > failure.ended))
     return { from: stop.node, why: failureText(failure), beginning: [failed(failure), stopped] };
+  const requested = request && requestText(request, stop.node, to);
   return {
     from: stop.node,
-    why: (request && requestText(request, stop.node, to)) ?? `cause unknown: it was stopped cleanly on ${stop.node}`,
+    why: requested ?? `cause unknown: it was stopped cleanly on ${stop.node}`,
+    isCauseUnknown: requested === undefined,
     beginning: [moveEventOf('asked', { ...asked, ended: asked.since }), stopped],
   };
 }

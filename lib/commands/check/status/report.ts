@@ -37,7 +37,7 @@ import {
 } from '../../../inspection/queries';
 import { notInCorosyncFinding, unlistedNodes } from '../../../inspection/rules/cluster';
 import { failedDeviceFindings } from '../../../inspection/rules/failed-devices';
-import { degradedText, groupCleanupAdvice } from '../../../inspection/rules/group-state';
+import { type DegradedReport, degradedReports, groupCleanupAdvice } from '../../../inspection/rules/group-state';
 import { type SetupRunFacts, setupRunFinding } from '../../../inspection/rules/host';
 import { managedStorageFinding } from '../../../inspection/rules/managed-storage';
 import { probeFinding } from '../../../inspection/rules/placement-causes';
@@ -160,7 +160,7 @@ export interface StatusReport {
   /** The cluster's fencing history, newest first. */
   readonly fencing: readonly FencingEvent[];
   /** Resources that run and report that they are degraded. */
-  readonly degraded: readonly string[];
+  readonly degraded: readonly DegradedReport[];
   /** Actions that have failed since the last cleanup. */
   readonly failures: readonly string[];
   /** What blocks the cluster, such as an agent that is retrying or an administrator's setting. */
@@ -293,7 +293,7 @@ export function buildStatusReport(found: StatusFacts): StatusReport {
     lastBackup: found.lastBackup,
     retry: cluster && retryState(cluster, found),
     fencing: distinctEvents(situation?.fencing ?? []),
-    degraded: degradedTexts(cluster, valueIfKnown(found.services) ?? []),
+    degraded: cluster ? degradedReports(cluster, valueIfKnown(found.services) ?? []) : [],
     failures: failureTexts(cluster, history),
     notes: statusNotes(found),
   };
@@ -334,11 +334,6 @@ function moveToCurrentNode(
   const move = recordedMove(cluster, found.log, node, found.moves);
   const hasNoDns = valueIfKnown(found.roleServices)?.running.every(({ name }) => name !== 'named');
   return move && hasNoDns ? withoutDnsEvent(move) : move;
-}
-
-function degradedTexts(cluster: Cluster | undefined, services: readonly ServiceState[]): string[] {
-  if (!cluster) return [];
-  return groupFailures(cluster).degraded.map((result) => degradedText(cluster, result, services));
 }
 
 function failureTexts(cluster: Cluster | undefined, history: readonly OperationRecord[]): string[] {

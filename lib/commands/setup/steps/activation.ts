@@ -216,8 +216,8 @@ export const removeLeftoversStep: RemovalStep = {
         existsSync(originalPath(path)) &&
         lstatSync(path, { throwIfNoEntry: false })?.isDirectory(),
     );
-    const warnings = inTheWay.map(({ path }) => `${originalPath(path)}${notRestoredSuffix}${inUseAdvice}`);
-    return { ...StepPlan.todo(...left, ...owned, ...commands), warnings };
+    const warnings = inTheWay.map(({ path }) => `${notRestoredText(originalPath(path))}${inUseAdvice}`);
+    return { ...StepPlan.todo(...left.map(({ text }) => text), ...owned, ...commands), warnings };
   },
 
   async run({ context, warn }) {
@@ -227,32 +227,38 @@ export const removeLeftoversStep: RemovalStep = {
     await stopExtraVips(context.node);
     await releaseUnits(clusterManagedUnits(), Deadline.in(hostOperationMs));
     const left = await findLeftovers(context);
-    const lasting = left.filter((text) => !text.endsWith(notRestoredSuffix));
-    if (lasting.length > 0) throw new Error(`not removed: ${lasting.join('; ')}`);
+    const lasting = left.filter(({ isSetAside }) => !isSetAside);
+    if (lasting.length > 0) throw new Error(`not removed: ${lasting.map(({ text }) => text).join('; ')}`);
     // The original path has been recreated meanwhile, for example by a package upgrade.
-    for (const text of left) warn(`${text}${inUseAdvice}`);
+    for (const { text } of left) warn(`${text}${inUseAdvice}`);
   },
 };
 
-const notRestoredSuffix = ' has not been restored';
+const notRestoredText = (path: string) => `${path} has not been restored`;
 const inUseAdvice = ', but its original path is in use: move away the one that is not needed';
 const stops = [...resourceDefinitions].reverse();
 /** Files to which the management node adds lines, and the agents' records of local files that they have moved aside. */
 const nameFiles = ['/etc/hosts', '/etc/resolv.conf', '/etc/nsswitch.conf'];
 const notes = [hostsRecord, keyOverridesPath];
 
-async function findLeftovers({ attachments, ip }: RemovalContext): Promise<string[]> {
+interface Leftover {
+  readonly text: string;
+  /** A local directory that a start has moved aside. It may have to stay there. */
+  readonly isSetAside?: boolean;
+}
+
+async function findLeftovers({ attachments, ip }: RemovalContext): Promise<Leftover[]> {
   const addresses = await nicAddresses(Deadline.in(hostOperationMs));
   const attached = attachments.filter((attachment) => sharedPathState(attachment) === 'attached');
   const aside = attachments.map(({ path }) => originalPath(path)).filter((path) => existsSync(path));
   const edited = nameFiles.filter((path) => hasBlocks(readLocalFile(path) ?? ''));
   return [
-    ...attached.map(({ path, source }) => `${path} is attached to ${source}`),
-    ...aside.map((path) => `${path}${notRestoredSuffix}`),
-    ...edited.map((path) => `${path} has lines added by xcatha`),
-    ...notes.filter((path) => existsSync(path)).map((path) => `${path} exists`),
-    ...addresses.filter((held) => sameIp(held.ip, ip)).map(({ nic }) => `${ip} is on ${nic}`),
-    ...startedExtraVips().map((id) => `${id} is started`),
+    ...attached.map(({ path, source }) => ({ text: `${path} is attached to ${source}` })),
+    ...aside.map((path) => ({ text: notRestoredText(path), isSetAside: true })),
+    ...edited.map((path) => ({ text: `${path} has lines added by xcatha` })),
+    ...notes.filter((path) => existsSync(path)).map((path) => ({ text: `${path} exists` })),
+    ...addresses.filter((held) => sameIp(held.ip, ip)).map(({ nic }) => ({ text: `${ip} is on ${nic}` })),
+    ...startedExtraVips().map((id) => ({ text: `${id} is started` })),
   ];
 }
 

@@ -104,6 +104,7 @@ async function zoneFault(
   if (service.name !== 'named') return undefined;
   // A bad zone explains only a unit that has refused to start because of it, or a server that answers SERVFAIL for that very zone.
   const isRefused = zoneCheck.test(`${problem.message}\n${await lastRunLog(service.units[0] ?? '', deadline)}`);
+  // A start passes on only the text of a failed request, and its id would not tell SERVFAIL from silence.
   if (!isRefused && !problem.message.includes('SERVFAIL')) return undefined;
   const error = await zoneError(current, deadline, isRefused ? undefined : (site.domain ?? 'localhost'));
   if (error === undefined) return undefined;
@@ -157,6 +158,7 @@ function wrongInterfaces(
   former: FileTexts,
   { message }: Problem,
 ): string | undefined {
+  // A start passes on only the text of a missing port, and its id would not tell that from a missing process.
   const sign =
     service.name === 'dhcpd' && isIsc(service.units)
       ? !unusableInterfaces(former, localInterfaces()) && unusableInterfaces(files, localInterfaces())

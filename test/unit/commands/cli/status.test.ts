@@ -277,20 +277,20 @@ test('an interrupted removal is reported with the command that resumes it', asyn
   t.same(notesOf(await report({ removing: { known: true }, atWork: 42 })), [], 'no note while the removal is running');
 });
 
+async function withDegradedDatabase(reason: string): Promise<StatusReport> {
+  return { ...(await report()), degraded: [{ resource: 'xcat-db', node: 'mn1', text: `xcat-db on mn1: ${reason}` }] };
+}
+
 test('status does not repeat the offer of 0.6.0 to end a session that only may hold the lock', async (t) => {
   const reason = "[db-locked] idle session of root may hold a lock (1 of 2); run: mariadb -e 'KILL 7'";
-  const text = describeStatus({ ...(await report()), degraded: [`xcat-db on mn1: ${reason}`] }, plain, now);
+  const text = describeStatus(await withDegradedDatabase(reason), plain, now);
   t.match(text, /PROCESSLIST/);
   t.notMatch(text, /KILL/);
 });
 
 test('status prints the command that releases a database lock on its own line', async (t) => {
   const textOf = async (reason: string) =>
-    describeStatus(
-      { ...(await report()), degraded: [`xcat-db on mn1: [db-locked] psql holds a lock; ${reason}`] },
-      plain,
-      now,
-    );
+    describeStatus(await withDegradedDatabase(`[db-locked] psql holds a lock; ${reason}`), plain, now);
   t.match(await textOf("run: mariadb -e 'KILL 7'"), /holds a lock\n +to do: on mn1:\n +mariadb -e 'KILL 7'\n/);
   t.match(await textOf('run: kill 7; http: no process'), /holds a lock; http: no process\n.*\n +kill 7\n/);
   t.match(await textOf('run: kill 7; tftp too; run: kill 8'), /lock; tftp too\n.*\n +kill 7\n +kill 8\n/);
@@ -304,9 +304,9 @@ test('status prints the command that releases a database lock on its own line', 
 test('a reason is shown once, and another one with the same id is shown too', async (t) => {
   const services = { known: [{ name: 'xcatd', units: ['xcatd'], problem: 'psql holds a lock' }] };
   const degraded = [
-    'a on mn2: [db-locked] psql holds a lock',
-    'b on mn2: [db-locked] psql holds a lock',
-    'c on mn2: [db-locked] vi',
+    { resource: 'a', node: 'mn2', text: 'a on mn2: [db-locked] psql holds a lock' },
+    { resource: 'b', node: 'mn2', text: 'b on mn2: [db-locked] psql holds a lock' },
+    { resource: 'c', node: 'mn2', text: 'c on mn2: [db-locked] vi' },
   ];
   const text = describeStatus({ ...(await report({ services })), degraded }, plain, now);
   t.equal(text.match(/psql holds/g)?.length, 1);
@@ -343,7 +343,7 @@ test('a degraded result that a monitor has published in a node attribute counts 
     cib: (text: string) => text.replace('</status>', `<node_state uname="${node}">${set}</node_state></status>`),
   });
   const active = await report({}, on('mn2'));
-  t.same(active.degraded, ['xcat-network on mn2: [service-degraded] http']);
+  t.same(JSON.parse(statusAsJson(active)).degraded, ['xcat-network on mn2: [service-degraded] http']);
   t.equal(statusCode(active), 1);
   t.same((await report({}, on('mn1'))).degraded, []);
 });

@@ -491,6 +491,24 @@ test('a node that was down shows the move that the active node has published, if
   t.match((await seenAfterRejoin({ why }, 'mn2')).why, /^cause unknown/, 'a move to another node');
 });
 
+test('a node that was up prefers its own account only to a published move whose cause is unknown', async (t) => {
+  const isShown = async (published: Partial<LastMove>) =>
+    (await seenAfterRejoin(published, 'mn1', at - 5000)).why === published.why;
+  t.equal(await isShown({ why: 'nothing is on record', isCauseUnknown: true }), false);
+  t.equal(await isShown({ why: 'start failed: named says "cause unknown"', isCauseUnknown: false }), true);
+  t.equal(await isShown({ why: 'cause unknown: it was stopped', isCauseUnknown: undefined }), false, 'from 0.7.0');
+  t.equal(await isShown({ why: 'mn2 was put in standby', isCauseUnknown: undefined }), true, 'from 0.7.0');
+});
+
+test('a move says whether its cause is unknown', async (t) => {
+  const start = operation('mn1', 'start', at);
+  const isUnknown = (...history: OperationRecord[]) => lastMove([...history, start], [], 'mn1')?.isCauseUnknown;
+  t.equal(isUnknown(), true);
+  t.equal(isUnknown(operation('mn2', 'stop', at - 5)), true);
+  t.equal(isUnknown(operation('mn1', 'stop', at - 5)), true, 'a restart in place');
+  t.equal(isUnknown(operation('mn2', 'monitor', at - 5, { code: 1, interval: 10_000 })), false);
+});
+
 test('a start after a restore is not attributed to the failure before it, nor does a past failure give advice', async (t) => {
   const reason =
     '[no-manifest] /shared/xcat holds no xCAT data set; is it mounted? If the data is lost, run xcatha-setup restore';
@@ -536,11 +554,11 @@ test('an unknown cause is published with the name of the node, and counts for a 
     '../../../../../lib/pacemaker/attribute-records': { publishRecord: (_name, move) => published.push(move) },
   });
   await publishMove(Deadline.in(60_000));
-  const why = published[0]?.why;
+  const [{ why, isCauseUnknown }] = published;
   t.match(why, /^cause unknown: nothing is on record before Pacemaker started on mn1 /);
-  t.equal((await seenAfterRejoin({ why })).why, why);
+  t.equal((await seenAfterRejoin({ why, isCauseUnknown })).why, why);
   t.match(
-    (await seenAfterRejoin({ why }, 'mn1', at - 5000)).why,
+    (await seenAfterRejoin({ why, isCauseUnknown }, 'mn1', at - 5000)).why,
     /which was fenced/,
     'a node that saw it knows better',
   );

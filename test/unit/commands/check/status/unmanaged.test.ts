@@ -87,3 +87,30 @@ test('only a current report of a lock explains a slow xcatd, and offers to end t
   t.equal(isXcatdFaultReported(old), false);
   t.notMatch(statusText(old), 'kill 7');
 });
+
+const unmanagedStatus = async (reason: string) => statusText(await degradedFacts({ reason }));
+
+test('the id of a reason decides the advice, whatever its wording', async (t) => {
+  const rejected = '[config-rejected] dhcpd does not run: line 85';
+  t.match(statusText(await goodFacts({}, { cib: degradedMonitor(rejected) })), /repair its .* within a minute/);
+  t.match(await unmanagedStatus(rejected), /managed again: line 85.*repair its configuration on mn2(?!;)/);
+  const stopped = await goodFacts({}, { cib: degradedMonitor('[service-stopped] xcatd has been stopped by hand') });
+  t.equal(isXcatdFaultReported(stopped), true);
+  const other = await goodFacts({}, { cib: degradedMonitor('[service-stopped] goconserver has been stopped') });
+  t.equal(isXcatdFaultReported(other), false);
+});
+
+test('words that a reason only quotes decide nothing', async (t) => {
+  const reason = '[service-unchecked] the request to named failed: Network is down: sendto';
+  const text = await unmanagedStatus(reason);
+  t.match(text, reason);
+  t.notMatch(text, 'repair its configuration');
+});
+
+test('a problem that follows another one in a reason has no id, and still gets its advice', async (t) => {
+  const reason =
+    '[service-missing] tftp is missing; dhcpd is down: line 85; xcatd was stopped outside the cluster, which starts it';
+  const text = await unmanagedStatus(reason);
+  t.match(text, /dhcpd is down, and stays down .* outside the cluster, and stays down .*repair its configuration/);
+  t.equal(isXcatdFaultReported(await goodFacts({}, { cib: degradedMonitor(reason) })), true);
+});
