@@ -157,7 +157,7 @@ export function rsyncWithBackup(rsync: string, sources: string, node: string, be
 export function copyDirectoriesCommand(directories: string, node: string, condition?: string): string {
   const extract = 'tar -xpP --skip-old-files';
   const remote = condition ? `'${condition} && ${extract}'` : extract;
-  return `tar -chP --no-recursion ${directories} | ssh ${shellWord(node)} ${remote}`;
+  return `tar -chP --no-recursion --no-unquote ${directories} | ssh ${shellWord(node)} ${remote}`;
 }
 
 /** For a command that overwrites `paths`, which are shell words. It first copies them to a new directory in /root. */

@@ -79,13 +79,16 @@ function mayBelongTo({ entry, namingHosts }: Side, name: string): boolean {
   return !namingHosts || namingHosts.includes(name) || isOnHostOnlyList(name) || isOnHostOnlyList(entry[2] ?? '');
 }
 
-/** Copies a user's credentials, such as ~alice/.xcat, and changes nothing that exists. The home may be elsewhere on the other host. */
+/**
+ * Copies a user's ~/.xcat or one of root's ssh keys, and changes nothing that exists. The home may be elsewhere on the other host. tar only
+ * creates the directory: it would follow the user's links inside it, and could leave half a file.
+ */
 function homeCopyCommand(name: string, node: string): string {
-  const [home, ...below] = name.split('/');
-  const path = below.join('/');
-  const parents = parentDirs(path);
-  const members = parents.length === 0 ? path : `--no-recursion ${parents.join(' ')} --recursion ${path}`;
-  return `tar -C ${home} -ch ${members} | ssh ${shellWord(node)} ${shellWord(`tar -C ${home} -xp --skip-old-files`)}`;
+  const [home, directory, file = '*'] = name.split('/');
+  const extract = shellWord(`tar -C ${home} -xp --skip-old-files`);
+  const create = `tar -C ${home} -ch --no-recursion ${directory} | ssh ${shellWord(node)} ${extract}`;
+  const path = `${home}/${directory}/`;
+  return `${create} && rsync -a --ignore-existing ${path}${file} ${shellWord(`${node}:${path}`)}`;
 }
 
 /** It replaces only the file that was compared. A new link gets its target too, unless that exists. */

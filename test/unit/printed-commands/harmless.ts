@@ -87,6 +87,7 @@ export const harmless: Readonly<Record<string, Readonly<Record<string, readonly 
     'lib/findings/remedy.ts': ['tar -chP', 'tar -xpP --skip-old-files'],
     'lib/readiness/comparison/file-remedies.ts': [
       'rsync -acR',
+      'rsync -a --ignore-existing',
       'mv -v …',
       'tar -C … -ch',
       'tar -C … -xp --skip-old-files',

@@ -172,6 +172,13 @@ test('a copy gives a new directory the mode that it has on the other host', asyn
   );
 });
 
+test('a new directory with a backslash in its name gets its mode too', async (t) => {
+  const name = 'DOMAIN\\tom';
+  const { at, run, choice } = await pair(t, { [name]: 0o700, [`${name}/key`]: 'secret' }, {});
+  t.match(await run('mn1', choice(/copy it to mn2/).command), { status: 0, stderr: /^$/ });
+  t.equal(fs.statSync(at('mn2', name)).mode & 0o777, 0o700);
+});
+
 test('a copy changes no directory or link that has been created since', async (t) => {
   const { at, run, choice } = await pair(t, { keys: 0o755, 'keys/new/key': 'secret' }, {});
   for (const name of ['keys', 'elsewhere']) fs.mkdirSync(at('mn2', name), { mode: 0o700 });
@@ -181,19 +188,22 @@ test('a copy changes no directory or link that has been created since', async (t
   t.equal(textOf(at('mn2', 'elsewhere/key')), 'secret');
 });
 
-/** Runs the command that copies `name` from the home on mn1 to that on mn2. Returns the text of `file` there, and its directory's mode. */
-function copyToOtherHome(t: Test, name: string, file: string, modeThere?: number) {
+/** The homes of a user on two hosts. That on mn1 has `file`, in a private directory. `copy` runs the printed command for `name` on a host. */
+function homes(t: Test, name: string, file: string) {
   const base = t.testdir({ bin: {}, mn1: {}, mn2: {} });
-  fs.writeFileSync(join(base, 'bin/ssh'), `#!/bin/sh\nHOME=${base}/$1 exec sh -c "$2"\n`, { mode: 0o755 });
-  const directoryOn = (node: string) => dirname(join(base, node, file));
-  fs.mkdirSync(directoryOn('mn1'), { mode: 0o700 });
-  fs.writeFileSync(join(base, 'mn1', file), 'secret');
-  if (modeThere) fs.mkdirSync(directoryOn('mn2'), { mode: modeThere });
+  const ssh = `#!/bin/sh\nexport HOME=${base}/$1; shift; cd; exec sh -c "$*"\n`;
+  fs.writeFileSync(join(base, 'bin/ssh'), ssh, { mode: 0o755 });
+  const at = (node: string, path = file) => join(base, node, path);
+  fs.mkdirSync(dirname(at('mn1')), { mode: 0o700 });
+  fs.writeFileSync(at('mn1'), 'secret');
   const [remedy] = fileRemedies({ own: { node: 'mn1' }, other: { node: 'mn2' } }, { name, here: ['digest'] });
-  const command = remedyLines(remedy).find((line) => line.startsWith(' '));
-  const env = { PATH: `${base}/bin:${process.env.PATH}`, HOME: join(base, 'mn1') };
-  t.match(spawnSync('sh', ['-c', command], { env, encoding: 'utf8' }), { status: 0, stderr: /^$/ });
-  return [textOf(join(base, 'mn2', file)), fs.statSync(directoryOn('mn2')).mode & 0o777];
+  const lines = remedyLines(remedy).filter((line) => line.startsWith(' '));
+  const copy = (node = 'mn1') => {
+    const env = { PATH: `${base}/bin:${process.env.PATH}`, HOME: join(base, node) };
+    return spawnSync('sh', ['-c', lines.join('\n')], { env, encoding: 'utf8' });
+  };
+  const copied = () => [textOf(at('mn2')), fs.statSync(dirname(at('mn2'))).mode & 0o777];
+  return { at, copy, copied };
 }
 
 for (const [name, file] of [
@@ -201,13 +211,30 @@ for (const [name, file] of [
   ['~/.ssh/id_ed25519', '.ssh/id_ed25519'],
 ]) {
   test(`a copy of ${name} creates its directory with the same mode`, async (t) => {
-    t.strictSame(copyToOtherHome(t, name, file), ['secret', 0o700]);
+    const { copy, copied } = homes(t, name, file);
+    t.match(copy(), { status: 0, stderr: /^$/ });
+    t.strictSame(copied(), ['secret', 0o700]);
   });
 
   test(`a copy of ${name} does not change a directory that exists`, async (t) => {
-    t.strictSame(copyToOtherHome(t, name, file, 0o710), ['secret', 0o710]);
+    const { at, copy, copied } = homes(t, name, file);
+    fs.mkdirSync(dirname(at('mn2')), { mode: 0o710 });
+    t.match(copy(), { status: 0, stderr: /^$/ });
+    t.strictSame(copied(), ['secret', 0o710]);
+  });
+
+  test(`a copy of ${name} fails on the host that lacks it`, async (t) => {
+    t.not(homes(t, name, file).copy('mn2').status, 0);
   });
 }
+
+test("a link among a user's credentials stays a link, so that the copy does not reveal its target", async (t) => {
+  const { at, copy } = homes(t, '~/.xcat', '.xcat/client-cred.pem');
+  fs.writeFileSync(at('mn1', 'private'), 'not for this user');
+  fs.symlinkSync(at('mn1', 'private'), at('mn1', '.xcat/extra.pem'));
+  t.equal(copy().status, 0);
+  t.ok(fs.lstatSync(at('mn2', '.xcat/extra.pem')).isSymbolicLink());
+});
 
 test('a copy into a directory that the other host has is a single rsync', async (t) => {
   const { choice } = await pair(t, { 'keys/key': 'secret' }, { keys: 0o755 });
