@@ -62,8 +62,8 @@ interface SharesMemo extends Paused {
 }
 
 /**
- * Adds paths of the site to a management node that runs here, without restarting it: only what writes to them is stopped for the last
- * copy. On the first node the step "data" has copied them with xCAT's own.
+ * Adds paths of the site to a management node that runs here. Only what writes to them is stopped for the last copy, and nothing restarts
+ * except as restart.ts explains. On the first node the step "data" has copied them with xCAT's own.
  */
 export const sharesStep: Step<SharesMemo> = {
   id: 'shares',

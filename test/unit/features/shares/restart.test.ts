@@ -4,16 +4,23 @@ import { type Test, test } from 'tap';
 
 const lib = '../../../../lib';
 
-function warningsIf(t: Test, stopsBefore: () => Promise<unknown>): Promise<string[]> {
+/** A CIB stands for its parameter `shares`. */
+function warningsIf(t: Test, stopsBefore: (cib: string) => Promise<unknown>): Promise<string[]> {
+  const draft = { access: { shares: '/srv/a' } };
   const { restartWarnings } = t.mockRequire(`${lib}/features/shares/restart.js`, {
-    [`${lib}/cluster/change/draft.js`]: { draftPatch: async () => '' },
+    [`${lib}/cluster/change/draft.js`]: { draftPatch: (_before, _access, work) => work(draft) },
+    [`${lib}/cluster/change/resource-settings.js`]: {
+      writeParameter: async (_id, name, value, access) => Object.assign(access, { [name]: value }),
+    },
+    [`${lib}/pacemaker/access.js`]: { queryCib: async ({ shares }) => shares },
     [`${lib}/pacemaker/planned-stops.js`]: { stopsBefore },
   });
-  return restartWarnings({ text: '<cib/>' }, ['/srv/a'], 'mn1');
+  return restartWarnings({ text: '<cib/>' }, ['/srv/a', '/srv/b'], 'mn1');
 }
 
 test('a change of the shared paths has a warning only if the scheduler would stop xcat-shareddata', async (t) => {
-  t.match(await warningsIf(t, async () => []), [/^Pacemaker will restart the management node/]);
+  const stopsForNewPaths = async (shares: string) => (shares === '/srv/a,/srv/b' ? [] : undefined);
+  t.match(await warningsIf(t, stopsForNewPaths), [/^Pacemaker will restart the management node/]);
   t.strictSame(await warningsIf(t, async () => undefined), []);
 });
 
