@@ -101,7 +101,7 @@ export function describeStatus(report: StatusReport, terminal: Terminal, now: Da
 }
 
 function headline(report: StatusReport, now: Date): Finding {
-  const { state, hostname, address, activeNode, since, clusterProblem, thisNode } = report;
+  const { state, hostname, address, activeNode, since, clusterProblem } = report;
   const name = hostname ? `${hostname}${address ? ` (${address})` : ''}` : (address ?? '');
   const faulty = report.services.filter(({ problem }) => problem).map((service) => service.name);
   if (state === 'running' && faulty.length + report.degraded.length > 0) {
@@ -118,9 +118,14 @@ function headline(report: StatusReport, now: Date): Finding {
     stopped: 'does not run',
     unregistered: `${name ? 'is not managed' : 'none'}: the cluster has no group g-xcat (${absenceText(report)})`,
     // Without an answer from the cluster, nothing suggests that the management node is down.
-    unknown: `${thisNode === undefined ? 'is in an unknown state' : 'may be down'}: ${clusterProblem}`,
+    unknown: `${hasClusterAnswered(report) ? 'may be down' : 'is in an unknown state'}: ${clusterProblem}`,
   };
   return finding(state === 'running' ? 'ok' : 'problem', `${name} ${texts[state]}`.trim());
+}
+
+/** The report has this node's name from the cluster. */
+function hasClusterAnswered({ thisNode }: StatusReport): boolean {
+  return thisNode !== undefined;
 }
 
 /** `shown` is the report's text, or only its id if the reason has been given above, with its advice. */
@@ -220,12 +225,12 @@ function serviceMessages({ state, services, members, degraded, activeNode, thisN
 }
 
 function dataMessage(report: StatusReport): Line {
-  const { directory, owner, storageProblem, activeNode, mountedElsewhere, thisNode } = report;
+  const { directory, owner, storageProblem, activeNode, mountedElsewhere } = report;
   if (directory === undefined) return '';
   if (storageProblem !== undefined) return finding('problem', `${storageProblem} ${seeCheck}`);
   if (mountedElsewhere) return `${directory}: not mounted here; the cluster mounts it on the active node`;
   // Only the cluster knows whether it mounts the directory.
-  if (!owner && thisNode === undefined)
+  if (!owner && !hasClusterAnswered(report))
     return `${directory}: owner unknown; the storage may not be mounted on this node`;
   if (!owner) return `${directory}: no owner record found`;
   const text = `${directory}: ${owner.state} by ${owner.node}`;
