@@ -64,6 +64,8 @@ test('a node whose own fencing is pending lets its peer fence first', async (t) 
   const [reason, ms] = await judge(t, { isFencingPending: async () => true });
   t.equal(reason, undefined, 'if the peer does not fence this node, the peer is fenced');
   t.equal(ms, 2 * delays.tie);
+  const back = await judge(t, { isFencingPending: async () => true, isMember: inSequence(false, true) });
+  t.equal(back[0], 'it has joined the cluster again');
 });
 
 const poweredOn: string[] = [];

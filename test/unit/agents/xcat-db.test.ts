@@ -1,7 +1,11 @@
-import { writeFileSync } from 'node:fs';
+import { symlinkSync, writeFileSync } from 'node:fs';
 import { type Test, test } from 'tap';
 import { agent } from '../../../agents/xcat-db';
+import { hasEnded } from '../../../lib/host/programs/processes';
+import { unitProcesses } from '../../../lib/host/programs/unit-processes';
+import { recordAttachedDataSet } from '../../../lib/xcat/attached-data';
 import { type Machine, machine } from './machine';
+import { moveToContainer, surviveSignals } from './processes';
 
 const files = {
   '/etc/xcat/cfgloc': 'mysql:dbname=xcatdb;host=10.0.0.100|xcatadmin|secret',
@@ -112,4 +116,57 @@ test("if systemd refuses the start and the journal is empty, the reason quotes s
   const mn1 = node(t);
   mn1.refuse(started);
   t.match(await mn1.run(agent, 'start', parameters), { code: 1, reason: /^\[db-down\].*: refused$/ });
+});
+
+/** Adds a process that belongs to no unit. */
+function startByHand(mn1: Machine, pid: number, command: string, directory: string): number {
+  symlinkSync(directory, `/proc/${mn1.systemd.begin(command, pid)}/cwd`);
+  return pid;
+}
+
+/** Lets the main process of a unit work in a directory. */
+function workIn(unit: string, directory: string): void {
+  symlinkSync(directory, `/proc/${unitProcesses(unit)[0]}/cwd`);
+}
+
+const attachments = [{ path: '/var/lib/mysql', source: '/shared/var/lib/mysql' }];
+
+test('stop kills a server that uses the data outside its unit, and no other process', async (t) => {
+  const mn1 = node(t);
+  await mn1.run(agent, 'start', parameters);
+  const stray = startByHand(mn1, 5_000_100, '/usr/sbin/mariadbd', '/var/lib/mysql');
+  const onOtherData = startByHand(mn1, 5_000_101, '/usr/sbin/mariadbd', '/var/lib/mysql-test');
+  const backup = startByHand(mn1, 5_000_102, 'tar -cf /root/mariadbd .', '/var/lib/mysql');
+  const inContainer = moveToContainer(startByHand(mn1, 5_000_103, '/usr/sbin/mariadbd', '/var/lib/mysql'));
+  t.strictSame(await mn1.run(agent, 'stop', parameters), success);
+  t.strictSame([stray, onOtherData, backup, inContainer].filter(hasEnded), [stray]);
+});
+
+test('stop fails while a server outside its unit survives SIGKILL', async (t) => {
+  const mn1 = node(t);
+  await mn1.run(agent, 'start', parameters);
+  const stray = startByHand(mn1, 5_000_100, '/usr/sbin/mariadbd', '/var/lib/mysql');
+  surviveSignals();
+  t.match(await mn1.run(agent, 'stop', parameters), { code: 1, reason: new RegExp(`^\\[db-stays\\].*${stray}`) });
+  mn1.systemd.kill(stray);
+  t.strictSame(await mn1.run(agent, 'stop', parameters), success);
+});
+
+test('without a record of a start, stop ends only a server that works on the shared data', async (t) => {
+  const mn1 = node(t);
+  recordAttachedDataSet('data', { directory: '/shared', attachments });
+  for (const unit of ['mariadb', 'postgresql']) mn1.systemd.systemctl(['start', unit], '');
+  workIn('mariadb', '/shared/var/lib/mysql');
+  workIn('postgresql', '/var/lib/pgsql/data');
+  t.strictSame(await mn1.run(agent, 'stop'), success);
+  t.strictSame(mn1.systemd.running(), ['postgresql']);
+});
+
+test('stop leaves the server of another resource running, although it works on the shared data', async (t) => {
+  const mn1 = node(t);
+  await mn1.run(agent, 'start', parameters, 0, 'first');
+  recordAttachedDataSet('data', { directory: '/shared', attachments });
+  workIn('mariadb', '/shared/var/lib/mysql');
+  t.strictSame(await mn1.run(agent, 'stop', parameters, 0, 'second'), success);
+  t.strictSame(mn1.systemd.running(), ['mariadb']);
 });

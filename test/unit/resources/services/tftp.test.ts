@@ -1,10 +1,14 @@
-import { readFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import os from 'node:os';
 import { test } from 'tap';
+import { hasEnded } from '../../../../lib/host/programs/processes';
+import { unitProcesses } from '../../../../lib/host/programs/unit-processes';
 import { Deadline } from '../../../../lib/ocf/deadline';
 import { tftp } from '../../../../lib/resources/services/tftp';
 import { unknownSite } from '../../../../lib/xcat/client';
 import { machine } from '../../agents/machine';
+import { moveToContainer } from '../../agents/processes';
+import { inAction } from '../../in-action';
 
 test('a server is started on ::1 only if the host has another IPv6 address', async (t) => {
   machine(t, {});
@@ -17,3 +21,22 @@ test('a server is started on ::1 only if the host has another IPv6 address', asy
   t.strictSame(await served('::1', '10.0.0.1'), ['10.0.0.1']);
   t.strictSame(await served('::1', '10.0.0.1', 'fe80::1'), ['[::1]', '10.0.0.1']);
 });
+
+for (const [holder, unit, program, refusal] of [
+  ["the distribution's in.tftpd", 'tftpd-hpa', 'in.tftpd', undefined],
+  ["xcatd's in.tftpd", 'xcatd', 'in.tftpd', /^xcatd already runs/],
+  ["a container's in.tftpd", 'container', 'in.tftpd', /held by process \d+ \(in\.tftpd\)/],
+  ['another program', 'dnsmasq', 'dnsmasq', /held by process \d+ \(dnsmasq\)/],
+] as const) {
+  test(`${holder} on the TFTP port is ${refusal ? 'left running' : 'killed'}`, async (t) => {
+    const { systemd } = machine(t, { units: { [unit]: { processes: [program], ports: [69] } } });
+    systemd.systemctl(['start', unit], '');
+    const [pid] = unitProcesses(unit);
+    writeFileSync(`/proc/${pid}/comm`, program);
+    writeFileSync('/proc/net/udp', 'header\n0: 0:45 0:0 07 0:0 0:0 0 0 0 69');
+    if (unit === 'container') moveToContainer(pid);
+    const reason = await inAction('start', async () => tftp.prepare?.(unknownSite, Deadline.in(10_000)));
+    t.match(reason ?? 'started', refusal ?? /^started$/);
+    t.equal(hasEnded(pid), !refusal);
+  });
+}

@@ -1,0 +1,35 @@
+import { test } from 'tap';
+import { stopUnit } from '../../../../lib/host/programs/units';
+import { Deadline } from '../../../../lib/ocf/deadline';
+import { machine, type Program } from '../../agents/machine';
+import { inAction } from '../../in-action';
+
+const steps = [
+  'systemctl stop server.service',
+  'systemctl kill -s QUIT --kill-who=main server.service',
+  'systemctl kill -s STOP server.service',
+  'systemctl kill -s KILL server.service',
+];
+
+for (const [situation, endsAt, taken] of [
+  ['stops when asked to', 'stop', 1],
+  ['needs its signal for an immediate shutdown', 'QUIT', 2],
+  ['needs SIGKILL', 'KILL', 4],
+  ['survives SIGKILL', undefined, 4],
+] as const) {
+  test(`a stop uses no more force than necessary on a unit that ${situation}`, async (t) => {
+    const systemctl: Program = (args) => {
+      if (args.some((word) => word === endsAt)) mn1.systemd.end('server');
+      return undefined;
+    };
+    const mn1 = machine(t, {
+      units: { server: { processes: ['server'] } },
+      programs: { systemctl },
+      simulatedTime: true,
+    });
+    mn1.systemd.systemctl(['start', 'server'], '');
+    const stop = inAction('stop', () => stopUnit('server', Deadline.in(120_000), 1000, 'QUIT'));
+    await (endsAt ? t.resolves(stop) : t.rejects(stop, { id: 'unit-stop' }));
+    t.strictSame(mn1.changes(), steps.slice(0, taken));
+  });
+}

@@ -1,0 +1,32 @@
+import { writeFileSync } from 'node:fs';
+import { test } from 'tap';
+import { Deadline } from '../../../../lib/ocf/deadline';
+import { noLog } from '../../../../lib/ocf/log';
+import { machine } from '../../agents/machine';
+import { moveToContainer } from '../../agents/processes';
+
+// conformance/disk-release has the other cases, with real processes.
+
+const lib = '../../../../lib';
+const mounts = '1 0 8:1 / / rw - ext4 /dev/sda1 rw\n2 1 8:16 / /shared rw - xfs /dev/sdb rw\n';
+const directory = '<instance_attributes id="i"><nvpair name="directory" value="/shared"/></instance_attributes>';
+const resources = `<resources><primitive id="fs" type="Filesystem">${directory}</primitive></resources>`;
+const cibadmin = () => `<cib><configuration>${resources}</configuration><status/></cib>`;
+
+test("a login in a container is not ended while a site's resource has yet to stop", async (t) => {
+  const [onHost, inContainer] = [5_000_001, 5_000_002];
+  const ended: number[] = [];
+  const { endDiskUsers } = t.mockRequire(`${lib}/resources/shared-data/disk-users`, {
+    [`${lib}/host/storage/disk-users`]: { diskUserSearch: async () => () => [onHost, inContainer] },
+    [`${lib}/pacemaker/planned-stops`]: { stopsBefore: async () => [{ resource: 'site', isPending: false }] },
+    [`${lib}/host/storage/unmounting`]: {
+      endProcesses: async (find: () => number[]) => ended.push(...find()),
+      processNamesText: () => '',
+    },
+  });
+  const { systemd } = machine(t, { files: { '/proc/self/mountinfo': mounts }, programs: { cibadmin } });
+  for (const pid of [onHost, inContainer]) writeFileSync(`/proc/${systemd.begin('bash', pid)}/loginuid`, '1000');
+  moveToContainer(inContainer);
+  await endDiskUsers('/shared', { node: 'mn1', deadline: Deadline.in(120_000), log: noLog });
+  t.strictSame(ended, [onHost]);
+});
