@@ -306,6 +306,7 @@ function networkOf() {
       });
       return JSON.stringify(held.map((one) => ({ ifname: one.nic, addr_info: [info(one)] })));
     }
+    if (place === 'route') return JSON.stringify([{ dst: '10.0.0.0/24', prefsrc: '10.0.0.1' }]);
     const [address = '', prefix] = place.split('/');
     const after = (word: string) => words[words.indexOf(word) + 1] ?? '';
     if (what === 'add') held.push({ nic: after('dev'), ip: address, prefix: Number(prefix), label: after('label') });

@@ -7,7 +7,9 @@ import { agent as vip } from '../../../agents/xcat-vip';
 import { configuredExports } from '../../../lib/host/exports';
 import { placeholderClient } from '../../../lib/host/nfs/client-records';
 import { Deadline } from '../../../lib/ocf/deadline';
-import { nfsChangeSaver } from '../../../lib/resources/services/nfs/saved-clients';
+import { savedStateIn } from '../../../lib/resources/saved-state/saved-state';
+import { saveInitialExports } from '../../../lib/resources/services/nfs/exports';
+import { nfsChangeSaver, saveClients } from '../../../lib/resources/services/nfs/saved-clients';
 import { cleanUpNfsAtBoot } from '../../../lib/resources/services/nfs/stop';
 import { type Machine, machine, type Program } from './machine';
 
@@ -237,4 +239,45 @@ test('files beyond the size limit do not make a stop fail, and are left as they 
   t.strictSame(mn1.systemd.running(), []);
   t.match(mn1.log(), '/etc/exports is larger than the limit of 256 MiB');
   for (const path of paths) t.equal(statSync(path).size, size);
+});
+
+test("a stop leaves the host's own exports stopped if the shared paths cannot be taken out of /etc/exports", async (t) => {
+  const { mn1, network } = await node(t, { '/etc/exports': '/install *(ro)\n/home *(rw)\n' });
+  t.strictSame(await network('start'), success);
+  mn1.refuse('write /etc/exports');
+  t.strictSame(await network('stop'), success);
+  t.strictSame([mn1.systemd.running(), readFileSync(etab, 'utf8')], [[], '']);
+});
+
+test('the cleanup at boot unexports everything, unless the server is already running', async (t) => {
+  const { mn1 } = await node(t, { '/etc/exports': '#xcatha /install *(ro)\n/home *(rw)\n' });
+  const unexports = async () => {
+    await cleanUpNfsAtBoot(['/install'], Deadline.in(5000));
+    return mn1.changes().includes('exportfs -au');
+  };
+  t.notOk(await unexports());
+  mn1.systemd.end('nfs-server');
+  t.ok(await unexports());
+});
+
+test("a node that has lost the data to another one does not overwrite that node's exports and clients", async (t) => {
+  const { records, network } = await node(t);
+  t.strictSame(await network('start'), success);
+  const before = [savedExports, savedClients].map(saved);
+  write('/shared/.xcatha/owner.json', JSON.stringify({ node: 'mn2', boot: 'other', state: 'held' }));
+  write('/etc/exports.d/images.exports', '/install/images *(ro)\n');
+  records.push('0b');
+  await nfsChangeSaver()();
+  t.strictSame(await network('stop'), success);
+  t.strictSame([savedExports, savedClients].map(saved), before);
+});
+
+test("a node's own exports and its empty list of clients do not replace those that are saved", async (t) => {
+  await node(t);
+  const before = [savedExports, savedClients].map(saved);
+  const savedState = savedStateIn('/shared', Deadline.in(60_000));
+  await saveInitialExports(['/install'], savedState);
+  write('/etc/exports', '#xcatha /install *(ro)\n');
+  await saveClients(savedState);
+  t.strictSame([savedExports, savedClients].map(saved), before);
 });

@@ -2,6 +2,10 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { type Test, test } from 'tap';
 import { agent } from '../../../agents/xcat-services';
 import { agent as sharedData } from '../../../agents/xcat-shareddata';
+import { Deadline } from '../../../lib/ocf/deadline';
+import { noLog } from '../../../lib/ocf/log';
+import { savedStateIn } from '../../../lib/resources/saved-state/saved-state';
+import { makeTimeConfigPermanent } from '../../../lib/resources/services/ntp/time-config';
 import { machine } from './machine';
 
 const saved = '/shared/.xcatha/luggage/time-config.json';
@@ -76,4 +80,28 @@ test('a service that does not restart gets its own configuration back, and the s
   mn1.refuse('systemctl restart chrony.service');
   t.equal((await act('start')).length, 2);
   t.equal(text(), own);
+});
+
+test('an original that an earlier run has set aside is not overwritten', async (t) => {
+  const { act, text } = await node(t, daemons[0], { daemon: 'chronyd', text: daemons[0].made });
+  const aside = '/etc/chrony/.chrony.conf.xcatha-local';
+  writeFileSync(aside, 'earlier');
+  t.strictSame(await act('start'), []);
+  await act('stop');
+  t.strictSame([text(), readFileSync(aside, 'utf8')], [own, 'earlier']);
+});
+
+test("a removal makes the result of makentp permanent, and keeps a copy of the node's own file", async (t) => {
+  const { made } = daemons[0];
+  const { act, text } = await node(t, daemons[0], { daemon: 'chronyd', text: made });
+  const [copy] = await makeTimeConfigPermanent(savedStateIn('/shared', Deadline.in(60_000)), noLog);
+  await act('stop');
+  t.strictSame([text(), readFileSync(copy, 'utf8')], [made, own]);
+});
+
+test("the stop of another resource does not bring the node's own configuration back", async (t) => {
+  const { mn1, act, text } = await node(t, daemons[0], { daemon: 'chronyd', text: daemons[0].made });
+  await act('start');
+  t.match(await mn1.run(agent, 'stop', { except: 'network' }, 0, 'other'), { code: 0 });
+  t.equal(text(), daemons[0].made);
 });

@@ -324,3 +324,29 @@ test('the result of a makehosts that finishes while xcatd is stopping is saved',
   t.strictSame(await stopping, success);
   t.match(savedHosts(mn1), laterLine);
 });
+
+test("a node that has lost the data to another one does not overwrite that node's saved state", async (t) => {
+  const mn1 = await node(t);
+  await mn1.run(agent, 'start');
+  writeFileSync('/shared/.xcatha/owner.json', JSON.stringify({ node: 'mn2', boot: 'other', state: 'held' }));
+  appendFileSync('/etc/hosts', `${laterLine}\n`);
+  mn1.changes();
+  const said: string[] = [];
+  t.strictSame(
+    [await flushAfterCommand((line) => said.push(line)), said],
+    [1, ['this node no longer owns the shared data']],
+  );
+  t.strictSame(await mn1.run(agent, 'stop'), success);
+  t.notMatch(mn1.changes().join('\n'), '/shared/');
+  t.strictSame(mn1.systemd.running(), []);
+});
+
+test('a configuration that cannot be backed up is not regenerated, and its service runs on it', async (t) => {
+  const cp = () => ({ code: 1, stderr: 'cp: No space left on device' });
+  const mn1 = machine(t, { files, units, programs: { ...programs, cp } });
+  await mn1.run(sharedData, 'start', data);
+  t.strictSame(await mn1.run(agent, 'start'), success);
+  t.notOk(mn1.changes().includes('makeconservercf'));
+  t.strictSame(mn1.systemd.running(), Object.keys(units));
+  t.match(await mn1.run(agent, 'monitor'), { code: 190, reason: /could not be backed up.*No space left/ });
+});

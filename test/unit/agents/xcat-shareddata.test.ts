@@ -1,6 +1,9 @@
 import fs from 'node:fs';
 import { type Test, test } from 'tap';
 import { agent } from '../../../agents/xcat-shareddata';
+import { Deadline } from '../../../lib/ocf/deadline';
+import { attachCustomPath } from '../../../lib/resources/shared-data/start';
+import { clearAttachedDataSet } from '../../../lib/xcat/attached-data';
 import { type Machine, machine } from './machine';
 import { runAsSetup } from './trial';
 
@@ -146,4 +149,34 @@ test('a path that was copied and added by hand is entered in the manifest, and i
   t.strictSame(await mn1.run(agent, 'stop', given), success);
   fs.rmSync('/shared/srv/site', { recursive: true });
   t.match(await mn1.run(agent, 'start', given), { code: 1, reason: /^\[data-missing\] .*\/shared\/srv\/site$/ });
+});
+
+test('content that has replaced a link is not copied over data that another node has taken', async (t) => {
+  const mn1 = machine(t, { files, programs: { mkdir: () => '', cp: () => '', sync: () => '' } });
+  t.strictSame(await mn1.run(agent, 'start', parameters), success);
+  fs.unlinkSync('/etc/xcat');
+  fs.mkdirSync('/etc/xcat');
+  fs.writeFileSync('/etc/xcat/site.sqlite', 'newer');
+  fs.writeFileSync('/shared/.xcatha/owner.json', JSON.stringify({ node: 'mn2', boot: 'other', state: 'held' }));
+  mn1.changes();
+  t.strictSame(await mn1.run(agent, 'stop', parameters), success);
+  t.notMatch(mn1.changes().join('\n'), '/shared/');
+  t.match(mn1.files(), { '/etc/xcat/site.sqlite': 'own', '/etc/xcat.xcatha-newer/site.sqlite': 'newer' });
+});
+
+test('a path that is being added is unmounted again if the resource has stopped meanwhile', async (t) => {
+  const table = '/proc/self/mountinfo';
+  const bindMount = '3 1 0:9 /srv/site /srv/site rw - nfs nas:/xcat rw\n';
+  const mount = () => {
+    fs.appendFileSync(table, bindMount);
+    clearAttachedDataSet('data');
+    return undefined;
+  };
+  const umount = () => void fs.writeFileSync(table, fs.readFileSync(table, 'utf8').replace(bindMount, ''));
+  const mn1 = machine(t, { files: { ...files, '/shared/srv/site/state': 'shared' }, programs: { mount, umount } });
+  t.strictSame(await mn1.run(agent, 'start', parameters, 0, 'data'), success);
+  const before = [fs.readFileSync(table, 'utf8'), mn1.files()];
+  const adding = attachCustomPath('data', { path: '/srv/site', source: '/shared/srv/site' }, Deadline.in(60_000));
+  await t.rejects(adding, /no longer started/);
+  t.strictSame([fs.readFileSync(table, 'utf8'), mn1.files()], before);
 });

@@ -1,7 +1,14 @@
+import { readFileSync, writeFileSync } from 'node:fs';
 import { test } from 'tap';
-import { addTrustedAddresses } from '../../../../lib/resources/services/consoles';
+import { Deadline } from '../../../../lib/ocf/deadline';
+import {
+  addTrustedAddresses,
+  conserverFile,
+  remakeConserverEntries,
+} from '../../../../lib/resources/services/consoles';
 import { conserverSettings } from '../../../../lib/resources/services/data/console-conf';
 import { replaceHostsInText } from '../../../../lib/resources/services/data/settings';
+import { machine } from '../../agents/machine';
 
 const file = (access: string) => `access * {\n${access}}\ndefault * {\n  master localhost;\n}\n`;
 
@@ -24,4 +31,13 @@ test('a former address and name are replaced in access lists and as master, and 
     `${file(`  trusted ${ip};\n  # trusted xcatmn;\n  trusted 10.0.0.100,xcatmn-bmc,${name}; allowed mn1 ${ip};\n`)}` +
     `console xcatmn { master ${name}; host 10.0.0.10; exec ssh master xcatmn; }\n`;
   t.equal(replaceHostsInText(text('10.0.0.10', 'XCATmn'), former, conserverSettings), text('10.0.0.11', '10.0.0.11'));
+});
+
+test("remaking conserver's entries keeps the site's trusted hosts", async (t) => {
+  const trusted = file('  trusted 127.0.0.1;\n  trusted desk;\n');
+  const entry = 'console cn1 {\n}\n';
+  const makeconservercf = () => void writeFileSync(conserverFile, file('  trusted 127.0.0.1;\n') + entry);
+  machine(t, { files: { [conserverFile]: trusted }, programs: { makeconservercf } });
+  await remakeConserverEntries(Deadline.in(60_000));
+  t.equal(readFileSync(conserverFile, 'utf8'), trusted + entry);
 });

@@ -1,7 +1,18 @@
 import { readFileSync } from 'node:fs';
 import { test } from 'tap';
 import { parseSshdSettings } from '../../../../lib/host/sshd';
-import { loadSshNftRules, sshDirectory, sshFiles, sshNftRules } from '../../../../lib/resources/services/ssh';
+import { Deadline } from '../../../../lib/ocf/deadline';
+import { savedStateIn } from '../../../../lib/resources/saved-state/saved-state';
+import {
+  installSsh,
+  loadSshNftRules,
+  savedHostKeys,
+  saveHostKeys,
+  sshDirectory,
+  sshFiles,
+  sshNftRules,
+  uninstallSsh,
+} from '../../../../lib/resources/services/ssh';
 import { machine } from '../../agents/machine';
 
 function taken(addresses: string[], ...listeners: string[]): string[] {
@@ -60,3 +71,27 @@ for (const [title, named, passed] of [
     t.equal(readFileSync('/run/xcatha-ssh-keys', 'utf8'), `HOST_KEYS="${options.join(' ')}"\n`);
   });
 }
+
+const hostKey = { '/etc/ssh/ssh_host_rsa_key': 'own' };
+
+test("an installation deletes the keys that are no longer used, and a removal all of them, but never the host's own", async (t) => {
+  const mn1 = machine(t, { files: hostKey, programs: { sshd: () => '', systemctl: () => '' } });
+  const install = (...keys: string[]) => installSsh(sshFiles({ keys, certificates: [] }, []), Deadline.in(60_000));
+  await install('rsa', 'ed25519');
+  await install('rsa');
+  const left = [...Object.keys(hostKey), `${sshDirectory}/settings`, `${sshDirectory}/ssh_host_1_key`];
+  t.strictSame(Object.keys(mn1.files()).sort(), left);
+  await uninstallSsh(Deadline.in(60_000));
+  t.strictSame(mn1.files(), hostKey);
+});
+
+test("the saved host keys can be deleted, and root's saved keys stay", async (t) => {
+  const files = { '/shared/.xcatha/luggage/root-keys.json': '{}' };
+  const mn1 = machine(t, { files });
+  const savedState = savedStateIn('/shared', Deadline.in(60_000));
+  const keys = { keys: ['rsa'], certificates: [] };
+  await saveHostKeys(keys, savedState);
+  t.strictSame(await savedHostKeys(savedState), keys);
+  await saveHostKeys(undefined, savedState);
+  t.strictSame(mn1.files(), files);
+});

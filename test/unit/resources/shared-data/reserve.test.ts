@@ -1,11 +1,16 @@
 import { test } from 'tap';
+import { Deadline } from '../../../../lib/ocf/deadline';
+import { noLog } from '../../../../lib/ocf/log';
 import {
   type DiskSpace,
   isTooFullToStart,
+  maintainReserve,
   needsReservedBlocks,
+  releaseReserve,
   reserveTarget,
   spaceForTakeover,
 } from '../../../../lib/resources/shared-data/reserve';
+import { machine } from '../../agents/machine';
 
 const mib = 1024 * 1024;
 const gib = 1024 * mib;
@@ -50,4 +55,33 @@ test("the database may use root's reserved blocks only on ext4, and only if it w
   t.ok(needsReservedBlocks(diskSpace(gib, 30 * mib, onlyForRoot), 'postgresql'));
   t.notOk(needsReservedBlocks(diskSpace(gib, 500 * mib, { ...onlyForRoot, freeUserBytes: 450 * mib }), 'postgresql'));
   t.notOk(needsReservedBlocks(diskSpace(gib, 0), 'postgresql'));
+});
+
+const reserve = '/shared/.xcatha/owner.reserve';
+const inodeFiles = (count: number) => Array.from({ length: count }, (_, index) => `inode-${index}`);
+
+test('a takeover frees only as much of the reserve as it lacks', async (t) => {
+  let figures = '';
+  const listing = [`blocks ${48 * mib}`, ...inodeFiles(384).map((name) => `${name} 0`)].join('\n');
+  const mn1 = machine(t, { programs: { stat: () => figures, find: () => listing } });
+  /** The commands on a disk of 1 GiB, where a takeover needs 4 MiB and 32 inodes. */
+  const commands = async (freeMib: number, freeInodes: number) => {
+    figures = `${mib} 1024 ${freeMib} ${freeMib} 1000 ${freeInodes} xfs`;
+    await releaseReserve('/shared', 'sqlite', Deadline.in(60_000), noLog);
+    return mn1.changes().filter((change) => change.startsWith('timeout'));
+  };
+  t.strictSame(await commands(4, 32), []);
+  t.strictSame(await commands(1, 32), [`timeout 3 truncate --size=${45 * mib} -- ${reserve}/blocks`]);
+  t.strictSame(await commands(4, 30), [`timeout 3 rm --force -- ${reserve}/inode-0 ${reserve}/inode-1`]);
+});
+
+test('the reserve shrinks only once far more space is free than makes it small', async (t) => {
+  const mn1 = machine(t, {});
+  const commands = async (freeBytes: number) => {
+    const room = diskSpace(1000 * gib, freeBytes, { reserveBytes: 192 * mib, reserveFiles: inodeFiles(384) });
+    await maintainReserve('/shared', room, 'sqlite', Deadline.in(60_000));
+    return mn1.changes();
+  };
+  t.strictSame(await commands(40 * gib), []);
+  t.strictSame(await commands(80 * gib), [`timeout 3 truncate --size=${2 * mib} -- ${reserve}/blocks`]);
 });

@@ -1,7 +1,7 @@
 import { type Test, test } from 'tap';
 import { Deadline } from '../../../../../lib/ocf/deadline';
 import { savedStateIn } from '../../../../../lib/resources/saved-state/saved-state';
-import { readDataRecord, saveServiceFiles } from '../../../../../lib/resources/services/data/record';
+import { dropDataRecords, readDataRecord, saveServiceFiles } from '../../../../../lib/resources/services/data/record';
 import { machine } from '../../../agents/machine';
 
 const record = {
@@ -31,4 +31,13 @@ test("an interface that is new in Kea's configuration is recorded for the next n
 
 test('an interface that has lost its link keeps its recorded network', async (t) => {
   t.strictSame(await savedWith(t, ['eth1']), record);
+});
+
+test("the rollback of a set-up deletes the records of the services' data, but not the data or other saved state", async (t) => {
+  const saved = (name: string) => [`/shared/.xcatha/luggage/${name}.json`, '{}'];
+  const staying = Object.fromEntries([saved('hosts'), saved('root-keys'), ['/shared/etc/kea/kea-dhcp4.conf', '{}']]);
+  const going = Object.fromEntries(['service-dhcpd', 'accepted-named', 'failed-named', 'kept-conserver'].map(saved));
+  const mn1 = machine(t, { files: { ...staying, ...going } });
+  await dropDataRecords(savedStateIn('/shared', Deadline.in(60_000)));
+  t.strictSame(mn1.files(), staying);
 });
