@@ -14,7 +14,10 @@ export function cacheDirectory(): string {
 /** The top of the source tree, found from where this file was compiled to. */
 export function projectRoot(): string {
   let directory = __dirname;
-  while (!existsSync(join(directory, 'package-lock.json'))) directory = dirname(directory);
+  while (!existsSync(join(directory, 'package-lock.json'))) {
+    if (directory === '/') throw new Error(`no directory above ${__dirname} has package-lock.json`);
+    directory = dirname(directory);
+  }
   return directory;
 }
 
