@@ -64,7 +64,7 @@ test('the plans of --share and its retirement announce a restart only if one fol
     await active.run(words, { timeoutMs: 600_000 });
     await settle();
     await site.waitServed();
-    const isAnnounced = /warning: Pacemaker will restart/.test(stdout + stderr);
+    const isAnnounced = /warning: after a cleanup or refresh/.test(stdout + stderr);
     return { isAnnounced, hasRestarted: (await xcatd()) !== before };
   };
   const share = (path: string) => change(...site.setupCommand, '--share', path);

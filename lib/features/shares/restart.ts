@@ -8,18 +8,20 @@ import type { Cib } from '../../pacemaker/cib';
 import { stopsBefore } from '../../pacemaker/planned-stops';
 
 // The parameter `shares` is reloadable. But Pacemaker records a probe that finds a resource running without the list of the parameters
-// that need a restart, and from then on restarts the resource for any of them.
+// that need a restart, and from then on plans a restart for any of them. It also reloads the resource, which cancels the stops that have
+// not yet begun.
 
 const schedulerMs = 30_000;
 
-/** Returns a warning if the management node would restart on `node` when its shared paths become `shares`, or if that is unknown. */
+/** Returns a warning if services would restart on `node` when its shared paths become `shares`, or if that is unknown. */
 export async function restartWarnings(cib: Cib, shares: readonly string[], node: string): Promise<string[]> {
-  const restart = 'restart the management node for the new list of paths';
   try {
     if (!(await wouldRestart(cib, shares, node))) return [];
-    return [`Pacemaker will ${restart}, as it does after a cleanup or refresh of ${shareddata.name}`];
+    return [
+      'after a cleanup or refresh, a new list of paths makes Pacemaker restart xcatd, and perhaps other services too',
+    ];
   } catch (error) {
-    return [`it is unknown whether Pacemaker will ${restart}: ${errorText(error)}`];
+    return [`it is unknown whether the new list of paths makes Pacemaker restart services: ${errorText(error)}`];
   }
 }
 

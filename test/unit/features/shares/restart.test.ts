@@ -20,11 +20,11 @@ function warningsIf(t: Test, stopsBefore: (cib: string) => Promise<unknown>): Pr
 
 test('a change of the shared paths has a warning only if the scheduler would stop xcat-shareddata', async (t) => {
   const stopsForNewPaths = async (shares: string) => (shares === '/srv/a,/srv/b' ? [] : undefined);
-  t.match(await warningsIf(t, stopsForNewPaths), [/^Pacemaker will restart the management node/]);
+  t.match(await warningsIf(t, stopsForNewPaths), [/^after a cleanup or refresh, .* restart xcatd/]);
   t.strictSame(await warningsIf(t, async () => undefined), []);
 });
 
 test('a scheduler that fails does not prevent the change, and its answer is unknown', async (t) => {
   const warnings = await warningsIf(t, () => Promise.reject(new Error('crm_simulate timed out')));
-  t.match(warnings, [/^it is unknown whether Pacemaker will restart .*: crm_simulate timed out$/]);
+  t.match(warnings, [/^it is unknown whether .* restart services: crm_simulate timed out$/]);
 });
