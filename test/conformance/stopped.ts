@@ -129,6 +129,28 @@ function command(line: string): Edit {
   };
 }
 
+const keptStarted = (id: string) => setting(id, 'target-role', 'Started');
+const groupStop = setting('g-xcat', 'target-role', 'Stopped');
+
+test('status names the members that outlast a stop of the group, and its commands stop them', async (t) => {
+  const cib = settled(all(keptStarted('xcat-vip'), keptStarted('xcat-shareddata'), groupStop)(pair));
+  const note = (await reportsOn(cib)).notes.find(({ evidence }) => evidence.includes('is incomplete'));
+  t.match(note.evidence, /target-role=Started on xcat-vip and xcat-shareddata$/);
+  const steps = remedySteps(note.remedy).filter((step) => typeof step !== 'string');
+  const lines = steps.flatMap((step) => commandLines(step, 'crm'));
+  const { situation, status } = await reportsOn(settled(all(...lines.map(command))(cib)));
+  t.strictSame(
+    situation.resources.flatMap(({ nodes }) => nodes),
+    [],
+  );
+  t.notMatch(status, 'is incomplete');
+});
+
+test("a member's own target-role is not reported while the group runs, or the member is stopped", async (t) => {
+  for (const edit of [keptStarted('xcat-vip'), all(keptStarted('xcat-db'), groupStop)])
+    t.notMatch((await reportsOn(settled(edit(pair)))).status, 'is incomplete');
+});
+
 const unmanaged: Record<string, Edit> = {
   'a member': setting('xcat-services', 'is-managed', 'false'),
   'a member in maintenance, in an unmanaged group': all(

@@ -62,6 +62,7 @@ export const harmless: Readonly<Record<string, Readonly<Record<string, readonly 
     'lib/features/shares/retire.ts': ['crm_attribute --delete --name'],
     'lib/readiness/failed-drill.ts': ['crm_attribute … --delete'],
     'lib/inspection/rules/fencing.ts': ['--delete-parameter pcmk_on_action'],
+    'lib/inspection/rules/incomplete-stop.ts': ['--delete-parameter target-role'],
     'docs/guide/administration.md': ['xcatha-drill-failed --delete'],
     'docs/guide/notifications.md': ['crm configure delete xcat-alert', 'pcs alert remove xcat-alert'],
     'docs/guide/replacing-a-host.md': ['pcs cluster node remove', 'crm cluster remove'],

@@ -39,6 +39,7 @@ import { notInCorosyncFinding, unlistedNodes } from '../../../inspection/rules/c
 import { failedDeviceFindings } from '../../../inspection/rules/failed-devices';
 import { type DegradedReport, degradedReports, groupCleanupAdvice } from '../../../inspection/rules/group-state';
 import { type SetupRunFacts, setupRunFinding } from '../../../inspection/rules/host';
+import { incompleteStopFinding } from '../../../inspection/rules/incomplete-stop';
 import { managedStorageFinding } from '../../../inspection/rules/managed-storage';
 import { probeFinding } from '../../../inspection/rules/placement-causes';
 import {
@@ -439,8 +440,10 @@ function clusterNotes(cluster: Cluster, found: StatusFacts): Note[] {
   const moves = movesInEffect(cluster.cib).filter(({ id }) => !stopped.some(({ evidence }) => evidence.includes(id)));
   const lock = resources.length > 0 ? shutdownLockFinding(cluster.cib) : undefined;
   const managedStorage = managedStorageFinding(cluster);
+  const incompleteStop = incompleteStopFinding(cluster);
   return [
     ...general,
+    ...(incompleteStop ? [incompleteStop] : []),
     ...(managedStorage ? [managedStorage] : []),
     ...(lock ? [lock] : []),
     ...unitFindings(cluster),

@@ -1,0 +1,25 @@
+import { groupId } from '../../cluster/configuration/model';
+import { type Finding, listText, problem } from '../../findings/finding';
+import { remedy } from '../../findings/remedy';
+import { findResource, isStoppedByRole, metaOf } from '../../pacemaker/cib';
+import type { Cluster } from '../facts/cluster';
+
+// A member's own target-role overrides that of its group. `crm resource restart` leaves one behind, and a later `crm resource stop` of the
+// group removes it only after a question on a terminal.
+
+/** Names the members that keep running although the group has been stopped. */
+export function incompleteStopFinding({ cib, situation }: Pick<Cluster, 'cib' | 'situation'>): Finding | undefined {
+  if (!isStoppedByRole(findResource(cib, groupId))) return undefined;
+  const hasOwnRole = (id: string) => /^started$/i.test(metaOf(findResource(cib, id))['target-role'] ?? '');
+  const ids = situation.resources
+    .filter(({ id, group, nodes }) => group === groupId && nodes.length > 0 && hasOwnRole(id))
+    .map(({ id }) => id);
+  if (ids.length === 0) return undefined;
+  const commands = ids.map((id) => ({
+    command: `crm_resource --resource ${id} --force --meta --delete-parameter target-role`,
+  }));
+  return problem(
+    `the stop of ${groupId} is incomplete, because of target-role=Started on ${listText(ids)}`,
+    remedy`to complete the stop, run ${commands}`,
+  );
+}
