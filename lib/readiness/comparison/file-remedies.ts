@@ -81,14 +81,16 @@ function mayBelongTo({ entry, namingHosts }: Side, name: string): boolean {
 
 /**
  * Copies a user's ~/.xcat or one of root's ssh keys, and changes nothing that exists. The home may be elsewhere on the other host. tar only
- * creates the directory: it would follow the user's links inside it, and could leave half a file.
+ * creates the directory, because it could leave half a file. Root must not follow the links that a user can make in either home.
  */
 function homeCopyCommand(name: string, node: string): string {
-  const [home, directory, file = '*'] = name.split('/');
-  const extract = shellWord(`tar -C ${home} -xp --skip-old-files`);
-  const create = `tar -C ${home} -ch --no-recursion ${directory} | ssh ${shellWord(node)} ${extract}`;
-  const path = `${home}/${directory}/`;
-  return `${create} && rsync -a --ignore-existing ${path}${file} ${shellWord(`${node}:${path}`)}`;
+  const [home, directory, key] = name.split('/');
+  const path = `${home}/${directory}`;
+  const extract = `tar -C ${home} -xp --skip-old-files`;
+  const remote = key ? extract : `test ! -L ${path} && ${extract}`;
+  const create = `tar -C ${home} -ch --no-recursion ${directory} | ssh ${shellWord(node)} ${shellWord(remote)}`;
+  const sources = key ? `--copy-links ${name}` : `${path}/client-cred.pem ${path}/ca.pem`;
+  return `${create} && rsync -a --ignore-existing ${sources} ${shellWord(`${node}:${path}/`)}`;
 }
 
 /** It replaces only the file that was compared. A new link gets its target too, unless that exists. */

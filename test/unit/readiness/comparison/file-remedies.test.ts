@@ -196,6 +196,7 @@ function homes(t: Test, name: string, file: string) {
   const at = (node: string, path = file) => join(base, node, path);
   fs.mkdirSync(dirname(at('mn1')), { mode: 0o700 });
   fs.writeFileSync(at('mn1'), 'secret');
+  fs.writeFileSync(join(dirname(at('mn1')), 'ca.pem'), 'public');
   const [remedy] = fileRemedies({ own: { node: 'mn1' }, other: { node: 'mn2' } }, { name, here: ['digest'] });
   const lines = remedyLines(remedy).filter((line) => line.startsWith(' '));
   const copy = (node = 'mn1') => {
@@ -231,9 +232,33 @@ for (const [name, file] of [
 test("a link among a user's credentials stays a link, so that the copy does not reveal its target", async (t) => {
   const { at, copy } = homes(t, '~/.xcat', '.xcat/client-cred.pem');
   fs.writeFileSync(at('mn1', 'private'), 'not for this user');
-  fs.symlinkSync(at('mn1', 'private'), at('mn1', '.xcat/extra.pem'));
+  fs.rmSync(at('mn1'));
+  fs.symlinkSync(at('mn1', 'private'), at('mn1'));
   t.equal(copy().status, 0);
-  t.ok(fs.lstatSync(at('mn2', '.xcat/extra.pem')).isSymbolicLink());
+  t.ok(fs.lstatSync(at('mn2')).isSymbolicLink());
+});
+
+test("nothing but the credentials is copied from a user's ~/.xcat", async (t) => {
+  const { at, copy } = homes(t, '~/.xcat', '.xcat/client-cred.pem');
+  fs.writeFileSync(at('mn1', '.xcat/other'), '');
+  t.equal(copy().status, 0);
+  t.strictSame(fs.readdirSync(at('mn2', '.xcat')).sort(), ['ca.pem', 'client-cred.pem']);
+});
+
+test("nothing is written through a link that a user has made in the other host's home", async (t) => {
+  const { at, copy } = homes(t, '~/.xcat', '.xcat/client-cred.pem');
+  fs.mkdirSync(at('mn2', 'elsewhere'));
+  fs.symlinkSync('elsewhere', at('mn2', '.xcat'));
+  t.not(copy().status, 0);
+  t.strictSame(fs.readdirSync(at('mn2', 'elsewhere')), []);
+});
+
+test("a key of root's that is a link arrives as a file", async (t) => {
+  const { at, copy } = homes(t, '~/.ssh/id_ed25519', '.ssh/id_ed25519');
+  fs.renameSync(at('mn1'), at('mn1', 'key'));
+  fs.symlinkSync('../key', at('mn1'));
+  t.equal(copy().status, 0);
+  t.equal(textOf(at('mn2')), 'secret');
 });
 
 test('a copy into a directory that the other host has is a single rsync', async (t) => {
