@@ -124,7 +124,7 @@ function command(line: string): Edit {
   return (cib) => {
     writeFileSync(cibFile, cib);
     const env = { PATH: '/usr/sbin:/usr/bin', HOME: '/root', CIB_file: cibFile };
-    execFileSync('sh', ['-c', line.replace(/^pcs /, `pcs -f ${cibFile} `)], { env, stdio: 'pipe' });
+    execFileSync('sh', ['-c', line.replace(/^pcs /, `pcs -f ${cibFile} `)], { env, stdio: 'pipe', encoding: 'utf8' });
     return readFileSync(cibFile, 'utf8');
   };
 }
@@ -137,13 +137,15 @@ test('status names the members that outlast a stop of the group, and its command
   const note = (await reportsOn(cib)).notes.find(({ evidence }) => evidence.includes('is incomplete'));
   t.match(note.evidence, /target-role=Started on xcat-vip and xcat-shareddata$/);
   const steps = remedySteps(note.remedy).filter((step) => typeof step !== 'string');
-  const lines = steps.flatMap((step) => commandLines(step, 'crm'));
-  const { situation, status } = await reportsOn(settled(all(...lines.map(command))(cib)));
+  const paste = command(steps.flatMap((step) => commandLines(step, 'crm')).join('\n'));
+  const { situation, status } = await reportsOn(settled(paste(cib)));
   t.strictSame(
     situation.resources.flatMap(({ nodes }) => nodes),
     [],
   );
   t.notMatch(status, 'is incomplete');
+  const later = setting('xcat-vip', 'target-role', 'Stopped')(pair);
+  t.throws(() => paste(later), { stdout: /^not done: g-xcat is not stopped/ }, 'a late paste starts nothing');
 });
 
 test("a member's own target-role is not reported while the group runs, or the member is stopped", async (t) => {

@@ -1,6 +1,6 @@
 import { groupId } from '../../cluster/configuration/model';
 import { type Finding, listText, problem } from '../../findings/finding';
-import { remedy } from '../../findings/remedy';
+import { onlyIf, remedy } from '../../findings/remedy';
 import { findResource, isStoppedByRole, metaOf } from '../../pacemaker/cib';
 import type { Cluster } from '../facts/cluster';
 
@@ -15,11 +15,12 @@ export function incompleteStopFinding({ cib, situation }: Pick<Cluster, 'cib' | 
     .filter(({ id, group, nodes }) => group === groupId && nodes.length > 0 && hasOwnRole(id))
     .map(({ id }) => id);
   if (ids.length === 0) return undefined;
-  const commands = ids.map((id) => ({
-    command: `crm_resource --resource ${id} --force --meta --delete-parameter target-role`,
-  }));
+  const deletions = ids.map((id) => `crm_resource --resource ${id} --force --meta --delete-parameter target-role`);
+  // By the time it is pasted, a member's target-role may be all that keeps it stopped.
+  const isStopped = `crm_resource --resource ${groupId} --meta --get-parameter target-role | grep -qix stopped`;
+  const command = onlyIf(isStopped, deletions.join(' && '), `${groupId} is not stopped`);
   return problem(
     `the stop of ${groupId} is incomplete, because of target-role=Started on ${listText(ids)}`,
-    remedy`to complete the stop, run ${commands}`,
+    remedy`to complete the stop, run ${command}`,
   );
 }

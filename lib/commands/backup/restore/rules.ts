@@ -9,6 +9,7 @@ import { type Finding, problem } from '../../../findings/finding';
 import { remedy } from '../../../findings/remedy';
 import type { Cluster } from '../../../inspection/facts/cluster';
 import type { StorageFacts } from '../../../inspection/facts/shared-directory';
+import { incompleteStopFinding } from '../../../inspection/rules/incomplete-stop';
 import { manageRemedy } from '../../../inspection/rules/unmanaged';
 import type { SetupOptions } from '../../../options';
 
@@ -27,12 +28,15 @@ export interface RestoreTarget {
 export function restoreProblem(target: RestoreTarget): Finding | undefined {
   const { options, cluster, storage, leftovers } = target;
   if (storage.manifest) {
+    // The advice below must not be followed while a member may have the data attached.
+    const incompleteStop = incompleteStopFinding(cluster);
+    if (incompleteStop) return incompleteStop;
     const mayStart = registeredParameters(cluster.cib) && !disabledResourceIds(cluster.cib).includes(groupId);
     const emptying = 'move everything out of that directory, .xcatha too';
     return problem(
       `${options.directory} holds data set ${storage.manifest.set}, and a restore never overwrites data`,
       mayStart
-        ? remedy`to go back to the backup, stop the management node: ${{ stop: groupId }}; then ${emptying}`
+        ? remedy`to go back to the backup, stop the management node: ${{ stop: groupId }}; when all of it has stopped, ${emptying}`
         : `to go back to the backup, ${emptying}`,
     );
   }

@@ -166,3 +166,22 @@ test('a restore names the units, paths and addresses of the backup that the pair
     'the backup names 10.2.0.100, which the pair no longer has: afterwards run xcatha-setup retire --extra-vip 10.2.0.100',
   ]);
 });
+
+test('a restore advises emptying the storage only once no member can have it attached', async (t) => {
+  const withRole = (id: string, role: string) => (text: string) =>
+    text.replace(
+      RegExp(`<\\w+ [^>]*id="${id}"[^>]*>`),
+      `$&<meta_attributes id="${id}-by-hand"><nvpair id="${id}-role" name="target-role" value="${role}"/></meta_attributes>`,
+    );
+  const stop = withRole('g-xcat', 'Stopped');
+  const refusal = async (changes: Parameters<typeof clusterOf>[0]) => {
+    const target = { options, cluster: await clusterOf(changes), storage: { manifest: { set: 's' } }, leftovers: [] };
+    return findingText(restoreProblem(target as never));
+  };
+  t.match(await refusal({}), /stop the management node: .*; when all of it has stopped, move everything out/);
+  const outlasting = await refusal({ cib: (text) => withRole('xcat-shareddata', 'Started')(stop(text)) });
+  t.match(outlasting, /^the stop of g-xcat is incomplete/);
+  t.notMatch(outlasting, 'move everything out');
+  const mon = (text: string) => text.replaceAll('role="Started"', 'role="Stopped"');
+  t.match(await refusal({ cib: stop, mon }), /to go back to the backup, move everything out/);
+});
