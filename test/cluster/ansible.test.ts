@@ -81,9 +81,10 @@ test("the playbook sets up the pair with the inventory's options", async (t) => 
 });
 
 test('the xdsh commands for the running nodes are saved in a form that the shell reads', async (t) => {
-  const commands = (await mn1.readFile('/root/xcatha-remarks.txt')).match(/^xdsh .*/gm) ?? [];
+  const remarks = await mn1.readFile('/root/xcatha-remarks.txt');
+  const commands = remarks.match(/^ *xdsh .*/gm) ?? [];
   const printed = await type(mn1, `xdsh() { echo "$# $1"; }; ${commands.join('; ')}`);
-  t.match(printed, /^(2 all\n){3}$/);
+  t.match(printed, /^(2 all\n){3}$/, 'each has a node range and one command', { remarks });
 });
 
 test('a second run changes nothing, and refused options leave the accepted file', async (t) => {
