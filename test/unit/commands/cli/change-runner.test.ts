@@ -6,7 +6,7 @@ import { text } from 'node:stream/consumers';
 import { setTimeout } from 'node:timers/promises';
 import { type Test, test } from 'tap';
 import { shellWord } from '../../../../lib/host/programs/shell-word';
-import { waitUntil } from '../../../lab/processes';
+import { findProcesses, kill, waitUntil } from '../../../lab/processes';
 
 const undisturbed = 'children: 0,0; interrupted: false\nfinished\n';
 /** script(1) gives the command a terminal, which hangs up when script is killed. */
@@ -15,8 +15,20 @@ const onTerminal = (words: string) => `exec script --quiet --return --command "e
 /** The runner preloads nothing into a process that a shell starts. */
 const node = [process.execPath, '--require', require.resolve('../../../runner/module-cache')];
 
+/** The command, its children and its logger outlive their shell, and would create files while tap removes the directory. */
+function endProcessesIn(directory: string): Promise<void> {
+  const haveEnded = () => {
+    const remaining = findProcesses((argv) => argv.some((argument) => argument.includes(directory)));
+    remaining.forEach(kill);
+    return remaining.length === 0;
+  };
+  return waitUntil(haveEnded, 120_000, 'the processes of the test have ended');
+}
+
 /** Starts a shell line in a session of its own, in the directory that is switched. `driven` runs driven-command.ts. */
 function start(t: Test, line: string) {
+  // A teardown that is registered after t.testdir would run after the removal.
+  t.teardown(() => endProcessesIn(t.testdirName));
   const directory = t.testdir({ install: {}, events: '', syslog: '' });
   const read = (name: string) => readFileSync(join(directory, name), 'utf8');
   writeFileSync(join(directory, 'logger'), '#!/bin/sh\nexec cat >>"$(dirname "$0")/syslog"\n', { mode: 0o755 });
@@ -27,7 +39,6 @@ function start(t: Test, line: string) {
     detached: true,
     env,
   });
-  t.teardown(() => void child.kill('SIGKILL'));
   const exited = once(child, 'exit');
   const release = () => writeFileSync(join(directory, 'go'), '');
   return {
