@@ -1,4 +1,4 @@
-import type { RemedyAction } from '../../../lib/findings/remedy';
+import { commandLines, type RemedyAction } from '../../../lib/findings/remedy';
 import { type Edit, location, replace } from '../../conformance/takeover-cib';
 import { editBy } from './host';
 
@@ -72,7 +72,9 @@ export const cases: readonly ShellCase[] = [
     given: editBy('crm_resource --resource xcat-vip --set-parameter nic --parameter-value eth0'),
     removes: '//nvpair[@name="nic"]',
   },
-  { manual: /attach.bind/, adds: pairOf('xcat-shareddata', 'attach', 'bind') },
+  { manual: /set_nameserver false/, adds: pairOf('xcat-vip', 'set_nameserver', 'false') },
+  { manual: /xcat-network set stall_timeout/, adds: pairOf('xcat-network', 'stall_timeout', '240s') },
+  { manual: /xcat-services stall_timeout/, adds: pairOf('xcat-services', 'stall_timeout', '240s') },
   { manual: /xcatha-retry.false/, adds: pairOf('g-xcat', 'xcatha-retry', 'false') },
   {
     action: { setProperty: { name: 'maintenance-mode', value: 'true' } },
@@ -102,6 +104,10 @@ export const cases: readonly ShellCase[] = [
   },
   { manual: /node standby mn1/, adds: pairOf('1', 'standby', 'on') },
   { action: { unstandby: 'mn1' }, manual: /node (online|unstandby) mn1/, ...undoesNodeAttribute('standby') },
+  {
+    manual: /node maintenance mn1/,
+    adds: '//node[@id="1"]/*/nvpair[@name="maintenance"][@value="on" or @value="true"]',
+  },
   { action: { endNodeMaintenance: 'mn1' }, ...undoesNodeAttribute('maintenance') },
   {
     action: { createDevice: { id: 'fence-xcatha', agent: 'fence_xcatha', parameters: 'ip=10.0.0.100' } },
@@ -122,6 +128,7 @@ export const cases: readonly ShellCase[] = [
 export const liveSubcommands: readonly string[] = [
   'crm cluster remove',
   'crm resource cleanup',
+  'crm resource refresh',
   'crm resource restart',
   'crm script run',
   'pcs cluster node remove',
@@ -133,3 +140,12 @@ export const liveSubcommands: readonly string[] = [
   'pcs resource restart',
   'pcs stonith sbd enable',
 ];
+
+export const shells = ['crm', 'pcs'] as const;
+
+/** The commands of a case that can run on a CIB file. */
+export function commandsOf({ action, manual }: ShellCase, inManual: readonly string[]): string[] {
+  const printed = action ? shells.map((shell) => commandLines(action, shell).join(' && ')) : [];
+  const all = new Set([...printed, ...inManual.filter((command) => manual?.test(command))]);
+  return [...all].filter((command) => !liveSubcommands.some((live) => command.startsWith(live)));
+}

@@ -1,11 +1,10 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { comment, setTimeout as setFileTimeout, test } from 'tap';
 import { usesMasterRole } from '../../../lib/cluster/state/storage';
-import { commandLines } from '../../../lib/findings/remedy';
 import { parseCib } from '../../../lib/pacemaker/cib';
 import { cibFile } from '../../conformance/takeover-cib';
 import { corosyncConf } from '../../lab/corosync';
-import { cases, liveSubcommands, type ShellCase } from './cases';
+import { cases, commandsOf, liveSubcommands, shells } from './cases';
 import { cibHas, emptyPair, prepareHost, runningPair, type, typeAtTerminal } from './host';
 import { manualCommands } from './manual';
 
@@ -14,29 +13,13 @@ setFileTimeout(0);
 prepareHost();
 comment(type('dpkg-query --show pcs crmsh pacemaker'));
 
-const shells = ['crm', 'pcs'] as const;
 const inManual = manualCommands();
 const pair = runningPair();
-
-function commandsOf({ action, manual }: ShellCase): string[] {
-  const printed = action ? shells.map((shell) => commandLines(action, shell).join(' && ')) : [];
-  const all = new Set([...printed, ...inManual.filter((command) => manual?.test(command))]);
-  return [...all].filter((command) => !liveSubcommands.some((live) => command.startsWith(live)));
-}
-
-test('every command of the manual is tested here', async (t) => {
-  const onFile = cases.flatMap(commandsOf);
-  const elsewhere = [...liveSubcommands, 'crm status', 'pcs status', 'pcs cluster setup'];
-  // The manual also names some commands without their arguments.
-  const isRun = (command: string) => onFile.some((whole) => whole.startsWith(command.replace('…', '')));
-  const untested = inManual.filter((command) => !isRun(command) && !elsewhere.some((one) => command.startsWith(one)));
-  t.strictSame(untested, []);
-});
 
 for (const one of cases) {
   const { given, needsTerminal, adds, removes } = one;
   const isDone = () => (adds ? cibHas(adds) : !cibHas(removes));
-  for (const command of commandsOf(one)) {
+  for (const command of commandsOf(one, inManual)) {
     test(command, async (t) => {
       writeFileSync(cibFile, given?.(pair) ?? pair);
       t.notOk(isDone(), 'there is something to do');
