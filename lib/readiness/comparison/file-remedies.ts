@@ -1,6 +1,8 @@
 import {
+  type Command,
   copyDirectoriesCommand,
   makeBackupDirectory,
+  onlyIf,
   type Remedy,
   remedy,
   rsyncWithBackup,
@@ -49,7 +51,7 @@ export function fileRemedies({ own, other }: Pair, { name, here, there }: Differ
   ] as const;
   const [first, second] = here ? sides : [sides[1], sides[0]];
   if (name.startsWith('~')) {
-    const command = homeCopyCommand(name, second.node);
+    const { command } = homeCopyCommand(name, second);
     return [remedy`to copy ${name} to ${second.node} ${{ command, host: first.node }}`];
   }
   const copy = (from: Side, to: Side) =>
@@ -81,16 +83,20 @@ function mayBelongTo({ entry, namingHosts }: Side, name: string): boolean {
 
 /**
  * Copies a user's ~/.xcat or one of root's ssh keys, and changes nothing that exists. The home may be elsewhere on the other host. tar only
- * creates the directory, because it could leave half a file. Root must not follow the links that a user can make in either home.
+ * creates the directory, because it could leave half a file. Root must not write through a link that the user has made there.
  */
-function homeCopyCommand(name: string, node: string): string {
+function homeCopyCommand(name: string, to: Side): Command {
   const [home, directory, key] = name.split('/');
   const path = `${home}/${directory}`;
   const extract = `tar -C ${home} -xp --skip-old-files`;
-  const remote = key ? extract : `test ! -L ${path} && ${extract}`;
-  const create = `tar -C ${home} -ch --no-recursion ${directory} | ssh ${shellWord(node)} ${shellWord(remote)}`;
+  const create = `tar -C ${home} -ch --no-recursion ${directory} | ssh ${shellWord(to.node)} ${shellWord(extract)}`;
   const sources = key ? `--copy-links ${name}` : `${path}/client-cred.pem ${path}/ca.pem`;
-  return `${create} && rsync -a --ignore-existing ${sources} ${shellWord(`${node}:${path}/`)}`;
+  const copy = `${create} && rsync -a --ignore-existing ${sources} ${shellWord(`${to.node}:${path}/`)}`;
+  const exists = `test -e ${name}`;
+  const mustExist = `${name} must exist on this host`;
+  if (key) return onlyIf(exists, copy, mustExist);
+  const isNoLink = over(to, `test ! -L ${path}`);
+  return onlyIf(`${exists} && ${isNoLink}`, copy, `${mustExist}, and must not be a link on ${to.node}`);
 }
 
 /** It replaces only the file that was compared. A new link gets its target too, unless that exists. */

@@ -191,7 +191,7 @@ test('a copy changes no directory or link that has been created since', async (t
 /** The homes of a user on two hosts. That on mn1 has `file`, in a private directory. `copy` runs the printed command for `name` on a host. */
 function homes(t: Test, name: string, file: string) {
   const base = t.testdir({ bin: {}, mn1: {}, mn2: {} });
-  const ssh = `#!/bin/sh\nexport HOME=${base}/$1; shift; cd; exec sh -c "$*"\n`;
+  const ssh = `#!/bin/sh\n[ "$1" = -n ] && shift\nexport HOME=${base}/$1; shift; cd; exec sh -c "$*"\n`;
   fs.writeFileSync(join(base, 'bin/ssh'), ssh, { mode: 0o755 });
   const at = (node: string, path = file) => join(base, node, path);
   fs.mkdirSync(dirname(at('mn1')), { mode: 0o700 });
@@ -225,7 +225,7 @@ for (const [name, file] of [
   });
 
   test(`a copy of ${name} fails on the host that lacks it`, async (t) => {
-    t.not(homes(t, name, file).copy('mn2').status, 0);
+    t.match(homes(t, name, file).copy('mn2'), { status: 1, stdout: `not done: ${name} must exist on this host` });
   });
 }
 
@@ -249,7 +249,7 @@ test("nothing is written through a link that a user has made in the other host's
   const { at, copy } = homes(t, '~/.xcat', '.xcat/client-cred.pem');
   fs.mkdirSync(at('mn2', 'elsewhere'));
   fs.symlinkSync('elsewhere', at('mn2', '.xcat'));
-  t.not(copy().status, 0);
+  t.match(copy(), { status: 1, stdout: /^not done: .* must not be a link on mn2$/m });
   t.strictSame(fs.readdirSync(at('mn2', 'elsewhere')), []);
 });
 
