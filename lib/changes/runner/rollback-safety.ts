@@ -94,5 +94,5 @@ function usedText(directory: string): string {
 }
 
 function setAside(directory: string): Remedy {
-  return remedy`stop the management node: ${{ stop: groupId }}; move everything out of ${directory}, .xcatha too, then run ${rollbackCmd}`;
+  return remedy`stop the management node: ${{ stop: groupId }}; when all of it has stopped, move everything out of ${directory}, .xcatha too, then run ${rollbackCmd}`;
 }

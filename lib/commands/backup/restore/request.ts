@@ -24,7 +24,7 @@ import { optionKey, optionRowsHaving, readOptions } from '../../setup/read-optio
 import { closeFinishedRun } from '../../setup/setup';
 import type { BackupIndex } from '../format';
 import { setupOrRestorePlan } from './plan';
-import { groupRunningProblem, restoreProblem } from './rules';
+import { groupRunningProblem, restoreProblem, unfinishedStopProblem } from './rules';
 import { type RestoreDetails, type RestoreSource, restoredPaths } from './source';
 
 // A restore is a set-up of the first node whose data comes from a backup. This turns its command line into the options of that set-up.
@@ -63,9 +63,8 @@ async function awaitFailure(options: SetupOptions): Promise<void> {
   if (manifest || ownFileSystem !== undefined) return;
   const isDown = async () => !dataSetInUse() && !groupRunningProblem(await clusterNow());
   if ((await waitUntil(isDown, Deadline.in(failureMs), 2000)) || !dataSetInUse()) return;
-  throw new Refusal([
-    warning('the lost data is still attached on this node', remedy`stop it first: ${{ stop: groupId }}`),
-  ]);
+  const attached = warning('the lost data is still attached on this node', remedy`stop it first: ${{ stop: groupId }}`);
+  throw new Refusal([unfinishedStopProblem(await clusterNow()) ?? attached]);
 }
 
 /** Returns the fallback options. A registered pair keeps its own; new hosts get those of the backup. */

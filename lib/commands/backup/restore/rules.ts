@@ -6,7 +6,7 @@ import { isStarted } from '../../../cluster/state/status';
 import { filesystemIdChains } from '../../../cluster/state/storage';
 import { readDrbdRecord } from '../../../features/drbd/record';
 import { type Finding, problem } from '../../../findings/finding';
-import { remedy } from '../../../findings/remedy';
+import { crmMonCommand, remedy } from '../../../findings/remedy';
 import type { Cluster } from '../../../inspection/facts/cluster';
 import type { StorageFacts } from '../../../inspection/facts/shared-directory';
 import { incompleteStopFinding } from '../../../inspection/rules/incomplete-stop';
@@ -29,8 +29,8 @@ export function restoreProblem(target: RestoreTarget): Finding | undefined {
   const { options, cluster, storage, leftovers } = target;
   if (storage.manifest) {
     // The advice below must not be followed while a member may have the data attached.
-    const incompleteStop = incompleteStopFinding(cluster);
-    if (incompleteStop) return incompleteStop;
+    const unfinishedStop = unfinishedStopProblem(cluster);
+    if (unfinishedStop) return unfinishedStop;
     const mayStart = registeredParameters(cluster.cib) && !disabledResourceIds(cluster.cib).includes(groupId);
     const emptying = 'move everything out of that directory, .xcatha too';
     return problem(
@@ -60,6 +60,20 @@ export function groupRunningProblem({ cib, situation }: Cluster): Finding | unde
     `the management node runs on ${data.nodes.join(', ')} with its data`,
     remedy`if that data is lost, stop it first: ${{ stop: groupId }}`,
   );
+}
+
+/** Says why the data is still attached although the administrator has stopped the group. */
+export function unfinishedStopProblem(cluster: Cluster): Finding | undefined {
+  if (!disabledResourceIds(cluster.cib).includes(groupId)) return undefined;
+  const incompleteStop = incompleteStopFinding(cluster);
+  if (incompleteStop) return incompleteStop;
+  const nodes = cluster.situation.resources.find(({ id }) => id === shareddata.name)?.nodes ?? [];
+  if (nodes.length === 0) return undefined;
+  const stopping = problem(
+    `${groupId} has not stopped yet, and ${nodes.join(', ')} may still have the data attached`,
+    remedy`restore again when this shows the whole group as stopped: ${crmMonCommand}`,
+  );
+  return unmanagedProblem(cluster) ?? stopping;
 }
 
 function unmanagedProblem(cluster: Cluster): Finding | undefined {

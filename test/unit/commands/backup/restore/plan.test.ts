@@ -182,6 +182,13 @@ test('a restore advises emptying the storage only once no member can have it att
   const outlasting = await refusal({ cib: (text) => withRole('xcat-shareddata', 'Started')(stop(text)) });
   t.match(outlasting, /^the stop of g-xcat is incomplete/);
   t.notMatch(outlasting, 'move everything out');
-  const mon = (text: string) => text.replaceAll('role="Started"', 'role="Stopped"');
+  const stopping = await refusal({ cib: stop });
+  t.match(stopping, /^g-xcat has not stopped yet, and mn2 may still have the data attached.*crm_mon/);
+  t.notMatch(stopping, 'move everything out');
+  const unmanaged = await refusal({ cib: stop, mon: (text) => text.replaceAll('managed="true"', 'managed="false"') });
+  t.match(unmanaged, /^Pacemaker does not manage g-xcat, so it cannot stop it/);
+  t.notMatch(unmanaged, 'move everything out');
+  const mon = (text: string) =>
+    text.replaceAll('role="Started"', 'role="Stopped"').replaceAll(/<node [^>]*cached[^>]*>/g, '');
   t.match(await refusal({ cib: stop, mon }), /to go back to the backup, move everything out/);
 });
