@@ -93,10 +93,10 @@ function homeCopyCommand(name: string, to: Side): Command {
   const sources = key ? `--copy-links ${name}` : `${path}/client-cred.pem ${path}/ca.pem`;
   const copy = `${create} && rsync -a --ignore-existing ${sources} ${shellWord(`${to.node}:${path}/`)}`;
   const exists = `test -e ${name}`;
-  const mustExist = `${name} must exist on this host`;
-  if (key) return onlyIf(exists, copy, mustExist);
+  const missing = `${name} is missing on this host`;
+  if (key) return onlyIf(exists, copy, missing);
   const isNoLink = over(to, `test ! -L ${path}`);
-  return onlyIf(`${exists} && ${isNoLink}`, copy, `${mustExist}, and must not be a link on ${to.node}`);
+  return onlyIf(`${exists} && ${isNoLink}`, copy, `${missing} or is a link on ${to.node}, or ssh failed`);
 }
 
 /** It replaces only the file that was compared. A new link gets its target too, unless that exists. */

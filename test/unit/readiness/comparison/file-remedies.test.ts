@@ -225,7 +225,7 @@ for (const [name, file] of [
   });
 
   test(`a copy of ${name} fails on the host that lacks it`, async (t) => {
-    t.match(homes(t, name, file).copy('mn2'), { status: 1, stdout: `not done: ${name} must exist on this host` });
+    t.match(homes(t, name, file).copy('mn2'), { status: 1, stdout: `not done: ${name} is missing on this host` });
   });
 }
 
@@ -249,7 +249,7 @@ test("nothing is written through a link that a user has made in the other host's
   const { at, copy } = homes(t, '~/.xcat', '.xcat/client-cred.pem');
   fs.mkdirSync(at('mn2', 'elsewhere'));
   fs.symlinkSync('elsewhere', at('mn2', '.xcat'));
-  t.match(copy(), { status: 1, stdout: /^not done: .* must not be a link on mn2$/m });
+  t.match(copy(), { status: 1, stdout: /^not done: .* is a link on mn2/ });
   t.strictSame(fs.readdirSync(at('mn2', 'elsewhere')), []);
 });
 
