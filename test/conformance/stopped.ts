@@ -153,6 +153,27 @@ test("a member's own target-role is not reported while the group runs, or the me
     t.notMatch((await reportsOn(settled(edit(pair)))).status, 'is incomplete');
 });
 
+test('a member that stops with the one before it is not blamed while the stop is under way', async (t) => {
+  const requested = all(keptStarted('xcat-shareddata'), groupStop)(settled(pair));
+  t.notMatch((await reportsOn(requested)).status, 'target-role=Started');
+  const { situation } = await reportsOn(settled(requested));
+  t.strictSame(
+    situation.resources.flatMap(({ nodes }) => nodes),
+    [],
+  );
+});
+
+test('status tells a stop that was only requested from one that has finished', async (t) => {
+  const noteOn = async (cib: string) =>
+    (await reportsOn(cib)).notes.find(({ evidence }) => evidence.includes('by an administrator'));
+  const requested = groupStop(settled(pair));
+  t.match(await noteOn(requested), {
+    evidence: /but the stop has not finished on mn1$/,
+    remedy: ['to cancel the stop, run', { start: 'g-xcat' }],
+  });
+  t.equal((await noteOn(settled(requested))).evidence, 'g-xcat has been stopped by an administrator');
+});
+
 const unmanaged: Record<string, Edit> = {
   'a member': setting('xcat-services', 'is-managed', 'false'),
   'a member in maintenance, in an unmanaged group': all(

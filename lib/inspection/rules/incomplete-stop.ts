@@ -11,9 +11,12 @@ import type { Cluster } from '../facts/cluster';
 export function incompleteStopFinding({ cib, situation }: Pick<Cluster, 'cib' | 'situation'>): Finding | undefined {
   if (!isStoppedByRole(findResource(cib, groupId))) return undefined;
   const hasOwnRole = (id: string) => /^started$/i.test(metaOf(findResource(cib, id))['target-role'] ?? '');
-  const ids = situation.resources
-    .filter(({ id, group, nodes }) => group === groupId && nodes.length > 0 && hasOwnRole(id))
-    .map(({ id }) => id);
+  const ids: string[] = [];
+  for (const { id, nodes } of situation.resources.filter(({ group }) => group === groupId)) {
+    // A member that stops takes all later ones with it, whatever their target-role.
+    if (nodes.length === 0 || !hasOwnRole(id)) break;
+    ids.push(id);
+  }
   if (ids.length === 0) return undefined;
   const deletions = ids.map((id) => `crm_resource --resource ${id} --force --meta --delete-parameter target-role`);
   // By the time it is pasted, a member's target-role may be all that keeps it stopped.

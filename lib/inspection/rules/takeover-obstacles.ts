@@ -158,9 +158,22 @@ export function groupObstacles({ cib, situation }: GroupState, corosync?: string
     found.push({ ...withAbsentNode(unmanaged, situation.absentNode), id: 'group-unmanaged' });
   }
   for (const id of disabledResourceIds(cib)) {
-    found.push({ ...problem(`${id} has been stopped by an administrator`, { start: id }), id: 'group-stopped' });
+    found.push({ ...stoppedFinding({ cib, situation }, id), id: 'group-stopped' });
   }
   return found;
+}
+
+/** A target-role only requests the stop, which takes time, and does not begin during maintenance. */
+function stoppedFinding({ situation }: GroupState, id: string): Finding {
+  const evidence = `${id} has been stopped by an administrator`;
+  const [node] = situation.allResources
+    .filter((one) => one.id === id || one.group === id)
+    .flatMap(({ nodes }) => nodes);
+  if (node === undefined) return problem(evidence, { start: id });
+  return problem(
+    `${evidence}, but the stop has not finished on ${node}`,
+    remedy`to cancel the stop, run ${{ start: id }}`,
+  );
 }
 
 /** The usual case is a host that boots alone: with two_node, corosync waits until it has seen both. `corosync`: the text of corosync.conf. */

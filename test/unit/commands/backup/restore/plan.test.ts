@@ -179,7 +179,8 @@ test('a restore advises emptying the storage only once no member can have it att
     return findingText(restoreProblem(target as never));
   };
   t.match(await refusal({}), /stop the management node: .*; when all of it has stopped, move everything out/);
-  const outlasting = await refusal({ cib: (text) => withRole('xcat-shareddata', 'Started')(stop(text)) });
+  const restarted = (text: string) => withRole('xcat-vip', 'Started')(withRole('xcat-shareddata', 'Started')(text));
+  const outlasting = await refusal({ cib: (text) => restarted(stop(text)) });
   t.match(outlasting, /^the stop of g-xcat is incomplete/);
   t.notMatch(outlasting, 'move everything out');
   const stopping = await refusal({ cib: stop });
