@@ -148,6 +148,7 @@ async function elsewhere(t: Test, agents: AgentNode): Promise<void> {
     [`${ip}/32`, 'lo'],
   ] as const) {
     await agents.node.run(['ip', 'address', 'add', place, 'dev', nic]);
+    ends(t, await agents.call('xcat-vip', 'monitor', parameters), 7, undefined, `${place}: probe without a start`);
     await refusedElsewhere(t, agents, parameters, `${place} is on ${nic}`);
   }
   await agents.node.run(['ip', 'link', 'delete', 'eth1']);
@@ -155,7 +156,6 @@ async function elsewhere(t: Test, agents: AgentNode): Promise<void> {
 
 /** With a misplaced address, start and monitor fail. Stop removes it, because it would conflict with the next active node. */
 async function refusedElsewhere(t: Test, agents: AgentNode, parameters: Parameters, place: string): Promise<void> {
-  ends(t, await agents.call('xcat-vip', 'monitor', parameters), 7, undefined, `${place}: probe`);
   for (const outcome of [
     await agents.monitor('xcat-vip', parameters),
     await agents.call('xcat-vip', 'start', parameters),
@@ -180,6 +180,7 @@ async function twice(t: Test, agents: AgentNode): Promise<void> {
     const seen = await agents.monitor('xcat-vip', parameters);
     ends(t, seen, 1, 'vip-elsewhere', 'the right one is there, and another one');
     t.match(seen.reason, `${other} is on ${nic}`);
+    ends(t, await agents.call('xcat-vip', 'monitor', parameters), 1, 'vip-elsewhere', 'probe after a start');
     await refusedElsewhere(t, agents, parameters, `${other} is on ${nic}`);
   }
   await agents.node.run(['ip', 'link', 'delete', 'eth1']);
@@ -191,6 +192,7 @@ async function elsewhereIpv6(t: Test, agents: AgentNode): Promise<void> {
     [`${ip6}/64`, 'lo'],
   ] as const) {
     await agents.node.run(['ip', 'address', 'add', place, 'dev', nic, 'nodad']);
+    ends(t, await agents.call('xcat-vip', 'monitor', vip6), 7, undefined, `${place}: probe without a start`);
     await refusedElsewhere(t, agents, vip6, `${place} is on ${nic}`);
   }
 }
