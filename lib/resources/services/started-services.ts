@@ -8,7 +8,8 @@ import type { SharedPath } from '../../host/storage/shared-path';
 import type { ActionContext } from '../../ocf/agent';
 import { dataSetInUse } from '../../xcat/attached-data';
 import type { SiteTable } from '../../xcat/client';
-import { forgetSavedSite, lastSavedSite } from '../saved-state/saved-site';
+import { forgetSavedSite, lastSavedSite, saveSite } from '../saved-state/saved-site';
+import type { SavedState } from '../saved-state/saved-state';
 import type { ServiceName } from './catalogue';
 import type { RequestedServices, RequiredService, ServiceInstance } from './selection';
 
@@ -139,6 +140,19 @@ async function correctedMaster(
 /** Returns the site settings if they have been read from xcatd since this node became active. */
 export function cachedSite(): CachedSite | undefined {
   return ifValid<CachedSite>(loadState(siteMemory), { site: anyObject, hasWrongMaster: flag });
+}
+
+/**
+ * Saves settings that were read while the services run, with the cached site.master. --change-address may replace that at any moment, even
+ * during the write, and the next start would fail with the former address. @throws as saveSite.
+ */
+export async function saveRefreshedSite(site: SiteTable, savedState: SavedState): Promise<void> {
+  const currentMaster = () => cachedSite()?.site.master ?? site.master;
+  let master: string;
+  do {
+    master = currentMaster();
+    await saveSite({ ...site, master }, savedState);
+  } while (master !== currentMaster());
 }
 
 export function forgetSite(): void {

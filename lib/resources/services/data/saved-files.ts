@@ -19,12 +19,13 @@ import {
   saveHostsEntries,
   saveInitialHostsEntries,
 } from '../../saved-state/saved-hosts';
-import { saveSite, siteRecordName } from '../../saved-state/saved-site';
+import { siteRecordName } from '../../saved-state/saved-site';
 import type { SavedState } from '../../saved-state/saved-state';
 import { catalogue, type ServiceName, serviceNames } from '../catalogue';
 import { fixLogrotateRule } from '../console-logs';
 import { reloadConserverIfChanged, saveConsoleServer } from '../consoles';
 import { makeTimeConfigPermanent, revertTimeConfig, saveTimeConfig, timeConfigFiles } from '../ntp/time-config';
+import { saveRefreshedSite } from '../started-services';
 import { flushHookFile } from '../xcatd/flush-hook';
 import { recordInitialOwners, saveServiceFiles } from './record';
 
@@ -183,7 +184,7 @@ function saveFinishedHosts({ site, savedState }: ActiveNode): Promise<unknown> {
 /** Keeps `master`, which the start may have corrected. */
 async function saveCurrentSite({ site: { master }, savedState }: ActiveNode): Promise<void> {
   const site = await readSite(savedState.deadline).catch(() => undefined);
-  if (site) await saveSite({ ...site, master }, savedState);
+  if (site) await saveRefreshedSite({ ...site, master }, savedState);
 }
 
 function saveFilesWithLock({ services, savedState }: ActiveNode): Promise<void> {
