@@ -28,12 +28,25 @@ export function isManualFence({ by }: FencingEvent): boolean {
  * controller's: that only reacts to the loss of the node which the other request has caused.
  */
 export function distinctEvents(events: readonly FencingEvent[]): FencingEvent[] {
-  const keyOf = ({ target, action, status, at }: FencingEvent) => [target, action, status, parseCrmTime(at)].join();
-  const distinct = new Map<string, FencingEvent>();
+  const distinct: FencingEvent[] = [];
   for (const event of events) {
-    if (!distinct.has(keyOf(event)) || event.client !== 'pacemaker-controld') distinct.set(keyOf(event), event);
+    const index = distinct.findIndex((other) => isSameAction(event, other));
+    if (index === -1) distinct.push(event);
+    else if (event.client !== 'pacemaker-controld') distinct[index] = event;
   }
-  return [...distinct.values()];
+  return distinct;
+}
+
+/**
+ * The history does not mark merged requests. They end some milliseconds apart, which may be in consecutive seconds. The fencer never
+ * merges two requests of one client.
+ */
+function isSameAction(one: FencingEvent, other: FencingEvent): boolean {
+  if (one.target !== other.target || one.action !== other.action || one.status !== other.status) return false;
+  // Pending events have no time.
+  if (one.at === other.at) return true;
+  const secondsApart = Math.abs(parseCrmTime(one.at) - parseCrmTime(other.at));
+  return secondsApart <= (one.client === other.client ? 0 : 1);
 }
 
 /**

@@ -59,11 +59,28 @@ test('status neither promises a failover nor refers to the active node while tha
   t.notMatch(text, /ready to take over|run this command on/);
 });
 
+function reboot(client: string, time: string): string {
+  return `action="reboot" client="${client}" completed="2026-11-25 ${time}Z"`;
+}
+
+async function listedReboots(...events: readonly string[]): Promise<number | undefined> {
+  return (await status(withHistory(...events))).text.match(/reboot of mn1: success/g)?.length;
+}
+
 test('status lists merged requests as one fencing', async (t) => {
-  const reboot = (client: string, time: string) => `action="reboot" client="${client}" completed="2026-11-25 ${time}Z"`;
   const merged = [reboot('pacemaker-controld.7', '03:00:00.52'), reboot('stonith_admin.8', '03:00:00.51')];
-  const { text } = await status(withHistory(...merged, reboot('stonith_admin.6', '02:00:00')));
-  t.equal(text.match(/reboot of mn1: success/g)?.length, 2);
+  t.equal(await listedReboots(...merged, reboot('stonith_admin.6', '02:00:00')), 2);
+  t.equal(
+    await listedReboots(reboot('pacemaker-controld.7', '03:00:00'), reboot('stonith_admin.8', '02:59:59')),
+    1,
+    'also if a new second began between their records',
+  );
+});
+
+test('status lists each fencing of a node that was fenced twice', async (t) => {
+  const second = reboot('pacemaker-controld.7', '03:00:02');
+  t.equal(await listedReboots(second, reboot('stonith_admin.8', '03:00:00')), 2);
+  t.equal(await listedReboots(second, reboot('pacemaker-controld.7', '03:00:01')), 2);
 });
 
 test('status shows a manually confirmed fencing as such, and omits a date of 1970', async (t) => {
