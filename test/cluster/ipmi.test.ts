@@ -76,10 +76,10 @@ test('a BMC that is slow to power off is waited for, and each reboot is listed o
   const log = await takeover(() => follow(passive, quickStart('Test fencing')[1]));
   // The controller asks to fence the lost node at about the moment when the first request ends. If it is later, the BMC acts again.
   const powerOffs = log.match(/'off' .* using fence-mn1 returned 0/g)?.length;
-  t.ok(powerOffs === 1 || powerOffs === 2, 'the BMC has cut the power', { log });
+  t.ok(powerOffs === 1 || powerOffs === 2, 'the fencer has used the BMC', { log });
   t.notMatch(log, 'using fence-all');
   const listed = (await status(active)).match(/reboot of mn1: success/g)?.length;
-  t.equal(listed, powerOffs, 'status lists what the BMC did', { log });
+  t.equal(listed, powerOffs, "status agrees with the fencer's log", { log });
 });
 
 test('if the PDU fails too, nothing starts until an administrator confirms the power loss', async (t) => {

@@ -38,8 +38,8 @@ export function distinctEvents(events: readonly FencingEvent[]): FencingEvent[] 
 }
 
 /**
- * The history does not mark merged requests. They end some milliseconds apart, which may be in consecutive seconds. The fencer never
- * merges two requests of one client.
+ * The history does not mark merged requests. They end some milliseconds apart, which may be in consecutive seconds. Events of one
+ * program in consecutive seconds are more likely to be retries.
  */
 function isSameAction(one: FencingEvent, other: FencingEvent): boolean {
   if (one.target !== other.target || one.action !== other.action || one.status !== other.status) return false;
