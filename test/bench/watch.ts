@@ -54,11 +54,11 @@ export class Watch {
     for (const service of services) this.#looks.push({ service, at, answered: false });
   }
 
-  /** Waits until both services have answered all queries for three seconds. xCAT is queried less often when it is slow. */
+  /** Waits until both services have answered all queries for three seconds. */
   async served(timeoutMs: number): Promise<void> {
     const answers = (service: Service) => {
-      const lately = this.#looks.filter((look) => look.service === service && look.at > Date.now() - 3000);
-      return lately.length > 2 && lately.every(({ answered }) => answered);
+      const looks = this.#looks.filter((look) => look.service === service);
+      return hasAnsweredSince(looks, Date.now() - 3000);
     };
     await waitUntil(() => answers('dns') && answers('xcat'), timeoutMs, 'a client is told names, and xCAT answers it');
   }
@@ -78,6 +78,16 @@ export class Watch {
   end(): void {
     this.#timers.forEach(clearInterval);
   }
+}
+
+/**
+ * Whether one service has answered every query since then, and at least three in a row. A slow xcatd is queried less often, so some of
+ * the three may be older.
+ */
+export function hasAnsweredSince(looks: readonly Omit<Look, 'service'>[], since: number): boolean {
+  const recent = looks.filter(({ at }) => at > since);
+  if (recent.length === 0 || looks.length < 3) return false;
+  return [...recent, ...looks.slice(-3)].every(({ answered }) => answered);
 }
 
 /** For how long one service did not answer: from each question without an answer to the next one. */

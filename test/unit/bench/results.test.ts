@@ -2,7 +2,7 @@ import { test } from 'tap';
 import { monitorReport } from '../../bench/monitors';
 import { plot } from '../../bench/plot';
 import { planSeries, type Series, type Takeover, takeoverReport } from '../../bench/results';
-import { type Look, secondsWithout } from '../../bench/watch';
+import { hasAnsweredSince, type Look, secondsWithout } from '../../bench/watch';
 
 /** A complete run of three rounds. Each takeover takes 20 s with the stock agents, and by default 2 s with xcatha. */
 function run(nodeCounts: number[], ours: (series: Series) => number[] | false = () => false): Takeover[] {
@@ -92,6 +92,21 @@ test('the outage of a service is the sum of all its gaps', async (t) => {
   t.equal(secondsWithout(samples('++--+-++')), 1.5);
   t.equal(secondsWithout(samples('++--+-++').toReversed()), 1.5, 'samples may arrive out of order');
   t.equal(secondsWithout(samples('++++')), 0);
+});
+
+test('a service that answers slowly counts as back', async (t) => {
+  const isBack = (answers: string, intervalMs: number, since = -3000) => {
+    const looks = [...answers].map((answer, index) => ({
+      at: (index - answers.length) * intervalMs,
+      answered: answer === '+',
+    }));
+    return hasAnsweredSince(looks, since);
+  };
+  t.ok(isBack('-+++', 2000), 'with one query in the period');
+  t.notOk(isBack('+-++', 2000), 'not after only two answers');
+  t.notOk(isBack('++', 2000), 'nor after the first two queries');
+  t.notOk(isBack('-++++', 250), 'not with a failure in the period');
+  t.notOk(isBack('+++', 2000, -1000), 'not without an answer in the period');
 });
 
 test('the plot has a line for each group and service, and labels with units', async (t) => {
