@@ -1,14 +1,15 @@
 import { setTimeout as sleep } from 'node:timers/promises';
+import { stateDirectory } from '../../lib/readiness/cache';
+import type { ScanCache } from '../../lib/readiness/comparison/scan';
 import type { Site } from '../cluster/support/site';
 import type { LabNode } from '../lab';
+import { waitUntil } from '../lab/processes';
 import { limit } from './groups';
 import { markdownTable } from './markdown';
 import { type Report, thousands } from './results';
 
 const files = 50_000;
 const directory = '/opt/xcat/share/bench';
-/** The first runs read the files. */
-const warmUpRuns = 4;
 /** The runs differ: a full listing and a readiness test come every few minutes. */
 const periodMs = 600_000;
 const aimPercent = 1;
@@ -31,12 +32,11 @@ export async function measureComparison({ lab }: Site): Promise<Report> {
 }
 
 async function percentOfCore(node: LabNode): Promise<number> {
-  await node.run(['python3', '-c', createFiles], { timeoutMs: limit });
   // Unlike the service, a slice keeps its account between the runs.
   await node.writeFile('/run/systemd/system/xcatha-compare.service.d/bench.conf', '[Service]\nSlice=bench.slice\n');
   await node.run(['systemctl', 'daemon-reload']);
-  for (let run = 0; run < warmUpRuns; run++)
-    await node.run(['systemctl', 'start', 'xcatha-compare'], { timeoutMs: limit });
+  await node.run(['python3', '-c', createFiles], { timeoutMs: limit });
+  await waitUntil(() => hasReadFiles(node), limit, `xcatha-compare has read the new files on ${node.name}`);
   const cpuMs = async () =>
     Number(await node.run(['systemctl', 'show', '--property=CPUUsageNSec', '--value', 'bench.slice'])) / 1e6;
   const before = await cpuMs();
@@ -45,4 +45,11 @@ async function percentOfCore(node: LabNode): Promise<number> {
   await node.run(['rm', '--recursive', directory], { timeoutMs: limit });
   if (!(used > 0)) throw new Error(`the CPU time of xcatha-compare.service on ${node.name} cannot be read`);
   return (100 * used) / periodMs;
+}
+
+/** New files are read once, when the next listing is due. That may be minutes later, and is not part of the cost of unchanged files. */
+async function hasReadFiles(node: LabNode): Promise<boolean> {
+  const { stdout } = await node.exec(['cat', `${stateDirectory}/digests.json`]);
+  const { digests = {} }: ScanCache = JSON.parse(stdout || '{}');
+  return Object.keys(digests).filter((name) => name.startsWith(`${directory}/`)).length === files;
 }
