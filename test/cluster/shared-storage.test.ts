@@ -39,8 +39,9 @@ test('the set-up shows what is mounted below the data, and does not copy pseudo 
 test("the results of xCAT's commands are on the disk when they return", async (t) => {
   const flushing = async () => (await check(active)).find(({ id }) => id === 'services-flush');
   t.match(await flushing(), { state: 'ok' });
-  // Without these two, only the commands themselves can save their results.
+  // From here on, only the commands themselves can save their results. The mask keeps the deep monitor from saving them.
   await active.run(['systemctl', 'stop', 'xcatha-carry.path', 'xcatha-flush.service']);
+  await active.run(['systemctl', 'mask', '--runtime', 'xcatha-carry.service']);
   t.match(await flushing(), { state: 'warning', evidence: /xcatha-flush.service does not run/ });
   await site.defineComputeNode(active, 'cn7', 17);
   await netboot.defineImage(site, active);
@@ -50,6 +51,7 @@ test("the results of xCAT's commands are on the disk when they return", async (t
     t.match(readFileSync(`${left}/.xcatha/luggage/hosts.json`, 'utf8'), '10.88.0.17 cn7');
     t.match(readFileSync(`${left}/tftpboot/xcat/xnba/nodes/cn7`, 'utf8'), netboot.image.name);
   });
+  await active.run(['systemctl', 'unmask', '--runtime', 'xcatha-carry.service']);
   await active.run(['systemctl', 'start', 'xcatha-carry.path']);
 });
 
