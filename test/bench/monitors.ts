@@ -3,6 +3,8 @@ import { join } from 'node:path';
 import type { Site } from '../cluster/support/site';
 import type { LabNode } from '../lab';
 import { projectRoot } from '../lab/paths';
+import { limit } from './groups';
+import { waitIdle } from './idle';
 import { type Call, pairs, stockLinks } from './jobs';
 import { markdownTable } from './markdown';
 import { isFailure, judge, judgeAbsolute, judgementCells, judgementColumns, median, verdictCell } from './ratio';
@@ -37,17 +39,14 @@ export interface MonitorCosts {
 /** Measures the monitors on the active node. */
 export async function measureMonitors(site: Site, rounds: number): Promise<MonitorCosts[]> {
   const active = await site.waitActive();
-  // The cluster's own monitors would disturb the measurement.
-  const setMaintenance = (value: boolean) =>
-    active.run(['crm_attribute', '--type=crm_config', '--name=maintenance-mode', `--update=${value}`]);
-  await setMaintenance(true);
+  const resume = await pauseBackgroundWork(site, active);
   for (const { link, target } of stockLinks(site.directory)) await active.run(['ln', '--symbolic', target, link]);
   const all = pairs(active.name, site.directory, site.engine);
   const jobs = all.flatMap(({ ours, stock }) => [[ours], stock]);
   await active.writeFile('/run/measure.py', readFileSync(join(projectRoot(), 'test/bench/measure.py'), 'utf8'));
   const measured: Cost[][] = [];
   while (measured.length < rounds) measured.push(await measureRound(active, jobs));
-  await setMaintenance(false);
+  await resume();
   const costsOf = (job: number) => (jobs[job]?.length ? measured.flatMap((round) => round[job] ?? []) : []);
   return all.map(({ agent, stockName }, index) => ({
     agent,
@@ -55,6 +54,24 @@ export async function measureMonitors(site: Site, rounds: number): Promise<Monit
     ours: costsOf(2 * index),
     stock: costsOf(2 * index + 1),
   }));
+}
+
+/** The cluster's own monitors and the readiness test would disturb the measurement. Returns a function that resumes them. */
+async function pauseBackgroundWork(site: Site, active: LabNode): Promise<() => Promise<void>> {
+  const setMaintenance = (value: boolean) =>
+    active.run(['crm_attribute', '--type=crm_config', '--name=maintenance-mode', `--update=${value}`]);
+  const systemctl = (...words: string[]) =>
+    Promise.all(site.lab.nodes.map((node) => node.run(['systemctl', ...words], { timeoutMs: limit })));
+  await waitIdle(site);
+  await setMaintenance(true);
+  await systemctl('stop', 'xcatha-compare.timer');
+  // This waits for a run that is in progress.
+  await systemctl('start', 'xcatha-compare.service');
+  await waitIdle(site);
+  return async () => {
+    await systemctl('start', 'xcatha-compare.timer');
+    await setMaintenance(false);
+  };
 }
 
 /** The cost of each job; the calls of a job count together. @throws Error when a monitor does not report "running". */
