@@ -102,13 +102,12 @@ async function bench(environment: NodeJS.ProcessEnv): Promise<number> {
         }),
     );
   }
-  if (['monitors', 'comparison', 'takeover'].some((part) => parts.includes(part))) {
+  if (parts.includes('monitors') || parts.includes('takeover')) {
     await onPair(labPair, async ({ site }) => {
       if (parts.includes('monitors')) {
         say('measuring monitors');
         note(monitorReport(await measureMonitors(site, extent.rounds)));
       }
-      if (parts.includes('comparison')) note(await measureComparison(site));
       if (!parts.includes('takeover')) return;
       const measured = await collect<Takeover>(
         (takeovers) => takeoverReport(takeovers, extent.nodeCounts),
@@ -118,6 +117,10 @@ async function bench(environment: NodeJS.ProcessEnv): Promise<number> {
       );
       if (extent.nodeCounts.length > 1) say(`plot: ${writePlot(measured, extent)}`);
     });
+  }
+  // On a pair of its own: the hosts would keep the long list of files for minutes, which would slow the first takeovers.
+  if (parts.includes('comparison')) {
+    await onPair(labPair, async ({ site }) => note(await measureComparison(site)));
   }
   // On a pair of its own: the added lines stay in the history of /etc/hosts, which each later takeover of our group would read.
   if (parts.includes('hosts')) {

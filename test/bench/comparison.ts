@@ -42,7 +42,6 @@ async function percentOfCore(node: LabNode): Promise<number> {
   const before = await cpuMs();
   await sleep(periodMs);
   const used = (await cpuMs()) - before;
-  await node.run(['rm', '--recursive', directory], { timeoutMs: limit });
   if (!(used > 0)) throw new Error(`the CPU time of xcatha-compare.service on ${node.name} cannot be read`);
   return (100 * used) / periodMs;
 }
