@@ -1,3 +1,4 @@
+import type { Resolver } from 'node:dns/promises';
 import type { NetConnectOpts } from 'node:net';
 import { type Deadline, raceTimeout } from '../../ocf/deadline';
 import { errnoName } from '../../ocf/failure';
@@ -5,6 +6,12 @@ import { errnoName } from '../../ocf/failure';
 const retryMs = 1000;
 /** This host has run out of descriptors, memory or ports. */
 const shortages = ['EMFILE', 'ENFILE', 'ENOBUFS', 'ENOMEM', 'EADDRNOTAVAIL'];
+
+const dnsLimitMs = 2000;
+/** After this time a query is sent again, to the next server if there are several. It is the default of the C library's resolver. */
+const dnsResendMs = 5000;
+/** The time to read an answer that has already arrived. */
+const dnsReadMs = 500;
 
 export type SocketAnswer = 'refused' | 'silent' | 'answers';
 
@@ -72,8 +79,7 @@ export async function askWebServer(
  */
 export async function askNameServer(server: string, name: string, deadline: Deadline): Promise<string[] | undefined> {
   try {
-    const resolver = await resolverFor(server, deadline);
-    return await raceTimeout(resolver.resolve4(`${name}.`), deadline.limit(2500), undefined);
+    return await queryDns(server, (resolver) => resolver.resolve4(`${name}.`), dnsLimitMs, deadline);
   } catch (error) {
     return ['ENOTFOUND', 'ENODATA', 'DNS_ENOTFOUND', 'DNS_ENODATA'].includes(errnoName(error) ?? '') ? [] : undefined;
   }
@@ -84,14 +90,29 @@ export async function askZonePrimary(
   zone: string,
   server: string | undefined,
   deadline: Deadline,
+  limitMs: number = dnsLimitMs,
 ): Promise<string | undefined> {
-  const answer = resolverFor(server, deadline).then((resolver) => resolver.resolveSoa(`${zone}.`));
-  return (await raceTimeout(answer, deadline.limit(2500), undefined).catch(() => undefined))?.nsname;
+  const answer = queryDns(server, (resolver) => resolver.resolveSoa(`${zone}.`), limitMs, deadline);
+  return (await answer.catch(() => undefined))?.nsname;
 }
 
-async function resolverFor(server: string | undefined, deadline: Deadline) {
-  const { Resolver } = await import('node:dns/promises');
-  const resolver = new Resolver({ timeout: deadline.limit(2000), tries: 1 });
+/** Returns the answer to `query`, or undefined if none arrives within the limit. @throws the resolver's error. */
+async function queryDns<T>(
+  server: string | undefined,
+  query: (resolver: Resolver) => Promise<T>,
+  limitMs: number,
+  deadline: Deadline,
+): Promise<T | undefined> {
+  const dns = await import('node:dns/promises');
+  const waitMs = deadline.limit(limitMs);
+  const resolver = new dns.Resolver({ timeout: dnsResendMs, tries: Math.ceil(waitMs / dnsResendMs) });
   if (server !== undefined) resolver.setServers([server]);
-  return resolver;
+  try {
+    const answer = query(resolver);
+    const inTime = await raceTimeout(answer, waitMs, undefined);
+    // On a loaded host this process can be busy for seconds. An expired timer then runs before the socket is read.
+    return inTime ?? (await raceTimeout(answer, deadline.limit(dnsReadMs), undefined));
+  } finally {
+    resolver.cancel();
+  }
 }

@@ -29,6 +29,11 @@ export interface DnsQueryFacts {
 export const dnsLoopRemedy =
   "put your site's name servers in its place, in site.forwarders and in named.conf, and run rndc reconfig; or for a dnsmasq, put no-resolv and server= lines into /etc/dnsmasq.conf on both hosts, and restart it";
 
+/** How long to wait for an answer that a healthy node gives. On a loaded host it can take seconds. */
+const patienceMs = 15_000;
+/** A query that ends sooner has not waited for a silent server. */
+const promptMs = 2000;
+
 /** Undefined if no name server at `ip` serves xCAT's domain. @throws Failure `timeout`; Error if the cluster's named fails. */
 export async function dnsQueryFacts(
   ip: string,
@@ -37,14 +42,10 @@ export async function dnsQueryFacts(
   deadline: Deadline,
 ): Promise<DnsQueryFacts | undefined> {
   const { domain } = site;
-  const primary = domain && (await askZonePrimary(domain, ip, deadline));
-  const unfinished = new Failure('timeout', `the queries for ${domain} did not finish in time`);
-  if (domain && !primary && deadline.passed()) throw unfinished;
-  const isExpected = startedState.all().some(({ services }) => services.some(({ name }) => name === 'named'));
-  if (domain && !primary && isExpected && !(await askNameServer(ip, domain, deadline)))
-    throw new Error(`the name server at ${ip} gives no answer for ${domain}, see services-running`);
+  const primary = domain && (await primaryOfNamed(ip, domain, deadline));
   if (!primary) return undefined;
-  const reachesNamed = async (server?: string) => (await askZonePrimary(domain, server, deadline)) === primary;
+  const reachesNamed = async (server: string | undefined, limitMs?: number) =>
+    (await askZonePrimary(domain, server, deadline, limitMs)) === primary;
   const isHere = (address: string) => /^(127\.|::1$)/.test(address) || held.some((one) => sameIp(one.ip, address));
   const forwarders = parseForwarders(readNamedConf(site)).filter(isHere);
   // dnsmasq prefers whichever of its servers has been the fastest, so a query shows this loop only now and then.
@@ -55,10 +56,31 @@ export async function dnsQueryFacts(
     const outside = `xcatha-${randomUUID().slice(0, 8)}.test`;
     if ((await reachesNamed(forwarder)) && !(await askNameServer(forwarder, outside, deadline))) loops.push(forwarder);
   }
-  const isReached = await reachesNamed();
-  // A missing answer means something only while named itself still answers in time.
-  if ((!isReached || loops.length > 0) && !(await reachesNamed(ip))) throw unfinished;
+  const promptly = deadline.within(promptMs);
+  const wasReached = await reachesNamed(undefined, patienceMs);
+  const wasSlow = promptly.passed();
+  // A missing answer means something only while named itself still answers promptly.
+  if ((!wasReached || loops.length > 0) && !(await reachesNamed(ip))) throw unfinishedQueries(domain);
+  // named may only just have resumed after a pause, in which the resolver gave up or turned to its next server.
+  const isReached = wasReached || (wasSlow && (await reachesNamed(undefined)));
   return { domain, reachesNamed: isReached, loops, isGivenToResolved: isResolvedUpstream(ip) };
+}
+
+/** The primary server of the domain according to the name server at `ip`. Returns undefined and throws as dnsQueryFacts. */
+async function primaryOfNamed(ip: string, domain: string, deadline: Deadline): Promise<string | undefined> {
+  const primary = await askZonePrimary(domain, ip, deadline, patienceMs);
+  if (primary) return primary;
+  if (deadline.passed()) throw unfinishedQueries(domain);
+  const isExpected = startedState.all().some(({ services }) => services.some(({ name }) => name === 'named'));
+  if (!isExpected) return undefined;
+  if (!(await askNameServer(ip, domain, deadline)))
+    throw new Error(`the name server at ${ip} gives no answer for ${domain}, see services-running`);
+  // Either it has no such zone, or it has only now begun to answer.
+  return askZonePrimary(domain, ip, deadline);
+}
+
+function unfinishedQueries(domain: string): Failure {
+  return new Failure('timeout', `the queries for ${domain} did not finish in time`);
 }
 
 /**

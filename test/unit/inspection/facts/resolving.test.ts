@@ -79,6 +79,12 @@ test('a resolver that gives no answer is at fault while named answers', async (t
   t.equal((await dnsQueryFacts(ip, site, [], soon()))?.reachesNamed, false);
 });
 
+test('a resolver that fails at once is at fault even if the next query would succeed, as with "options rotate"', async (t) => {
+  t.capture(performance, 'now', () => 0);
+  const dnsQueryFacts = withAnswers(t, 'mn.xl.test', undefined, 'mn.xl.test', 'mn.xl.test');
+  t.equal((await dnsQueryFacts(ip, site, [], soon()))?.reachesNamed, false);
+});
+
 test('the resolver is not reported as faulty if named no longer answers either', async (t) => {
   await t.rejects(withAnswers(t, 'mn.xl.test')(ip, site, [], soon()), { id: 'timeout' });
 });
@@ -106,6 +112,43 @@ for (const [title, addresses] of [
     const facts = dnsQueryFacts(ip, site, [], soon());
     if (addresses) t.equal(await facts, undefined);
     else await t.rejects(facts, /10\.0\.0\.100 gives no answer for xl\.test/);
+  });
+}
+
+/** The cluster's named is paused until the queries have waited for `pauseMs` in all. The pause begins with the query `from`. */
+function withPausedNamed(t: Test, pauseMs: number, from: number) {
+  let queries = 0;
+  let waitedMs = 0;
+  t.capture(performance, 'now', () => waitedMs);
+  const isAnswered = (limitMs = 2000) => {
+    queries += 1;
+    if (queries < from) return true;
+    waitedMs += limitMs;
+    return waitedMs > pauseMs;
+  };
+  machine(t, { files: { '/etc/named.conf': '' } });
+  return t.mockRequire<typeof Resolving>('../../../../lib/inspection/facts/resolving', {
+    '../../../../lib/resources/services/started-services': {
+      startedState: { all: () => [{ services: [{ name: 'named' }] }] },
+    },
+    '../../../../lib/host/network/service-requests': {
+      askZonePrimary: async (_zone, _server, _deadline, limitMs) => (isAnswered(limitMs) ? 'mn.xl.test' : undefined),
+      askNameServer: async () => (isAnswered() ? [] : undefined),
+    },
+  }).dnsQueryFacts;
+}
+
+for (const from of [1, 2]) {
+  for (const seconds of [3, 10, 16]) {
+    test(`a pause of named for ${seconds} s at query ${from} is no fault, and the resolver is still checked`, async (t) => {
+      const dnsQueryFacts = withPausedNamed(t, seconds * 1000, from);
+      t.equal((await dnsQueryFacts(ip, site, [], soon()))?.reachesNamed, true);
+    });
+  }
+
+  test(`gathering the facts fails if named stays silent from query ${from} on`, async (t) => {
+    const dnsQueryFacts = withPausedNamed(t, Number.POSITIVE_INFINITY, from);
+    await t.rejects(dnsQueryFacts(ip, site, [], soon()), /gives no answer|did not finish in time/);
   });
 }
 
