@@ -7,7 +7,7 @@ import { sameIp } from '../../host/network/ip-address';
 import { askNameServer, askZonePrimary } from '../../host/network/service-requests';
 import { listeningSockets } from '../../host/network/sockets';
 import { commandLine, programName } from '../../host/programs/processes';
-import type { Deadline } from '../../ocf/deadline';
+import { Deadline } from '../../ocf/deadline';
 import { Failure, tryCall } from '../../ocf/failure';
 import { wordsOf } from '../../ocf/parameters';
 import { parseForwarders, readNamedConf } from '../../resources/services/dns/named-conf';
@@ -44,39 +44,68 @@ export async function dnsQueryFacts(
   const { domain } = site;
   const primary = domain && (await primaryOfNamed(ip, domain, deadline));
   if (!primary) return undefined;
-  const reachesNamed = async (server: string | undefined, limitMs?: number) =>
-    (await askZonePrimary(domain, server, deadline, limitMs)) === primary;
+  const zone = { ip, domain, primary };
   const isHere = (address: string) => /^(127\.|::1$)/.test(address) || held.some((one) => sameIp(one.ip, address));
-  const forwarders = parseForwarders(readNamedConf(site)).filter(isHere);
-  // dnsmasq prefers whichever of its servers has been the fastest, so a query shows this loop only now and then.
-  const isListed = parseNameservers(readLocalFile(resolvFile) ?? '').includes(ip);
-  const loops = isListed ? await resolvConfReaders(forwarders, deadline) : [];
-  for (const forwarder of forwarders.filter((one) => !loops.includes(one))) {
-    // A forwarder may send only the cluster's names back. Then it still answers for a name outside, which is new so that no cache has it.
-    const outside = `xcatha-${randomUUID().slice(0, 8)}.test`;
-    if ((await reachesNamed(forwarder)) && !(await askNameServer(forwarder, outside, deadline))) loops.push(forwarder);
-  }
-  const promptly = deadline.within(promptMs);
-  const wasReached = await reachesNamed(undefined, patienceMs);
-  const wasSlow = promptly.passed();
-  // A missing answer means something only while named itself still answers promptly.
-  if ((!wasReached || loops.length > 0) && !(await reachesNamed(ip))) throw unfinishedQueries(domain);
-  // named may only just have resumed after a pause, in which the resolver gave up or turned to its next server.
-  const isReached = wasReached || (wasSlow && (await reachesNamed(undefined)));
-  return { domain, reachesNamed: isReached, loops, isGivenToResolved: isResolvedUpstream(ip) };
+  const loops = await findLoops(zone, parseForwarders(readNamedConf(site)).filter(isHere), deadline);
+  const reachesNamed = await resolverReachesNamed(zone, deadline);
+  return { domain, reachesNamed, loops, isGivenToResolved: isResolvedUpstream(ip) };
+}
+
+/** xCAT's domain as named serves it at `ip`. Another server that names the same `primary` has its answer from named. */
+interface ServedZone {
+  readonly ip: string;
+  readonly domain: string;
+  readonly primary: string;
 }
 
 /** The primary server of the domain according to the name server at `ip`. Returns undefined and throws as dnsQueryFacts. */
 async function primaryOfNamed(ip: string, domain: string, deadline: Deadline): Promise<string | undefined> {
-  const primary = await askZonePrimary(domain, ip, deadline, patienceMs);
-  if (primary) return primary;
-  if (deadline.passed()) throw unfinishedQueries(domain);
+  const ask = async () => {
+    const answer = await askZonePrimary(domain, ip, deadline, patienceMs);
+    if (!answer && deadline.passed()) throw unfinishedQueries(domain);
+    return answer;
+  };
+  const primary = await ask();
   const isExpected = startedState.all().some(({ services }) => services.some(({ name }) => name === 'named'));
-  if (!isExpected) return undefined;
+  if (primary || !isExpected) return primary;
   if (!(await askNameServer(ip, domain, deadline)))
     throw new Error(`the name server at ${ip} gives no answer for ${domain}, see services-running`);
   // Either it has no such zone, or it has only now begun to answer.
-  return askZonePrimary(domain, ip, deadline);
+  return ask();
+}
+
+/** The forwarders that pass named's queries back to it. These queries get little time, because a loop shows as a delay. */
+async function findLoops(zone: ServedZone, forwarders: readonly string[], deadline: Deadline): Promise<string[]> {
+  // dnsmasq prefers whichever of its servers has been the fastest, so a query shows this loop only now and then.
+  const isListed = parseNameservers(readLocalFile(resolvFile) ?? '').includes(zone.ip);
+  const loops = isListed ? await resolvConfReaders(forwarders, deadline) : [];
+  for (const forwarder of forwarders.filter((one) => !loops.includes(one))) {
+    if ((await askZonePrimary(zone.domain, forwarder, deadline)) !== zone.primary) continue;
+    // A forwarder may send only the cluster's names back. Then it still answers for a name outside, which is new so that no cache has it.
+    const outside = `xcatha-${randomUUID().slice(0, 8)}.test`;
+    if (await askNameServer(forwarder, outside, deadline)) continue;
+    await requirePromptNamed(zone, deadline);
+    loops.push(forwarder);
+  }
+  return loops;
+}
+
+/** Whether the servers of /etc/resolv.conf give named's answer. */
+async function resolverReachesNamed(zone: ServedZone, deadline: Deadline): Promise<boolean> {
+  const ask = async (limitMs: number) => {
+    const isReached = (await askZonePrimary(zone.domain, undefined, deadline, limitMs)) === zone.primary;
+    if (!isReached) await requirePromptNamed(zone, deadline);
+    return isReached;
+  };
+  const promptly = Deadline.in(promptMs);
+  if (await ask(patienceMs)) return true;
+  // named may only just have resumed after a pause, in which the resolver gave up or turned to its next server.
+  return promptly.passed() && ask(promptMs);
+}
+
+/** Another server's missing answer means something only while named itself answers promptly. @throws Failure `timeout` otherwise. */
+async function requirePromptNamed({ ip, domain, primary }: ServedZone, deadline: Deadline): Promise<void> {
+  if ((await askZonePrimary(domain, ip, deadline, promptMs)) !== primary) throw unfinishedQueries(domain);
 }
 
 function unfinishedQueries(domain: string): Failure {

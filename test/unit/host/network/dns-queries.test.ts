@@ -28,10 +28,13 @@ async function nameServer(t: Test, onQuery: (reply: (onSent?: () => void) => voi
   return `127.0.0.1:${socket.address().port}`;
 }
 
-test('an answer counts if this process was too busy to read it within the limit', async (t) => {
-  const blockProcess = () => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 3000);
-  const server = await nameServer(t, (reply) => reply(blockProcess));
-  t.equal(await askZonePrimary('xl.test', server, soon()), 'mn.xl.test');
+test('an answer counts if the timer runs before it is read, as in a busy process', async (t) => {
+  let expire = () => {};
+  const server = await nameServer(t, (reply) => reply(expire));
+  t.capture(globalThis, 'setTimeout', (callback, ms) => {
+    if (ms === patienceMs) expire = callback;
+  });
+  t.equal(await askZonePrimary('xl.test', server, soon(), patienceMs), 'mn.xl.test');
 });
 
 test('a lost query is sent again if the limit allows it', async (t) => {
@@ -52,7 +55,7 @@ test('by default, a silent server is asked once and gives no answer', async (t) 
   t.equal(queries, 1);
 });
 
-test('the deadline ends a query before its own limit', async (t) => {
+test('a lost query is not sent again after the deadline', async (t) => {
   let queries = 0;
   const server = await nameServer(t, (reply) => {
     queries += 1;

@@ -116,7 +116,7 @@ for (const [title, addresses] of [
 }
 
 /** The cluster's named is paused until the queries have waited for `pauseMs` in all. The pause begins with the query `from`. */
-function withPausedNamed(t: Test, pauseMs: number, from: number) {
+function withPausedNamed(t: Test, pauseMs: number, from: number, namedConf = '') {
   let queries = 0;
   let waitedMs = 0;
   t.capture(performance, 'now', () => waitedMs);
@@ -126,7 +126,7 @@ function withPausedNamed(t: Test, pauseMs: number, from: number) {
     waitedMs += limitMs;
     return waitedMs > pauseMs;
   };
-  machine(t, { files: { '/etc/named.conf': '' } });
+  machine(t, { files: { '/etc/named.conf': namedConf } });
   return t.mockRequire<typeof Resolving>('../../../../lib/inspection/facts/resolving', {
     '../../../../lib/resources/services/started-services': {
       startedState: { all: () => [{ services: [{ name: 'named' }] }] },
@@ -151,6 +151,20 @@ for (const from of [1, 2]) {
     await t.rejects(dnsQueryFacts(ip, site, [], soon()), /gives no answer|did not finish in time/);
   });
 }
+
+const localForwarder = 'options { forwarders { 127.0.1.1; }; };\n';
+/** It follows the queries to named and to the forwarder for the domain. */
+const outsideQuery = 3;
+
+test('a forwarder that leaves an outside name unanswered is a loop while named answers', async (t) => {
+  const dnsQueryFacts = withPausedNamed(t, 2000, outsideQuery, localForwarder);
+  t.strictSame((await dnsQueryFacts(ip, site, [], soon()))?.loops, ['127.0.1.1']);
+});
+
+test('a pause of both the forwarder and named is not taken for a loop', async (t) => {
+  const dnsQueryFacts = withPausedNamed(t, 10_000, outsideQuery, localForwarder);
+  await t.rejects(dnsQueryFacts(ip, site, [], soon()), { id: 'timeout' });
+});
 
 test('the plan reads site.forwarders if named.conf will be generated', async (t) => {
   const { dnsLoopWarnings } = withDnsmasq(t, { files: { '/etc/named.conf': '' } });
