@@ -108,6 +108,13 @@ test('a stop cuts off a transfer after 2 s', async (t) => {
   t.strictSame(mn1.systemd.running(), []);
 });
 
+test('a stop that is repeated does not wait again for what the kernel has not sent', async (t) => {
+  const { mn1 } = await node(t, 'apache2');
+  fs.writeFileSync('/proc/net/tcp6', socket('0050', '04', 'FFF:0', 0));
+  mn1.systemd.systemctl(['stop', 'apache2'], '');
+  t.equal(await finish('http', 'apache2'), 0);
+});
+
 test('a web server that hangs is not waited for', async (t) => {
   const { signals } = await node(t, 'apache2');
   fs.writeFileSync('/proc/net/tcp6', socket('0050', '01', '0:FF', 7));

@@ -19,8 +19,8 @@ export async function finishTransfers(
   { httpPort = usualPort }: SiteTable,
   deadline: Deadline,
 ): Promise<void> {
-  if (hasStalled(name)) return;
   const listeners = topLevelPids(unitProcesses(unit));
+  if (listeners.length === 0 || hasStalled(name)) return;
   const workers = (): number[] => unitProcesses(unit).filter((pid) => !listeners.includes(pid) && !hasEnded(pid));
 
   const stopGracefully = async (signal: NodeJS.Signals, isBusy: () => boolean): Promise<void> => {
