@@ -177,13 +177,13 @@ function locations(cib: Cib, node: string): PossibleCause[] {
     });
 }
 
-/** Pacemaker delays the attribute of --ping, so a node that has just joined does not have it. */
+/** Pacemaker delays the attribute of --ping, so a node that has just joined or left standby does not have it. */
 function missingPing(cib: Cib, constraint: XmlElement, node: string): Finding | undefined {
   const isSet = attributesOfNode(cib, node).some(({ attributes }) => attributes.name === pingId);
   if (isSet || !testedAttributes(constraint).includes(pingId)) return undefined;
   return problem(
     `${node} has not yet reported which --ping addresses it reaches (node attribute ${pingId})`,
-    `wait until a minute after it has joined; if that does not help, check that ${pingId} runs there, and run attrd_updater --refresh`,
+    `wait until a minute after it has joined or left standby; if that does not help, check that ${pingId} runs there, and run attrd_updater --refresh`,
   );
 }
 

@@ -56,7 +56,7 @@ export const duplicateAddressStep: Step = {
   async check({ address, activeOn, owner, node, registered }) {
     if (activeOn !== undefined) return StepPlan.done('it is managed by the cluster');
     const other = await findDuplicateHost(address.ip, address.nic, Deadline.in(hostOperationMs));
-    if (other === undefined) return StepPlan.done('no host answers for it');
+    if (other === undefined) return StepPlan.done('no other host answers for it');
     if (owner?.state === 'held' && owner.node !== node && !registered) {
       return StepPlan.impossible(
         `${address.ip} is in use by ${owner.node}, where xcatha-setup is running or was killed: let it finish there`,
