@@ -29,6 +29,10 @@ async function checksNotPassed(node: LabNode): Promise<{ id: string; state: stri
   return results.filter(({ state }: { state: string }) => state !== 'ok' && state !== 'skipped');
 }
 
+async function isStandAlone(node: LabNode): Promise<boolean> {
+  return (await drbdStateOn(node))?.peers[0]?.connection === 'StandAlone';
+}
+
 test('a pair on DRBD recovers from power cuts, a broken link, a split brain and a disk replacement', async (t) => {
   const site = await blankPair(t, 'drbd-mariadb', { engine: 'mariadb', secondNetwork: true, dataDiskMb: 512 });
   let active = await setUpReplicated(site);
@@ -97,15 +101,23 @@ test('a pair on DRBD recovers from power cuts, a broken link, a split brain and 
     await active.restoreNetwork('second');
     await victim.boot();
     await site.lab.cluster.waitQuorate();
-    await waitPeer(active, 'connection', 'StandAlone');
-    t.match(await status(active), { code: 1, activeNode: active.name, notes: /cannot fail over: .*split brain/ });
+    await waitUntil(async () => (await drbdStateOn(victim)) !== undefined, limit.timeoutMs, 'DRBD is up');
+    // DRBD's agent connects again when it is notified of the start. After that, one node or both stay StandAlone.
     await victim.run(['crm_resource', '--wait'], limit);
+    const hasGivenUp = async () => (await isStandAlone(active)) || (await isStandAlone(victim));
+    await waitUntil(hasGivenUp, limit.timeoutMs, 'DRBD detects the split brain');
+    for (const node of site.lab.nodes) {
+      const notes = (await isStandAlone(node))
+        ? /cannot fail over: .*as after a split brain/
+        : /cannot fail over: .*see "Split brain"/;
+      t.match(await status(node), { code: 1, activeNode: active.name, notes });
+    }
     // Guests do not load modules on demand.
     await victim.run(['modprobe', 'loop']);
     const [mount, discard, connect] = guideCommands('Split brain');
     t.match(await victim.run(['sh', '-ec', `${mount} ls /mnt; umount /mnt`], limit), /^install$/m);
     await victim.run(['sh', '-c', `${discard}`], limit);
-    await active.run(['sh', '-c', `${connect}`], limit);
+    if (await isStandAlone(active)) await active.run(['sh', '-c', `${connect}`], limit);
     await waitReplicated(active);
     t.match(await site.xcat(active, 'nodels'), /^cn1\ncn2\n?$/);
   });
