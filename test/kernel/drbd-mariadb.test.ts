@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'tap';
+import type { Finding } from '../cluster/support/check-results';
 import { guestDisks, type LabNode } from '../lab';
 import { waitUntil } from '../lab/processes';
 import { sourceTree } from '../unit/support';
@@ -24,9 +25,17 @@ async function status(node: LabNode) {
   return { ...report, code, notes: report.notes.join('\n') };
 }
 
-async function checksNotPassed(node: LabNode): Promise<{ id: string; state: string }[]> {
-  const results = JSON.parse((await node.exec(['xcatha-setup', 'check', '--json'], limit)).stdout);
-  return results.filter(({ state }: { state: string }) => state !== 'ok' && state !== 'skipped');
+/** Repeats `check` if a program was too slow for a check of DRBD, as happens on a guest's single processor. */
+async function checksNotPassed(node: LabNode): Promise<Finding[]> {
+  const isLate = ({ id, state, evidence }: Finding) =>
+    id.startsWith('drbd-') && state === 'unknown' && evidence.includes('timed out');
+  let results: Finding[] = [];
+  const isAnsweredInTime = async () => {
+    results = JSON.parse((await node.exec(['xcatha-setup', 'check', '--json'], limit)).stdout);
+    return !results.some(isLate);
+  };
+  await waitUntil(isAnsweredInTime, 2 * limit.timeoutMs, 'the checks of DRBD end in time');
+  return results.filter(({ state }) => state !== 'ok' && state !== 'skipped');
 }
 
 async function isStandAlone(node: LabNode): Promise<boolean> {
