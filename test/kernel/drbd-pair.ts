@@ -67,11 +67,12 @@ export async function waitPromotable(node: LabNode): Promise<void> {
   await waitUntil(hasFullScore, 240_000, `${node.name} has the full promotion score`);
 }
 
-/** Boots a node that is off, and waits until it could take over. */
+/** Boots a node that is off, and waits until it could take over, also in a planned move. */
 export async function rejoin(site: Site, node: LabNode): Promise<void> {
   await node.boot();
   await site.lab.cluster.waitQuorate();
   await waitReplicated(node);
+  await waitPromotable(node);
 }
 
 /** The types of the signatures on a node's disk. */
