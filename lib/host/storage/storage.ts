@@ -26,6 +26,14 @@ type PathKind = 'directory' | 'file' | 'other' | 'absent';
 export const storageTimeoutMs = 5000;
 
 /**
+ * The limit for storing a record. That starts this program again and syncs a file, which is slow on a busy host or disk. A start or a stop
+ * waits on after its limit, but a command fails, so it gets a longer one. That must stay well below the lease of a set-up (owner-lease.ts).
+ */
+export function recordWriteLimitMs(): number {
+  return runningAction() ? storageTimeoutMs : 3 * storageTimeoutMs;
+}
+
+/**
  * A shared directory; all access goes through here. Dead storage blocks a process for ever, even against SIGKILL, so a child process does
  * the work. While an abandoned child still waits, no second one is started.
  *

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { tryParseJson } from '../../host/files/json';
 import { checkSizeLimit } from '../../host/files/local-file';
-import { type SharedStorage, sharedStorage, storageTimeoutMs } from '../../host/storage/storage';
+import { recordWriteLimitMs, type SharedStorage, sharedStorage } from '../../host/storage/storage';
 import type { Deadline } from '../../ocf/deadline';
 import { errorText, Failure } from '../../ocf/failure';
 import { dataSetInUse } from '../../xcat/attached-data';
@@ -61,7 +61,7 @@ export function savedStateIn(directory: string, deadline: Deadline): SavedState 
       const bytes = Buffer.byteLength(text);
       // Never replace the stored value by one that is too large to read back.
       checkSizeLimit(pathOf(name), bytes);
-      const writeLimitMs = storageTimeoutMs + Math.floor(bytes / slowestBytesPerMs);
+      const writeLimitMs = recordWriteLimitMs() + Math.floor(bytes / slowestBytesPerMs);
       await sharedStorage(directory, deadline, writeLimitMs).write(pathOf(name), text);
     },
     remove: (name) => storage.remove(pathOf(name)),

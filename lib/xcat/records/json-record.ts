@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { tryParseJson } from '../../host/files/json';
-import { sharedStorage } from '../../host/storage/storage';
+import { recordWriteLimitMs, sharedStorage } from '../../host/storage/storage';
 import type { Deadline } from '../../ocf/deadline';
 import { recordsDirectory } from '../layout';
 
@@ -25,6 +25,7 @@ export function jsonRecord<T>(
       const text = await sharedStorage(directory, deadline).read(path);
       return text === null ? undefined : accept(tryParseJson(text), path);
     },
-    write: (value, deadline) => sharedStorage(directory, deadline).write(path, `${JSON.stringify(value, null, 2)}\n`),
+    write: (value, deadline) =>
+      sharedStorage(directory, deadline, recordWriteLimitMs()).write(path, `${JSON.stringify(value, null, 2)}\n`),
   };
 }
