@@ -68,12 +68,15 @@ export async function setUpPair(site: Site): Promise<LabNode> {
   return site.waitActive();
 }
 
-/** Makes the monitors of xcatha's resources, or of some, six times rarer. At their usual intervals they take most of a guest's processor. */
+/**
+ * Makes the monitors of xcatha's resources, or of some, seven times rarer. At their usual intervals they take most of a guest's processor.
+ * No monitor may get the old interval of another: Pacemaker would merge the two, wait in vain for a first result, and restart the resource.
+ */
 export async function slowMonitors(node: LabNode, isChosen = (_operation: string) => true): Promise<void> {
   const resources = await node.run(['cibadmin', '--query', '--scope', 'resources']);
   const slowed = resources.replace(/<op id="xcat-[^>]*name="monitor"[^>]*>/g, (operation) =>
     isChosen(operation)
-      ? operation.replace(/interval="(\d+)s"/, (_, seconds) => `interval="${6 * Number(seconds)}s"`)
+      ? operation.replace(/interval="(\d+)s"/, (_, seconds) => `interval="${7 * Number(seconds)}s"`)
       : operation,
   );
   await node.run(['cibadmin', '--replace', '--scope', 'resources', '--xml-pipe'], { input: slowed });
