@@ -1,10 +1,9 @@
 import { openSync, writeFileSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
 import { stalledMicroseconds } from '../cgroup';
-import { run } from '../host';
 import { type InstanceRecord, instanceDirectory, machineNames } from '../instance';
-import { labFile } from '../paths';
 import { guestOf } from './hardware';
+import { compileLibrary } from './library';
 
 // On a busy host a guest gets a fraction of a core, and the timeouts of xcatha, corosync and DRBD would expire on healthy nodes. So the
 // guests of a lab share a clock that leaves out the time in which one of them waits for a processor.
@@ -14,18 +13,18 @@ const sampleMs = 200;
 /** Even on an overloaded host, this part of the time passes. */
 const leastSpeed = 0.1;
 
-const library = (lab: string) => join(instanceDirectory(lab), 'clock.so');
+export const clockLibrary = (lab: string) => join(instanceDirectory(lab), 'clock.so');
 /** One 64-bit count of nanoseconds, which the guests have mapped. */
 const counter = (lab: string) => join(instanceDirectory(lab), 'stolen');
 
 export async function makeClock(lab: string): Promise<void> {
   writeFileSync(counter(lab), new BigInt64Array(1));
-  await run('gcc', ['-O2', '-shared', '-fPIC', '-Wl,-z,now', '-o', library(lab), labFile('guest-clock.c')]);
+  await compileLibrary('guest-clock.c', clockLibrary(lab));
 }
 
-/** The environment that gives a guest's kernel the lab's clock. */
-export function clockVariables(lab: string): string[] {
-  return [`LD_PRELOAD=${library(lab)}`, `LAB_STOLEN=${counter(lab)}`];
+/** The environment variable that tells the library where the lab's clock is. */
+export function clockVariable(lab: string): string {
+  return `LAB_STOLEN=${counter(lab)}`;
 }
 
 /** Counts the stolen time for as long as this process runs. */

@@ -41,6 +41,7 @@ export async function makeGuestDisks(guest: Guest, tree: string, image: GuestIma
   const { files, directory } = guest;
   const dataDiskMb = plan.kernel?.dataDiskMb;
   symlinkSync(image.kernel, join(directory, 'linux'));
+  symlinkSync(image.registers, join(directory, 'registers.so'));
   makeBlankDisk(files.common, 3072);
   makeBlankDisk(files.sbd, 16);
   if (dataDiskMb !== undefined) makeBlankDisk(files.data, dataDiskMb);

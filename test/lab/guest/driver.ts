@@ -11,7 +11,7 @@ import { sharedDirectory } from '../machines';
 import { setPort } from '../network';
 import { labFile } from '../paths';
 import { signalQuietly, waitUntil } from '../processes';
-import { clockVariables } from './clock';
+import { clockLibrary, clockVariable } from './clock';
 import { pinned } from './cores';
 import { withMounted } from './disks';
 import { execIn, interact } from './exec';
@@ -68,7 +68,8 @@ export function guestDriver(guest: Guest): Driver {
 function start(guest: Guest, consoleLog: string): void {
   const { directory, control } = guest;
   rmSync(join(directory, 'uml'), { recursive: true, force: true });
-  const kernel = [...pinned(guest), 'env', ...clockVariables(guest.lab), './linux', ...kernelArguments(guest)];
+  const preload = `LD_PRELOAD=${join(directory, 'registers.so')}:${clockLibrary(guest.lab)}`;
+  const kernel = [...pinned(guest), 'env', preload, clockVariable(guest.lab), './linux', ...kernelArguments(guest)];
   const command = ['sh', labFile('guest-power'), control.host, control.guest, ...kernel];
   const console = openSync(consoleLog, 'a');
   spawn('nsenter', [`--net=/run/netns/${switchNamespace(guest.lab)}`, ...command], {

@@ -1,17 +1,20 @@
 import { createHash } from 'node:crypto';
-import { mkdirSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { run } from '../host';
 import { ensureCached, ensureImage, type ImageOptions, imageHash } from '../image';
 import { mountOverlay, unmountBelow } from '../mounts';
-import { cacheDirectory } from '../paths';
+import { cacheDirectory, labFile } from '../paths';
 import { ensurePrograms } from '../prerequisites';
 import { debian12, words } from '../profile-debian';
+import { compileLibrary } from './library';
 
 /** What guests are made of, besides the containers' Debian 12 image. */
 export interface GuestImage {
   /** The kernel, a program of the host. */
   readonly kernel: string;
+  /** The library that the kernel must preload to run on processors with AMX. */
+  readonly registers: string;
   /** The files that guests have in addition, as a layer of an overlay. */
   readonly layer: string;
   /** An ext4 disk with both, and with AppArmor's profiles compiled. */
@@ -20,6 +23,7 @@ export interface GuestImage {
 
 const hostPrograms = { socat: 'socat', rsync: 'rsync', mke2fs: 'e2fsprogs', gcc: 'build-essential' };
 const packages = words('udev drbd-utils sbd apparmor iptables xfsprogs python3-pexpect python3-pycurl');
+const registersSource = 'guest-registers.c';
 
 // Of fence-agents only fence_sbd is unpacked: the package depends on the client libraries of several clouds.
 const installation = `
@@ -44,7 +48,8 @@ const firstBoot = `#!/bin/sh
 export async function ensureGuestImage(options: ImageOptions): Promise<GuestImage> {
   await ensurePrograms(hostPrograms, options.log);
   const base = await ensureImage(debian12, options);
-  const recipe = JSON.stringify([imageHash(debian12), installation, firstBoot]);
+  const registersCode = readFileSync(labFile(registersSource), 'utf8');
+  const recipe = JSON.stringify([imageHash(debian12), installation, firstBoot, registersCode]);
   const directory = join(cacheDirectory(), `guest-${createHash('sha256').update(recipe).digest('hex').slice(0, 16)}`);
   await ensureCached(directory, 'the guests', (partial) => build(base, partial, `${directory}.log`), options);
   return imageIn(directory);
@@ -52,11 +57,16 @@ export async function ensureGuestImage(options: ImageOptions): Promise<GuestImag
 
 function imageIn(directory: string): GuestImage {
   const layer = join(directory, 'layer');
-  return { kernel: join(layer, 'usr/bin/linux.uml'), layer, disk: join(directory, 'root.img') };
+  return {
+    kernel: join(layer, 'usr/bin/linux.uml'),
+    registers: join(directory, 'registers.so'),
+    layer,
+    disk: join(directory, 'root.img'),
+  };
 }
 
 async function build(base: string, directory: string, logFile: string): Promise<void> {
-  const { kernel, layer, disk } = imageIn(directory);
+  const { kernel, registers, layer, disk } = imageIn(directory);
   const [root, work] = [join(directory, 'root'), join(directory, 'work')];
   for (const path of [root, work, layer]) mkdirSync(path, { recursive: true, mode: 0o755 });
   await mountOverlay(root, { name: 'lab-guest-image', layers: [base], upper: layer, work });
@@ -69,7 +79,9 @@ async function build(base: string, directory: string, logFile: string): Promise<
   } finally {
     await unmountBelow(root);
   }
+  await compileLibrary(registersSource, registers);
+  const variables = ['TMPDIR=/dev/shm', `LD_PRELOAD=${registers}`];
   const machine = ['mem=512M', `uml_dir=${work}`, `ubd0=${disk}`, 'con=null', 'con0=null,fd:1'];
   const system = ['root=/dev/ubda', 'rw', 'security=apparmor', 'init=/usr/lib/uml/first-boot'];
-  await run('env', ['TMPDIR=/dev/shm', 'setsid', '--wait', kernel, ...machine, ...system], { logFile });
+  await run('env', [...variables, 'setsid', '--wait', kernel, ...machine, ...system], { logFile });
 }
