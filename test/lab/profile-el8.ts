@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { outputFileSync } from 'fs-extra';
 import { unlistedDirectives } from '../platform/directives';
 import { programs, type Usage, wordsOf } from '../platform/programs';
-import { run } from './host';
+import { compileLibrary } from './library';
 import type { LabNode } from './node';
 import { labFile } from './paths';
 import { ensurePrograms } from './prerequisites';
@@ -36,7 +36,7 @@ export const el8 = {
     }
     const library = `${lists}/.guard.so`;
     await ensurePrograms({ gcc: 'gcc' }, log);
-    await run('gcc', ['-O2', '-shared', '-fPIC', '-o', join(layer, library), labFile('el8-guard.c')]);
+    await compileLibrary('el8-guard.c', join(layer, library));
     write('/etc/ld.so.preload', [library]);
   },
 } as const satisfies Profile;

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { DeadStorage } from '../../conformance/dead-storage';
 import type { LabNode } from '../../lab';
-import { run } from '../../lab/host';
+import { compileLibrary } from '../../lab/library';
 import { labFile } from '../../lab/paths';
 import { ensurePrograms } from '../../lab/prerequisites';
 import { waitUntil } from '../../lab/processes';
@@ -81,8 +81,7 @@ export async function setRole(node: LabNode, resource: string, role: 'Started' |
 /** Prepares `slowFlushes`, for the programs that start from now on. */
 export async function preloadSlowFlushes(site: Site, log: (line: string) => void): Promise<void> {
   await ensurePrograms({ gcc: 'gcc' }, log);
-  const built = join(site.lab.sharedDirectory, 'slow-flush.so');
-  await run('gcc', ['-O2', '-shared', '-fPIC', '-o', built, labFile('slow-flush.c')]);
+  await compileLibrary('slow-flush.c', join(site.lab.sharedDirectory, 'slow-flush.so'));
   for (const node of site.lab.nodes) {
     await node.run(['cp', '/shared/slow-flush.so', '/usr/lib']);
     await node.writeFile('/etc/ld.so.preload', '/usr/lib/slow-flush.so\n');

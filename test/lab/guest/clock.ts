@@ -2,8 +2,8 @@ import { openSync, writeFileSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
 import { stalledMicroseconds } from '../cgroup';
 import { type InstanceRecord, instanceDirectory, machineNames } from '../instance';
+import { compileLibrary } from '../library';
 import { guestOf } from './hardware';
-import { compileLibrary } from './library';
 
 // On a busy host a guest gets a fraction of a core, and the timeouts of xcatha, corosync and DRBD would expire on healthy nodes. So the
 // guests of a lab share a clock that leaves out the time in which one of them waits for a processor.

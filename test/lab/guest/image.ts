@@ -3,11 +3,11 @@ import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { run } from '../host';
 import { ensureCached, ensureImage, type ImageOptions, imageHash } from '../image';
+import { compileLibrary } from '../library';
 import { mountOverlay, unmountBelow } from '../mounts';
 import { cacheDirectory, labFile } from '../paths';
 import { ensurePrograms } from '../prerequisites';
 import { debian12, words } from '../profile-debian';
-import { compileLibrary } from './library';
 
 /** What guests are made of, besides the containers' Debian 12 image. */
 export interface GuestImage {
