@@ -3,14 +3,13 @@ import { ageText, listText, shortListText } from '../../../findings/finding';
 import { type Remedy, remedy } from '../../../findings/remedy';
 import { remedyLines, stepTextWidth, wrap } from '../../../findings/render';
 import { shellWord } from '../../../host/programs/shell-word';
-import { sleep } from '../../../ocf/deadline';
 import { recordsDirectory } from '../../../xcat/layout';
 import { nodeRange, splitNodeRanges } from '../../../xcat/node-range';
-import { tableCacheMs } from '../../../xcat/tables';
 import { restoreTablesCommand } from '../../check/unfinished-restore';
 import type { TableDifference } from './difference';
 import type { TablesPlan } from './plan';
 import type { TableReplacement } from './replacement';
+import { xcatdStep } from './xcatd-step';
 
 /** After this time Perl's driver for SQLite gives up a write, and xCAT may not report that. */
 const writerPatienceMs = 30_000;
@@ -54,26 +53,8 @@ const replaceStep: PlainStep<TableReplacement> = {
   },
 };
 
-const cacheStep: PlainStep<TableReplacement> = {
-  id: 'xcatd-cache',
-  title: () => 'xcatd answers from the new tables',
-
-  async check({ plan }) {
-    if (plan.difference.tables.length === 0 && !plan.unfinished) return StepPlan.unneeded('no table changes');
-    return StepPlan.todo(
-      `wait ${tableCacheMs / 1000} s for its cache to expire`,
-      'print the makehosts, makedns and makedhcp that follow, without running them',
-    );
-  },
-
-  async run({ context }) {
-    await sleep(tableCacheMs);
-    await context.finish();
-  },
-};
-
 /** The steps of `restore --tables`. */
-export const tablesSteps: readonly PlainStep<TableReplacement>[] = [saveStep, replaceStep, cacheStep];
+export const tablesSteps: readonly PlainStep<TableReplacement>[] = [saveStep, replaceStep, xcatdStep];
 
 function backupAge({ backup }: TablesPlan): string {
   return ageText(Math.max(0, Date.now() - Date.parse(backup.created)) / 1000);

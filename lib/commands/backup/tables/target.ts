@@ -1,0 +1,73 @@
+import { errorToRefusal, Refusal } from '../../../changes/runner/refusal';
+import { problem } from '../../../findings/finding';
+import { remedy, rollbackCmd } from '../../../findings/remedy';
+import { withScratchDirectory } from '../../../host/files/archive';
+import { factQueries } from '../../../inspection/queries';
+import { Journal } from '../../../journal/journal';
+import { Deadline } from '../../../ocf/deadline';
+import { errorText } from '../../../ocf/failure';
+import { tableStores } from '../../../resources/database/tables/stores';
+import type { LiveDatabase, SavedTables } from '../../../resources/database/tables/table-store';
+import { dataSetInUse } from '../../../xcat/attached-data';
+import { parseConnection, readCfgloc } from '../../../xcat/cfgloc';
+import { isSetUp } from '../../../xcat/records/local-data-set';
+import { type UnfinishedRestore, unfinishedRestoreFile } from '../../../xcat/records/unfinished-restore';
+import { describePair, heldClaim, otherActiveNode, type PairDescription } from '../running-pair';
+
+// The pair and the database whose tables `restore --tables` replaces.
+
+const queryMs = 60_000;
+
+/** The management node that runs on this node. */
+export interface TablesTarget {
+  readonly pair: PairDescription;
+  readonly database: LiveDatabase;
+  /** This node's claim on the shared directory. It ends when the management node stops or moves. */
+  readonly claim: string;
+  /** The record of an interrupted run. */
+  readonly unfinished: UnfinishedRestore | undefined;
+}
+
+/** @throws Refusal unless the management node runs on this node. */
+export async function findTarget(): Promise<TablesTarget> {
+  try {
+    if (!isSetUp()) throw new Refusal(['this node is not set up: --tables needs a running pair']);
+    const deadline = Deadline.in(queryMs);
+    const site = factQueries(deadline);
+    const directory = dataSetInUse()?.directory;
+    const claim = directory === undefined ? undefined : await heldClaim(directory);
+    if (directory === undefined || claim === undefined) throw passiveRefusal(otherActiveNode(await site.cluster()));
+    if (Journal.read()?.unfinished) {
+      const advice = remedy`run it again to complete it, or undo it with ${rollbackCmd}`;
+      throw new Refusal([problem('a run of xcatha-setup on this node was interrupted', advice)]);
+    }
+    const { pair } = await describePair(directory, site);
+    const connection = parseConnection((await readCfgloc(deadline, directory)) ?? '');
+    const unfinished = await unfinishedRestoreFile(directory).read(deadline);
+    return { pair, database: { directory, connection }, claim, unfinished };
+  } catch (error) {
+    throw errorToRefusal(error);
+  }
+}
+
+function passiveRefusal(activeNode: string | undefined): Refusal {
+  if (activeNode !== undefined) return new Refusal([`the management node runs on ${activeNode}: run this there`]);
+  const advice = remedy`see why with ${{ command: 'xcatha-setup status' }}; if its data is damaged, restore without --tables`;
+  return new Refusal([problem('--tables needs the management node, which does not run on this node', advice)]);
+}
+
+/** Calls `look` with a dump of the present tables, which is deleted afterwards. */
+export function withPresentTables<T>(
+  { pair, database }: TablesTarget,
+  stop: AbortSignal,
+  look: (present: SavedTables) => Promise<T>,
+): Promise<T> {
+  const store = tableStores[pair.database];
+  return withScratchDirectory(async (dump) => {
+    await store.save(database, dump, stop).catch((error: unknown) => {
+      const advice = 'if the database is damaged, restore without --tables';
+      throw new Refusal([problem(`the present tables cannot be read: ${errorText(error)}`, advice)]);
+    });
+    return look(await store.open(dump, database, dump, stop));
+  });
+}
