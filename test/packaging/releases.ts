@@ -15,10 +15,11 @@ export type Release =
   | 'bed2fe81'
   | '6b39f865'
   | 'a0e2fe9f'
-  | 'cb7f96ea';
+  | 'cb7f96ea'
+  | '67f97c8f';
 
 /** CI tests the upgrade from this one. */
-export const lastRelease: Release = 'cb7f96ea';
+export const lastRelease: Release = '67f97c8f';
 
 /** False in a shallow clone or an unpacked archive. */
 export function hasRelease(release: Release): boolean {

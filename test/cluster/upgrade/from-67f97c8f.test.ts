@@ -1,0 +1,3 @@
+import { upgradeFrom } from './scenario';
+
+upgradeFrom('67f97c8f', { engine: 'mariadb' });
