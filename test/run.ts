@@ -50,9 +50,9 @@ async function main(names: readonly string[]): Promise<number> {
   if (files.length > slowestShown) logSlowest(results);
   if (files.some((file) => file.startsWith('conformance/')) && results.every(({ failed }) => failed === 0)) {
     const problem = checkFaults(projectRoot(), faultRecords, all && names.length === 0 ? 'all' : 'some');
-    log(problem === undefined ? 'ok - docs/faults.md' : `not ok - ${problem}`);
+    log(problem === undefined ? 'ok - test/faults/faults.md' : `not ok - ${problem}`);
     const failed = problem ? 1 : 0;
-    results.push({ name: 'docs/faults.md', passed: 1 - failed, failed, skipped: 0, seconds: 0, lines: [] });
+    results.push({ name: 'test/faults/faults.md', passed: 1 - failed, failed, skipped: 0, seconds: 0, lines: [] });
   }
 
   log(`== ${files.length} files in ${secondsSince(began)} s`);

@@ -8,7 +8,7 @@ import { stuckProcesses } from './sickstorage';
 const agent = 'xcat-db';
 const data = { directory: mounted };
 
-/** The agent as docs/faults.md names it. */
+/** The agent as test/faults/faults.md names it. */
 const withSqlite = 'xcat-db on SQLite';
 
 /** The cases, with the shared data attached. */

@@ -10,7 +10,7 @@ let file: string | undefined;
 
 /**
  * Checks the return code and the exit reason of an action under a fault. An action that runs out of time has the reason `timeout`, so
- * any other result shows that it ended in time. Each check is a row of docs/faults.md.
+ * any other result shows that it ended in time. Each check is a row of test/faults/faults.md.
  */
 export function fault(t: Test, outcome: CallResult, row: Fault): void {
   const { agent, situation, action, code, id } = row;

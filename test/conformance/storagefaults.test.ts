@@ -182,7 +182,7 @@ async function bound(t: Test, agents: AgentNode, storage: Storage): Promise<void
   await recovers(agents, storage);
 }
 
-/** Asserts an action's expected result, and records it for docs/faults.md. */
+/** Asserts an action's expected result, and records it for test/faults/faults.md. */
 async function meets(
   t: Test,
   agents: AgentNode,

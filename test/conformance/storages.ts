@@ -9,7 +9,7 @@ export type Answer = readonly [code: number, id: string];
 
 /** Shared storage with one injectable fault. */
 export interface Storage {
-  /** The situation's heading in docs/faults.md. */
+  /** The situation's heading in test/faults/faults.md. */
   readonly situation: string;
   /** Mounts the shared data without the fault. */
   readonly prepare: (node: LabNode) => Promise<void>;

@@ -3,8 +3,8 @@ import { existsSync, outputFileSync, readdirSync, readFileSync } from 'fs-extra'
 import { type Fault, faultsTable } from './table';
 
 /**
- * Compares docs/faults.md in `tree` with what the conformance tests have saved in the directory `records`, and returns the problem, if any.
- * After all tests the page must be identical, and the correct one is left in build/. After some of them it must contain their rows.
+ * Compares test/faults/faults.md in `tree` with what the conformance tests have saved in the directory `records`, and returns the problem,
+ * if any. After all tests the page must be identical, and the correct one is left in build/. After some of them it must contain their rows.
  */
 export function checkFaults(tree: string, records: string, ran: 'all' | 'some'): string | undefined {
   const read = (...path: string[]) => readFileSync(join(...path), 'utf8');
@@ -15,16 +15,18 @@ export function checkFaults(tree: string, records: string, ran: 'all' | 'some'):
     const rows = lines.map((line) => JSON.parse(line) as Fault);
     observed = faultsTable(rows, read(tree, 'docs/exit-reasons.md'));
   } catch (error) {
-    return `docs/faults.md cannot be generated: ${error instanceof Error ? error.message : String(error)}`;
+    return `test/faults/faults.md cannot be generated: ${error instanceof Error ? error.message : String(error)}`;
   }
-  const documented = read(tree, 'docs/faults.md');
+  const documented = read(tree, 'test/faults/faults.md');
   if (ran === 'all') {
     outputFileSync(join(tree, 'build/faults.md'), observed);
     return observed === documented
       ? undefined
-      : 'docs/faults.md is out of date: review build/faults.md and copy it there';
+      : 'test/faults/faults.md is out of date: review build/faults.md and copy it there';
   }
   const known = documented.split('\n');
   const missing = observed.split('\n').find((line) => !known.includes(line));
-  return missing && `docs/faults.md lacks a result of the tests (make test-all generates build/faults.md): ${missing}`;
+  return (
+    missing && `test/faults/faults.md lacks a result of the tests (make test-all generates build/faults.md): ${missing}`
+  );
 }

@@ -1,4 +1,4 @@
-/** How an action ends while something is wrong: one row of docs/faults.md. */
+/** How an action ends while something is wrong: one row of test/faults/faults.md. */
 export interface Fault {
   /** The agent, and with what it was run where that matters: `xcat-db on PostgreSQL`. */
   readonly agent: string;
@@ -26,7 +26,7 @@ queries the service itself. Every action listed here ends within its operation t
 `;
 
 /**
- * The text of docs/faults.md. `reasons` is that of docs/exit-reasons.md. Throws when two rows contradict each other, or one has
+ * The text of test/faults/faults.md. `reasons` is that of docs/exit-reasons.md. Throws when two rows contradict each other, or one has
  * a reason that is not explained.
  */
 export function faultsTable(rows: readonly Fault[], reasons: string): string {
@@ -35,14 +35,14 @@ export function faultsTable(rows: readonly Fault[], reasons: string): string {
   return [introduction, ...situations.map((situation) => section(situation, rows, links))].join('\n');
 }
 
-/** Where each reason is explained: the heading above its row, as a link in the same directory. */
+/** Where each reason is explained: the heading above its row, as a link from test/faults. */
 function linksIn(reasons: string): ReadonlyMap<string, string> {
   const links = new Map<string, string>();
   let heading = '';
   for (const line of reasons.split('\n')) {
     heading = /^## (.*)$/.exec(line)?.[1]?.toLowerCase().replaceAll(' ', '-') ?? heading;
     const id = /^\| `([a-z-]+)` \|/.exec(line)?.[1];
-    if (id) links.set(id, `[\`${id}\`](exit-reasons.md#${heading})`);
+    if (id) links.set(id, `[\`${id}\`](../../docs/exit-reasons.md#${heading})`);
   }
   return links;
 }

@@ -23,12 +23,12 @@ test('the fault table has a section per fault, a row per agent and a column per 
     '| | probe | monitor | stop |',
     '| --- | --- | --- | --- |',
     '| xcat-vip |  | 0 |  |',
-    '| xcat-db | 7 | 1 [`db-down`](exit-reasons.md#xcat-db) | 1 [`timeout`](exit-reasons.md#all-agents) |',
-    '| xcat-db on MariaDB |  | 190 [`db-down`](exit-reasons.md#xcat-db) |  |',
+    '| xcat-db | 7 | 1 [`db-down`](../../docs/exit-reasons.md#xcat-db) | 1 [`timeout`](../../docs/exit-reasons.md#all-agents) |',
+    '| xcat-db on MariaDB |  | 190 [`db-down`](../../docs/exit-reasons.md#xcat-db) |  |',
     '## The sun shines',
     '| | monitor |',
     '| --- | --- |',
-    '| xcat-db | 1 [`db-down`](exit-reasons.md#xcat-db) |',
+    '| xcat-db | 1 [`db-down`](../../docs/exit-reasons.md#xcat-db) |',
   ];
   const rows: Fault[] = [
     { ...fault, situation: 'the sun shines' },
@@ -57,14 +57,15 @@ test('an exit reason that docs/exit-reasons.md lacks is an error', (t) => {
   t.end();
 });
 
-test('an outdated docs/faults.md is reported and left unchanged, and the correct page is written to build/', async (t) => {
+test('an outdated test/faults/faults.md is reported and left unchanged, and the correct page is written to build/', async (t) => {
   const page = faultsTable([fault, { ...fault, situation: 'it snows' }], reasons);
   const tree = t.testdir({
-    docs: { 'faults.md': page, 'exit-reasons.md': reasons },
+    docs: { 'exit-reasons.md': reasons },
+    test: { faults: { 'faults.md': page } },
     records: { db: JSON.stringify(fault) },
   });
   t.equal(checkFaults(tree, join(tree, 'records'), 'some'), undefined);
   t.match(checkFaults(tree, join(tree, 'records'), 'all'), /out of date/);
-  t.equal(readFileSync(join(tree, 'docs/faults.md'), 'utf8'), page);
+  t.equal(readFileSync(join(tree, 'test/faults/faults.md'), 'utf8'), page);
   t.equal(readFileSync(join(tree, 'build/faults.md'), 'utf8'), faultsTable([fault], reasons));
 });

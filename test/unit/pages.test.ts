@@ -10,6 +10,9 @@ import { sourceTree } from './support';
 const installed =
   /^(README\.md|CONTRIBUTING\.md|LICENSE|CHANGELOG\.md|docs\/[^/]+\.(md|svg)|docs\/(guide|ansible)\/.+)$/;
 
+/** These pages may also link to the tests, which only the source tree has. */
+const forContributors = ['CONTRIBUTING.md', 'docs/lab.md'];
+
 const pages = ['README.md', 'CONTRIBUTING.md', 'CHANGELOG.md', ...filesBelow('docs', /\.md$/)];
 
 function filesBelow(folder: string, end: RegExp): string[] {
@@ -40,10 +43,11 @@ function pagesLinkedFrom(page: string): string[] {
   return pages.filter((other) => linksOf(page).some(({ target }) => target === other));
 }
 
-test('every link in the docs resolves, also in the installed copy', async (t) => {
+test("every link in the docs resolves, and an administrator's also in the installed copy", async (t) => {
   for (const page of pages) {
     for (const { link, target, anchor } of linksOf(page)) {
-      t.ok(existsSync(join(sourceTree, target)) && installed.test(target), `${page}: ${link}`);
+      const isAvailable = installed.test(target) || (forContributors.includes(page) && target.startsWith('test/'));
+      t.ok(existsSync(join(sourceTree, target)) && isAvailable, `${page}: ${link}`);
       if (anchor !== undefined) t.ok(anchorsOf(target).includes(anchor), `${page}: ${link}`);
     }
   }
