@@ -62,6 +62,21 @@ test('the README links to at most ten pages, and the table of contents to all', 
   );
 });
 
+test("the README's measurements are on the performance page, in the same form", async (t) => {
+  const section =
+    textOf('README.md')
+      .split(/^## /m)
+      .find((one) => one.startsWith('Failover time\n')) ?? '';
+  const rows = section.match(/^\|.*/gm) ?? [];
+  const figures =
+    section
+      .replace(/^\|.*/gm, '')
+      .replace(/\s+/g, ' ')
+      .match(/\d+ of \d+|\d[\d.]* ± \d[\d.]*/g) ?? [];
+  t.ok(rows.length > 2 && figures.length > 0, 'the measurements are recognised');
+  for (const text of [...rows, ...figures]) t.ok(textOf('docs/performance.md').includes(text), text);
+});
+
 test('every page that the program, its units or the Makefile refer to exists', async (t) => {
   const files = [
     'Makefile',
