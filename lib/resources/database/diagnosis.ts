@@ -78,11 +78,11 @@ export const diagnosisTable: readonly DatabaseRow[] = [
       (problem ? problem.id === 'db-down' && `${mistake}; ${name} is down` : `${mistake}; ${name} still runs`),
   },
   {
-    when: "It rejects xCAT's login",
+    when: "It rejects xCAT's login, or lacks xCAT's tables",
     monitor: 190,
     start: 'fails',
-    ids: ['db-access'],
-    reason: ({ problem }) => is(problem, 'db-access'),
+    ids: ['db-access', 'db-tables'],
+    reason: ({ problem }) => is(problem, 'db-access', 'db-tables'),
   },
   { when: 'It has any other problem', monitor: 1, start: 'fails', ids: [], reason: ({ problem }) => problem },
 ];

@@ -81,18 +81,20 @@ export interface ServerKind extends Pick<Database, 'version' | 'runningUnits'> {
   ) => Promise<ReasonId | undefined>;
 }
 
-/** Reads a row of xCAT's site table over the connection, and returns why that failed. @throws Failure `missing-program` (5). */
+/**
+ * Looks up a row of xCAT's site table over the connection, and returns why that failed. Whether the row exists says nothing about the
+ * server; xcat-services judges the contents. @throws Failure `missing-program` (5).
+ */
 export async function querySiteTable(
   kind: ServerKind,
   connection: DatabaseConnection,
   context: DatabaseContext,
 ): Promise<Problem | undefined> {
-  const { host, database } = connection;
+  const { host } = connection;
   const question = `SELECT COUNT(*) FROM site WHERE ${kind.keyColumn} = 'xcatdport'`;
   const result = await kind.query(question, connection, context);
   if (result.missing) throw notInstalledFailure(kind.client.names[0] ?? '');
-  if (result.code === 0 && result.stdout.trim() === '1') return undefined;
-  if (result.code === 0) return { id: 'db-tables', message: `table site of database ${database} is empty` };
+  if (result.code === 0) return undefined;
   const classifiedId =
     result.code === undefined ? 'db-waits' : await kind.classifyError(result.stderr, connection, context);
   const id = classifiedId ?? 'db-silent';

@@ -64,9 +64,12 @@ async function wrongPassword(t: Test, agents: AgentNode, server: ServerUnderTest
 async function noTables(t: Test, agents: AgentNode, server: ServerUnderTest): Promise<void> {
   const { node } = agents;
   succeeds(t, await call(agents, server, 'start'));
+  await node.run(server.sql('CREATE TABLE site_rows AS SELECT * FROM site; DELETE FROM site', 'xcatdb'));
+  succeeds(t, await monitor(agents, server, 10), 'an empty table is no fault of the server');
+  await node.run(server.sql('INSERT INTO site SELECT * FROM site_rows; DROP TABLE site_rows', 'xcatdb'));
   await node.run(server.sql('ALTER TABLE site RENAME TO site_away', 'xcatdb'));
   const empty = { ...faulty(server, "the database lacks xCAT's tables"), code: 1, id: 'db-tables' } as const;
-  fault(t, await monitor(agents, server, 10), { ...empty, action: 'monitor 10' });
+  fault(t, await monitor(agents, server, 10), { ...empty, code: 190, action: 'monitor 10' });
   succeeds(t, await call(agents, server, 'stop'));
   fault(t, await call(agents, server, 'start'), { ...empty, action: 'start' });
   await node.run(server.sql('ALTER TABLE site_away RENAME TO site', 'xcatdb'));

@@ -8,9 +8,9 @@ import { type DatabaseFacts, diagnoseDatabase, diagnosisTable } from '../../../.
 import { riskySettings } from '../../../../lib/resources/database/server-kind';
 import { sourceTree } from '../../support';
 
-const evidence = ['db-down', 'db-hung', 'db-disk-full', 'db-silent', 'db-tables'];
+const evidence = ['db-down', 'db-hung', 'db-disk-full', 'db-silent'];
 const unanswered = ['db-waits', 'db-starting'];
-const answers = ['db-busy', 'db-connections', 'db-access'];
+const answers = ['db-busy', 'db-connections', 'db-access', 'db-tables'];
 const maybe = <T>(value: fc.Arbitrary<T>) => fc.option(value, { nil: undefined, freq: 2 });
 
 /** Any combination of facts, also those that no monitor would gather. */

@@ -38,7 +38,7 @@ const common = {
   'no free connection': degraded('db-connections'),
   // A replayed query is cancelled at once, before the monitor would look for the holder.
   lock: degraded('db-(busy|locked)'),
-  'no table': failed('db-tables'),
+  'no table': degraded('db-tables'),
   'damaged data': failed('db-silent'),
   'closed port': failed('db-silent'),
   'mistyped name': mistake('still runs'),
