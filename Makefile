@@ -155,7 +155,7 @@ build/js/execa.js: node_modules
 XCAT_DOUBLE := build/xcat-double-root
 # The stand-in for xCAT is one executable, with a link for each of these commands.
 XCAT_BIN := chdef lsdef mkdef rmdef lsxcatd mysqlsetup nodech nodels pgsqlsetup rpower tabrestore
-XCAT_SBIN := xcatd xcatconfig tabdump chtab dumpxCATdb restorexCATdb makeconservercf makedhcp makedns makegocons makehosts makenetworks \
+XCAT_SBIN := xcatd xcatconfig tabdump tabch chtab dumpxCATdb restorexCATdb makeconservercf makedhcp makedns makegocons makehosts makenetworks \
   nodeset schema-xcat-double upgrade-xcat-double
 
 xcat-double: build/xcat-double.stamp ## build the stand-in for xCAT, which the lab installs on its nodes

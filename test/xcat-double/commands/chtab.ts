@@ -6,6 +6,7 @@ import { tableDefinition } from '../database/schema';
 import { DatabaseUnreachable } from '../database/unreachable';
 import { terminal } from '../protocol/output';
 import { pause } from '../system/pause';
+import type { Context } from './command';
 
 const usage = `To add or update rows for tables:
    Usage: chtab [keycolname=keyvalue] [table.column=newvalue]
@@ -18,7 +19,7 @@ export async function changeTable(args: readonly string[]): Promise<number> {
   try {
     const database = openDatabase();
     try {
-      return await change(database, args);
+      return await change(database, args, (text) => terminal.out(text));
     } finally {
       database.close();
     }
@@ -28,19 +29,24 @@ export async function changeTable(args: readonly string[]): Promise<number> {
   }
 }
 
-async function change(database: Database, args: readonly string[]): Promise<number> {
+/** `tabch`: the same through xcatd. */
+export async function changeTableInDaemon({ database, args, output }: Context): Promise<void> {
+  await change(database, args, (text) => output.error(text.trimEnd()));
+}
+
+async function change(database: Database, args: readonly string[], complain: (text: string) => void): Promise<number> {
   const deletes = args.includes('-d') || args.includes('--delete');
   const words = args.filter((arg) => !arg.startsWith('-'));
   const [first = '', ...rest] = words;
   if (!first.includes('=') || rest.length === 0) {
-    terminal.out(`${usage}\n`);
+    complain(`${usage}\n`);
     return 1;
   }
   const key = Object.fromEntries(first.split(',').map(splitPair));
   for (const [table, values] of deletes ? namesOnly(rest) : byTable(rest)) {
     const complaint = check(table, { ...key, ...values });
     if (complaint) {
-      terminal.out(`${complaint}\n`);
+      complain(`${complaint}\n`);
       return 1;
     }
     if (!(await isReached(database, table))) return 1;

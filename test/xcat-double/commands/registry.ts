@@ -1,3 +1,4 @@
+import { changeTableInDaemon } from './chtab';
 import type { Command } from './command';
 import { changeDefinition, makeDefinition } from './definitions-change';
 import { listDefinitions } from './definitions-list';
@@ -34,6 +35,7 @@ export const commands: Readonly<Record<string, Command>> = {
   nodeset: setNextBoot,
   rmdef: removeDefinition,
   rpower: askBmc,
+  tabch: changeTableInDaemon,
   tabdump: dumpTable,
   tabrestore: restoreTable,
   updatenodestat: updateNodeStatus,

@@ -9,7 +9,7 @@ export async function siteLogPort(daemon?: number): Promise<number> {
   try {
     const database = new DaemonDatabase(daemon);
     const port = await siteValue(database, 'xcatlport').finally(() => database.close());
-    return Number(port ?? DEFAULT_PORT);
+    return Number(port) || DEFAULT_PORT;
   } catch {
     return DEFAULT_PORT;
   }

@@ -2,6 +2,7 @@ import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { openSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer, type Server } from 'node:net';
+import { configurationDirectory } from '../database/cfgloc';
 import { readSite } from '../database/site';
 import { pause } from '../system/pause';
 import { schemaModules } from '../system/schema-modules';
@@ -24,13 +25,17 @@ export async function runMainProcess(): Promise<void> {
   for (const file of modules) openSync(file, 'r');
   process.env.XCATD_MODULES = JSON.stringify(modules);
   await endOlderDaemon();
+  const site = await readSite();
+  // Without a port for one of these two, the real daemon runs without it.
+  const hasInstallPort = Number(site.get('xcatiport')) > 0;
+  const hasLogPort = !Number.isNaN(Number(site.get('xcatlport') ?? 0));
   const workers = await Promise.all([
     startWorker(titles.database),
     startWorker(titles.udp),
-    startWorker(titles.installMonitor),
-    startWorker(titles.commandLog),
+    ...(hasInstallPort ? [startWorker(titles.installMonitor)] : []),
+    ...(hasLogPort ? [startWorker(titles.commandLog)] : []),
   ]);
-  const site = await readSite();
+  process.env.XCATD_CERTIFICATES = `${site.get('xcatconfdir') || configurationDirectory}/cert`;
   const requests = new Requests(Number(site.get('xcatmaxconnections')) || CONNECTIONS);
   const server = createServer({ allowHalfOpen: true }, (socket) => requests.accept(socket));
   await takePort(server, Number(site.get('xcatdport')));

@@ -3,7 +3,6 @@ import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import type { Socket } from 'node:net';
 import { TLSSocket } from 'node:tls';
-import { configurationDirectory } from '../database/cfgloc';
 import { ABORT, decodeRequest, END_OF_REQUEST, encodeRequest, isWellFormed, type Request } from '../protocol/message';
 import type { Caller } from '../protocol/policy';
 import { resolveHost } from './caller-host';
@@ -159,5 +158,5 @@ function endGroup(child: ChildProcess): void {
 }
 
 function readCertificate(file: string): Buffer {
-  return readFileSync(`${configurationDirectory}/cert/${file}`);
+  return readFileSync(`${process.env.XCATD_CERTIFICATES}/${file}`);
 }
