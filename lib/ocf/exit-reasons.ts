@@ -100,7 +100,7 @@ const table = {
   'db-starting': transient,
   'db-connections': transient,
   'db-access': { ...permanent, preventsStart: true },
-  'db-tables': permanent,
+  'db-tables': { ...permanent, preventsStart: true },
   'db-stays': transient,
 
   // xcat-services
@@ -137,6 +137,7 @@ const table = {
   'config-replaced': degraded,
   'zone-rejected': { ...degraded, cause: 'shared data' },
   'policy-denies': { ...degraded, cause: 'shared data' },
+  'site-invalid': { ...degraded, cause: 'shared data' },
   'certificate-missing': { ...degraded, cause: 'shared data' },
   'certificate-expired': { ...degraded, cause: 'shared data' },
   'fails-everywhere': { ...degraded, cause: 'shared data' },

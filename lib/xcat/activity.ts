@@ -19,7 +19,7 @@ import { findXcatProcesses } from './processes';
 const mainTitle = 'xcatd: SSL listener';
 const requestTitle = 'xcatd SSL: ';
 /** The requests that xcatha sends, and a connection that has sent none. They also end when we give them up, which is no progress. */
-const ownRequest = /^xcatd SSL: (Instance|lsxcatd|tabdump)\b/;
+const ownRequest = /^xcatd SSL: (Instance|lsxcatd|lsdef|tabdump)\b/;
 /** While all slots are taken, the main process looks for a free one ten times a second. A connection of ours wakes it less often than this. */
 const pollsPerSample = 5;
 

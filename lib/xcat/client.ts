@@ -48,7 +48,7 @@ const handshakeMs = 10_000;
  * Sends a request to xcatd. It may have to wait for minutes behind others, or behind a long call of the database (docs/xcat.md, section 2).
  * @throws Failure `xcatd-busy` at the deadline, `xcatd-hung`, `storage-*`; Error if the client could not run to its end.
  */
-async function ask(command: string, args: readonly string[], until: Deadline): Promise<CommandResult> {
+export async function ask(command: string, args: readonly string[], until: Deadline): Promise<CommandResult> {
   const request = async (deadline: Deadline, stop: AbortSignal): Promise<CommandResult> => {
     const handshake = Deadline.in(handshakeMs);
     const answer = await runXcat(command, args, { deadline, timeoutMs: deadline.remaining(), stop });

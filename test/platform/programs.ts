@@ -199,7 +199,8 @@ const services: readonly Package[] = [
     checkedIn: 'xCAT 2.17.0',
     programs: {
       'chdef mkdef rmdef': '-o -t',
-      chtab: '-d',
+      'chtab tabch': '-d',
+      lsdef: '-i -o -t',
       'go-xcat': '--yes',
       lsxcatd: '-d -v',
       'makeconservercf makegocons makehosts nodels tabrestore': '',

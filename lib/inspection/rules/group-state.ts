@@ -7,6 +7,7 @@ import { crmMonCommand, type Remedy, reasonsPage, remedy } from '../../findings/
 import { shellWord } from '../../host/programs/shell-word';
 import { idOfReason, type ReasonId } from '../../ocf/exit-reasons';
 import { ellipsis, repairCommandPrefix } from '../../ocf/failure';
+import type { LastBackup } from '../../xcat/records/last-backup';
 import { type Check, check } from '../check';
 import { NotApplicable, valueIfKnown } from '../fact';
 import type { Cluster } from '../facts/cluster';
@@ -33,7 +34,15 @@ export interface ReasonFacts {
   readonly isUnmanaged?: boolean | undefined;
   /** No monitor can renew or withdraw it. */
   readonly isOld?: boolean | undefined;
+  readonly lastBackup?: LastBackup | undefined;
 }
+
+/** The table in which a mistake leads to each reason. */
+const tablesByReason: Partial<Record<ReasonId, string>> = {
+  'site-invalid': 'site',
+  'site-changed': 'site',
+  'policy-denies': 'policy',
+};
 
 /** A monitor's report that a resource is degraded. */
 export interface DegradedReport extends ReasonFacts {
@@ -56,7 +65,9 @@ export function exitReasonFinding(reason: string, host = 'the active node', fact
   if (reason.includes(' may hold a lock ')) return warning(evidence, uncertainHolderAdvice);
   // By now, the id in such a command may be that of another session or process.
   if (commands.length > 0 && isOld) return warning(evidence, 'look again once monitoring has resumed');
-  if (commands.length > 0) return warning(evidence, commands);
+  const restore = restoreAdvice(host, facts);
+  if (commands.length > 0) return warning(evidence, restore ? [commands, restore] : commands);
+  if (restore) return warning(evidence, restore);
   if (clausesOf(reason, reasonId).some(({ id }) => id === 'config-rejected')) {
     const repair = `repair its configuration on ${host}`;
     return warning(evidence, isUnmanaged ? repair : `${repair}; a managed service then starts within a minute`);
@@ -71,6 +82,16 @@ export function exitReasonFinding(reason: string, host = 'the active node', fact
   ]);
 }
 
+/** How to take back the table that a reason comes from. The restore shows its plan, and asks before it changes anything. */
+function restoreAdvice(host: string, { reasonId, lastBackup }: ReasonFacts): Remedy | undefined {
+  const table = reasonId && tablesByReason[reasonId];
+  if (!table || !lastBackup) return undefined;
+  const { path, node } = lastBackup;
+  const command = `xcatha-setup restore ${shellWord(path)} --tables --only-tables ${shellWord(table)}`;
+  const where = node === host ? '' : `, which was made on ${node}`;
+  return [`to take back a mistake in table ${table}, restore it from the last backup${where}`, { command, host }];
+}
+
 /** Whether a report contains a reason. The measurements of a wait are ignored, because they differ with each request. */
 export function containsReason(report: string, reason: string): boolean {
   return report.includes(reason.replace(/(?<= has not answered) in \d+ s \(.*/, ''));
@@ -80,7 +101,11 @@ export function containsReason(report: string, reason: string): boolean {
 const oldReportNote = 'this was reported before monitoring was paused, and may no longer be true';
 
 /** What the monitors report as degraded. `services` are those of this node, as they are now. */
-export function degradedReports(cluster: Cluster, services: readonly ServiceState[]): DegradedReport[] {
+export function degradedReports(
+  cluster: Cluster,
+  services: readonly ServiceState[],
+  lastBackup?: LastBackup,
+): DegradedReport[] {
   return groupFailures(cluster).degraded.map(({ resource, node, reason }) => {
     const text = `${resource} on ${node}: ${reason}`;
     const isOld = areMonitorsPaused(cluster, resource) && !isConfirmed(reason, services);
@@ -91,6 +116,7 @@ export function degradedReports(cluster: Cluster, services: readonly ServiceStat
       reasonId: idOfReason(reason),
       isUnmanaged: cluster.situation.resources.some(({ id, managed }) => id === resource && !managed),
       isOld,
+      lastBackup,
     };
   });
 }
@@ -106,7 +132,11 @@ function isConfirmed(reason: string, services: readonly ServiceState[]): boolean
 export function degradedFindings(facts: Facts, { withOld = true } = {}): Finding[] {
   const obstacles = obstaclesForCheck('group-degraded', facts);
   if (obstacles.length > 0) return obstacles;
-  const reports = degradedReports(clusterOrSkip(facts), valueIfKnown(facts.services) ?? []);
+  const reports = degradedReports(
+    clusterOrSkip(facts),
+    valueIfKnown(facts.services) ?? [],
+    valueIfKnown(facts.lastBackup),
+  );
   return reports
     .filter(({ isOld }) => withOld || !isOld)
     .map((report) => ({

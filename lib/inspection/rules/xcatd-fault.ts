@@ -22,6 +22,7 @@ const faultKinds: Partial<Record<ReasonId, FaultKind>> = {
   'xcatd-denies': 'refusing',
   'xcatd-certificates': 'refusing',
   'policy-denies': 'refusing',
+  'site-invalid': 'refusing',
   'certificate-missing': 'refusing',
   'certificate-expired': 'refusing',
 };

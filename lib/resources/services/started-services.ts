@@ -115,7 +115,7 @@ export async function cacheSiteTable(
   const master = await correctedMaster(told, context);
   // With the wrong address xCAT's commands would query a name server that is not there, and send nodes to it. The monitor reports it.
   if (master !== undefined)
-    context.log.warning(`site.master is ${told.master}, not ${master}: no configuration is regenerated`);
+    context.log.warning(`site.master is ${told.master || 'empty'}, not ${master}: no configuration is regenerated`);
   const learnt = { site: { ...told, master: master ?? told.master }, hasWrongMaster: master !== undefined };
   storeState(siteMemory, learnt);
   return learnt;
@@ -131,7 +131,7 @@ export async function correctedMaster(
 ): Promise<string | undefined> {
   const own = Object.values(networkInterfaces()).flatMap((nic) => nic?.map(({ address }) => address) ?? []);
   const directory = dataSetInUse()?.directory;
-  if (master === '' || own.includes(master) || !node || !directory) return undefined;
+  if (own.includes(master) || !node || !directory) return undefined;
   const { nodeRecordFile } = await import('../../xcat/records/node-record.js');
   const ip = (await nodeRecordFile(directory, node).read(deadline))?.ip;
   return ip !== undefined && own.includes(ip) ? ip : undefined;

@@ -38,6 +38,7 @@ export const tftp: Service = {
   replacesXcatdBuiltin: true,
   prepare,
   problem: lostServer,
+  ask: async (site) => formerOptions(site),
 };
 
 /** atftpd installs the same name but takes other options; it is left to xcatd. */
@@ -108,6 +109,16 @@ function configuredServers(): string[] {
 function lostServer(): Failure | undefined {
   if (unitProcesses(unit).length >= configuredServers().length) return undefined;
   return new Failure('service-down', `tftp: a server of unit ${unit} has died; restart the unit`);
+}
+
+/** As on a single host, a change of the site table does not affect a running server, so a mistake there can be corrected in time. */
+function formerOptions(site: SiteTable): Failure | undefined {
+  const withoutMap = (text: string) => text.replace(` -m ${mapFile}`, '');
+  const inUse = readLocalFile(optionsFile);
+  if (inUse === undefined || withoutMap(inUse) === withoutMap(optionsText(site))) return undefined;
+  const { tftpDirectory = '/tftpboot', tftpFlags } = site;
+  const setting = tftpFlags === undefined ? `site.tftpdir is ${tftpDirectory}` : `site.tftpflags is ${tftpFlags}`;
+  return new Failure('site-changed', `${setting}, but tftp has other options; if that is right, restart xcat-services`);
 }
 
 /** The unit's environment file. systemd splits the value into words, honouring quotes as xcatd's shell does. */

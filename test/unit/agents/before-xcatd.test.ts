@@ -41,7 +41,7 @@ const firstStart = {
 };
 const takeover = { ...firstStart, [savedHosts]: JSON.stringify([nodeLine]) };
 const tables: Readonly<Record<string, string>> = {
-  site: '#key,value\nmaster,10.0.0.1\ndomain,cluster\n',
+  site: '#key,value\nmaster,10.0.0.1\nxcatdport,3001\nxcatiport,3002\ndomain,cluster\n',
   nodelist: '#node,groups\nnode1,all\n',
 };
 

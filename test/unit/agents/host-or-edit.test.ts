@@ -48,7 +48,7 @@ async function node(t: Test, files: Record<string, string>, programs: Record<str
         ['makehosts', 'makeconservercf', 'mkdir', 'cp', 'install', 'chown', 'mv'].map((name) => [name, () => '']),
       ),
       lsxcatd: () => 'dbengine=SQLite\n',
-      tabdump: () => '#key,value\nmaster,10.0.0.1\ndomain,lab\n',
+      tabdump: () => '#key,value\nmaster,10.0.0.1\nxcatdport,3001\nxcatiport,3002\ndomain,lab\n',
       unshare: unshareFor(programs),
       ...programs,
     },

@@ -24,7 +24,9 @@ const files = {
 const programs = {
   lsxcatd: () => 'dbengine=SQLite\n',
   tabdump: ([table]: readonly string[]) =>
-    table === 'site' ? '#key,value,comments,disable\n"master","10.0.0.1",,\n' : '#node,groups\n',
+    table === 'site'
+      ? '#key,value,comments,disable\n"master","10.0.0.1",,\n"xcatdport","3001",,\n"xcatiport","3002",,\n'
+      : '#node,groups\n',
   makehosts: () => '',
 };
 const success = { code: 0, reason: '' };

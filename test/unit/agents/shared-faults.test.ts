@@ -67,7 +67,7 @@ async function node(t: Test, programs: Readonly<Record<string, Program>> = {}) {
       tabdump: ([table]) =>
         table === 'policy'
           ? `#priority,name,rule\n1,root,${world.rule}\n`
-          : `#key,value\nmaster,10.0.0.1\n${world.site}`,
+          : `#key,value\nmaster,10.0.0.1\nxcatdport,3001\nxcatiport,3002\n${world.site}`,
       conserver,
       unshare: unshareFor({ conserver }),
       systemctl: (args, input) => {

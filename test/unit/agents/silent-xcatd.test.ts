@@ -30,7 +30,7 @@ async function node(t: Test) {
     programs: {
       ...Object.fromEntries(['makehosts', 'mkdir', 'cp'].map((name) => [name, () => ''])),
       lsxcatd: () => world.lsxcatd,
-      tabdump: () => (world.lsxcatd === null ? null : '#key,value\nmaster,10.0.0.1\n'),
+      tabdump: () => (world.lsxcatd === null ? null : '#key,value\nmaster,10.0.0.1\nxcatdport,3001\nxcatiport,3002\n'),
     },
   });
   t.capture(sqlite, 'whyWaiting', () => world.why());

@@ -41,7 +41,11 @@ async function activeNode(t: Test, site: Record<string, string> = {}) {
       makehosts: () => '',
       tabdump: ([table]) => {
         xcatd.onQuery();
-        return table === 'site' ? ['#key,value', ...Object.entries({ master: '10.0.0.1', ...site })].join('\n') : '';
+        return table === 'site'
+          ? ['#key,value', ...Object.entries({ master: '10.0.0.1', xcatdport: 3001, xcatiport: 3002, ...site })].join(
+              '\n',
+            )
+          : '';
       },
     },
   });

@@ -37,7 +37,7 @@ const files = {
   '/shared/etc/xcat/nodelist.sqlite': '',
 };
 const tables: Readonly<Record<string, string>> = {
-  site: '#key,value,comments,disable\n"master","10.0.0.1",,\n"domain","cluster",,\n',
+  site: '#key,value,comments,disable\n"master","10.0.0.1",,\n"xcatdport","3001",,\n"xcatiport","3002",,\n"domain","cluster",,\n',
   nodelist: '#node,groups\n"node1","all"\n',
 };
 const nodeLine = '10.0.0.11 node1 node1.cluster \n';

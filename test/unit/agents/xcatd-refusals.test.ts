@@ -48,7 +48,7 @@ async function node(t: Test) {
       tabdump: ([table]) =>
         table === 'policy'
           ? `#priority,name,host,rule\n1,root,,allow\n${world.rules}`
-          : '#key,value\nmaster,10.0.0.1\n',
+          : '#key,value\nmaster,10.0.0.1\nxcatdport,3001\nxcatiport,3002\n',
       attrd_updater: ([, name]) =>
         name === 'xcatha-test-verdict' ? ` host="mn2" value="${encodedRecord({ at: world.passiveClock / 1000 })}"` : '',
     },

@@ -43,7 +43,7 @@ const xcatd = [
   'Command log writer',
 ];
 const tables: Readonly<Record<string, string>> = {
-  site: '#key,value,comments,disable\n"master","10.0.0.100",,\n"domain","cluster",,\n',
+  site: '#key,value,comments,disable\n"master","10.0.0.100",,\n"xcatdport","3001",,\n"xcatiport","3002",,\n"domain","cluster",,\n',
   nodelist: '#node,groups\n"node1","all"\n',
 };
 

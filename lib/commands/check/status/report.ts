@@ -289,7 +289,7 @@ export function buildStatusReport(found: StatusFacts): StatusReport {
     lastBackup: found.lastBackup,
     retry: cluster && retryState(cluster, found),
     fencing: distinctEvents(situation?.fencing ?? []),
-    degraded: cluster ? degradedReports(cluster, valueIfKnown(found.services) ?? []) : [],
+    degraded: cluster ? degradedReports(cluster, valueIfKnown(found.services) ?? [], found.lastBackup) : [],
     failures: failureTexts(cluster, history),
     notes: statusNotes(found),
   };

@@ -74,7 +74,10 @@ async function restoreNames(
   context: ActionContext,
 ): Promise<void> {
   const { instance, deadline, log } = context;
-  const currentSite = () => readTableFile('site', deadline).then(siteOf, () => saved);
+  const currentSite = async () => {
+    const rows = await readTableFile('site', deadline).catch(() => []);
+    return rows.length > 0 ? siteOf(rows) : saved;
+  };
   const hasRightMaster = async () => (await correctedMaster(await currentSite(), context)) === undefined;
   const known = saved.master === '' ? await currentSite() : saved;
   const site = { ...known, master: (await correctedMaster(known, context)) ?? known.master };

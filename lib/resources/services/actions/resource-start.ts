@@ -6,7 +6,8 @@ import type { ActionContext } from '../../../ocf/agent';
 import { raceTimeout } from '../../../ocf/deadline';
 import { errorText, Failure, type Problem } from '../../../ocf/failure';
 import { asWarning } from '../../../ocf/log';
-import { readSite, type SiteTable } from '../../../xcat/client';
+import type { SiteTable } from '../../../xcat/client';
+import { readWorkingSite } from '../../../xcat/working-site';
 import { readSavedSite, saveSite } from '../../saved-state/saved-site';
 import { openSavedState, type SavedState } from '../../saved-state/saved-state';
 import { catalogue, groupUnits, type ServiceName, unitsOf } from '../catalogue';
@@ -214,9 +215,9 @@ export async function generateMissingConfig(startup: Startup, isConfigPending: b
   const { deadline, log, instance } = context;
   if (!hasXcatd(startup) && !(isConfigPending && isXcatdUp(startup.site))) return;
   // Another resource may have just started xcatd, and not read its site table yet.
-  const { site, hasWrongMaster } = cachedSite() ?? (await cacheSiteTable(await readSite(deadline), context));
+  const { site, hasWrongMaster } = cachedSite() ?? (await cacheSiteTable(await readWorkingSite(deadline), context));
   switchDhcpBackend(site, log);
-  if (options.regenerate === 'never' || hasWrongMaster) {
+  if (options.regenerate === 'never' || hasWrongMaster || startup.failed.has('xcatd')) {
     await startAll(cancelGeneration(instance), [], {
       ...startup,
       site,
@@ -269,7 +270,7 @@ function hasXcatd({ state }: Startup): boolean {
 /** Reads the current site table if xcatd already runs. Returns undefined if it does not, as in a takeover. */
 async function currentSite(saved: SiteTable, context: ActionContext): Promise<SiteTable | undefined> {
   if (!isXcatdUp(saved)) return undefined;
-  const told = await readSite(context.deadline.within(otherServiceMs)).catch(() => undefined);
+  const told = await readWorkingSite(context.deadline.within(otherServiceMs)).catch(() => undefined);
   return told && (await cacheSiteTable(told, context)).site;
 }
 
@@ -353,11 +354,11 @@ async function giveUp(service: ServiceInstance, error: unknown, startup: Startup
   else if (!(await tolerateFailedStart(service, error, startup))) failures.push(errorText(error));
 }
 
-/** Whether xcatd may keep running although it refuses root's requests. It still serves the compute nodes then. */
-async function excuseRefusal(refusal: Failure, startup: Startup): Promise<boolean> {
+/** Whether the start goes on although xcatd is down or refuses root's requests. One that refuses them still serves the compute nodes. */
+async function excuseXcatd(failure: Failure, startup: Startup): Promise<boolean> {
   const xcatd = { name: 'xcatd', units: unitsOf('xcatd') } as const;
-  const fault = await sharedFault(xcatd, refusal, startup.site, startup.savedState);
-  const isExcused = await tolerateFailedStart(xcatd, fault ?? refusal, startup);
+  const fault = await sharedFault(xcatd, failure, startup.site, startup.savedState);
+  const isExcused = await tolerateFailedStart(xcatd, fault ?? failure, startup);
   if (isExcused) startup.failed.add('xcatd');
   return isExcused;
 }
@@ -377,7 +378,7 @@ async function startXcatdAndConsoles(pending: Promise<readonly ServiceName[]>, s
   const { site: reportedSite, databaseHost } = await startXcatd(options.database, startup.site, retry, {
     onUp: startConsoles,
     whyDatabaseWaits: startup.whyDatabaseWaits,
-    isExcused: (refusal) => excuseRefusal(refusal, startup),
+    isExcused: (failure) => excuseXcatd(failure, startup),
   });
   const { site } = await cacheSiteTable(reportedSite, context);
   updateStartedState(instance, () => ({ databaseHost }));
@@ -388,6 +389,7 @@ async function startXcatdAndConsoles(pending: Promise<readonly ServiceName[]>, s
   updateStartedState(instance, ({ restoreWarnings = [] }) => ({
     restoreWarnings: [...key, ...names, ...restoreWarnings],
   }));
+  startConsoles();
   await consoles;
   if (savedState) await startWatching(deadline);
 }

@@ -7,15 +7,9 @@ import { type Deadline, waitUntil } from '../../../ocf/deadline';
 import { Failure, type Problem, tryCall } from '../../../ocf/failure';
 import { startedBeforeAttach } from '../../../xcat/attached-data';
 import { parseCfgloc, readCfgloc } from '../../../xcat/cfgloc';
-import {
-  type DatabaseInUse,
-  databaseInUse,
-  readSite,
-  readTableFile,
-  type SiteTable,
-  siteOf,
-} from '../../../xcat/client';
+import { type DatabaseInUse, databaseInUse, readTableFile, type SiteTable } from '../../../xcat/client';
 import { xcatdUnit } from '../../../xcat/layout';
+import { readWorkingSite, workingSiteOf } from '../../../xcat/working-site';
 import { databaseProblem } from '../xcatd/health-check';
 import { orphanedTftp, portOwnerText, xcatdProblem, xcatdProcesses, xcatdStopTimeoutMs } from '../xcatd/service';
 import { resumeProcesses } from './stop-service';
@@ -24,14 +18,15 @@ import { type RetryContext, runWithRetries } from './with-retries';
 interface StartEvents {
   /** Called as soon as xcatd listens, before it is queried. */
   readonly onUp: () => void;
-  /** Decides whether the start succeeds although xcatd refuses the queries. */
-  readonly isExcused: (refusal: Failure) => Promise<boolean>;
+  /** Decides whether the start succeeds although xcatd does not start, or refuses the queries. */
+  readonly isExcused: (failure: Failure) => Promise<boolean>;
   readonly whyDatabaseWaits: () => Promise<Problem | undefined>;
 }
 
 /**
  * Starts xcatd and verifies that it uses the expected database, since it would also start on a passive node's empty local tables.
- * `saved` has the expected ports. Returns the site settings and the database host (undefined with SQLite).
+ * `saved` has the expected ports. Returns the site settings and the database host (undefined with SQLite). After an excused failure,
+ * xcatd may be down.
  * @throws Failure `wrong-data`, or the reason why xcatd does not start.
  */
 export async function startXcatd(
@@ -83,16 +78,19 @@ async function tryStart(
     onUp();
     // Query sequentially: xCAT's clients are expensive, and other services have been waiting for xcatd too.
     const questions = databaseInUse(trying)
-      .then(async (inUse) => [inUse, await readSite(trying)] as const)
+      .then(async (inUse) => [inUse, await readWorkingSite(trying)] as const)
       .catch(async (error: unknown) => {
         if (!(error instanceof Failure && (await isExcused(error)))) throw error;
-        return [undefined, await readTableFile('site', deadline).then(siteOf, () => saved)] as const;
+        const site = readTableFile('site', deadline).then(workingSiteOf);
+        return [undefined, await site.catch(() => saved)] as const;
       });
     const [answers] = await Promise.all([questions, isUp]);
     return answers;
   } catch (error) {
     const reason = lock ?? (await databaseWaitFailure(deadline)) ?? error;
     await stopUnit(xcatdUnit, deadline, xcatdStopTimeoutMs);
+    const hasNotStarted = reason instanceof Failure && reason.id === 'unit-start';
+    if (hasNotStarted && (await isExcused(reason))) return [undefined, saved];
     throw reason;
   } finally {
     clearInterval(lookout);

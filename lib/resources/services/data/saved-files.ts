@@ -4,6 +4,7 @@ import type { VirtualAddress } from '../../../host/network/virtual-address';
 import type { Deadline } from '../../../ocf/deadline';
 import type { Log } from '../../../ocf/log';
 import { readSite, type SiteTable } from '../../../xcat/client';
+import { readWorkingSite } from '../../../xcat/working-site';
 import { readHostsWhenIdle, removeSavedLines } from '../../saved-state/hosts-entries';
 import {
   makeRootKeysPermanent,
@@ -183,7 +184,7 @@ function saveFinishedHosts({ site, savedState }: ActiveNode): Promise<unknown> {
 
 /** Keeps `master`, which the start may have corrected. */
 async function saveCurrentSite({ site: { master }, savedState }: ActiveNode): Promise<void> {
-  const site = await readSite(savedState.deadline).catch(() => undefined);
+  const site = await readWorkingSite(savedState.deadline).catch(() => undefined);
   if (site) await saveRefreshedSite({ ...site, master }, savedState);
 }
 

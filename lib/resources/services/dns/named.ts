@@ -78,10 +78,8 @@ async function afterLoading(deadline: Deadline, site: SiteTable): Promise<void> 
 }
 
 /** Whether the name server at the management node's address answers, asked directly and not through the resolver. */
-async function answerProblem(
-  { master, domain = 'localhost' }: SiteTable,
-  deadline: Deadline,
-): Promise<Failure | undefined> {
+async function answerProblem(site: SiteTable, deadline: Deadline): Promise<Failure | undefined> {
+  const { master, domain = 'localhost' } = site;
   const { queryZoneSoa } = await import('./zone-query.js');
   const settling = deadline.within(settlingMs);
   // On a slow host, loading the zones takes longer.
@@ -95,7 +93,9 @@ async function answerProblem(
     const how = answer === 'SERVFAIL' ? 'answers SERVFAIL' : 'does not answer';
     return new Failure('dns-silent', `the name server at ${master} ${how} for ${domain}`);
   }
-  return answer === 'served' ? undefined : forwardingProblem(master, domain, deadline);
+  if (answer === 'served') return undefined;
+  if (site.domain === undefined) return new Failure('site-changed', 'named runs, but site.domain is not set');
+  return forwardingProblem(master, domain, deadline);
 }
 
 /** named answers, but has no zone for the domain. That is right if the site has it forward the domain. */
@@ -108,8 +108,5 @@ async function forwardingProblem(master: string, domain: string, deadline: Deadl
       `named has no zone for ${domain}, and is waiting for another name server to answer for it; check its forwarders and site.domain`,
     );
   }
-  return new Failure(
-    'site-changed',
-    `named runs, but does not serve ${domain}; after a change of site.domain, its zones must be made anew`,
-  );
+  return new Failure('site-changed', `named runs, but does not serve ${domain}, which site.domain names`);
 }

@@ -5,7 +5,8 @@ import { unitProcesses } from '../../../host/programs/unit-processes';
 import { unitStateSummary } from '../../../host/programs/units';
 import type { ActionContext } from '../../../ocf/agent';
 import type { Deadline } from '../../../ocf/deadline';
-import type { Problem } from '../../../ocf/failure';
+import { type Problem, succeeds } from '../../../ocf/failure';
+import { databaseInUse, readSite } from '../../../xcat/client';
 import { xcatdUnit } from '../../../xcat/layout';
 import { openSavedState } from '../../saved-state/saved-state';
 import { catalogue, type ServiceName, unitsOf } from '../catalogue';
@@ -54,9 +55,7 @@ export async function investigateCause(
 
   const fault = wait.fault ?? (await findSharedFault(investigation));
   const wouldFail = isCritical && !fault;
-  // The site may have moved the service to other hosts.
-  if (wouldFail && catalogue[name].externalReason && (await adoptSiteChanges(investigation)))
-    return markChanged(investigation);
+  if (wouldFail && (await isProblemOutdated(investigation))) return markChanged(investigation);
 
   const mayBeStopped = wouldFail && wait.restart === 'none' && problem.id === 'service-down';
   const observation = {
@@ -73,6 +72,17 @@ export async function investigateCause(
 /** Reads the site table again, and saves it if it has changed. Returns whether it has. */
 function adoptSiteChanges({ expectedState, context }: Investigation): Promise<boolean> {
   return refreshSiteSettings(expectedState, context).catch(() => false);
+}
+
+/** The last look before a problem counts as a failure. */
+async function isProblemOutdated(investigation: Investigation): Promise<boolean> {
+  const { symptoms, problem, context } = investigation;
+  // The site may have moved the service to other hosts.
+  if (catalogue[symptoms.name].externalReason) return adoptSiteChanges(investigation);
+  // A table or a certificate may have been repaired between xcatd's refusal and the search for its cause.
+  if (problem.id !== 'xcatd-denies' && problem.id !== 'xcatd-certificates') return false;
+  const deadline = context.deadline.reserving(finalCheckMs);
+  return succeeds(Promise.all([databaseInUse(deadline), readSite(deadline)]));
 }
 
 async function findSharedFault({

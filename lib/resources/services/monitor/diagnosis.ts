@@ -45,9 +45,17 @@ export const serviceDiagnoses: readonly ServiceRow[] = [
     reason: ({ problem, loss, databaseWait }) => problem && !loss && problem.id !== 'wrong-data' && databaseWait,
   },
   {
-    when: 'It has not answered yet, waits for the storage, or differs from the site table',
+    when: 'It has not answered yet, waits for the storage, or differs from the site table, or that has a mistake',
     result: 'degraded',
-    ids: ['xcatd-busy', 'service-waits', 'storage-waits', 'storage-delayed', 'site-changed', 'master-changed'],
+    ids: [
+      'xcatd-busy',
+      'service-waits',
+      'storage-waits',
+      'storage-delayed',
+      'site-changed',
+      'master-changed',
+      'site-invalid',
+    ],
     reason: ({ problem }) => problem && exitReasons[problem.id].onlyDegrades && problem,
   },
   {
@@ -64,6 +72,7 @@ export const serviceDiagnoses: readonly ServiceRow[] = [
       'config-rejected',
       'zone-rejected',
       'policy-denies',
+      'site-invalid',
       'certificate-missing',
       'certificate-expired',
       'fails-everywhere',

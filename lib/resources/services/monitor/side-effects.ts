@@ -1,13 +1,15 @@
 import { updateDropIns } from '../../../host/programs/owned-units';
 import { run } from '../../../host/programs/run';
 import { unitProcesses } from '../../../host/programs/unit-processes';
-import { disableIfEnabled, endRestartLoop, startUnit } from '../../../host/programs/units';
+import { disableIfEnabled, endRestartLoop, restartUnit, startUnit } from '../../../host/programs/units';
 import type { ActionContext } from '../../../ocf/agent';
 import type { Deadline } from '../../../ocf/deadline';
-import { errorText, succeeds } from '../../../ocf/failure';
+import { errorText, Failure, succeeds } from '../../../ocf/failure';
 import { asWarning, type Log } from '../../../ocf/log';
 import { requireSharedData } from '../../../xcat/attached-data';
-import { readSite, type SiteTable } from '../../../xcat/client';
+import { databaseInUse, type SiteTable } from '../../../xcat/client';
+import { xcatdUnit } from '../../../xcat/layout';
+import { readWorkingSite } from '../../../xcat/working-site';
 import { differsFromSaved, lastSavedSite } from '../../saved-state/saved-site';
 import { openSavedState } from '../../saved-state/saved-state';
 import { nextStartProblem } from '../actions/review-config';
@@ -25,6 +27,7 @@ import { readStartedState, recordStarted, type StartedState, saveRefreshedSite }
 import { updateTftp } from '../tftp';
 import { unitsToManage } from '../unit-settings';
 import { isXcatdStarting, isXcatdUp, xcatdProcesses } from '../xcatd/service';
+import { siteFault } from '../xcatd/site-faults';
 import { diagnoseService } from './diagnosis';
 import { type MonitoredState, type MonitorTarget, type Observation, shouldEndRestarts } from './processes';
 
@@ -35,19 +38,21 @@ const readLimitMs = 5000;
 
 /**
  * Starts the services that are down without a failure that Pacemaker would recover, unless their checker still objects. Returns
- * `postponed` if Pacemaker does not say whether the resource is managed. @throws Failure `data-not-attached`.
+ * `postponed` if Pacemaker does not say whether the resource is managed, or the site table still has its mistake.
+ * @throws Failure `data-not-attached`.
  */
 export async function startRepairedServices(
   { services, site }: MonitoredState,
-  { instance, deadline, log }: ActionContext,
+  context: ActionContext,
 ): Promise<'tried' | 'postponed'> {
+  const { instance, deadline, log } = context;
+  const result = await followSiteRepair(site, context);
   const downServices = services.filter(({ name }) => diagnosesOf(instance)[name]?.down && !isGeneratorRunning(name));
   for (const service of downServices) {
     const units = await startableUnits(service, site, deadline);
     if (units.length === 0) continue;
 
-    const { isUnmanaged } = await import('../../../pacemaker/fencing/node-state.js');
-    const unmanaged = await isUnmanaged(instance, deadline.within(readLimitMs));
+    const unmanaged = await isResourceUnmanaged(context);
     if (unmanaged === undefined) return 'postponed';
     if (unmanaged) break;
 
@@ -58,6 +63,32 @@ export async function startRepairedServices(
     }
     await tryStartUnits(units.toReversed(), deadline.within(startLimitMs), log);
   }
+  return result;
+}
+
+async function isResourceUnmanaged({ instance, deadline }: ActionContext): Promise<boolean | undefined> {
+  const { isUnmanaged } = await import('../../../pacemaker/fencing/node-state.js');
+  return isUnmanaged(instance, deadline.within(readLimitMs));
+}
+
+/** xcatd reads its ports and its directory only when it starts. One that has started with a mistake in them is restarted after the repair. */
+async function followSiteRepair(site: SiteTable, context: ActionContext): Promise<'tried' | 'postponed'> {
+  const { instance, node, deadline, log } = context;
+  const { down, unanswered } = diagnosesOf(instance).xcatd ?? {};
+  if ((down ?? unanswered)?.id !== 'site-invalid') return 'tried';
+  if (isXcatdUp(site) && (await succeeds(databaseInUse(deadline.within(startLimitMs))))) return 'tried';
+
+  const savedState = await openSavedState(node, deadline.within(deadline.remaining() / 2)).catch(() => undefined);
+  const fault = savedState ? await siteFault(savedState).catch(() => 'unknown' as const) : 'unknown';
+  if (down && fault instanceof Failure)
+    cacheDiagnosis(instance, 'xcatd', { down: { id: fault.id, message: fault.message } });
+  if (fault) return 'postponed';
+  if (xcatdProcesses().length === 0 || isXcatdStarting(Number.POSITIVE_INFINITY)) return 'tried';
+
+  // Without its restart, the problem that is left would count as a failure.
+  if ((await isResourceUnmanaged(context)) !== false) return 'postponed';
+  log.info('restarting xcatd, because the site table has been repaired');
+  await restartUnit(xcatdUnit, deadline.within(startLimitMs)).catch(asWarning(log));
   return 'tried';
 }
 
@@ -154,14 +185,14 @@ export async function keepDisabled(services: readonly ServiceInstance[], deadlin
 
 /**
  * Reads the site table before a monitor judges DNS or DHCP by older settings: the site may have changed its domain, moved the service to
- * other hosts, or switched to the other DHCP server. Returns whether anything has changed. @throws as readSite.
+ * other hosts, or switched to the other DHCP server. Returns whether anything has changed. @throws as readWorkingSite.
  */
 export async function refreshSiteSettings(
   { site: earlierSite, services }: StartedState,
   { instance, node, deadline }: ActionContext,
 ): Promise<boolean> {
   if (!isXcatdUp(earlierSite) || deadline.remaining() < 2 * readLimitMs) return false;
-  const site = { ...(await readSite(deadline.within(readLimitMs))), master: earlierSite.master };
+  const site = { ...(await readWorkingSite(deadline.within(readLimitMs))), master: earlierSite.master };
   const savedState = await openSavedState(node, deadline);
   if (!savedState) return false;
   const hasChanged = lastSavedSite() !== undefined && JSON.stringify(site) !== JSON.stringify(earlierSite);

@@ -8,12 +8,15 @@ import { isValidAt, parseCertificate, tlsFiles, type ValidityPeriod, validityPer
 import { readTableFile, type SiteTable } from '../../../xcat/client';
 import type { SavedState } from '../../saved-state/saved-state';
 import { policyDenialCause } from './policy';
+import { canReadTables, siteFault } from './site-faults';
 
 /** How a refusal shows depends on the versions of TLS and of Perl's modules, so an invalid certificate may be behind any of these. */
 const refusals = ['xcatd-certificates', 'xcatd-denies', 'xcatd-silent', 'xcat-table'];
+/** How it shows that xcatd has not started, or has started without one of its processes. */
+const failedStarts = ['unit-start', 'service-down', 'xcatd-child'];
 
 /**
- * Returns the evidence that xcatd would refuse root's requests on the other node too, if the shared data has any.
+ * Returns the evidence that xcatd would not start on the other node either, or would refuse root's requests there, if the shared data has any.
  * @throws Failure `storage-*`, `xcat-table`; Error for a malformed certificate.
  */
 export async function xcatdDataFault(
@@ -21,10 +24,11 @@ export async function xcatdDataFault(
   site: SiteTable,
   savedState: SavedState,
 ): Promise<Failure | undefined> {
+  if (failedStarts.includes(id)) return siteFault(savedState);
   if (!refusals.includes(id)) return undefined;
   const missing = id === 'xcatd-certificates' ? await missingCertificate(site, savedState) : undefined;
   const fault = missing ?? (await outdatedCertificate(site, savedState));
-  return fault ?? (id === 'xcatd-denies' ? policyFault(savedState.deadline) : undefined);
+  return fault ?? (id === 'xcatd-denies' ? policyFault(savedState.deadline) : siteFault(savedState));
 }
 
 async function missingCertificate(site: SiteTable, { directory, storage }: SavedState): Promise<Failure | undefined> {
@@ -69,8 +73,7 @@ async function differingClocks(now: Date, deadline: Deadline): Promise<Date[]> {
 /** xcatd gives the same answer when it has lost its database, so the table is read without xcatd. */
 async function policyFault(deadline: Deadline): Promise<Failure | undefined> {
   const rules = await readTableFile('policy', deadline);
-  // Without the database, every table looks empty.
-  if (rules.length === 0 && (await readTableFile('site', deadline)).length === 0) return undefined;
+  if (rules.length === 0 && !(await canReadTables(deadline, 'policy'))) return undefined;
   // xcatd names a client by the reverse lookup of its address, without the domain.
   const { stdout } = await run('getent', ['hosts', '127.0.0.1'], { deadline, timeoutMs: 3000 });
   const obstacle = policyDenialCause(rules, /^\S+\s+([^\s.]+)/.exec(stdout)?.[1]);

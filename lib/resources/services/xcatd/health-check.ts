@@ -6,9 +6,10 @@ import { Failure } from '../../../ocf/failure';
 import { corosyncNodes } from '../../../pacemaker/corosync';
 import { dataSetInUse, startedBeforeAttach } from '../../../xcat/attached-data';
 import { parseEngine } from '../../../xcat/cfgloc';
-import { type DatabaseInUse, databaseInUse, readSite, type SiteTable } from '../../../xcat/client';
+import { type DatabaseInUse, databaseInUse, type SiteTable } from '../../../xcat/client';
 import { configurationDirectory } from '../../../xcat/layout';
 import { nodeRecordFile } from '../../../xcat/records/node-record';
+import { pollWorkingSite } from '../../../xcat/working-site';
 import type { StartedState } from '../started-services';
 import { xcatdProcesses } from './service';
 
@@ -19,17 +20,17 @@ interface ExpectedDatabase {
   readonly databaseHost: string | undefined;
 }
 
-/** Asks xcatd over TLS. Returns its site table, and the problem that the answers show, if any. @throws as readSite; `wrong-data`. */
+/** Asks xcatd over TLS. Returns its site table, and the problem that the answers show, if any. @throws as readWorkingSite; `wrong-data`. */
 export async function queryXcatdHealth(
   { site: known, ...expected }: StartedState & ExpectedDatabase,
   deadline: Deadline,
 ): Promise<{ readonly site: SiteTable; readonly problem: Failure | undefined }> {
   await requireAttachedData(deadline);
   // In parallel: on a busy xcatd each request waits.
-  const [inUse, site] = await Promise.all([databaseInUse(deadline), readSite(deadline)]);
+  const [inUse, site] = await Promise.all([databaseInUse(deadline), pollWorkingSite(deadline)]);
   const problem = databaseProblem(inUse, expected);
   if (problem || site.master === known.master) return { site, problem };
-  const text = `site.master is ${site.master}, but the virtual address is ${known.master}`;
+  const text = `site.master is ${site.master || 'not set'}, but the virtual address is ${known.master}`;
   return { site, problem: new Failure('master-changed', `${text}: chdef -t site master=${known.master}`) };
 }
 

@@ -40,3 +40,13 @@ for (const [holder, unit, program, refusal] of [
     t.equal(hasEnded(pid), !refusal);
   });
 }
+
+test('a server that runs with other options than those of the site table is reported', async (t) => {
+  machine(t, {});
+  const problemWith = (settings: object) => tftp.ask?.({ ...unknownSite, ...settings }, Deadline.in(10_000));
+  await tftp.prepare?.({ ...unknownSite, tftpDirectory: '/tftpbot' }, Deadline.in(10_000));
+  writeFileSync('/etc/tftpmapfile4xcat.conf', '');
+  t.equal(await problemWith({ tftpDirectory: '/tftpbot' }), undefined, 'a new map file is no change of the site');
+  t.match(await problemWith({}), { id: 'site-changed', message: /^site\.tftpdir is \/tftpboot, but tftp/ });
+  t.match(await problemWith({ tftpFlags: '-s /srv' }), { id: 'site-changed', message: /^site\.tftpflags is -s/ });
+});

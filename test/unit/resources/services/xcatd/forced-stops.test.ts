@@ -26,7 +26,10 @@ const stop = () => inAction('stop', () => stopService({ name: 'xcatd', units: ['
 function node(t: Test, processes: readonly string[], ports: readonly number[] = []) {
   const mn1 = machine(t, {
     units: { xcatd: { processes, ports } },
-    programs: { lsxcatd: () => 'dbengine=SQLite\n', tabdump: () => '#key,value\n"master","10.0.0.1"\n' },
+    programs: {
+      lsxcatd: () => 'dbengine=SQLite\n',
+      tabdump: () => '#key,value\n"master","10.0.0.1"\nxcatdport,3001\nxcatiport,3002\n',
+    },
     simulatedTime: true,
   });
   mn1.systemd.systemctl(['start', 'xcatd'], '');
