@@ -2,7 +2,7 @@ import { isIPv4, prefixLength, sameNetwork } from '../host/network/ip-address';
 import { failureCause, failureText } from '../host/programs/run';
 import type { Deadline } from '../ocf/deadline';
 import { Failure } from '../ocf/failure';
-import { isPerlTrue, type Row, runXcat } from './client';
+import { ask, isPerlTrue, type Row, runXcat } from './client';
 import { keyColumnOf } from './references/schema';
 
 // The values that xCAT's tables need for a management node that fails over, and the commands that change and create tables.
@@ -197,6 +197,15 @@ export function addTrustRule({ priority, name }: TrustRule, deadline: Deadline):
 async function runChange([command = '', ...args]: readonly string[], deadline: Deadline): Promise<void> {
   const answer = await runXcat(command, args, { deadline, timeoutMs: deadline.remaining() });
   if (answer.code !== 0) throw new Failure('xcat-change', `xCAT refused a change: ${failureText(answer)}`);
+}
+
+/**
+ * Ends the transaction that a command without effect has left open in xcatd (docs/xcat.md, section 6). Any write through xcatd commits it,
+ * so this deletes a row that does not exist. @throws Failure `xcat-change`, or as ask.
+ */
+export async function endTransaction(deadline: Deadline): Promise<void> {
+  const answer = await ask('tabch', ['-d', 'key=no-such-key', 'site'], deadline);
+  if (answer.code !== 0) throw new Failure('xcat-change', failureText(answer));
 }
 
 /** xcatd may answer from its cache for this long after a table has changed (docs/xcat.md, section 6). */

@@ -16,6 +16,7 @@ import { configurationDirectory } from '../../../xcat/layout';
 import type { ServerReplacements } from '../../../xcat/references/replace-servers';
 import { attributesToReplace, siteValue } from '../../../xcat/references/rows';
 import { serverTables } from '../../../xcat/references/schema';
+import { portMistake } from '../../../xcat/working-site';
 import { type BackupIndex, hasOnlyTables } from '../format';
 import type { PairDescription } from '../running-pair';
 import { extraVipsOnlyOf, mainAddress, retiredServers } from './pair-addresses';
@@ -84,7 +85,8 @@ export async function contentProblem(
   const advice = 'give an earlier backup';
   if (master === undefined) return problem("the backup's site table has no master", advice);
   if (master !== ip) return problem(`the backup has site.master=${master}, not the virtual address ${ip}`, advice);
-  if (!site.some(({ key }) => key === 'xcatdport')) return problem("the backup's site table has no xcatdport", advice);
+  const mistake = portMistake(site);
+  if (mistake !== undefined) return problem(`in the backup, ${mistake}`, advice);
 
   const [denial] = policyDenialCause(await readRows(restored, 'policy'))?.split(repairCommandPrefix) ?? [];
   if (denial !== undefined) return problem(`the backup would lock root out: ${denial}`, advice);

@@ -2,10 +2,11 @@ import { errorToRefusal, Refusal } from '../../../changes/runner/refusal';
 import { problem } from '../../../findings/finding';
 import { remedy, rollbackCmd } from '../../../findings/remedy';
 import { withScratchDirectory } from '../../../host/files/archive';
-import { factQueries } from '../../../inspection/queries';
+import { type FactQueries, factQueries } from '../../../inspection/queries';
 import { Journal } from '../../../journal/journal';
 import { Deadline } from '../../../ocf/deadline';
 import { errorText } from '../../../ocf/failure';
+import { databaseFor, serverKinds } from '../../../resources/database/engines';
 import { tableStores } from '../../../resources/database/tables/stores';
 import type { LiveDatabase, SavedTables } from '../../../resources/database/tables/table-store';
 import { dataSetInUse } from '../../../xcat/attached-data';
@@ -13,10 +14,12 @@ import { parseConnection, readCfgloc } from '../../../xcat/cfgloc';
 import { isSetUp } from '../../../xcat/records/local-data-set';
 import { type UnfinishedRestore, unfinishedRestoreFile } from '../../../xcat/records/unfinished-restore';
 import { describePair, heldClaim, otherActiveNode, type PairDescription } from '../running-pair';
+import { startAdvice, statusCommand } from './start-advice';
 
 // The pair and the database whose tables `restore --tables` replaces.
 
 const queryMs = 60_000;
+const troubleshootingPage = '/usr/share/doc/xcatha/docs/guide/troubleshooting.md';
 
 /** The management node that runs on this node. */
 export interface TablesTarget {
@@ -36,11 +39,13 @@ export async function findTarget(): Promise<TablesTarget> {
     const site = factQueries(deadline);
     const directory = dataSetInUse()?.directory;
     const claim = directory === undefined ? undefined : await heldClaim(directory);
-    if (directory === undefined || claim === undefined) throw passiveRefusal(otherActiveNode(await site.cluster()));
+    if (directory === undefined || claim === undefined)
+      throw await passiveRefusal(otherActiveNode(await site.cluster()));
     if (Journal.read()?.unfinished) {
       const advice = remedy`run it again to complete it, or undo it with ${rollbackCmd}`;
       throw new Refusal([problem('a run of xcatha-setup on this node was interrupted', advice)]);
     }
+    await requireDatabaseServer(site);
     const { pair } = await describePair(directory, site);
     const connection = parseConnection((await readCfgloc(deadline, directory)) ?? '');
     const unfinished = await unfinishedRestoreFile(directory).read(deadline);
@@ -50,10 +55,18 @@ export async function findTarget(): Promise<TablesTarget> {
   }
 }
 
-function passiveRefusal(activeNode: string | undefined): Refusal {
+async function passiveRefusal(activeNode: string | undefined): Promise<Refusal> {
   if (activeNode !== undefined) return new Refusal([`the management node runs on ${activeNode}: run this there`]);
-  const advice = remedy`see why with ${{ command: 'xcatha-setup status' }}; if its data is damaged, restore without --tables`;
-  return new Refusal([problem('--tables needs the management node, which does not run on this node', advice)]);
+  return new Refusal([
+    problem('--tables needs the management node, which does not run on this node', await startAdvice()),
+  ]);
+}
+
+/** @throws Refusal if the tables are in a server that does not run. */
+async function requireDatabaseServer(site: FactQueries): Promise<void> {
+  const engine = (await site.registered())?.database;
+  if (engine === undefined || engine === 'sqlite' || databaseFor(engine).runningUnits().length > 0) return;
+  throw new Refusal([problem(`--tables needs ${serverKinds[engine].name}, which does not run`, await startAdvice())]);
 }
 
 /** Calls `look` with a dump of the present tables, which is deleted afterwards. */
@@ -65,7 +78,7 @@ export function withPresentTables<T>(
   const store = tableStores[pair.database];
   return withScratchDirectory(async (dump) => {
     await store.save(database, dump, stop).catch((error: unknown) => {
-      const advice = 'if the database is damaged, restore without --tables';
+      const advice = remedy`see why with ${statusCommand}; if the database is damaged, see ${troubleshootingPage}`;
       throw new Refusal([problem(`the present tables cannot be read: ${errorText(error)}`, advice)]);
     });
     return look(await store.open(dump, database, dump, stop));

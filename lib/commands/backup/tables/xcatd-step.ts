@@ -1,22 +1,140 @@
-import { type PlainStep, StepPlan } from '../../../changes/runner/step';
-import { sleep } from '../../../ocf/deadline';
-import { tableCacheMs } from '../../../xcat/tables';
+import { type PlainStep, type StepIo, StepPlan } from '../../../changes/runner/step';
+import { services } from '../../../cluster/configuration/resources';
+import { listText, problem, toError, warning } from '../../../findings/finding';
+import { remedy } from '../../../findings/remedy';
+import { listeningPorts } from '../../../host/network/ports';
+import { unitProcesses } from '../../../host/programs/unit-processes';
+import { restartUnit } from '../../../host/programs/units';
+import { Deadline, sleep, waitUntil } from '../../../ocf/deadline';
+import { errorText, Failure } from '../../../ocf/failure';
+import { noLog } from '../../../ocf/log';
+import { isUnmanaged } from '../../../pacemaker/fencing/node-state';
+import { saveSite } from '../../../resources/saved-state/saved-site';
+import { savedStateIn } from '../../../resources/saved-state/saved-state';
+import { catalogue } from '../../../resources/services/catalogue';
+import { cacheSiteTable, startedState } from '../../../resources/services/started-services';
+import { updateTftp } from '../../../resources/services/tftp';
+import { isXcatdStarting, xcatdProblem, xcatdProcesses } from '../../../resources/services/xcatd/service';
+import type { SiteTable } from '../../../xcat/client';
+import { xcatdUnit } from '../../../xcat/layout';
+import { endTransaction, tableCacheMs } from '../../../xcat/tables';
+import { readWorkingSite } from '../../../xcat/working-site';
+import type { TablesPlan } from './plan';
 import type { TableReplacement } from './replacement';
+import { startAdvice, statusCommand } from './start-advice';
+
+// The last step of `restore --tables`: the running services learn of the new tables.
+
+/** Enough for a busy xcatd to answer, or to restart, ms. */
+const xcatdMs = 300_000;
+/** A restart would only interrupt the commands of an xcatd that is slow, or waits for the storage. */
+const waits = ['xcatd-busy', 'storage-waits', 'storage-delayed', 'storage-hung', 'timeout'];
 
 export const xcatdStep: PlainStep<TableReplacement> = {
   id: 'xcatd-cache',
-  title: () => 'xcatd answers from the new tables',
+  title: () => (isXcatdExpected() ? 'xcatd answers from the new tables' : 'the tables are ready for a start of xcatd'),
 
   async check({ plan }) {
     if (plan.difference.tables.length === 0 && !plan.unfinished) return StepPlan.unneeded('no table changes');
-    return StepPlan.todo(
+    const forXcatd = [
+      ...(keepsOldRows(plan) ? ['end its open transaction, in which it would still see the former rows'] : []),
       `wait ${tableCacheMs / 1000} s for its cache to expire`,
+      'send it a request, and restart it only if it is down, incomplete or refuses',
+    ];
+    return StepPlan.todo(
+      ...(isXcatdExpected() ? forXcatd : []),
+      ...(changesSite(plan) ? ['restart TFTP if its options change'] : []),
       'print the makehosts, makedns and makedhcp that follow, without running them',
     );
   },
 
-  async run({ context }) {
-    await sleep(tableCacheMs);
+  async run({ context, ...io }) {
+    if (isXcatdExpected()) {
+      const site = await getXcatdWorking(context, io);
+      if (changesSite(context.plan)) await adoptSite(site, context.plan, io);
+    } else {
+      io.warn(warning(`xcatd does not run, because ${services.name} is not started`, await startAdvice()));
+    }
     await context.finish();
   },
 };
+
+/** Whether the cluster has started the resource that runs xcatd, or xcatd runs without it. */
+function isXcatdExpected(): boolean {
+  const isStarted = startedState.all().some((state) => state.services.some(({ name }) => name === 'xcatd'));
+  return isStarted || xcatdProcesses().length > 0;
+}
+
+/** In MariaDB, a transaction sees the rows as they were when it began. */
+function keepsOldRows({ pair }: TablesPlan): boolean {
+  return pair.database === 'mariadb';
+}
+
+/** An interrupted run may have replaced the table already. */
+function changesSite({ difference, unfinished }: TablesPlan): boolean {
+  return unfinished !== undefined || difference.tables.some(({ name }) => name === 'site');
+}
+
+/** Returns the site settings with which xcatd has answered. @throws Error if it does not answer. */
+async function getXcatdWorking({ plan }: TableReplacement, { say }: StepIo): Promise<SiteTable> {
+  try {
+    return await refreshXcatd(plan).catch(async (error: unknown) => {
+      if (!(error instanceof Failure) || waits.includes(error.id)) throw error;
+      if ((await isUnmanaged(services.name, Deadline.in(xcatdMs))) !== false) throw error;
+      say(`restarting xcatd: ${errorText(error)}`);
+      await restartUnit(xcatdUnit, Deadline.in(xcatdMs));
+      return askXcatd();
+    });
+  } catch (error) {
+    const advice = remedy`see why with ${statusCommand}; if ${services.name} is unmanaged, restart xcatd yourself: ${{ command: 'systemctl restart xcatd' }}; then run this restore again to complete it`;
+    throw toError(
+      problem(`the tables are restored, but xcatd does not work with them yet: ${errorText(error)}`, advice),
+    );
+  }
+}
+
+async function refreshXcatd(plan: TablesPlan): Promise<SiteTable> {
+  if (keepsOldRows(plan)) await endTransaction(Deadline.in(xcatdMs));
+  await sleep(tableCacheMs);
+  return askXcatd();
+}
+
+/** Returns the site settings if xcatd gives them, has all its processes, and listens where they say. @throws Failure. */
+async function askXcatd(): Promise<SiteTable> {
+  const deadline = Deadline.in(xcatdMs);
+  // The monitor may have seen the repair first.
+  await waitUntil(() => !isXcatdStarting(Number.POSITIVE_INFINITY), deadline, 200);
+  const site = await readWorkingSite(deadline);
+  const loss = xcatdProblem(site, false);
+  if (loss) throw loss;
+  const unused = [site.xcatdPort, site.installPort].find(
+    (port) => !listeningPorts().heldBy(xcatdProcesses(), 'tcp', port),
+  );
+  if (unused !== undefined) throw new Failure('xcatd-child', `xcatd does not listen on tcp port ${unused}`);
+  return site;
+}
+
+/** Does for the other services what a start of xcatd by the cluster does. */
+async function adoptSite(told: SiteTable, { pair, database }: TablesPlan, { warn }: StepIo): Promise<void> {
+  const deadline = Deadline.in(xcatdMs);
+  const { site } = await cacheSiteTable(told, { node: pair.node, deadline, log: noLog });
+  await saveSite(site, savedStateIn(database.directory, deadline));
+  await updateTftp(site, deadline).catch((error: unknown) => warn(errorText(error)));
+  for (const resource of startedState.resources()) {
+    const names = servicesLeftDown(resource, site);
+    if (names.length === 0) continue;
+    const evidence = `the former site table has kept ${listText(names)} from starting`;
+    warn(warning(evidence, remedy`restart the resource: ${{ restart: resource }}`));
+  }
+}
+
+/** The services that a start has left to other hosts, and a TFTP server that has rejected its options. */
+function servicesLeftDown(resource: string, site: SiteTable): string[] {
+  const { services: started = [], idle = [], site: atStart = site } = startedState.recall(resource) ?? {};
+  const wereExternal = idle.filter((name) => {
+    const { externalReason } = catalogue[name];
+    return externalReason?.(atStart) && !externalReason(site);
+  });
+  const isTftpDown = started.some(({ name, units }) => name === 'tftp' && units.flatMap(unitProcesses).length === 0);
+  return [...wereExternal, ...(isTftpDown ? ['tftp'] : [])];
+}

@@ -28,7 +28,10 @@ export const withReplacedHost = { records: [host('mn1', '10.0.0.1'), host('mn3',
 
 /** Each table's columns, of which the first is its key, and its rows. */
 const schema = {
-  site: ['key, value', "('master', '10.0.0.100'), ('xcatdport', '3001'), ('dhcpinterfaces', 'mn1,mn2|eth0')"],
+  site: [
+    'key, value',
+    "('master', '10.0.0.100'), ('xcatdport', '3001'), ('xcatiport', '3002'), ('dhcpinterfaces', 'mn1,mn2|eth0')",
+  ],
   policy: [
     'priority, name, rule',
     "('1', 'root', 'allow'), ('1.2', 'xcatmn', 'trusted'), ('1.3', 'mn1', 'trusted'), ('1.4', 'mn2', 'trusted')",
