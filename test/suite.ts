@@ -100,6 +100,7 @@ export const extended: readonly string[] = [
   'cluster/outages',
   'cluster/shared-storage',
   'cluster/standby',
+  ...['sqlite', 'postgresql', 'mariadb'].map((name) => `cluster/table-mistakes-${name}`),
   'cluster/week',
   'cluster/without-pacemaker',
   // The lab and the stand-in for xCAT themselves, except for the comparison with recordings of the real xCAT.

@@ -1,0 +1,3 @@
+import { tableMistakeTests } from './table-mistakes/run';
+
+tableMistakeTests('mariadb');

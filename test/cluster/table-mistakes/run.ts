@@ -1,0 +1,109 @@
+import { type Test, test } from 'tap';
+import type { LabNode } from '../../lab';
+import { waitUntil } from '../../lab/processes';
+import { countedFailures, runMonitors } from '../ordinary-day/monitors';
+import { freshSite, limit } from '../support/backup-steps';
+import type { EngineName } from '../support/databases';
+import type { Site } from '../support/site';
+import { statusOn } from '../support/status-text';
+import { backUp, printedCommands } from '../support/table-steps';
+import { type Mistake, mistakes, selectMistakes } from './rows';
+
+const waitMs = 180_000;
+
+function shell(node: LabNode, line: string) {
+  return node.exec(['bash', '-c', `. /etc/profile.d/xcat.sh; exec 2>&1; ${line}`], limit);
+}
+
+/** Each start of a unit gives it a new id. */
+function runsOf(node: LabNode, ...units: string[]): Promise<string> {
+  return node.run(['systemctl', 'show', '--property=InvocationID', ...units]);
+}
+
+function serversOf({ names, engine }: Site): string[] {
+  return [names.named, names.dhcpd, ...(engine.server ? [engine.server.unit] : [])];
+}
+
+async function tftpArguments(node: LabNode): Promise<string> {
+  return (await node.exec(['pgrep', '--list-full', '--ignore-case', 'in.tftpd'])).stdout;
+}
+
+/** Makes the backup that the rows restore, and returns its path. */
+export async function prepareMistakes(site: Site): Promise<string> {
+  const active = await site.waitActive();
+  for (const program of ['makehosts', 'makedns']) await site.xcat(active, program, 'cn1');
+  await site.xcat(active, 'chtab', 'node=retired-service-node', 'servicenode.disable=1');
+  return backUp(active, '/shared/table-backups');
+}
+
+/** Returns the node that is active afterwards. */
+async function makeMistake(t: Test, site: Site, { command, moves, failsOver }: Mistake): Promise<LabNode> {
+  const first = await site.waitActive();
+  const made = await shell(first, command);
+  t.equal(made.code, 0, `${command} ${made.stdout}`);
+  await runMonitors(site, first);
+  await shell(first, 'systemctl restart xcatd');
+  if (moves) return site.move(site.other(first).name);
+  if (!failsOver) return first;
+
+  const failedStarts = async () =>
+    (await first.run(['crm_mon', '-1rf'])).match(/xcat-services: .*fail-count=(1000000|INFINITY)/g)?.length;
+  await waitUntil(async () => (await failedStarts()) === 2, 2 * waitMs, 'xcatd has failed on both nodes');
+  await first.run(['crm_resource', '--wait'], limit);
+  return site.lab.node(await site.lab.cluster.waitActive('xcat-db'));
+}
+
+/** Restores with the command that `status` has printed, if any, and then runs what the restore prints about the cluster. */
+async function restore(t: Test, active: LabNode, backup: string, status: string): Promise<void> {
+  const [command = `xcatha-setup restore ${backup} --tables`] = printedCommands(status, /^xcatha-setup restore/);
+  const { code, stdout } = await shell(active, command);
+  t.equal(code, 0, `${command.trim()} succeeds`, { stdout });
+  for (const printed of printedCommands(stdout, /^crm /))
+    t.equal((await shell(active, printed)).code, 0, printed.trim());
+}
+
+/** Makes one mistake of the table, and takes it back. */
+export async function tryMistake(t: Test, site: Site, backup: string, name: string): Promise<void> {
+  const mistake = mistakes[name];
+  const { report, moves, failsOver, looksIntended } = mistake;
+  const first = await site.waitActive();
+  await first.run(['crm_resource', '--cleanup']);
+  await first.run(['crm_resource', '--wait'], limit);
+  const servers = await runsOf(first, ...serversOf(site));
+
+  let active = await makeMistake(t, site, mistake);
+  if (!failsOver) await runMonitors(site, active);
+  const status = (await statusOn(active)).stdout;
+  if (report) t.match(status, report, 'status names the mistake');
+  else if (!looksIntended) t.equal((await shell(active, 'nodels')).code, 0, 'xCAT works');
+  if (/\[site-(invalid|changed)\]/.test(status)) t.match(status, /--only-tables site$/m, 'and the restore');
+  t.notMatch(status, /makedns -n|makedhcp -n|anew|without --tables/, 'and advises nothing that discards data');
+  t.equal(await site.client.resolve(`cn1.${site.lab.domain}`, 5000), '10.88.0.11', 'DNS answers');
+
+  const xcatd = await runsOf(active, 'xcatd');
+  const needsNoRestart =
+    (await shell(active, 'lsxcatd -d')).code === 0 ? !/site-invalid/.test(status) : name === 'policy-empty';
+  await restore(t, active, backup, status);
+  active = await site.waitActive();
+  t.match((await shell(active, 'lsdef cn1 -i ip')).stdout, 'ip=10.88.0.11', 'xCAT works after the restore');
+  await runMonitors(site, active);
+  t.match(await tftpArguments(active), / -s \/tftpboot\b/, 'TFTP serves its directory');
+  t.notMatch((await statusOn(active)).stdout, /degraded|has a fault/, 'nothing is degraded any longer');
+  if (failsOver) return;
+
+  t.strictSame(await countedFailures(active), [], 'the cluster has counted no failure');
+  if (moves) return;
+  t.equal(await runsOf(active, ...serversOf(site)), servers, 'the database, DNS and DHCP were never stopped');
+  if (needsNoRestart) t.equal(await runsOf(active, 'xcatd'), xcatd, 'an xcatd that needs no restart gets none');
+}
+
+/** Runs the whole table on a new pair, or the rows in ROWS. */
+export function tableMistakeTests(engine: EngineName): void {
+  test(`mistakes in the tables on ${engine}`, async (t) => {
+    const site = await freshSite(t, `mistakes-${engine}`, engine === 'sqlite' ? {} : { engine, movedBy: 'setup' });
+    for (const { name } of site.lab.nodes) await site.setUp(name);
+    const backup = await prepareMistakes(site);
+    for (const name of selectMistakes(process.env.ROWS, Boolean(process.env.LAB_XCAT)))
+      await t.test(name, (row) => tryMistake(row, site, backup, name));
+  });
+}
