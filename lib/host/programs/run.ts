@@ -1,5 +1,5 @@
 import type { ChildProcess } from 'node:child_process';
-import { closeSync, existsSync, openSync } from 'node:fs';
+import { closeSync, existsSync, openSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Readable } from 'node:stream';
 import type { execa as Execa } from 'execa';
@@ -44,6 +44,8 @@ export interface RunOptions {
   /** A file for its standard input, and a new one for its standard output. This process opens them: the command may run as another user. */
   readonly inputFile?: string;
   readonly outputFile?: string;
+  /** What `outputFile` has before the command's output. */
+  readonly outputHeading?: string;
   /** Called with each chunk of standard output, for progress. The result then holds only the end of the output. */
   readonly onOutput?: (piece: string) => void;
   /** Aborting it sends SIGTERM to the command. */
@@ -133,6 +135,7 @@ function spawnProgram(execa: typeof Execa, program: string, args: readonly strin
   try {
     if (options.inputFile !== undefined) inputFile = openSync(options.inputFile, 'r');
     if (options.outputFile !== undefined) outputFile = openSync(options.outputFile, 'wx', 0o600);
+    if (outputFile !== undefined && options.outputHeading) writeFileSync(outputFile, options.outputHeading);
     return execa(program, args, {
       reject: false,
       // The output of a copy of millions of files would exceed the maximum string length.

@@ -43,6 +43,13 @@ const accountsName = 'accounts.sql';
 const dumpMs = 24 * 3600_000;
 const queryMs = 60_000;
 
+const dumpWarning = `-- WARNING: do not load this file into a server that is in use, not even into a scratch database.
+-- It selects its databases by their own names, whichever one the client was given, and overwrites them:
+-- that of xCAT, and any other that it contains, such as that of Slurm.
+-- To take back nodes or tables, use xcatha-setup restore --tables with --only-nodes or --only-tables.
+
+`;
+
 function requireSuccess(what: string, result: CommandResult): void {
   if (result.code !== 0) throw new Error(`${what}: ${failureCause({ ...result, stdout: '' })}`);
 }
@@ -59,7 +66,7 @@ export async function runPostgresqlDump(
   const tool = version === undefined ? program : pgdgProgram(version, program);
   const port = String((await xcatConnection(deadline)).port);
   const words = [tool, '--no-password', '--port', port, ...args];
-  const options = { outputFile: join(directory, dumpName), timeoutMs: dumpMs, stop };
+  const options = { outputFile: join(directory, dumpName), outputHeading: dumpWarning, timeoutMs: dumpMs, stop };
   requireSuccess(`${program} failed`, await runAsPostgres(words, options));
 }
 
@@ -110,7 +117,7 @@ export async function runMariadbDump(
 ): Promise<void> {
   const usual = ['--protocol=socket', optionalTls, '--single-transaction', '--hex-blob', '--no-tablespaces'];
   const args = [...usual, ...flags, '--databases', '--', ...databases];
-  const options = { outputFile: join(directory, dumpName), timeoutMs: dumpMs, stop };
+  const options = { outputFile: join(directory, dumpName), outputHeading: dumpWarning, timeoutMs: dumpMs, stop };
   const program = mariadbProgram('dump');
   requireSuccess(`${program} failed`, await run(program, args, options));
 }
