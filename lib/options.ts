@@ -338,6 +338,17 @@ export const optionTable = {
     flags: '--tables',
     restore: "on the active node of a running pair: replace only xCAT's tables, after saving the present ones",
   },
+  onlyNodes: {
+    flags: '--only-nodes <list>',
+    restore:
+      "with --tables: take back only the rows of these nodes; names, ranges such as cn[01-20], and the backup's groups, separated by commas",
+    repeats: true,
+  },
+  onlyTables: {
+    flags: '--only-tables <list>',
+    restore: 'with --tables: take back only these tables, separated by commas',
+    repeats: true,
+  },
   ownerIsOff: {
     flags: '--owner-is-off <node>',
     failover: 'without Pacemaker: confirm that the given node, which owns the shared data, is powered off',

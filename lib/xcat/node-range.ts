@@ -14,6 +14,20 @@ export function nodeRange(names: readonly string[]): string {
   return exemptFromMasking(ranges.join(','));
 }
 
+/** No site has that many nodes, so a longer range is a typing error. */
+const mostNamesInRange = 1_000_000;
+
+/** The names in one item of what nodeRange returns, such as cn[001-130]. Any other text is one name. */
+export function expandRange(item: string): string[] {
+  const [, prefix, first = '', last, suffix] = /^(.*)\[(\d{1,9})-(\d{1,9})\](\D*)$/.exec(item) ?? [];
+  const length = Number(last) - Number(first) + 1;
+  if (!(length > 0 && length <= mostNamesInRange)) return [item];
+  return Array.from(
+    { length },
+    (_, at) => `${prefix}${String(Number(first) + at).padStart(first.length, '0')}${suffix}`,
+  );
+}
+
 /** A terminal may cut a pasted line at 4,095 characters, and a guarded command has its range three times. */
 const longestRange = 1250;
 

@@ -229,20 +229,25 @@ export interface TableSchema {
   readonly columns: readonly string[];
   /** The columns that together identify a row. */
   readonly keys: readonly string[];
+  /** The one among them that has the name of a node or group, if the table is keyed by node. */
+  readonly nodeKey?: string | undefined;
 }
 
 const printSchemas = String.raw`
   require xCAT::Schema;
   while (my ($table, $spec) = each %xCAT::Schema::tabspec) {
-    printf "\ntable %s %s %s\n", $table, map { join ',', @{$spec->{$_} // []} } 'cols', 'keys';
+    printf "\ntable %s %s %s %s\n", $table, $spec->{nodecol} // 'node', map { join ',', @{$spec->{$_} // []} } 'cols', 'keys';
   }`;
 
 /** Returns the tables of the installed xCAT, with those that the site has added. It needs no xcatd. @throws Failure `xcat-dump`. */
 export async function tableSchemas(deadline: Deadline): Promise<Map<string, TableSchema>> {
   const answer = await runXcat('perl', ['-I', '/opt/xcat/lib/perl', '-e', printSchemas], { deadline });
   const schemas = new Map<string, TableSchema>();
-  for (const [, table = '', columns = '', keys] of answer.stdout.matchAll(/^table (\w+) (\S+) (\S*)$/gm))
-    schemas.set(table, { columns: columns.split(','), keys: keys ? keys.split(',') : [] });
+  for (const match of answer.stdout.matchAll(/^table (\w+) (\S+) (\S+) (\S*)$/gm)) {
+    const [, table = '', nodeColumn, columns = '', keyList] = match;
+    const keys = keyList ? keyList.split(',') : [];
+    schemas.set(table, { columns: columns.split(','), keys, nodeKey: keys.find((key) => key === nodeColumn) });
+  }
   if (answer.code === 0 && schemas.size > 0) return schemas;
   throw new Failure('xcat-dump', `cannot read xCAT's schema: ${failureCause(answer)}`);
 }

@@ -12,6 +12,7 @@ import type { NeededFile } from '../../xcat/files/missing';
 import type { DatabaseEngine } from '../../xcat/layout';
 import type { NodeRecord } from '../../xcat/records/node-record';
 import { groupBy } from '../../xcat/references/change';
+import type { Selection } from './tables/selection';
 
 // What a backup looks like on disk. docs/guide/backup.md describes it for administrators.
 
@@ -70,6 +71,8 @@ export interface BackupIndex {
   readonly trees: Readonly<Partial<Record<TreeArchive, readonly string[]>>>;
   /** Undefined in a backup of an earlier release, whose boot.tar has only the postscripts and boot files. */
   readonly siteFiles?: SiteFiles | undefined;
+  /** In the copy that undoes a restore with --only-nodes: the rows that it has replaced. */
+  readonly selection?: Selection | undefined;
   /** All other files of the backup. */
   readonly files: readonly string[];
 }

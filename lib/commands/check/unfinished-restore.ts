@@ -7,7 +7,11 @@ import { settingsOrSkip } from '../../inspection/preconditions';
 import type { FactQueries, Facts } from '../../inspection/queries';
 import type { Deadline } from '../../ocf/deadline';
 import type { DatabaseEngine } from '../../xcat/layout';
-import { type UnfinishedRestore, unfinishedRestoreFile } from '../../xcat/records/unfinished-restore';
+import {
+  type RestoreFilters,
+  type UnfinishedRestore,
+  unfinishedRestoreFile,
+} from '../../xcat/records/unfinished-restore';
 
 interface RestoreFacts extends Pick<Facts, 'settings'> {
   readonly unfinishedRestore: Fact<UnfinishedRestore | undefined>;
@@ -33,16 +37,21 @@ export const unfinishedRestoreCheck: Check<RestoreFacts> = check(
   },
 );
 
-export function restoreTablesCommand(backup: string): Command {
-  return { command: `xcatha-setup restore ${shellWord(backup)} --tables` };
+export function restoreTablesCommand(backup: string, { nodes, tables }: RestoreFilters = {}): Command {
+  const onlyNodes = nodes === undefined ? '' : ` --only-nodes ${shellWord(nodes)}`;
+  const onlyTables = tables === undefined ? '' : ` --only-tables ${shellWord(tables)}`;
+  return { command: `xcatha-setup restore ${shellWord(backup)} --tables${onlyNodes}${onlyTables}` };
 }
 
 /** A server replaces all tables in one transaction. SQLite needs one for each table. */
-export function unfinishedRestoreFinding({ backup, node, copy }: UnfinishedRestore, database: DatabaseEngine): Finding {
+export function unfinishedRestoreFinding(
+  { backup, node, copy, only }: UnfinishedRestore,
+  database: DatabaseEngine,
+): Finding {
   const evidence = `the restore of the tables from ${backup} has not finished`;
   const advice = [
-    remedy`unless it is still running, complete it on the active node, which needs the backup that ${node} has used: ${restoreTablesCommand(backup)}`,
-    copy === undefined ? '' : remedy`or go back to the tables from before it: ${restoreTablesCommand(copy)}`,
+    remedy`unless it is still running, complete it on the active node, which needs the backup that ${node} has used: ${restoreTablesCommand(backup, only)}`,
+    copy === undefined ? '' : remedy`or go back to the tables from before it: ${restoreTablesCommand(copy, only)}`,
   ];
   if (database === 'sqlite') return problem(`${evidence}, so only some may have been replaced`, advice);
   return warning(`${evidence}, and has replaced either all or none`, advice);

@@ -11,13 +11,14 @@ import type { Options } from '../../options';
 import { chooseSource } from '../backup/restore/choice';
 import { planTables, type TablesPlan } from '../backup/tables/plan';
 import { TableReplacement } from '../backup/tables/replacement';
+import { isPartial } from '../backup/tables/selection';
 import { closingAdvice, tablesSteps } from '../backup/tables/steps';
 import { findTarget } from '../backup/tables/target';
 import type { ChangeRunner } from './change-runner';
 import { confirmationPrompt, describePlan, planLines } from './plan';
 import { removalJson } from './remove';
 
-const acceptedOptions = ['tables', 'dryRun', 'yes', 'json', 'config'];
+const acceptedOptions = ['tables', 'onlyNodes', 'onlyTables', 'dryRun', 'yes', 'json', 'config'];
 
 /** The set-up's options mean nothing with --tables. Those in the configuration file are ignored. @throws Refusal. */
 export function refuseSetupOptions(command: Command): void {
@@ -32,14 +33,15 @@ export function refuseSetupOptions(command: Command): void {
 export async function restoreTables(
   driver: ChangeRunner,
   given: string,
-  flags: Pick<Options, 'json' | 'dryRun'>,
+  flags: Pick<Options, 'json' | 'dryRun' | 'onlyNodes' | 'onlyTables'>,
   stop: AbortSignal,
 ): Promise<void> {
+  const only = { nodes: flags.onlyNodes?.join(','), tables: flags.onlyTables?.join(',') };
   const target = await findTarget();
   const source = await chooseSource(given, stop, driver.session.say);
   await withScratchDirectory(async (scratch) => {
     const plan = await trackWait('the comparison of the tables', () =>
-      planTables(target, given, source, scratch, stop, Boolean(flags.dryRun)),
+      planTables(target, given, source, scratch, stop, Boolean(flags.dryRun), only),
     );
     await carryOut(driver, plan, flags);
   });
@@ -67,9 +69,10 @@ async function carryOut(driver: ChangeRunner, plan: TablesPlan, { json }: Pick<O
   if (isNeeded) driver.conclude(`${remedyLines(closingAdvice(replacement), {}).join('\n')}\n`);
 }
 
-function nothingToDo({ restored: { corrections } }: TablesPlan): string {
+function nothingToDo({ restored: { corrections }, selection }: TablesPlan): string {
+  const what = isPartial(selection.only) ? 'the selected rows' : 'the tables';
   const lines = [
-    'nothing to do: xCAT has the tables of this backup; if the mistake is older than it, name an earlier backup',
+    `nothing to do: xCAT has ${what} of this backup; if the mistake is older than it, name an earlier backup`,
     ...(corrections.length > 0 ? ['the backup was compared with these corrections:'] : []),
     ...corrections.map((text) => `  ${text}`),
   ];

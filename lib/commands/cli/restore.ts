@@ -16,6 +16,7 @@ Examples:
   After a mistake in xCAT's tables, on the active node; all services keep running:
     xcatha-setup restore /var/backups/xcat --tables --dry-run
     xcatha-setup restore /var/backups/xcat --tables
+    xcatha-setup restore /var/backups/xcat --tables --only-nodes 'cn[01-20],gpu'
   After damage to the shared data, or its loss; the dry run says what has to be done first:
     xcatha-setup restore /var/backups/xcat --dry-run
     xcatha-setup restore /var/backups/xcat
@@ -50,6 +51,7 @@ export function addRestoreCommand(program: Command): void {
 }
 
 async function restore(driver: ChangeRunner, directory: string, given: OptionTexts, stop: AbortSignal): Promise<void> {
+  if (given.onlyNodes || given.onlyTables) throw new Refusal(['--only-nodes and --only-tables need --tables']);
   const { say } = driver.session;
   const source = await chooseSource(directory, stop, say);
   if (source.backup && hasOnlyTables(source.backup))

@@ -1,6 +1,12 @@
 import { anyList, anyText, ifValid } from '../../host/files/json';
 import { type JsonRecord, jsonRecord } from './json-record';
 
+/** The values of --only-nodes and --only-tables. */
+export interface RestoreFilters {
+  readonly nodes?: string | undefined;
+  readonly tables?: string | undefined;
+}
+
 /** A `restore --tables` that may have changed tables, and has not ended. It is on the shared directory, so that it outlasts a failover. */
 export interface UnfinishedRestore {
   /** The path of the backup on `node`, and when it was made. */
@@ -11,6 +17,9 @@ export interface UnfinishedRestore {
   readonly copy?: string | undefined;
   /** The nodes whose names and addresses the administrator has to update afterwards. */
   readonly outdatedNodes: readonly string[];
+  /** The settings that it changes, as `TABLE` or `TABLE.KEY`. Earlier releases recorded neither these nor the filters. */
+  readonly settings?: readonly string[] | undefined;
+  readonly only?: RestoreFilters | undefined;
 }
 
 export function unfinishedRestoreFile(directory: string): JsonRecord<UnfinishedRestore> {

@@ -19,7 +19,7 @@ import { type CorrectedTables, readRows, tableIn, toRow, withRows } from './rows
 /** The site attributes that name the hosts' interfaces. */
 const interfaceKeys = ['dhcpinterfaces', 'dnsinterfaces'];
 
-/** Adapts the tables of a backup, which was made of the pair `then`, to the pair as it is `now`. Throws if a table cannot be read. */
+/** Adapts the named tables of a backup, which was made of the pair `then`, to the pair as it is `now`. Throws if one cannot be read. */
 export async function correctTables(
   names: readonly string[],
   saved: SavedTables,
@@ -43,9 +43,11 @@ export async function correctTables(
   }
 
   const retired = extraVipsOnlyOf(then, now).flatMap((text) => [...retiredServers(text, now, domain)]);
-  await replaceInterfaceHosts(restored, new Map([...exchange, ...retired]));
-  if (!hasSameHosts) await keepInterfaces(restored, present);
-  await keepTrustRules(restored, present, now);
+  if (names.includes('site')) {
+    await replaceInterfaceHosts(restored, new Map([...exchange, ...retired]));
+    if (!hasSameHosts) await keepInterfaces(restored, present);
+  }
+  if (names.includes('policy')) await keepTrustRules(restored, present, now);
   await readdressOwnNodes(restored, names, present, then, now);
   await withholdTakenAddresses(restored, present, then, now);
   return restored;

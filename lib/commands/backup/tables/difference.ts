@@ -1,22 +1,24 @@
 import { createHash } from 'node:crypto';
 import type { SavedTable, SavedTables, Value } from '../../../resources/database/tables/table-store';
-import { isRowEnabled } from '../../../xcat/client';
-import { tableIn, toRow, withColumns } from './rows';
+import { groupsByNode, readable, restoredTable, tableIn } from './rows';
+import { objectColumn, type Schemas } from './selection';
 
 export interface TableDifference {
   readonly name: string;
   readonly presentRows: number;
-  readonly restoredRows: number;
-  /** How many of the restored rows the present table does not have in that form. */
-  readonly changedRows: number;
+  /** The key of each row that differs. A slash joins the columns of a key. */
+  readonly keys: Readonly<Record<'added' | 'changed' | 'removed', readonly string[]>>;
 }
 
-/** What a restore changes. */
+/** What a restore changes. Its names are readable text. */
 export interface Difference {
   /** Only those that differ. */
   readonly tables: readonly TableDifference[];
   readonly returningNodes: readonly string[];
   readonly disappearingNodes: readonly string[];
+  /** The nodes that stay, and whose own rows change other than in their status. */
+  readonly changingNodes: readonly string[];
+  readonly changingGroups: readonly string[];
   /** The restored nodes whose entries in /etc/hosts, DNS and DHCP may no longer be right. */
   readonly outdatedNodes: readonly string[];
 }
@@ -24,79 +26,112 @@ export interface Difference {
 /** The tables from which makehosts, makedns and makedhcp take a node's entries. */
 const addressTables = ['hosts', 'mac', 'nics', 'noderes'];
 
-/** The rows of `restored`, in the columns that the table has now. */
-export function restoredTable(name: string, present: SavedTables, restored: SavedTables): SavedTable {
-  const table = tableIn(restored, name);
-  return withColumns(table, present.byName.get(name)?.columns ?? table.columns);
-}
+/** The columns of nodelist that xCAT writes by itself as a node boots or is updated. */
+const statusColumn = /^(app|update)?status(time)?$/;
 
 /** Compares the tables with the given names, one after the other. Throws if one cannot be read, or if `stop` is aborted. */
 export async function compareTables(
   names: readonly string[],
+  schemas: Schemas,
   present: SavedTables,
   restored: SavedTables,
   stop: AbortSignal,
 ): Promise<Difference> {
   const tables: TableDifference[] = [];
+  const changing = new Set<string>();
   const readdressed = new Set<string>();
   for (const name of names) {
     stop.throwIfAborted();
     const note = (object: string): void => {
-      if (object !== '' && addressTables.includes(name)) readdressed.add(object);
+      if (object === '') return;
+      changing.add(object);
+      if (addressTables.includes(name)) readdressed.add(object);
     };
-    const difference = await compareTable(name, tableIn(present, name), restoredTable(name, present, restored), note);
-    if (difference.changedRows > 0 || difference.presentRows !== difference.restoredRows) tables.push(difference);
+    const difference = await compareTable(
+      name,
+      schemas,
+      tableIn(present, name),
+      restoredTable(name, present, restored),
+      note,
+    );
+    if (Object.values(difference.keys).some(({ length }) => length > 0)) tables.push(difference);
   }
 
   const before = await groupsByNode(present);
   const after = await groupsByNode(restored);
-  const hasOtherAddress = (object: string): boolean => readdressed.has(object);
   const outdated = [...after].filter(
-    ([node, groups]) => before.get(node) !== groups || [node, ...groups.split(',')].some(hasOtherAddress),
+    ([node, groups]) =>
+      before.get(node)?.join() !== groups.join() || [node, ...groups].some((one) => readdressed.has(one)),
   );
+  const groups = new Set([...before.values(), ...after.values()].flat());
   return {
     tables,
-    returningNodes: [...after.keys()].filter((node) => !before.has(node)),
-    disappearingNodes: [...before.keys()].filter((node) => !after.has(node)),
-    outdatedNodes: outdated.map(([node]) => node),
+    returningNodes: [...after.keys()].filter((node) => !before.has(node)).map(readable),
+    disappearingNodes: [...before.keys()].filter((node) => !after.has(node)).map(readable),
+    changingNodes: [...changing].filter((node) => before.has(node) && after.has(node)).map(readable),
+    changingGroups: [...changing].filter((group) => groups.has(group)).map(readable),
+    outdatedNodes: outdated.map(([node]) => readable(node)),
   };
 }
 
-/** The order of the rows does not count. Only their digests are kept in memory. `note` gets the node or group of each differing row. */
+/** What is kept in memory of a row. */
+interface RowSummary {
+  readonly key: readonly Value[];
+  /** Its node or group, or an empty text. */
+  readonly object: string;
+  readonly digest: string;
+  /** The same without a node's status. */
+  readonly definition: string;
+}
+
+/** Matches the rows by their keys. `note` gets the node or group of each row that differs other than in a status. */
 async function compareTable(
   name: string,
+  schemas: Schemas,
   present: SavedTable,
   restored: SavedTable,
   note: (object: string) => void,
 ): Promise<TableDifference> {
-  const objectOf = (values: readonly Value[]): string => values[restored.columns.indexOf('node')] ?? '';
-  const unmatched = new Map<string, string>();
-  for await (const values of present.rows()) unmatched.set(digest(values), objectOf(values));
+  const unmatched = new Map<string, RowSummary>();
+  for await (const [id, row] of summaries(name, schemas, present)) unmatched.set(id, row);
   const presentRows = unmatched.size;
 
-  let restoredRows = 0;
-  let changedRows = 0;
-  for await (const values of restored.rows()) {
-    restoredRows++;
-    if (unmatched.delete(digest(values))) continue;
-    changedRows++;
-    note(objectOf(values));
+  const added: RowSummary[] = [];
+  const changed: RowSummary[] = [];
+  for await (const [id, row] of summaries(name, schemas, restored)) {
+    const now = unmatched.get(id);
+    unmatched.delete(id);
+    if (now?.digest !== row.digest) (now ? changed : added).push(row);
+    if (now?.definition !== row.definition) note(row.object);
   }
-  for (const object of unmatched.values()) note(object);
-  return { name, presentRows, restoredRows, changedRows };
+  const removed = [...unmatched.values()];
+  for (const { object } of removed) note(object);
+  const keyText = ({ key }: RowSummary): string => readable(key.filter(Boolean).join('/')) || '(no key)';
+  return {
+    name,
+    presentRows,
+    keys: { added: added.map(keyText), changed: changed.map(keyText), removed: removed.map(keyText) },
+  };
 }
 
-function digest(values: readonly Value[]): string {
+/** Each row with an id that no other has. SQLite lets rows have the same key if a part of it is NULL, so those are numbered. */
+async function* summaries(name: string, schemas: Schemas, table: SavedTable): AsyncGenerator<[string, RowSummary]> {
+  const { columns } = table;
+  const keyPositions = (schemas.get(name)?.keys ?? []).map((column) => columns.indexOf(column));
+  const objectPosition = columns.indexOf(objectColumn(name, schemas) ?? '');
+  const isDefinition = columns.map((column) => !statusColumn.test(column));
+  const counts = new Map<string, number>();
+  for await (const values of table.rows()) {
+    const key = keyPositions.map((at) => values[at] ?? null);
+    const digest = digestOf(values);
+    const definition = name === 'nodelist' ? digestOf(values.filter((_, at) => isDefinition[at])) : digest;
+    const id = key.length > 0 ? JSON.stringify(key) : digest;
+    const count = counts.get(id) ?? 0;
+    if (key.length === 0 || key.includes(null)) counts.set(id, count + 1);
+    yield [`${id} ${count}`, { key, object: values[objectPosition] ?? '', digest, definition }];
+  }
+}
+
+function digestOf(values: readonly Value[]): string {
   return createHash('sha256').update(JSON.stringify(values)).digest('base64');
-}
-
-/** The defined nodes, each with its list of groups. */
-async function groupsByNode(tables: SavedTables): Promise<Map<string, string>> {
-  const nodelist = withColumns(tableIn(tables, 'nodelist'), ['node', 'groups', 'disable']);
-  const groups = new Map<string, string>();
-  for await (const values of nodelist.rows()) {
-    const row = toRow(nodelist.columns, values);
-    if (row.node && isRowEnabled(row)) groups.set(row.node, row.groups ?? '');
-  }
-  return groups;
 }

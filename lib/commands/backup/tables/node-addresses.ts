@@ -7,7 +7,7 @@ import type { Row } from '../../../xcat/client';
 import { isExpression } from '../../../xcat/references/rows';
 import type { PairDescription } from '../running-pair';
 import { mainAddress, newAddresses, type PairAddress, pairAddresses, pairNames } from './pair-addresses';
-import { type CorrectedTables, readRows, tableIn, withRows } from './rows';
+import { type CorrectedTables, readable, readRows, tableIn, withRows } from './rows';
 
 // xCAT may have nodes with the names or addresses of the pair. makehosts, makedns and makedhcp must not get old addresses from them.
 
@@ -80,7 +80,7 @@ export async function withholdTakenAddresses(
         if (holders.includes(node)) continue;
         const others = list.split(',').filter((item) => !hasAddress(item, ip));
         replaceNodeRows(restored, table, [{ ...row, [column]: others.join(',') }]);
-        const evidence = `${node} is restored without ${ip} in ${table}.${column}, because the pair has that address now`;
+        const evidence = `${readable(node)} is restored without ${ip} in ${table}.${column}, because the pair has that address now`;
         restored.warnings.push(warning(evidence, 'afterwards, give that node another address, or remove it'));
       }
     }
@@ -100,7 +100,7 @@ async function expressionWarnings(tables: SavedTables, address: PairAddress): Pr
     const result = ip.split(ip.charAt(0)).at(-2) ?? '';
     return isExpression(ip) && address.ip.startsWith(result.replace(/[^\d.].*/s, ''));
   };
-  const groups = (await readRows(tables, 'hosts', mayYield)).map(({ node = '' }) => node);
+  const groups = (await readRows(tables, 'hosts', mayYield)).map(({ node = '' }) => readable(node));
   if (groups.length === 0) return [];
   const evidence = `hosts.ip of ${shortListText(groups)} is computed, and may give a node ${address.ip}, which the pair has now`;
   return [warning(evidence, 'afterwards, make sure that no restored node has that address, before you run makehosts')];

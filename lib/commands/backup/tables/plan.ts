@@ -3,16 +3,29 @@ import { type Message, problem } from '../../../findings/finding';
 import { Deadline } from '../../../ocf/deadline';
 import { tableStores } from '../../../resources/database/tables/stores';
 import type { SavedTables } from '../../../resources/database/tables/table-store';
+import type { RestoreFilters } from '../../../xcat/records/unfinished-restore';
+import type { TableRows } from '../../../xcat/references/rows';
 import { logTables, tableSchemas } from '../../../xcat/tables';
 import { unfinishedRestoreFinding } from '../../check/unfinished-restore';
 import { type BackupIndex, isBackup } from '../format';
 import type { RestoreSource } from '../restore/source';
+import { conflictWarnings } from './conflicts';
 import { correctTables } from './corrections';
 import { compareTables, type Difference } from './difference';
+import { readFileSettings } from './generated-files';
 import { requireNoOpenChange } from './locks';
 import { findOwnNodes } from './node-addresses';
 import type { CorrectedTables } from './rows';
 import { backupProblem, contentProblem, laterChangeWarnings, transactionProblem } from './rules';
+import {
+  isPartial,
+  isSameFilter,
+  type Schemas,
+  type Selection,
+  selectedPart,
+  selectRows,
+  withSelectedRows,
+} from './selection';
 import { type TablesTarget, withPresentTables } from './target';
 
 // `restore --tables` compares a backup with a dump of the present tables, and replaces the rows of those that differ. It stops no
@@ -24,12 +37,15 @@ export interface TablesPlan extends TablesTarget {
   readonly path: string;
   readonly backup: BackupIndex;
   /** All of xCAT's tables except the logs. */
-  readonly names: readonly string[];
-  /** The backup's tables, with their corrections. */
+  readonly schemas: Schemas;
+  readonly selection: Selection;
+  /** The backup's tables, with their corrections. Only their selected rows count. */
   readonly restored: CorrectedTables;
   /** The present nodes whose entries in /etc/hosts and DNS are those of the pair. */
   readonly ownNodes: readonly string[];
   readonly difference: Difference;
+  /** The rows that files have to match afterwards. */
+  readonly fileSettings: TableRows;
   /** The differing tables that do not exist now. */
   readonly missing: readonly string[];
   readonly warnings: readonly Message[];
@@ -46,6 +62,7 @@ export async function planTables(
   scratch: string,
   stop: AbortSignal,
   isDryRun: boolean,
+  only: RestoreFilters = {},
 ): Promise<TablesPlan> {
   const { pair, database, unfinished } = target;
   if (!backup) {
@@ -57,34 +74,44 @@ export async function planTables(
     // The newest backup may have been made since, of tables that were half replaced.
     if (unfinished && !isBackup(given) && backup.created !== unfinished.created)
       refuse(unfinishedRestoreFinding(unfinished, pair.database));
+    // Only some rows complete or undo an interrupted run if they are that run's own.
+    const isOwn = backup.created === unfinished?.created || path === unfinished?.copy;
+    if (unfinished && isPartial(only) && !(isOwn && isSameFilter(only, unfinished.only)))
+      refuse(unfinishedRestoreFinding(unfinished, pair.database));
     refuse(await backupProblem(path, backup, pair, database.directory, Deadline.in(queryMs)));
     // The mistake that is being undone may keep xcatd from answering, so the names come from xCAT's schema.
-    const names = [...(await tableSchemas(Deadline.in(queryMs))).keys()]
-      .filter((name) => !logTables.includes(name))
-      .sort();
+    const schemas = await tableSchemas(Deadline.in(queryMs));
+    for (const name of logTables) schemas.delete(name);
     const saved = await store.open(path, database, scratch, stop);
     return await withPresentTables(target, stop, async (present) => {
-      const existing = names.filter((name) => present.byName.has(name));
+      const { selection, warnings: ofSelection } = await selectRows(only, schemas, backup, saved, present);
+      const names = selection.tables;
+      const existing = [...schemas.keys()].sort().filter((name) => present.byName.has(name));
       if (existing.length > 0 && !isDryRun)
         await requireNoOpenChange(store.transactions(existing, database, present.encoding), stop);
-      const restored = await correctTables(names, saved, present, backup, pair);
-      refuse(await contentProblem(restored, backup, pair));
-      const difference = await compareTables(names, present, restored, stop);
+      const restored = await correctTables(names, selectedPart(selection, schemas, saved), present, backup, pair);
+      refuse(await contentProblem(names, restored, backup, pair));
+      const result = withSelectedRows(selection, schemas, present, restored);
+      const difference = await compareTables(names, schemas, present, result, stop);
       const differing = difference.tables.map(({ name }) => name);
       refuse(transactionProblem(differing, present));
       return {
         ...target,
         path,
         backup,
-        names,
+        schemas,
+        selection,
         restored,
         ownNodes: await findOwnNodes(present, pair),
         difference,
+        fileSettings: await readFileSettings(result),
         missing: differing.filter((name) => !present.byName.has(name)),
         warnings: [
           ...ofChoice,
           ...laterChangeWarnings(backup, pair),
           ...restored.warnings,
+          ...ofSelection,
+          ...(isPartial(only) ? await conflictWarnings(difference, present, saved, result) : []),
           ...lostColumnWarnings(names, present, saved),
         ],
       };

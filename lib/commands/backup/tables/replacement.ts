@@ -1,11 +1,12 @@
-import { renameSync } from 'node:fs';
+import { chmodSync, renameSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { ensureDirSync, removeSync } from 'fs-extra';
 import { flushStorage } from '../../../changes/transfer/file-operations';
-import { shortListText } from '../../../findings/finding';
+import { problem, shortListText, toError } from '../../../findings/finding';
+import { remedy } from '../../../findings/remedy';
 import { withScratchDirectory } from '../../../host/files/archive';
 import { syncDirectory } from '../../../host/files/atomic-file';
-import { listDir } from '../../../host/files/local-file';
+import { listPaths } from '../../../host/files/local-file';
 import { runOk } from '../../../host/programs/run';
 import { sharedStorage } from '../../../host/storage/storage';
 import { Deadline } from '../../../ocf/deadline';
@@ -18,12 +19,16 @@ import { readCfgloc } from '../../../xcat/cfgloc';
 import { configurationDirectory } from '../../../xcat/layout';
 import { type UnfinishedRestore, unfinishedRestoreFile } from '../../../xcat/records/unfinished-restore';
 import { createTables } from '../../../xcat/tables';
+import { restoreTablesCommand } from '../../check/unfinished-restore';
 import { writeIndexAndChecksums } from '../format';
 import { heldClaim } from '../running-pair';
-import { compareTables, type Difference, restoredTable } from './difference';
+import { compareTables, type Difference } from './difference';
+import { changedSettings } from './generated-files';
 import { lockTables } from './locks';
 import type { TablesPlan } from './plan';
+import { restoredTable } from './rows';
 import { contentProblem } from './rules';
+import { rowFilter, selectedPart, withSelectedRows } from './selection';
 
 const recordMs = 60_000;
 const flushMs = 600_000;
@@ -42,6 +47,8 @@ export class TableReplacement {
   lockedMs = 0;
   /** The nodes whose entries in /etc/hosts, DNS and DHCP have to be updated afterwards. */
   readonly outdatedNodes: Set<string>;
+  /** What the run changes: as planned, and once the tables are locked, as it is then. */
+  difference: Difference;
   private readonly store: TableStore;
   private readonly transactions: { readonly tables: readonly string[]; readonly session: ClientSession }[] = [];
   private lockedAt = 0;
@@ -51,6 +58,12 @@ export class TableReplacement {
     this.store = tableStores[plan.pair.database];
     this.resumed = plan.unfinished?.created === plan.backup.created ? plan.unfinished : undefined;
     this.outdatedNodes = new Set(this.resumed?.outdatedNodes);
+    this.difference = plan.difference;
+  }
+
+  /** The settings that this run changes, and that the interrupted one may have changed. */
+  get settings(): string[] {
+    return [...new Set([...(this.resumed?.settings ?? []), ...changedSettings(this.difference)])];
   }
 
   async lock(stop: AbortSignal): Promise<void> {
@@ -65,21 +78,24 @@ export class TableReplacement {
 
   /** Saves the tables as a backup that has nothing else, and returns its path. It is on the shared directory, so both nodes have it. */
   async save(stop: AbortSignal): Promise<string> {
-    const { pair, database, names, restored } = this.plan;
+    const { pair, database, schemas, selection, restored } = this.plan;
     const path = newArchiveDirectory(database.directory, 'tables');
     const partial = join(dirname(path), '.partial-tables');
     removeSync(partial);
     ensureDirSync(partial, 0o700);
     try {
       await this.store.save(database, partial, stop);
-      await writeIndexAndChecksums(partial, { created: new Date().toISOString(), ...pair, trees: {} }, stop);
+      const index = { created: new Date().toISOString(), ...pair, trees: {}, ...(selection.nodes && { selection }) };
+      await writeIndexAndChecksums(partial, index, stop);
+      for (const file of listPaths(partial)) chmodSync(file, 0o600);
       const isUsable = await withScratchDirectory(async (scratch) => {
         this.present = await this.store.open(partial, database, scratch, stop);
-        this.acceptDifference(await compareTables(names, this.present, restored, stop));
-        return (await contentProblem(this.present, pair, pair)) === undefined;
+        const result = withSelectedRows(selection, schemas, this.present, restored);
+        this.acceptDifference(await compareTables(selection.tables, schemas, this.present, result, stop));
+        return (await contentProblem(selection.tables, this.present, pair, pair)) === undefined;
       });
       // Flushing the whole file system could keep the tables locked for minutes.
-      await runOk('sync', [...listDir(partial).map((name) => join(partial, name)), partial], { timeoutMs: flushMs });
+      await runOk('sync', [...listPaths(partial), partial], { timeoutMs: flushMs });
       renameSync(partial, path);
       syncDirectory(dirname(path));
       if (isUsable) this.undoCopy = path;
@@ -91,10 +107,12 @@ export class TableReplacement {
 
   /** Nothing is committed until all rows have been accepted. */
   async replace(): Promise<void> {
-    const { restored, database } = this.plan;
+    const { schemas, selection, database } = this.plan;
+    const restored = selectedPart(selection, schemas, this.plan.restored);
     for (const { tables, session } of this.transactions) {
       for (const name of tables) {
-        const statements = this.store.replace(name, restoredTable(name, this.present, restored));
+        const content = restoredTable(name, this.present, restored);
+        const statements = this.store.replace(name, content, rowFilter(selection, schemas, name));
         await session.execute(statements).catch((error: unknown) => {
           throw new Error(`cannot load ${name}, so no table was changed: ${errorText(error)}`);
         });
@@ -102,7 +120,7 @@ export class TableReplacement {
     }
     await this.requireActive();
     await this.recordAsUnfinished();
-    await Promise.all(this.transactions.map(({ session }) => session.execute(['COMMIT;\n'])));
+    await this.commit();
     await this.close();
     this.lockedMs = performance.now() - this.lockedAt;
     // SQLite commits by deleting its journal, and does not flush the deletion.
@@ -121,6 +139,23 @@ export class TableReplacement {
     await Promise.all(this.transactions.splice(0).map(({ session }) => session.close()));
   }
 
+  /** A commit that gives no answer may have succeeded all the same. */
+  private async commit(): Promise<void> {
+    const results = await Promise.allSettled(this.transactions.map(({ session }) => session.execute(['COMMIT;\n'])));
+    const failure = results.find((result) => result.status === 'rejected');
+    if (!failure) return;
+    const failed = this.transactions.flatMap(({ tables }, at) => (results[at]?.status === 'rejected' ? tables : []));
+    const outcome =
+      results.length > 1
+        ? 'some tables may have been replaced, and others not'
+        : 'either all tables were replaced or none';
+    const evidence = `cannot commit ${shortListText(failed)}, so ${outcome}: ${errorText(failure.reason)}`;
+    const copy = this.resumed ? this.resumed.copy : this.undoCopy;
+    if (copy === undefined) throw new Error(evidence);
+    const back = restoreTablesCommand(copy, this.plan.selection.only);
+    throw toError(problem(evidence, remedy`only to go back to the tables from before the restore, run ${back}`));
+  }
+
   private async requireActive(): Promise<void> {
     if ((await heldClaim(this.plan.database.directory)) !== this.plan.claim)
       throw new Error('the management node was stopped or moved meanwhile');
@@ -135,7 +170,8 @@ export class TableReplacement {
   }
 
   /** Fails unless the plan has shown the difference: the question before the run may have been open for a long time. */
-  private acceptDifference({ tables, disappearingNodes, outdatedNodes }: Difference): void {
+  private acceptDifference(difference: Difference): void {
+    const { tables, disappearingNodes, outdatedNodes } = difference;
     const planned = this.plan.difference;
     const plannedNodes = new Set(planned.disappearingNodes);
     const unplanned = [
@@ -147,16 +183,19 @@ export class TableReplacement {
     if (unplanned.length > 0)
       throw new Error(`no table was changed, because the plan did not include ${shortListText(unplanned)}`);
     for (const node of outdatedNodes) this.outdatedNodes.add(node);
+    this.difference = difference;
   }
 
   private recordAsUnfinished(): Promise<void> {
-    const { path, backup, pair, database } = this.plan;
+    const { path, backup, pair, database, selection } = this.plan;
     const record = {
       backup: path,
       node: pair.node,
       created: backup.created,
       copy: this.resumed ? this.resumed.copy : this.undoCopy,
       outdatedNodes: [...this.outdatedNodes],
+      settings: this.settings,
+      only: selection.only,
     };
     return unfinishedRestoreFile(database.directory).write(record, Deadline.in(recordMs));
   }

@@ -1,6 +1,7 @@
+import { isUtf8 } from 'node:buffer';
 import type { Message } from '../../../findings/finding';
 import type { SavedTable, SavedTables, Value } from '../../../resources/database/tables/table-store';
-import type { Row } from '../../../xcat/client';
+import { isRowEnabled, type Row } from '../../../xcat/client';
 
 /** The tables of a backup, with the corrections so far. */
 export interface CorrectedTables extends SavedTables {
@@ -28,9 +29,36 @@ export function withColumns(table: SavedTable, columns: readonly string[]): Save
   };
 }
 
+/** The rows of `restored`, in the columns that the table has now. */
+export function restoredTable(name: string, present: SavedTables, restored: SavedTables): SavedTable {
+  const table = tableIn(restored, name);
+  return withColumns(table, present.byName.get(name)?.columns ?? table.columns);
+}
+
 /** A row as xCAT's commands show it, without a difference between NULL and an empty text. */
 export function toRow(columns: readonly string[], values: readonly Value[]): Row {
   return Object.fromEntries(columns.map((column, at) => [column, values[at] ?? '']));
+}
+
+/** A value as text for the administrator. Bytes that are not UTF-8 are taken for Latin-1. */
+export function readable(value: string): string {
+  const bytes = Buffer.from(value, 'latin1');
+  return isUtf8(bytes) ? bytes.toString('utf8') : value;
+}
+
+/** The defined nodes, each with its groups. */
+export async function groupsByNode(tables: SavedTables): Promise<Map<string, string[]>> {
+  const nodelist = withColumns(tableIn(tables, 'nodelist'), ['node', 'groups', 'disable']);
+  const groups = new Map<string, string[]>();
+  for await (const values of nodelist.rows()) {
+    const row = toRow(nodelist.columns, values);
+    if (row.node && isRowEnabled(row)) groups.set(row.node, listItems(row.groups ?? ''));
+  }
+  return groups;
+}
+
+export function listItems(list: string): string[] {
+  return list.split(',').flatMap((item) => item.replace(/^ +| +$/g, '') || []);
 }
 
 /** Reads the wanted rows of a table into memory, so they must be few. */

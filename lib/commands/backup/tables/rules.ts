@@ -12,6 +12,7 @@ import { repairCommandPrefix } from '../../../ocf/failure';
 import { isOlderVersion } from '../../../resources/database/server-kind';
 import type { SavedTables } from '../../../resources/database/tables/table-store';
 import { policyDenialCause } from '../../../resources/services/xcatd/policy';
+import type { Row } from '../../../xcat/client';
 import { configurationDirectory } from '../../../xcat/layout';
 import type { ServerReplacements } from '../../../xcat/references/replace-servers';
 import { attributesToReplace, siteValue } from '../../../xcat/references/rows';
@@ -73,27 +74,22 @@ async function isOfPredecessor(
   });
 }
 
-/** Returns why the pair would not work with the `restored` tables, which are corrected already. Throws if one cannot be read. */
+/** Returns why the pair would not work with the named `restored` tables, which are corrected already. Throws if one cannot be read. */
 export async function contentProblem(
+  names: readonly string[],
   restored: SavedTables,
   then: PairDescription,
   now: PairDescription,
 ): Promise<Message | undefined> {
   const site = await readRows(restored, 'site');
-  const { ip } = mainAddress(now);
-  const master = siteValue({ site }, 'master');
-  const advice = 'give an earlier backup';
-  if (master === undefined) return problem("the backup's site table has no master", advice);
-  if (master !== ip) return problem(`the backup has site.master=${master}, not the virtual address ${ip}`, advice);
-  const mistake = portMistake(site);
-  if (mistake !== undefined) return problem(`in the backup, ${mistake}`, advice);
-
-  const [denial] = policyDenialCause(await readRows(restored, 'policy'))?.split(repairCommandPrefix) ?? [];
-  if (denial !== undefined) return problem(`the backup would lock root out: ${denial}`, advice);
+  const fault =
+    (names.includes('site') && siteFault(site, now)) ||
+    (names.includes('policy') && policyFault(await readRows(restored, 'policy')));
+  if (fault) return problem(fault, 'give an earlier backup');
 
   for (const text of extraVipsOnlyOf(then, now)) {
     const { ip: retired } = parseVirtualAddress(text);
-    const naming = await tablesNaming(retiredServers(text, now, siteValue({ site }, 'domain')), restored);
+    const naming = await tablesNaming(retiredServers(text, now, siteValue({ site }, 'domain')), names, restored);
     if (naming.length === 0) continue;
     return problem(
       `the backup has ${retired} or its name as a server in ${shortListText(naming)}, and the pair has retired that address`,
@@ -103,9 +99,27 @@ export async function contentProblem(
   return undefined;
 }
 
-async function tablesNaming(exchange: ServerReplacements, tables: SavedTables): Promise<string[]> {
+function siteFault(site: readonly Row[], now: PairDescription): string | undefined {
+  const { ip } = mainAddress(now);
+  const master = siteValue({ site }, 'master');
+  if (master === undefined) return "the backup's site table has no master";
+  if (master !== ip) return `the backup has site.master=${master}, not the virtual address ${ip}`;
+  const mistake = portMistake(site);
+  return mistake && `in the backup, ${mistake}`;
+}
+
+function policyFault(policy: readonly Row[]): string | undefined {
+  const [denial] = policyDenialCause(policy)?.split(repairCommandPrefix) ?? [];
+  return denial && `the backup would lock root out: ${denial}`;
+}
+
+async function tablesNaming(
+  exchange: ServerReplacements,
+  names: readonly string[],
+  tables: SavedTables,
+): Promise<string[]> {
   const naming = new Set<string>();
-  for (const name of serverTables) {
+  for (const name of serverTables.filter((one) => names.includes(one))) {
     const table = tableIn(tables, name);
     for await (const values of table.rows())
       if (attributesToReplace({ [name]: [toRow(table.columns, values)] }, exchange).length > 0) naming.add(name);

@@ -1,18 +1,23 @@
 import { type PlainStep, StepPlan } from '../../../changes/runner/step';
-import { ageText, listText, shortListText } from '../../../findings/finding';
+import { ageText, shortListText } from '../../../findings/finding';
 import { type Remedy, remedy } from '../../../findings/remedy';
 import { remedyLines, stepTextWidth, wrap } from '../../../findings/render';
 import { shellWord } from '../../../host/programs/shell-word';
 import { recordsDirectory } from '../../../xcat/layout';
 import { nodeRange, splitNodeRanges } from '../../../xcat/node-range';
 import { restoreTablesCommand } from '../../check/unfinished-restore';
-import type { TableDifference } from './difference';
+import type { Difference, TableDifference } from './difference';
+import { fileAdvice, keyChangeLines } from './generated-files';
 import type { TablesPlan } from './plan';
 import type { TableReplacement } from './replacement';
+import { readable } from './rows';
+import { isPartial } from './selection';
 import { xcatdStep } from './xcatd-step';
 
 /** After this time Perl's driver for SQLite gives up a write, and xCAT may not report that. */
 const writerPatienceMs = 30_000;
+
+const tablesWithNamedKeys = ['site', 'policy', 'passwd', 'networks'];
 
 const saveStep: PlainStep<TableReplacement> = {
   id: 'save-tables',
@@ -35,11 +40,16 @@ const saveStep: PlainStep<TableReplacement> = {
 
 const replaceStep: PlainStep<TableReplacement> = {
   id: 'replace-tables',
-  title: ({ plan }) => `xCAT has the tables of the backup, which is ${backupAge(plan)} old`,
+  title: ({ plan }) =>
+    `xCAT has the ${isPartial(plan.selection.only) ? 'selected rows' : 'tables'} of the backup, which is ${backupAge(plan)} old`,
 
   async check({ plan }) {
     if (plan.difference.tables.length === 0) return StepPlan.done('none differs');
-    return StepPlan.todo(...describeChanges(plan), ...entryRemovalLines(plan));
+    return StepPlan.todo(
+      ...describeChanges(plan, plan.difference),
+      ...keyChangeLines(plan),
+      ...entryRemovalLines(plan),
+    );
   },
 
   async run({ context, say, warn }) {
@@ -49,7 +59,7 @@ const replaceStep: PlainStep<TableReplacement> = {
         `the tables were locked for ${ageText(context.lockedMs / 1000)}: repeat xCAT commands that changed them meanwhile`,
       );
     // As lines that stay: an unattended run shows no plan.
-    for (const line of describeChanges(context.plan)) say(line);
+    for (const line of describeChanges(context.plan, context.difference)) say(line);
   },
 };
 
@@ -60,12 +70,14 @@ function backupAge({ backup }: TablesPlan): string {
   return ageText(Math.max(0, Date.now() - Date.parse(backup.created)) / 1000);
 }
 
-function describeChanges({ difference, restored }: TablesPlan): string[] {
-  const { tables, returningNodes, disappearingNodes } = difference;
+function describeChanges({ restored }: TablesPlan, difference: Difference): string[] {
+  const { tables, returningNodes, disappearingNodes, changingNodes, changingGroups } = difference;
   const lines = [
     `nodes that return: ${nodesText(returningNodes)}`,
     `nodes that disappear: ${nodesText(disappearingNodes)}`,
-    ...tables.map((table) => `table ${table.name}: ${rowsText(table)}`),
+    `nodes that change, other than in their status: ${nodesText(changingNodes)}`,
+    ...(changingGroups.length > 0 ? [`groups whose own rows change: ${nodesText(changingGroups)}`] : []),
+    ...tables.flatMap(tableLines),
     ...restored.corrections,
   ];
   return lines.flatMap((text) => wrap(text, '', stepTextWidth));
@@ -75,10 +87,15 @@ function nodesText(names: readonly string[]): string {
   return names.length === 0 ? 'none' : `${nodeRange(names)} (${names.length})`;
 }
 
-function rowsText({ presentRows, restoredRows, changedRows }: TableDifference): string {
-  const rows = `${presentRows} ${presentRows === 1 ? 'row' : 'rows'}`;
-  if (presentRows !== restoredRows) return `${rows} now, ${restoredRows} afterwards`;
-  return `${changedRows} of ${rows} ${changedRows === 1 ? 'changes' : 'change'}`;
+/** Values are never shown, because any table may have a password. */
+function tableLines({ name, presentRows, keys }: TableDifference): string[] {
+  const kinds = Object.entries(keys);
+  const counts = kinds.map(([kind, { length }]) => `${length} ${kind}`).join(', ');
+  const named = tablesWithNamedKeys.includes(name) ? kinds.filter(([, { length }]) => length > 0) : [];
+  return [
+    `table ${name}: ${counts} (${presentRows} ${presentRows === 1 ? 'row' : 'rows'} now)`,
+    ...named.map(([kind, list]) => `${kind} in ${name}: ${list.toSorted().join(', ')}`),
+  ];
 }
 
 function nodeCommands(programs: readonly string[], nodes: readonly string[]): Remedy {
@@ -88,7 +105,8 @@ function nodeCommands(programs: readonly string[], nodes: readonly string[]): Re
 
 /** xCAT's commands accept only nodes that are defined, so their entries cannot be removed after the restore. */
 function entryRemovalLines({ difference, ownNodes }: TablesPlan): string[] {
-  const nodes = difference.disappearingNodes.filter((node) => !ownNodes.includes(node));
+  const own = ownNodes.map(readable);
+  const nodes = difference.disappearingNodes.filter((node) => !own.includes(node));
   if (nodes.length === 0) return [];
   const commands = nodeCommands(['makedhcp -d', 'makedns -d', 'makehosts -d'], nodes);
   const advice = remedy`to take the nodes that disappear out of DHCP, DNS and /etc/hosts, first run ${commands}`;
@@ -99,23 +117,22 @@ function entryRemovalLines({ difference, ownNodes }: TablesPlan): string[] {
 /** What the administrator does after a run, and how to undo it. */
 export function closingAdvice(replacement: TableReplacement): Remedy {
   const { plan } = replacement;
-  const outdatedNodes = [...replacement.outdatedNodes].filter((node) => !plan.restored.withheldNodes.has(node));
+  const withheld = [...plan.restored.withheldNodes].map(readable);
+  const outdatedNodes = [...replacement.outdatedNodes].filter((node) => !withheld.includes(node));
   const updates = nodeCommands(['makehosts', 'makedns', 'makedhcp'], outdatedNodes);
-  const settings = plan.difference.tables.map(({ name }) => name).filter((name) => ['networks', 'site'].includes(name));
   return [
+    // makedns and makedhcp fail for every node until the servers have the right key.
+    fileAdvice(replacement.settings, plan),
     outdatedNodes.length > 0
       ? remedy`/etc/hosts, DNS and DHCP have not changed; to update the restored nodes there, run ${updates}`
       : 'no restored node needs makehosts, makedns or makedhcp',
-    settings.length > 0
-      ? `settings in ${listText(settings)} have changed: see whether DNS and DHCP still match them`
-      : '',
     undoAdvice(replacement),
   ];
 }
 
 function undoAdvice({ plan, resumed, undoCopy }: TableReplacement): Remedy {
   const ofInterrupted = resumed?.copy
-    ? remedy`to go back to the tables from before the interrupted run, run ${restoreTablesCommand(resumed.copy)}`
+    ? remedy`to go back to the tables from before the interrupted run, run ${restoreTablesCommand(resumed.copy, plan.selection.only)}`
     : '';
   if (plan.difference.tables.length === 0) return ofInterrupted;
   if (undoCopy === undefined)
@@ -125,6 +142,6 @@ function undoAdvice({ plan, resumed, undoCopy }: TableReplacement): Remedy {
     ];
   return [
     ofInterrupted,
-    remedy`to undo ${resumed ? 'only this run' : 'this restore'}, run ${restoreTablesCommand(undoCopy)}`,
+    remedy`to undo ${resumed ? 'only this run' : 'this restore'}, run ${restoreTablesCommand(undoCopy, plan.selection.only)}`,
   ];
 }

@@ -4,6 +4,7 @@ import { printedCommand, runMariadb, sqlString } from '../mariadb/server';
 import { dumpName, runMariadbDump } from '../server-dumps';
 import { findLines, readLines } from './dump-file';
 import {
+  deleteStatements,
   formatRows,
   lockWaitSeconds,
   type SavedTable,
@@ -43,8 +44,10 @@ export const mariadbTables: TableStore = {
     return [{ tables, begin, client: (options) => runMariadb([...flags, connection.database], options) }];
   },
 
-  async *replace(table, content) {
-    yield `DELETE FROM ${quoteName(table)};\n`;
+  async *replace(table, content, only) {
+    // The usual collations take cn1 and CN1 for the same name.
+    const exactly = (column: string): string => `CONVERT(${quoteName(column)} USING utf8mb4) COLLATE utf8mb4_bin`;
+    yield* deleteStatements(quoteName(table), only, exactly, literal);
     const insert = `INSERT INTO ${quoteName(table)} (${content.columns.map(quoteName).join(', ')}) VALUES`;
     const format = (row: readonly Value[]): string => `(${row.map(literal).join(',')})`;
     for await (const rows of formatRows(content, format, ',\n')) yield `${insert}\n${rows};\n`;

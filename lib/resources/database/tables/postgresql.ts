@@ -7,6 +7,7 @@ import { sqlString } from '../postgresql/server';
 import { dumpName, runPostgresqlDump } from '../server-dumps';
 import { findLines, readLines } from './dump-file';
 import {
+  deleteStatements,
   formatRows,
   lockWaitSeconds,
   type SavedTable,
@@ -44,8 +45,8 @@ export const postgresqlTables: TableStore = {
   },
 
   // TRUNCATE would wait for xcatd, which keeps a transaction open after it has read a table.
-  async *replace(table, content) {
-    yield `DELETE FROM ${sqlName(table)};\n`;
+  async *replace(table, content, only) {
+    yield* deleteStatements(sqlName(table), only, sqlName, (value) => `E${sqlString(value.replaceAll('\\', '\\\\'))}`);
     yield `COPY ${sqlName(table)} (${content.columns.map(sqlName).join(', ')}) FROM stdin;\n`;
     for await (const lines of formatRows(content, (row) => row.map(copyField).join('\t'), '\n')) yield `${lines}\n`;
     yield `${endOfRows}\n`;

@@ -5,7 +5,15 @@ import { run } from '../../../host/programs/run';
 import { configurationDirectory } from '../../../xcat/layout';
 import { archiveName, archiveTables, logFiles, quotePath, runScript, scriptFlags } from '../sqlite/snapshot';
 import { readLines } from './dump-file';
-import { formatRows, lockWaitSeconds, type SavedTable, sqlName, type TableStore, type Value } from './table-store';
+import {
+  deleteStatements,
+  formatRows,
+  lockWaitSeconds,
+  type SavedTable,
+  sqlName,
+  type TableStore,
+  type Value,
+} from './table-store';
 
 /** How long a commit waits for readers. */
 const commitWaitMs = 60_000;
@@ -35,8 +43,8 @@ export const sqliteTables: TableStore = {
       begin: `.timeout ${lockWaitSeconds * 1000}\nPRAGMA cache_spill = OFF;\nBEGIN IMMEDIATE;\n.timeout ${commitWaitMs}\n`,
     })),
 
-  async *replace(table, content) {
-    yield `DELETE FROM ${sqlName(table)};\n`;
+  async *replace(table, content, only) {
+    yield* deleteStatements(sqlName(table), only, sqlName, literal);
     const insert = `INSERT INTO ${sqlName(table)} (${content.columns.map(sqlName).join(', ')}) VALUES`;
     const format = (row: readonly Value[]): string => `(${row.map(literal).join(',')})`;
     for await (const rows of formatRows(content, format, ',')) yield `${insert} ${rows};\n`;

@@ -37,6 +37,12 @@ export interface Transaction {
   readonly begin: string;
 }
 
+/** The rows of a table that have exactly one of these values in a column. */
+export interface RowFilter {
+  readonly column: string;
+  readonly values: ReadonlySet<string>;
+}
+
 /** What differs between the database engines. The functions that return a promise throw Error. */
 export interface TableStore {
   /** Writes the present tables, without the logs, into `target` in the format of a backup. */
@@ -44,8 +50,8 @@ export interface TableStore {
   /** Finds xCAT's tables in a backup. `scratch` is an empty directory, which must exist for as long as they are read. */
   open(backup: string, database: LiveDatabase, scratch: string, stop: AbortSignal): Promise<SavedTables>;
   transactions(tables: readonly string[], database: LiveDatabase, encoding: string | undefined): Transaction[];
-  /** The statements that delete all rows of a table, and insert those of `content`. */
-  replace(table: string, content: SavedTable): AsyncIterable<string>;
+  /** The statements that delete all rows of a table, or `only` some, and insert those of `content`. */
+  replace(table: string, content: SavedTable, only?: RowFilter): AsyncIterable<string>;
 }
 
 /**
@@ -75,6 +81,24 @@ export async function* formatRows(
     length = 0;
   }
   if (texts.length > 0) yield texts.join(separator);
+}
+
+/** The statements that delete all rows of a quoted `table`, or `only` some. `operand` is what is compared for a column. */
+export async function* deleteStatements(
+  table: string,
+  only: RowFilter | undefined,
+  operand: (column: string) => string,
+  literal: (value: string) => string,
+): AsyncGenerator<string> {
+  if (!only) return yield `DELETE FROM ${table};\n`;
+  const wanted: SavedTable = {
+    columns: [only.column],
+    async *rows() {
+      for (const value of only.values) yield [value];
+    },
+  };
+  for await (const list of formatRows(wanted, ([value]) => literal(value ?? ''), ','))
+    yield `DELETE FROM ${table} WHERE ${operand(only.column)} IN (${list});\n`;
 }
 
 /** Quotes the name of a table or column as standard SQL does. */

@@ -1,0 +1,118 @@
+import { itemList, type Message, shortListText, warning } from '../../../findings/finding';
+import { ipFamily } from '../../../host/network/ip-address';
+import { Deadline } from '../../../ocf/deadline';
+import type { SavedTables } from '../../../resources/database/tables/table-store';
+import { isRowEnabled, runXcat } from '../../../xcat/client';
+import { isExpression } from '../../../xcat/references/rows';
+import type { Difference } from './difference';
+import { groupsByNode, readable, tableIn, toRow } from './rows';
+
+// If only some rows go back, they may give a node an address or MAC that another node has got since the backup.
+
+const addressColumns = [
+  ['hosts', 'ip'],
+  ['hosts', 'otherinterfaces'],
+  ['nics', 'nicips'],
+  ['ipmi', 'bmc'],
+  ['openbmc', 'bmc'],
+  ['mac', 'mac'],
+] as const;
+
+const evaluationMs = 120_000;
+
+/** The nodes that have each address or MAC. */
+type Holders = Map<string, Set<string>>;
+
+/** Warns of each address that nodes share in the `result`, unless they do so now or did in the backup, as with a common BMC. */
+export async function conflictWarnings(
+  { tables }: Difference,
+  present: SavedTables,
+  saved: SavedTables,
+  result: SavedTables,
+): Promise<Message[]> {
+  if (!tables.some(({ name }) => name === 'nodelist' || addressColumns.some(([table]) => table === name))) return [];
+  const unevaluated = new Set<string>();
+  const shared = [...(await findHolders(result, unevaluated))].filter(([, nodes]) => nodes.size > 1);
+  const known = shared.length > 0 ? [await findHolders(present, new Set()), await findHolders(saved, new Set())] : [];
+  const conflicts = shared
+    .filter(([address, nodes]) => !known.some((holders) => [...nodes].every((node) => holders.get(address)?.has(node))))
+    .map(([address, nodes]) => `${address}: ${shortListText([...nodes].map(readable))}`);
+
+  const warnings: Message[] = [];
+  if (conflicts.length > 0) {
+    const evidence = itemList('a restored node gets an address or MAC that now belongs to another node', conflicts);
+    warnings.push(
+      warning(evidence, 'afterwards, give one of them another, before you run makehosts, makedns or makedhcp'),
+    );
+  }
+  if (unevaluated.size > 0) {
+    const evidence = `xCAT did not evaluate the expressions in ${shortListText([...unevaluated])}, so those addresses were not compared`;
+    warnings.push(warning(evidence, 'afterwards, make sure that no other node has the address of a restored one'));
+  }
+  return warnings;
+}
+
+/** Adds the columns whose expressions could not be evaluated to `unevaluated`. */
+async function findHolders(tables: SavedTables, unevaluated: Set<string>): Promise<Holders> {
+  const memberships = await groupsByNode(tables);
+  const holders: Holders = new Map();
+  for (const [table, column] of addressColumns) {
+    const values = await nodeValues(tables, table, column, memberships);
+    const computed = await evaluate([...values].filter(([, value]) => isExpression(value)));
+    if (!computed) unevaluated.add(`${table}.${column}`);
+    for (const [node, value] of values) {
+      for (const address of addressesIn(isExpression(value) ? (computed?.get(node) ?? '') : value))
+        holders.set(address, (holders.get(address) ?? new Set<string>()).add(node));
+    }
+  }
+  return holders;
+}
+
+/** Each node's own value in a column, or else that of its first group which has one. */
+async function nodeValues(
+  tables: SavedTables,
+  table: string,
+  column: string,
+  memberships: ReadonlyMap<string, readonly string[]>,
+): Promise<Map<string, string>> {
+  const { columns, rows } = tableIn(tables, table);
+  const byObject = new Map<string, string>();
+  for await (const values of rows()) {
+    const row = toRow(columns, values);
+    if (row.node && row[column] && isRowEnabled(row)) byObject.set(row.node, row[column]);
+  }
+  const byNode = new Map<string, string>();
+  for (const [node, groups] of memberships) {
+    const value = [node, ...groups].map((object) => byObject.get(object)).find(Boolean);
+    if (value) byNode.set(node, value);
+  }
+  return byNode;
+}
+
+const printValues = String.raw`
+  require xCAT::Table;
+  while (<STDIN>) {
+    my ($node, $expression) = /^(.*?)\t(.*)/ or next;
+    print "$node\t", xCAT::Table::transRegexAttrs($node, $expression) // '', "\n";
+  }`;
+
+/** Has xCAT compute the value of an expression for each node. That needs neither xcatd nor the database. Undefined if it fails. */
+async function evaluate(expressions: readonly [string, string][]): Promise<Map<string, string> | undefined> {
+  if (expressions.length === 0) return new Map();
+  const input = expressions.map((pair) => `${pair.join('\t')}\n`).join('');
+  const options = { input, deadline: Deadline.in(evaluationMs), timeoutMs: evaluationMs };
+  const { code, stdout } = await runXcat('perl', ['-I', '/opt/xcat/lib/perl', '-e', printValues], options);
+  if (code !== 0) return undefined;
+  return new Map([...stdout.matchAll(/^(.*?)\t(.*)$/gm)].map(([, node = '', value = '']) => [node, value]));
+}
+
+/** An item of a list is an address, `NAME:ADDRESS`, `NAME!ADDRESS|ADDRESS` or `MAC!NAME`. */
+function addressesIn(list: string): string[] {
+  return list
+    .toLowerCase()
+    .split(/[,!|\s]/)
+    .flatMap((word) => {
+      if (/^[\da-f]{2}([:-][\da-f]{2}){5,}$/.test(word)) return word.replaceAll('-', ':');
+      return [word, word.slice(word.indexOf(':') + 1)].find((address) => ipFamily(address)) ?? [];
+    });
+}
