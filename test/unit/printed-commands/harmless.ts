@@ -50,7 +50,6 @@ export const harmless: Readonly<Record<string, Readonly<Record<string, readonly 
   "Every upgrade of xCAT's packages runs it": {
     'lib/commands/backup/restore/plan.ts': ['xcatconfig -u'],
     'lib/commands/backup/tables/rules.ts': ['xcatconfig -u'],
-    'docs/guide/backup.md': ['xcatconfig -u'],
   },
   'It changes one setting, which is right on every host and at any time': {
     'lib/commands/backup/restore/local-files.ts': ['chown -R … …'],

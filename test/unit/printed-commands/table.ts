@@ -2,6 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { readFileSync, rmSync, utimesSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Test } from 'tap';
+import { fileAdvice } from '../../../lib/commands/backup/tables/generated-files';
 import { dhcpWarning } from '../../../lib/commands/setup/steps/attributes';
 import { diskNotBlankProblem, setupModeProblem } from '../../../lib/features/drbd/prerequisites';
 import { bootId } from '../../../lib/host/run-state';
@@ -285,6 +286,21 @@ export const rows: Readonly<Record<string, Row>> = {
     },
     effect: { 'mn1/etc/dhcp/dhcpd.conf': /^-a by/ },
     keeps: { 'dhcp/dhcpd.conf': 'edited', 'dhcpd.conf': 'edited on SUSE' },
+    alsoActs: ['twice'],
+  },
+  'regenerating a configuration after a restore of the tables': {
+    source: { 'lib/commands/backup/tables/generated-files.ts': ['makedns -n', 'makedhcp -n && makedhcp -a'] },
+    print: (t) =>
+      onHost(t, 'mn1', { files: { '/etc/named.conf': 'secret "new";', '/var/named/db.cluster': '' } }, async () =>
+        remedyLines(fileAdvice(['passwd.omapi/xcat_key'], { fileSettings: {} })),
+      ),
+    on: 'mn1',
+    prepare(hosts) {
+      hosts.write({ 'mn1/etc/named.conf': 'edited', 'mn1/var/named/db.cluster': 'added by hand' });
+      hosts.standIn('makedns', 'cd "$TOP/$HOST"; echo "by $$" >etc/named.conf; echo "by $$" >var/named/db.cluster');
+    },
+    effect: { 'mn1/etc/named.conf': /^by/ },
+    keeps: { 'named.conf': 'edited', 'named/db.cluster': 'added by hand' },
     alsoActs: ['twice'],
   },
   'configuring a new xCAT': {

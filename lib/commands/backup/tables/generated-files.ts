@@ -11,12 +11,20 @@ import { iscConfPaths } from '../../../resources/services/dhcp/dhcpd';
 import { namedConfPaths } from '../../../resources/services/dns/main-files';
 import { configurationDirectory } from '../../../xcat/layout';
 import { enabledRows, siteValues, type TableRows } from '../../../xcat/references/rows';
-import { hasOnlyTables } from '../format';
+import { type BackupIndex, hasOnlyTables } from '../format';
 import type { Difference } from './difference';
-import type { TablesPlan } from './plan';
 import { readRows } from './rows';
 
 // xCAT copies some rows into files, and a restore of the tables leaves those files as they are.
+
+/** What this needs to know of a restore. */
+export interface FileContext {
+  readonly path: string;
+  readonly backup: BackupIndex;
+  readonly difference: Difference;
+  /** The rows that files have to match afterwards. */
+  readonly fileSettings: TableRows;
+}
 
 /** A service whose configuration xCAT generates. */
 interface Generated {
@@ -33,7 +41,6 @@ interface Generated {
 function generatedConfigurations(tables: TableRows): Generated[] {
   const { bindconf, binddir, bindzones } = siteValues(tables);
   const dnsFiles = namedConfPaths({ bindConfig: bindconf || undefined });
-  const dhcpFiles = [...iscConfPaths, '/etc/kea/kea-dhcp4.conf', '/etc/kea/kea-dhcp-ddns.conf'];
   return [
     {
       service: 'DNS',
@@ -44,9 +51,9 @@ function generatedConfigurations(tables: TableRows): Generated[] {
     },
     {
       service: 'DHCP',
-      files: dhcpFiles,
+      files: [...iscConfPaths, '/etc/kea/kea-dhcp4.conf', '/etc/kea/kea-dhcp-ddns.conf'],
       command: 'makedhcp -n && makedhcp -a',
-      overwritten: [...dhcpFiles, '/etc/dhcp/dhcpd6.conf', '/etc/kea/kea-dhcp6.conf'],
+      overwritten: ['/etc/dhcp', '/etc/dhcpd.conf', '/etc/kea'],
       settings: /^networks$|^site\.(domain|(name|ntp|log)servers|dhcp(interfaces|lease)|dnshandler|httpport|timezone)$/,
     },
   ];
@@ -74,7 +81,7 @@ export async function readFileSettings(tables: SavedTables): Promise<TableRows> 
 }
 
 /** What to run so that the files match the `changed` settings again. */
-export function fileAdvice(changed: readonly string[], plan: TablesPlan): Remedy {
+export function fileAdvice(changed: readonly string[], plan: FileContext): Remedy {
   return [
     generatedConfigurations(plan.fileSettings).map((one) => regenerationAdvice(one, changed, plan)),
     changed.includes('zone') ? zoneAdvice(plan) : '',
@@ -82,12 +89,12 @@ export function fileAdvice(changed: readonly string[], plan: TablesPlan): Remedy
 }
 
 /** Making a configuration anew discards the site's edits, so this is advised only if the files give a reason. */
-function regenerationAdvice(generated: Generated, changed: readonly string[], plan: TablesPlan): Remedy {
+function regenerationAdvice(generated: Generated, changed: readonly string[], plan: FileContext): Remedy {
   const { service, command, overwritten, settings } = generated;
   const files = generated.files.filter((file) => existsSync(file));
   if (files.length === 0) return '';
   const paths = [...new Set(overwritten)].filter((path) => existsSync(path)).map(shellWord);
-  const steps = remedy`save its configuration in /root and make it anew, without what was added by hand: ${commandAfterBackup(`--parents ${paths.join(' ')}`, command)}`;
+  const steps = remedy`save its configuration in /root and make it anew, without what was added by hand: ${commandAfterBackup(paths.join(' '), command)}`;
 
   if (hasOtherKey(generated, changed, plan.fileSettings))
     return remedy`${service} has another omapi key than the restored tables, so xCAT cannot update it; ${steps}`;
@@ -99,7 +106,7 @@ function regenerationAdvice(generated: Generated, changed: readonly string[], pl
 }
 
 /** For the plan. It has no command, because that would do harm before the restore. */
-export function keyChangeLines({ difference, fileSettings }: TablesPlan): string[] {
+export function keyChangeLines({ difference, fileSettings }: FileContext): string[] {
   return generatedConfigurations(fileSettings)
     .filter((generated) => hasOtherKey(generated, changedSettings(difference), fileSettings))
     .map(({ service }) => `${service} has another omapi key, so its configuration has to be made anew afterwards`);
@@ -117,7 +124,7 @@ function hasOtherKey({ files }: Generated, changed: readonly string[], tables: T
 }
 
 /** rmzone deletes the ssh keys of a zone together with its row. */
-function zoneAdvice({ fileSettings, path, backup }: TablesPlan): Remedy {
+function zoneAdvice({ fileSettings, path, backup }: FileContext): Remedy {
   const missing = enabledRows(fileSettings, 'zone').flatMap(({ sshkeydir }) =>
     sshkeydir && !existsSync(sshkeydir) ? sshkeydir : [],
   );

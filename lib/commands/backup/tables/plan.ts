@@ -4,15 +4,14 @@ import { Deadline } from '../../../ocf/deadline';
 import { tableStores } from '../../../resources/database/tables/stores';
 import type { SavedTables } from '../../../resources/database/tables/table-store';
 import type { RestoreFilters } from '../../../xcat/records/unfinished-restore';
-import type { TableRows } from '../../../xcat/references/rows';
 import { logTables, tableSchemas } from '../../../xcat/tables';
 import { unfinishedRestoreFinding } from '../../check/unfinished-restore';
-import { type BackupIndex, isBackup } from '../format';
+import { isBackup } from '../format';
 import type { RestoreSource } from '../restore/source';
 import { conflictWarnings } from './conflicts';
 import { correctTables } from './corrections';
-import { compareTables, type Difference } from './difference';
-import { readFileSettings } from './generated-files';
+import { compareTables } from './difference';
+import { type FileContext, readFileSettings } from './generated-files';
 import { requireNoOpenChange } from './locks';
 import { findOwnNodes } from './node-addresses';
 import type { CorrectedTables } from './rows';
@@ -33,9 +32,7 @@ import { type TablesTarget, withPresentTables } from './target';
 
 const queryMs = 60_000;
 
-export interface TablesPlan extends TablesTarget {
-  readonly path: string;
-  readonly backup: BackupIndex;
+export interface TablesPlan extends TablesTarget, FileContext {
   /** All of xCAT's tables except the logs. */
   readonly schemas: Schemas;
   readonly selection: Selection;
@@ -43,9 +40,6 @@ export interface TablesPlan extends TablesTarget {
   readonly restored: CorrectedTables;
   /** The present nodes whose entries in /etc/hosts and DNS are those of the pair. */
   readonly ownNodes: readonly string[];
-  readonly difference: Difference;
-  /** The rows that files have to match afterwards. */
-  readonly fileSettings: TableRows;
   /** The differing tables that do not exist now. */
   readonly missing: readonly string[];
   readonly warnings: readonly Message[];

@@ -42,9 +42,15 @@ const schema = {
   ],
   hosts: ['node, ip', "('cn1', '10.0.0.11'), ('gpu', '|10.0.1.($1)|')"],
   noderes: ['node, xcatmaster, nfsserver', "('all', '10.0.0.100', '10.1.0.100')"],
+  mac: ['node, mac', "('cn1', '52:54:00:00:00:0a'), ('cn2', '52:54:00:00:00:0b')"],
+  nodegroup: ['groupname, grouptype', "('gpu', 'static'), ('booted', 'dynamic')"],
   auditlog: ['recid', "('1')"],
 };
 
+const schemaOf = ([list]: string[]) => {
+  const columns = list.split(', ');
+  return { columns, keys: [columns[0]], nodeKey: columns[0] === 'node' ? 'node' : undefined };
+};
 const names = Object.keys(schema).filter((table) => table !== 'auditlog');
 /** What the mocks use. Each pair sets it anew. */
 const cluster = { claim: '', create: (_table: string) => {} };
@@ -54,7 +60,7 @@ const mocks = {
   [`${lib}/host/programs/self.js`]: { selfCommand: (args: string[]) => [...compiledProgram, 'internal', ...args] },
   [`${lib}/xcat/tables.js`]: {
     ...require(`${lib}/xcat/tables`),
-    tableSchemas: async () => new Map(Object.entries(schema)),
+    tableSchemas: async () => new Map(Object.entries(schema).map(([name, table]) => [name, schemaOf(table)])),
     createTables: async (missing: string[]) => missing.forEach(cluster.create),
   },
   [`${lib}/commands/backup/running-pair.js`]: { heldClaim: async () => cluster.claim },
@@ -106,6 +112,11 @@ export function sqlitePair(t: Test) {
     plan(source, changes = {}, unfinished = undefined, isDryRun = false) {
       const target = { pair: { ...description, ...changes }, database, claim: 'first start', unfinished };
       return planTables(target, source.path, source, newDirectory(), never, isDryRun);
+    },
+    /** `only` has the values of --only-nodes and --only-tables. */
+    planOnly(source, only, unfinished = undefined, changes = {}) {
+      const target = { pair: { ...description, ...changes }, database, claim: 'first start', unfinished };
+      return planTables(target, source.path, source, newDirectory(), never, false, only);
     },
     /** `meanwhile` runs when the tables have been locked and saved. */
     async carryOut(plan, meanwhile = () => {}) {

@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { type Test, test } from 'tap';
 import { verifyBackup } from '../../../../../lib/commands/backup/format';
 import { closingAdvice } from '../../../../../lib/commands/backup/tables/steps';
+import { tableStores } from '../../../../../lib/resources/database/tables/stores';
 import { remedyLines } from '../../../printed';
 import { never, sqlitePair } from './pair';
 
@@ -25,8 +26,8 @@ test('the tables come back byte for byte in their own files, and the copy undoes
   t.strictSame(pair.contents(), mistaken, 'the plan changes nothing');
   t.hasStrict(plan.difference, {
     tables: [
-      { name: 'hosts', presentRows: 0, restoredRows: 2 },
-      { name: 'nodelist', presentRows: 3, restoredRows: 3, changedRows: 1 },
+      { name: 'hosts', presentRows: 0, keys: { added: ['cn1', 'gpu'] } },
+      { name: 'nodelist', presentRows: 3, keys: { added: ['cn1'], removed: ['new1'] } },
     ],
     returningNodes: ['cn1'],
     disappearingNodes: ['new1'],
@@ -47,6 +48,7 @@ test('the tables come back byte for byte in their own files, and the copy undoes
   const commands = remedyLines(closingAdvice(replacement)).filter((line) => line.startsWith(' '));
   t.match(commands, ["makehosts 'cn[1-2]'", "makedns 'cn[1-2]'", "makedhcp 'cn[1-2]'", path]);
   t.equal(statSync(path).mode & 0o077, 0, 'the copy has passwords');
+  for (const name of readdirSync(path)) t.equal(statSync(join(path, name)).mode & 0o777, 0o600, name);
   await pair.carryOut(await pair.plan({ path, backup: await verifyBackup(path, never) }));
   t.strictSame(pair.contents(), mistaken);
 });
@@ -83,6 +85,29 @@ test('no table is replaced if a later one rejects a row', async (t) => {
   pair.sql('nodelist', "CREATE TRIGGER no BEFORE INSERT ON nodelist BEGIN SELECT RAISE(FAIL, 'rejected'); END");
   await t.rejects(pair.carryOut(await pair.plan(source)), /cannot load nodelist, so no table was changed: .*rejected/);
   t.strictSame(pair.contents(), mistaken);
+});
+
+test('a commit that fails says that some tables may have been replaced', async (t) => {
+  const { pair, saved, source, record, mistaken } = await afterMistake(t);
+  // A deferred constraint fails only at the commit.
+  const constraint = 'CREATE TABLE child (node REFERENCES nodelist DEFERRABLE INITIALLY DEFERRED)';
+  pair.sql('nodelist', `${constraint}; INSERT INTO child VALUES ('new1')`);
+  const { sqlite } = tableStores;
+  const { transactions } = sqlite;
+  t.teardown(() => Object.assign(sqlite, { transactions }));
+  sqlite.transactions = (...args) =>
+    transactions(...args).map((one) => ({ ...one, begin: `PRAGMA foreign_keys = ON;\n${one.begin}` }));
+  const message = /cannot commit nodelist, so some tables may have been replaced.*restore \S+kept\/tables-/;
+  await t.rejects(pair.carryOut(await pair.plan(source)), message);
+  t.strictSame(pair.contents(), { ...mistaken, hosts: saved.hosts });
+  t.ok(existsSync(record));
+});
+
+test('a node that changes while the question is open is among the changes that are reported', async (t) => {
+  const { pair, source } = await afterMistake(t);
+  const plan = await pair.plan(source);
+  pair.sql('nodelist', "UPDATE nodelist SET comments = 'meanwhile' WHERE node = 'cn3'");
+  t.strictSame([plan.difference.changingNodes, (await pair.carryOut(plan)).difference.changingNodes], [[], ['cn3']]);
 });
 
 test("a run that completes an interrupted one keeps that one's undo and nodes", async (t) => {
