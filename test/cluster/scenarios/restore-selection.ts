@@ -80,8 +80,8 @@ const selectionScenarios: Scenarios = {
 
     const output = await restore(active, backup, '--only-nodes', 'gpu');
     t.comment(output);
-    t.match(output, '10.88.0.22: late1 and gpu22');
-    t.match(output, '52:54:00:00:00:22: late1 and gpu22');
+    t.match(output.replace(/\s+/g, ' '), '10.88.0.22 (late1 and gpu22)');
+    t.match(output.replace(/\s+/g, ' '), '52:54:00:00:00:22 (late1 and gpu22)');
     t.notMatch(output, '10.88.0.61', 'a BMC that nodes have always shared is no conflict');
     t.match(await site.xcat(active, 'lsdef', 'gpu21', '-i', 'ip,installnic'), /installnic=eth7\s+ip=10\.88\.0\.21/);
     const others = (tables: Record<string, string>) =>

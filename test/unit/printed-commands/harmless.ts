@@ -47,6 +47,9 @@ export const harmless: Readonly<Record<string, Readonly<Record<string, readonly 
     'docs/exit-reasons.md': ['makedns -n'],
     'docs/guide/dhcp.md': ['makedns -n', 'makedhcp -n'],
   },
+  'It only adds files that are missing': {
+    'lib/commands/backup/tables/generated-files.ts': ['tar -xf … --skip-old-files'],
+  },
   "Every upgrade of xCAT's packages runs it": {
     'lib/commands/backup/restore/plan.ts': ['xcatconfig -u'],
     'lib/commands/backup/tables/rules.ts': ['xcatconfig -u'],

@@ -1,4 +1,4 @@
-import { itemList, type Message, shortListText, warning } from '../../../findings/finding';
+import { type Message, shortListText, warning } from '../../../findings/finding';
 import { ipFamily } from '../../../host/network/ip-address';
 import { Deadline } from '../../../ocf/deadline';
 import type { SavedTables } from '../../../resources/database/tables/table-store';
@@ -23,7 +23,7 @@ const evaluationMs = 120_000;
 /** The nodes that have each address or MAC. */
 type Holders = Map<string, Set<string>>;
 
-/** Warns of each address that nodes share in the `result`, unless they do so now or did in the backup, as with a common BMC. */
+/** Warns of each address that the restore makes nodes share, unless several had it in the backup too, as with a common BMC. */
 export async function conflictWarnings(
   { tables }: Difference,
   present: SavedTables,
@@ -33,14 +33,16 @@ export async function conflictWarnings(
   if (!tables.some(({ name }) => name === 'nodelist' || addressColumns.some(([table]) => table === name))) return [];
   const unevaluated = new Set<string>();
   const shared = [...(await findHolders(result, unevaluated))].filter(([, nodes]) => nodes.size > 1);
-  const known = shared.length > 0 ? [await findHolders(present, new Set()), await findHolders(saved, new Set())] : [];
+  const now = shared.length > 0 ? await findHolders(present, new Set()) : undefined;
+  const then = shared.length > 0 ? await findHolders(saved, new Set()) : undefined;
   const conflicts = shared
-    .filter(([address, nodes]) => !known.some((holders) => [...nodes].every((node) => holders.get(address)?.has(node))))
-    .map(([address, nodes]) => `${address}: ${shortListText([...nodes].map(readable))}`);
+    .filter(([address, nodes]) => [...nodes].some((node) => !now?.get(address)?.has(node)))
+    .filter(([address]) => (then?.get(address)?.size ?? 0) < 2)
+    .map(([address, nodes]) => `${address} (${shortListText([...nodes].map(readable))})`);
 
   const warnings: Message[] = [];
   if (conflicts.length > 0) {
-    const evidence = itemList('a restored node gets an address or MAC that now belongs to another node', conflicts);
+    const evidence = `a restored node gets an address or MAC that now belongs to another node: ${shortListText(conflicts)}`;
     warnings.push(
       warning(evidence, 'afterwards, give one of them another, before you run makehosts, makedns or makedhcp'),
     );

@@ -71,7 +71,7 @@ export async function selectRows(
     }
   }
   const evidence = `these rows of the nodes' groups differ from the backup, and stay as they are: ${shortListText(staying)}`;
-  const advice = 'a row that is missing returns if --only-nodes names its group; change any other with chdef -t group';
+  const advice = 'a row that is missing returns if --only-nodes names its group; change the others by hand';
   return {
     selection: { only, tables, nodes, groups },
     warnings: staying.length > 0 ? [warning(evidence, advice)] : [],

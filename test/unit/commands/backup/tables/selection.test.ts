@@ -114,13 +114,14 @@ test('every range that a plan prints can be given', async (t) => {
 test('an address or MAC that another node has now is warned of, unless the nodes shared it before', async (t) => {
   const pair = sqlitePair(t);
   pair.sql('hosts', "DELETE FROM hosts WHERE node = 'gpu'; INSERT INTO hosts VALUES ('cn3', '10.0.0.11')");
+  pair.sql('hosts', "UPDATE hosts SET ip = ip || ',10.0.0.12' WHERE node = 'cn1'");
   const source = await pair.backUp();
   pair.sql('nodelist', "UPDATE nodelist SET node = 'new1' WHERE node = 'cn1'");
   const warnings = async () => (await pair.planOnly(source, { nodes: 'cn1' })).warnings.map(findingText);
   t.strictSame(await warnings(), []);
   pair.sql('hosts', "UPDATE hosts SET node = 'new1' WHERE node = 'cn1'");
   pair.sql('mac', "INSERT INTO mac VALUES ('new1', '52:54:00:00:00:FF!x|52-54-00-00-00-0A!*NOIP*')");
-  t.match(await warnings(), [/another node: 10\.0\.0\.11: cn3, new1 and cn1.*52:54:00:00:00:0a: new1 and cn1/]);
+  t.match(await warnings(), [/another node: 10\.0\.0\.12 \(new1 and cn1\) and 52:54:00:00:00:0a \(new1 and cn1\):/]);
 });
 
 test('addresses that xCAT cannot compute count as unknown', async (t) => {
