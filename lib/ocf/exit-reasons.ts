@@ -135,6 +135,7 @@ const table = {
   'files-unreadable': degraded,
   'config-rejected': { ...degraded, cause: 'shared data' },
   'config-replaced': degraded,
+  'host-data': degraded,
   'zone-rejected': { ...degraded, cause: 'shared data' },
   'policy-denies': { ...degraded, cause: 'shared data' },
   'site-invalid': { ...degraded, cause: 'shared data' },

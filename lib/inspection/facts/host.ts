@@ -32,12 +32,18 @@ import { nextStartProblem } from '../../resources/services/actions/review-config
 import { unfinishedStartProblem } from '../../resources/services/actions/unfinished-start';
 import { unreadableFiles } from '../../resources/services/boot-access';
 import { catalogue } from '../../resources/services/catalogue';
+import { hostDataProblem } from '../../resources/services/data/host-data';
 import { type CachedDiagnosis, diagnosesOf } from '../../resources/services/faults/diagnosis-cache';
 import { serviceProblem, type WatchedService, watchedServices } from '../../resources/services/monitor/processes';
 import { exportsSharedPaths } from '../../resources/services/nfs/service';
 import { isExcluded } from '../../resources/services/required/managed-services';
 import { unitsToDisable } from '../../resources/services/selection';
-import { latestSite, type StartedState, startedState } from '../../resources/services/started-services';
+import {
+  isAnyStartRunning,
+  latestSite,
+  type StartedState,
+  startedState,
+} from '../../resources/services/started-services';
 import { attachedPaths } from '../../xcat/attached-data';
 import type { DatabaseEngine } from '../../xcat/layout';
 import { unmergedFilesText } from '../../xcat/records/baselines';
@@ -275,7 +281,7 @@ export async function serviceFacts(cluster?: Cluster): Promise<ServiceState[]> {
       const diagnosis = diagnosesOf(resource)[service.name] ?? {};
       // Only a monitor repeats the request that has failed, so nothing would withdraw that result after a repair.
       const current = isMonitored ? diagnosis : { ...diagnosis, unanswered: undefined };
-      const state = await serviceState(service, current, started, listening, deadline);
+      const state = await serviceState(service, resource, current, started, listening, deadline);
       if (!isUnmanaged || state.problem === undefined) return state;
       const reasonId = state.reasonFacts?.reasonId;
       const problem = reasonWhileUnmanaged(state.problem, resource, reasonId);
@@ -295,6 +301,7 @@ export async function serviceFacts(cluster?: Cluster): Promise<ServiceState[]> {
 /** Combines what /proc and the service's checker show now with what the monitors have found. */
 async function serviceState(
   service: WatchedService,
+  resource: string,
   { down, unanswered, refusal, replaced }: CachedDiagnosis,
   started: StartedState,
   listening: ListeningPorts,
@@ -311,6 +318,10 @@ async function serviceState(
     return { name, units, problem, reasonFacts, ...(replaced && { notice: replaced.message }) };
   };
   if (loss && down) return withProblems(stillStarting ?? down);
+
+  // A start that is under way has yet to attach the directories.
+  const hostData = isAnyStartRunning() ? undefined : await hostDataProblem(name, resource, deadline);
+  if (hostData) return withProblems(hostData, loss);
 
   const rejection = await nextStartProblem(service, started.site, deadline, refusal);
   // Until a monitor has found the cause of a loss, both are shown.

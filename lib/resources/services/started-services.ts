@@ -48,6 +48,8 @@ export interface StartedState {
   readonly idle?: readonly ServiceName[];
   /** The service directories that are attached to the shared data. Undefined if an earlier release started the services. */
   readonly attachedDirectories?: readonly SharedPath[];
+  /** Services that this resource has taken over while they ran without attached directories: see `unsharedServices`. */
+  readonly unshared?: readonly ServiceName[];
   /** Warnings about parts of the saved state that could not be restored, for example on a full disk. */
   readonly restoreWarnings?: readonly string[];
   /** Notices about configurations that an earlier release has regenerated at its start, with the path of each backup. */
@@ -97,6 +99,18 @@ export const startedState = new RunningMemory('services', 'xcat-services', {
 /** Whether a resource has the current NFS exports and clients. An earlier release recorded no stage. */
 export function servesNfs({ nfs, services }: StartedState): boolean {
   return nfs ? nfs === 'serving' : services.some(({ name }) => name === 'nfs');
+}
+
+/**
+ * The services whose current data is on this host's disk, because the snapshot 3e3a6b7 has started them. It attached no service
+ * directories, and its state alone lacks that list.
+ */
+export function unsharedServices({
+  attachedDirectories,
+  services,
+  unshared = [],
+}: StartedState): readonly ServiceName[] {
+  return attachedDirectories ? unshared : services.map(({ name }) => name);
 }
 
 const siteMemory = 'xcat-site';

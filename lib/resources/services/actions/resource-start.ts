@@ -42,11 +42,13 @@ import {
   recordStarted,
   type StartedState,
   startedState,
+  unsharedServices,
   updateStartedState,
 } from '../started-services';
 import { updateTftp } from '../tftp';
 import { ownedUnits } from '../unit-settings';
 import { isXcatdUp, xcatdRunsTftp } from '../xcatd/service';
+import { adoptOrStopDaemons } from './adoption';
 import { restoreNamesAndKeys } from './names-and-keys';
 import { cancelGeneration, generateConfigurations, switchDhcpBackend } from './pending-config';
 import { saveSuccessfulStart } from './review-config';
@@ -74,6 +76,8 @@ interface Startup {
   readonly asked: RequestedServices;
   /** The resource's state before any service was touched. */
   readonly state: StartedState;
+  /** The services with data that were already running on it. */
+  readonly adopted: readonly ServiceName[];
   /** The latest site settings that were known when the start began. */
   readonly site: SiteTable;
   /** Why critical services did not come up. */
@@ -103,12 +107,16 @@ export async function prepareStart(
   // A site that writes the configurations itself may have one for the other DHCP server.
   const isTried = (name: ServiceName) => options.regenerate === 'never' && unitsOf(name).length > 0;
   const names = asked.names.filter((name) => !missing.some((one) => one.name === name) || isTried(name));
-  const nfsState = await prepareNfs(asked, options.except ?? [], earlierState, savedState, context);
-  const chosen = await chooseServices({ ...asked, names }, savedState, deadline);
   // The resource that runs xcatd skips any service that another resource runs, whatever the parameters say, so that no service has two
   // owners.
   const others = runsXcatd ? startedState.all(instance).flatMap((other) => toServiceNames(other.services)) : [];
-  const own = chosen.filter(({ name }) => !others.includes(name));
+  const ownNames = names.filter((name) => !others.includes(name));
+  const states = [earlierState ?? [], startedState.all(instance)].flat();
+  // First, because a running console server is preferred, and a stop saves the files of any recorded service that runs.
+  const adopted = await adoptOrStopDaemons(ownNames, states, savedState, context);
+  const nfsState = await prepareNfs(asked, options.except ?? [], earlierState, savedState, context);
+  const chosen = await chooseServices({ ...asked, names }, savedState, deadline);
+  const own = chosen.filter(({ name }) => ownNames.includes(name));
   const services = site.master === '' ? own : applyDhcpChoice(own, site, log);
   const state: StartedState = {
     node: context.node,
@@ -120,6 +128,7 @@ export async function prepareStart(
     databaseHost: earlierState?.databaseHost,
     pendingConfig: [],
     attachedDirectories: earlierState?.attachedDirectories ?? [],
+    unshared: adopted.filter((name) => states.flatMap(unsharedServices).includes(name)),
     nfsRanBefore:
       earlierState?.nfsRanBefore ?? (services.some(({ name }) => name === 'nfs') && (await nfsRuns(deadline))),
     ...nfsState,
@@ -139,6 +148,7 @@ export async function prepareStart(
     savedState,
     asked,
     state,
+    adopted,
     site: cachedSite()?.site ?? site,
     failures: [],
     failed: new Set<ServiceName>(),
@@ -275,16 +285,18 @@ async function currentSite(saved: SiteTable, context: ActionContext): Promise<Si
 }
 
 /**
- * Restores the services' data, and records and returns those whose configuration xCAT must generate. A service that has been running since the shared
- * data was attached is left alone.
+ * Restores the services' data, and records and returns those whose configuration xCAT must generate. An adopted service is left alone if it
+ * still runs.
  */
 async function restoreAll(
   services: readonly NonXcatdService[],
-  { options, context, savedState, state }: Startup,
+  { options, context, savedState, state, adopted }: Startup,
 ): Promise<readonly ServiceName[]> {
   const { deadline, log, instance } = context;
   await Promise.all(services.map((service) => stopConflictingUnits(service, deadline)));
-  const idle = services.filter(({ units }) => units.every((unit) => unitProcesses(unit).length === 0));
+  const idle = services.filter(
+    ({ name, units }) => !adopted.includes(name) || units.every((unit) => unitProcesses(unit).length === 0),
+  );
   const generated = (those: readonly NonXcatdService[]) =>
     toServiceNames(those).filter((name) => catalogue[name].generator !== undefined);
   const unfit = savedState ? await restoreServiceData(instance, idle, state.site, savedState, log) : generated(idle);

@@ -12,6 +12,7 @@ import { vipState } from '../../vip/state';
 import { catalogue, conflictingUnits, type ServiceName } from '../catalogue';
 import { stopClientTracking } from '../clients/client-tracker-unit';
 import { detachServiceData, pathsNotUsedBy, saveServiceDirectories } from '../data/directories';
+import { hostDirectoriesInUse } from '../data/host-data';
 import { savedFiles, saveStateFiles } from '../data/saved-files';
 import { stopWatching } from '../data/watched-files';
 import { clearDiagnoses } from '../faults/diagnosis-cache';
@@ -144,9 +145,10 @@ export async function finishStop(shutdown: Shutdown): Promise<void> {
     savedState && state?.hostsRestored ? await saveHostsEntries(state.site, savedState).catch(warn) : undefined;
   if (savedState && state) {
     // The time service is never stopped, so it is not among the active ones.
-    const services = [...toServiceNames(active), ...idle, ...(servesTime(state) ? (['ntp'] as const) : [])];
+    const ran = [...toServiceNames(active), ...idle, ...(servesTime(state) ? (['ntp'] as const) : [])];
+    const services = ran.filter((name) => hostDirectoriesInUse(name, [state, ...startedState.all()]).length === 0);
     await saveStateFiles('stopped', { site: state.site, services, savedState }).catch(warn);
-    await saveServiceDirectories(active, attached, savedState).catch(warn);
+    await saveServiceDirectories(active, state, savedState, log).catch(warn);
   }
   if (!startedState.all().some(servesTime)) await restoreOwnFiles('ntp');
   // xcat-network may have taken over services that this resource started.

@@ -9,12 +9,13 @@ import { copyToShared } from '../../../host/storage/copy-to-shared';
 import { detachedPaths, type SharedPath, sharedPathState } from '../../../host/storage/shared-path';
 import { type SharedStorage, sharedStorage } from '../../../host/storage/storage';
 import type { Deadline } from '../../../ocf/deadline';
-import { Failure } from '../../../ocf/failure';
+import { errorText, Failure } from '../../../ocf/failure';
 import type { Log } from '../../../ocf/log';
 import { recordsDirectory, toSharedPaths } from '../../../xcat/layout';
 import type { SavedState } from '../../saved-state/saved-state';
 import { catalogue } from '../catalogue';
 import type { ServiceInstance } from '../selection';
+import { type StartedState, unsharedServices } from '../started-services';
 import { existingPaths, markConfigured, serviceDataPaths } from './record';
 
 // The data of a service (zones, leases, hosts, its configuration) is on the shared directory while it runs, so that the next management
@@ -83,19 +84,46 @@ export async function filterBySourceType(
 }
 
 /**
- * Copies the data of stopped services to the shared directory if they ran on the local disk, as under an earlier release. Directories in
- * `attached`, or attached by another resource, are already there. @throws Failure `storage-*`; system errors.
+ * Deals with the directories that stopped services had on this host's disk. They become the shared ones only if the shared data has none
+ * of them, or for `unsharedServices`. Otherwise a copy is kept. @throws Failure `storage-*`; system errors.
  */
 export async function saveServiceDirectories(
   services: readonly ServiceInstance[],
-  attached: readonly SharedPath[],
+  state: StartedState,
   savedState: SavedState,
+  log: Log,
 ): Promise<void> {
-  const { directory, deadline } = savedState;
+  const { directory, deadline, storage } = savedState;
+  const attached = state.attachedDirectories?.filter((place) => sharedPathState(place) === 'attached');
   for (const service of services) {
     const left = detachedPaths(serviceSharedPaths([service], directory, attached));
+    if (left.length === 0) continue;
+    const absent = await filterBySourceType('absent', left, storage);
+    if (absent.length < left.length && !unsharedServices(state).includes(service.name)) {
+      await keepHostFiles(service, left, savedState, log);
+      continue;
+    }
     for (const place of left) await copyToShared(place, directory, deadline);
-    if (left.length > 0 && service.outdated === undefined) await markConfigured(service, savedState);
+    if (service.outdated === undefined) await markConfigured(service, savedState);
+  }
+}
+
+/**
+ * Keeps a copy of a service's single files and of the host's own `directories`, whose changes the service is about to lose. Never throws: a
+ * full disk must not keep it from starting.
+ */
+export async function keepHostFiles(
+  service: ServiceInstance,
+  directories: readonly SharedPath[],
+  savedState: SavedState,
+  log: Log,
+): Promise<void> {
+  const text = `changes to this host's own files of ${service.name} are not in the shared data, and must be made again`;
+  try {
+    const copy = await backUpConfiguration(service, directories, savedState);
+    if (copy !== undefined) log.warning(`${text}; the files are kept in ${copy}`);
+  } catch (error) {
+    log.warning(`${text}; the files could not be copied: ${errorText(error)}`);
   }
 }
 
@@ -119,8 +147,8 @@ export async function detachServiceData(
 }
 
 /**
- * Backs up a service's configuration, which may have manual edits, before xCAT regenerates it. `attached` lists the attached service
- * directories. Returns the backup's path on the shared directory, or undefined if there was nothing to back up. @throws Failure
+ * Backs up a service's configuration, which may have manual edits, before it is replaced. Of the service's directories, those in
+ * `attached` are copied. Returns the backup's path on the shared directory, or undefined if there was nothing to back up. @throws Failure
  * `storage-*`.
  */
 export async function backUpConfiguration(

@@ -1,7 +1,9 @@
-import { existsSync } from 'node:fs';
+import { existsSync, lstatSync } from 'node:fs';
 import { type Accounts, localAccounts } from '../../../host/accounts';
+import { uptimeSeconds } from '../../../host/clock';
 import { readLocalFile } from '../../../host/files/local-file';
 import { isBelow } from '../../../host/files/paths';
+import { dataSetInUse } from '../../../xcat/attached-data';
 import { readSavedSite } from '../../saved-state/saved-site';
 import type { SavedState } from '../../saved-state/saved-state';
 import { catalogue, type ServiceName, serviceNames } from '../catalogue';
@@ -103,6 +105,21 @@ export async function saveServiceFiles(names: readonly ServiceName[], savedState
     if (areChanged || named.interfaces?.some((nic) => !note.interfaces?.includes(nic)))
       await writeDataRecord(savedState, name, { ...note, ...named, files });
   }
+}
+
+/**
+ * Whether a single file of a service was changed since this node got the shared data, and differs from the saved text that a start is about
+ * to restore. An older file merely dates from when the node was last active. @throws Failure `storage-*`; system errors.
+ */
+export async function hasFilesEditedHere(name: ServiceName, savedState: SavedState): Promise<boolean> {
+  const since = dataSetInUse()?.since;
+  if (since === undefined) return false;
+  const attachedAt = Date.now() - 1000 * (uptimeSeconds() - since);
+  const isRecent = (path: string) => (lstatSync(path, { throwIfNoEntry: false })?.ctimeMs ?? 0) > attachedAt;
+  const recent = catalogue[name].data?.files?.filter(isRecent) ?? [];
+  if (recent.length === 0) return false;
+  const { files = {} } = await readDataRecord(savedState, name);
+  return recent.some((path) => path in files && files[path] !== readLocalFile(path));
 }
 
 async function interfacesIn(

@@ -5,6 +5,8 @@ import { installFile } from '../../../host/files/atomic-file';
 import { readLocalFile } from '../../../host/files/local-file';
 import { isBelow } from '../../../host/files/paths';
 import { errorLine } from '../../../host/programs/error-line';
+import { unitProcesses } from '../../../host/programs/unit-processes';
+import { stopUnit } from '../../../host/programs/units';
 import { attachPath } from '../../../host/storage/attach-detach';
 import { copyToShared } from '../../../host/storage/copy-to-shared';
 import { isNfs, readMounts, resolveMount } from '../../../host/storage/mounts';
@@ -39,6 +41,9 @@ import {
   serviceDataPaths,
   writeDataRecord,
 } from './record';
+
+/** How long a daemon that has the host's own files may take to stop, ms. */
+export const stopLimitMs = 20_000;
 
 /**
  * Records and then attaches the data of the services that a resource is about to start. Returns those whose configuration xCAT must
@@ -85,7 +90,7 @@ async function restoreService(service: ServiceInstance, context: RestoreContext)
   const data = await serviceDataPaths(name, savedState);
   if (!data) return true;
 
-  const { saved, accounts } = await attachDirectories(service, data, context);
+  const { saved, accounts, hasAttached } = await attachDirectories(service, data, context);
 
   const isSameVariant = generator === undefined || saved.madeFor === configVariantId(service);
   const adapted = isSameVariant ? await withOwnInterfaces(name, saved, data, savedState) : undefined;
@@ -93,6 +98,10 @@ async function restoreService(service: ServiceInstance, context: RestoreContext)
   const hosts = namesNode.length > 0 ? await formerHosts() : noPeerReplacements;
   const sharedFiles = hostSpecificFiles(data);
   if (adapted) await restoreConfigFiles({ name, record: adapted, sharedFiles, accounts }, hosts, context);
+
+  // An xCAT command or an administrator may have started it just before its directories were attached.
+  const early = hasAttached ? service.units.filter((unit) => unitProcesses(unit).length > 0) : [];
+  for (const unit of early) await stopUnit(unit, savedState.deadline, stopLimitMs);
 
   // makedns does not create the directory of its configuration.
   for (const path of files.filter((file) => namesNode.includes(file)))
@@ -114,13 +123,13 @@ async function restoreService(service: ServiceInstance, context: RestoreContext)
 
 /**
  * Attaches a service's directories, after copying those that are not shared yet and giving the others this node's owners. Returns the
- * service's record as it is stored, and its accounts on this node.
+ * service's record as it is stored, its accounts on this node, and whether there was anything to attach.
  */
 async function attachDirectories(
   service: ServiceInstance,
   data: ServiceData,
   { savedState, log }: RestoreContext,
-): Promise<{ readonly saved: ServiceDataRecord; readonly accounts: Accounts }> {
+): Promise<{ readonly saved: ServiceDataRecord; readonly accounts: Accounts; readonly hasAttached: boolean }> {
   const { directory, deadline, storage } = savedState;
   const places = serviceSharedPaths([service], directory).filter((place) => sharedPathState(place) !== 'attached');
   const absent = await filterBySourceType('absent', places, storage);
@@ -138,7 +147,7 @@ async function attachDirectories(
   await makeWritesSynchronous(places, data, savedState, log);
   await Promise.all(places.map((place) => attachPath(place, 'bind', deadline)));
   await createSiteDirectories(siteDirectories, absent, accounts, savedState);
-  return { saved, accounts };
+  return { saved, accounts, hasAttached: places.length > 0 };
 }
 
 /** For the directories whose files the service does not flush. Where chattr fails, a power cut may lose the last seconds of writes. */

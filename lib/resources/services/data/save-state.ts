@@ -11,6 +11,7 @@ import type { ServiceName } from '../catalogue';
 import { toServiceNames } from '../selection';
 import { readStartedState, type StartedState, startedState } from '../started-services';
 import { restoreClusterHostLines, restoreVirtualNames } from './cluster-names';
+import { hostDirectoriesInUse } from './host-data';
 import { type ActiveNode, saveStateFiles } from './saved-files';
 import { fileStamps, recordAsSaved } from './watched-files';
 
@@ -101,6 +102,10 @@ function restoredResource(): StartedState | undefined {
   return own === undefined ? undefined : readStartedState(own);
 }
 
+/** The services whose files on this node are the management node's. */
 function serviceNamesHere(): ServiceName[] {
-  return startedState.all().flatMap(({ services, idle = [] }) => [...toServiceNames(services), ...idle]);
+  const states = startedState.all();
+  return states
+    .flatMap(({ services, idle = [] }) => [...toServiceNames(services), ...idle])
+    .filter((name) => hostDirectoriesInUse(name, states).length === 0);
 }

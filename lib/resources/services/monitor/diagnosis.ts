@@ -124,6 +124,7 @@ export const serviceDiagnoses: readonly ServiceRow[] = [
 /** What is known about a resource besides the health of its services. Each list has one entry for each finding. */
 export interface ResourceFacts {
   readonly missing: readonly string[];
+  readonly hostData: readonly Problem[];
   readonly elsewhere: readonly string[];
   readonly bootAccess: readonly Problem[];
   readonly replaced: readonly string[];
@@ -133,6 +134,11 @@ export interface ResourceFacts {
 
 /** If all services are healthy, the first row that applies makes the resource degraded. */
 export const resourceDiagnoses: readonly Row<ResourceFacts>[] = [
+  {
+    when: "A service runs on the host's own directories",
+    ids: ['host-data'],
+    reason: ({ hostData }) => messagesOf(hostData),
+  },
   {
     when: "xcatd's port is open on a passive node",
     ids: ['xcatd-elsewhere'],

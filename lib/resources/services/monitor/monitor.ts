@@ -216,6 +216,7 @@ async function resourceFacts(
   const notes = diagnosesOf(instance);
   const facts: ResourceFacts = {
     missing: await missingServiceNotices(expectedState, target, instance),
+    hostData: [],
     elsewhere: [],
     bootAccess: [],
     replaced: [...replaced, ...services.flatMap(({ name }) => notes[name]?.replaced?.message ?? [])],
@@ -227,7 +228,9 @@ async function resourceFacts(
   const { xcatdOnOtherNodeNotice } = await import('../xcatd/health-check.js');
   const elsewhere = await xcatdOnOtherNodeNotice(node, expectedState, deadline);
   const bootAccess = await bootAccessProblems(expectedState, context);
-  return { ...facts, elsewhere, bootAccess };
+  const { hostDataProblem } = await import('../data/host-data.js');
+  const hostData = await Promise.all(services.map(({ name }) => hostDataProblem(name, instance, deadline)));
+  return { ...facts, hostData: hostData.filter((problem) => problem !== undefined), elsewhere, bootAccess };
 }
 
 /** Names the services that the start has found missing, if the resource is still asked to run them. */

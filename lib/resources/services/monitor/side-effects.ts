@@ -2,6 +2,7 @@ import { updateDropIns } from '../../../host/programs/owned-units';
 import { run } from '../../../host/programs/run';
 import { unitProcesses } from '../../../host/programs/unit-processes';
 import { disableIfEnabled, endRestartLoop, restartUnit, startUnit } from '../../../host/programs/units';
+import { detachedPaths } from '../../../host/storage/shared-path';
 import type { ActionContext } from '../../../ocf/agent';
 import type { Deadline } from '../../../ocf/deadline';
 import { errorText, Failure, succeeds } from '../../../ocf/failure';
@@ -14,6 +15,7 @@ import { differsFromSaved, lastSavedSite } from '../../saved-state/saved-site';
 import { openSavedState } from '../../saved-state/saved-state';
 import { nextStartProblem } from '../actions/review-config';
 import { catalogue } from '../catalogue';
+import { serviceSharedPaths } from '../data/directories';
 import { markConfigured } from '../data/record';
 import { hasUnsavedFiles, updateWatches } from '../data/watched-files';
 import { chooseDhcp, dhcpUnits } from '../dhcp/dhcpd';
@@ -188,7 +190,7 @@ export async function keepDisabled(services: readonly ServiceInstance[], deadlin
  * other hosts, or switched to the other DHCP server. Returns whether anything has changed. @throws as readWorkingSite.
  */
 export async function refreshSiteSettings(
-  { site: earlierSite, services }: StartedState,
+  { site: earlierSite, services, attachedDirectories }: StartedState,
   { instance, node, deadline }: ActionContext,
 ): Promise<boolean> {
   if (!isXcatdUp(earlierSite) || deadline.remaining() < 2 * readLimitMs) return false;
@@ -201,7 +203,9 @@ export async function refreshSiteSettings(
   const dhcp = { name: 'dhcpd', units: chosen.filter((unit) => unitProcesses(unit).length > 0) } as const;
   const isOther = services.some(({ name, units }) => name === 'dhcpd' && units[0] !== chosen[0]);
   if (!isOther || chosen.length === 0 || dhcp.units[0] !== chosen[0]) return hasChanged;
-  await markConfigured(dhcp, savedState);
+  // A server that was installed after the start has its configuration on this host's disk, where the next start may not take it from.
+  if (detachedPaths(serviceSharedPaths([dhcp], savedState.directory, attachedDirectories)).length === 0)
+    await markConfigured(dhcp, savedState);
   recordStarted(instance, 'dhcpd', dhcp);
   return true;
 }

@@ -58,6 +58,7 @@ const cases = Array.from({ length: 40_000 }, () => {
   const notices = () => pick([], [], [], [], [], ['a notice']);
   const resource = {
     missing: notices(),
+    hostData: notices().map((message) => ({ id: 'host-data', message })),
     elsewhere: notices(),
     bootAccess: notices().map((message) => ({ id: pick('files-unreadable', 'service-unchecked'), message })),
     replaced: notices(),
@@ -187,14 +188,14 @@ test('docs/design.md shows the same decision tables as the code', async (t) => {
 
 test('unreadable boot files degrade the resource, and do not hide an xcatd on a passive node', async (t) => {
   const bootAccess = [{ id: 'files-unreadable', message: 'closed' }];
-  const facts = { missing: [], elsewhere: [], bootAccess, replaced: [], outdated: [], notRestored: [] };
+  const facts = { missing: [], hostData: [], elsewhere: [], bootAccess, replaced: [], outdated: [], notRestored: [] };
   t.strictSame(monitorOutcome([], facts), { code: 190, id: 'files-unreadable', reason: 'closed' });
   t.equal(monitorOutcome([], { ...facts, elsewhere: ['open'] }).id, 'xcatd-elsewhere');
 });
 
 test('boot files that were not tested make the resource unchecked, and hide no known problem', async (t) => {
   const bootAccess = [{ id: 'service-unchecked', message: 'untested' }];
-  const facts = { missing: [], elsewhere: [], bootAccess, replaced: [], outdated: [], notRestored: [] };
+  const facts = { missing: [], hostData: [], elsewhere: [], bootAccess, replaced: [], outdated: [], notRestored: [] };
   t.strictSame(monitorOutcome([], facts), { code: 190, id: 'service-unchecked', reason: 'untested' });
   t.equal(monitorOutcome([], { ...facts, replaced: ['reverted'] }).id, 'config-replaced');
 });
