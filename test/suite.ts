@@ -96,6 +96,8 @@ export const extended: readonly string[] = [
   'cluster/disk-holders',
   'cluster/early-commands',
   'cluster/forgotten-shell',
+  'cluster/host-files-all',
+  'cluster/host-files-symlink',
   'cluster/neighbours',
   'cluster/network',
   'cluster/outages',

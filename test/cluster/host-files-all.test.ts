@@ -1,0 +1,4 @@
+import { rows } from './host-files/rows';
+import { testHostFiles } from './host-files/scenario';
+
+testHostFiles('host-files-all', Object.keys(rows), {});

@@ -1,0 +1,4 @@
+import { quickRows } from './host-files/rows';
+import { testHostFiles } from './host-files/scenario';
+
+testHostFiles('host-files', quickRows, {});
