@@ -122,6 +122,7 @@ export const extended: readonly string[] = [
   'cluster/upgrade/between-hosts',
   'cluster/upgrade/device',
   'cluster/upgrade/habits',
+  'cluster/upgrade/host-files',
   'cluster/npm',
   'cluster/ansible',
 ];

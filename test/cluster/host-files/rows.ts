@@ -1,6 +1,7 @@
 import { goconserver } from '../../conformance/services/standins';
 import type { LabNode } from '../../lab';
 import type { Site } from '../support/site';
+import { setMeta } from './served';
 
 /** A way to run a daemon behind the cluster's back. */
 export interface Row {
@@ -16,7 +17,7 @@ export interface Row {
   readonly needs?: 'database server' | 'makegocons';
 }
 
-/** The last two rows change the console server, so they stay last. */
+/** The last three rows change the DHCP or console server, so they stay last. */
 export const rows: Readonly<Record<string, Row>> = {
   'makedns-makedhcp': {
     resource: 'xcat-network',
@@ -71,6 +72,15 @@ export const rows: Readonly<Record<string, Row>> = {
     how: ['stopped'],
     command: ({ names }) => `systemctl start ${names.named} ${names.dhcpd} ${names.conserver}`,
   },
+  kea: {
+    resource: 'xcat-network',
+    how: ['stopped'],
+    command: () => 'makedhcp -n',
+    prepare: async (site, active) => {
+      await site.xcat(active, 'chtab', 'key=dhcpbackend', 'site.value=kea');
+      await restart(active, 'xcat-network');
+    },
+  },
   'other-console-server': {
     resource: 'xcat-services',
     how: ['stopped'],
@@ -85,12 +95,17 @@ export const rows: Readonly<Record<string, Row>> = {
       await installGoconserver(site);
       await active.run(['systemctl', 'mask', '--runtime', '--now', site.names.conserver]);
       await site.xcat(active, 'makegocons');
-      await active.run(['crm_resource', '--resource=xcat-services', '--restart'], { timeoutMs: 300_000 });
+      await restart(active, 'xcat-services');
       await active.run(['systemctl', 'unmask', '--runtime', site.names.conserver]);
     },
     needs: 'makegocons',
   },
 };
+
+async function restart(node: LabNode, resource: string): Promise<void> {
+  await setMeta(node, resource, 'target-role', 'Stopped');
+  await setMeta(node, resource, 'target-role');
+}
 
 async function installGoconserver({ lab }: Site): Promise<void> {
   for (const node of lab.nodes)

@@ -1,4 +1,6 @@
+import { succeeds } from '../../../lib/ocf/failure';
 import type { LabNode } from '../../lab';
+import { waitUntil } from '../../lab/processes';
 import type { Site } from '../support/site';
 
 /** Runs a script in an administrator's shell, and throws at its first error. */
@@ -26,7 +28,9 @@ export async function addSiteData(site: Site, node: LabNode, number: number): Pr
 /** What the management node does not serve of what addSiteData has added. */
 export async function unserved(site: Site, node: LabNode, number: number): Promise<string[]> {
   const [name, address] = [`cn${number}`, `10.88.0.${number}`];
-  const resolves = async (host: string) => (await site.client.resolve(host, 10_000)) === address;
+  // named loads its zones in the background.
+  const resolves = (host: string) =>
+    succeeds(waitUntil(async () => (await site.client.resolve(host)) === address, 30_000, `${host} resolves`));
   const prints = async (text: string, script: string) =>
     (await shell(site, node, script).catch(() => '')).includes(text);
   const consoles = `if systemctl -q is-active goconserver; then grep -rh . /var/lib/goconserver
