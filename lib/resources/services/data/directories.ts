@@ -118,7 +118,7 @@ export async function keepHostFiles(
   savedState: SavedState,
   log: Log,
 ): Promise<void> {
-  const text = `changes to this host's own files of ${service.name} are not in the shared data, and must be made again`;
+  const text = `any changes to this host's own files of ${service.name} are not in the shared data, and must be made again`;
   try {
     const copy = await backUpConfiguration(service, directories, savedState);
     if (copy !== undefined) log.warning(`${text}; the files are kept in ${copy}`);
