@@ -1,10 +1,12 @@
-import { problem, toFailure } from '../../findings/finding';
+import { type Finding, findingText, type Message, problem, reworded, toFailure } from '../../findings/finding';
 import { readSecretLine } from '../../host/files/secret-file';
 import { readTextFile } from '../../host/files/text-file';
+import { shellWord } from '../../host/programs/shell-word';
 import { errorText, Failure } from '../../ocf/failure';
 import { printable } from '../../ocf/parameters';
 import { anyTarget, type DeviceProperties } from '../../pacemaker/fencing/devices';
 import { whyCibCannotStore } from '../configuration/quoting';
+import { type SwallowedParameter, swallowedParameters } from './separators';
 import { sbdDisks, sbdFiles } from './traits';
 
 // Reads --fence and --sbd into the devices that they ask for.
@@ -38,20 +40,11 @@ const passwordKey = /^(passwd|password|pass|snmp_auth_passwd|snmp_priv_passwd|to
 /** All parameters in which fence agents take a secret. Those that are not passwords may be given directly, for use in scripts. */
 const secretKey = /pass(wd|word)?$|token$|secret|api_?key$|^community$/i;
 
-/** Parameters that most agents have, and those of Pacemaker. */
-const commonKey = /^(ip|ipaddr|ipport|username|login|community|plug|lanplus|ssl\w*|\w+_(timeout|wait)|pcmk_\w+)$/i;
-
-/** Parameters that take an address or a number, which has no blanks. */
-const singleWordKey = /^(ip|ipaddr|ipport|\w+_(timeout|wait))$/i;
-
-/** Parameters that an agent's command line takes without a value. */
-const switchKey = /^(lanplus|ssl(_secure|_insecure)?)$/i;
-
 /** Returns the problems with the fencing options, individually and in combination. */
-export function fenceProblems({ fences = [], sbd, fencing }: FenceOptions): string[] {
-  const problems = fences.flatMap((text) => {
+export function fenceProblems({ fences = [], sbd, fencing }: FenceOptions): Message[] {
+  const problems = fences.flatMap((text): Message[] => {
     const parsed = parseFence(text);
-    return typeof parsed === 'string' ? [`--fence "${deviceLabel(text)}" ${parsed}`] : [];
+    return isDevice(parsed) ? [] : [reworded(parsed, (complaint) => `--fence "${deviceLabel(text)}" ${complaint}`)];
   });
   const nodes = fences.map((text) => deviceLabel(text).split('=')[0] ?? '');
   const twice = nodes.find((node, index) => nodes.indexOf(node) !== index);
@@ -75,7 +68,7 @@ function deviceLabel(text: string): string {
  */
 export function parseFenceArg(text: string): FenceDeviceSpec {
   const parsed = parseFence(text);
-  if (typeof parsed === 'string') throw new Failure('bad-option', `--fence ${deviceLabel(text)}: ${parsed}`);
+  if (!isDevice(parsed)) throw new Failure('bad-option', `--fence ${deviceLabel(text)}: ${findingText(parsed)}`);
   const params = Object.entries(parsed.params).map(([key, given]) => {
     const value = given.startsWith('@/') ? secretFrom(given.slice(1)) : given;
     const problem = whyCibCannotStore(value);
@@ -91,7 +84,7 @@ export function parseFenceArg(text: string): FenceDeviceSpec {
 /** Returns a warning for each secret that is written directly in a --fence value. */
 export function exposedSecretWarnings(text: string): string[] {
   const parsed = parseFence(text);
-  if (typeof parsed === 'string') return [];
+  if (!isDevice(parsed)) return [];
   return Object.entries(parsed.params)
     .filter(([key, value]) => secretKey.test(key) && !value.startsWith('@/'))
     .map(
@@ -113,13 +106,16 @@ export function strippedValueWarnings({ node, params }: FenceDeviceSpec): string
  * Returns the device with its values as given, or an error message. A literal password is rejected, because every user can see a command
  * line.
  */
-function parseFence(text: string): FenceDeviceSpec | string {
+function parseFence(text: string): FenceDeviceSpec | Message {
   const [, node, agent, rest] = /^([\w.-]+)=([\w.-]+)(?::(.*))?$/s.exec(text) ?? [];
   if (node === undefined || agent === undefined) {
     return `must be ${fenceOptionSyntax} (or ${anyTarget}=… for one that fences every node), for example mn1=fence_ipmilan:lanplus=1,ip=10.0.0.11,username=root,password=@/root/ipmi.password`;
   }
   const params: Record<string, string> = {};
-  for (const pair of rest === undefined ? [] : pairsOf(rest)) {
+  const pairs = rest === undefined ? [] : pairsOf(rest);
+  const missingCommas = missingCommaProblem(`${node}=${agent}`, pairs);
+  if (missingCommas) return missingCommas;
+  for (const pair of pairs) {
     const parameter = parseParameter(pair);
     if (typeof parameter === 'string') return parameter;
     const { key, value } = parameter;
@@ -132,46 +128,86 @@ function parseFence(text: string): FenceDeviceSpec | string {
   return { node, agent, params };
 }
 
-/** Reads `key=value`, and removes the quotes or escapes of the value. Returns an error message if it is not one such pair. */
+function isDevice(parsed: FenceDeviceSpec | Message): parsed is FenceDeviceSpec {
+  return typeof parsed === 'object' && 'agent' in parsed;
+}
+
+/** Divides `key=value` at the equals sign. The value keeps its quotes, escapes and leading blanks. */
+function splitPair(pair: string): { readonly key: string | undefined; readonly written: string } {
+  const [, key, written = ''] = /^([A-Za-z_][\w-]*)\s*=(.+)$/s.exec(pair) ?? [];
+  return { key, written };
+}
+
+/** Reads `key=value`, and removes the quotes or escapes of the value. Returns an error message if either part is missing. */
 function parseParameter(pair: string): { readonly key: string; readonly value: string } | string {
-  const [, key, blanks = '', written = ''] = /^([A-Za-z_][\w-]*)\s*=(\s*)(.+)$/s.exec(pair) ?? [];
-  const swallowed = key === undefined ? [] : parametersInValue(key, blanks + written);
-  if (swallowed.length > 0) {
-    const form = [key, ...swallowed].map((name) => `${name}=…`).join(',');
-    return `has several parameters in one value: separate them with commas, as in ${form}; if it is one value, write ${key}="…"`;
-  }
+  const { key, written: withBlanks } = splitPair(pair);
+  const written = withBlanks.trimStart();
   const inQuotes = /^(["'])(.*)\1$/.exec(written)?.[2];
   const value = inQuotes ?? written.replaceAll('\\,', ',');
   if (key !== undefined && value !== '') return { key, value };
-  const mayHaveSecret = pair.split(/[^\w-]+/).some((word) => secretKey.test(word));
-  const shown = mayHaveSecret ? '***' : pair;
+  const shown = mayHaveSecret(pair) ? '***' : pair;
   return `has "${shown}" where key=value is expected (a comma within a value is written \\,)`;
 }
 
-/**
- * Returns the names of further parameters within a value, where blanks separate them as for pcs and crm. Some values have words of that form
- * themselves: the argument of an option (`-o User=root`), a script's arguments from its first option on, and a list of assignments
- * (`mn1=1 mn2=2`). There, and after a semicolon, only a well-known name counts.
- */
-function parametersInValue(key: string, written: string): string[] {
-  const unquoted = written.replace(/"[^"]*"|'[^']*'/g, '""');
-  const hasOwnAssignments = /^\w[\w.-]*=/.test(unquoted);
-  const option = key.endsWith('_script') ? /\s-/ : /(^|\s)-[\w-]+\s*$/;
-  const names: string[] = [];
-  for (const { 1: separator, 2: name = '', index } of unquoted.matchAll(/([\s;])([A-Za-z_][\w-]*)\s*=/g)) {
-    const followsOption = option.test(unquoted.slice(0, index));
-    const mayBelongToValue = hasOwnAssignments || followsOption || separator === ';';
-    if (!mayBelongToValue || commonKey.test(name) || passwordKey.test(name)) names.push(name);
-  }
-  return names.length > 0 ? names : namesWithoutValue(key, unquoted);
+function mayHaveSecret(text: string): boolean {
+  return text.split(/[^\w-]+/).some((word) => secretKey.test(word));
 }
 
-/** Returns the further words of a value that can only be meant as parameters, such as `lanplus` in `ip=10.0.0.11 lanplus`. */
-function namesWithoutValue(key: string, unquoted: string): string[] {
-  const words = unquoted.trim().split(/\s+/).slice(1);
-  const switches = key.endsWith('_script') ? [] : words.filter((word) => switchKey.test(word));
-  // Any other word is not repeated, because it may be a password.
-  return switches.length === 0 && words.length > 0 && singleWordKey.test(key) ? ['key'] : switches;
+/** Refuses values that have further parameters in them. The remedy has the whole option for both readings, quoted for the shell. */
+function missingCommaProblem(device: string, pairs: readonly string[]): Finding | undefined {
+  const keys = pairs.flatMap((pair) => splitPair(pair).key ?? []);
+  const readings = pairs.map((pair) => {
+    const { key = '', written } = splitPair(pair);
+    const swallowed = swallowedParameters(key, written, keys);
+    if (swallowed.length === 0) return { apart: [shownPair(pair)], whole: shownPair(pair) };
+    const apart = separatedPairs(key, written, swallowed);
+    // What follows a secret may be a part of it.
+    const secretAt = apart.findIndex((one) => shownPair(one) !== one);
+    const shown = apart.map((one, at) => shownPair(secretAt >= 0 && at > secretAt ? one.replace(/=.*/s, '=…') : one));
+    const isHidden = secretKey.test(key) || secretAt >= 0 || swallowed.some(({ form }) => form === 'word');
+    return { key, apart: shown, whole: `${key}=${quotedValue(isHidden ? '…' : written.trim())}` };
+  });
+  const key = readings.find((reading) => reading.key !== undefined)?.key;
+  if (key === undefined) return undefined;
+  const option = (parameters: readonly string[]) => ({
+    command: `--fence ${shellWord(`${device}:${parameters.join(',')}`.replace(/\s/g, ' '))}`,
+  });
+  return problem(`has several parameters in the value of ${key}`, [
+    'separate them with commas',
+    option(readings.flatMap(({ apart }) => apart)),
+    'or, if it is one value, quote it',
+    option(readings.map(({ whole }) => whole)),
+  ]);
+}
+
+/** The parameters that were probably meant. A word that is no known name is not repeated, because it may be a password. */
+function separatedPairs(key: string, written: string, swallowed: readonly SwallowedParameter[]): string[] {
+  const textBefore = (index: number, start: number) =>
+    written.slice(start, swallowed[index]?.start).replace(/^[\s;]+|[\s;\\]+$/g, '');
+  const further = swallowed.map(({ start, form }, index) => {
+    const text = textBefore(index + 1, start);
+    return { assignment: text, switch: `${text.split(/\s/)[0]}=1`, word: 'key=…' }[form];
+  });
+  return [`${key}=${textBefore(0, 0) || '…'}`, ...further];
+}
+
+/** A parameter as a message may show it: a secret is replaced with the form that takes it from a file. */
+function shownPair(pair: string): string {
+  const { key, written } = splitPair(pair);
+  if (key === undefined) return 'key=…';
+  if (secretKey.test(key)) return /^\s*@\/\S*$/.test(written) ? pair : `${key}=@/path/of/the/file`;
+  const words = written.trim().split(/[\s;]+/);
+  // A value may name a password, as `gettab key=ipmi passwd.password` does, or have one.
+  const hasSecret = words.some(
+    (word, index) => mayHaveSecret(word.split('=')[0] ?? '') && (word.includes('=') || index < words.length - 1),
+  );
+  return hasSecret ? `${key}=…` : pair;
+}
+
+/** Quotes a value with the kind of quotes that it does not contain. */
+function quotedValue(written: string): string {
+  const value = written.replaceAll('\\,', ',');
+  return value.includes('"') ? `'${value}'` : `"${value}"`;
 }
 
 /** Splits at commas that are neither escaped nor inside a quoted value. Blanks around a comma are dropped. */

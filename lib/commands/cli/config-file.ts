@@ -1,6 +1,7 @@
 import { type Stats, statSync } from 'node:fs';
 import type { Command, Option } from 'commander';
 import { Refusal } from '../../changes/runner/refusal';
+import { continuesAfterSemicolon } from '../../cluster/fencing/separators';
 import { findingText } from '../../findings/finding';
 import { decodeText, hasInvalidBytes, readSmallFile, textLines } from '../../host/files/text-file';
 import { errorText } from '../../ocf/failure';
@@ -121,8 +122,8 @@ export function permissionProblem({ uid, mode }: Pick<Stats, 'uid' | 'mode'>, us
 }
 
 /**
- * Parses the file. Keys are case-insensitive. `#` begins a comment, and so does `;` at the start of a line. A value with spaces or `#` can
- * be quoted. @throws Refusal naming every bad line.
+ * Parses the file. Keys are case-insensitive. `#` or `;` begins a comment at the start of a line or after a blank. A value that has
+ * them can be quoted. @throws Refusal naming every bad line.
  */
 export function parseSettings(text: string, file: string): ConfigEntry[] {
   if (text.includes('\0'))
@@ -133,7 +134,7 @@ export function parseSettings(text: string, file: string): ConfigEntry[] {
     if (line === '' || /^[#;]/.test(line)) return [];
     const [, name, rest = ''] = /^([\w-]+)\s*=\s*(.*)$/.exec(line) ?? [];
     const key = name?.toLowerCase().replaceAll('_', '-');
-    const value = valueIn(rest);
+    const value = valueIn(rest, key);
     if (key !== undefined && value && !hasInvalidBytes(value)) return [{ key, value, line: index + 1 }];
     problems.push(`${file} line ${index + 1}: ${lineProblem(key, value)}`);
     return [];
@@ -143,11 +144,20 @@ export function parseSettings(text: string, file: string): ConfigEntry[] {
 }
 
 /** What follows `key =`, without its comment and enclosing quotes. Inner quotes stay, as in `fence = mn1=agent:username="a #b"`. */
-function valueIn(text: string): string | undefined {
-  if (text.startsWith('"')) return /^"((?:[^"]|="[^"]*")*?)"\s*(?:#.*)?$/.exec(text)?.[1];
-  if (text.startsWith("'")) return /^'((?:[^']|='[^']*')*?)'\s*(?:#.*)?$/.exec(text)?.[1];
-  const comment = [...text.matchAll(/="[^"]*"|='[^']*'|(?<!\S)#/g)].find(([found]) => found === '#');
-  return text.slice(0, comment?.index).trimEnd();
+function valueIn(text: string, key: string | undefined): string | undefined {
+  if (text.startsWith('"')) return /^"((?:[^"]|="[^"]*")*?)"\s*(?:[#;].*)?$/.exec(text)?.[1];
+  if (text.startsWith("'")) return /^'((?:[^']|='[^']*')*?)'\s*(?:[#;].*)?$/.exec(text)?.[1];
+  const marks = (within: string) => [...within.matchAll(/=\s*"[^"]*"|=\s*'[^']*'|(?<!\S)[#;]|;(?!\S)/g)];
+  const value = text.slice(0, marks(text).find(([found]) => found === '#')?.index);
+  const comment = marks(value).find(
+    ({ 0: found, index }) => found === ';' && beginsComment(value.slice(0, index), value.slice(index + 1), key),
+  );
+  return value.slice(0, comment?.index).trimEnd();
+}
+
+/** Whether a semicolon with a blank beside it begins a comment. Without a blank before it, it may be meant to separate a list's items. */
+function beginsComment(before: string, after: string, key: string | undefined): boolean {
+  return key === 'fence' ? !continuesAfterSemicolon(before, after) : !/\S$/.test(before);
 }
 
 function lineProblem(key: string | undefined, value: string | undefined): string {

@@ -13,8 +13,9 @@ import {
 import { inspectDevice } from '../../cluster/fencing/traits';
 import { resolveStorage } from '../../cluster/state/storage';
 import { features } from '../../features/features';
+import { toFailure, toMessage } from '../../findings/finding';
 import { trimSlash } from '../../host/files/paths';
-import { errorText, Failure } from '../../ocf/failure';
+import { Failure } from '../../ocf/failure';
 import { printable } from '../../ocf/parameters';
 import { ReturnCode } from '../../ocf/return-codes';
 import { type OptionTexts, optionTable } from '../../options';
@@ -38,7 +39,7 @@ export function addGenerateCommand(program: Command): void {
       try {
         print(await generate(texts));
       } catch (error) {
-        printToStderr(errorText(error));
+        printToStderr(toMessage(error));
         process.exitCode = error instanceof Failure ? error.code : 1;
       }
     });
@@ -67,7 +68,7 @@ export async function generate(texts: OptionTexts): Promise<string> {
     if (bad) throw new Failure('bad-option', `${flagsOf(name)} ${printable(text)}: ${bad}`);
   }
   const [fencesWrong] = fenceProblems(options);
-  if (fencesWrong) throw new Failure('bad-option', fencesWrong);
+  if (fencesWrong) throw toFailure('bad-option', fencesWrong);
   const { fences, existing } = await fencingToGenerate(options.fences ?? []);
   // Use the same defaults as the set-up.
   const { ip = '', directory = '', attach = 'bind' } = options;

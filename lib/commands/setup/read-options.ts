@@ -2,6 +2,7 @@ import { Refusal } from '../../changes/runner/refusal';
 import { fileSystemProblems } from '../../cluster/configuration/storage';
 import { fenceProblems } from '../../cluster/fencing/request';
 import { features } from '../../features/features';
+import type { Message } from '../../findings/finding';
 import { shellWord } from '../../host/programs/shell-word';
 import { printable } from '../../ocf/parameters';
 import {
@@ -66,7 +67,7 @@ export const optionDefaults: OptionTexts = Object.fromEntries(
 
 /** Parses and validates the set-up's options without examining the system. @throws Refusal naming every invalid one. */
 export function readOptions(texts: OptionTexts): SetupOptions {
-  const problems = rows.flatMap(([name, { required, problem }]) => {
+  const problems: Message[] = rows.flatMap(([name, { required, problem }]) => {
     const flag = `--${optionKey(name)}`;
     const text = texts[name];
     if (text === undefined) return required ? [`${flag} is required: ${required}`] : [];

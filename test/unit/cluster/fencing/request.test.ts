@@ -1,3 +1,4 @@
+import { execFileSync } from 'node:child_process';
 import { chmodSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'tap';
@@ -7,9 +8,18 @@ import {
   parseFenceArg,
   strippedValueWarnings,
 } from '../../../../lib/cluster/fencing/request';
+import { findingText } from '../../../../lib/findings/finding';
+import { render } from '../../../../lib/findings/render';
 import { Failure } from '../../../../lib/ocf/failure';
 
-const problemsOf = (...fences: string[]) => fenceProblems({ fences }).join('\n');
+const problemsOf = (...fences: string[]) => fenceProblems({ fences }).map(findingText).join('\n');
+
+/** The values of --fence that a refusal prints, as a shell passes them on. */
+function advisedValues(text: string): string[] {
+  const printed = fenceProblems({ fences: [text] }).flatMap((problem) => render(problem));
+  const options = printed.join('\n').match(/^ +--fence (.*\\\n)*.*/gm) ?? [];
+  return options.map((option) => execFileSync('sh', ['-c', `set -- ${option}; printf %s "$2"`], { encoding: 'utf8' }));
+}
 
 test('a fencing device is read from its text, and its secret from a file', async (t) => {
   const file = join(t.testdir({ password: 'p,w=d \nsecond line' }), 'password');
@@ -96,11 +106,11 @@ test('secrets that release 3e3a6b7 accepted on the command line are accepted, wi
   t.same(exposedSecretWarnings('mn1=fence_x:community=@/root/community,password_script=/root/get'), []);
 });
 
-test('parameters that are not separated by commas are refused with the correct form, without their values', async (t) => {
+test('parameters that are not separated by commas are refused with the correct form, without a secret', async (t) => {
   const cases = {
     'ip=10.0.1.1 username=root': 'ip=…,username=…',
     'ip=10.0.1.1 username=root password=open': 'ip=…,username=…,password=…',
-    'lanplus=1,ip=10.0.1.1  privlvl=operator': 'ip=…,privlvl=…',
+    'lanplus=1,ip=10.0.1.1  privlvl=operator': 'lanplus=…,ip=…,privlvl=…',
     'ip = 10.0.1.1\tcipher = 17': 'ip=…,cipher=…',
     'ip=10.0.1.1\u00a0cipher=17': 'ip=…,cipher=…',
     'ip=10.0.1.1 \\\n cipher=17': 'ip=…,cipher=…',
@@ -120,13 +130,53 @@ test('parameters that are not separated by commas are refused with the correct f
     'username=root ssl_insecure': 'username=…,ssl_insecure=…',
     'ip=10.0.1.1 open': 'ip=…,key=…',
     'password_script=/root/get username=root': 'password_script=…,username=…',
+    'password_script=/root/get host=mn1 lanplus=1': 'password_script=…,lanplus=…',
+    'password_script=/root/get pcmk_host_list=mn1 mn2': 'password_script=…,pcmk_host_list=…',
+    'snmp_priv_passwd_script=/root/get password=open': 'snmp_priv_passwd_script=…,password=…',
+    'plug=mn1 SSL ssl_insecure=1': 'plug=…,ssl_insecure=…',
+    'plug=mn1 ssl_insecure': 'plug=…,ssl_insecure=…',
+    'plug=i-1 region=eu token=open': 'plug=…,region=…,token=…',
+    'password=a b=open': 'password=…,b=…',
+    'username=root auth=md5': 'username=…,auth=…',
+    'community=open ip=10.0.1.1': 'community=…,ip=…',
   };
   for (const [parameters, form] of Object.entries(cases)) {
     const text = `mn1=fence_x:${parameters}`;
-    t.match(problemsOf(text), `separate them with commas, as in ${form};`, parameters);
+    const [withCommas = ''] = advisedValues(text);
+    t.equal(withCommas.replace('mn1=fence_x:', '').replace(/\s*=[^,]*/g, '=…'), form, parameters);
+    t.equal(problemsOf(withCommas), '', withCommas);
     t.notMatch(problemsOf(text), 'open', parameters);
     t.throws(() => parseFenceArg(text), { code: 2 }, parameters);
   }
+});
+
+test('both forms that the refusal prints work as typed into a shell', async (t) => {
+  const cases = [
+    ['ip=10.0.1.1 username=root', { ip: '10.0.1.1', username: 'root' }, { ip: '10.0.1.1 username=root' }],
+    ['username=a ssl,x=1', { username: 'a', ssl: '1', x: '1' }, { username: 'a ssl', x: '1' }],
+    ["plug=o'neil\\,$x ip=1", { plug: "o'neil,$x", ip: '1' }, { plug: "o'neil,$x ip=1" }],
+    ['plug="a b" ip="1"', { plug: 'a b', ip: '1' }, { plug: '"a b" ip="1"' }],
+    [
+      `password_script=/${'long/'.repeat(20)}get ip=1`,
+      { password_script: `/${'long/'.repeat(20)}get`, ip: '1' },
+      { password_script: `/${'long/'.repeat(20)}get ip=1` },
+    ],
+  ] as const;
+  for (const [parameters, ...readings] of cases) {
+    const advised = advisedValues(`mn1=fence_x:${parameters}`).map((text) => parseFenceArg(text).params);
+    t.strictSame(advised, readings, parameters);
+  }
+});
+
+test('the refusal repeats no secret of another parameter', async (t) => {
+  for (const other of [
+    'password=open',
+    'api_key=open',
+    'open',
+    'password_script=/x --token open',
+    'x_script=/x pass=open',
+  ])
+    t.match(problemsOf(`mn1=fence_x:${other},ip=1 username=root`), /^(?!.*open).*separate them/, other);
 });
 
 test('blanks around an equals sign or a comma are not part of a value', async (t) => {
@@ -150,6 +200,22 @@ test('a value that has blanks of its own stays one value', async (t) => {
     ['plug', 'Management node 1'],
     ['plug', 'xcat login'],
     ['password_script', '/root/get mn1 lanplus'],
+    ['password_script', '/opt/xcat/bin/gettab key=ipmi passwd.password'],
+    ['password_script', '/opt/xcat/bin/gettab key=ipmi username=root passwd.password'],
+    ['password_script', '/usr/local/bin/bmcpw host=mn1'],
+    ['password_script', '/usr/local/bin/bmcpw ip=10.0.1.1'],
+    ['password_script', '/usr/local/bin/bmcpw method=vault token=bmc password=ipmi'],
+    ['passwd_script', '/usr/bin/env VAULT_ADDR=https://vault /root/get'],
+    ['snmp_priv_passwd_script', 'cd /root;KEY=priv ./get'],
+    ['ipmitool_path', '/usr/bin/env LANG=C ipmitool'],
+    ['ssh_options', '-4 -o Ciphers=aes128-ctr -oPort=22'],
+    ['plug', 'mn1 SSL'],
+    ['plug', 'mn1 ssl'],
+    ['plug', 'mn1 env=prod'],
+    ['username', 'Admin SSL'],
+    ['filter', 'labels.role=xcat AND zone=a'],
+    ['pcmk_host_map', 'mn1:1 mn_2=2'],
+    ['pcmk_reboot_timeout', '90 s'],
     ['ssh_options', '-o StrictHostKeyChecking=no -o port=2222'],
     ['ssh_options', `-t '/bin/bash -c "env PS1=x bash"'`],
     ['password_script', '/root/get-password --vault host=mn1 field=bmc'],

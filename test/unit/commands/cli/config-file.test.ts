@@ -116,6 +116,41 @@ test('the parser accepts any letter case, indentation, and both kinds of quotes 
   }
 });
 
+test('a semicolon after a value begins a comment', async (t) => {
+  const values = [
+    ['share', '/etc/slurm'],
+    ['fence', 'mn1=f:ip=10.0.1.1,username=root'],
+    ['fence', 'mn1=f:username="a ; b"'],
+    ['fence', 'mn1=f:password=@/root/bmc'],
+    ['fence', 'mn1=f:password_script=/root/get host=mn1'],
+    ['fence', 'all=f:pcmk_host_map=mn1:1;mn2:2'],
+    ['fence', 'all=f:pcmk_host_list=mn1 mn2'],
+    ['fence', 'mn1=f'],
+  ];
+  for (const [key, value] of values) {
+    const lines = [`${value} ; BMC of mn1`, `${value}\t;it's new, see #4`, `'${value}' ; a "b"`];
+    for (const line of key === 'fence' ? [...lines, `${value}; BMC of mn1`] : lines)
+      t.same(parseSettings(`${key} = ${line}\n`, 'f'), [{ key, value, line: 1 }], line);
+  }
+});
+
+test('a semicolon that belongs to a value stays, and so does one that stands for a comma', async (t) => {
+  const values = [
+    ['share', '/a;b'],
+    ['ping', '10.0.0.1; 10.0.0.2'],
+    ['fence', 'all=f:pcmk_host_map=mn1:1 ; mn2:2'],
+    ['fence', 'all=f:ip=1,pcmk_host_map=mn1:1\\,2; mn2:3\\,4'],
+    ['fence', 'all=f:pcmk_host_list=mn1 ; mn2'],
+    ['fence', 'mn1=f:password_script=. /etc/profile.d/xcat.sh ; getpw mn1'],
+    ['fence', 'mn1=f:password_script=/root/unlock ; /root/get'],
+    ['fence', 'mn1=f:plug=a ; b,ip=1'],
+    ['fence', 'mn1=f:ip=1 ; username=root'],
+  ];
+  for (const [key, value] of values)
+    for (const comment of ['', ' # a ; b', ' ; the first one'])
+      t.same(parseSettings(`${key} = ${value}${comment}\n`, 'f'), [{ key, value, line: 1 }], value + comment);
+});
+
 test("the file's encoding and line endings do not change the result", async (t) => {
   const file = join(t.testdir(), 'xcatha.conf');
   const generate = (content: string | Buffer) => {
