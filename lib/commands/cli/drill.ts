@@ -12,7 +12,7 @@ import { jsonText } from './json';
 export async function performDrill(
   driver: ChangeRunner,
   plan: DrillPlan & { readonly warnings: readonly Message[] },
-  { json, waitForRequests }: Options,
+  { json, waitForRequests, force }: Options,
 ): Promise<void> {
   return driver.carryOut({
     name: 'the drill',
@@ -21,7 +21,7 @@ export async function performDrill(
     switches: await dirsAffectedByMove(),
     opening: plan.readiness,
     async run(show, stop) {
-      const report = await new Drill(plan, { show, stop }, waitForRequests).run();
+      const report = await new Drill(plan, { show, stop }, { waitForRequests, force }).run();
       driver.conclude(`\n${describeDrill(report)}`);
       const steps = report.steps.map((step) => ({ ...step, detail: findingText(step.detail) }));
       if (json) driver.printLast(jsonText({ ...report, steps }));

@@ -15,7 +15,12 @@ import {
   withFailoverLock,
 } from '../failover/failover';
 import type { FailoverPlan } from '../failover/plan';
-import { abortedRequestsWarning, killedProcessesWarning, waitForRequests } from '../failover/running-requests';
+import {
+  abortedRequestsWarning,
+  killedProcessesWarning,
+  requireNoFlash,
+  waitForRequests,
+} from '../failover/running-requests';
 import { flagsOf, optionValues } from '../setup/read-options';
 import { dirsAffectedByMove, dirsAffectedByStop } from './caller-directories';
 import { ChangeRunner } from './change-runner';
@@ -100,7 +105,7 @@ function optionProblem(texts: OptionTexts, options: Options): string | undefined
   return badTime ? `--wait-for-requests: ${badTime}` : undefined;
 }
 
-/** Makes a plan, compares it with the options, and waits for running requests or warns of them. */
+/** Makes a plan, compares it with the options, and waits for running requests or warns of them. Refuses to cut off an rflash. */
 async function preparePlan<Plan extends Pick<FailoverPlan, 'parameters' | 'stops' | 'warnings'>>(
   makePlan: (isRepeated: boolean) => Promise<Plan>,
   options: Options,
@@ -118,6 +123,8 @@ async function preparePlan<Plan extends Pick<FailoverPlan, 'parameters' | 'stops
     // The cluster may have changed meanwhile.
     plan = await makePlan(true);
   }
+  const wouldWait = options.waitForRequests !== undefined && options.dryRun;
+  if (!options.force && !wouldWait) await requireNoFlash(plan);
   const cutOff = [await abortedRequestsWarning(plan), await killedProcessesWarning(plan)].flatMap((text) => text ?? []);
   return { ...plan, warnings: [...cutOff, ...(plan.warnings ?? [])] };
 }

@@ -8,6 +8,7 @@ import { Failure } from '../../ocf/failure';
 import { readRecords } from '../../pacemaker/attribute-records';
 import { nodeAttributes } from '../../pacemaker/node-attributes';
 import {
+  isFlash,
   publishedRequests,
   requestsText,
   runningRequests,
@@ -34,6 +35,17 @@ export async function abortedRequestsWarning({ stops }: Pick<FailoverPlan, 'stop
   const effect =
     'the move aborts requests that still run 30 s after xcatd is told to stop; --wait-for-requests waits first';
   return `${stops.node} is running ${requestsText(requests)}; ${effect}`;
+}
+
+/** Refuses a move that would cut off a firmware update. @throws Failure `requests-running`. */
+export async function requireNoFlash({ stops }: Pick<FailoverPlan, 'stops'>): Promise<void> {
+  const requests = stops && (await requestsOn(stops));
+  if (!stops || !requests?.oldest.some(isFlash)) return;
+  const evidence = `${stops.node} is running ${requestsText(requests)}; cutting off rflash can ruin a BMC`;
+  throw new Failure(
+    'requests-running',
+    `${evidence}, so nothing was moved: try again when it has ended, or add --force`,
+  );
 }
 
 /** The warning for a move that may end processes to free the shared disk, if it may. */

@@ -9,13 +9,14 @@ import { simulateMove } from '../../../inspection/placement/simulation';
 import { takeoverObstacles } from '../../../inspection/rules/takeover-obstacles';
 import { Deadline, waitUntil } from '../../../ocf/deadline';
 import { errorText, Failure } from '../../../ocf/failure';
+import type { Options } from '../../../options';
 import { clearFailedDrill, noteFailedDrill } from '../../../readiness/failed-drill';
 import type { ServiceName } from '../../../resources/services/catalogue';
 import { type SiteTable, unknownSite } from '../../../xcat/client';
 import { clearConstraint, clearMove, type RequestedMove, requestMove, requireNoConcurrentMove } from '../constraint';
 import { requireNoFailedStop } from '../incidents';
 import type { FailoverIo } from '../plan';
-import { waitForRequests } from '../running-requests';
+import { requireNoFlash, waitForRequests } from '../running-requests';
 import { banUntilMoved, stickinessBan } from '../stickiness';
 import { moveFailure, waitUntilSettled, waitWithProgress } from '../with-pacemaker';
 import { startCleanupUnit } from './cleanup-unit';
@@ -79,11 +80,11 @@ export class Drill {
   /** The service nodes that did not work before the first move. They fail the drill, but say nothing about a node's readiness. */
   private failedBefore: readonly string[] = [];
 
-  /** `waitMs`: how long the move back waits for running xCAT requests. */
+  /** `options` say how the move back treats running xCAT requests. */
   constructor(
     private readonly plan: DrillPlan,
     private readonly work: FailoverIo,
-    private readonly waitMs?: number,
+    private readonly options: Pick<Options, 'waitForRequests' | 'force'>,
   ) {
     this.services = plan.services;
   }
@@ -150,10 +151,9 @@ export class Drill {
   private async moveBack(): Promise<void> {
     const { found, home, passive } = this.plan;
     const { show, stop } = this.work;
-    if (this.waitMs !== undefined) {
-      const stops = { node: passive, isHere: passive === found.node };
-      await waitForRequests({ stops }, this.waitMs, false, (line) => show.say(line));
-    }
+    const { waitForRequests: waitMs, force } = this.options;
+    const stops = { node: passive, isHere: passive === found.node };
+    if (waitMs !== undefined) await waitForRequests({ stops }, waitMs, false, (line) => show.say(line));
     let obstacles: Finding[] = [];
     let ban: RequestedMove | undefined;
     const isFit = async (): Promise<boolean> => {
@@ -168,6 +168,7 @@ export class Drill {
     await waitUntil(isFit, Deadline.in(recoveryMs), 2000);
     if (stop.aborted) throw new Error('interrupted');
     if (obstacles.length > 0) throw toError(mergeFindings(...obstacles));
+    if (!force) await requireNoFlash({ stops });
     const back = moveTo(home);
     const before = await readClusterStatus();
     await requestMove(back);

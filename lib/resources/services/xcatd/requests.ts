@@ -10,7 +10,7 @@ import { findXcatProcesses } from '../../../xcat/processes';
 /** The requests that xcatd is processing, which a move would cut off. */
 export interface XcatdRequests {
   readonly count: number;
-  /** The oldest ones. A title reads `updatenode to cn1 for root@localhost`; `began` is in seconds since 1970. */
+  /** The oldest ones, firmware updates first. A title reads `updatenode to cn1 for root@localhost`; `began` is in seconds since 1970. */
   readonly oldest: readonly { readonly pid: number; readonly title: string; readonly began: number }[];
 }
 
@@ -22,19 +22,29 @@ const prefix = 'xcatd SSL: ';
 /** A connection that has sent no request yet, and the queries of the monitors and of console servers. */
 const harmless = /^xcatd SSL: (Instance|lsxcatd|tabdump|get[a-z]*cons)( |:|$)/;
 
+/** The process that flashes one node's BMC. It outlives its request, and another command may have started it. */
+const flashingChild = /^\S+: rflash child process/;
+
+/** Whether a request is a firmware update, which may ruin a BMC if it is cut off. */
+export function isFlash({ title }: { readonly title: string }): boolean {
+  return /^rflash( |:|$)/.test(title) || flashingChild.test(title);
+}
+
 /** The requests on this node. */
 export function runningRequests(): XcatdRequests {
-  const pids = findXcatProcesses((words) => words.startsWith(prefix) && !harmless.test(words));
+  const pids = findXcatProcesses(
+    (words) => (words.startsWith(prefix) && !harmless.test(words)) || flashingChild.test(words),
+  );
+  const titleOf = (pid: number) => commandLine(pid).replace(prefix, '').slice(0, titleLength);
+  const flashing = pids.filter((pid) => isFlash({ title: titleOf(pid) }));
   const bootedAt = Date.now() / 1000 - uptimeSeconds();
   // The plugins of a request run in child processes with the same title.
-  const requests = topLevelPids(pids)
-    .map((pid) => ({
-      pid,
-      title: commandLine(pid).slice(prefix.length, prefix.length + titleLength),
-      began: Math.round(bootedAt + (processStartTime(pid) ?? 0)),
-    }))
-    .filter(({ title }) => title !== '')
-    .sort((one, other) => one.began - other.began);
+  const oldestFirst = (among: readonly number[]) =>
+    topLevelPids(among)
+      .map((pid) => ({ pid, title: titleOf(pid), began: Math.round(bootedAt + (processStartTime(pid) ?? 0)) }))
+      .filter(({ title }) => title !== '')
+      .sort((one, other) => one.began - other.began);
+  const requests = [...oldestFirst(flashing), ...oldestFirst(pids.filter((pid) => !flashing.includes(pid)))];
   return { count: requests.length, oldest: requests.slice(0, namedAtMost) };
 }
 

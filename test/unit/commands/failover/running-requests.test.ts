@@ -1,5 +1,5 @@
 import { test } from 'tap';
-import { requestsText } from '../../../../lib/resources/services/xcatd/requests';
+import { isFlash, requestsText } from '../../../../lib/resources/services/xcatd/requests';
 
 const request = (title: string) => ({ pid: 1, title, began: 0 });
 const noRequests = { count: 0, oldest: [] };
@@ -10,7 +10,7 @@ const plan = { stops: { node: 'mn1', isHere: false } };
 function withAnswers(t, ...answers: unknown[]) {
   const publishedRequests = async () => (answers.length > 1 ? answers.shift() : answers[0]);
   return t.mockRequire('../../../../lib/commands/failover/running-requests', {
-    '../../../../lib/resources/services/xcatd/requests': { publishedRequests, requestsText },
+    '../../../../lib/resources/services/xcatd/requests': { isFlash, publishedRequests, requestsText },
   });
 }
 
@@ -26,6 +26,17 @@ test('a move warns of running requests only if they are known and their node wil
   t.equal(await withAnswers(t, one).abortedRequestsWarning({}), undefined);
   for (const answer of [noRequests, undefined])
     t.equal(await withAnswers(t, answer).abortedRequestsWarning(plan), undefined);
+});
+
+test('a move is refused while an rflash runs on the node to be stopped, and for no other request', async (t) => {
+  const running = (title: string) => withAnswers(t, { count: 2, oldest: [...one.oldest, request(title)] });
+  for (const title of ['rflash to cn1 for root@localhost', 'rflash: ipmi instance', 'cn1: rflash child process']) {
+    await t.rejects(running(title).requireNoFlash(plan), { id: 'requests-running', message: /ruin a BMC.*--force/ });
+    await t.resolves(running(title).requireNoFlash({}));
+  }
+  for (const title of ['rpower to rflash for root@localhost', 'xdsh to cn1 for rflash@localhost', 'rflashlog to cn1'])
+    await t.resolves(running(title).requireNoFlash(plan), title);
+  for (const answer of [noRequests, undefined]) await t.resolves(withAnswers(t, answer).requireNoFlash(plan));
 });
 
 test('a move warns of the processes that it may end on the node to be stopped', async (t) => {

@@ -1,0 +1,39 @@
+import { type Test, test } from 'tap';
+
+const lib = '../../../../../lib';
+
+/** The titles of the requests among these processes. A process has its position as PID and start time, and may name its parent. */
+function titlesAmong(t: Test, processes: readonly (readonly [title: string, parent?: number])[]) {
+  const pids = [...processes.keys()];
+  const commandLine = (pid: number) => processes[pid][0];
+  const { runningRequests } = t.mockRequire(`${lib}/resources/services/xcatd/requests`, {
+    [`${lib}/xcat/processes`]: { findXcatProcesses: (matches) => pids.filter((pid) => matches(commandLine(pid))) },
+    [`${lib}/host/programs/processes`]: {
+      ...require(`${lib}/host/programs/processes`),
+      commandLine,
+      processStartTime: (pid: number) => pid,
+      topLevelPids: (among: number[]) => among.filter((pid) => !among.includes(processes[pid][1])),
+    },
+  });
+  const { count, oldest } = runningRequests();
+  return { count, titles: oldest.map(({ title }) => title) };
+}
+
+test('an rflash is named once, however many older requests run', async (t) => {
+  const older = [1, 2, 3, 4, 5, 6].map((number) => [`xcatd SSL: xdsh to cn${number}`] as const);
+  const flash = 'xcatd SSL: rflash to cn1';
+  t.strictSame(titlesAmong(t, [...older, [flash], [`${flash}: ipmi instance`, 6], ['cn1: rflash child process', 7]]), {
+    count: 7,
+    titles: ['rflash to cn1', 'xdsh to cn1', 'xdsh to cn2', 'xdsh to cn3', 'xdsh to cn4'],
+  });
+});
+
+test('a flash counts also without a request of its own, and a client or an editor does not', async (t) => {
+  const child = 'cn1: rflash child process';
+  t.strictSame(titlesAmong(t, [[child]]).titles, [child]);
+  t.strictSame(titlesAmong(t, [['xcatd SSL: other'], [child, 0]]).titles, [child, 'other']);
+  t.strictSame(
+    titlesAmong(t, [['/usr/bin/perl /opt/xcat/bin/rflash cn1'], [`grep ${child}`], ['man rflash']]).titles,
+    [],
+  );
+});
