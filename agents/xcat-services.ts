@@ -117,6 +117,8 @@ async function runStartSteps(values: Values, context: ActionContext): Promise<vo
   const steps = await import('../lib/resources/services/actions/resource-start.js');
   const startup = await steps.prepareStart(values, context, () => whyDatabaseWaits(values.database, context));
   const isConfigPending = await steps.startServices(startup);
+  const { stopReplacedConsoleServer } = await import('../lib/resources/services/actions/replaced-consoles.js');
+  await stopReplacedConsoleServer(context, startup.retry);
   await steps.generateMissingConfig(startup, isConfigPending);
   await steps.finishStart(startup);
 }

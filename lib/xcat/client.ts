@@ -193,6 +193,8 @@ export interface SiteTable {
   readonly tftpFlags?: string | undefined;
   /** Set if site.nodestatus keeps xCAT from recording the nodes' status. */
   readonly recordsNoStatus?: boolean;
+  /** Set if site.consoleservice selects confluent. */
+  readonly usesConfluent?: boolean;
 }
 
 /** The port that xCAT's clients connect to, whatever site.xcatdport says, unless XCATHOST names another (docs/xcat.md, section 2). */
@@ -227,6 +229,7 @@ export function siteOf(rows: readonly Row[]): SiteTable {
     dnsInterfaces: values.get('dnsinterfaces') || undefined,
     tftpFlags: values.get('tftpflags') || undefined,
     ...(/[0n]/i.test(values.get('nodestatus') ?? '') && { recordsNoStatus: true }),
+    ...(values.get('consoleservice') === 'confluent' && { usesConfluent: true }),
   };
 }
 

@@ -12,7 +12,7 @@ import { jsonText } from './json';
 export async function performDrill(
   driver: ChangeRunner,
   plan: DrillPlan & { readonly warnings: readonly Message[] },
-  { json, waitForRequests, force }: Options,
+  options: Options,
 ): Promise<void> {
   return driver.carryOut({
     name: 'the drill',
@@ -21,10 +21,10 @@ export async function performDrill(
     switches: await dirsAffectedByMove(),
     opening: plan.readiness,
     async run(show, stop) {
-      const report = await new Drill(plan, { show, stop }, { waitForRequests, force }).run();
+      const report = await new Drill(plan, { show, stop }, options).run();
       driver.conclude(`\n${describeDrill(report)}`);
       const steps = report.steps.map((step) => ({ ...step, detail: findingText(step.detail) }));
-      if (json) driver.printLast(jsonText({ ...report, steps }));
+      if (options.json) driver.printLast(jsonText({ ...report, steps }));
       if (report.result !== 'passed') process.exitCode = ExitCode.failed;
     },
     planAsJson: () => jsonText(planAsJson(plan)),

@@ -20,8 +20,14 @@ const goconserverFile = '/etc/goconserver/server.conf';
 /** makegocons installs it only once, on the host where it first runs. */
 export const logrotateFile = '/etc/logrotate.d/goconserver';
 
-/** The stop timeout is short: console servers have only connections to close, and would wait seconds for unresponsive BMCs. */
-const common = { family: 'consoles', supervisor: 'systemd', politeMs: 200 } as const;
+const common: Pick<Service, 'family' | 'supervisor' | 'politeMs' | 'externalReason'> = {
+  family: 'consoles',
+  supervisor: 'systemd',
+  // Console servers have only connections to close, and would wait seconds for unresponsive BMCs.
+  politeMs: 200,
+  // rcons then refuses to work while either server runs.
+  externalReason: ({ usesConfluent }) => (usesConfluent ? 'site.consoleservice is confluent' : undefined),
+};
 
 export const conserver: Service = {
   ...unitFields({

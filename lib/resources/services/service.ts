@@ -57,7 +57,7 @@ export interface Service {
   readonly dataAt?: (site: SiteTable) => Partial<Omit<ServiceData, 'directories'>>;
   /** How xCAT generates its configuration from the tables. */
   readonly generator?: ConfigGenerator;
-  /** Returns the setting that delegates the service to other hosts, if any. The service is then not started, even if it is configured. */
+  /** Returns the setting that leaves the service to other hosts or software, if any. It is then not started, even if it is configured. */
   readonly externalReason?: (site: SiteTable) => string | undefined;
   /** Returns why it has nothing to do on this node, if so. */
   readonly idleReason?: () => string | undefined;

@@ -91,6 +91,7 @@ export const directoryInfoShape = fields({
     dnsInterfaces: optional(textLine),
     tftpFlags: optional(textLine),
     recordsNoStatus: optional(flag),
+    usesConfluent: optional(flag),
   }),
   hostKeys: optional(fields<HostKeys>({ keys: listOf(anyText), certificates: listOf(anyText) })),
   /** The text of the active node's DRBD resource file. */

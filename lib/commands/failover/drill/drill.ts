@@ -11,7 +11,7 @@ import { Deadline, waitUntil } from '../../../ocf/deadline';
 import { errorText, Failure } from '../../../ocf/failure';
 import type { Options } from '../../../options';
 import { clearFailedDrill, noteFailedDrill } from '../../../readiness/failed-drill';
-import type { ServiceName } from '../../../resources/services/catalogue';
+import { catalogue, type ServiceName } from '../../../resources/services/catalogue';
 import { type SiteTable, unknownSite } from '../../../xcat/client';
 import { clearConstraint, clearMove, type RequestedMove, requestMove, requireNoConcurrentMove } from '../constraint';
 import { requireNoFailedStop } from '../incidents';
@@ -178,13 +178,15 @@ export class Drill {
   private async proveOn(node: string): Promise<void> {
     const { found, ip, extraIps, webPorts, units, parameters, directory } = this.plan;
     await this.readSite();
-    const { services, unasked } = await servicesToTest(
+    const { services: inUse, unasked } = await servicesToTest(
       node,
       this.services,
       parameters,
       directory,
       Deadline.in(queryMs),
     );
+    // A service that the site table has replaced may have run until the move, but is not started again.
+    const services = inUse.filter((name) => !catalogue[name].externalReason?.(this.site));
     this.services = services;
     const target = { ip, extraIps, webPorts, site: this.site, urls: this.urls, isHere: node === found.node };
     const answers = await Promise.all([

@@ -42,6 +42,7 @@ import type { ServiceInstance } from '../../../resources/services/selection';
 import { dataSetInUse } from '../../../xcat/attached-data';
 import type { SiteTable } from '../../../xcat/client';
 import type { ServerReplacements } from '../../../xcat/references/replace-servers';
+import { confluentNotes, runningConsoleWarnings } from './confluent';
 import type { DataUndo } from './data';
 
 const serviceDataMs = 120_000;
@@ -83,6 +84,7 @@ export const serviceDataStep: Step<Memo> = {
       ),
       ...kept.flatMap((config) => [...readdressPlan(config, exchange), ...hostMentionPlan(config, exchange)]),
       ...(movesDns ? dnsNotes(context) : []),
+      ...confluentNotes(site, context),
       `the first start generates ${kept.length > 0 ? 'any other' : 'the'} configuration from xCAT's tables`,
     );
     return { ...plan, warnings: await copyWarnings(site, exchange, context) };
@@ -245,6 +247,7 @@ async function checkRunning(context: SetupContext): Promise<StepPlan> {
     (hasUnrecordedAddress(context) || (await dnsCorrections(site, deadline)).size > 0)
   )
     plan.push('have named listen on the virtual addresses, send from them, and know their names');
-  if (plan.length === 0) return StepPlan.done('it names no single host as a server');
-  return StepPlan.todo(...plan, ...running.flatMap((one) => hostMentionPlan(one, exchange)));
+  const warnings = runningConsoleWarnings(site);
+  if (plan.length === 0) return { ...StepPlan.done('it names no single host as a server'), warnings };
+  return { ...StepPlan.todo(...plan, ...running.flatMap((one) => hostMentionPlan(one, exchange))), warnings };
 }

@@ -52,7 +52,8 @@ async function generate(
   savedState: SavedState | undefined,
   context: RetryContext,
 ): Promise<ServiceInstance | undefined> {
-  if (!savedState) return generateAndStart(service, site, context);
+  // Nothing is generated for a service that the site table has replaced, so nothing needs a backup.
+  if (!savedState || catalogue[service.name].externalReason?.(site)) return generateAndStart(service, site, context);
   const { log } = context;
   // Where the site table names another DHCP server than expected, its directories are attached now.
   await restoreServiceData(resource, [service], state.site, savedState, log);
