@@ -15,7 +15,7 @@ const ports = [
 /** The keys that siteOf and portMistake read. */
 export const siteKeys =
   `master domain dhcpbackend externaldns externaldhcpservers xcatdport xcatiport xcatlport httpport installdir tftpdir
-  xcatconfdir bindconf binddir bindzones dnsinterfaces tftpflags nodestatus`.split(/\s+/);
+  xcatconfdir bindconf binddir bindzones dnsinterfaces tftpflags nodestatus consoleservice`.split(/\s+/);
 
 /** The values of the rows that xCAT does not ignore, by key. */
 export function siteValues(rows: readonly Row[]): Map<string, string> {
