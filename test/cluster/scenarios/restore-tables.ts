@@ -173,6 +173,44 @@ const tablesScenarios: Scenarios = {
     await site.xcat(active, 'rmdef', 'lost1');
   },
 
+  async 'the first write afterwards works on the restored rows, also after a command that changed nothing'(t, site) {
+    const active = await site.waitActive();
+    await site.defineComputeNode(active, 'kept1', 32);
+    const { backup } = await makeMistake(site, active);
+    await site.xcat(active, 'chdef', 'kept1', 'groups=all');
+    // Only the real xcatd has this form of nodech, and the transaction that it leaves open.
+    if (process.env.LAB_XCAT) await site.xcat(active, 'nodech', 'kept1', 'groups,=all');
+    t.match(await restoreTables(active, backup), { code: 0 });
+    await site.xcat(active, 'chdef', 'lost1', 'usercomment=new');
+    t.match(await sql(site, active, 'nodelist', "SELECT comments FROM nodelist WHERE node = 'lost1'"), /^new$/m);
+    t.match(await site.xcat(active, 'lsdef', 'kept1', '-i', 'groups'), 'groups=all,compute');
+    await site.xcat(active, 'rmdef', 'lost1,kept1');
+  },
+
+  async 'with a resource stopped, the restore says how to start it'(t, site) {
+    const active = await site.waitActive();
+    const { backup, saved } = await makeMistake(site, active);
+    const followAdvice = async ({ stdout, stderr }: { stdout: string; stderr: string }, id: string) => {
+      const commands = printedCommands(stdout + stderr, /^crm /).map((line) => line.trim());
+      t.strictSame([...new Set(commands)], [`crm resource start ${id}`]);
+      t.notMatch(stdout + stderr, /damaged|without --tables|xcatd answers/);
+      await type(active, commands[0] ?? 'false');
+      await site.waitActive();
+    };
+    for (const id of ['xcat-shareddata', ...(site.engine.server ? ['xcat-db'] : [])]) {
+      await type(active, `crm --wait resource stop ${id}`);
+      const refusal = await restoreTables(active, backup);
+      t.equal(refusal.code, 2);
+      await followAdvice(refusal, id);
+    }
+    await type(active, 'crm --wait resource stop xcat-services');
+    const result = await restoreTables(active, backup);
+    t.equal(result.code, 0, 'it needs no xcatd');
+    await followAdvice(result, 'xcat-services');
+    t.same(await tableContents(site, active), saved);
+    await site.xcat(active, 'rmdef', 'lost1');
+  },
+
   async 'a backup from before a change of the address is corrected'(t, site) {
     const active = await site.waitActive();
     const { backup } = await makeMistake(site, active);
