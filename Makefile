@@ -2,7 +2,7 @@
 
 PREFIX      ?= /usr
 DESTDIR     ?=
-# bun: one self-contained executable (x86-64, aarch64). node: a single-file script for Node >= 20, for the other architectures.
+# bun: one self-contained executable (x86-64, aarch64). node: a single-file script for Node 20.19 or later, for the other architectures.
 RUNTIME     ?= bun
 # The path of Node in a RUNTIME=node build. It must be absolute, because Pacemaker runs agents with a minimal PATH.
 INTERPRETER ?= /usr/bin/node
@@ -69,8 +69,7 @@ build/node/xcatha: build/js/.stamp
 # Verifies before an installation that the program runs on this machine. If it did not, every monitor and stop would fail.
 runnable: build
 ifeq ($(RUNTIME),node)
-	@node=$$(sed -n '1s/^#!//p' $(PROGRAM)); "$$node" -e 'process.exit(parseInt(process.versions.node) < 20 ? 1 : 0)' || { \
-	    echo "xcatha: $$node is not Node 20 or later: install that, or make clean and name another one with INTERPRETER=" >&2; exit 1; }
+	@$(CHECK_NODE) "$$(sed -n '1s/^#!//p' $(PROGRAM))"
 else
 	@$(CHECK_CPU)
 endif

@@ -1,6 +1,7 @@
 import { spawnSync } from 'node:child_process';
 import { existsSync, realpathSync, statSync } from 'node:fs';
 import { dirname, isAbsolute } from 'node:path';
+import { oldestNode } from '../node-version';
 import { Refusal } from './installation';
 
 /**
@@ -13,7 +14,7 @@ export function chooseInterpreter(given: string | undefined): string {
   if (usable !== undefined) return usable;
   const last = given ?? process.execPath;
   throw new Refusal(
-    `${last} ${problemOf(last)}: install Node 20 or later for all users, or name one with --interpreter`,
+    `${last} ${problemOf(last)}: install Node ${oldestNode} or later for all users, or name one with --interpreter`,
   );
 }
 
@@ -24,7 +25,9 @@ function problemOf(path: string): string | undefined {
     return "cannot be run by other users, and Pacemaker reads the agents' meta-data as hacluster";
   }
   const { stdout } = spawnSync(path, ['--version'], { encoding: 'utf8', env: {}, timeout: 60_000 });
-  return Number(/^v(\d+)\./.exec(stdout ?? '')?.[1]) >= 20 ? undefined : 'is not Node 20 or later';
+  const version = /^v(\d+\.\d+)\./.exec(stdout ?? '')?.[1];
+  const isRecent = version !== undefined && version.localeCompare(oldestNode, 'en', { numeric: true }) >= 0;
+  return isRecent ? undefined : `is not Node ${oldestNode} or later`;
 }
 
 function isOpenToAll(path: string): boolean {

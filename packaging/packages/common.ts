@@ -2,6 +2,7 @@ import { spawnSync } from 'node:child_process';
 import { lstatSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
+import { oldestNode } from '../node-version';
 import { type Component, embeddedComponents, type Runtime } from '../notices/components';
 import { packageRelease } from './package-release';
 
@@ -87,7 +88,13 @@ const needs: readonly Dependency[] = [
 const runtimeNeeds: Readonly<Record<Runtime, readonly Dependency[]>> = {
   bun: [{ what: 'the C library', deb: 'libc6', rpm: 'glibc' }],
   // Require nodejs(engine): Red Hat's nodejs package has an epoch, so any version of it would satisfy `nodejs >= 20`.
-  node: [{ what: 'Node', deb: 'nodejs (>= 20)', rpm: '(nodejs(engine) >= 20 or nodejs20 or nodejs22)' }],
+  node: [
+    {
+      what: 'Node',
+      deb: `nodejs (>= ${oldestNode})`,
+      rpm: `(nodejs(engine) >= ${oldestNode} or nodejs20 >= ${oldestNode} or nodejs22)`,
+    },
+  ],
 };
 
 /** The names for `Depends:` or `Requires:`, each once. */
