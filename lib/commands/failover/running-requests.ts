@@ -21,6 +21,8 @@ import type { FailoverPlan } from './plan';
 /** The active node publishes its requests every second. */
 const everyMs = 1000;
 
+const flashRisk = 'cutting off rflash can ruin a BMC';
+
 type Stopping = NonNullable<FailoverPlan['stops']>;
 
 /** The xCAT requests that the move would cut off; undefined where the active node does not report them. */
@@ -41,7 +43,7 @@ export async function abortedRequestsWarning({ stops }: Pick<FailoverPlan, 'stop
 export async function requireNoFlash({ stops }: Pick<FailoverPlan, 'stops'>): Promise<void> {
   const requests = stops && (await requestsOn(stops));
   if (!stops || !requests?.oldest.some(isFlash)) return;
-  const evidence = `${stops.node} is running ${requestsText(requests)}; cutting off rflash can ruin a BMC`;
+  const evidence = `${stops.node} is running ${requestsText(requests)}; ${flashRisk}`;
   throw new Failure(
     'requests-running',
     `${evidence}, so nothing was moved: try again when it has ended, or add --force`,
@@ -87,5 +89,6 @@ export async function waitForRequests(
     throw toFailure('requests-unknown', problem(`${stops.node} does not report its xCAT requests`, advice));
   }
   const text = `after ${waitMs / 1000} s, ${stops.node} is still running ${requestsText(requests)}`;
-  throw new Failure('requests-running', `${text}; nothing was moved: try again later, or add --force`);
+  const risk = requests.oldest.some(isFlash) ? `; ${flashRisk}` : '';
+  throw new Failure('requests-running', `${text}${risk}; nothing was moved: try again later, or add --force`);
 }

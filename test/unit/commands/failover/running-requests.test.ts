@@ -58,6 +58,7 @@ test('a wait that fails refuses the move, unless it is forced', async (t) => {
     withAnswers(t, ...answers).waitForRequests(plan, limitMs, force, () => undefined);
   await t.resolves(wait(600_000, false, one, noRequests));
   await t.rejects(wait(0, false, one), { id: 'requests-running' });
+  await t.rejects(wait(0, false, { count: 1, oldest: [request('rflash to cn1')] }), { message: /ruin a BMC/ });
   await t.rejects(wait(600_000, false, undefined), { id: 'requests-unknown' });
   for (const answer of [one, undefined]) await t.resolves(wait(0, true, answer));
 });
