@@ -26,7 +26,7 @@ const success = { code: 0, reason: '' };
 async function node(t: Test, consoleservice: string) {
   const site = { consoleservice };
   const siteTable = () =>
-    `#key,value,comments,disable\n"master","10.0.0.1",,\n"consoleservice","${site.consoleservice}",,\n`;
+    `#key,value,comments,disable\n"master","10.0.0.1",,\n"xcatdport","3001",,\n"xcatiport","3002",,\n"consoleservice","${site.consoleservice}",,\n`;
   const programs = {
     lsxcatd: () => 'dbengine=SQLite\n',
     tabdump: ([table]: readonly string[]) => (table === 'site' ? siteTable() : '#node,groups\n'),
