@@ -3,11 +3,15 @@ import type { SavedTable, SavedTables, Value } from '../../../resources/database
 import { groupsByNode, readable, restoredTable, tableIn } from './rows';
 import { objectColumn, type Schemas } from './selection';
 
+export const rowChanges = ['added', 'changed', 'removed'] as const;
+type RowChange = (typeof rowChanges)[number];
+
 export interface TableDifference {
   readonly name: string;
   readonly presentRows: number;
-  /** The key of each row that differs. A slash joins the columns of a key. */
-  readonly keys: Readonly<Record<'added' | 'changed' | 'removed', readonly string[]>>;
+  readonly counts: Readonly<Record<RowChange, number>>;
+  /** The keys of those rows, but only in a table of settings. A slash joins the columns of a key. */
+  readonly keys: Readonly<Record<RowChange, readonly string[]>>;
 }
 
 /** What a restore changes. Its names are readable text. */
@@ -25,6 +29,8 @@ export interface Difference {
 
 /** The tables from which makehosts, makedns and makedhcp take a node's entries. */
 const addressTables = ['hosts', 'mac', 'nics', 'noderes'];
+
+const settingTables = ['site', 'policy', 'passwd', 'networks'];
 
 /** The columns of nodelist that xCAT writes by itself as a node boots or is updated. */
 const statusColumn = /^(app|update)?status(time)?$/;
@@ -54,7 +60,7 @@ export async function compareTables(
       restoredTable(name, present, restored),
       note,
     );
-    if (Object.values(difference.keys).some(({ length }) => length > 0)) tables.push(difference);
+    if (Object.values(difference.counts).some((count) => count > 0)) tables.push(difference);
   }
 
   const before = await groupsByNode(present);
@@ -76,7 +82,8 @@ export async function compareTables(
 
 /** What is kept in memory of a row. */
 interface RowSummary {
-  readonly key: readonly Value[];
+  /** Only in a table of settings. */
+  readonly key: string | undefined;
   /** Its node or group, or an empty text. */
   readonly object: string;
   readonly digest: string;
@@ -96,22 +103,23 @@ async function compareTable(
   for await (const [id, row] of summaries(name, schemas, present)) unmatched.set(id, row);
   const presentRows = unmatched.size;
 
-  const added: RowSummary[] = [];
-  const changed: RowSummary[] = [];
+  const counts = { added: 0, changed: 0, removed: 0 };
+  const keys: Record<RowChange, string[]> = { added: [], changed: [], removed: [] };
+  const count = (change: RowChange, { key }: RowSummary): void => {
+    counts[change]++;
+    if (key !== undefined) keys[change].push(key);
+  };
   for await (const [id, row] of summaries(name, schemas, restored)) {
     const now = unmatched.get(id);
     unmatched.delete(id);
-    if (now?.digest !== row.digest) (now ? changed : added).push(row);
+    if (now?.digest !== row.digest) count(now ? 'changed' : 'added', row);
     if (now?.definition !== row.definition) note(row.object);
   }
-  const removed = [...unmatched.values()];
-  for (const { object } of removed) note(object);
-  const keyText = ({ key }: RowSummary): string => readable(key.filter(Boolean).join('/')) || '(no key)';
-  return {
-    name,
-    presentRows,
-    keys: { added: added.map(keyText), changed: changed.map(keyText), removed: removed.map(keyText) },
-  };
+  for (const row of unmatched.values()) {
+    count('removed', row);
+    note(row.object);
+  }
+  return { name, presentRows, counts, keys };
 }
 
 /** Each row with an id that no other has. SQLite lets rows have the same key if a part of it is NULL, so those are numbered. */
@@ -128,7 +136,8 @@ async function* summaries(name: string, schemas: Schemas, table: SavedTable): As
     const id = key.length > 0 ? JSON.stringify(key) : digest;
     const count = counts.get(id) ?? 0;
     if (key.length === 0 || key.includes(null)) counts.set(id, count + 1);
-    yield [`${id} ${count}`, { key, object: values[objectPosition] ?? '', digest, definition }];
+    const keyText = settingTables.includes(name) ? readable(key.filter(Boolean).join('/')) || '(no key)' : undefined;
+    yield [`${id} ${count}`, { key: keyText, object: values[objectPosition] ?? '', digest, definition }];
   }
 }
 

@@ -129,10 +129,10 @@ function zoneAdvice({ fileSettings, path, backup }: FileContext): Remedy {
     sshkeydir && !existsSync(sshkeydir) ? sshkeydir : [],
   );
   return missing.map((directory) => {
-    const evidence = `the ssh keys of a restored zone are missing from ${directory}`;
+    const evidence = `the ssh keys of a zone are missing from ${directory}`;
     if (hasOnlyTables(backup) || !isBelow(directory, [configurationDirectory])) return `${evidence}: put them back`;
     const archive = shellWord(join(path, 'xcat.tar'));
     const command = `tar -xf ${archive} --skip-old-files -C ${configurationDirectory} --strip-components=3 ${shellWord(`.${directory}`)}`;
-    return remedy`${evidence}; to take them from the backup, run ${onlyIf(isActiveCondition, command, 'this is for the active node')}`;
+    return remedy`${evidence}; if the backup has them, run ${onlyIf(isActiveCondition, command, 'this is for the active node')}`;
   });
 }

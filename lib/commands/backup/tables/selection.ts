@@ -57,13 +57,10 @@ export async function selectRows(
   const staying: string[] = [];
   for (const table of tables) {
     const column = objectColumn(table, schemas) ?? '';
-    const isConcerned = (row: Row): boolean => concerned.has(row[column] ?? '');
-    const then = await readRows(
-      { byName: new Map([[table, restoredTable(table, present, saved)]]) },
-      table,
-      isConcerned,
-    );
-    const now = await readRows(present, table, isConcerned);
+    const rowsOfGroups = (all: SavedTable): Promise<Row[]> =>
+      readRows({ byName: new Map([[table, filtered(all, { column, values: concerned }, true)]]) }, table);
+    const then = await rowsOfGroups(restoredTable(table, present, saved));
+    const now = await rowsOfGroups(tableIn(present, table));
     for (const group of new Set([...then, ...now].map((row) => row[column] ?? ''))) {
       const own = (rows: readonly Row[]): Set<Row> => new Set(rows.filter((row) => row[column] === group));
       if (named.includes(group) && own(now).size === 0) groups[table] = [...(groups[table] ?? []), group];

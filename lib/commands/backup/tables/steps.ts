@@ -6,7 +6,7 @@ import { shellWord } from '../../../host/programs/shell-word';
 import { recordsDirectory } from '../../../xcat/layout';
 import { nodeRange, splitNodeRanges } from '../../../xcat/node-range';
 import { restoreTablesCommand } from '../../check/unfinished-restore';
-import type { Difference, TableDifference } from './difference';
+import { type Difference, rowChanges, type TableDifference } from './difference';
 import { fileAdvice, keyChangeLines } from './generated-files';
 import type { TablesPlan } from './plan';
 import type { TableReplacement } from './replacement';
@@ -16,8 +16,6 @@ import { xcatdStep } from './xcatd-step';
 
 /** After this time Perl's driver for SQLite gives up a write, and xCAT may not report that. */
 const writerPatienceMs = 30_000;
-
-const tablesWithNamedKeys = ['site', 'policy', 'passwd', 'networks'];
 
 const saveStep: PlainStep<TableReplacement> = {
   id: 'save-tables',
@@ -88,13 +86,13 @@ function nodesText(names: readonly string[]): string {
 }
 
 /** Values are never shown, because any table may have a password. */
-function tableLines({ name, presentRows, keys }: TableDifference): string[] {
-  const kinds = Object.entries(keys);
-  const counts = kinds.map(([kind, { length }]) => `${length} ${kind}`).join(', ');
-  const named = tablesWithNamedKeys.includes(name) ? kinds.filter(([, { length }]) => length > 0) : [];
+function tableLines({ name, presentRows, counts, keys }: TableDifference): string[] {
+  const countsText = rowChanges.map((change) => `${counts[change]} ${change}`).join(', ');
   return [
-    `table ${name}: ${counts} (${presentRows} ${presentRows === 1 ? 'row' : 'rows'} now)`,
-    ...named.map(([kind, list]) => `${kind} in ${name}: ${list.toSorted().join(', ')}`),
+    `table ${name}: ${countsText} (${presentRows} ${presentRows === 1 ? 'row' : 'rows'} now)`,
+    ...rowChanges
+      .filter((change) => keys[change].length > 0)
+      .map((change) => `${change} in ${name}: ${keys[change].toSorted().join(', ')}`),
   ];
 }
 

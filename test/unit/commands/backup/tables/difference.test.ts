@@ -41,7 +41,7 @@ test('a table that gains rows also has its changed and removed ones counted', as
   const present = table(['node', 'mac'], ['cn2', 'replaced'], ['cn3', 'c'], ['cn4', 'd']);
   const restored = table(['node', 'mac'], ['cn4', 'd'], ['cn1', 'a'], ['cn2', 'b']);
   const { tables, changingNodes } = await compare({ nodelist, mac: present }, { nodelist, mac: restored });
-  t.strictSame(tables, [{ name: 'mac', presentRows: 3, keys: { added: ['cn1'], changed: ['cn2'], removed: ['cn3'] } }]);
+  t.hasStrict(tables, [{ name: 'mac', presentRows: 3, counts: { added: 1, changed: 1, removed: 1 } }]);
   t.strictSame(changingNodes, ['cn1', 'cn2', 'cn3']);
 });
 
@@ -70,7 +70,7 @@ test('rows whose key has a NULL are told apart, and a table that does not exist 
   t.strictSame(
     tables.map(({ keys }) => keys),
     [
-      { added: ['cn1'], changed: [], removed: [] },
+      { added: [], changed: [], removed: [] },
       { added: [], changed: ['ipmi'], removed: ['ipmi'] },
     ],
   );

@@ -26,8 +26,8 @@ test('the tables come back byte for byte in their own files, and the copy undoes
   t.strictSame(pair.contents(), mistaken, 'the plan changes nothing');
   t.hasStrict(plan.difference, {
     tables: [
-      { name: 'hosts', presentRows: 0, keys: { added: ['cn1', 'gpu'] } },
-      { name: 'nodelist', presentRows: 3, keys: { added: ['cn1'], removed: ['new1'] } },
+      { name: 'hosts', presentRows: 0, counts: { added: 2, changed: 0, removed: 0 } },
+      { name: 'nodelist', presentRows: 3, counts: { added: 1, changed: 0, removed: 1 } },
     ],
     returningNodes: ['cn1'],
     disappearingNodes: ['new1'],
