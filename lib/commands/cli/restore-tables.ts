@@ -53,10 +53,14 @@ async function carryOut(driver: ChangeRunner, plan: TablesPlan, { json }: Pick<O
   const lines = planLines(checked, replacement);
   const isNeeded = hasWork(checked);
   const run = async (reporter: Reporter, stop: AbortSignal): Promise<void> => {
-    await performPlainSteps(checked, replacement, reporter, stop).finally(() => replacement.close());
-    if (json && isNeeded) reporter.say(remedyText(closingAdvice(replacement)));
+    try {
+      await performPlainSteps(checked, replacement, reporter, stop);
+    } finally {
+      await replacement.close();
+      if (json && replacement.isFinished) reporter.say(remedyText(closingAdvice(replacement)));
+    }
   };
-  await driver.carryOut({
+  const outcome = driver.carryOut({
     name: 'the restore',
     plan: describePlan(lines),
     warnings: isNeeded ? plan.warnings : [],
@@ -66,7 +70,10 @@ async function carryOut(driver: ChangeRunner, plan: TablesPlan, { json }: Pick<O
     run,
     ...removalJson(plan.pair.node, lines),
   });
-  if (isNeeded) driver.conclude(`${remedyLines(closingAdvice(replacement), {}).join('\n')}\n`);
+  // The advice also applies if xcatd does not work afterwards.
+  await outcome.finally(() => {
+    if (replacement.isFinished) driver.conclude(`${remedyLines(closingAdvice(replacement), {}).join('\n')}\n`);
+  });
 }
 
 function nothingToDo({ restored: { corrections }, selection }: TablesPlan): string {

@@ -13,7 +13,7 @@ import { performSetup } from './setup-changes';
 
 const help = `
 Examples:
-  After a mistake in xCAT's tables, on the active node; all services keep running:
+  After a mistake in xCAT's tables, on the active node, while the pair keeps running:
     xcatha-setup restore /var/backups/xcat --tables --dry-run
     xcatha-setup restore /var/backups/xcat --tables
     xcatha-setup restore /var/backups/xcat --tables --only-nodes 'cn[01-20],gpu'

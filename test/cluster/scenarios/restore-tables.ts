@@ -187,6 +187,21 @@ const tablesScenarios: Scenarios = {
     await site.xcat(active, 'rmdef', 'lost1,kept1');
   },
 
+  async 'a restore of nodes leaves xcatd running on a broken site table, and does not block its restore'(t, site) {
+    const active = await site.waitActive();
+    const { backup, saved } = await makeMistake(site, active);
+    const xcatdRun = () => active.run(['systemctl', 'show', '--property=InvocationID', 'xcatd']);
+    const before = await xcatdRun();
+    await site.xcat(active, 'chtab', '-d', 'key=xcatdport', 'site');
+    const ofNodes = await restoreTables(active, backup, '--only-nodes', 'lost1');
+    t.match(ofNodes, { code: 1, stdout: 'to undo this restore' });
+    t.match(ofNodes.stdout + ofNodes.stderr, /the tables are restored, but.*no\s+row\s+xcatdport/s);
+    t.match(await restoreTables(active, backup, '--only-tables', 'site'), { code: 0 });
+    t.equal(await xcatdRun(), before);
+    t.same(await tableContents(site, active), saved);
+    await site.xcat(active, 'rmdef', 'lost1');
+  },
+
   async 'with a resource stopped, the restore says how to start it'(t, site) {
     const active = await site.waitActive();
     const { backup, saved } = await makeMistake(site, active);

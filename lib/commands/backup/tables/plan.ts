@@ -28,7 +28,7 @@ import {
 import { type TablesTarget, withPresentTables } from './target';
 
 // `restore --tables` compares a backup with a dump of the present tables, and replaces the rows of those that differ. It stops no
-// service: xcatd only waits for the database's locks (steps.ts).
+// resource: xcatd only waits for the database's locks (steps.ts).
 
 const queryMs = 60_000;
 

@@ -49,6 +49,8 @@ export class TableReplacement {
   readonly outdatedNodes: Set<string>;
   /** What the run changes: as planned, and once the tables are locked, as it is then. */
   difference: Difference;
+  /** Whether the run is complete, so that there is nothing to repeat. */
+  isFinished = false;
   private readonly store: TableStore;
   private readonly transactions: { readonly tables: readonly string[]; readonly session: ClientSession }[] = [];
   private lockedAt = 0;
@@ -132,6 +134,7 @@ export class TableReplacement {
     const { directory } = this.plan.database;
     await this.requireActive();
     await sharedStorage(directory, Deadline.in(recordMs)).remove(unfinishedRestoreFile(directory).path);
+    this.isFinished = true;
   }
 
   /** Releases the locks, and rolls back what has not been committed. Never throws. */

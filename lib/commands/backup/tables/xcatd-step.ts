@@ -15,6 +15,7 @@ import { catalogue } from '../../../resources/services/catalogue';
 import { cacheSiteTable, startedState } from '../../../resources/services/started-services';
 import { updateTftp } from '../../../resources/services/tftp';
 import { isXcatdStarting, xcatdProblem, xcatdProcesses } from '../../../resources/services/xcatd/service';
+import { siteFault } from '../../../resources/services/xcatd/site-faults';
 import type { SiteTable } from '../../../xcat/client';
 import { xcatdUnit } from '../../../xcat/layout';
 import { endTransaction, tableCacheMs } from '../../../xcat/tables';
@@ -39,11 +40,11 @@ export const xcatdStep: PlainStep<TableReplacement> = {
     const forXcatd = [
       ...(keepsOldRows(plan) ? ['end its open transaction, in which it would still see the former rows'] : []),
       `wait ${tableCacheMs / 1000} s for its cache to expire`,
-      'send it a request, and restart it only if it is down, incomplete or refuses',
+      'send it a request, and restart it only if the former tables keep it from working',
     ];
     return StepPlan.todo(
       ...(isXcatdExpected() ? forXcatd : []),
-      ...(changesSite(plan) ? ['restart TFTP if its options change'] : []),
+      ...(changes('site', plan) ? ['restart TFTP if its options change'] : []),
       'print the makehosts, makedns and makedhcp that follow, without running them',
     );
   },
@@ -51,7 +52,7 @@ export const xcatdStep: PlainStep<TableReplacement> = {
   async run({ context, ...io }) {
     if (isXcatdExpected()) {
       const site = await getXcatdWorking(context, io);
-      if (changesSite(context.plan)) await adoptSite(site, context.plan, io);
+      if (changes('site', context.plan)) await adoptSite(site, context.plan, io);
     } else {
       io.warn(warning(`xcatd does not run, because ${services.name} is not started`, await startAdvice()));
     }
@@ -71,26 +72,46 @@ function keepsOldRows({ pair }: TablesPlan): boolean {
 }
 
 /** An interrupted run may have replaced the table already. */
-function changesSite({ difference, unfinished }: TablesPlan): boolean {
-  return unfinished !== undefined || difference.tables.some(({ name }) => name === 'site');
+function changes(table: string, { difference, selection, unfinished }: TablesPlan): boolean {
+  return unfinished ? selection.tables.includes(table) : difference.tables.some(({ name }) => name === table);
 }
 
 /** Returns the site settings with which xcatd has answered. @throws Error if it does not answer. */
-async function getXcatdWorking({ plan }: TableReplacement, { say }: StepIo): Promise<SiteTable> {
+async function getXcatdWorking(replacement: TableReplacement, { say }: StepIo): Promise<SiteTable> {
+  const { plan } = replacement;
   try {
     return await refreshXcatd(plan).catch(async (error: unknown) => {
-      if (!(error instanceof Failure) || waits.includes(error.id)) throw error;
-      if ((await isUnmanaged(services.name, Deadline.in(xcatdMs))) !== false) throw error;
+      if (!isLasting(error) || !(await restartHelps(error, plan))) throw error;
       say(`restarting xcatd: ${errorText(error)}`);
       await restartUnit(xcatdUnit, Deadline.in(xcatdMs));
       return askXcatd();
     });
   } catch (error) {
-    const advice = remedy`see why with ${statusCommand}; if ${services.name} is unmanaged, restart xcatd yourself: ${{ command: 'systemctl restart xcatd' }}; then run this restore again to complete it`;
-    throw toError(
-      problem(`the tables are restored, but xcatd does not work with them yet: ${errorText(error)}`, advice),
-    );
+    const evidence = `the tables are restored, but xcatd does not work: ${errorText(error)}`;
+    if (!isLasting(error))
+      throw toError(
+        problem(evidence, remedy`see why with ${statusCommand}; then run this restore again to complete it`),
+      );
+    // Repeating this run would not help, and its record would block the restore of another table.
+    await replacement.finish();
+    const restart = { command: 'systemctl restart xcatd' };
+    const advice = remedy`see why with ${statusCommand}; if xcatd still fails after the repair, restart it: ${restart}`;
+    throw toError(problem(evidence, advice));
   }
+}
+
+function isLasting(error: unknown): error is Failure {
+  return error instanceof Failure && !waits.includes(error.id);
+}
+
+/** A restart must not end an xcatd that still runs on better settings than the site table has now. */
+async function restartHelps({ id }: Failure, plan: TablesPlan): Promise<boolean> {
+  const hasFormerRows = changes('site', plan) || (id === 'xcatd-denies' && changes('policy', plan));
+  if (!hasFormerRows && xcatdProcesses().length > 0) return false;
+  const deadline = Deadline.in(xcatdMs);
+  if ((await isUnmanaged(services.name, deadline)) !== false) return false;
+  const fault = await siteFault(savedStateIn(plan.database.directory, deadline));
+  return fault === undefined;
 }
 
 async function refreshXcatd(plan: TablesPlan): Promise<SiteTable> {
