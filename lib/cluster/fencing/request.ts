@@ -198,8 +198,9 @@ function shownPair(pair: string): string {
   if (secretKey.test(key)) return /^\s*@\/\S*$/.test(written) ? pair : `${key}=@/path/of/the/file`;
   const words = written.trim().split(/[\s;]+/);
   // A value may name a password, as `gettab key=ipmi passwd.password` does, or have one.
+  const isBeforeSecret = (word: string) => mayHaveSecret(word.split('=')[0] ?? '') || /\b(echo|printf)$/.test(word);
   const hasSecret = words.some(
-    (word, index) => mayHaveSecret(word.split('=')[0] ?? '') && (word.includes('=') || index < words.length - 1),
+    (word, index) => isBeforeSecret(word) && (word.includes('=') || index < words.length - 1),
   );
   return hasSecret ? `${key}=…` : pair;
 }

@@ -7,6 +7,9 @@ const scriptKey = /_script$/i;
 /** Parameters whose values have words of their own: a command line or a part of one, a machine's name, or a list of nodes. */
 const freeTextKey = /(script|options|path|prompt|command)$|^(exec|filter|plug|port|pcmk_host_(list|map))$/i;
 
+/** Parameters that take entries such as `mn1:1`, separated by semicolons. */
+const mapKey = /^pcmk_(host_map|delay_base)$/;
+
 /** Parameters that take an address or a number. */
 const singleWordKey = /^(ip|ipaddr|ipport|\w+_(timeout|wait))$/i;
 
@@ -21,7 +24,8 @@ const commonParameter = new RegExp(
 );
 
 /** Further parameters, whose names a script may well use for its own arguments. */
-const otherParameter = /^(pass|token|secret_?key|port|switch|secure|ssh|region|zone|project|filter|\w+_\w+)\s*=/;
+const otherParameter =
+  /^(pass|token|secret(key)?|apikey|action|port|switch|secure|ssh|region|zone|project|filter|\w+_\w+)\s*=/;
 
 /** Parameters that an agent's command line takes without a value. */
 const switchWord = /^(lanplus|ssl(_secure|_insecure)?)$/;
@@ -93,15 +97,24 @@ function wordsWithoutValue(key: string, unquoted: string): SwallowedParameter[] 
   });
 }
 
-/**
- * Whether a --fence value goes on after a semicolon, given the text on both sides: with further parameters, the next entry of a list, or
- * the next command of a script. In the configuration file, anything else there is a comment.
- */
-export function continuesAfterSemicolon(before: string, after: string): boolean {
-  if (/(^|,)\s*[A-Za-z_][\w-]*\s*=/.test(after)) return true;
+/** A semicolon with a blank beside it, in the configuration file. One that is `unclear` is refused, because a wrong guess weakens fencing. */
+export type SemicolonRole = 'value' | 'comment' | 'unclear';
+
+/** What a semicolon means in a --fence value, given the text on both sides. */
+export function semicolonRole(before: string, after: string): SemicolonRole {
+  // It stands for a comma, and is refused as such.
+  if (/^\s*[A-Za-z_][\w-]*\s*=/.test(after)) return 'value';
   const [, key = '', value = ''] = /.*(?:(?<!\\),|^[^:]*:)\s*([\w-]+)\s*=(.*)$/.exec(before) ?? [];
-  if (/^pcmk_(host_map|delay_base)$/.test(key)) return /^\s*[\w.-]+:\S/.test(after);
-  if (key === 'pcmk_host_list') return /^\s*[\w.-]+\s*(;|$)/.test(after);
-  const onlyPrepares = /(^|;)\s*(\.|source|cd|export)\s[^;]*$/.test(value);
-  return scriptKey.test(key) && (onlyPrepares || /^\s*\S*\/|[=$|]|\s--?\w/.test(after));
+  const followsBlank = /\s$/.test(before);
+  if (scriptKey.test(key)) return !followsBlank || isNextCommand(value, after) ? 'value' : 'unclear';
+  if (key === 'pcmk_host_list') return !followsBlank || /^\s*[\w.-]+\s*([;,]|$)/.test(after) ? 'value' : 'unclear';
+  if (mapKey.test(key) && /^\s*([\w.-]+:\S|$)/.test(after)) return 'value';
+  const hasMoreParameters = /,\s*[\w-]+\s*=/.test(after);
+  if (hasMoreParameters) return freeTextKey.test(key) ? 'value' : 'unclear';
+  return followsBlank ? 'comment' : 'unclear';
+}
+
+function isNextCommand(script: string, after: string): boolean {
+  const onlyPrepares = /(^|;)\s*(\.|source|cd|export)\s[^;]*$/.test(script);
+  return onlyPrepares || /^\s*\.{0,2}\/|[=$|]|\s--?\w/.test(after);
 }

@@ -1,7 +1,7 @@
 import { type Stats, statSync } from 'node:fs';
 import type { Command, Option } from 'commander';
 import { Refusal } from '../../changes/runner/refusal';
-import { continuesAfterSemicolon } from '../../cluster/fencing/separators';
+import { type SemicolonRole, semicolonRole } from '../../cluster/fencing/separators';
 import { findingText } from '../../findings/finding';
 import { decodeText, hasInvalidBytes, readSmallFile, textLines } from '../../host/files/text-file';
 import { errorText } from '../../ocf/failure';
@@ -135,6 +135,10 @@ export function parseSettings(text: string, file: string): ConfigEntry[] {
     const [, name, rest = ''] = /^([\w-]+)\s*=\s*(.*)$/.exec(line) ?? [];
     const key = name?.toLowerCase().replaceAll('_', '-');
     const value = valueIn(rest, key);
+    if (value === unclearSemicolon) {
+      problems.push(`${file} line ${index + 1}: ${semicolonProblem}`);
+      return [];
+    }
     if (key !== undefined && value && !hasInvalidBytes(value)) return [{ key, value, line: index + 1 }];
     problems.push(`${file} line ${index + 1}: ${lineProblem(key, value)}`);
     return [];
@@ -143,21 +147,27 @@ export function parseSettings(text: string, file: string): ConfigEntry[] {
   return settings;
 }
 
+const unclearSemicolon = Symbol('unclear semicolon');
+const semicolonProblem =
+  'a ; may belong to the value of fence, or begin a comment: quote the value that has it, or begin the comment with #';
+
 /** What follows `key =`, without its comment and enclosing quotes. Inner quotes stay, as in `fence = mn1=agent:username="a #b"`. */
-function valueIn(text: string, key: string | undefined): string | undefined {
+function valueIn(text: string, key: string | undefined): string | typeof unclearSemicolon | undefined {
   if (text.startsWith('"')) return /^"((?:[^"]|="[^"]*")*?)"\s*(?:[#;].*)?$/.exec(text)?.[1];
   if (text.startsWith("'")) return /^'((?:[^']|='[^']*')*?)'\s*(?:[#;].*)?$/.exec(text)?.[1];
   const marks = (within: string) => [...within.matchAll(/=\s*"[^"]*"|=\s*'[^']*'|(?<!\S)[#;]|;(?!\S)/g)];
   const value = text.slice(0, marks(text).find(([found]) => found === '#')?.index);
-  const comment = marks(value).find(
-    ({ 0: found, index }) => found === ';' && beginsComment(value.slice(0, index), value.slice(index + 1), key),
-  );
-  return value.slice(0, comment?.index).trimEnd();
+  for (const { 0: found, index } of marks(value)) {
+    const role = found === ';' ? roleOf(value.slice(0, index), value.slice(index + 1), key) : 'value';
+    if (role !== 'value') return role === 'comment' ? value.slice(0, index).trimEnd() : unclearSemicolon;
+  }
+  return value.trimEnd();
 }
 
-/** Whether a semicolon with a blank beside it begins a comment. Without a blank before it, it may be meant to separate a list's items. */
-function beginsComment(before: string, after: string, key: string | undefined): boolean {
-  return key === 'fence' ? !continuesAfterSemicolon(before, after) : !/\S$/.test(before);
+/** What a semicolon with a blank beside it means. Without a blank before it, it may be meant to separate a list's items. */
+function roleOf(before: string, after: string, key: string | undefined): SemicolonRole {
+  if (key === 'fence') return semicolonRole(before, after);
+  return /\S$/.test(before) ? 'value' : 'comment';
 }
 
 function lineProblem(key: string | undefined, value: string | undefined): string {

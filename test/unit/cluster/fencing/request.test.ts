@@ -136,6 +136,8 @@ test('parameters that are not separated by commas are refused with the correct f
     'plug=mn1 SSL ssl_insecure=1': 'plug=…,ssl_insecure=…',
     'plug=mn1 ssl_insecure': 'plug=…,ssl_insecure=…',
     'plug=i-1 region=eu token=open': 'plug=…,region=…,token=…',
+    'plug=3 action=off': 'plug=…,action=…',
+    'plug=mn1 secret=open': 'plug=…,secret=…',
     'password=a b=open': 'password=…,b=…',
     'username=root auth=md5': 'username=…,auth=…',
     'community=open ip=10.0.1.1': 'community=…,ip=…',
@@ -175,6 +177,7 @@ test('the refusal repeats no secret of another parameter', async (t) => {
     'open',
     'password_script=/x --token open',
     'x_script=/x pass=open',
+    'password_script=/bin/echo open',
   ])
     t.match(problemsOf(`mn1=fence_x:${other},ip=1 username=root`), /^(?!.*open).*separate them/, other);
 });

@@ -122,16 +122,24 @@ test('a semicolon after a value begins a comment', async (t) => {
     ['fence', 'mn1=f:ip=10.0.1.1,username=root'],
     ['fence', 'mn1=f:username="a ; b"'],
     ['fence', 'mn1=f:password=@/root/bmc'],
-    ['fence', 'mn1=f:password_script=/root/get host=mn1'],
     ['fence', 'all=f:pcmk_host_map=mn1:1;mn2:2'],
-    ['fence', 'all=f:pcmk_host_list=mn1 mn2'],
     ['fence', 'mn1=f'],
   ];
   for (const [key, value] of values) {
     const lines = [`${value} ; BMC of mn1`, `${value}\t;it's new, see #4`, `'${value}' ; a "b"`];
-    for (const line of key === 'fence' ? [...lines, `${value}; BMC of mn1`] : lines)
-      t.same(parseSettings(`${key} = ${line}\n`, 'f'), [{ key, value, line: 1 }], line);
+    for (const line of lines) t.same(parseSettings(`${key} = ${line}\n`, 'f'), [{ key, value, line: 1 }], line);
   }
+});
+
+test('a semicolon that may or may not belong to a fence value is refused', async (t) => {
+  for (const parameters of [
+    'username=root; BMC of mn1',
+    'ip=10.0.1.1; lanplus',
+    'username=root ; BMC of mn1, rack=3',
+    'password_script=/root/get ; BMC/iLO of mn1',
+    'pcmk_host_list=mn1 mn2 ; both nodes',
+  ])
+    t.throws(() => parseSettings(`fence = mn1=f:${parameters}\n`, 'f'), /line 1: a ; may belong/, parameters);
 });
 
 test('a semicolon that belongs to a value stays, and so does one that stands for a comma', async (t) => {
@@ -143,11 +151,13 @@ test('a semicolon that belongs to a value stays, and so does one that stands for
     ['fence', 'all=f:pcmk_host_list=mn1 ; mn2'],
     ['fence', 'mn1=f:password_script=. /etc/profile.d/xcat.sh ; getpw mn1'],
     ['fence', 'mn1=f:password_script=/root/unlock ; /root/get'],
+    ['fence', 'mn1=f:password_script=sleep 1; getpw mn1'],
+    ['fence', 'all=f:pcmk_host_list=mn1; mn2 mn3'],
     ['fence', 'mn1=f:plug=a ; b,ip=1'],
     ['fence', 'mn1=f:ip=1 ; username=root'],
   ];
   for (const [key, value] of values)
-    for (const comment of ['', ' # a ; b', ' ; the first one'])
+    for (const comment of ['', ' # a ; b'])
       t.same(parseSettings(`${key} = ${value}${comment}\n`, 'f'), [{ key, value, line: 1 }], value + comment);
 });
 
