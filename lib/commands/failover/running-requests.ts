@@ -32,8 +32,10 @@ async function requestsOn({ node, isHere }: Stopping): Promise<XcatdRequests | u
 
 /** The warning for a move that would cut off requests, if it would. */
 export async function abortedRequestsWarning({ stops }: Pick<FailoverPlan, 'stops'>): Promise<string | undefined> {
-  const requests = stops && (await requestsOn(stops));
-  if (!stops || !requests?.count) return undefined;
+  if (!stops) return undefined;
+  const requests = await requestsOn(stops);
+  if (!requests) return `${stops.node} does not report its xCAT requests, so the move may cut off some, even an rflash`;
+  if (requests.count === 0) return undefined;
   const effect =
     'the move aborts requests that still run 30 s after xcatd is told to stop; --wait-for-requests waits first';
   return `${stops.node} is running ${requestsText(requests)}; ${effect}`;

@@ -20,7 +20,7 @@ const namedAtMost = 5;
 const titleLength = 100;
 const prefix = 'xcatd SSL: ';
 /** A connection that has sent no request yet, and the queries of the monitors and of console servers. */
-const harmless = /^xcatd SSL: (Instance|lsxcatd|tabdump|get[a-z]*cons)( |:|$)/;
+const harmless = /^xcatd SSL: (Instance|lsxcatd|lsdef|tabdump|get[a-z]*cons)( |:|$)/;
 
 /** The process that flashes one node's BMC. It outlives its request, and another command may have started it. */
 const flashingChild = /^\S+: rflash child process/;

@@ -21,11 +21,11 @@ test('running xCAT requests are listed in one printable line', async (t) => {
   );
 });
 
-test('a move warns of running requests only if they are known and their node will be stopped', async (t) => {
+test('a move warns of running requests only if there may be some, and their node will be stopped', async (t) => {
   t.match(await withAnswers(t, one).abortedRequestsWarning(plan), /^mn1 is running 1 xCAT request: updatenode to cn1/);
   t.equal(await withAnswers(t, one).abortedRequestsWarning({}), undefined);
-  for (const answer of [noRequests, undefined])
-    t.equal(await withAnswers(t, answer).abortedRequestsWarning(plan), undefined);
+  t.equal(await withAnswers(t, noRequests).abortedRequestsWarning(plan), undefined);
+  t.match(await withAnswers(t, undefined).abortedRequestsWarning(plan), /^mn1 does not report its xCAT requests/);
 });
 
 test('a move is refused while an rflash runs on the node to be stopped, and for no other request', async (t) => {

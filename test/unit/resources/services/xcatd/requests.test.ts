@@ -28,6 +28,11 @@ test('an rflash is named once, however many older requests run', async (t) => {
   });
 });
 
+test("the monitors' own queries are no requests", async (t) => {
+  const queries = ['lsxcatd', 'lsdef', 'tabdump'].map((name) => [`xcatd SSL: ${name} for root@localhost`] as const);
+  t.equal(titlesAmong(t, queries).count, 0);
+});
+
 test('a flash counts also without a request of its own, and a client or an editor does not', async (t) => {
   const child = 'cn1: rflash child process';
   t.strictSame(titlesAmong(t, [[child]]).titles, [child]);
