@@ -2,6 +2,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { type Test, test } from 'tap';
 import { agent } from '../../../agents/xcat-services';
 import { agent as sharedData } from '../../../agents/xcat-shareddata';
+import { catalogue } from '../../../lib/resources/services/catalogue';
 import { saveChanges } from '../../../lib/resources/services/data/save-state';
 import { xcatdPsTitles } from '../../../lib/resources/services/xcatd/service';
 import { type Row, siteOf } from '../../../lib/xcat/client';
@@ -59,7 +60,7 @@ async function node(t: Test) {
       '/shared/.xcatha/nodes/mn1.json': '{"node":"mn1","ip":"10.0.0.1"}',
       '/shared/etc/xcat/site.sqlite': '',
     },
-    units: { xcatd },
+    units: { xcatd, named: { processes: ['named'], ports: [53] } },
     programs: {
       ...Object.fromEntries(['makehosts', 'mkdir', 'cp'].map((name) => [name, () => ''])),
       systemctl,
@@ -98,6 +99,33 @@ test('a site table of one row degrades the resource, and its settings are not ke
   t.strictSame(JSON.parse(readFileSync(savedSite, 'utf8')), before);
   world.site = goodSite;
   t.strictSame(await run('monitor'), success, 'the deep monitor starts xcatd after the repair');
+});
+
+test('a start without xcatd starts a name server that waits for it, on its existing configuration', async (t) => {
+  const { mn1, world, run } = await node(t);
+  // The simulated machine has no UDP.
+  for (const field of ['udp', 'ask', 'afterStart']) t.intercept(catalogue.named, field, { value: undefined });
+  const network = (action: 'start' | 'monitor') =>
+    mn1.run(agent, action, { except: 'xcatd,consoles', regenerate: 'always' }, 0, 'xcat-network');
+  const isNamedStarted = () => mn1.changes().some((change) => change.startsWith('systemctl start named'));
+  await run('stop');
+  world.site = oneRow;
+  writeFileSync('/etc/named.conf', 'options {};');
+  t.strictSame([await network('start'), isNamedStarted()], [success, false]);
+  t.strictSame([await run('start'), isNamedStarted()], [success, true]);
+  t.strictSame(await network('monitor'), success);
+});
+
+test('a port that another program holds keeps xcatd from starting only while the site table names it', async (t) => {
+  const { mn1, world, run } = await node(t);
+  await run('stop');
+  mn1.systemd.systemctl(['start', 'named'], '');
+  writeFileSync(savedSite, JSON.stringify({ ...JSON.parse(readFileSync(savedSite, 'utf8')), xcatdPort: 53 }));
+  world.site = { ...goodSite, xcatdport: '53' };
+  t.match(await run('start'), { code: 1, reason: /^\[port-taken\] tcp port 53/ });
+  await run('stop');
+  world.site = goodSite;
+  t.strictSame(await run('start'), success);
 });
 
 test('an xcatd that has started without its install monitor is restarted only after the repair', async (t) => {

@@ -228,11 +228,7 @@ export async function generateMissingConfig(startup: Startup, isConfigPending: b
   const { site, hasWrongMaster } = cachedSite() ?? (await cacheSiteTable(await readWorkingSite(deadline), context));
   switchDhcpBackend(site, log);
   if (options.regenerate === 'never' || hasWrongMaster || startup.failed.has('xcatd')) {
-    await startAll(cancelGeneration(instance), [], {
-      ...startup,
-      site,
-      options: { ...options, regenerate: 'never' },
-    });
+    await startOnExistingConfig({ ...startup, site });
     return;
   }
   if (savedState) {
@@ -252,6 +248,18 @@ export async function generateMissingConfig(startup: Startup, isConfigPending: b
   if (savedState) await saveConsoleServer(savedState);
   // Some of xCAT's commands enable what they start.
   if (made.size > 0) await disableIfEnabled(groupUnits(), deadline);
+}
+
+/** Starts the services that the resources have left to xCAT. If one of another resource fails, that resource's monitor reports it. */
+async function startOnExistingConfig(startup: Startup): Promise<void> {
+  const { options, context } = startup;
+  for (const resource of startedState.resources()) {
+    await startAll(cancelGeneration(resource), [], {
+      ...startup,
+      options: { ...options, regenerate: 'never', critical: resource === context.instance ? options.critical : [] },
+      context: { ...context, instance: resource },
+    });
+  }
 }
 
 /** @throws Failure `services-failed` if a critical service did not come up. */

@@ -55,11 +55,10 @@ async function tryStart(
   { onUp, isExcused, whyDatabaseWaits }: StartEvents,
 ): Promise<readonly [DatabaseInUse | undefined, SiteTable]> {
   const there = xcatdProcesses();
-  if (there.length === 0) requireFreePorts(saved);
+  const { xcatdPort } = there.length === 0 ? await siteWithFreePorts(saved, deadline) : saved;
   // An incomplete xcatd, or one that works on this node's own data, is stopped first.
-  else if (xcatdProblem(saved, false) || there.some(startedBeforeAttach)) {
+  if (there.length > 0 && (xcatdProblem(saved, false) || there.some(startedBeforeAttach)))
     await stopUnit(xcatdUnit, deadline, xcatdStopTimeoutMs);
-  }
   // A failed try needs time to stop xcatd, and to give its reason.
   const trying = deadline.reserving(Math.min(xcatdStopTimeoutMs, deadline.remaining() / 3));
   let lock: Failure | undefined;
@@ -74,7 +73,7 @@ async function tryStart(
   try {
     const patience = Math.min(Math.max(300_000, stallTimeoutMs()), Math.max(60_000, deadline.remaining() / 2));
     const isUp = unblockXcatdStart(startUnit(xcatdUnit, trying.within(patience)));
-    await untilListening(saved.xcatdPort, isUp, deadline);
+    await untilListening(xcatdPort, isUp, deadline);
     onUp();
     // Query sequentially: xCAT's clients are expensive, and other services have been waiting for xcatd too.
     const questions = databaseInUse(trying)
@@ -136,14 +135,20 @@ async function databaseWaitFailure(deadline: Deadline): Promise<Failure | undefi
 }
 
 /**
- * xcatd takes its ports over from an older xcatd, but fails with an obscure error if another program holds them. @throws Failure
- * `port-taken`.
+ * xcatd takes its ports over from an older xcatd, but fails with an obscure error if another program holds them. The site table may have
+ * been corrected since its settings were saved. @throws Failure `port-taken`.
  */
-function requireFreePorts({ xcatdPort, installPort }: SiteTable): void {
+async function siteWithFreePorts(saved: SiteTable, deadline: Deadline): Promise<SiteTable> {
+  if (takenPort(saved) === undefined) return saved;
+  const table = readTableFile('site', deadline.within(deadline.remaining() / 3));
+  const site = await table.then(workingSiteOf).catch(() => saved);
+  const port = takenPort(site);
+  if (port === undefined) return site;
+  const holder = portOwnerText('tcp', port) ?? 'another program';
+  throw new Failure('port-taken', `tcp port ${port} of xcatd is held by ${holder}; stop it`);
+}
+
+function takenPort({ xcatdPort, installPort }: SiteTable): number | undefined {
   const listening = listeningPorts();
-  for (const port of [xcatdPort, installPort]) {
-    if (!listening.has('tcp', port)) continue;
-    const holder = portOwnerText('tcp', port) ?? 'another program';
-    throw new Failure('port-taken', `tcp port ${port} of xcatd is held by ${holder}; stop it`);
-  }
+  return [xcatdPort, installPort].find((port) => listening.has('tcp', port));
 }
