@@ -17,6 +17,9 @@ export interface Row {
   readonly needs?: 'database server' | 'makegocons';
 }
 
+/** A host has a configuration of its own only if xCAT has made one there. */
+const configureDhcp = "echo 'subnet 10.88.0.0 netmask 255.255.255.0 {}' >/etc/dhcp/dhcpd.conf";
+
 /** The last three rows change the DHCP or console server, so they stay last. */
 export const rows: Readonly<Record<string, Row>> = {
   'makedns-makedhcp': {
@@ -36,7 +39,11 @@ export const rows: Readonly<Record<string, Row>> = {
     },
   },
   named: { resource: 'xcat-network', how: ['stopped'], command: ({ names }) => `systemctl start ${names.named}` },
-  dhcpd: { resource: 'xcat-network', how: ['stopped'], command: ({ names }) => `systemctl start ${names.dhcpd}` },
+  dhcpd: {
+    resource: 'xcat-network',
+    how: ['stopped'],
+    command: ({ names }) => `${configureDhcp}; systemctl start ${names.dhcpd}`,
+  },
   'web-server': { resource: 'xcat-network', how: ['stopped'], command: ({ names }) => `systemctl start ${names.http}` },
   'edit-without-daemon': {
     resource: 'xcat-network',
@@ -47,7 +54,7 @@ export const rows: Readonly<Record<string, Row>> = {
   'stopped-and-unmanaged': {
     resource: 'xcat-network',
     how: ['stopped', 'unmanaged'],
-    command: ({ names }) => `systemctl start ${names.named} ${names.dhcpd}`,
+    command: ({ names }) => `${configureDhcp}; systemctl start ${names.named} ${names.dhcpd}`,
   },
   'unmanaged-restart': {
     resource: 'xcat-network',
@@ -70,7 +77,7 @@ export const rows: Readonly<Record<string, Row>> = {
   'without-shared-data': {
     resource: 'xcat-shareddata',
     how: ['stopped'],
-    command: ({ names }) => `systemctl start ${names.named} ${names.dhcpd} ${names.conserver}`,
+    command: ({ names }) => `${configureDhcp}; systemctl start ${names.named} ${names.dhcpd} ${names.conserver}`,
   },
   kea: {
     resource: 'xcat-network',

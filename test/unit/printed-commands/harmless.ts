@@ -34,7 +34,7 @@ export const harmless: Readonly<Record<string, Readonly<Record<string, readonly 
     'lib/inspection/facts/node-differences.ts': ['chdef -t site …'],
     'lib/inspection/rules/xcat.ts': ['chdef -t site domain='],
     'lib/resources/services/xcatd/policy.ts': ['chtab priority=…'],
-    'docs/exit-reasons.md': ['chdef -t site master=', 'chtab priority=1'],
+    'docs/exit-reasons.md': ['chdef -t site master=', 'chtab priority=1', 'chtab key=xcatdport'],
     'docs/guide/backup.md': ['nodeset NODES boot'],
     'docs/guide/compute-nodes.md': ['chdef NODE status=booted'],
     'docs/guide/large-sites.md': ['chtab node=all noderes.xcatmaster='],

@@ -19,7 +19,10 @@ for (const [client, dumper] of [
       },
     });
     await dumpTools.mariadb.dump(directory, new AbortController().signal);
-    t.equal(readFileSync(join(directory, 'database.sql'), 'utf8'), `dump of ${dumper}\n`);
+    t.match(
+      readFileSync(join(directory, 'database.sql'), 'utf8'),
+      new RegExp(`^-- WARNING: .*\n(--.*\n)*\n?dump of ${dumper}\n$`),
+    );
   });
 }
 

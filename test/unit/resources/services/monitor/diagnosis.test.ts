@@ -27,7 +27,7 @@ const problem = (...ids: readonly string[]) => {
 };
 const rarely = <T>(value: T) => pick(undefined, undefined, undefined, value);
 const atWork = ['xcatd-busy', 'service-waits', 'storage-waits', 'storage-delayed'];
-const settings = ['site-changed', 'master-changed'];
+const settings = ['site-changed', 'master-changed', 'site-invalid'];
 const standstills = ['xcatd-hung', 'dns-silent', 'dhcp-silent', 'http-install'];
 const shared = Object.keys(exitReasons).filter((id) => exitReasons[id].cause === 'shared data');
 
