@@ -46,7 +46,7 @@ export async function undoMistake(t: Test, site: Site): Promise<void> {
   t.match(plan, /is \d+ s old/, "the plan has the backup's age");
   t.match(plan, 'nodes that return: gpu[21-23] (3)');
   t.match(plan, 'nodes that disappear: late1 (1)');
-  t.match(plan, /^ +table mac: 3 added, 0 changed, 1 removed \(\d+ rows now\)$/m);
+  t.match(plan, /^ +table mac: 3 added, 0 changed, 1 removed \(\d+ rows before\)$/m);
   for (const command of printedCommands(plan, /^make/)) await site.xcat(active, 'sh', '-c', command);
   t.equal(await site.client.resolve(`late1.${site.lab.domain}`), '', "the plan's commands remove a name");
   t.notMatch(plan, /table (site|policy):/, 'and no table that is equal');

@@ -1,6 +1,6 @@
 import { type PlainStep, StepPlan } from '../../../changes/runner/step';
 import { ageText, shortListText } from '../../../findings/finding';
-import { type Remedy, remedy } from '../../../findings/remedy';
+import { type Remedy, remedy, remedyText } from '../../../findings/remedy';
 import { remedyLines, stepTextWidth, wrap } from '../../../findings/render';
 import { shellWord } from '../../../host/programs/shell-word';
 import { recordsDirectory } from '../../../xcat/layout';
@@ -89,7 +89,7 @@ function nodesText(names: readonly string[]): string {
 function tableLines({ name, presentRows, counts, keys }: TableDifference): string[] {
   const countsText = rowChanges.map((change) => `${counts[change]} ${change}`).join(', ');
   return [
-    `table ${name}: ${countsText} (${presentRows} ${presentRows === 1 ? 'row' : 'rows'} now)`,
+    `table ${name}: ${countsText} (${presentRows} ${presentRows === 1 ? 'row' : 'rows'} before)`,
     ...rowChanges
       .filter((change) => keys[change].length > 0)
       .map((change) => `${change} in ${name}: ${keys[change].toSorted().join(', ')}`),
@@ -101,10 +101,15 @@ function nodeCommands(programs: readonly string[], nodes: readonly string[]): Re
   return programs.flatMap((program) => ranges.map((range) => ({ command: `${program} ${shellWord(range)}` })));
 }
 
-/** xCAT's commands accept only nodes that are defined, so their entries cannot be removed after the restore. */
-function entryRemovalLines({ difference, ownNodes }: TablesPlan): string[] {
+/** The nodes that disappear, except for those whose entries in /etc/hosts and DNS the pair needs. */
+function nodesWithObsoleteEntries({ difference, ownNodes }: TablesPlan): string[] {
   const own = ownNodes.map(readable);
-  const nodes = difference.disappearingNodes.filter((node) => !own.includes(node));
+  return difference.disappearingNodes.filter((node) => !own.includes(node));
+}
+
+/** xCAT's commands accept only nodes that are defined, so their entries cannot be removed after the restore. */
+function entryRemovalLines(plan: TablesPlan): string[] {
+  const nodes = nodesWithObsoleteEntries(plan);
   if (nodes.length === 0) return [];
   const commands = nodeCommands(['makedhcp -d', 'makedns -d', 'makehosts -d'], nodes);
   const advice = remedy`to take the nodes that disappear out of DHCP, DNS and /etc/hosts, first run ${commands}`;
@@ -118,12 +123,19 @@ export function closingAdvice(replacement: TableReplacement): Remedy {
   const withheld = [...plan.restored.withheldNodes].map(readable);
   const outdatedNodes = [...replacement.outdatedNodes].filter((node) => !withheld.includes(node));
   const updates = nodeCommands(['makehosts', 'makedns', 'makedhcp'], outdatedNodes);
-  return [
+  const obsolete = nodesWithObsoleteEntries(plan);
+  const forFiles = [
     // makedns and makedhcp fail for every node until the servers have the right key.
     fileAdvice(replacement.settings, plan),
     outdatedNodes.length > 0
       ? remedy`/etc/hosts, DNS and DHCP have not changed; to update the restored nodes there, run ${updates}`
-      : 'no restored node needs makehosts, makedns or makedhcp',
+      : '',
+    obsolete.length > 0
+      ? `any entries of the nodes that disappeared are still in /etc/hosts, DNS and DHCP: ${nodesText(obsolete)}`
+      : '',
+  ];
+  return [
+    remedyText(forFiles) === '' ? 'no restored node needs makehosts, makedns or makedhcp' : forFiles,
     undoAdvice(replacement),
   ];
 }

@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { type Test, test } from 'tap';
 import { verifyBackup } from '../../../../../lib/commands/backup/format';
 import { closingAdvice } from '../../../../../lib/commands/backup/tables/steps';
+import { remedyText } from '../../../../../lib/findings/remedy';
 import { tableStores } from '../../../../../lib/resources/database/tables/stores';
 import { remedyLines } from '../../../printed';
 import { never, sqlitePair } from './pair';
@@ -51,6 +52,19 @@ test('the tables come back byte for byte in their own files, and the copy undoes
   for (const name of readdirSync(path)) t.equal(statSync(join(path, name)).mode & 0o777, 0o600, name);
   await pair.carryOut(await pair.plan({ path, backup: await verifyBackup(path, never) }));
   t.strictSame(pair.contents(), mistaken);
+});
+
+test('the closing advice names the nodes whose entries are left, and only then', async (t) => {
+  const pair = sqlitePair(t);
+  const source = await pair.backUp();
+  const adviceAfter = async (sql: string) => {
+    pair.sql('nodelist', sql);
+    return remedyText(closingAdvice(await pair.carryOut(await pair.plan(source))));
+  };
+  const advice = await adviceAfter("INSERT INTO nodelist VALUES ('new1', 'all', NULL)");
+  t.match(advice, 'still in /etc/hosts, DNS and DHCP: new1 (1)');
+  t.notMatch(advice, 'no restored node needs');
+  t.match(await adviceAfter("UPDATE nodelist SET comments = 'later'"), /^no restored node needs/);
 });
 
 test('nothing can be written to a table between its copy and its replacement', async (t) => {
