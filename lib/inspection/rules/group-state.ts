@@ -88,7 +88,7 @@ function restoreAdvice(host: string, { reasonId, lastBackup }: ReasonFacts): Rem
   if (!table || !lastBackup) return undefined;
   const { path, node } = lastBackup;
   const command = `xcatha-setup restore ${shellWord(path)} --tables --only-tables ${shellWord(table)}`;
-  const where = node === host ? '' : `, which was made on ${node}`;
+  const where = node === host ? '' : ` (made on ${node})`;
   return [`to take back a mistake in table ${table}, restore it from the last backup${where}`, { command, host }];
 }
 

@@ -124,7 +124,7 @@ async function selectNodes(
   refuseNames(
     dynamic.map(({ groupname = '' }) => readable(groupname)),
     'the backup does not list the members of a dynamic group',
-    'name the nodes; a dry run without --only-nodes shows those that differ',
+    'name the nodes, which a dry run without --only-nodes shows; the group itself returns with --only-tables nodegroup',
   );
   for (const [node, own] of memberships) if (own.some((group) => groups.has(group))) nodes.add(node);
   return { nodes: [...nodes], groups: [...groups] };

@@ -53,6 +53,8 @@ export const xcatdStep: PlainStep<TableReplacement> = {
     if (isXcatdExpected()) {
       const site = await getXcatdWorking(context, io);
       if (changes('site', context.plan)) await adoptSite(site, context.plan, io);
+      if (changes('site', context.plan) || changes('policy', context.plan))
+        io.say('status may report a repaired fault until the next deep monitor, for about a minute');
     } else {
       io.warn(warning(`xcatd does not run, because ${services.name} is not started`, await startAdvice()));
     }
