@@ -8,6 +8,7 @@ export const configRules = [
   `Options of xcatha-setup can be set in ${configFile}, or in the file given with --config.`,
   'Each line is "key = value"; keys are the long options without their hyphens, and options without a value take yes or no.',
   'A # or ; after a blank starts a comment; quote a value that contains one. Keys and the values yes and no are case-insensitive.',
+  'In a fence line, begin a comment with #: a ; stays in the value where a list of nodes or a command may continue after it.',
   'The command line takes precedence, but adds to the keys extra-vip, share and unit.',
   'check and status read a file only if it is given with --config.',
   `The file must be UTF-8, or UTF-16 with a byte order mark, and at most ${sizeLimit.text}. Any line endings are accepted.`,
