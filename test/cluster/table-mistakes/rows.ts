@@ -5,6 +5,8 @@ export interface Mistake {
   readonly command: string;
   /** What `status` must say after the restart of xcatd. A mistake without this must leave xCAT's commands working. */
   readonly report?: RegExp;
+  /** The title of a process of xcatd that tries for some time before it gives up. */
+  readonly loses?: string;
   /** The management node is moved before the restore. */
   readonly moves?: true;
   /** xCAT's commands fail, but nothing tells that from a deliberate setting. */
@@ -36,7 +38,7 @@ const usualKeys: Readonly<Record<string, readonly [typo: string, Outcome, unset:
 
 /** The keys that a new xCAT lacks, so that deleting them is the state of every other row. */
 const optionalKeys: Readonly<Record<string, readonly [typo: string, Outcome]>> = {
-  xcatlport: ['3oo3', { report: /site\.xcatlport is "3oo3"/ }],
+  xcatlport: ['3oo3', { report: /site\.xcatlport is "3oo3"/, loses: 'xcatd: Command log writer' }],
   xcatmaxconnections: ['sixty', {}],
   xcatmaxbatchconnections: ['fifty', {}],
   xcatsslversion: ['TLSv1.2', { report: /site\.xcatsslversion is "TLSv1\.2"/, needsRealXcat: true }],

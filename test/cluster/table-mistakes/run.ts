@@ -1,6 +1,6 @@
 import { type Test, test } from 'tap';
 import type { LabNode } from '../../lab';
-import { waitUntil } from '../../lab/processes';
+import { waitFor, waitUntil } from '../../lab/processes';
 import { countedFailures, runMonitors } from '../ordinary-day/monitors';
 import { freshSite, limit } from '../support/backup-steps';
 import type { EngineName } from '../support/databases';
@@ -28,6 +28,16 @@ async function tftpArguments(node: LabNode): Promise<string> {
   return (await node.exec(['pgrep', '--list-full', '--ignore-case', 'in.tftpd'])).stdout;
 }
 
+/** Runs the deep monitors, and waits for the save of the site settings that they start. Returns the failures that were counted. */
+async function monitor(site: Site, node: LabNode): Promise<string[]> {
+  // runMonitors changes the operations, and Pacemaker then forgets their earlier failures.
+  const earlier = await countedFailures(node);
+  await runMonitors(site, node);
+  const state = ['systemctl', 'show', '--property=ActiveState,Job', 'xcatha-carry.service'];
+  await waitUntil(async () => !/activating|Job=\d/.test(await node.run(state)), waitMs, 'the settings are saved');
+  return [...earlier, ...(await countedFailures(node))];
+}
+
 /** Makes the backup that the rows restore, and returns its path. */
 export async function prepareMistakes(site: Site): Promise<string> {
   const active = await site.waitActive();
@@ -37,12 +47,10 @@ export async function prepareMistakes(site: Site): Promise<string> {
 }
 
 /** Returns the node that is active afterwards. */
-async function makeMistake(t: Test, site: Site, { command, moves, failsOver }: Mistake): Promise<LabNode> {
-  const first = await site.waitActive();
-  const made = await shell(first, command);
-  t.equal(made.code, 0, `${command} ${made.stdout}`);
-  await runMonitors(site, first);
+async function restartXcatd(site: Site, first: LabNode, { loses, moves, failsOver }: Mistake): Promise<LabNode> {
   await shell(first, 'systemctl restart xcatd');
+  if (loses)
+    await waitUntil(async () => (await first.exec(['pgrep', '-f', loses])).code === 1, waitMs, `${loses} ends`);
   if (moves) return site.move(site.other(first).name);
   if (!failsOver) return first;
 
@@ -65,14 +73,17 @@ async function restore(t: Test, active: LabNode, backup: string, status: string)
 /** Makes one mistake of the table, and takes it back. */
 export async function tryMistake(t: Test, site: Site, backup: string, name: string): Promise<void> {
   const mistake = mistakes[name];
-  const { report, moves, failsOver, looksIntended } = mistake;
+  const { command, report, moves, failsOver, looksIntended } = mistake;
   const first = await site.waitActive();
   await first.run(['crm_resource', '--cleanup']);
   await first.run(['crm_resource', '--wait'], limit);
   const servers = await runsOf(first, ...serversOf(site));
 
-  let active = await makeMistake(t, site, mistake);
-  if (!failsOver) await runMonitors(site, active);
+  const made = await shell(first, command);
+  t.equal(made.code, 0, `${command} ${made.stdout}`);
+  const failures = await monitor(site, first);
+  let active = await restartXcatd(site, first, mistake);
+  if (!failsOver) failures.push(...(await monitor(site, active)));
   const status = (await statusOn(active)).stdout;
   if (report) t.match(status, report, 'status names the mistake');
   else if (!looksIntended) t.equal((await shell(active, 'nodels')).code, 0, 'xCAT works');
@@ -86,12 +97,14 @@ export async function tryMistake(t: Test, site: Site, backup: string, name: stri
   await restore(t, active, backup, status);
   active = await site.waitActive();
   t.match((await shell(active, 'lsdef cn1 -i ip')).stdout, 'ip=10.88.0.11', 'xCAT works after the restore');
-  await runMonitors(site, active);
+  failures.push(...(await monitor(site, active)));
   t.match(await tftpArguments(active), / -s \/tftpboot\b/, 'TFTP serves its directory');
-  t.notMatch((await statusOn(active)).stdout, /degraded|has a fault/, 'nothing is degraded any longer');
+  // A quick monitor withdraws its report only at its next run.
+  const isHealthy = ({ stdout }) => !/degraded|has a fault/.test(stdout);
+  await waitFor(() => statusOn(active), isHealthy, 'nothing is degraded any longer');
   if (failsOver) return;
 
-  t.strictSame(await countedFailures(active), [], 'the cluster has counted no failure');
+  t.strictSame(failures, [], 'the cluster has counted no failure');
   if (moves) return;
   t.equal(await runsOf(active, ...serversOf(site)), servers, 'the database, DNS and DHCP were never stopped');
   if (needsNoRestart) t.equal(await runsOf(active, 'xcatd'), xcatd, 'an xcatd that needs no restart gets none');
