@@ -4,7 +4,7 @@ import { replaceFile } from '../../host/files/atomic-file';
 import { readLocalFile } from '../../host/files/local-file';
 import { listenerPid, listeningPorts } from '../../host/network/ports';
 import { hasOurDirectory } from '../../host/programs/process-search';
-import { programName } from '../../host/programs/processes';
+import { commandLine, programName } from '../../host/programs/processes';
 import { signalProcesses } from '../../host/programs/signals';
 import { hasUnitFile } from '../../host/programs/unit-files';
 import { unitProcesses } from '../../host/programs/unit-processes';
@@ -12,11 +12,10 @@ import { type Deadline, waitUntil } from '../../ocf/deadline';
 import { Failure, tryCall } from '../../ocf/failure';
 import type { SiteTable } from '../../xcat/client';
 import type { Service } from './service';
-import { portOwnerText, tftpPort, xcatdRunsTftp } from './xcatd/service';
+import { portOwnerText, tftpPort, tftpUnit as unit, xcatdRunsTftp } from './xcatd/service';
 
 // xcatd's own TFTP server starts seconds after DHCP and stops before it. This one replaces it, with the same options.
 
-const unit = 'xcatha-tftp';
 const program = '/usr/sbin/in.tftpd';
 const mapFile = '/etc/tftpmapfile4xcat.conf';
 const directory = '/run/xcatha-tftp';
@@ -119,6 +118,16 @@ function formerOptions(site: SiteTable): Failure | undefined {
   const { tftpDirectory = '/tftpboot', tftpFlags } = site;
   const setting = tftpFlags === undefined ? `site.tftpdir is ${tftpDirectory}` : `site.tftpflags is ${tftpFlags}`;
   return new Failure('site-changed', `${setting}, but tftp has other options; if that is right, restart xcat-services`);
+}
+
+/** xcatd runs its own server where this one has not started, and gives it new options only at a restart. */
+export function formerOptionsOfXcatd({ tftpDirectory = '/tftpboot', tftpFlags }: SiteTable): Failure | undefined {
+  const server = xcatdRunsTftp() ? listenerPid('udp', tftpPort) : undefined;
+  if (server === undefined) return undefined;
+  const inUse = commandLine(server).split(' ');
+  const expected = (tftpFlags ?? tftpDirectory).match(/[^\s"']+/g) ?? [];
+  if (expected.every((word) => inUse.includes(word))) return undefined;
+  return new Failure('site-changed', "xcatd's own TFTP server has other options than the site table");
 }
 
 /** The unit's environment file. systemd splits the value into words, honouring quotes as xcatd's shell does. */

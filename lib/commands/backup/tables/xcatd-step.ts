@@ -13,7 +13,7 @@ import { saveSite } from '../../../resources/saved-state/saved-site';
 import { savedStateIn } from '../../../resources/saved-state/saved-state';
 import { catalogue } from '../../../resources/services/catalogue';
 import { cacheSiteTable, startedState } from '../../../resources/services/started-services';
-import { updateTftp } from '../../../resources/services/tftp';
+import { formerOptionsOfXcatd, updateTftp } from '../../../resources/services/tftp';
 import { isXcatdStarting, xcatdProblem, xcatdProcesses } from '../../../resources/services/xcatd/service';
 import { siteFault } from '../../../resources/services/xcatd/site-faults';
 import type { SiteTable } from '../../../xcat/client';
@@ -119,7 +119,10 @@ async function restartHelps({ id }: Failure, plan: TablesPlan): Promise<boolean>
 async function refreshXcatd(plan: TablesPlan): Promise<SiteTable> {
   if (keepsOldRows(plan)) await endTransaction(Deadline.in(xcatdMs));
   await sleep(tableCacheMs);
-  return askXcatd();
+  const site = await askXcatd();
+  const formerOptions = changes('site', plan) ? formerOptionsOfXcatd(site) : undefined;
+  if (formerOptions) throw formerOptions;
+  return site;
 }
 
 /** Returns the site settings if xcatd gives them, has all its processes, and listens where they say. @throws Failure. */

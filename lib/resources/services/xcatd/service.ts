@@ -41,6 +41,8 @@ export const xcatdPsTitles = [
 const lastTitles = [xcatdPsTitles[0], xcatdPsTitles[1]];
 
 export const tftpPort = 69;
+/** The unit of the service tftp. After a failed start, systemd keeps trying it, and it gets the port when xcatd restarts. */
+export const tftpUnit = 'xcatha-tftp';
 /** How long a new xcatd may take to start all its processes, in.tftpd last, in seconds. */
 const startupSeconds = 5;
 
@@ -88,7 +90,7 @@ function problemAmong(
     if (holder) return new Failure('port-taken', `tcp port ${port} of xcatd is held by ${holder}; stop it`);
     return new Failure('xcatd-child', `xcatd does not hold tcp port ${port}`);
   }
-  if (tftp && !ports.heldBy(pids, 'udp', tftpPort)) {
+  if (tftp && !ports.heldBy([...pids, ...unitProcesses(tftpUnit)], 'udp', tftpPort)) {
     const text = `xcatd has lost its in.tftpd (udp port ${tftpPort}), and does not replace it: no node can boot`;
     return new Failure('xcatd-tftp', text);
   }

@@ -4,7 +4,8 @@ import { test } from 'tap';
 import { hasEnded } from '../../../../lib/host/programs/processes';
 import { unitProcesses } from '../../../../lib/host/programs/unit-processes';
 import { Deadline } from '../../../../lib/ocf/deadline';
-import { tftp } from '../../../../lib/resources/services/tftp';
+import { formerOptionsOfXcatd, tftp } from '../../../../lib/resources/services/tftp';
+import { xcatdProblem, xcatdPsTitles } from '../../../../lib/resources/services/xcatd/service';
 import { unknownSite } from '../../../../lib/xcat/client';
 import { machine } from '../../agents/machine';
 import { moveToContainer } from '../../agents/processes';
@@ -49,4 +50,31 @@ test('a server that runs with other options than those of the site table is repo
   t.equal(await problemWith({ tftpDirectory: '/tftpbot' }), undefined, 'a new map file is no change of the site');
   t.match(await problemWith({}), { id: 'site-changed', message: /^site\.tftpdir is \/tftpboot, but tftp/ });
   t.match(await problemWith({ tftpFlags: '-s /srv' }), { id: 'site-changed', message: /^site\.tftpflags is -s/ });
+});
+
+test("xcatd's own server needs a restart only if it lacks the options of the site table", async (t) => {
+  const title = 'in.tftpd -v -l -s /tftpbot -m /etc/tftpmapfile4xcat.conf';
+  const { systemd } = machine(t, { units: { xcatd: { processes: [title], ports: [69] } } });
+  const problemWith = (settings: object) => formerOptionsOfXcatd({ ...unknownSite, ...settings })?.id;
+  t.equal(problemWith({}), undefined, 'it does not run');
+  systemd.systemctl(['start', 'xcatd'], '');
+  writeFileSync('/proc/net/udp', 'header\n0: 0:45 0:0 07 0:0 0:0 0 0 0 69');
+  t.equal(problemWith({}), 'site-changed');
+  t.equal(problemWith({ tftpFlags: '-l -s /srv' }), 'site-changed');
+  t.equal(problemWith({ tftpDirectory: '/tftpbot' }), undefined);
+  t.equal(problemWith({ tftpFlags: '-l  -s "/tftpbot"' }), undefined);
+});
+
+test("xcatd has lost its own server only if xcatha's has not got the port instead", async (t) => {
+  const server = { processes: ['in.tftpd'], ports: [69] };
+  const units = { xcatd: { processes: xcatdPsTitles, ports: [3001, 3002] }, 'xcatha-tftp': server, other: server };
+  const { systemd } = machine(t, { units });
+  const problemAfterStart = (unit: string) => {
+    systemd.systemctl(['start', unit], '');
+    writeFileSync('/proc/net/udp', 'header\n0: 0:45 0:0 07 0:0 0:0 0 0 0 69');
+    return xcatdProblem(unknownSite, true)?.id;
+  };
+  t.equal(problemAfterStart('xcatd'), 'xcatd-tftp');
+  t.equal(problemAfterStart('other'), 'xcatd-tftp');
+  t.equal(problemAfterStart('xcatha-tftp'), undefined);
 });
