@@ -56,7 +56,7 @@ const selectionScenarios: Scenarios = {
     }
     await site.xcat(active, 'chtab', 'node=gpu', 'noderes.installnic=eth7');
     const backup = await backUp(active, destination);
-    await site.xcat(active, 'rmdef', 'gpu');
+    await site.xcat(active, 'rmdef', 'gpu21,gpu22');
     await sql(site, active, 'noderes', "DELETE FROM noderes WHERE node = 'gpu'");
     await site.defineComputeNode(active, 'late1', 22);
     await site.xcat(active, 'chdef', 'late1', 'groups=all,gpu');
