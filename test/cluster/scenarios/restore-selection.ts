@@ -83,7 +83,7 @@ const selectionScenarios: Scenarios = {
     t.match(output.replace(/\s+/g, ' '), '10.88.0.22 (late1 and gpu22)');
     t.match(output.replace(/\s+/g, ' '), '52:54:00:00:00:22 (late1 and gpu22)');
     t.notMatch(output, '10.88.0.61', 'a BMC that nodes have always shared is no conflict');
-    t.match(await site.xcat(active, 'lsdef', 'gpu21', '-i', 'ip,installnic'), /installnic=eth7\s+ip=10\.88\.0\.21/);
+    t.match(await site.xcat(active, 'lsdef', 'gpu21', '-i', 'installnic,ip'), /installnic=eth7\s+ip=10\.88\.0\.21/);
     const others = (tables: Record<string, string>) =>
       Object.values(tables).map((rows) => rows.split('\n').filter((row) => !row.startsWith('gpu')));
     t.same(others(await tableContents(site, active)), others(mistaken), 'all other rows stay');
