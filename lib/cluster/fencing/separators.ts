@@ -7,7 +7,7 @@ const scriptKey = /_script$/i;
 /** Parameters whose values have words of their own: a command line or a part of one, a machine's name, or a list of nodes. */
 const freeTextKey = /(script|options|path|prompt|command)$|^(exec|filter|plug|port|pcmk_host_(list|map))$/i;
 
-/** Parameters that take entries such as `mn1:1`, separated by semicolons. */
+/** Parameters that take entries such as `mn1:1` or `mn1=1`, separated by semicolons. */
 const mapKey = /^pcmk_(host_map|delay_base)$/;
 
 /** Parameters that take an address or a number. */
@@ -108,7 +108,7 @@ export function semicolonRole(before: string, after: string): SemicolonRole {
   const followsBlank = /\s$/.test(before);
   if (scriptKey.test(key)) return !followsBlank || isNextCommand(value, after) ? 'value' : 'unclear';
   if (key === 'pcmk_host_list') return !followsBlank || /^\s*[\w.-]+\s*([;,]|$)/.test(after) ? 'value' : 'unclear';
-  if (mapKey.test(key) && /^\s*([\w.-]+:\S|$)/.test(after)) return 'value';
+  if (mapKey.test(key) && /^\s*([\w.-]+[:=]\S|$)/.test(after)) return 'value';
   const hasMoreParameters = /,\s*[\w-]+\s*=/.test(after);
   if (hasMoreParameters) return freeTextKey.test(key) ? 'value' : 'unclear';
   return followsBlank ? 'comment' : 'unclear';

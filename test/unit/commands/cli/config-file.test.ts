@@ -147,6 +147,8 @@ test('a semicolon that belongs to a value stays, and so does one that stands for
     ['share', '/a;b'],
     ['ping', '10.0.0.1; 10.0.0.2'],
     ['fence', 'all=f:pcmk_host_map=mn1:1 ; mn2:2'],
+    ['fence', 'all=f:pcmk_host_map=mn1.example.com=1 ; mn2.example.com=2'],
+    ['fence', 'all=f:pcmk_host_map=mn1.example.com=1; mn2.example.com=2'],
     ['fence', 'all=f:ip=1,pcmk_host_map=mn1:1\\,2; mn2:3\\,4'],
     ['fence', 'all=f:pcmk_host_list=mn1 ; mn2'],
     ['fence', 'mn1=f:password_script=. /etc/profile.d/xcat.sh ; getpw mn1'],
