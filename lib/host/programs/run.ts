@@ -220,7 +220,8 @@ export function runBlocking(
   args: readonly string[],
   timeoutMs: number,
 ): Pick<CommandResult, 'stdout' | 'timedOut'> {
-  const { spawnSync } = process.getBuiltinModule('node:child_process');
+  // Loaded only when needed. Node 21 and 22.2 lack process.getBuiltinModule.
+  const { spawnSync }: typeof import('node:child_process') = require('node:child_process');
   const { stdout, error } = spawnSync(program, args, {
     cwd: '/',
     env: plainEnvironment,
