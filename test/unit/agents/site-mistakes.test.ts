@@ -113,7 +113,10 @@ test('a start without xcatd starts a name server that waits for it, on its exist
   writeFileSync('/etc/named.conf', 'options {};');
   t.strictSame([await network('start'), isNamedStarted()], [success, false]);
   t.strictSame([await run('start'), isNamedStarted()], [success, true]);
-  t.strictSame(await network('monitor'), success);
+  t.match(await network('monitor'), { code: 190, reason: /^\[make-outdated\] named .* xcatd did not work/ });
+  t.match(await run('monitor', 0), noPort);
+  world.site = goodSite;
+  t.strictSame(await run('monitor'), success, 'only the resource of the name server is marked');
 });
 
 test('a port that another program holds keeps xcatd from starting only while the site table names it', async (t) => {

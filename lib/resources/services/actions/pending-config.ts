@@ -113,6 +113,13 @@ export function cancelGeneration(resource: string): NonXcatdService[] {
   return state ? servicesPendingConfig(state) : [];
 }
 
+/** Records why services run on a configuration that xCAT was to replace, for the monitor to report. Throws system errors. */
+export function markOutdated(resource: string, names: readonly ServiceName[], outdated: string): void {
+  updateStartedState(resource, ({ services }) => ({
+    services: services.map((service) => (names.includes(service.name) ? { ...service, outdated } : service)),
+  }));
+}
+
 /** Returns the services of a resource whose configuration xCAT has yet to generate. */
 function servicesPendingConfig({ services, pendingConfig = [] }: StartedState): NonXcatdService[] {
   return services.filter(isNonXcatd).filter(({ name }) => pendingConfig.includes(name));

@@ -50,7 +50,7 @@ import { ownedUnits } from '../unit-settings';
 import { isXcatdUp, xcatdRunsTftp } from '../xcatd/service';
 import { adoptOrStopDaemons } from './adoption';
 import { restoreNamesAndKeys } from './names-and-keys';
-import { cancelGeneration, generateConfigurations, switchDhcpBackend } from './pending-config';
+import { cancelGeneration, generateConfigurations, markOutdated, switchDhcpBackend } from './pending-config';
 import { saveSuccessfulStart } from './review-config';
 import { startOrFallBack, tolerateFailedStart } from './start-recovery';
 import { isNonXcatd, type NonXcatdService, startService, stopConflictingUnits } from './start-service';
@@ -254,11 +254,14 @@ export async function generateMissingConfig(startup: Startup, isConfigPending: b
 async function startOnExistingConfig(startup: Startup): Promise<void> {
   const { options, context } = startup;
   for (const resource of startedState.resources()) {
-    await startAll(cancelGeneration(resource), [], {
+    const services = cancelGeneration(resource);
+    await startAll(services, [], {
       ...startup,
       options: { ...options, regenerate: 'never', critical: resource === context.instance ? options.critical : [] },
       context: { ...context, instance: resource },
     });
+    if (startup.failed.has('xcatd') && options.regenerate !== 'never')
+      markOutdated(resource, toServiceNames(services), 'it was not regenerated, because xcatd did not work');
   }
 }
 
