@@ -70,6 +70,7 @@ export const extended: readonly string[] = [
   ...['postgresql', 'mariadb', 'new-hosts', 'device', 'healthy'].map((name) => `cluster/restore-${name}`),
   ...['sqlite', 'postgresql', 'mariadb'].map((name) => `cluster/restore-tables-${name}`),
   ...['sqlite', 'postgresql', 'mariadb'].map((name) => `cluster/restore-selection-${name}`),
+  'cluster/restore-tftp',
   // Further sites to adopt and remove, beside that of cluster/adoption.
   'cluster/after-fence',
   'cluster/database-files',

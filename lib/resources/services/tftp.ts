@@ -120,14 +120,23 @@ function formerOptions(site: SiteTable): Failure | undefined {
   return new Failure('site-changed', `${setting}, but tftp has other options; if that is right, restart xcat-services`);
 }
 
-/** xcatd runs its own server where this one has not started, and gives it new options only at a restart. */
-export function formerOptionsOfXcatd({ tftpDirectory = '/tftpboot', tftpFlags }: SiteTable): Failure | undefined {
+/** Whether xcatd runs its own server, as it does where this one has not started, with other options than the site table gives. */
+export function hasXcatdOtherOptions({ tftpDirectory = '/tftpboot', tftpFlags }: SiteTable): boolean {
   const server = xcatdRunsTftp() ? listenerPid('udp', tftpPort) : undefined;
-  if (server === undefined) return undefined;
-  const inUse = commandLine(server).split(' ');
-  const expected = (tftpFlags ?? tftpDirectory).match(/[^\s"']+/g) ?? [];
-  if (expected.every((word) => inUse.includes(word))) return undefined;
-  return new Failure('site-changed', "xcatd's own TFTP server has other options than the site table");
+  if (server === undefined) return false;
+  const [_program, ...inUse] = commandLine(server).split(' ');
+  // Without site.tftpflags, xCAT has one form for tftp-hpa and one for atftpd.
+  const usual = [`-v -l -s ${tftpDirectory} -m ${mapFile}`, `--daemon --user nobody --group nogroup ${tftpDirectory}`];
+  return !(tftpFlags === undefined ? usual : [tftpFlags]).map(comparable).includes(comparable(inUse.join(' ')));
+}
+
+/** Options without quotes and final slashes, and without the -4 that xCAT adds on a host that has no IPv6. */
+function comparable(options: string): string {
+  const words = options.replace(/["']/g, '').match(/\S+/g) ?? [];
+  return words
+    .filter((word) => word !== '-4')
+    .map((word) => word.replace(/\/+$/, ''))
+    .join(' ');
 }
 
 /** The unit's environment file. systemd splits the value into words, honouring quotes as xcatd's shell does. */

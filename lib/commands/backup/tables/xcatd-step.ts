@@ -13,7 +13,8 @@ import { saveSite } from '../../../resources/saved-state/saved-site';
 import { savedStateIn } from '../../../resources/saved-state/saved-state';
 import { catalogue } from '../../../resources/services/catalogue';
 import { cacheSiteTable, startedState } from '../../../resources/services/started-services';
-import { formerOptionsOfXcatd, updateTftp } from '../../../resources/services/tftp';
+import { hasXcatdOtherOptions, updateTftp } from '../../../resources/services/tftp';
+import { isFlash, runningRequests } from '../../../resources/services/xcatd/requests';
 import { isXcatdStarting, xcatdProblem, xcatdProcesses } from '../../../resources/services/xcatd/service';
 import { siteFault } from '../../../resources/services/xcatd/site-faults';
 import type { SiteTable } from '../../../xcat/client';
@@ -30,6 +31,7 @@ import { startAdvice, statusCommand } from './start-advice';
 const xcatdMs = 300_000;
 /** A restart would only interrupt the commands of an xcatd that is slow, or waits for the storage. */
 const waits = ['xcatd-busy', 'storage-waits', 'storage-delayed', 'storage-hung', 'timeout'];
+const restart = { command: 'systemctl restart xcatd' };
 
 export const xcatdStep: PlainStep<TableReplacement> = {
   id: 'xcatd-cache',
@@ -78,16 +80,25 @@ function changes(table: string, { difference, selection, unfinished }: TablesPla
   return unfinished ? selection.tables.includes(table) : difference.tables.some(({ name }) => name === table);
 }
 
+function changesTftp(plan: TablesPlan): boolean {
+  if (plan.unfinished) return changes('site', plan);
+  const site = plan.difference.tables.find(({ name }) => name === 'site');
+  return Object.values(site?.keys ?? {}).some((keys) => keys.includes('tftpdir') || keys.includes('tftpflags'));
+}
+
 /** Returns the site settings with which xcatd has answered. @throws Error if it does not answer. */
-async function getXcatdWorking(replacement: TableReplacement, { say }: StepIo): Promise<SiteTable> {
+async function getXcatdWorking(replacement: TableReplacement, io: StepIo): Promise<SiteTable> {
   const { plan } = replacement;
   try {
-    return await refreshXcatd(plan).catch(async (error: unknown) => {
-      if (!isLasting(error) || !(await restartHelps(error, plan))) throw error;
-      say(`restarting xcatd: ${errorText(error)}`);
-      await restartUnit(xcatdUnit, Deadline.in(xcatdMs));
-      return askXcatd();
+    const site = await refreshXcatd(plan).catch(async (error: unknown) => {
+      if (!isLasting(error) || !restartHelps(error, plan)) throw error;
+      const obstacle = await whyNotRestart(plan);
+      io.say(obstacle ? `not restarting xcatd, because ${obstacle}` : `restarting xcatd: ${errorText(error)}`);
+      if (obstacle) throw error;
+      return restartXcatd();
     });
+    if (changesTftp(plan) && hasXcatdOtherOptions(site)) await restartForTftp(plan, io);
+    return site;
   } catch (error) {
     const evidence = `the tables are restored, but xcatd does not work: ${errorText(error)}`;
     if (!isLasting(error))
@@ -96,7 +107,6 @@ async function getXcatdWorking(replacement: TableReplacement, { say }: StepIo): 
       );
     // Repeating this run would not help, and its record would block the restore of another table.
     await replacement.finish();
-    const restart = { command: 'systemctl restart xcatd' };
     const advice = remedy`see why with ${statusCommand}; if xcatd still fails after the repair, restart it: ${restart}`;
     throw toError(problem(evidence, advice));
   }
@@ -106,23 +116,44 @@ function isLasting(error: unknown): error is Failure {
   return error instanceof Failure && !waits.includes(error.id);
 }
 
-/** A restart must not end an xcatd that still runs on better settings than the site table has now. */
-async function restartHelps({ id }: Failure, plan: TablesPlan): Promise<boolean> {
+/** Whether xcatd is down, or has started on rows that the restore has replaced. */
+function restartHelps({ id }: Failure, plan: TablesPlan): boolean {
   const hasFormerRows = changes('site', plan) || (id === 'xcatd-denies' && changes('policy', plan));
-  if (!hasFormerRows && xcatdProcesses().length > 0) return false;
+  return hasFormerRows || xcatdProcesses().length === 0;
+}
+
+async function whyNotRestart(plan: TablesPlan): Promise<string | undefined> {
   const deadline = Deadline.in(xcatdMs);
-  if ((await isUnmanaged(services.name, deadline)) !== false) return false;
+  const isLeftAlone = await isUnmanaged(services.name, deadline);
+  if (isLeftAlone === undefined) return `the cluster does not say whether it manages ${services.name}`;
+  if (isLeftAlone) return `the cluster does not manage ${services.name} now`;
+  if (runningRequests().oldest.some(isFlash)) return 'rflash is running, and cutting it off can ruin a BMC';
+  // xcatd may still run on better settings.
   const fault = await siteFault(savedStateIn(plan.database.directory, deadline));
-  return fault === undefined;
+  return fault?.message;
+}
+
+async function restartXcatd(): Promise<SiteTable> {
+  await restartUnit(xcatdUnit, Deadline.in(xcatdMs));
+  return askXcatd();
+}
+
+/** xcatd gives its own TFTP server new options only at a restart. @throws Failure if xcatd does not work afterwards. */
+async function restartForTftp(plan: TablesPlan, { say, warn }: StepIo): Promise<void> {
+  const evidence = "xcatd's own TFTP server has other options than the site table";
+  const obstacle = await whyNotRestart(plan);
+  if (obstacle) {
+    warn(warning(`${evidence}, but ${obstacle}`, remedy`restart xcatd when that is safe: ${restart}`));
+    return;
+  }
+  say(`restarting xcatd: ${evidence}`);
+  await restartXcatd();
 }
 
 async function refreshXcatd(plan: TablesPlan): Promise<SiteTable> {
   if (keepsOldRows(plan)) await endTransaction(Deadline.in(xcatdMs));
   await sleep(tableCacheMs);
-  const site = await askXcatd();
-  const formerOptions = changes('site', plan) ? formerOptionsOfXcatd(site) : undefined;
-  if (formerOptions) throw formerOptions;
-  return site;
+  return askXcatd();
 }
 
 /** Returns the site settings if xcatd gives them, has all its processes, and listens where they say. @throws Failure. */

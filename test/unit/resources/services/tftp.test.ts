@@ -4,7 +4,7 @@ import { test } from 'tap';
 import { hasEnded } from '../../../../lib/host/programs/processes';
 import { unitProcesses } from '../../../../lib/host/programs/unit-processes';
 import { Deadline } from '../../../../lib/ocf/deadline';
-import { formerOptionsOfXcatd, tftp } from '../../../../lib/resources/services/tftp';
+import { hasXcatdOtherOptions, tftp } from '../../../../lib/resources/services/tftp';
 import { xcatdProblem, xcatdPsTitles } from '../../../../lib/resources/services/xcatd/service';
 import { unknownSite } from '../../../../lib/xcat/client';
 import { machine } from '../../agents/machine';
@@ -52,18 +52,27 @@ test('a server that runs with other options than those of the site table is repo
   t.match(await problemWith({ tftpFlags: '-s /srv' }), { id: 'site-changed', message: /^site\.tftpflags is -s/ });
 });
 
-test("xcatd's own server needs a restart only if it lacks the options of the site table", async (t) => {
-  const title = 'in.tftpd -v -l -s /tftpbot -m /etc/tftpmapfile4xcat.conf';
-  const { systemd } = machine(t, { units: { xcatd: { processes: [title], ports: [69] } } });
-  const problemWith = (settings: object) => formerOptionsOfXcatd({ ...unknownSite, ...settings })?.id;
-  t.equal(problemWith({}), undefined, 'it does not run');
-  systemd.systemctl(['start', 'xcatd'], '');
-  writeFileSync('/proc/net/udp', 'header\n0: 0:45 0:0 07 0:0 0:0 0 0 0 69');
-  t.equal(problemWith({}), 'site-changed');
-  t.equal(problemWith({ tftpFlags: '-l -s /srv' }), 'site-changed');
-  t.equal(problemWith({ tftpDirectory: '/tftpbot' }), undefined);
-  t.equal(problemWith({ tftpFlags: '-l  -s "/tftpbot"' }), undefined);
-});
+const usualOptions = (directory: string) => `-v -l -s ${directory} -m /etc/tftpmapfile4xcat.conf`;
+
+for (const [inUse, settings, isOther] of [
+  [usualOptions('/tftpbot'), {}, true],
+  [usualOptions('/tftpbot'), { tftpFlags: '-l -s /srv' }, true],
+  [usualOptions('/tftpbot'), { tftpDirectory: '/tftpbot' }, false],
+  [`-4 ${usualOptions('/tftpboot/')}`, { tftpDirectory: '/tftpboot' }, false],
+  ['--daemon --user nobody --group nogroup /tftpboot', {}, false],
+  ['-l -s /srv --user=tftp', { tftpFlags: '-l  -s "/srv" --user="tftp"' }, false],
+  ['-v -l -s /tftpboot --address 127.0.0.1:69', {}, true],
+  ['-l -c -s /srv', { tftpFlags: '-l -s /srv' }, true],
+] as const) {
+  test(`xcatd's own server with ${inUse} ${isOther ? 'differs from' : 'follows'} ${JSON.stringify(settings)}`, async (t) => {
+    const { systemd } = machine(t, { units: { xcatd: { processes: [`in.tftpd ${inUse}`], ports: [69] } } });
+    const site = { ...unknownSite, ...settings };
+    t.equal(hasXcatdOtherOptions(site), false, 'it does not run');
+    systemd.systemctl(['start', 'xcatd'], '');
+    writeFileSync('/proc/net/udp', 'header\n0: 0:45 0:0 07 0:0 0:0 0 0 0 69');
+    t.equal(hasXcatdOtherOptions(site), isOther);
+  });
+}
 
 test("xcatd has lost its own server only if xcatha's has not got the port instead", async (t) => {
   const server = { processes: ['in.tftpd'], ports: [69] };
