@@ -60,7 +60,7 @@ async function node(t: Test) {
       '/shared/.xcatha/nodes/mn1.json': '{"node":"mn1","ip":"10.0.0.1"}',
       '/shared/etc/xcat/site.sqlite': '',
     },
-    units: { xcatd, named: { processes: ['named'], ports: [53] } },
+    units: { xcatd, named: { processes: ['named'], ports: [53] }, flash: { processes: ['xcatd SSL: rflash to cn1'] } },
     programs: {
       ...Object.fromEntries(['makehosts', 'mkdir', 'cp'].map((name) => [name, () => ''])),
       systemctl,
@@ -131,7 +131,7 @@ test('a port that another program holds keeps xcatd from starting only while the
   t.strictSame(await run('start'), success);
 });
 
-test('an xcatd that has started without its install monitor is restarted only after the repair', async (t) => {
+test('an xcatd that has started without its install monitor is restarted only after the repair, and after rflash', async (t) => {
   const { mn1, world, run } = await node(t);
   const restarts = () => mn1.changes().filter((change) => change.includes('restart xcatd')).length;
   world.site = { ...goodSite, xcatiport: '' };
@@ -140,7 +140,11 @@ test('an xcatd that has started without its install monitor is restarted only af
   for (const depth of [0, 10, 10] as const)
     t.match(await run('monitor', depth), { code: 190, reason: /site\.xcatiport is "" and not a port/ });
   t.equal(restarts(), 0);
+  mn1.systemd.systemctl(['start', 'flash'], '');
   world.site = goodSite;
+  for (const depth of [10, 0, 10] as const) t.match(await run('monitor', depth), { code: 190 });
+  t.equal(restarts(), 0);
+  mn1.systemd.end('flash');
   t.strictSame(await run('monitor'), success);
   t.equal(restarts(), 1);
 });

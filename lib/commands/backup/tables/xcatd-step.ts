@@ -14,7 +14,7 @@ import { savedStateIn } from '../../../resources/saved-state/saved-state';
 import { catalogue } from '../../../resources/services/catalogue';
 import { cacheSiteTable, startedState } from '../../../resources/services/started-services';
 import { hasXcatdOtherOptions, updateTftp } from '../../../resources/services/tftp';
-import { isFlash, runningRequests } from '../../../resources/services/xcatd/requests';
+import { isFlashRunning } from '../../../resources/services/xcatd/requests';
 import { isXcatdStarting, xcatdProblem, xcatdProcesses } from '../../../resources/services/xcatd/service';
 import { siteFault } from '../../../resources/services/xcatd/site-faults';
 import type { SiteTable } from '../../../xcat/client';
@@ -107,7 +107,7 @@ async function getXcatdWorking(replacement: TableReplacement, io: StepIo): Promi
       );
     // Repeating this run would not help, and its record would block the restore of another table.
     await replacement.finish();
-    const advice = remedy`see why with ${statusCommand}; if xcatd still fails after the repair, restart it: ${restart}`;
+    const advice = remedy`see why with ${statusCommand}; if xcatd still fails after the repair, restart it when that is safe: ${restart}`;
     throw toError(problem(evidence, advice));
   }
 }
@@ -127,7 +127,7 @@ async function whyNotRestart(plan: TablesPlan): Promise<string | undefined> {
   const isLeftAlone = await isUnmanaged(services.name, deadline);
   if (isLeftAlone === undefined) return `the cluster does not say whether it manages ${services.name}`;
   if (isLeftAlone) return `the cluster does not manage ${services.name} now`;
-  if (runningRequests().oldest.some(isFlash)) return 'rflash is running, and cutting it off can ruin a BMC';
+  if (isFlashRunning()) return 'rflash is running, and cutting it off can ruin a BMC';
   // xcatd may still run on better settings.
   const fault = await siteFault(savedStateIn(plan.database.directory, deadline));
   return fault?.message;

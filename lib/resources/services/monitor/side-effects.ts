@@ -40,7 +40,8 @@ const readLimitMs = 5000;
 
 /**
  * Starts the services that are down without a failure that Pacemaker would recover, unless their checker still objects. Returns
- * `postponed` if Pacemaker does not say whether the resource is managed, or the site table still has its mistake.
+ * `postponed` if Pacemaker does not say whether the resource is managed, the site table still has its mistake, or xcatd's restart
+ * must wait for an rflash.
  * @throws Failure `data-not-attached`.
  */
 export async function startRepairedServices(
@@ -89,6 +90,8 @@ async function followSiteRepair(site: SiteTable, context: ActionContext): Promis
 
   // Without its restart, the problem that is left would count as a failure.
   if ((await isResourceUnmanaged(context)) !== false) return 'postponed';
+  const { isFlashRunning } = await import('../xcatd/requests.js');
+  if (isFlashRunning()) return 'postponed';
   log.info('restarting xcatd, because the site table has been repaired');
   await restartUnit(xcatdUnit, deadline.within(startLimitMs)).catch(asWarning(log));
   return 'tried';

@@ -48,6 +48,11 @@ export function runningRequests(): XcatdRequests {
   return { count: requests.length, oldest: requests.slice(0, namedAtMost) };
 }
 
+/** Whether a firmware update runs on this node, which a restart of xcatd would cut off. */
+export function isFlashRunning(): boolean {
+  return runningRequests().oldest.some(isFlash);
+}
+
 /** Publishes the requests in a private node attribute for the other node. Returns whether that succeeded. */
 export function publishRequests(requests: XcatdRequests): Promise<boolean> {
   const value = Buffer.from(JSON.stringify(requests)).toString('base64url');
