@@ -145,7 +145,8 @@ function loadedWith(agent: string): string[] {
   const loaded = new Set(['xcatha.ts', agent]);
   for (const file of loaded) {
     if (!shipped.includes(file)) continue;
-    const text = stripComments(file).replace(/\bimport\([^)]*\)/g, '');
+    // Both load their module only when they run; a require is indented if it is in a function.
+    const text = stripComments(file).replace(/\bimport\([^)]*\)|(?<=^ +\S.*)\brequire\('[^']*'\)/gm, '');
     const names = preProcessFile(text, true, true).importedFiles.map(({ fileName }) => fileName);
     for (const name of [...projectFilesAmong(file, names), ...names.filter((one) => !one.startsWith('.'))])
       loaded.add(name);

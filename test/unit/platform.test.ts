@@ -40,6 +40,7 @@ const notUsed: Readonly<Record<string, string>> = {
   'lib/host/storage/drbd-configuration.ts': '-a -i -t --fencing-attribute --master-id --timeout',
   'lib/readiness/facts.ts': 'true',
   'lib/resources/services/dhcp/node-interfaces.ts': 'brctl',
+  'lib/resources/services/tftp.ts': '-4',
   'lib/inspection/rules/host.ts': 'NTPSynchronized=yes',
   'lib/xcat/database-servers.ts': 'pg_ctlcluster',
   // Values.
