@@ -220,7 +220,7 @@ export function runBlocking(
   args: readonly string[],
   timeoutMs: number,
 ): Pick<CommandResult, 'stdout' | 'timedOut'> {
-  // Loaded only when needed. Node 21 and 22.2 lack process.getBuiltinModule.
+  // Loaded only when needed. Node 21 and 22.0 to 22.2 lack process.getBuiltinModule.
   const { spawnSync }: typeof import('node:child_process') = require('node:child_process');
   const { stdout, error } = spawnSync(program, args, {
     cwd: '/',

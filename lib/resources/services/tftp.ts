@@ -2,6 +2,7 @@ import { existsSync, mkdirSync, realpathSync, symlinkSync } from 'node:fs';
 import { networkInterfaces } from 'node:os';
 import { replaceFile } from '../../host/files/atomic-file';
 import { readLocalFile } from '../../host/files/local-file';
+import { trimSlash } from '../../host/files/paths';
 import { listenerPid, listeningPorts } from '../../host/network/ports';
 import { hasOurDirectory } from '../../host/programs/process-search';
 import { commandLine, programName } from '../../host/programs/processes';
@@ -135,7 +136,7 @@ function comparable(options: string): string {
   const words = options.replace(/["']/g, '').match(/\S+/g) ?? [];
   return words
     .filter((word) => word !== '-4')
-    .map((word) => word.replace(/\/+$/, ''))
+    .map(trimSlash)
     .join(' ');
 }
 
