@@ -126,7 +126,6 @@ export function fenceMetadata({ name, shortdesc, longdesc, parameters }: FenceAg
   return `<?xml version="1.0" ?>
 <resource-agent name="${name}" shortdesc="${escapeXmlAttr(shortdesc)}">
   <longdesc>${escapeXmlText(longdesc)}</longdesc>
-  <vendor-url>https://xcat.org</vendor-url>
   <parameters>
 ${rows.join('\n')}
   </parameters>

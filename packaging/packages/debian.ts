@@ -53,7 +53,6 @@ function controlFile(facts: PackageMetadata, runtime: Runtime, architecture: str
     ['Suggests', suggested.join(', ')],
     ['Section', 'admin'],
     ['Priority', 'optional'],
-    ['Homepage', 'https://xcat.org'],
     ['Description', `${facts.summary}\n ${wrapped(facts.description, 78).join('\n ')}`],
   ];
   return `${fields.map(([name, value]) => `${name}: ${value}`).join('\n')}\n`;

@@ -73,7 +73,6 @@ function specFile(facts: PackageMetadata, runtime: Runtime, stage: string, files
     `Release: ${facts.release}`,
     `Summary: ${facts.summary}`,
     `License: ${programLicenses(facts).join(' AND ')}`,
-    'URL: https://xcat.org',
     ...(runtime === 'node' ? ['BuildArch: noarch', 'AutoReqProv: no'] : []),
     ...dependencies(runtime, 'rpm').map((name) => `Requires: ${name}`),
     `Recommends: ${recommended.rpm}`,

@@ -54,6 +54,7 @@ test('the packages for Node are for all architectures, and the same each time th
     );
   const control = await run('dpkg-deb', ['--info', all]);
   t.notMatch(control, /preinst|postinst|postrm/, 'nothing is started or stopped by it');
+  t.equal((await run('dpkg-deb', ['--field', all, 'Homepage'])).trim(), '', 'the deb names no home page');
   const first = sum(all);
   t.equal(sum(await makePackage('deb', 'node')), first);
 
@@ -62,6 +63,7 @@ test('the packages for Node are for all architectures, and the same each time th
   const listed = (await run('rpm', ['-qpl', noarch])).split('\n');
   for (const path of [...wanted, '/etc/rsyslog.d/00-xcatha.conf']) t.ok(listed.includes(path), `the rpm has ${path}`);
   t.match(await run('rpm', ['-qp', '--queryformat=%{LICENSE}', noarch]), /^EPL-2\.0 AND .*MIT/);
+  t.equal(await run('rpm', ['-qp', '--queryformat=%{URL}', noarch]), '(none)', 'the rpm names no home page');
   const needs = (await run('rpm', ['-qpR', noarch])).split('\n');
   for (const need of ['pacemaker', 'corosync', 'resource-agents', '(iproute or iproute2)', 'iputils', 'rsync'])
     t.ok(needs.includes(need), `it needs ${need}`);

@@ -164,4 +164,5 @@ test('the meta-data lists every parameter, and neither the list nor the status a
     if ('default' in row) t.equal(parameterProblem(row, row.default), undefined);
   }
   t.notMatch(text, /name="(list|status)"/);
+  t.notMatch(text, /vendor-url/, 'it names no vendor');
 });
