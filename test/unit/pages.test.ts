@@ -72,7 +72,7 @@ test("the README's measurements are on the performance page, in the same form", 
     section
       .replace(/^\|.*/gm, '')
       .replace(/\s+/g, ' ')
-      .match(/\d+ of \d+|\d[\d.]* ± \d[\d.]*/g) ?? [];
+      .match(/\d+ of \d+|\d[\d.]* ± \d[\d.]*|\d[\d.]* s\b/g) ?? [];
   t.ok(rows.length > 2 && figures.length > 0, 'the measurements are recognised');
   for (const text of [...rows, ...figures]) t.ok(textOf('docs/performance.md').includes(text), text);
 });
