@@ -54,6 +54,7 @@ const base: readonly Package[] = [
   {
     checkedIn: "util-linux 2.32.1, Red Hat's branch rhel-8",
     programs: {
+      blkid: '-o -p',
       fallocate: '--length',
       logger: '-t --prio-prefix',
       losetup: '--associated',
@@ -124,7 +125,7 @@ const base: readonly Package[] = [
     },
   },
   { checkedIn: 'kmod 25', programs: { modinfo: '--field', modprobe: '--dry-run --quiet' } },
-  { checkedIn: 'e2fsprogs 1.45.6', programs: { chattr: '', 'mkfs.ext4': '-E -F -L -q' } },
+  { checkedIn: 'e2fsprogs 1.45.6', programs: { chattr: '', dumpe2fs: '-h', 'mkfs.ext4': '-E -F -L -q' } },
   {
     checkedIn: 'rpm 4.14.3',
     programs: { rpm: '--all --file --nodigest --nosignature --query --queryformat' },
@@ -259,7 +260,7 @@ const services: readonly Package[] = [
 const unchecked: Package = {
   checkedIn: undefined,
   programs: {
-    'getent hostname ldd locale rpcinfo': '',
+    'getent hostname ldd locale rpcinfo xfs_info': '',
     'in.tftpd': '-l -m -s -v --address',
     // EL8's package has only the first name, for the variant that uses nftables.
     'iptables-save iptables-legacy-save iptables-nft-save': '-t',

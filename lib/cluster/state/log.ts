@@ -5,6 +5,7 @@ import type { Deadline } from '../../ocf/deadline';
 import { ellipsis, tryCall } from '../../ocf/failure';
 import { type Cib, nodeElements } from '../../pacemaker/cib';
 import { type OperationRecord, parseOperation, pendingCode } from './history';
+import { exclusiveMounts } from './storage';
 
 /** A logged event that caused a move, or is part of one. */
 export interface LogEvent {
@@ -28,6 +29,8 @@ export interface ClusterLog {
   readonly operations: readonly OperationRecord[];
   /** The oldest first. */
   readonly notices: readonly LogEvent[];
+  /** The operations of the Filesystem resources of shared disks. */
+  readonly mounts?: readonly OperationRecord[];
 }
 
 export const emptyLog: ClusterLog = { operations: [], notices: [] };
@@ -67,7 +70,11 @@ const relevantLines = [
 /** Reads this node's log. Never throws. */
 export async function clusterLog(cib: Cib, now: Date): Promise<ClusterLog> {
   const namesById = new Map(nodeElements(cib).map(({ attributes: { id = '', uname = '' } }) => [id, uname]));
-  return parseLog(await searchLog(relevantLines), namesById, now);
+  const disks = exclusiveMounts(cib).flatMap(({ id, isDisk }) => (isDisk ? id : []));
+  const pattern = [relevantLines, ...disks.map((id) => `lrm_rsc_op.*${id}_last_(failure_)?0`)].join('|');
+  const { operations, notices } = parseLog(await searchLog(pattern), namesById, now);
+  const isMount = ({ resource }: OperationRecord): boolean => disks.includes(resource);
+  return { operations: operations.filter((one) => !isMount(one)), notices, mounts: operations.filter(isMount) };
 }
 
 /**

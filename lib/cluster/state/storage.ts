@@ -1,7 +1,18 @@
+import { trimSlash } from '../../host/files/paths';
+import { withTagForOption } from '../../host/storage/boot-mounts';
 import { Failure } from '../../ocf/failure';
-import { type Cib, filesystemResources, findResource, isTrue, metaOf, type XmlElement } from '../../pacemaker/cib';
-import { parseStorage, type Storage } from '../configuration/storage';
-import { memberPrimitives, parentResources } from './dependencies';
+import {
+  type Cib,
+  filesystemResources,
+  findResource,
+  isTrue,
+  metaOf,
+  nvpairValues,
+  type XmlElement,
+} from '../../pacemaker/cib';
+import { devicePathOfTag } from '../configuration/device-tag';
+import { isOnDisk, parseStorage, type Storage } from '../configuration/storage';
+import { memberPrimitives, parentResources, storagePrimitives } from './dependencies';
 import type { ClusterStatus } from './status';
 
 /**
@@ -74,6 +85,33 @@ export function filesystemIdChains(cib: Cib, directory: string): string[][] {
   return filesystemResources(cib, directory).map((primitive) =>
     [primitive, ...parentResources(primitive)].map(({ attributes: { id = '' } }) => id),
   );
+}
+
+/** A file system that the cluster mounts on one node at a time. */
+export interface ExclusiveMount {
+  /** The id of its Filesystem resource. */
+  readonly id: string;
+  readonly device: string;
+  readonly directory: string;
+  /** False for an export of a server, or a directory that is bound. */
+  readonly isDisk: boolean;
+}
+
+/** The file systems that the group needs, or another resource, without those that a clone mounts on all nodes. */
+export function exclusiveMounts(cib: Cib, id?: string): ExclusiveMount[] {
+  return storagePrimitives(cib, id)
+    .filter((primitive) => primitive.attributes.type === 'Filesystem' && !cloneAround(primitive))
+    .map((primitive) => {
+      const { device = '', directory = '', options } = nvpairValues(primitive, 'instance_attributes');
+      // The agent takes the options -U and -L of mount(8) for a device too.
+      const path = devicePathOfTag(withTagForOption(device)) ?? device;
+      return {
+        id: primitive.attributes.id ?? '',
+        device: path,
+        directory: trimSlash(directory),
+        isDisk: isOnDisk({ device: path, options }),
+      };
+    });
 }
 
 /** The nodes on which any part of a resource is active or, for a promotable clone, promoted. */

@@ -1,7 +1,7 @@
 import { closeSync, constants, existsSync, openSync, realpathSync, statSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { tryCall } from '../../ocf/failure';
-import { listDir, readLocalFile } from '../files/local-file';
+import { listDir, listPaths, readLocalFile } from '../files/local-file';
 import { allProcesses, openFiles, programName } from '../programs/processes';
 import { runOk } from '../programs/run';
 import { type Mount, readMounts } from './mounts';
@@ -46,12 +46,27 @@ export function isMountOf(mount: Mount, device: BlockDevice): boolean {
 
 /** Finds a persistent name in /dev/disk/by-id, because kernel names depend on the order in which disks are detected. */
 function persistentLink(real: string): string | undefined {
-  const directory = '/dev/disk/by-id';
-  const names = listDir(directory).filter(
-    (name) => /^[\w.:@+=,#-]+$/.test(name) && tryCall(() => realpathSync(join(directory, name))) === real,
-  );
-  const name = names.find((one) => /^(wwn-|nvme-eui\.)/.test(one)) ?? names.sort()[0];
-  return name && join(directory, name);
+  const links = linksById(real);
+  return links.find((link) => /\/(wwn-|nvme-eui\.)/.test(link)) ?? links[0];
+}
+
+/** The links in /dev/disk/by-id that lead to a device node, sorted. */
+export function linksById(real: string): string[] {
+  return listPaths('/dev/disk/by-id', /^[\w.:@+=,#-]+$/).filter((link) => tryCall(() => realpathSync(link)) === real);
+}
+
+/** The devices that this one is built on, down to the disks: the paths of multipath, LVM's physical volumes, DRBD's disk. */
+export function lowerDevices({ numbers }: BlockDevice): BlockDevice[] {
+  const lower = listDir(`/sys/dev/block/${numbers}/slaves`).flatMap((name) => blockDevice(`/dev/${name}`) ?? []);
+  return lower.flatMap((device) => [device, ...lowerDevices(device)]);
+}
+
+export function isDrbdDevice({ real }: BlockDevice): boolean {
+  return /^drbd\d/.test(basename(real));
+}
+
+export function isReadOnlyDevice({ numbers }: BlockDevice): boolean {
+  return readLocalFile(`/sys/dev/block/${numbers}/ro`)?.trim() === '1';
 }
 
 /** The devices that are built on this one, such as those of multipath, LVM or RAID. */
@@ -72,8 +87,7 @@ export function hostUseText(device: BlockDevice): string | undefined {
 
 /** Describes how the device is in use, as a phrase to follow its name. Returns undefined if it is free. Throws system errors. */
 export function inUseText(device: BlockDevice): string | undefined {
-  const { real, numbers } = device;
-  const sysfs = `/sys/dev/block/${numbers}`;
+  const { real } = device;
   const hostUse = hostUseText(device);
   if (hostUse) return hostUse;
   const loops = listDir('/sys/block').filter(
@@ -87,8 +101,8 @@ export function inUseText(device: BlockDevice): string | undefined {
   );
   if (user !== undefined) return `is open in ${programName(user)} (process ${user})`;
   if (isClaimed(real)) return 'is in exclusive use, for example by a mount in another namespace';
-  if (readLocalFile(`${sysfs}/ro`)?.trim() === '1') return 'is read-only';
-  return /^drbd\d/.test(basename(real)) ? 'is a DRBD device itself' : undefined;
+  if (isReadOnlyDevice(device)) return 'is read-only';
+  return isDrbdDevice(device) ? 'is a DRBD device itself' : undefined;
 }
 
 function isClaimed(path: string): boolean {

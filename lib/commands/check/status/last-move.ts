@@ -15,6 +15,7 @@ import { distinctEvents, isManualFence } from '../../../pacemaker/fencing/histor
 import { nodeAttributes } from '../../../pacemaker/node-attributes';
 import { crmTimeText, localTimeText, parseCrmTime } from '../../../pacemaker/time';
 import { withFullExitReasons } from '../full-exit-reasons';
+import { doubleMountText } from './double-mount';
 
 /** One event in the timeline of a move. */
 export interface MoveEvent {
@@ -88,14 +89,16 @@ export function publishedMoves(deadline: Deadline): Promise<Map<string, LastMove
 export function recordedMove(cluster: Cluster, log: ClusterLog, node: string, moves?: Map<string, LastMove>) {
   const { cib, situation } = cluster;
   const isNode = (target: string) => situation.nodes.some(({ name }) => name === target);
-  const move = lastMove(
-    mergeHistory(endedOperations(cib), log),
+  const history = mergeHistory(endedOperations(cib), log);
+  const found = lastMove(
+    history,
     distinctEvents(situation.fencing).filter(({ target }) => isNode(target)),
     node,
     log.notices.filter(({ what, subject }) => what !== 'fenced' || isNode(subject)),
     situation.resources.map(({ id }) => id),
     cluster.node,
   );
+  const move = found && withDoubleMount(found, history, log.mounts ?? []);
   const published = moves?.get(node);
   if (!move || !published || Math.abs(published.at - move.at) >= logDelaySeconds) return move;
   // A node that was up at the time may know the cause that the active node has missed.
@@ -103,6 +106,17 @@ export function recordedMove(cluster: Cluster, log: ClusterLog, node: string, mo
   // Earlier releases say that only in the text.
   const isCauseUnknown = published.isCauseUnknown ?? published.why.includes('cause unknown');
   return wasDown || !isCauseUnknown ? { ...published, from: published.from, isCauseUnknown } : move;
+}
+
+/** A disk that was mounted twice matters more than any other cause. */
+function withDoubleMount(
+  move: LastMove,
+  history: readonly OperationRecord[],
+  mounts: readonly OperationRecord[],
+): LastMove {
+  const starts = history.filter((one) => one.resource === first && one.task === 'start' && one.ended < move.at);
+  const why = doubleMountText(mounts, latestOperation(starts)?.since ?? 0, move.at);
+  return why === undefined ? move : { ...move, why, isCauseUnknown: false };
 }
 
 /**

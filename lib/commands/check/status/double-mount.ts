@@ -1,0 +1,21 @@
+import { isProbe, type OperationRecord } from '../../../cluster/state/history';
+import { listText } from '../../../findings/finding';
+
+/**
+ * Explains a start of the group at time `at`, if it is Pacemaker's recovery from a disk that it has found mounted twice. `mounts` are the
+ * operations of the disks' Filesystem resources, and `since` is the time of the group's previous start.
+ */
+export function doubleMountText(mounts: readonly OperationRecord[], since: number, at: number): string | undefined {
+  const before = mounts.filter((one) => one.since > since && one.since <= at);
+  for (const probe of before.filter((one) => isProbe(one) && one.code === 0)) {
+    const later = before.filter((one) => one.resource === probe.resource && one.ended >= probe.ended);
+    const restart = Math.min(...later.filter(({ task }) => task === 'start').map((one) => one.since));
+    // Pacemaker stops a resource only where it is active.
+    const stops = later.filter((one) => one.task === 'stop' && one.since <= restart);
+    const nodes = [...new Set(stops.map(({ node }) => node))].sort();
+    if (nodes.length < 2) continue;
+    const advice = 'check the file system, as "A disk that was mounted twice" in the guide to storage describes';
+    return `the disk of ${probe.resource} was mounted on both ${listText(nodes)}, which can damage it: ${advice}`;
+  }
+  return undefined;
+}
