@@ -43,11 +43,14 @@ import { bootFilePaths, findBootFiles } from '../xcat/references/boot-files';
 import { afterXcatd } from './after-xcatd';
 import { fact, NotApplicable, once, type Results, requiredValue, valueIfKnown, valueOrSkip } from './fact';
 import { factWrappers } from './fact-wrappers';
-import { localPacemakerRelease, queryCluster } from './facts/cluster';
+import { hostsInCib, localPacemakerRelease, queryCluster } from './facts/cluster';
+import { competingMounts } from './facts/competing-mounts';
 import { clientsWithoutAccess, findUnsharedFiles, queryDatabase, serverIncompatibility } from './facts/database';
 import * as host from './facts/host';
-import { clusterAddresses, readAddressing } from './facts/host-addresses';
+import { clusterAddresses, nodeAddresses, readAddressing } from './facts/host-addresses';
 import { savedOrLocalSite } from './facts/local-xcat';
+import { dependentNames, ownResolver } from './facts/name-sources';
+import { neededNames } from './facts/needed-names';
 import { networkdLinks, resolvConfConflict } from './facts/network-managers';
 import { obsoleteAddresses } from './facts/obsolete-addresses';
 import { packagedFileFacts } from './facts/packaged-files';
@@ -118,6 +121,7 @@ export function factQueries(deadline: Deadline, request?: SetupOptions) {
     return cib ? inspectDevices(cib) : {};
   });
   const addresses = fact(() => nicAddresses(deadline));
+  const corosync = once(() => readLocalFile(corosyncConf));
   const services = fact(async () => host.serviceFacts(await knownCluster()));
   const storage = fact(async () => storageFacts(settingsOrSkip({ settings: await registered() }).directory, deadline));
 
@@ -129,6 +133,11 @@ export function factQueries(deadline: Deadline, request?: SetupOptions) {
   /** Also available on the passive node, which cannot read the tables. */
   const siteTable = ofXcat((_, directory) => savedOrLocalSite(directory, deadline));
   const hasExternalDns = async () => valueIfKnown(await siteTable())?.externalDns ?? false;
+  const resolver = ofSetup(async (own) => {
+    const virtual = allVirtualAddresses(own).map(({ ip }) => ip);
+    const held = valueOrSkip(await addresses()).filter(({ ip }) => !virtual.includes(ip));
+    return ownResolver(held, (await role()) === 'passive' || (await hasExternalDns()), deadline);
+  });
   const tables = ofXcat(() => tableFacts(deadline));
   const fileTables = once(async () => {
     const rows: Partial<Record<string, readonly Row[]>> = valueOrSkip(await tables());
@@ -179,7 +188,7 @@ export function factQueries(deadline: Deadline, request?: SetupOptions) {
       return here && simulateStart(here, deadline);
     }),
     /** corosync.conf; undefined where there is none. */
-    corosync: once(() => readLocalFile(corosyncConf)),
+    corosync,
     /** The PID of the xcatha-setup that is changing this node now. */
     atWork: once(() => lockHolder(lockFile)),
     /** Whether a run of xcatha-setup was interrupted. */
@@ -209,6 +218,19 @@ export function factQueries(deadline: Deadline, request?: SetupOptions) {
     }),
     /** Files of this node that would bring the virtual address up at boot. */
     persistent: ofSetup(({ ip }) => host.filesWithAddress(ip)),
+    /** What would mount the cluster's file systems at boot. */
+    competingMounts: fact(async () => competingMounts(await knownCib(), request, deadline)),
+    resolver,
+    /** The names that fencing, the quorum or the mount needs, and that this host cannot resolve by itself. */
+    dependentNames: ofSetup(async (own) => {
+      const here = await knownCluster();
+      if (!here) throw new NotApplicable('the cluster does not answer');
+      const names = neededNames(here, (await corosync()) ?? '', own.directory, request);
+      if (names.length === 0) return [];
+      const peers = nodeAddresses(hostsInCib(here).filter((node) => node !== here.node));
+      const ofPair = [own.ip, ...own.extraVips.map(({ ip }) => ip), ...peers] as const;
+      return dependentNames(names, valueOrSkip(await resolver()), ofPair, deadline);
+    }),
     names: fact(async () => host.hostnameFacts((await isActiveHere()) ? await settings() : undefined)),
     resolving: ofSetup(async ({ ip }) =>
       (await isActiveHere())

@@ -46,6 +46,13 @@ export function corosyncNodes(text = readLocalFile(corosyncConf) ?? '') {
     .map(({ values }) => ({ name: exemptFromMasking(values.get('name')), address: values.get('ring0_addr') }));
 }
 
+/** The addresses or names of all nodes on all rings. */
+export function ringAddresses(text: string): string[] {
+  return parseSections(text)
+    .filter(({ path }) => path === 'nodelist.node')
+    .flatMap(({ values }) => [...values].flatMap(([key, value]) => (/^ring\d_addr$/.test(key) ? value : [])));
+}
+
 /** Whether a corosync.conf configures a quorum device. An empty `device` section does not count. */
 export function hasQuorumDevice(text: string): boolean {
   return corosyncValues(text, 'quorum.device.model').length > 0;

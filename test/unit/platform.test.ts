@@ -31,12 +31,14 @@ const notUsed: Readonly<Record<string, string>> = {
   'lib/commands/cli/command.ts': '--version',
   'lib/commands/daemons/internal-commands.ts': '--now --once',
   'lib/features/drbd/preflight.ts': '--drbd-address --fstype --mount-options',
+  'lib/inspection/facts/needed-names.ts': '--fence',
   'lib/readiness/comparison/facts.ts': 'compare --now',
   'lib/resources/services/xcatd/flush-hook.ts': '--once',
   // Text for the administrator.
   'lib/host/network/firewalld.ts': '--add-port= --add-service=',
   'lib/commands/setup/steps/data.ts': '--delete',
   // What xcatha only reads or looks for.
+  'lib/host/storage/boot-mounts.ts': 'What=',
   'lib/host/storage/drbd-configuration.ts': '-a -i -t --fencing-attribute --master-id --timeout',
   'lib/readiness/facts.ts': 'true',
   'lib/resources/services/dhcp/node-interfaces.ts': 'brctl',

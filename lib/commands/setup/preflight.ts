@@ -25,6 +25,7 @@ import { localSiteTable } from '../../inspection/facts/local-xcat';
 import type { StorageFacts } from '../../inspection/facts/shared-directory';
 import { optionalTools } from '../../inspection/facts/tools';
 import { localVersions } from '../../inspection/facts/versions';
+import { bootMountFinding } from '../../inspection/rules/boot-mounts';
 import { quorumDeviceFinding } from '../../inspection/rules/cluster';
 import { unsharedFindings } from '../../inspection/rules/data';
 import { keaDdnsFinding } from '../../inspection/rules/dhcp';
@@ -37,6 +38,7 @@ import {
   secondMountProblem,
 } from '../../inspection/rules/mounts';
 import { resolverFinding } from '../../inspection/rules/names';
+import { dependentNameFindings } from '../../inspection/rules/needed-names';
 import {
   accountWarnings,
   databaseProblem,
@@ -189,6 +191,7 @@ async function examineHost(survey: Survey): Promise<ExaminedHost> {
   const examined = await problems.attempt(() => examineCluster(site, options, deadline));
   const placed = await problems.attempt(() => placeVip(site, options));
   if (options.database === 'mariadb') await problems.attempt(() => refuseMysql(deadline));
+  problems.add(...(await bootMountFindings(site)).filter(isProblem));
   const isProvided = storageFeature.isRequested(options);
   await problems.attempt(() => checkTemplates(options.templates, isProvided ? [storageFeature.sampleResource()] : []));
   const provided = examined && (await problems.attempt(() => storageFeature.examine({ ...survey, ...examined })));
@@ -475,7 +478,7 @@ export async function localNodesWarnings(member: Member): Promise<string[]> {
 
 /** Returns what may be corrected after the set-up, and so does not stop it. `ofAddresses` is listed after the main address's findings. */
 async function hostWarnings(
-  { options: { ip }, site, findings, address, held, storage }: Host,
+  { options: { ip }, site, cluster, findings, address, held, storage }: Host,
   ofAddresses: readonly (Finding | undefined)[],
   hasExternalDns: boolean,
 ): Promise<(Finding | undefined)[]> {
@@ -484,6 +487,8 @@ async function hostWarnings(
     netmaskWarning(address, held),
     bootAddressFinding(ip, valueIfKnown(await site.persistent()) ?? []),
     ...ofAddresses,
+    ...(await bootMountFindings(site)),
+    ...dependentNameFindings(valueIfKnown(await site.dependentNames()) ?? [], cluster, (await site.corosync()) ?? ''),
     hasExternalDns ? undefined : resolverFinding(ip, valueIfKnown(await site.resolverObstacle())),
     toolFinding(valueOrSkip(await site.tools()), optionalTools, false),
     selinuxFinding(valueIfKnown(await site.selinux())),
@@ -491,6 +496,10 @@ async function hostWarnings(
     quorumDeviceFinding(valueIfKnown(await site.clusterUnits()) ?? []),
     exportsFinding(valueIfKnown(await site.exportsWithoutFsid()) ?? [], storage.type),
   ];
+}
+
+async function bootMountFindings(site: Site): Promise<Finding[]> {
+  return (valueIfKnown(await site.competingMounts()) ?? []).map(bootMountFinding);
 }
 
 /** Determines the interface and prefix of the virtual address on this node. @throws Refusal. */

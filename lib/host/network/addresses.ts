@@ -15,6 +15,8 @@ export interface NicAddress {
   readonly label: string | undefined;
   /** Of an IPv4 address: the interface has an earlier one in the same network. */
   readonly secondary?: boolean | undefined;
+  /** Of an IPv4 address: it has a limited lifetime, as DHCP clients give it. */
+  readonly isLeased?: true;
   /** The state of IPv6 duplicate address detection (RFC 4862), if it makes the address unusable. */
   readonly detection?: 'tentative' | 'failed' | undefined;
 }
@@ -31,6 +33,7 @@ interface IpInfo {
   readonly family?: string;
   readonly scope?: string;
   readonly secondary?: boolean;
+  readonly dynamic?: boolean;
   readonly tentative?: boolean;
   readonly dadfailed?: boolean;
 }
@@ -46,7 +49,7 @@ export async function nicAddresses(deadline: Deadline): Promise<NicAddress[]> {
 function heldAddress(nic: string, info: IpInfo): NicAddress[] {
   const { local: ip, prefixlen: prefix, family, label, secondary } = info;
   if (ip === undefined || prefix === undefined) return [];
-  if (family === 'inet') return [{ nic, ip, prefix, label, secondary }];
+  if (family === 'inet') return [{ nic, ip, prefix, label, secondary, ...(info.dynamic && { isLeased: true }) }];
   if (family !== 'inet6' || info.scope === 'link') return [];
   const detection = detectionState(info);
   return [{ nic, ip, prefix, label: undefined, detection }];

@@ -38,6 +38,21 @@ export function askTimeServer(server: Endpoint, limitMs: number): Promise<boolea
   return exchange(server, request, ([first = 0]) => (first & 7) === serverMode, limitMs);
 }
 
+/** Whether a name server answers for a name from a zone of its own (RFC 1035). Undefined if it is silent. */
+export async function isAuthoritative(server: Endpoint, name: string, limitMs: number): Promise<boolean | undefined> {
+  const header = [0, 1, 0, 0, 0, 1, 0, 0, 0, 0, 0, 0];
+  const labels = name.split('.').flatMap((label) => [label.length, ...Buffer.from(label)]);
+  const addressInInternet = [0, 1, 0, 1];
+  const authoritativeAnswer = 4;
+  let answer: boolean | undefined;
+  const isReply = ([, , flags = 0]: Buffer): boolean => {
+    answer = (flags & authoritativeAnswer) !== 0;
+    return true;
+  };
+  await exchange(server, Buffer.from([...header, ...labels, 0, ...addressInInternet]), isReply, limitMs);
+  return answer;
+}
+
 /** The address from which xcatd acknowledges a flow control request; undefined if it does not. */
 export async function flowControlReplyIp(server: Endpoint, limitMs: number): Promise<string | undefined> {
   let source: string | undefined;

@@ -1,7 +1,9 @@
 import { currentHostname, isHostnamePinned } from '../../host/names/hostname';
 import { readHosts } from '../../host/names/hosts-file';
+import { addressesOfName } from '../../host/names/name-service';
 import { staticHostname } from '../../host/names/static-hostname';
 import { nicAddresses } from '../../host/network/addresses';
+import { ipFamily } from '../../host/network/ip-address';
 import type { Deadline } from '../../ocf/deadline';
 import { type Cib, nvpairValues, primitives } from '../../pacemaker/cib';
 import { corosyncNodes } from '../../pacemaker/corosync';
@@ -24,6 +26,13 @@ export interface PairHosts {
 export function clusterAddresses(cib: Cib): string[] {
   const resources = primitives(cib).filter(({ attributes: { type = '' } }) => /^(IPaddr2?|xcat-vip)$/.test(type));
   return resources.flatMap((resource) => nvpairValues(resource, 'instance_attributes').ip ?? []);
+}
+
+/** The addresses of these cluster nodes, as far as /etc/hosts and the first ring of corosync tell. Throws system errors. */
+export function nodeAddresses(nodes: readonly string[]): string[] {
+  const rings = corosyncNodes().flatMap(({ name = '', address }) => (nodes.includes(name) && address) || []);
+  const hosts = readHosts();
+  return [...nodes, ...rings].flatMap((name) => (ipFamily(name) ? name : addressesOfName(hosts, name)));
 }
 
 /** This host's addresses and /etc/hosts, as they are now. Throws system errors. */

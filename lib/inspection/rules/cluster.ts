@@ -11,15 +11,18 @@ import {
   warning,
 } from '../../findings/finding';
 import { onlyIfNodeGone, remedy } from '../../findings/remedy';
+import { addressesOfName } from '../../host/names/name-service';
+import { findVipInNetwork } from '../../host/network/virtual-address';
 import { startClusterAdvice } from '../../pacemaker/access';
 import { type Cib, clusterProperty, isBannedFrom, primitives } from '../../pacemaker/cib';
-import { corosyncNodes, missingNodeNames } from '../../pacemaker/corosync';
+import { corosyncNodes, missingNodeNames, ringAddresses } from '../../pacemaker/corosync';
 import { isSameNode } from '../../pacemaker/fencing/devices';
 import { isReleaseBefore, releaseNumber } from '../../pacemaker/release';
 import { type Check, check } from '../check';
 import { NotApplicable, valueIfKnown, valueOrSkip } from '../fact';
 import type { Cluster } from '../facts/cluster';
 import { crmHandlers } from '../facts/replication';
+import { allVirtualAddresses } from '../facts/settings';
 import { managedStorageFinding } from '../placement/managed-storage';
 import { probeFinding } from '../placement/placement-causes';
 import { clusterOrSkip, settingsOrSkip } from '../preconditions';
@@ -56,6 +59,23 @@ export const clusterChecks: readonly Check[] = [
     return warning(
       { evidence: `not enabled: ${listText(missing)}`, effect: 'a fenced node would not rejoin the cluster' },
       remedy`unless that is intended, run ${{ command: `systemctl enable ${missing.join(' ')}` }}`,
+    );
+  }),
+  check('cluster-addresses', "this host's own addresses in the cluster are static", (facts) => {
+    clusterOrSkip(facts);
+    const { hosts } = valueOrSkip(facts.names);
+    const rings = ringAddresses(facts.corosync ?? '').flatMap((ring) => [ring, ...addressesOfName(hosts, ring)]);
+    const virtual = facts.settings ? allVirtualAddresses(facts.settings) : [];
+    const leased = valueOrSkip(facts.addresses).filter(
+      (own) => own.isLeased && (rings.includes(own.ip) || findVipInNetwork(own, virtual)),
+    );
+    if (leased.length === 0) return ok('none is a DHCP lease');
+    return warning(
+      {
+        evidence: `leased by DHCP: ${listText(leased.map(({ ip, nic }) => `${ip} on ${nic}`))}`,
+        effect: "after a power outage the cluster would wait for the address, and xCAT's DHCP server for the cluster",
+      },
+      'make it a static address in the network configuration of this host',
     );
   }),
   check('cluster-node-names', 'each node has a name in corosync.conf', (facts) => {

@@ -1,4 +1,4 @@
-import { type Finding, itemList, listText, ok, problem, warning } from '../../findings/finding';
+import { type Finding, itemList, listText, mergeFindings, ok, problem, warning } from '../../findings/finding';
 import { onlyIf, onlyInRole, type Remedy, remedy } from '../../findings/remedy';
 import { addressesOfName, namesOfAddress } from '../../host/names/name-service';
 import { sameIp } from '../../host/network/ip-address';
@@ -7,7 +7,8 @@ import { type Check, check } from '../check';
 import { NotApplicable, valueIfKnown, valueOrSkip } from '../fact';
 import type { ResolvConfConflict } from '../facts/network-managers';
 import { type DnsQueryFacts, dnsLoopRemedy } from '../facts/resolving';
-import { isNodeActive, settingsOrSkip, skipIfPassive } from '../preconditions';
+import { clusterOrSkip, isNodeActive, settingsOrSkip, skipIfPassive } from '../preconditions';
+import { dependentNameFindings, ownNamedFinding } from './needed-names';
 import { hostnameProblem } from './node-mismatches';
 
 const restart = remedy`when the whole group may restart, ${{ restart: 'xcat-vip' }}`;
@@ -70,6 +71,20 @@ export const nameChecks: readonly Check[] = [
     const isActive = isNodeActive(facts);
     const conflicts = valueOrSkip(facts.hostsConflicts);
     return conflicts.length > 0 ? conflictFinding(conflicts, isActive) : ok('no conflict is known');
+  }),
+  check('names-takeover', 'fencing, the quorum and the mount need no name from the management node', (facts) => {
+    const findings = dependentNameFindings(
+      valueOrSkip(facts.dependentNames),
+      clusterOrSkip(facts),
+      facts.corosync ?? '',
+    );
+    return mergeFindings(ok('they use addresses, or names that this host resolves by itself'), ...findings);
+  }),
+  check('names-server', 'this host has a name server while it is passive', (facts) => {
+    settingsOrSkip(facts);
+    const resolver = valueOrSkip(facts.resolver);
+    if (resolver.servers.length === 0) throw new NotApplicable('it has no name server of its own');
+    return ownNamedFinding(resolver) ?? ok(listText(resolver.servers));
   }),
 ];
 

@@ -90,6 +90,14 @@ export function fencingFindings(
   return found;
 }
 
+/** Whether a node can be fenced although the devices with these ids fail. */
+export function canFenceWithout({ cib }: Cluster, ids: readonly string[], node: string, corosync: string): boolean {
+  if (!fencingSetting(cib).enabled) return true;
+  const fencing = readFencing(cib);
+  const devices = fencing.devices.map((device) => (ids.includes(device.id) ? { ...device, isEnabled: false } : device));
+  return fencingGap({ ...fencing, devices }, node, corosync) === undefined;
+}
+
 function deviceFault(
   cluster: Cluster,
   device: Device,

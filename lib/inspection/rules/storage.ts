@@ -8,6 +8,7 @@ import { type Check, check } from '../check';
 import { NotApplicable, valueOrSkip } from '../fact';
 import { settingsOrSkip, storageOrSkip } from '../preconditions';
 import type { Facts } from '../queries';
+import { bootMountFinding } from './boot-mounts';
 
 const mib = 1024 * 1024;
 /** With less space, writes by xCAT, its database or a monitor may soon fail. */
@@ -64,6 +65,12 @@ export const storageChecks: readonly Check[] = [
     const advice = 'is the shared storage mounted? The other node does not see what is written there now';
     return (manifest ? warning : problem)(`${directory} is on ${ownFileSystem}`, advice);
   }),
+  check('storage-at-boot', "nothing on this node mounts the cluster's disk at boot", (facts) =>
+    mergeFindings(
+      ok('no line of fstab, unit or boot script'),
+      ...valueOrSkip(facts.competingMounts).map(bootMountFinding),
+    ),
+  ),
 ];
 
 function directoryOrSkip(facts: Facts) {

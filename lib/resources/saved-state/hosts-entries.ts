@@ -83,6 +83,13 @@ export function hostsMinusRestored(record = recordedHosts()): string {
   return withoutRestored(readHostsFile(), record) ?? '';
 }
 
+/** Returns the text that /etc/hosts has while this host is not the management node. */
+export function hostsWhilePassive(): string {
+  const record = recordedHosts();
+  const text = hostsMinusRestored(record);
+  return withoutNameEdits(record ? withoutNodeLines(text, record) : text);
+}
+
 function withoutRestored(text: string | undefined, { restored }: Partial<HostsRecord> = {}): string | undefined {
   const isRestored = restored && lineMatcher(restored);
   return revertBlock(text, blockOwner, isRestored && ((line) => !isRestored(line)));

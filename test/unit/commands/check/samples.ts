@@ -209,6 +209,9 @@ export async function goodFacts(changes: Partial<CheckFacts> = {}, edits: Edits 
     owners: { known: { from: 'mn1', users: [33], groups: [33] } },
     otherHolder: { known: undefined },
     persistent: { known: [] },
+    competingMounts: { known: [] },
+    resolver: { known: { servers: ['10.88.0.53'], ownNamed: [], domains: ['xl.test'] } },
+    dependentNames: { known: [] },
     names: {
       known: {
         hosts: '10.88.0.100 xcatmn\n10.88.0.1 mn1.xl.test mn1\n10.88.0.2 mn2.xl.test mn2\n',

@@ -1,6 +1,17 @@
+import { valueOrSkip } from '../../../../../lib/inspection/fact';
 import { type Defect, inCib, inMon } from './edits';
 
 export const clusterDefects: readonly Defect[] = [
+  {
+    id: 'cluster-addresses',
+    state: 'warning',
+    evidence: /^leased by DHCP: 10\.88\.0\.2 on eth0$/,
+    look: ({ addresses }) => {
+      const [own, ...others] = valueOrSkip(addresses);
+      const ofSite = { nic: 'eth9', ip: '192.0.2.7', prefix: 24, label: undefined, isLeased: true } as const;
+      return { addresses: { known: [{ ...own, isLeased: true }, ...others, ofSite] } };
+    },
+  },
   {
     id: 'cluster-release',
     state: 'problem',

@@ -1,6 +1,24 @@
 import { type Defect, inCib, storage } from './edits';
 
 export const dataDefects: readonly Defect[] = [
+  {
+    id: 'storage-at-boot',
+    state: 'problem',
+    evidence: /^\/etc\/fstab mounts .* at boot: \/dev\/sdb \/mnt xfs defaults$/,
+    look: () => ({
+      competingMounts: { known: [{ file: '/etc/fstab', line: '/dev/sdb /mnt xfs defaults', isDisk: true }] },
+    }),
+  },
+  {
+    id: 'storage-at-boot',
+    state: 'warning',
+    evidence: /\/\/nas\/xcat \/shared cifs password=\*\*\*$/,
+    look: () => ({
+      competingMounts: {
+        known: [{ file: '/etc/fstab', line: '//nas/xcat /shared cifs password=hunter2', isDisk: false }],
+      },
+    }),
+  },
   { id: 'data-set', state: 'problem', evidence: /set-2/, look: () => ({ localSet: 'set-2' }) },
   {
     id: 'data-set',

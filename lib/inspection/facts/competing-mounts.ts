@@ -1,0 +1,73 @@
+import { devicePathOfTag } from '../../cluster/configuration/device-tag';
+import { isOnDisk, parseFileSystem, parseStorage } from '../../cluster/configuration/storage';
+import { type ExclusiveMount, exclusiveMounts } from '../../cluster/state/storage';
+import { blockDevice, isDrbdDevice, isSameDevice, lowerDevices } from '../../host/storage/block-device';
+import { type BootMount, bootMounts } from '../../host/storage/boot-mounts';
+import { readFileSystemIdentity } from '../../host/storage/file-system-identity';
+import { readMounts, resolveSymlinks } from '../../host/storage/mounts';
+import type { Deadline } from '../../ocf/deadline';
+import type { SetupOptions } from '../../options';
+import type { Cib } from '../../pacemaker/cib';
+import { NotApplicable } from '../fact';
+
+/** Something of this host that would mount at boot what only the cluster may mount. */
+export interface CompetingMount extends BootMount {
+  /** False if it only takes the mount point of an export or a bind, which a second mount does not damage. */
+  readonly isDisk: boolean;
+}
+
+type Reserved = Omit<ExclusiveMount, 'id'>;
+
+/** With a `request`, also for the storage that this set-up would register. @throws NotApplicable; Failure as runOk; system errors. */
+export async function competingMounts(
+  cib: Cib | undefined,
+  request: SetupOptions | undefined,
+  deadline: Deadline,
+): Promise<CompetingMount[]> {
+  const reserved = [...(cib ? exclusiveMounts(cib) : []), ...(request ? requestedMounts(request, cib) : [])];
+  if (reserved.length === 0) throw new NotApplicable('the cluster mounts no file system on one node at a time');
+  const mounts = await bootMounts(deadline);
+  const found = new Map<BootMount, CompetingMount>();
+  for (const { device, directory, isDisk } of reserved) {
+    const isTheDisk = isDisk ? await diskMatcher(device, deadline) : () => false;
+    const isCompeting = ({ source, mountPoint }: BootMount): boolean =>
+      withoutLinks(mountPoint) === withoutLinks(directory) || isTheDisk(devicePathOfTag(source) ?? source);
+    for (const mount of mounts.filter(isCompeting)) found.set(mount, { ...mount, isDisk });
+  }
+  return [...found.values()];
+}
+
+function requestedMounts(request: SetupOptions, cib: Cib | undefined): Reserved[] {
+  const { directory, drbd, after } = request;
+  if (after !== undefined) return cib ? exclusiveMounts(cib, parseStorage(after).id) : [];
+  if (drbd !== undefined) return [{ device: devicePathOfTag(drbd) ?? drbd, directory, isDisk: true }];
+  const filesystem = parseFileSystem(request);
+  return filesystem ? [{ device: filesystem.device, directory, isDisk: isOnDisk(filesystem) }] : [];
+}
+
+function withoutLinks(path: string): string {
+  return resolveSymlinks(readMounts(), path);
+}
+
+/** Returns a test for the paths that lead to a disk, or to a device below it. mount(8) finds a UUID or a label even without udev's link. */
+async function diskMatcher(path: string, deadline: Deadline): Promise<(other: string) => boolean> {
+  const isSameName = (other: string): boolean => mapperName(withoutLinks(other)) === mapperName(withoutLinks(path));
+  const disk = path.startsWith('/dev/') ? blockDevice(path) : undefined;
+  if (!disk) return isSameName;
+  const devices = [disk, ...lowerDevices(disk)];
+  // DRBD cannot be read while it is secondary, nor demoted while it is open.
+  const readable = devices.find((device) => !isDrbdDevice(device));
+  // A disk that cannot be read is reported by the readiness test, and udev's links still lead to it.
+  const { uuid, label } = (readable && (await readFileSystemIdentity(readable, deadline).catch(() => undefined))) ?? {};
+  const links = [uuid && `/dev/disk/by-uuid/${uuid}`, label && `/dev/disk/by-label/${label}`];
+  return (other) =>
+    isSameName(other) ||
+    links.includes(other) ||
+    (other.startsWith('/dev/') && devices.some((device) => isSameDevice(other, device)));
+}
+
+/** A logical volume has two names, and on a passive node neither exists. */
+function mapperName(path: string): string {
+  const [, group, volume] = /^\/dev\/(?!mapper\/)([^/]+)\/([^/]+)$/.exec(path) ?? [];
+  return group && volume ? `/dev/mapper/${group.replaceAll('-', '--')}-${volume.replaceAll('-', '--')}` : path;
+}
