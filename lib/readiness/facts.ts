@@ -18,6 +18,7 @@ import type { Facts } from '../inspection/queries';
 import type { Deadline } from '../ocf/deadline';
 import { Failure, tryCall } from '../ocf/failure';
 import { filesystemResources, nvpairValues } from '../pacemaker/cib';
+import { type Device, mayFence, readDevices } from '../pacemaker/fencing/devices';
 import { isConsoleServer } from '../resources/services/consoles';
 import { installedServices } from '../resources/services/required/required-services';
 import { loadXcatdModules } from '../xcat/perl-modules';
@@ -26,6 +27,7 @@ import type { FirewallFacts } from './firewall';
 import { gatewayFindings } from './gateway';
 import type { ServicePort } from './messages';
 import { comparedVersions, type Requirements, uniquePorts, webServerProgram } from './requirements';
+import { testDisks } from './shared-disks';
 import { webFindings } from './web-server';
 
 /** The result of the exchange with the active node. */
@@ -87,7 +89,19 @@ export function readinessFactQueries(
     ),
     linksDown: once(() => interfaceNames().filter((nic) => linkState(nic) !== 'up')),
     mountNeeds: fact(() => mountNeeds(cluster, settings, deadline)),
+    disks: fact(() => testDisks(cluster, exchanged.needs?.disks, exchanged.activeNode, deadline)),
+    /** Pacemaker tests a fencing device only on the node where its resource runs, but any node may have to use it. */
+    devicesWithoutAgent: once(() =>
+      readDevices(cluster.cib).filter(
+        (device) => device.kind !== 'watchdog' && mayFence(device, exchanged.activeNode) && lacksAgent(device),
+      ),
+    ),
   };
+}
+
+/** The agents of Linux-HA, such as external/ipmi, are plugins and no programs. */
+function lacksAgent({ agent }: Device): boolean {
+  return agent.startsWith('fence_') && !isInstalled(agent);
 }
 
 function needsOrSkip({ activeNode, needs }: ExchangeResult): Requirements {
@@ -196,24 +210,16 @@ async function portHolders(needs: Requirements, deadline: Deadline) {
   });
 }
 
-/** What this node lacks for the resources that provide the shared directory. Pacemaker probes them once, and opens no device for that. */
-async function mountNeeds({ cib, replications }: Cluster, { directory }: Settings, deadline: Deadline) {
+/** What this node lacks for the resources that provide the shared directory. Pacemaker probes them only once. */
+async function mountNeeds({ cib }: Cluster, { directory }: Settings, deadline: Deadline) {
   const below = neededPrimitives(cib).filter(({ attributes }) => attributes.provider !== 'xcat');
   const agents = below.flatMap(({ attributes: { provider, type } }) =>
     provider ? [`/usr/lib/ocf/resource.d/${provider}/${type}`] : [],
   );
   const mounts = filesystemResources(cib, directory).map((one) => nvpairValues(one, 'instance_attributes'));
-  // DRBD, LVM or iSCSI may create the device only at the takeover.
-  const hasFixedDevice = replications.length === 0 && below.every(({ attributes }) => attributes.type === 'Filesystem');
   const types: string[] = [];
   for (const { fstype } of mounts) if (fstype && !(await canMount(fstype, deadline))) types.push(fstype);
-  return {
-    agents: agents.filter((agent) => !isExecutable(agent)),
-    devices: mounts.flatMap(({ device = '' }) =>
-      hasFixedDevice && device.startsWith('/dev/') && !existsSync(device) ? [device] : [],
-    ),
-    types,
-  };
+  return { agents: agents.filter((agent) => !isExecutable(agent)), types };
 }
 
 async function canMount(type: string, deadline: Deadline): Promise<boolean> {

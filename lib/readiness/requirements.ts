@@ -33,6 +33,7 @@ import { accountsShape, addressShape, interfacesShape, ownersFields, versionsFie
 import { cached, loadCached, saveCached } from './cache';
 import { activeGateways, gatewayAddresses, gatewaysShape } from './gateway';
 import { portFields, readTestDemands, type ServicePort } from './messages';
+import { activeDisks, disksShape } from './shared-disks';
 import { type WebRequirements, webRequirements, webRequirementsShape } from './web-server';
 
 const serviceShape = fields({
@@ -66,6 +67,7 @@ const needsShape = fields({
   gateways: optional(gatewaysShape),
   /** What the configurations of services name outside the shared data. */
   paths: optional(listOf(fields({ unit: safeName, path: textLine }))),
+  disks: optional(disksShape),
   /** For a drill, which may run on a passive node. */
   serviceNodes: optional(listOf(fields({ name: textLine, ip: optional(matching(/^[\d.]+$/)) }))),
   /** The seconds by which the times that xCAT records are ahead of UTC. */
@@ -124,6 +126,7 @@ export async function publishRequirements(settings: Settings, cib: Cib, deadline
     web: await ifKnown(cached('web', () => neededOfWebServer(services, settings, limit()), ofTables)),
     gateways: gateways && (await ifKnown(activeGateways(gateways, held, limit()))),
     paths: await ifKnown(cached('paths', async () => neededPaths(settings, cib), ofTables)),
+    disks: await ifKnown(activeDisks(cib, limit())),
     owners: owners && {
       users: owners.users,
       groups: owners.groups,

@@ -1,10 +1,13 @@
 import { ageText, type Finding, listText, problem, warning } from '../findings/finding';
 import { remedy } from '../findings/remedy';
 import { isSamePort, portText } from '../host/network/sockets';
+import type { VirtualAddress } from '../host/network/virtual-address';
 import { valueIfKnown, valueOrSkip } from '../inspection/fact';
 import { accountDifferences, interfaceDifferences } from '../inspection/facts/node-differences';
+import { allVirtualAddresses } from '../inspection/facts/settings';
 import { clusterOrSkip, settingsOrSkip } from '../inspection/preconditions';
 import { promotionObstacles } from '../inspection/rules/fence-peer';
+import { canFenceWithout } from '../inspection/rules/node-loss';
 import { clockAdvice, clockToleranceSeconds, versionProblems } from '../inspection/rules/node-mismatches';
 import { interfaceFinding } from '../inspection/rules/vip';
 import { isConsoleServer } from '../resources/services/consoles';
@@ -26,6 +29,7 @@ export const readinessRules: Readonly<Record<string, (facts: ReadinessFacts) => 
   },
   'standby-units': unitFindings,
   'standby-programs': programFindings,
+  'standby-fencing': fenceAgentFindings,
   'standby-web-server': (facts) => {
     const found = valueOrSkip(facts.webServerError);
     if (!found) return valueOrSkip(facts.webFaults);
@@ -66,12 +70,10 @@ export const readinessRules: Readonly<Record<string, (facts: ReadinessFacts) => 
   },
   'standby-link': (facts) => [interfaceFinding(settingsOrSkip(facts), valueOrSkip(facts.link)) ?? []].flat(),
   'standby-mount': (facts) => {
-    const { agents, devices, types } = valueOrSkip(facts.mountNeeds);
+    const { agents, types } = valueOrSkip(facts.mountNeeds);
     return [
       ...agents.map((agent) => problem(`the resource agent ${agent} is missing`, 'install its package')),
-      ...devices.map((device) =>
-        problem(`the shared device ${device} is missing`, 'check the connection to the storage'),
-      ),
+      ...valueOrSkip(facts.disks).faults,
       ...types.map((type) =>
         problem(
           `${type} file systems cannot be mounted`,
@@ -130,6 +132,15 @@ function programFindings(facts: ReadinessFacts): Finding[] {
     );
 }
 
+function fenceAgentFindings(facts: ReadinessFacts): Finding[] {
+  const { activeNode } = facts.exchanged;
+  const ids = facts.devicesWithoutAgent.map(({ id }) => id);
+  if (ids.length === 0 || canFenceWithout(clusterOrSkip(facts), ids, activeNode, facts.corosync ?? '')) return [];
+  return facts.devicesWithoutAgent.map(({ id, agent }) =>
+    problem(`${activeNode} cannot be fenced from here: ${id} needs ${agent}, which is missing`, 'install its package'),
+  );
+}
+
 /** Only the names must exist. UIDs and GIDs may differ, because a start changes the owner of the DNS, DHCP and database files. */
 function accountFindings(facts: ReadinessFacts): Finding[] {
   const accounts = valueOrSkip(facts.accounts);
@@ -144,21 +155,30 @@ function accountFindings(facts: ReadinessFacts): Finding[] {
 
 /** Reports processes that hold a needed port. The management node's own units and in.tftpd do not count, since a start stops them. */
 function portFindings(facts: ReadinessFacts): Finding[] {
-  const { nic } = settingsOrSkip(facts);
+  const virtual = allVirtualAddresses(settingsOrSkip(facts));
   const own = valueOrSkip(facts.units).map(({ unit }) => unit);
-  const holders = valueOrSkip(facts.portHolders).filter(
-    (holder) => !own.includes(holder.unit ?? '') && holder.program !== 'in.tftpd' && (holder.nic ?? nic) === nic,
-  );
+  const holders = valueOrSkip(facts.portHolders)
+    .filter(({ unit = '', program }) => !own.includes(unit) && program !== 'in.tftpd')
+    .filter((holder) => virtual.some(({ nic }) => (holder.nic ?? nic) === nic));
   return holders.flatMap((holder) => {
     const collides = ({ address }: { readonly address: string }) =>
       [address, holder.address].includes('*') || address === holder.address;
-    const service = valueOrSkip(facts.needs).services.find(({ sockets }) =>
-      sockets.some((one) => isSamePort(one, holder) && collides(one)),
+    const service = valueOrSkip(facts.needs).services.find((needed) =>
+      essentialSockets(needed, virtual).some((one) => isSamePort(one, holder) && collides(one)),
     );
     if (!service) return [];
     const who = `process ${holder.pid} (${holder.program}${holder.unit ? `, unit ${holder.unit}` : ''})`;
     return [problem(`${portText(holder)} of ${service.name} is held by ${who}`, 'stop it, or give it another port')];
   });
+}
+
+/** named binds to each address by itself, and does without one that is taken. The other services would not start. */
+function essentialSockets(
+  { name, sockets }: NeededService,
+  virtual: readonly VirtualAddress[],
+): NeededService['sockets'] {
+  if (name !== 'named') return sockets;
+  return sockets.filter(({ address }) => virtual.some(({ ip }) => ['*', ip, `[${ip}]`].includes(address)));
 }
 
 function ownerFindings(facts: ReadinessFacts): Finding[] {

@@ -61,6 +61,7 @@ export async function testReadiness<Known>(
   const questions = { ...site, ...readinessFactQueries(exchanged, cluster, settings, deadline), comparison };
   const faults = await reasonsNotReady(questions, checkById);
   const compared = valueIfKnown(await comparison());
+  const diskRemarks = valueIfKnown(await questions.disks())?.remarks ?? [];
   if ((await readClusterStatus({ deadline })).activeNode !== activeNode) return;
   const { blocked } = exchanged;
   const pending = compared ? whyComparisonPending(compared, cluster.node, activeNode) : [];
@@ -76,7 +77,7 @@ export async function testReadiness<Known>(
     uncomparedSince: progress.since,
     demands,
     reasons,
-    remarks: [...remarks, ...progress.remarks],
+    remarks: [...remarks, ...diskRemarks, ...progress.remarks],
     blocked,
     closedPorts,
   };

@@ -15,6 +15,7 @@ export const harmless: Readonly<Record<string, Readonly<Record<string, readonly 
     'docs/guide/own-services.md': ['sed -i'],
   },
   'It is code, and not printed': {
+    'lib/host/storage/file-system-identity.ts': ['dd …'],
     'lib/resources/services/nfs/service.ts': ['/bin/dd if=… of=…'],
     'lib/resources/services/xcatd/flush-hook.ts': ['makedns -n'],
     'packaging/packages/rpm.ts': ['cp -a …/. %{buildroot}'],
@@ -91,6 +92,7 @@ export const harmless: Readonly<Record<string, Readonly<Record<string, readonly 
     'lib/commands/backup/restore/old-data.ts': ['mv … …', 'mv … "$old"'],
     'lib/commands/backup/restore/rules.ts': ['rsync -aR --no-implied-dirs --ignore-existing'],
   },
+  'It only has the kernel read the size of a disk': { 'docs/guide/storage.md': ['>/sys/block/sdb/device/rescan'] },
   'It asks before it overwrites': { 'docs/guide/local-state.md': ['cp -ai /root/xcat-before.'] },
   'The program itself refuses what is in use': {
     'docs/guide/drbd.md': ['drbdadm create-md'],

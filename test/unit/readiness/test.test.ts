@@ -2,7 +2,7 @@ import { test } from 'tap';
 import { endedOperations } from '../../../lib/cluster/state/history';
 import { checkById } from '../../../lib/commands/check/inspect';
 import { isReadinessTestDue } from '../../../lib/commands/daemons/compare-timer';
-import { findingText } from '../../../lib/findings/finding';
+import { findingText, problem } from '../../../lib/findings/finding';
 import { pendingComparisonResult, reasonsNotReady, type TestFacts } from '../../../lib/readiness/judge';
 import type { Verdict } from '../../../lib/readiness/messages';
 import { publicPorts, type Requirements, unknownRequirements } from '../../../lib/readiness/requirements';
@@ -56,6 +56,8 @@ const holder = {
   unit: 'dnsmasq',
 } as const;
 
+const bmcName = { name: 'mn2-bmc', place: 'fence-mn2', device: 'fence-mn2', address: '10.88.0.202' };
+
 /** Tests a passive node that is healthy except for `changes`. Returns why it is not ready, and which facts were queried. */
 async function tested(changes: Partial<TestFacts> = {}) {
   const facts: TestFacts = {
@@ -75,7 +77,9 @@ async function tested(changes: Partial<TestFacts> = {}) {
     portHolders: { known: [] },
     link: { known: 'up' },
     linksDown: [],
-    mountNeeds: { known: { agents: [], devices: [], types: [] } },
+    mountNeeds: { known: { agents: [], types: [] } },
+    disks: { known: { faults: [], remarks: [] } },
+    devicesWithoutAgent: [],
     ...changes,
   };
   const asked: string[] = [];
@@ -176,7 +180,13 @@ test('each fault gives one reason', async (t) => {
     [{ portHolders: { known: [{ ...holder, protocol: 'tcp', port: 3001, address: '127.0.0.1' }] } }, /tcp port 3001/],
     [{ link: { known: 'absent' } }, /^standby-link: this node has no interface eth0/],
     [{ linksDown: ['eth0'] }, /^nodes-interfaces: .*eth0, which has no address on mn1/],
-    [{ mountNeeds: { known: { agents: [], devices: ['/dev/sdb'], types: [] } } }, /^standby-mount: .*\/dev\/sdb/],
+    [{ disks: { known: { faults: [problem('/dev/sdb is missing', 'connect it')] } } }, /^standby-mount: .*\/dev\/sdb/],
+    [
+      { devicesWithoutAgent: [{ id: 'fence-mn2', agent: 'fence_lab' }] },
+      /^standby-fencing: mn2 cannot be fenced.*fence_lab/,
+    ],
+    [{ dependentNames: { known: [bmcName] } }, /^names-takeover: the name mn2-bmc in fence-mn2 is known only to/],
+    [{ dependentNames: { why: 'no answer' } }, /^names-takeover: a test failed: no answer$/],
     [
       { exchanged: { ...exchanged, clockAhead: -300 } },
       /^standby-clock: the clock is at least 300 s behind that of mn2$/,
@@ -206,6 +216,32 @@ test('conditions that cannot hinder a takeover do not affect readiness', async (
   t.same((await tested({ time: { known: { service: undefined, synchronised: false } } })).reasons, []);
   t.same((await tested({ exchanged: { ...exchanged, clockAhead: 30 } })).reasons, []);
   t.same((await tested({ exchanged: { ...exchanged, unansweredSeconds: 200 } })).reasons, []);
+});
+
+test("another program may have named's port at an address that is not virtual, but not that of another service", async (t) => {
+  const at = (port: number, address: string) => ({ protocol: 'udp', port, address }) as const;
+  const services = [
+    { ...needs.services[0], sockets: [at(53, '10.88.0.100'), at(53, '192.168.122.1')] },
+    { ...needs.services[1], sockets: [at(3001, '10.88.0.100'), at(3001, '192.168.122.1')] },
+  ];
+  const withHolder = async (port: number, address: string) => {
+    const portHolders = { known: [{ ...holder, port, address }] };
+    return (await tested({ needs: { known: { ...needs, services } }, portHolders })).reasons;
+  };
+  t.strictSame(await withHolder(53, '192.168.122.1'), []);
+  t.match(await withHolder(53, '10.88.0.100'), [/port 53 of named/]);
+  t.match(await withHolder(3001, '192.168.122.1'), [/port 3001 of xcatd/]);
+});
+
+test('a fencing device that would fail does not affect readiness if a later level can fence', async (t) => {
+  const level = '<fencing-level id="pdu-level" target="mn2" index="2" devices="pdu"/>';
+  const withPdu = (cib: string) =>
+    cib
+      .replace('</resources>', '<primitive id="pdu" class="stonith" type="fence_apc"/>$&')
+      .replace('</fencing-topology>', `${level}$&`);
+  const { cluster } = await passiveFacts({}, { cib: withPdu });
+  const devicesWithoutAgent = [{ id: 'fence-mn2', agent: 'fence_lab' }];
+  t.strictSame((await tested({ cluster, devicesWithoutAgent, dependentNames: { known: [bmcName] } })).reasons, []);
 });
 
 test('requirements that the active node could not determine are listed as not tested', async (t) => {

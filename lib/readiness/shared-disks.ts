@@ -1,0 +1,161 @@
+import { neededPrimitives } from '../cluster/state/dependencies';
+import { type ExclusiveMount, exclusiveMounts } from '../cluster/state/storage';
+import { type Finding, listText, problem, unknown } from '../findings/finding';
+import { fields, listOf, number, optional, type TypeOf } from '../host/files/json';
+import { matching, textLine } from '../host/files/text-validators';
+import {
+  type BlockDevice,
+  blockDevice,
+  hostUseText,
+  isDrbdDevice,
+  isReadOnlyDevice,
+  linksById,
+  lowerDevices,
+  stackedDevices,
+} from '../host/storage/block-device';
+import { bytesText } from '../host/storage/directory';
+import { fileSystemBytes, readFileSystemIdentity } from '../host/storage/file-system-identity';
+import { mountAt, readMounts, resolveSymlinks } from '../host/storage/mounts';
+import type { Cluster } from '../inspection/facts/cluster';
+import type { Deadline } from '../ocf/deadline';
+import { errorText, Failure } from '../ocf/failure';
+import type { Cib } from '../pacemaker/cib';
+
+// Whether a passive node could mount the file systems that the active node has on shared disks.
+
+const physicalVolumeLink = /^\/dev\/disk\/by-id\/lvm-pv-uuid-[\w-]+$/;
+
+export const disksShape = listOf(
+  fields({
+    /** The id of the Filesystem resource. */
+    id: textLine,
+    uuid: optional(matching(/^[\w-]+$/)),
+    /** The size of the file system, or else that of its device. */
+    bytes: number,
+    /** LVM's devices below it, which a passive node has although the volume is not active there. */
+    physicalVolumes: listOf(fields({ link: matching(physicalVolumeLink), bytes: number })),
+  }),
+);
+
+export type ActiveDisk = TypeOf<typeof disksShape>[number];
+
+function diskMounts(cib: Cib): ExclusiveMount[] {
+  return exclusiveMounts(cib).filter(({ device }) => device.startsWith('/dev/'));
+}
+
+/** On the active node. DRBD is left out: it compares the disks itself. @throws Failure as readFileSystemIdentity. */
+export async function activeDisks(cib: Cib, deadline: Deadline): Promise<ActiveDisk[]> {
+  const disks: ActiveDisk[] = [];
+  for (const { id, device: path, directory } of diskMounts(cib)) {
+    const device = blockDevice(path);
+    if (!device || isDrbdDevice(device)) continue;
+    const { type = '', uuid } = await readFileSystemIdentity(device, deadline);
+    const bytes = (await fileSystemBytes(type, device, directory, deadline)) ?? device.bytes;
+    const physicalVolumes = lowerDevices(device).flatMap((lower) => {
+      const link = linksById(lower.real).find((one) => physicalVolumeLink.test(one));
+      return link ? [{ link, bytes: lower.bytes }] : [];
+    });
+    disks.push({ id, uuid, bytes, physicalVolumes });
+  }
+  return disks;
+}
+
+/** What keeps this node from mounting the disks, and what could not be tested. */
+export interface DiskResults {
+  readonly faults: readonly Finding[];
+  readonly remarks: readonly string[];
+}
+
+/** On a passive node. `disks` is undefined if `activeNode` has not published them. */
+export async function testDisks(
+  { cib, replications }: Cluster,
+  disks: readonly ActiveDisk[] | undefined,
+  activeNode: string,
+  deadline: Deadline,
+): Promise<DiskResults> {
+  const faults = diskMounts(cib).flatMap((mount) => mountPointFault(mount) ?? []);
+  const remarks: string[] = [];
+  if (replications.length > 0 || faults.length > 0) return { faults, remarks };
+  const hasOtherProvider = neededPrimitives(cib).some(
+    ({ attributes: { provider, type } }) => provider !== 'xcat' && type !== 'Filesystem',
+  );
+  for (const { id, device: path } of diskMounts(cib)) {
+    const active = disks?.find((disk) => disk.id === id);
+    const fault = await diskFault(path, active, activeNode, deadline);
+    faults.push(...(active ? physicalVolumeFaults(active, activeNode) : []));
+    // LVM, iSCSI and the like make the device usable only at the takeover.
+    if (fault && hasOtherProvider && !isInUseHere(path)) remarks.push(`${path} can be tested only by a takeover`);
+    else if (fault) faults.push(fault);
+    else if (!active) remarks.push(`${path} was not compared: ${activeNode} has not described its disk`);
+  }
+  return { faults, remarks };
+}
+
+/** The Filesystem agent would take any mount at its directory for the shared disk. */
+function mountPointFault({ directory }: ExclusiveMount): Finding | undefined {
+  const mount = mountAt(readMounts(), resolveSymlinks(readMounts(), directory));
+  return (
+    mount &&
+    problem(
+      `${mount.source} is mounted at ${directory} on this node, where only the cluster may mount the shared disk`,
+      'unmount it here at once; if it is the shared disk, check the file system',
+    )
+  );
+}
+
+function physicalVolumeFaults({ physicalVolumes }: ActiveDisk, activeNode: string): Finding[] {
+  return physicalVolumes.flatMap(({ link, bytes }) => {
+    const volume = blockDevice(link);
+    return volume && volume.bytes < bytes ? [tooSmall(link, volume, `on ${activeNode} it has`, bytes)] : [];
+  });
+}
+
+function isInUseHere(path: string): boolean {
+  const device = blockDevice(path);
+  return device !== undefined && hostUseText(device) !== undefined;
+}
+
+const connectionAdvice = 'check the connection to the storage';
+
+async function diskFault(
+  path: string,
+  active: ActiveDisk | undefined,
+  activeNode: string,
+  deadline: Deadline,
+): Promise<Finding | undefined> {
+  const disk = `the shared device ${path}`;
+  const device = blockDevice(path);
+  if (!device) return problem(`${disk} is missing`, connectionAdvice);
+  let uuid: string | undefined;
+  try {
+    ({ uuid } = await readFileSystemIdentity(device, deadline));
+  } catch (error) {
+    const isEvidence = error instanceof Failure && error.id === 'command-failed';
+    return (isEvidence ? problem : unknown)(`${disk} cannot be read: ${errorText(error)}`, connectionAdvice);
+  }
+  if (active?.uuid !== undefined && uuid !== active.uuid) {
+    const found = uuid === undefined ? 'no file system' : `the file system ${uuid}`;
+    return problem(
+      `${disk} has ${found} here, but ${active.uuid} on ${activeNode}`,
+      'make that name lead to the shared disk on this host too, for example by its alias in multipath.conf',
+    );
+  }
+  const use = hostUseText(device);
+  if (use) return problem(`${disk} ${use} on this node too`, 'unmount it here at once, and check the file system');
+  const holders = stackedDevices(device);
+  if (holders.length > 0)
+    return problem(`${disk} is held by ${listText(holders)}`, `set up multipath, LVM and RAID as on ${activeNode}`);
+  if (isReadOnlyDevice(device))
+    return problem(`${disk} is read-only`, 'allow this host to write to it on the storage, and rescan it');
+  if (active && device.bytes < active.bytes) return tooSmall(disk, device, 'its file system needs', active.bytes);
+  return undefined;
+}
+
+function tooSmall(name: string, device: BlockDevice, expectation: string, bytes: number): Finding {
+  const rounded = [device.bytes, bytes].map(bytesText);
+  const [here, needed] = rounded[0] === rounded[1] ? [`${device.bytes} bytes`, `${bytes} bytes`] : rounded;
+  return problem(
+    `${name} has ${here} here, but ${expectation} ${needed}`,
+    'rescan the disk on this host, as "Enlarging the storage" in the guide to storage describes',
+  );
+}
