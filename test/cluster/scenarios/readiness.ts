@@ -1,41 +1,20 @@
-import { randomUUID } from 'node:crypto';
 import { type Test, test } from 'tap';
 import type { LabNode } from '../../lab';
 import { waitUntil } from '../../lab/processes';
 import { type Damage, damagesFor } from '../faults/passive-node';
 import type { EngineName } from '../support/databases';
+import { retest, start, status } from '../support/readiness-steps';
 import { Site } from '../support/site';
 
 // A passive node is damaged in many ways. The active node says so before any failover, and stops saying so after the repair.
 
 const limitMs = 300_000;
 
-interface Status {
-  readonly code: number | null;
-  readonly state: string;
-  readonly remarks: readonly string[];
-  /** Each reason is prefixed with its id. */
-  readonly reasons: readonly string[];
-}
-
-async function status(node: LabNode): Promise<Status> {
-  const { code, stdout } = await node.exec(['xcatha-setup', 'status', '--json']);
-  const [{ reasons = [], ...rest } = {}] = JSON.parse(stdout).readiness;
-  return { ...rest, code, reasons: reasons.map(({ id, evidence }: Record<string, string>) => `${id}: ${evidence}`) };
-}
-
 async function attributes(node: LabNode): Promise<string[]> {
   const shown = await node.run(['crm_mon', '-1', '--exclude=all', '--include=attributes']);
   return [...shown.matchAll(/Node: (\w+):\n(?:.*xcat-ping.*\n)?.*xcatha-ready\s*: (.*\S)/g)].map(
     ([, name, value]) => `${name} ${value}`,
   );
-}
-
-/** Runs the service of a node's timer. */
-async function start(node: LabNode, ...mode: string[]): Promise<void> {
-  // systemd limits the rate of starts.
-  await node.exec(['systemctl', 'reset-failed', 'xcatha-compare']);
-  await node.run(['systemctl', 'start', ...mode, 'xcatha-compare']);
 }
 
 /** Runs `check`, and has the passive node meet its demand for a new listing without waiting for the timer. */
@@ -47,26 +26,6 @@ async function checkOutput(active: LabNode, passive: LabNode): Promise<string> {
   await waitUntil(async () => (await demand()) !== before, limitMs, 'check asks for a new listing');
   await start(passive, '--no-block');
   return (await checking).stdout;
-}
-
-/** Requests a readiness test, and runs both nodes' services instead of waiting for their timers. */
-async function retest(active: LabNode, passive: LabNode): Promise<Status> {
-  const verdict = () =>
-    active.run(['attrd_updater', '--query', '--name', 'xcatha-test-verdict', '--node', passive.name]);
-  // A test that is under way may have seen the former state.
-  const isIdle = async () =>
-    (await passive.exec(['systemctl', 'is-active', 'xcatha-compare'])).stdout.trim() !== 'activating';
-  await waitUntil(() => start(active).then(isIdle), limitMs, 'no test is under way');
-  const before = await verdict();
-  await active.run(['attrd_updater', '--private', '--name', 'xcatha-test-demand', '--update', randomUUID()]);
-  const isDone = async () => {
-    if ((await verdict()) !== before) return isIdle();
-    await start(passive, '--no-block');
-    await start(active);
-    return false;
-  };
-  await waitUntil(isDone, limitMs, 'a new verdict');
-  return status(active);
 }
 
 export async function becomesReady(t: Test, active: LabNode, passive: LabNode): Promise<void> {

@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import type { Lab } from '../../lab';
+import type { Lab, LabNode } from '../../lab';
 import { run } from '../../lab/host';
 
 /**
@@ -11,18 +11,31 @@ export class SanDisk {
   /** The device on every node, until that node boots again. */
   static readonly path = '/dev/san';
 
-  private constructor(private readonly deviceOfNode: ReadonlyMap<string, string>) {}
+  private constructor(
+    private readonly file: string,
+    private readonly deviceOfNode: ReadonlyMap<string, string>,
+  ) {}
 
-  static async attach(lab: Lab): Promise<SanDisk> {
-    const file = join(lab.sharedDirectory, 'san');
+  static async attach(lab: Lab, path = SanDisk.path): Promise<SanDisk> {
+    const file = join(lab.sharedDirectory, basename(path));
     await run('mkfs.ext4', ['-q', file, '2G']);
     const deviceOfNode = new Map<string, string>();
     for (const node of lab.nodes) {
       const device = (await run('losetup', ['--find', '--show', file])).trim();
       deviceOfNode.set(node.name, device);
-      await node.run(['mknod', SanDisk.path, 'b', '7', device.replace('/dev/loop', '')]);
+      await node.run(['mknod', path, 'b', '7', device.replace('/dev/loop', '')]);
     }
-    return new SanDisk(deviceOfNode);
+    return new SanDisk(file, deviceOfNode);
+  }
+
+  /** The command that gives a node the device under this name. */
+  mknodCommand({ name }: LabNode, path = SanDisk.path): string {
+    return `mknod ${path} b 7 ${this.deviceOfNode.get(name)?.replace('/dev/loop', '')}`;
+  }
+
+  /** Enlarges the disk on the storage. A node sees that after its `losetup --set-capacity`. */
+  async enlarge(): Promise<void> {
+    await run('truncate', ['--size=+512M', this.file]);
   }
 
   /** The nodes on which the file system is in use, whether or not a mount table shows it. */
