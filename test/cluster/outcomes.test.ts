@@ -1,7 +1,7 @@
 import tap, { test } from 'tap';
 import { waitIdle } from '../bench/idle';
 import { commandsMatching } from '../lab/command-lines';
-import { waitFor } from '../lab/processes';
+import { waitFor, waitUntil } from '../lab/processes';
 import { shell } from './outcomes/rows';
 import { findingsOf, type Pair, pairWithDisk, runRows, sceneOf } from './outcomes/run';
 import { SanDisk } from './support/san-disk';
@@ -67,20 +67,21 @@ test('the set-up warns of a name that only the management node knows, and the pr
 test('the verdict agrees with the outcome of a power cut', (t) =>
   runRows(t, pair, ['disk-enlarged', 'bmc-name', 'libvirt']));
 
+test('a refresh and a restart of the disk are not taken for a second mount', async (t) => {
+  const { site, active } = await sceneOf(pair);
+  await shell(active, 'crm_resource --refresh --resource fs-xcat; crm --wait resource restart xcat-disk');
+  t.notMatch((await site.lastMove((await sceneOf(pair)).active)).why, 'mounted on both');
+});
+
 test('the last move says that the disk was mounted twice', async (t) => {
   const { site, active, passive } = await sceneOf(pair);
-  await shell(active, 'crm_resource --refresh --resource fs-xcat; crm --wait resource restart xcat-disk');
-  t.notMatch(
-    (await site.lastMove(await site.waitActive())).why,
-    'mounted on both',
-    'not after a refresh and a restart',
-  );
+  const fencings = site.lab.fencings().length;
   await passive.powerCut();
   const boot = '[Unit]\nAfter=san.service\nBefore=pacemaker.service\n[Service]\nType=oneshot\nExecStart=mount -a\n';
   await passive.writeFile('/etc/systemd/system/pacemaker.service.d/fstab.conf', '[Unit]\nWants=fstab.service\n');
   await passive.writeFile('/etc/systemd/system/fstab.service', boot);
   await passive.writeFile('/etc/fstab', `${SanDisk.path} /srv/xcat ext4 ro,noload\n`);
-  await site.lab.cluster.waitQuorate({ nodes: [active.name] });
+  await waitUntil(async () => site.lab.fencings().length > fencings, 240_000, 'the node is fenced');
   await waitIdle(site);
   await passive.boot();
   for (const node of [active, passive]) {

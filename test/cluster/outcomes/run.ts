@@ -60,9 +60,14 @@ async function runRow(t: Test, { make, repair, reason, finding, isOutage }: Row,
   if (reason) t.match(reasons.join('\n'), new RegExp(reason, 'm'), 'it names the cause');
   if (finding) t.match((await findingsOf(passive)).join('\n'), new RegExp(finding, 'm'), 'check reports it');
 
+  const earlier = await failuresOn(passive);
   await active.powerCut();
   if (isOutage) await passive.powerCut().then(() => Promise.all([active.boot(), passive.boot()]));
-  const outcome = await waitFor(() => outcomeOn(site, passive), Boolean, 'the management node serves, or has failed');
+  const outcome = await waitFor(
+    () => outcomeOn(site, passive, earlier),
+    Boolean,
+    'the management node serves, or has failed',
+  );
   t.comment(`${state}; ${outcome}`);
   t.equal(outcome === 'serves', !(reason || (isOutage && finding)), 'the outcome agrees', { outcome });
 
@@ -73,13 +78,18 @@ async function runRow(t: Test, { make, repair, reason, finding, isOutage }: Row,
   if (!active.hasPower()) await active.boot();
 }
 
+/** The failed actions and fencings. A fencing device whose resource has failed may still work. */
+async function failuresOn(node: LabNode): Promise<string[]> {
+  const { stdout } = await node.exec(['crm_mon', '--output-as=xml', '--fence-history=2']);
+  const failures = stdout.match(/<failure .*|<fence_event .*status="failed".*/g) ?? [];
+  return failures.filter((one) => !/exitcode="190"|op_key="fence-/.test(one));
+}
+
 /** `serves`, or what shows that the management node has not come back. Empty while neither is known. */
-async function outcomeOn(site: Site, node: LabNode): Promise<string> {
+async function outcomeOn(site: Site, node: LabNode, earlier: readonly string[]): Promise<string> {
   const unit = (await node.exec(['systemctl', 'is-active', 'pacemaker'])).stdout.trim();
   if (['inactive', 'failed'].includes(unit)) return `Pacemaker is ${unit}`;
-  const { stdout } = await node.exec(['crm_mon', '--output-as=xml', '--fence-history=1']);
-  const failures = stdout.match(/<failure .*|<fence_event .*status="failed".*/g) ?? [];
-  const failure = failures.find((one) => !/exitcode="190"|op_key="fence-.*task="monitor"/.test(one));
+  const failure = (await failuresOn(node)).find((one) => !earlier.includes(one));
   if (failure) return failure;
   for (const id of ['xcat-services', 'xcat-network']) {
     const name = await site.lab.cluster.activeNode(id);
