@@ -40,7 +40,11 @@ function hidden(path: string): Pick<Row, 'make' | 'repair'> {
 }
 
 const rescan = 'losetup --set-capacity /dev/san';
-const restoreDevice: Act = ({ passive, disk }) => shell(passive, `rm -f /dev/san; ${disk.mknodCommand(passive)}`);
+/** A failed takeover may leave the wrong thing mounted. */
+const withDiskStopped = (script: string) =>
+  `crm --wait resource stop xcat-disk; ${script}; crm resource start xcat-disk`;
+const restoreDevice: Act = ({ passive, disk }) =>
+  shell(passive, withDiskStopped(`rm -f /dev/san; ${disk.mknodCommand(passive)}`));
 
 const storageRows: Record<string, Row> = {
   'disk-enlarged': {
@@ -65,10 +69,7 @@ const storageRows: Record<string, Row> = {
   'other-disk': {
     what: "the device's name leads to another file system of the same size",
     make: ({ passive, otherDisk }) => shell(passive, `rm /dev/san; ${otherDisk.mknodCommand(passive)}`),
-    repair: (scene) =>
-      shell(scene.passive, 'crm --wait resource stop xcat-disk')
-        .then(() => restoreDevice(scene))
-        .then(() => shell(scene.passive, 'crm resource start xcat-disk')),
+    repair: restoreDevice,
     reason: /^standby-mount: the shared device \/dev\/san has the file system \S+ here, but \S+ on mn/,
   },
   'disk-missing': {
@@ -80,20 +81,20 @@ const storageRows: Record<string, Row> = {
   'disk-read-only': {
     what: 'the disk is presented read-only',
     make: 'blockdev --setro /dev/san',
-    repair: 'crm --wait resource stop xcat-disk; blockdev --setrw /dev/san; crm resource start xcat-disk',
+    repair: withDiskStopped('blockdev --setrw /dev/san'),
     reason: /^standby-mount: the shared device \/dev\/san is read-only/,
   },
   'disk-mounted': {
     what: 'the disk was mounted by hand, to look at a file',
     make: 'mount -o ro,noload /dev/san /mnt',
-    repair: '! mountpoint -q /mnt || umount /mnt',
+    repair: withDiskStopped('umount /mnt'),
     reason: /^standby-mount: the shared device \/dev\/san is mounted at \/mnt on this node too/,
   },
   'mount-point-missing': { what: 'the empty mount point was deleted', make: 'rmdir /srv/xcat', repair: 'true' },
   'mount-point-taken': {
     what: 'another file system is mounted at the mount point',
     make: 'mount -t tmpfs -o mode=755 scratch /srv/xcat',
-    repair: '! findmnt -t tmpfs /srv/xcat || umount /srv/xcat',
+    repair: withDiskStopped('! mountpoint -q /srv/xcat || umount /srv/xcat'),
     reason: /^standby-mount: .* is mounted at \/srv\/xcat/,
   },
   'mount-agent-missing': {
