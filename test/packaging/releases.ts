@@ -16,10 +16,11 @@ export type Release =
   | '6b39f865'
   | 'a0e2fe9f'
   | 'cb7f96ea'
-  | '67f97c8f';
+  | '67f97c8f'
+  | '2d6356f9';
 
 /** CI tests the upgrade from this one. */
-export const lastRelease: Release = '67f97c8f';
+export const lastRelease: Release = '2d6356f9';
 
 /** False in a shallow clone or an unpacked archive. */
 export function hasRelease(release: Release): boolean {

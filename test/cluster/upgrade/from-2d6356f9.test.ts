@@ -1,0 +1,3 @@
+import { upgradeFrom } from './scenario';
+
+upgradeFrom('2d6356f9', { engine: 'mariadb' });
