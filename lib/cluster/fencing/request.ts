@@ -6,7 +6,7 @@ import { errorText, Failure } from '../../ocf/failure';
 import { printable } from '../../ocf/parameters';
 import { anyTarget, type DeviceProperties } from '../../pacemaker/fencing/devices';
 import { whyCibCannotStore } from '../configuration/quoting';
-import { type SwallowedParameter, swallowedParameters } from './separators';
+import { assignmentsAfterBlank, type SwallowedParameter, swallowedParameters } from './separators';
 import { sbdDisks, sbdFiles } from './traits';
 
 // Reads --fence and --sbd into the devices that they ask for.
@@ -91,6 +91,22 @@ export function exposedSecretWarnings(text: string): string[] {
       ([key]) =>
         `--fence ${parsed.node}: other users may see ${key}: put it in a file that only root can read, and write ${key}=@/path/of/the/file`,
     );
+}
+
+/** Returns a warning for each value of an accepted --fence that may have swallowed a parameter. It repeats no value. */
+export function missingCommaWarnings(text: string): string[] {
+  const parsed = parseFence(text);
+  if (!isDevice(parsed)) return [];
+  return pairsOf(text.slice(`${parsed.node}=${parsed.agent}:`.length)).flatMap((pair) => {
+    const { key = '', written } = splitPair(pair);
+    const assignments = assignmentsAfterBlank(key, written);
+    if (assignments.length === 0) return [];
+    // What follows a secret may be a part of it.
+    const further = assignments.map(({ name, before }) => `${mayHaveSecret(`${key} ${before}`) ? 'key' : name}=…`);
+    const evidence = `the agent gets ${further.join(' ')} as a part of the value of ${key}`;
+    const advice = `if a comma is missing, write ${[`${key}=…`, ...further].join(',')}; if it is one value, write ${key}="…"`;
+    return [`--fence ${parsed.node}: ${evidence}: ${advice}`];
+  });
 }
 
 /** Returns a warning for each value that reaches the CIB intact, but from which the stock fence agents strip quotes or spaces. */

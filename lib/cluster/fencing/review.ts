@@ -15,7 +15,13 @@ import type { GroupOptions } from '../configuration/resources';
 import { bannedNodes, registeredParameters } from '../state/group';
 import { fencingGap, unusedDevices } from './gaps';
 import { isArbitrated, plannedFencing } from './plan';
-import { exposedSecretWarnings, type FenceDeviceSpec, type FenceOptions, strippedValueWarnings } from './request';
+import {
+  exposedSecretWarnings,
+  type FenceDeviceSpec,
+  type FenceOptions,
+  missingCommaWarnings,
+  strippedValueWarnings,
+} from './request';
 import { inspectDevice, inspectDevices } from './traits';
 
 // Refuses fencing that would not work, and warns about devices that will not have the expected effect.
@@ -47,6 +53,7 @@ export async function reviewFencing(
   const members = fencing ? clusterNodes(cib).filter((node) => !unlisted?.includes(node)) : [];
   return [
     ...(options.fences ?? []).flatMap(exposedSecretWarnings),
+    ...(options.fences ?? []).flatMap(missingCommaWarnings),
     ...fencingWarnings(cib, fences),
     ...gapWarnings(plannedFencing(existing, fences), members, readLocalFile(corosyncConf) ?? ''),
   ];

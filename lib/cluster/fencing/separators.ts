@@ -42,12 +42,8 @@ export interface SwallowedParameter {
  * whole device: a word that repeats one of them in a script is that script's argument.
  */
 export function swallowedParameters(key: string, written: string, given: readonly string[]): SwallowedParameter[] {
-  const unquoted = written.replace(/"[^"]*"|'[^']*'/g, (quoted) => '"'.repeat(quoted.length));
-  const assignments = [...unquoted.matchAll(/[\s;]([A-Za-z_][\w-]*)\s*=/g)].map(({ 1: name = '', index }) => ({
-    name,
-    before: unquoted.slice(0, index + 1),
-    rest: unquoted.slice(index + 1),
-  }));
+  const unquoted = maskQuoted(written);
+  const assignments = assignmentsIn(unquoted);
   const isSwallowed = (word: Assignment) =>
     scriptKey.test(key) ? isParameterInScript(word, given) : isParameterInValue(word, key);
   if (scriptKey.test(key) && endsInArgument(assignments.at(-1))) return [];
@@ -58,10 +54,29 @@ export function swallowedParameters(key: string, written: string, given: readonl
 }
 
 /** A word of the form `name=…` in a value, with the text before it, and the text from its name on. */
-interface Assignment {
+export interface Assignment {
   readonly name: string;
   readonly before: string;
   readonly rest: string;
+}
+
+/** The words of the form `name=…` that follow a blank in a value that is no script. Whatever the name, a comma may be missing there. */
+export function assignmentsAfterBlank(key: string, written: string): Assignment[] {
+  if (scriptKey.test(key)) return [];
+  return assignmentsIn(maskQuoted(written.trimStart())).filter(({ before }) => /\s$/.test(before));
+}
+
+/** Hides what is in quotes, and keeps the positions of the rest. */
+function maskQuoted(written: string): string {
+  return written.replace(/"[^"]*"|'[^']*'/g, (quoted) => '"'.repeat(quoted.length));
+}
+
+function assignmentsIn(unquoted: string): Assignment[] {
+  return [...unquoted.matchAll(/[\s;]([A-Za-z_][\w-]*)\s*=/g)].map(({ 1: name = '', index }) => ({
+    name,
+    before: unquoted.slice(0, index + 1),
+    rest: unquoted.slice(index + 1),
+  }));
 }
 
 function isParameterInScript({ name, rest }: Assignment, given: readonly string[]): boolean {

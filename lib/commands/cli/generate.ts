@@ -7,6 +7,7 @@ import { plannedFencing } from '../../cluster/fencing/plan';
 import {
   exposedSecretWarnings,
   fenceProblems,
+  missingCommaWarnings,
   parseFenceArg,
   strippedValueWarnings,
 } from '../../cluster/fencing/request';
@@ -109,7 +110,11 @@ async function fencingToGenerate(texts: readonly string[]) {
     levels: [],
     devices: live.devices.filter(({ id }) => !printed.includes(id) && !isArbiterId(id)),
   };
-  const warnings = [...texts.flatMap(exposedSecretWarnings), ...fences.flatMap(strippedValueWarnings)];
+  const warnings = [
+    ...texts.flatMap(exposedSecretWarnings),
+    ...texts.flatMap(missingCommaWarnings),
+    ...fences.flatMap(strippedValueWarnings),
+  ];
   if (live.levels.length > 0) {
     warnings.push(
       'the cluster has fencing levels, which loading this replaces or duplicates: xcatha-setup --fence keeps them',

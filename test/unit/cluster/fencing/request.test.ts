@@ -5,6 +5,7 @@ import { test } from 'tap';
 import {
   exposedSecretWarnings,
   fenceProblems,
+  missingCommaWarnings,
   parseFenceArg,
   strippedValueWarnings,
 } from '../../../../lib/cluster/fencing/request';
@@ -242,4 +243,47 @@ test('a password is not repeated, wherever the syntax error is', async (t) => {
     t.match(problemsOf(text), /^(?!.*open).*key=value/, text);
     t.throws(() => parseFenceArg(text), { message: /^(?!.*open)/ }, text);
   }
+});
+
+test('an accepted value with a blank and name= gets a warning that shows the commas', async (t) => {
+  const cases = {
+    'pcmk_host_map=mn1:1;mn2:2 switch=2': 'pcmk_host_map=…,switch=…',
+    'pcmk_host_map=mn1:1 ; switch = 2': 'pcmk_host_map=…,switch=…',
+    'pcmk_host_map="mn1:1;mn2:2" switch="2"': 'pcmk_host_map=…,switch=…',
+    'pcmk_host_list=mn1 mn2 auth=md5\tverbose=1': 'pcmk_host_list=…,auth=…,verbose=…',
+    'plug=3 hexadecimal-kg=1': 'plug=…,hexadecimal-kg=…',
+    'ssh_options=-4 target=7': 'ssh_options=…,target=…',
+  };
+  for (const [parameters, form] of Object.entries(cases)) {
+    const text = `all=fence_x:ip=10.0.1.9,${parameters}`;
+    t.equal(problemsOf(text), '', parameters);
+    t.match(missingCommaWarnings(text), [`if a comma is missing, write ${form}; if it is one value`], parameters);
+  }
+  t.equal(missingCommaWarnings('all=fence_x:plug=3 a=1,pcmk_host_list=mn1 b=2').length, 2, 'one for each value');
+});
+
+test('there is no such warning for a script, a quoted value, or blanks without name=', async (t) => {
+  for (const parameters of [
+    '',
+    ':pcmk_host_map=mn1:1;mn2:2,switch=2',
+    ':pcmk_host_map=mn1=1;mn2=2',
+    ':pcmk_host_map= mn1=1;mn2=2',
+    ':pcmk_host_map="mn1=1 mn2=2"',
+    ':pcmk_host_list=mn1 mn2, switch = 2',
+    ':password_script=/opt/xcat/bin/gettab key=ipmi passwd.password',
+    ':passwd_script=/root/get host=mn1',
+  ]) {
+    t.equal(problemsOf(`all=fence_x${parameters}`), '', parameters);
+    t.strictSame(missingCommaWarnings(`all=fence_x${parameters}`), [], parameters);
+  }
+});
+
+test('the warning of a missing comma repeats no secret', async (t) => {
+  for (const parameters of [
+    'pcmk_host_map=mn1:1 apikey=open',
+    'pcmk_host_map=mn1:1 secret=a open=b',
+    'community=-x open=1',
+    'exec=/x --password open=',
+  ])
+    t.match(missingCommaWarnings(`mn1=fence_x:${parameters}`), [/^(?!.*open).*comma is missing/], parameters);
 });

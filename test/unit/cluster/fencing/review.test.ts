@@ -3,9 +3,14 @@ import { requireSymmetricCluster } from '../../../../lib/cluster/change/register
 import { foreignResourcesProblem, objectsToUnregister } from '../../../../lib/cluster/change/unregister';
 import { plannedFencing } from '../../../../lib/cluster/fencing/plan';
 import type { FenceDeviceSpec } from '../../../../lib/cluster/fencing/request';
-import { examineFencing, requireFencing as requireOfNodes } from '../../../../lib/cluster/fencing/review';
+import {
+  examineFencing,
+  requireFencing as requireOfNodes,
+  reviewFencing,
+} from '../../../../lib/cluster/fencing/review';
 import { findingText } from '../../../../lib/findings/finding';
 import * as programs from '../../../../lib/host/programs/run';
+import { Deadline } from '../../../../lib/ocf/deadline';
 import { allNodes, type Cib, parseCib } from '../../../../lib/pacemaker/cib';
 import { corosyncNodes, requireNodeNames } from '../../../../lib/pacemaker/corosync';
 import { readFencing } from '../../../../lib/pacemaker/fencing/topology';
@@ -154,4 +159,10 @@ test('a fence agent is not reported as missing when stonith_admin gives no answe
   for (const ending of [{ code: 1 }, { missing: true }])
     await t.rejects(examine(ending, fences), { id: 'fence-unknown', message: /has no fence agent/ });
   await t.resolves(examine({ timedOut: true }, []), "the cluster's own devices do not need an answer");
+});
+
+test('the plan warns of a comma that may be missing in --fence', async (t) => {
+  const options = { ip: '10.0.0.100', directory: '/shared', fences: ['all=fence_apc:plug=3 verbose=1'] };
+  const warnings = await reviewFencing(await cib(''), [], options, Deadline.in(60_000));
+  t.match(warnings, [/^--fence all: .* write plug=…,verbose=…/]);
 });

@@ -144,3 +144,15 @@ test('storage fencing provides unfencing, and alone it gets a warning', async (t
     stderr: /a fenced node keeps the virtual address/,
   });
 });
+
+test('a comma that may be missing in --fence gets a warning, which is not part of the output', async (t) => {
+  const { status, stdout, stderr } = run(
+    ...site,
+    '--fence',
+    'all=fence_apc:ip=10.0.1.9,pcmk_host_map=mn1:1;mn2:2 switch=2',
+  );
+  t.equal(status, 0);
+  t.match(stdout, 'pcmk_host_map="mn1:1;mn2:2 switch=2"');
+  t.notMatch(stdout, 'comma');
+  t.match(stderr, /^xcatha-setup: warning: --fence all: .*write\s+pcmk_host_map=…,switch=…/s);
+});
