@@ -29,7 +29,7 @@ const denial = { code: 1, stderr: 'Error: Permission denied for request' };
 const rowsOf = (site: Record<string, string>): Row[] => Object.entries(site).map(([key, value]) => ({ key, value }));
 
 /** A node on which xcatd runs. Like the real one, it reads its ports when it starts. `world` is what a test may change. */
-async function node(t: Test) {
+async function node(t: Test, programs: Record<string, Program> = {}) {
   const world = {
     site: goodSite as Record<string, string>,
     hasDatabase: true,
@@ -77,6 +77,7 @@ async function node(t: Test) {
         if (table === 'site') return ['#key,value', ...Object.entries(world.site)].join('\n');
         return table === 'policy' ? '#priority,name,rule\n1,root,allow\n' : '#node\n';
       },
+      ...programs,
     },
   });
   const run = (action: 'start' | 'stop' | 'monitor', depth: 0 | 10 = 10) =>
@@ -145,6 +146,24 @@ test('an xcatd that has started without its install monitor is restarted only af
   for (const depth of [10, 0, 10] as const) t.match(await run('monitor', depth), { code: 190 });
   t.equal(restarts(), 0);
   mn1.systemd.end('flash');
+  t.strictSame(await run('monitor'), success);
+  t.equal(restarts(), 1);
+});
+
+test('after the repair, xcatd is not restarted in maintenance', async (t) => {
+  const resource = (isManaged: boolean) =>
+    `<resources><resource id="xcat-services" managed="${isManaged}"/></resources>`;
+  let answer = resource(false);
+  const { mn1, world, run } = await node(t, { crm_mon: () => answer });
+  const restarts = () => mn1.changes().filter((change) => change.includes('restart xcatd')).length;
+  world.site = { ...goodSite, xcatiport: '' };
+  mn1.systemd.end('xcatd');
+  mn1.systemd.systemctl(['start', 'xcatd'], '');
+  t.match(await run('monitor'), { code: 190, reason: /^\[site-invalid\]/ });
+  world.site = goodSite;
+  t.match(await run('monitor'), { code: 190 });
+  t.equal(restarts(), 0);
+  answer = resource(true);
   t.strictSame(await run('monitor'), success);
   t.equal(restarts(), 1);
 });
