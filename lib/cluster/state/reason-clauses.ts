@@ -13,6 +13,7 @@ export interface ReasonClause {
 const wordings: readonly (readonly [ReasonId, RegExp])[] = [
   ['config-rejected', /^\S+ is down(: |, and stays down )/],
   ['service-stopped', /^\S+ was stopped outside the cluster/],
+  ['site-invalid', /^(table site has no row |site\.xcat\w+ (is|and) )/],
 ];
 
 /** Splits a reason into its clauses. `firstId` is needed for a text that does not begin with its id. */

@@ -10,6 +10,8 @@ import {
   exitReasonObstacle,
   failoverTargets,
   type Obstacle,
+  siteObstacle,
+  siteObstacleId,
   takeoverObstacles,
 } from '../../inspection/rules/takeover-obstacles';
 import { groupStartObstacles, type SetupStateFacts } from '../../inspection/rules/unfinished-setup';
@@ -18,6 +20,7 @@ import { Failure } from '../../ocf/failure';
 import { queryCib } from '../../pacemaker/access';
 import { alreadyOnNodeFailure, type ClassifiedMoves, classifyMoves, refuseMoveConflict } from './constraint';
 import type { FailoverAction } from './plan';
+import { querySiteTable, type SiteAnswer } from './site-mistake';
 
 /** The cluster's state, move constraints and resource parameters before a failover. */
 export interface FailoverState extends Cluster, ClassifiedMoves {
@@ -26,13 +29,18 @@ export interface FailoverState extends Cluster, ClassifiedMoves {
   readonly data?: SetupStateFacts | undefined;
   /** What a query of the database server has just shown. Its monitor may take another minute to report it. */
   readonly database?: Obstacle | undefined;
+  /** The same for the site table, which only the active node can read. It replaces the monitor's report. */
+  readonly siteTable?: SiteAnswer | undefined;
 }
 
 /** Slow storage must not use up the time for the cluster. */
 const databaseMs = 20_000;
 
-/** Queries the cluster. @throws Failure `cluster-down`, `cluster-refused`, `not-set-up` if the group is not registered. */
-export async function readFailoverState(deadline: Deadline): Promise<FailoverState> {
+/**
+ * Queries the cluster. With `force`, it does not wait for xcatd.
+ * @throws Failure `cluster-down`, `cluster-refused`, `not-set-up` if the group is not registered.
+ */
+export async function readFailoverState(deadline: Deadline, force = false): Promise<FailoverState> {
   const site = factQueries(deadline);
   const cluster = requiredCluster(await site.cluster());
   const parameters = registeredParameters(cluster.cib);
@@ -48,8 +56,9 @@ export async function readFailoverState(deadline: Deadline): Promise<FailoverSta
   const hasServer = cluster.situation.activeNode !== undefined && (await settings())?.database !== 'sqlite';
   const answer = hasServer ? valueIfKnown(await factQueries(deadline.within(databaseMs)).databaseAnswer()) : undefined;
   const database = exitReasonObstacle(answer?.id, answer?.problem ?? '');
+  const siteTable = force ? undefined : await querySiteTable(deadline);
   // Read the constraints last, so that a move that already shows in the resource states is reported as a move.
-  return { ...cluster, parameters, data, database, ...classifyMoves(await queryCib({ deadline })) };
+  return { ...cluster, parameters, data, database, siteTable, ...classifyMoves(await queryCib({ deadline })) };
 }
 
 /** Returns other users' move constraints that conflict with the requested direction. */
@@ -84,10 +93,7 @@ export function requireTargetNodes(
     throw toFailure(id satisfies 'no-quorum' | 'group-unmanaged' | 'group-stopped', obstacle);
   }
   const obstaclesOf = (name: string) =>
-    [
-      ...takeoverObstacles(failoverState, forecast, name),
-      ...(failoverState.database ? [failoverState.database] : []),
-    ].filter((obstacle) => !(force && obstacle.isOverridable));
+    currentObstacles(failoverState, forecast, name).filter((obstacle) => !(force && obstacle.isOverridable));
   if (direction === 'deactivate') {
     const { fit, why } = failoverTargets(failoverState, node, obstaclesOf);
     if (fit.length > 0) return fit;
@@ -100,4 +106,15 @@ export function requireTargetNodes(
   const places = new Set(situation.resources.flatMap(({ nodes }) => nodes));
   if (places.size === 1 && places.has(node)) throw alreadyOnNodeFailure(node, situation.resources);
   return [node];
+}
+
+/** The obstacles that the cluster knows of, brought up to date with the answers of the database and of xcatd. */
+function currentObstacles(failoverState: FailoverState, forecast: Simulation, node: string): Obstacle[] {
+  const { database, siteTable } = failoverState;
+  const reported = takeoverObstacles(failoverState, forecast, node);
+  return [
+    ...(siteTable ? reported.filter(({ id }) => id !== siteObstacleId) : reported),
+    ...(database ? [database] : []),
+    ...(siteTable?.mistake ? [siteObstacle(siteTable.mistake)] : []),
+  ];
 }

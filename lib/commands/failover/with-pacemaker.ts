@@ -54,7 +54,7 @@ export async function planWithPacemaker(
   deadline: Deadline,
   { force, dryRun = false }: FailoverOptions,
 ): Promise<FailoverPlan> {
-  const failoverState = await readFailoverState(deadline);
+  const failoverState = await readFailoverState(deadline, force);
   const { node, parameters, leftovers, situation } = failoverState;
   const standing = activeNodeText(node, situation);
   const cleared = leftovers.map(({ id }) => `clear ${id}, left by an earlier move`);

@@ -27,12 +27,13 @@ import { readManifest } from '../../xcat/records/manifest';
 import { type NodeRecord, nodeRecordFile } from '../../xcat/records/node-record';
 import { locallyMissingServices, requireNoMissingService } from './missing-services';
 import type { FailoverAction, FailoverIo, FailoverOptions, FailoverPlan } from './plan';
+import { requireWorkingSite } from './site-mistake';
 
 /**
  * Plans a failover on a node where Pacemaker is not running: run the agents' start actions in order, or their stop actions in reverse. The
  * agents prevent two active nodes by probing for the address and by the owner record. Without a cluster no monitor renews that record, so
  * the administrator must confirm that its owner is powered off (`ownerIsOff`).
- * @throws Failure as recordedSetup; `owner-held`, `not-mounted-here`, `target-incomplete`.
+ * @throws Failure as recordedSetup and requireWorkingSite; `owner-held`, `not-mounted-here`, `target-incomplete`.
  */
 export async function planWithoutPacemaker(
   direction: FailoverAction,
@@ -47,6 +48,7 @@ export async function planWithoutPacemaker(
   const isThere = await areActive(resources, record);
   const activates = direction === 'activate';
   if (activates && !isThere) await requireNoOwner(record, ownerOff, deadline);
+  if (!activates && !force) await requireWorkingSite(deadline);
   const lacking = activates && !isThere ? await locallyMissingServices(parameters, deadline) : [];
   // Missing packages block a planned move, but not a takeover from a node that is powered off.
   if (!force && ownerOff === undefined) requireNoMissingService(record.node ?? 'this node', lacking);

@@ -1,5 +1,6 @@
 import { groupId } from '../../cluster/configuration/model';
 import { groupFailures } from '../../cluster/state/failures';
+import { clausesOf } from '../../cluster/state/reason-clauses';
 import type { NodeStatus } from '../../cluster/state/status';
 import { addHeading, type Finding, listText, mergeFindings, problem, unknown, warning } from '../../findings/finding';
 import { onlyIfNodeGone, reasonsPage, remedy } from '../../findings/remedy';
@@ -19,7 +20,7 @@ import { replicaFinding } from './replication';
 
 /** Something that keeps a node from taking over. */
 export interface Obstacle extends Finding {
-  /** The check that reports it. */
+  /** The check that reports it, or `siteObstacleId`. */
   readonly id: string;
   /** A move that is forced ignores it. */
   readonly isOverridable?: true;
@@ -50,11 +51,13 @@ export function takeoverObstacles(cluster: Cluster, forecast: Simulation, node: 
   ];
   const outcome = forecast.outcomeOn(node);
   const placement = [...(known.length > 0 ? known : placementObstacles(cluster, outcome, node)), ...unstartable];
+  const ofSite = reportedSiteObstacles(cluster);
   const { loss } = forecast;
-  if (!loss) return placement;
+  if (!loss) return [...placement, ...ofSite];
   const after = placement.length === 0 ? valueIfKnown(outcome)?.resources : undefined;
   return [
     ...placement,
+    ...ofSite,
     ...reportedBy('cluster-survivor', [votesFinding(cluster, loss)]),
     ...reportedBy('drbd-settings', promotionObstacles(cluster, node)),
     ...fencingFindings(cluster, loss, after).map((finding) => ({ id: 'fencing-devices', ...finding })),
@@ -72,6 +75,26 @@ export function exitReasonObstacle(id: ReasonId | undefined, reason: string): Ob
   if (!id || !exitReasons[id].preventsStart) return undefined;
   const finding = problem(`no start can succeed: ${reason}`, startRemedies[id] ?? `see ${id} in ${reasonsPage}`);
   return { ...finding, id: 'group-degraded', isOverridable: true };
+}
+
+/** No check reports this obstacle as such: group-degraded has the monitor's report, with the command that restores the table. */
+export const siteObstacleId = 'site-invalid';
+
+/** The obstacle for a mistake in the site table. The group would start in spite of it, but without a working xcatd. */
+export function siteObstacle(mistake: string): Obstacle {
+  const advice = `correct or restore table site first, and give the monitor a minute to notice: see site-invalid in ${reasonsPage}`;
+  const finding = problem(`xcatd would not work after a move: ${mistake}`, advice);
+  return { ...finding, id: siteObstacleId, isOverridable: true };
+}
+
+/** After the loss of the node that has reported the mistake, DNS and DHCP without xcatd are better than nothing. */
+function reportedSiteObstacles(cluster: Cluster): Obstacle[] {
+  const isUp = (node: string) => cluster.situation.nodes.some((one) => one.name === node && one.online && !one.unclean);
+  return groupFailures(cluster)
+    .degraded.filter(({ node }) => isUp(node))
+    .flatMap(({ reason }) => clausesOf(reason))
+    .filter(({ id }) => id === 'site-invalid')
+    .map(({ text }) => siteObstacle(text.replace('[site-invalid] ', '')));
 }
 
 /** A host that joined the cluster without its packages has no copy either, but the repair begins with the packages. */

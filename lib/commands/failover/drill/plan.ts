@@ -70,13 +70,13 @@ export async function planDrill(
 ): Promise<DrillPlan> {
   if (!pacemakerRuns()) throw new Failure('cluster-down', 'a drill needs Pacemaker, which does not run on this node');
   const deadline = Deadline.in(planningMs);
-  const before = await readFailoverState(deadline);
+  const before = await readFailoverState(deadline, force);
   // Fail at once if no move is possible, without waiting for the readiness test.
   const tested = listText((await nodesOf(before, force, deadline)).candidates);
   await beforeTest();
   const ask = dryRun || force || isTested ? readReadiness : retestReadiness;
   const verdicts = await trackWait(`the readiness test of ${tested} (about a minute)`, () => ask(before, deadline));
-  const failoverState = await readFailoverState(deadline);
+  const failoverState = await readFailoverState(deadline, force);
   const { home, candidates, forecast } = await nodesOf(failoverState, force, deadline);
   const ofCandidates = verdicts.filter(({ node }) => candidates.includes(node)).map(withoutFailedDrill);
   const verdict = ofCandidates.find(({ state }) => state === 'ready') ?? ofCandidates[0];

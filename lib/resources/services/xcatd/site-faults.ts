@@ -28,8 +28,17 @@ export async function siteFault(savedState: SavedState): Promise<Failure | undef
   const deadline = savedState.deadline.within(savedState.deadline.remaining() / 2);
   const rows = await readTableFile('site', deadline);
   if (rows.length === 0 && !(await canReadTables(deadline, 'site'))) return undefined;
-  const mistake = portMistake(rows) ?? (await directoryMistake(rows, savedState)) ?? (await tlsMistake(rows, deadline));
+  const mistake = await siteMistake(rows, savedState, deadline);
   return mistake === undefined ? undefined : new Failure('site-invalid', mistake);
+}
+
+/** Describes such a mistake in the given rows of the site table, if any. @throws Failure `storage-*`. */
+export async function siteMistake(
+  rows: readonly Row[],
+  savedState: SavedState,
+  deadline: Deadline = savedState.deadline,
+): Promise<string | undefined> {
+  return portMistake(rows) ?? (await directoryMistake(rows, savedState)) ?? (await tlsMistake(rows, deadline));
 }
 
 /**

@@ -150,12 +150,14 @@ test('a move that the scheduler would not complete is refused, and a forced one 
   t.same(requireTargetNodes(here, 'deactivate', unknown, true), ['mn2']);
 });
 
+/** Adds the result of a degraded monitor on mn1 to the output of crm_mon. */
+function degraded(reason: string, resource = 'xcat-db') {
+  const failure = `<failure op_key="${resource}_monitor_60000" node="mn1" exitstatus="OCF_DEGRADED" exitreason="${reason}" exitcode="190" call="9" status="complete" last-rc-change="2026-11-25 11:00:00Z" queued="0" exec="0" interval="60000" task="monitor"/>`;
+  return (text: string) =>
+    text.replace(/<failures>[\s\S]*<\/failures>|(?=<status )/, `<failures>${failure}</failures>`);
+}
+
 test('a move is refused while the running group could not start again, unless it is forced', async (t) => {
-  const degraded = (reason: string) => {
-    const failure = `<failure op_key="xcat-db_monitor_60000" node="mn1" exitstatus="OCF_DEGRADED" exitreason="${reason}" exitcode="190" call="9" status="complete" last-rc-change="2026-11-25 11:00:00Z" queued="0" exec="0" interval="60000" task="monitor"/>`;
-    return (text: string) =>
-      text.replace(/<failures>[\s\S]*<\/failures>|(?=<status )/, `<failures>${failure}</failures>`);
-  };
   for (const id of ['db-access', 'db-config', 'bad-cfgloc']) {
     const status = degraded(`[${id}] why`);
     const [here, there] = [await situation({ status }), await situation({ status, node: 'mn2' })];
@@ -166,6 +168,45 @@ test('a move is refused while the running group could not start again, unless it
   }
   for (const id of ['db-locked', 'db-connections', 'config-invalid', 'of-a-later-release'])
     t.same(targets(await situation({ status: degraded(`[${id}] why`) }), 'deactivate'), ['mn2'], id);
+});
+
+const noPort = 'table site has no row xcatdport, without which xcatd cannot start';
+const siteInvalid = degraded(`[site-invalid] ${noPort}`, 'xcat-services');
+
+test('a move is refused while the site table has a mistake, unless it is forced', async (t) => {
+  const message = `xcatd would not work after a move: ${noPort}: correct or restore table site`;
+  for (const status of [siteInvalid, degraded(`[service-missing] no conserver; ${noPort}`, 'xcat-services')]) {
+    const [here, there] = [await situation({ status }), await situation({ status, node: 'mn2' })];
+    t.match(await failureFrom(() => targets(here, 'deactivate')), { id: 'no-other-node', message });
+    t.match(await failureFrom(() => targets(there, 'activate')), { id: 'node-unfit', message });
+    t.same(targets(here, 'deactivate', {}, true), ['mn2']);
+    t.same(targets(there, 'activate', {}, true), ['mn2']);
+  }
+});
+
+test("xcatd's answer counts before the monitor has reported a mistake, or its repair", async (t) => {
+  const unreported = { ...(await situation()), siteTable: { mistake: noPort } };
+  t.match(await failureFrom(() => targets(unreported, 'deactivate')), { id: 'no-other-node', message: noPort });
+  const repaired = { ...(await situation({ status: siteInvalid })), siteTable: { mistake: undefined } };
+  t.same(targets(repaired, 'deactivate'), ['mn2']);
+});
+
+test('a mistake in the site table does not prevent the takeover from a node that has failed', async (t) => {
+  const status = (text: string) =>
+    siteInvalid(withFencing(text)).replace(/(name="mn1".*?)unclean="false"/, '$1unclean="true"');
+  t.same(targets(await situation({ status, node: 'mn2' }), 'activate'), ['mn2']);
+});
+
+test('a move is not refused for a fault with which xcatd works no worse afterwards', async (t) => {
+  for (const reason of [
+    '[master-changed] site.master is not set, but the virtual address is 10.0.0.100',
+    '[site-changed] site.tftpdir is /tftpbot, but tftp has other options',
+    '[policy-denies] no policy rule lets root',
+    '[certificate-expired] why',
+    '[xcatd-busy] why',
+    '[fails-everywhere] why',
+  ])
+    t.same(targets(await situation({ status: degraded(reason, 'xcat-services') }), 'deactivate'), ['mn2'], reason);
 });
 
 test('starting the group is not advised if an interrupted restore has stopped it', async (t) => {
