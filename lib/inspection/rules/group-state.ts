@@ -16,6 +16,7 @@ import type { ServiceState } from '../facts/host';
 import { cleanupCommands } from '../placement/placement-causes';
 import { clusterOrSkip, registeredCluster, storageOrSkip } from '../preconditions';
 import type { Facts } from '../queries';
+import { newDomainAdvice } from './new-domain';
 import { outdatedReplicaFinding } from './replication';
 import { isStartRuledOut, isStoppedByFailures, startObstacles } from './start-obstacles';
 import { obstaclesForCheck } from './takeover-obstacles';
@@ -65,9 +66,8 @@ export function exitReasonFinding(reason: string, host = 'the active node', fact
   if (reason.includes(' may hold a lock ')) return warning(evidence, uncertainHolderAdvice);
   // By now, the id in such a command may be that of another session or process.
   if (commands.length > 0 && isOld) return warning(evidence, 'look again once monitoring has resumed');
-  const restore = restoreAdvice(host, facts);
-  if (commands.length > 0) return warning(evidence, restore ? [commands, restore] : commands);
-  if (restore) return warning(evidence, restore);
+  const ofTable = [restoreAdvice(host, facts), newDomainAdvice(reason, host)].filter((one) => one !== undefined);
+  if (commands.length > 0 || ofTable.length > 0) return warning(evidence, [...commands, ...ofTable]);
   if (clausesOf(reason, reasonId).some(({ id }) => id === 'config-rejected')) {
     const repair = `repair its configuration on ${host}`;
     return warning(evidence, isUnmanaged ? repair : `${repair}; a managed service then starts within a minute`);

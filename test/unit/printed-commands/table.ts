@@ -10,6 +10,7 @@ import { accountDifferences } from '../../../lib/inspection/facts/node-differenc
 import { notInCorosyncFinding } from '../../../lib/inspection/rules/cluster';
 import { mountProblems, remountAdvice } from '../../../lib/inspection/rules/mounts';
 import { resolverFinding } from '../../../lib/inspection/rules/names';
+import { newDomainAdvice } from '../../../lib/inspection/rules/new-domain';
 import { nodeFinding } from '../../../lib/inspection/rules/takeover-obstacles';
 import { passiveWritesFinding } from '../../../lib/readiness/comparison/passive-writes-finding';
 import { provisionerFor } from '../../../lib/resources/database/provisioners';
@@ -301,6 +302,21 @@ export const rows: Readonly<Record<string, Row>> = {
     },
     effect: { 'mn1/etc/named.conf': /^by/ },
     keeps: { 'named.conf': 'edited', 'named/db.cluster': 'added by hand' },
+    alsoActs: ['twice'],
+  },
+  'completing a change of the domain': {
+    source: { 'lib/inspection/rules/new-domain.ts': ['makehosts && makedns -n && makedhcp -n && makedhcp -a'] },
+    print: () => remedyLines(newDomainAdvice('named runs, but does not serve new, which site.domain names', 'mn1')),
+    on: 'mn1',
+    prepare(hosts) {
+      const files = { makehosts: 'etc/hosts', makedns: 'var/named/db.old', makedhcp: 'etc/dhcp/dhcpd.conf' };
+      for (const [program, file] of Object.entries(files)) {
+        hosts.write({ [`mn1/${file}`]: `before ${program}`, [`mn2/${file}`]: 'own' });
+        hosts.standIn(program, `echo "${program} $1 by $$" >"$TOP/$HOST/${file}"`);
+      }
+    },
+    effect: { 'mn1/var/named/db.old': /^makedns -n/, 'mn1/etc/dhcp/dhcpd.conf': /^makedhcp -a/ },
+    keeps: { hosts: 'before makehosts', 'named/db.old': 'before makedns', 'dhcp/dhcpd.conf': 'before makedhcp' },
     alsoActs: ['twice'],
   },
   'configuring a new xCAT': {
