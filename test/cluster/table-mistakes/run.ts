@@ -7,6 +7,7 @@ import type { EngineName } from '../support/databases';
 import type { Site } from '../support/site';
 import { statusOn } from '../support/status-text';
 import { backUp, printedCommands } from '../support/table-steps';
+import { changeDomain } from './new-domain';
 import { type Mistake, mistakes, selectMistakes } from './rows';
 
 const waitMs = 180_000;
@@ -46,6 +47,20 @@ export async function prepareMistakes(site: Site): Promise<string> {
   return backUp(active, '/shared/table-backups');
 }
 
+/** Neither node moves the group while the monitor reports a mistake with which the next xcatd would not work. */
+async function refusesMoves(t: Test, site: Site, active: LabNode): Promise<void> {
+  const passive = site.other(active.name);
+  for (const [node, flag] of [
+    [active, '--deactivate'],
+    [passive, '--activate'],
+    [passive, '--drill'],
+  ] as const) {
+    const refusal = { code: 2, stdout: /xcatd\s+would\s+not\s+work/ };
+    t.match(await shell(node, `xcatha-failover ${flag}`), refusal, `${flag} is refused`);
+  }
+  t.equal((await shell(active, 'xcatha-failover --deactivate --force --dry-run')).code, 0, 'unless it is forced');
+}
+
 /** Returns the node that is active afterwards. */
 async function restartXcatd(site: Site, first: LabNode, { loses, moves, failsOver }: Mistake): Promise<LabNode> {
   await shell(first, 'systemctl restart xcatd');
@@ -82,13 +97,18 @@ export async function tryMistake(t: Test, site: Site, backup: string, name: stri
   const made = await shell(first, command);
   t.equal(made.code, 0, `${command} ${made.stdout}`);
   const failures = await monitor(site, first);
+  if (/\[site-invalid\]/.test((await statusOn(first)).stdout)) await refusesMoves(t, site, first);
   let active = await restartXcatd(site, first, mistake);
   if (!failsOver) failures.push(...(await monitor(site, active)));
   const status = (await statusOn(active)).stdout;
   if (report) t.match(status, report, 'status names the mistake');
   else if (!looksIntended) t.equal((await shell(active, 'nodels')).code, 0, 'xCAT works');
   if (/\[site-(invalid|changed)\]/.test(status)) t.match(status, /--only-tables site$/m, 'and the restore');
-  t.notMatch(status, /makedns -n|makedhcp -n|anew|without --tables/, 'and advises nothing that discards data');
+  // A mistyped domain cannot be told from a new one.
+  const [unconditional] = name.startsWith('domain-typo')
+    ? status.split('only if you have changed site.domain')
+    : [status];
+  t.notMatch(unconditional, /makedns -n|makedhcp -n|anew|without --tables/, 'and advises nothing that discards data');
   t.equal(await site.client.resolve(`cn1.${site.lab.domain}`, 5000), '10.88.0.11', 'DNS answers');
 
   const xcatd = await runsOf(active, 'xcatd');
@@ -116,7 +136,8 @@ export function tableMistakeTests(engine: EngineName): void {
     const site = await freshSite(t, `mistakes-${engine}`, engine === 'sqlite' ? {} : { engine, movedBy: 'setup' });
     for (const { name } of site.lab.nodes) await site.setUp(name);
     const backup = await prepareMistakes(site);
-    for (const name of selectMistakes(process.env.ROWS, Boolean(process.env.LAB_XCAT)))
-      await t.test(name, (row) => tryMistake(row, site, backup, name));
+    const names = selectMistakes(process.env.ROWS, Boolean(process.env.LAB_XCAT));
+    for (const name of names) await t.test(name, (row) => tryMistake(row, site, backup, name));
+    if (names.includes('domain-typo')) await t.test('a new domain', (last) => changeDomain(last, site));
   });
 }
