@@ -65,6 +65,7 @@ export const extended: readonly string[] = [
   'cluster/replacement-renamed',
   'cluster/life-sqlite',
   'cluster/life-mariadb',
+  'cluster/outcomes-all',
   'cluster/readiness-postgresql',
   'cluster/readiness-mariadb',
   ...['postgresql', 'mariadb', 'new-hosts', 'device', 'healthy'].map((name) => `cluster/restore-${name}`),
@@ -132,6 +133,7 @@ export const extended: readonly string[] = [
 /** These start first, after the unit tests, so that no long file runs alone at the end. */
 const longestFirst: readonly string[] = [
   'cluster/busy-day',
+  'cluster/outcomes-all',
   'cluster/failover',
   'conformance/services',
   'conformance/services-data',
@@ -150,6 +152,7 @@ const longestFirst: readonly string[] = [
   'cluster/quick-start-el9',
   'cluster/quick-start-ubuntu24',
   'cluster/ordinary-day',
+  'cluster/outcomes',
   'cluster/comeback',
   'cluster/shared-storage',
   'cluster/life-mariadb',

@@ -1,6 +1,7 @@
 import { neededPrimitives } from '../cluster/state/dependencies';
 import { type ExclusiveMount, exclusiveMounts } from '../cluster/state/storage';
 import { type Finding, listText, problem, unknown } from '../findings/finding';
+import { remedy } from '../findings/remedy';
 import { fields, listOf, number, optional, type TypeOf } from '../host/files/json';
 import { matching, textLine } from '../host/files/text-validators';
 import {
@@ -19,7 +20,7 @@ import { mountAt, readMounts, resolveSymlinks } from '../host/storage/mounts';
 import type { Cluster } from '../inspection/facts/cluster';
 import type { Deadline } from '../ocf/deadline';
 import { errorText, Failure } from '../ocf/failure';
-import type { Cib } from '../pacemaker/cib';
+import type { Cib, XmlElement } from '../pacemaker/cib';
 
 // Whether a passive node could mount the file systems that the active node has on shared disks.
 
@@ -76,19 +77,27 @@ export async function testDisks(
   const faults = diskMounts(cib).flatMap((mount) => mountPointFault(mount) ?? []);
   const remarks: string[] = [];
   if (replications.length > 0 || faults.length > 0) return { faults, remarks };
-  const hasOtherProvider = neededPrimitives(cib).some(
-    ({ attributes: { provider, type } }) => provider !== 'xcat' && type !== 'Filesystem',
-  );
   for (const { id, device: path } of diskMounts(cib)) {
     const active = disks?.find((disk) => disk.id === id);
+    const providers = providerTypes(cib, id);
     const fault = await diskFault(path, active, activeNode, deadline);
-    faults.push(...(active ? physicalVolumeFaults(active, activeNode) : []));
-    // LVM, iSCSI and the like make the device usable only at the takeover.
-    if (fault && hasOtherProvider && !isInUseHere(path)) remarks.push(`${path} can be tested only by a takeover`);
-    else if (fault) faults.push(fault);
+    if (active) faults.push(...physicalVolumeFaults(active, providers, activeNode));
+    if (fault?.isAbsence && providers.length > 0) remarks.push(`${path} can be tested only by a takeover`);
+    else if (fault) faults.push(fault.finding);
     else if (!active) remarks.push(`${path} was not compared: ${activeNode} has not described its disk`);
   }
   return { faults, remarks };
+}
+
+/** The agents that start before a Filesystem resource, and so may make its device, as those of LVM and iSCSI do. */
+function providerTypes(cib: Cib, id: string): string[] {
+  const needed = neededPrimitives(cib, id);
+  const at = needed.findIndex(({ attributes }) => attributes.id === id);
+  const isLaterInGroup = (primitive: XmlElement, index: number) =>
+    index > at && primitive.parent?.name === 'group' && primitive.parent === needed[at]?.parent;
+  return needed
+    .filter((primitive, index) => !isLaterInGroup(primitive, index))
+    .flatMap(({ attributes: { provider, type = '' } }) => (provider === 'xcat' || type === 'Filesystem' ? [] : type));
 }
 
 /** The Filesystem agent would take any mount at its directory for the shared disk. */
@@ -103,36 +112,56 @@ function mountPointFault({ directory }: ExclusiveMount): Finding | undefined {
   );
 }
 
-function physicalVolumeFaults({ physicalVolumes }: ActiveDisk, activeNode: string): Finding[] {
+function physicalVolumeFaults(
+  { physicalVolumes }: ActiveDisk,
+  providers: readonly string[],
+  activeNode: string,
+): Finding[] {
+  const areProvided = providers.some((type) => !type.startsWith('LVM'));
+  // udev may have examined the disk before the other host made it a physical volume.
+  const advice = remedy`${connectionAdvice}; if this host has the disk, have udev examine it: ${{ command: 'udevadm trigger' }}`;
   return physicalVolumes.flatMap(({ link, bytes }) => {
     const volume = blockDevice(link);
-    return volume && volume.bytes < bytes ? [tooSmall(link, volume, `on ${activeNode} it has`, bytes)] : [];
+    if (volume) return volume.bytes < bytes ? tooSmall(link, volume, `on ${activeNode} it has`, bytes) : [];
+    return areProvided ? [] : unknown(`${activeNode} uses the physical volume ${link}, which is not seen here`, advice);
   });
 }
 
-function isInUseHere(path: string): boolean {
-  const device = blockDevice(path);
-  return device !== undefined && hostUseText(device) !== undefined;
-}
-
 const connectionAdvice = 'check the connection to the storage';
+
+interface DiskFault {
+  readonly finding: Finding;
+  /** No file system is to be seen, which is normal until a resource has made the device. */
+  readonly isAbsence: boolean;
+}
 
 async function diskFault(
   path: string,
   active: ActiveDisk | undefined,
   activeNode: string,
   deadline: Deadline,
-): Promise<Finding | undefined> {
+): Promise<DiskFault | undefined> {
   const disk = `the shared device ${path}`;
   const device = blockDevice(path);
-  if (!device) return problem(`${disk} is missing`, connectionAdvice);
-  let uuid: string | undefined;
+  if (!device) return { finding: problem(`${disk} is missing`, connectionAdvice), isAbsence: true };
   try {
-    ({ uuid } = await readFileSystemIdentity(device, deadline));
+    const { uuid } = await readFileSystemIdentity(device, deadline);
+    const finding = deviceFinding(disk, device, uuid, active, activeNode);
+    return finding && { finding, isAbsence: uuid === undefined };
   } catch (error) {
-    const isEvidence = error instanceof Failure && error.id === 'command-failed';
-    return (isEvidence ? problem : unknown)(`${disk} cannot be read: ${errorText(error)}`, connectionAdvice);
+    const judged = error instanceof Failure && error.id === 'command-failed' ? problem : unknown;
+    return { finding: judged(`${disk} cannot be read: ${errorText(error)}`, connectionAdvice), isAbsence: true };
   }
+}
+
+/** `uuid` is that of the file system which the device has here. */
+function deviceFinding(
+  disk: string,
+  device: BlockDevice,
+  uuid: string | undefined,
+  active: ActiveDisk | undefined,
+  activeNode: string,
+): Finding | undefined {
   if (active?.uuid !== undefined && uuid !== active.uuid) {
     const found = uuid === undefined ? 'no file system' : `the file system ${uuid}`;
     return problem(

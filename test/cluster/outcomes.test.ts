@@ -54,7 +54,7 @@ test('the set-up warns of a name that only the management node knows, and the pr
     return stdout + stderr;
   };
   t.match(await plan('pdu1'), /pdu1 in --fence is known only to the management node.*10\.88\.0\.212/s);
-  t.notMatch(await plan('10.88.0.212'), 'management node: ');
+  t.notMatch(await plan('10.88.0.212'), 'in --fence');
   const device = `crm_resource --resource fence-${passive.name}`;
   await shell(active, `${device} --set-parameter ip --parameter-value pdu1`);
   const { stdout } = await active.exec(['xcatha-setup', 'check']);

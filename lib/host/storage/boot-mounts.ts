@@ -1,7 +1,8 @@
+import { constants, realpathSync, statSync } from 'node:fs';
 import type { Deadline } from '../../ocf/deadline';
 import { iniSetting } from '../files/ini-file';
 import { listPaths } from '../files/local-file';
-import { decodeOctalEscapes, trimSlash } from '../files/paths';
+import { decodeOctalEscapes, isBelow, trimSlash } from '../files/paths';
 import { readTextFile, textLines } from '../files/text-file';
 import { bootTarget, type GraphUnit, loadUnitGraph, type UnitGraph } from '../programs/unit-graph';
 
@@ -10,11 +11,12 @@ import { bootTarget, type GraphUnit, loadUnitGraph, type UnitGraph } from '../pr
 /** A line of a file that causes a mount. */
 export interface BootMount {
   readonly file: string;
+  /** Of a command line only the call of mount, because the rest may have a passphrase. */
   readonly line: string;
   /** A path, a tag such as UUID=…, or server:/path. */
   readonly source: string;
   readonly mountPoint: string;
-  /** The unit that needs it, if it is a line of fstab with noauto. */
+  /** The unit or mount point that needs it, if it is a line of fstab with noauto. */
   readonly neededBy?: string;
 }
 
@@ -36,12 +38,18 @@ export async function bootMounts(deadline: Deadline): Promise<BootMount[]> {
       linesOf(file).flatMap((line) => (start.test(line) ? mountsOfCommand(file, line, fstab) : [])),
     );
   return [
-    ...fstab.filter(({ isAutomatic }) => isAutomatic),
+    ...fstab.flatMap((entry) => mountsOfEntry(entry, fstab)),
     ...[...units].flatMap(([unit, neededBy]) => mountsOfUnit(unit, neededBy, fstab)),
     ...commandsIn(unitFiles, /^ExecStart/),
-    ...commandsIn(bootScripts, /^/),
+    ...commandsIn(executableFiles(bootScripts), /^/),
     ...commandsIn([...crontabs, ...listPaths('/etc/cron.d', /^[\w-]+$/)], /^@reboot/),
   ];
+}
+
+/** Each file once, whichever links lead to it. */
+function executableFiles(paths: readonly string[]): string[] {
+  const files = paths.filter((path) => (statSync(path, { throwIfNoEntry: false })?.mode ?? 0) & constants.S_IXUSR);
+  return [...new Set(files.map((path) => realpathSync(path)))];
 }
 
 /** Without comments and empty lines. */
@@ -64,6 +72,17 @@ function parseFstabLine(line: string): FstabEntry {
     mountPoint: trimSlash(decodeOctalEscapes(mountPoint)),
     isAutomatic: !isNoauto || overridesNoauto,
   };
+}
+
+/** systemd mounts a line with noauto too, if another line has its source or its mount point there. */
+function mountsOfEntry(entry: FstabEntry, fstab: readonly FstabEntry[]): BootMount[] {
+  if (entry.isAutomatic) return [entry];
+  const isInside = (path: string): boolean => isBelow(path, [entry.mountPoint]);
+  const dependent = fstab.find(
+    ({ isAutomatic, source, mountPoint }) =>
+      isAutomatic && mountPoint !== entry.mountPoint && (isInside(source) || isInside(mountPoint)),
+  );
+  return dependent ? [{ ...entry, neededBy: `its line for ${dependent.mountPoint}` }] : [];
 }
 
 /** The units that a boot starts, each with the one that starts it. */
@@ -93,14 +112,15 @@ function mountsOfUnit(unit: GraphUnit, neededBy: string, fstab: readonly FstabEn
   return entries.map((entry) => ({ ...entry, neededBy }));
 }
 
-/** With one operand, mount(8) looks the other up in fstab. */
-function mountsOfCommand(file: string, line: string, fstab: readonly FstabEntry[]): BootMount[] {
-  const calls = [...line.replace(/\s#.*/, '').matchAll(/(?<![\w.-])mount ([^;&|<>]+)/g)];
-  return calls.flatMap(([, words = '']) => {
-    const operands = withTagForOption(words.replace(/["']/g, '')).match(/(?<!\S)(\/|[A-Z]+=|\S+:\/)\S*/g) ?? [];
-    const [source = '', mountPoint] = operands.map(trimSlash);
+/** With one operand, mount(8) looks the other up in fstab. Beside a variable, that one may be either. */
+function mountsOfCommand(file: string, command: string, fstab: readonly FstabEntry[]): BootMount[] {
+  const calls = command.replace(/\s#.*/, '').match(/(?<![\w.-])mount [^;&|<>]+/g) ?? [];
+  return calls.flatMap((call) => {
+    const operands = withTagForOption(call.replace(/["']/g, '')).match(/(?<!\S)(\/|[A-Z]+=|\S+:\/)\S*/g) ?? [];
+    const [source = '', mountPoint = call.includes('$') ? source : undefined] = operands.map(trimSlash);
     const listed = fstab.filter((entry) => [entry.source, entry.mountPoint].includes(source));
-    return (mountPoint === undefined ? listed : [{ source, mountPoint }]).map((mount) => ({ ...mount, file, line }));
+    const mounts = mountPoint === undefined ? listed : [{ source, mountPoint }];
+    return mounts.map((mount) => ({ ...mount, file, line: call.trim() }));
   });
 }
 

@@ -1,6 +1,7 @@
 import { devicePathOfTag } from '../../cluster/configuration/device-tag';
 import { isOnDisk, parseFileSystem, parseStorage } from '../../cluster/configuration/storage';
 import { type ExclusiveMount, exclusiveMounts } from '../../cluster/state/storage';
+import { distinct } from '../../findings/finding';
 import { blockDevice, isDrbdDevice, isSameDevice, lowerDevices } from '../../host/storage/block-device';
 import { type BootMount, bootMounts } from '../../host/storage/boot-mounts';
 import { readFileSystemIdentity } from '../../host/storage/file-system-identity';
@@ -27,9 +28,11 @@ export async function competingMounts(
   const reserved = [...(cib ? exclusiveMounts(cib) : []), ...(request ? requestedMounts(request, cib) : [])];
   if (reserved.length === 0) throw new NotApplicable('the cluster mounts no file system on one node at a time');
   const mounts = await bootMounts(deadline);
+  const paths = mounts.map(({ source }) => devicePathOfTag(source) ?? source);
+  const usesTags = paths.some((path) => /^\/dev\/disk\/by-(uuid|label)\//.test(path));
   const found = new Map<BootMount, CompetingMount>();
-  for (const { device, directory, isDisk } of reserved) {
-    const isTheDisk = isDisk ? await diskMatcher(device, deadline) : () => false;
+  for (const { device, directory, isDisk } of distinct(reserved, (one) => `${one.device} ${one.directory}`)) {
+    const isTheDisk = isDisk ? await diskMatcher(device, usesTags, deadline) : () => false;
     const isCompeting = ({ source, mountPoint }: BootMount): boolean =>
       withoutLinks(mountPoint) === withoutLinks(directory) || isTheDisk(devicePathOfTag(source) ?? source);
     for (const mount of mounts.filter(isCompeting)) found.set(mount, { ...mount, isDisk });
@@ -49,14 +52,17 @@ function withoutLinks(path: string): string {
   return resolveSymlinks(readMounts(), path);
 }
 
-/** Returns a test for the paths that lead to a disk, or to a device below it. mount(8) finds a UUID or a label even without udev's link. */
-async function diskMatcher(path: string, deadline: Deadline): Promise<(other: string) => boolean> {
+/**
+ * Returns a test for the paths that lead to a disk, or to a device below it. `withTags`: it reads the disk's UUID and label, which mount(8)
+ * finds even if udev's link is missing or leads to another path.
+ */
+async function diskMatcher(path: string, withTags: boolean, deadline: Deadline): Promise<(other: string) => boolean> {
   const isSameName = (other: string): boolean => mapperName(withoutLinks(other)) === mapperName(withoutLinks(path));
   const disk = path.startsWith('/dev/') ? blockDevice(path) : undefined;
   if (!disk) return isSameName;
   const devices = [disk, ...lowerDevices(disk)];
   // DRBD cannot be read while it is secondary, nor demoted while it is open.
-  const readable = devices.find((device) => !isDrbdDevice(device));
+  const readable = withTags ? devices.find((device) => !isDrbdDevice(device)) : undefined;
   // A disk that cannot be read is reported by the readiness test, and udev's links still lead to it.
   const { uuid, label } = (readable && (await readFileSystemIdentity(readable, deadline).catch(() => undefined))) ?? {};
   const links = [uuid && `/dev/disk/by-uuid/${uuid}`, label && `/dev/disk/by-label/${label}`];

@@ -129,13 +129,13 @@ export async function startSiteNameServer({ lab }: Site): Promise<void> {
   await lab.outside.run(['python3', '-c', program, siteNameServer, 'vcenter.example.test=10.88.0.210']);
 }
 
-/** The passive node asks a BIND outside the cluster, which has xCAT's domain as a zone of this kind, and soon forgets what it has cached. */
-async function useSiteNamed(scene: Scene, host: number, zone: string): Promise<void> {
+/** The passive node asks a BIND outside the cluster, which soon forgets what it has cached. With `zone`, that has xCAT's domain too. */
+async function useSiteNamed(scene: Scene, host: number, options: string, zone = ''): Promise<void> {
   const { site, active, passive } = scene;
   const [address, name] = [`10.88.0.${host}`, `bmc${host}`];
   await shell(active, `mkdef ${name} groups=bmcs ip=10.88.0.${160 + host}; makehosts ${name}; makedns ${name}`);
-  const options = `directory "/tmp"; pid-file none; listen-on { ${address}; }; listen-on-v6 { none; }; dnssec-validation no;`;
-  const configuration = `options { ${options} max-cache-ttl 1; }; controls { }; zone "xl.test" { ${zone} }; zone "." { type primary; file "/etc/bind/db.empty"; };`;
+  const usual = `directory "/tmp"; pid-file none; listen-on { ${address}; }; listen-on-v6 { none; }; dnssec-validation no;`;
+  const configuration = `options { ${usual} max-cache-ttl 1; ${options} }; controls { }; ${zone}`;
   await site.lab.outside.writeFile(`/tmp/named-${host}.conf`, configuration);
   await site.lab.outside.run(['sh', '-ec', `ip address add ${address}/24 dev eth0; named -c /tmp/named-${host}.conf`]);
   await shell(passive, `${resolvConf(address)}; until getent hosts ${name}; do sleep 1; done`);
@@ -161,13 +161,19 @@ const nameRows: Record<string, Row> = {
   },
   'forwarded-name': {
     what: "the fencing device has a name that the site's DNS forwards to xCAT's",
-    make: (scene) => useSiteNamed(scene, 54, `type forward; forward only; forwarders { ${scene.site.lab.vip}; };`),
+    make: (scene) => useSiteNamed(scene, 54, `forward only; forwarders { ${scene.site.lab.vip}; };`),
     repair: dropName,
     reason: /^names-takeover: the name bmc54 in fence-mn\d is known only to the management node/,
   },
   'secondary-name': {
     what: "the fencing device has a name from a secondary of xCAT's DNS",
-    make: (scene) => useSiteNamed(scene, 55, `type secondary; primaries { ${scene.site.lab.vip}; };`),
+    make: (scene) =>
+      useSiteNamed(
+        scene,
+        55,
+        'recursion no;',
+        `zone "xl.test" { type secondary; primaries { ${scene.site.lab.vip}; }; };`,
+      ),
     repair: dropName,
   },
   'hosts-name': {

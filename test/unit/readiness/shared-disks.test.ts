@@ -15,10 +15,12 @@ const active = { id: 'fs', uuid: 'one', bytes: 2 * gib, physicalVolumes: [] };
 interface Host extends MachineOptions {
   /** The devices that exist, with their sizes. */
   readonly sizes?: Record<string, number>;
+  /** The resources before and after the file system in its group. */
   readonly below?: string;
+  readonly above?: string;
 }
 
-async function onHost(t: Test, { sizes = { [path]: 2 * gib }, below = '', files, programs }: Host) {
+async function onHost(t: Test, { sizes = { [path]: 2 * gib }, below = '', above = '', files, programs }: Host) {
   const blockDevice = (name: string) => sizes[name] && { path: name, real: name, numbers: '253:0', bytes: sizes[name] };
   const code = t.mockRequire('../../../lib/readiness/shared-disks', {
     '../../../lib/host/storage/block-device': {
@@ -31,7 +33,7 @@ async function onHost(t: Test, { sizes = { [path]: 2 * gib }, below = '', files,
   const cluster = await clusterOf({
     cib: (text) =>
       text
-        .replace('</resources>', `<group id="storage">${below}${filesystem}</group>$&`)
+        .replace('</resources>', `<group id="storage">${below}${filesystem}${above}</group>$&`)
         .replace('</constraints>', '<rsc_order id="o" first="storage" then="g-xcat"/>$&'),
   });
   const blkid = () => 'ID_FS_UUID_ENC=one\nID_FS_TYPE=xfs\n';
@@ -94,6 +96,8 @@ const cases: [string, Host, RegExp[]][] = [
     { sizes: {}, below: lvm },
     [/^\S+ can be tested only by a takeover$/],
   ],
+  ['a smaller device fails beside any resource', { sizes: { [path]: gib }, below: lvm }, [/^problem: .* has 1.0 GiB/]],
+  ['a resource that starts later makes no device', { sizes: {}, above: lvm }, [/^problem: .* is missing$/]],
 ];
 
 for (const [title, host, expected] of cases)
@@ -114,6 +118,15 @@ test('a physical volume that has not been rescanned fails, although its logical 
     /only by a takeover/,
   ]);
 });
+
+for (const [below, expected] of [
+  [lvm, [/^unknown: mn1 uses the physical volume \S+abc, which is not seen here$/, /only by a takeover/]],
+  [`<primitive id="lun" class="ocf" provider="heartbeat" type="iscsi"/>${lvm}`, [/only by a takeover/]],
+] as const)
+  test(`a missing physical volume ${below === lvm ? 'is reported' : 'may come with iSCSI'}`, async (t) => {
+    const disks = [{ ...active, physicalVolumes: [{ link, bytes: gib }] }];
+    t.match(await results(t, { sizes: {}, below }, disks), expected);
+  });
 
 test('no second read is started while one waits for the device', async (t) => {
   const files = {

@@ -10,8 +10,9 @@ export function doubleMountText(mounts: readonly OperationRecord[], since: numbe
   for (const probe of before.filter((one) => isProbe(one) && one.code === 0)) {
     const later = before.filter((one) => one.resource === probe.resource && one.ended >= probe.ended);
     const restart = Math.min(...later.filter(({ task }) => task === 'start').map((one) => one.since));
-    // Pacemaker stops a resource only where it is active.
-    const stops = later.filter((one) => one.task === 'stop' && one.since <= restart);
+    // Pacemaker stops a resource only where it is active, or where its probe has failed.
+    const failed = before.filter((one) => isProbe(one) && ![0, 7].includes(one.code)).map(({ node }) => node);
+    const stops = later.filter((one) => one.task === 'stop' && one.since <= restart && !failed.includes(one.node));
     const nodes = [...new Set(stops.map(({ node }) => node))].sort();
     if (nodes.length < 2) continue;
     const advice = 'check the file system, as "A disk that was mounted twice" in the guide to storage describes';

@@ -1,3 +1,4 @@
+import { chmodSync } from 'node:fs';
 import { type Test, test } from 'tap';
 import * as blockDevices from '../../../../lib/host/storage/block-device';
 import { Deadline } from '../../../../lib/ocf/deadline';
@@ -20,12 +21,16 @@ interface Host {
   readonly files?: Record<string, string>;
   /** The properties of units, by id. */
   readonly units?: Record<string, Record<string, string>>;
+  readonly executable?: string;
   readonly request?: object;
   readonly cib?: (text: string) => string;
 }
 
 /** What competes with the cluster, which by default is to mount /dev/mapper/xcat at /srv/xcat. */
-async function found(t: Test, { files = {}, units = {}, request = { device: '/dev/mapper/xcat' }, cib }: Host) {
+async function found(
+  t: Test,
+  { files = {}, units = {}, request = { device: '/dev/mapper/xcat' }, cib, executable }: Host,
+) {
   const { competingMounts } = t.mockRequire('../../../../lib/inspection/facts/competing-mounts', {
     '../../../../lib/host/storage/block-device': {
       ...blockDevices,
@@ -45,6 +50,7 @@ async function found(t: Test, { files = {}, units = {}, request = { device: '/de
       .map((id) => show(id).join(''))
       .join('\n');
   machine(t, { files, programs: { systemctl } });
+  if (executable) chmodSync(executable, 0o755);
   const options = cib ? undefined : { directory: '/srv/xcat', fstype: 'xfs', ...request };
   return competingMounts(cluster.cib, options, Deadline.in(10_000));
 }
@@ -80,10 +86,16 @@ test('noauto, comments, other disks and binds of the shared data are not found',
     '/dev/sdc /srv xfs defaults',
     '/dev/mapper/xcat2 /srv/xcat2 xfs defaults',
     'LABEL=xcat /data xfs defaults',
-    '/srv/xcat /export none bind',
+    '/srv/xcat /export none bind,noauto',
   ];
   t.strictSame(await linesFound(t, lines), []);
 });
+
+for (const other of ['/srv/xcat/home /home none bind', '/root/os.iso /srv/xcat/install/iso iso9660 loop'])
+  test(`a line with noauto is found beside ${other}`, async (t) => {
+    const files = { '/etc/fstab': `/dev/dm-0 /srv/xcat xfs noauto\n${other}\n` };
+    t.match(await found(t, { files }), [{ source: '/dev/dm-0', neededBy: other.split(' ')[1] }]);
+  });
 
 test('a logical volume that is not active is found by its other name', async (t) => {
   const lines = ['/dev/mapper/ha--vg-xcat /mnt xfs defaults', '/dev/mapper/ha--vg-home /home xfs defaults'];
@@ -152,16 +164,23 @@ test('a line with noauto is found if a service needs it, but not because systemd
   t.match(await found(t, { files, units }), [{ file: '/etc/fstab', mountPoint: '/b', neededBy: 'web.service' }]);
 });
 
-test('a mount command is found in rc.local', async (t) => {
+test('a mount command is found in rc.local, and the rest of its line is left out', async (t) => {
   const mounting = [
     'mount /dev/mapper/xcat /mnt',
-    '/bin/mount -t xfs -o ro "/dev/dm-0" /mnt || true',
-    `sleep 5; mount -U ${uuid} /mnt`,
+    'mount -t xfs -o ro "/dev/dm-0" /mnt',
+    `mount -U ${uuid} /mnt`,
     'mount /data',
+    'mount $DISK /srv/xcat',
+    'mount /dev/dm-0 "$PLACE"',
   ];
   const others = ['umount /dev/dm-0', 'mount /dev/sdc /mnt', 'true # mount /dev/dm-0 /mnt', 'mount -a'];
-  const files = { '/etc/fstab': '/dev/dm-0 /data xfs noauto' };
-  t.strictSame(await linesFound(t, [...mounting, ...others], { files }, '/etc/rc.local'), mounting);
+  const lines = [...mounting.map((call) => `echo secret | cryptsetup open && /bin/${call} || true`), ...others];
+  const host = { files: { '/etc/fstab': '/dev/dm-0 /data xfs noauto' }, executable: '/etc/rc.local' };
+  t.strictSame(await linesFound(t, lines, host, '/etc/rc.local'), mounting);
+});
+
+test('an rc.local that is not executable does not run', async (t) => {
+  t.strictSame(await linesFound(t, ['mount /dev/dm-0 /mnt'], {}, '/etc/rc.local'), []);
 });
 
 test('a mount command is found in a service and in a job that run at boot', async (t) => {
@@ -173,5 +192,5 @@ test('a mount command is found in a service and in a job that run at boot', asyn
     '/etc/systemd/system/a.service': '[Service]\nExecStart=/usr/bin/mount /dev/dm-0 /mnt\n',
     '/etc/cron.d/disk': '@reboot root mount /dev/dm-0 /mnt\n0 3 * * * root mount /dev/dm-0 /mnt\n',
   };
-  t.match(await found(t, { files, units }), [{ line: /^ExecStart/ }, { line: /^@reboot/ }]);
+  t.match(await found(t, { files, units }), [{ file: 'a.service' }, { file: 'cron.d/disk' }]);
 });

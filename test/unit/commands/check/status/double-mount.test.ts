@@ -26,8 +26,9 @@ test('a disk that a probe has found mounted, and that is then stopped on two nod
   t.ok(textAfter(['mn1 monitor', 'mn2 monitor', 'mn1 stop', 'mn2 stop', 'mn2 start']), 'after a start of both hosts');
 });
 
-test('a refresh, a failed start and an earlier incident are not reported', async (t) => {
+test('a refresh, a failed start or probe, and an earlier incident are not reported', async (t) => {
   t.equal(textAfter(['mn1 monitor', 'mn2 monitor 7', 'mn1 stop', 'mn2 start']), undefined);
   t.equal(textAfter(['mn1 monitor', 'mn1 stop', 'mn2 start 1', 'mn2 stop', 'mn1 start']), undefined);
+  t.equal(textAfter(['mn1 monitor', 'mn2 monitor 1', 'mn1 stop', 'mn2 stop', 'mn1 start']), undefined);
   t.equal(textAfter([...twice, 'mn1 stop', 'mn2 start'], 13.5), undefined);
 });
