@@ -140,12 +140,12 @@ export const optionTable = {
   },
   netmask: {
     flags: '-m, --netmask <mask>',
-    setup: "the prefix length or netmask of the virtual address (default: that of the interface's network)",
+    setup:
+      "the prefix length or netmask of the virtual address (default: that of the interface's network); a change on a running pair restarts it once",
     generate: 'the prefix length or netmask of the virtual address',
     failover: `the prefix length or netmask, ${asInSetup}`,
     problem: (text) => netmaskProblem(text, 4),
     remembered: true,
-    mustAgree: true,
     resumesWith: 'same',
   },
   extraVips: {

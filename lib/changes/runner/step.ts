@@ -118,6 +118,8 @@ export interface SetupContext extends NodeContext, ResolvedOptions, SharesAndUni
   readonly former?: NodeRecord['former'];
   /** The extra virtual addresses: those that were given, and those that the pair already has. */
   readonly extraVips: readonly ExtraVip[];
+  /** The ids of the registered addresses to which this run gives another prefix length. */
+  readonly newNetmasks: readonly string[];
   /** The manifest of the data set in the shared directory, if there is one. */
   readonly manifest: Manifest | undefined;
   /** Where the data set came from; undefined if an older release created it. */

@@ -1,4 +1,5 @@
 import { trimSlash } from '../../host/files/paths';
+import { prefixLength } from '../../host/network/ip-address';
 import { stallTimeoutMs } from '../../host/stall';
 import { durationMs } from '../../ocf/duration';
 import { Failure } from '../../ocf/failure';
@@ -244,14 +245,18 @@ function setParameters(resource: Resource, live: XmlElement, notes: Notes): Nvpa
   const settings = wanted.map(({ name, value }) => {
     const { id: ownId = `${id}-${name}`, value: before } = pairOf(name) ?? {};
     const isTheirs = before !== undefined && resource.initial.includes(name);
-    // A trailing slash does not make it another directory, and changing the value would restart the group.
-    const isSame = before !== undefined && trimSlash(before) === trimSlash(value);
+    const isSame = before !== undefined && isSameValue(name, before, value);
     if (before === undefined) notes.changes.push(`set ${resource.id} ${name}=${value}`);
     else if (isTheirs && before !== value) notes.kept.push(`${resource.id} ${name}=${before}`);
     else if (!isSame) notes.changes.push(`change ${resource.id} ${name} from ${before} to ${value}`);
     return { id: ownId, name, value: isTheirs || isSame ? before : value };
   });
   return { id, settings };
+}
+
+/** A trailing slash does not make another directory, nor a dotted mask another prefix. Rewriting either would restart the group. */
+function isSameValue(parameter: string, one: string, other: string): boolean {
+  return parameter === 'cidr_netmask' ? prefixLength(one) === prefixLength(other) : trimSlash(one) === trimSlash(other);
 }
 
 /** Matches an operation by its id, or else by name, depth and role, because the administrator may have changed its times and its id. */

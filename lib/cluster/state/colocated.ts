@@ -1,7 +1,15 @@
 import { splitAlias } from '../../host/network/interfaces';
 import { canonicalIp, prefixLength } from '../../host/network/ip-address';
 import type { VirtualAddress } from '../../host/network/virtual-address';
-import { type Cib, isFalse, metaOf, nvpairValues, primitives, type XmlElement } from '../../pacemaker/cib';
+import {
+  type Cib,
+  findResource,
+  isFalse,
+  metaOf,
+  nvpairValues,
+  primitives,
+  type XmlElement,
+} from '../../pacemaker/cib';
 import { isAddressId, type SiteUnit, unitIdPrefix } from '../configuration/colocated';
 import { groupId, ocfProvider } from '../configuration/model';
 import { vip } from '../configuration/resources';
@@ -24,15 +32,26 @@ export function addressResources(cib: Cib): XmlElement[] {
   });
 }
 
-/** The further virtual addresses, each with the id of its resource. */
-export function registeredExtraVips(cib: Cib): (VirtualAddress & { readonly id: string })[] {
-  return addressResources(cib).flatMap((resource) => {
-    const { ip, cidr_netmask: netmask, nic, hosts_entry: hostname } = nvpairValues(resource, 'instance_attributes');
-    if (ip === undefined) return [];
-    const prefix = netmask === undefined ? undefined : prefixLength(netmask);
-    const id = resource.attributes.id ?? '';
-    return [{ id, ip: canonicalIp(ip), prefix, nic: nic && splitAlias(nic).nic, hostname }];
-  });
+/** A virtual address, with the id of its resource. */
+export type RegisteredAddress = VirtualAddress & { readonly id: string };
+
+/** The further virtual addresses. */
+export function registeredExtraVips(cib: Cib): RegisteredAddress[] {
+  return addressResources(cib).flatMap(addressOf);
+}
+
+/** All virtual addresses, the main one first. */
+export function registeredAddresses(cib: Cib): RegisteredAddress[] {
+  const main = findResource(cib, vip.name);
+  return [...(main?.attributes.type === vip.type ? addressOf(main) : []), ...registeredExtraVips(cib)];
+}
+
+function addressOf(resource: XmlElement): RegisteredAddress[] {
+  const { ip, cidr_netmask: netmask, nic, hosts_entry: hostname } = nvpairValues(resource, 'instance_attributes');
+  if (ip === undefined) return [];
+  const prefix = netmask === undefined ? undefined : prefixLength(netmask);
+  const id = resource.attributes.id ?? '';
+  return [{ id, ip: canonicalIp(ip), prefix, nic: nic && splitAlias(nic).nic, hostname }];
 }
 
 /** The site's units that are registered, in start order, each with the id of its resource. */

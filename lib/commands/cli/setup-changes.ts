@@ -8,6 +8,7 @@ import { Refusal, XcatMissing } from '../../changes/runner/refusal';
 import { hasWork, performPlan } from '../../changes/runner/runner';
 import { attachmentPaths, type PreparationStep, StepPlan } from '../../changes/runner/step';
 import { groupId } from '../../cluster/configuration/model';
+import { vip } from '../../cluster/configuration/resources';
 import { reworded, toObservation } from '../../findings/finding';
 import { type Remedy, remedy } from '../../findings/remedy';
 import { remedyLines } from '../../findings/render';
@@ -118,8 +119,8 @@ async function runSteps(driver: ChangeRunner, prepared: PreparedSetup): Promise<
 }
 
 function switchedPaths({ context }: PreparedSetup): AffectedDir[] {
-  const { options, mode, newShares } = context;
-  if (options.former) return dirsAffectedByStop('pacemaker');
+  const { options, mode, newShares, newNetmasks } = context;
+  if (options.former || newNetmasks.includes(vip.name)) return dirsAffectedByStop('pacemaker');
   if (mode !== 'create') return affectedDirs('left-behind', newShares);
   // An interrupted run may have left the data attached.
   if (dataSetInUse()) return dirsAffectedByStop('command');

@@ -90,10 +90,12 @@ export function completeOptionsFrom(
   if (sources.length === 0 || ip === undefined) return fillIn(given, [...sources, ...local]);
   const beside = (nic?: string) => hostIpInSubnet({ ip, nic: nic && splitAlias(nic).nic }, evidence.held);
   const hostAddress = beside(given.nic) ?? beside();
-  // The interface may have another name on this host, and the netmask of its network is the default.
+  // The interface may have another name on this host, and the netmask of its network is the default. Once a source has that, a later one
+  // must not supply an older netmask.
+  const netmask = sources.find(({ texts }) => texts.netmask !== undefined)?.texts.netmask;
+  const isUsual = netmask !== undefined && prefixLength(netmask) === hostAddress?.prefix;
   const fitted = sources.map(({ source, texts }) => {
     const isForeign = hostAddress !== undefined && texts.nic !== undefined && !beside(texts.nic);
-    const isUsual = texts.netmask !== undefined && prefixLength(texts.netmask) === hostAddress?.prefix;
     return { source, texts: without(texts, ...(isForeign ? ['nic'] : []), ...(isUsual ? ['netmask'] : [])) };
   });
   return fillIn(given, [

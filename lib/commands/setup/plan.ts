@@ -14,6 +14,7 @@ import { interfaceNamesStep } from './steps/interfaces';
 import { joinDataSetStep, leaveDataSetStep } from './steps/join';
 import { keepServicesRunningStep } from './steps/keep-services';
 import { mergeLocalWritesStep } from './steps/merge-writes';
+import { withNetmaskRestart } from './steps/netmask';
 import { hostReferencesStep } from './steps/new-host';
 import { policyStep } from './steps/policy';
 import { firstStartStep, refreshProbesStep, registerStep, removeGroupStep } from './steps/register';
@@ -51,7 +52,7 @@ export const setupPlan: readonly Step[] = [
   joinDataSetStep,
   interfaceNamesStep,
   handOverDrbdStep,
-  registerStep,
+  withNetmaskRestart(registerStep),
   deleteOldOptionsStep,
   removeFormerNodesStep,
   refreshProbesStep,

@@ -5,8 +5,11 @@ import { errorToRefusal, Refusal, refuseProblems, XcatMissing } from '../../chan
 import { askForSharedDirectory } from '../../changes/runner/relay/active-node';
 import type { SharedDirectoryInfo } from '../../changes/runner/relay/protocol';
 import type { PreparationStep, SetupContext } from '../../changes/runner/step';
+import { isAddressId } from '../../cluster/configuration/colocated';
 import { checkTemplates } from '../../cluster/configuration/render';
+import { vip } from '../../cluster/configuration/resources';
 import type { FileSystemRequest } from '../../cluster/configuration/storage';
+import { registeredAddresses } from '../../cluster/state/colocated';
 import { isBannedEverywhere } from '../../cluster/state/group';
 import { findPeerMount } from '../../cluster/state/storage';
 import { examineExtraVips } from '../../features/extra-vips/preflight';
@@ -21,6 +24,7 @@ import { isIPv4, sameNetwork } from '../../host/network/ip-address';
 import type { VirtualAddress } from '../../host/network/virtual-address';
 import { mountAt } from '../../host/storage/mounts';
 import { requiredValue, valueIfKnown, valueOrSkip } from '../../inspection/fact';
+import type { Cluster } from '../../inspection/facts/cluster';
 import { localSiteTable } from '../../inspection/facts/local-xcat';
 import type { StorageFacts } from '../../inspection/facts/shared-directory';
 import { optionalTools } from '../../inspection/facts/tools';
@@ -37,6 +41,7 @@ import {
   secondMountProblem,
 } from '../../inspection/rules/mounts';
 import { resolverFinding } from '../../inspection/rules/names';
+import { netmaskChangeProblem, netmaskWarning } from '../../inspection/rules/netmask';
 import {
   accountWarnings,
   databaseProblem,
@@ -48,7 +53,6 @@ import {
 import {
   dataSetMismatch,
   interfaceStateProblem,
-  netmaskWarning,
   nodeRunningGroup,
   notMountedProblem,
   notSetUpProblem,
@@ -187,7 +191,7 @@ export async function preflight(
 async function examineHost(survey: Survey): Promise<ExaminedHost> {
   const { options, relayed, site, deadline, problems } = survey;
   const examined = await problems.attempt(() => examineCluster(site, options, deadline));
-  const placed = await problems.attempt(() => placeVip(site, options));
+  const placed = await problems.attempt(() => placeVip(site, options, examined?.cluster));
   if (options.database === 'mariadb') await problems.attempt(() => refuseMysql(deadline));
   const isProvided = storageFeature.isRequested(options);
   await problems.attempt(() => checkTemplates(options.templates, isProvided ? [storageFeature.sampleResource()] : []));
@@ -273,6 +277,7 @@ async function admit(host: Host, log: Log): Promise<SetupContext> {
     address,
     former,
     extraVips,
+    newNetmasks: idsWithNewPrefix(cluster, [address, ...extraVips]),
     ownAddresses: ownAddressesOf(host.held, [address, ...extraVips]),
     // Once a data set exists, the step "shares" handles the site's own paths.
     attachments: configuredSharedPaths(directory, standardPaths(database), manifest ? [] : extras.shares),
@@ -408,10 +413,12 @@ async function checkAgreement(member: Member, resolved: ResolvedOptions, hosts: 
   const { directory, ip, restore } = options;
   if (!restore)
     problems.add(dataSetMismatch(directory, storage.manifest, cluster, localSet, valueOrSkip(await site.removing())));
+  const prefix = registeredAddresses(cluster.cib).find(({ id }) => id === vip.name)?.prefix ?? records[0]?.prefix;
   const compared = options.former ? records.map((one) => ({ ...one, ip, hostname: resolved.hostname })) : records;
   problems.add(
     hostnameProblem(resolved.hostname, ip, cluster.clusterNodes, hosts),
-    ...optionMismatches(resolved, address.prefix, compared),
+    ...optionMismatches(resolved, compared),
+    netmaskChangeProblem(address, prefix, withoutVirtual(member), member.isNew),
     nodeListProblem(cluster.node, resolved.nodes, living),
   );
 }
@@ -475,13 +482,15 @@ export async function localNodesWarnings(member: Member): Promise<string[]> {
 
 /** Returns what may be corrected after the set-up, and so does not stop it. `ofAddresses` is listed after the main address's findings. */
 async function hostWarnings(
-  { options: { ip }, site, findings, address, held, storage }: Host,
+  host: Host,
   ofAddresses: readonly (Finding | undefined)[],
   hasExternalDns: boolean,
 ): Promise<(Finding | undefined)[]> {
+  const { site, findings, address, storage } = host;
+  const { ip } = address;
   return [
     ...findings,
-    netmaskWarning(address, held),
+    netmaskWarning(address, withoutVirtual(host)),
     bootAddressFinding(ip, valueIfKnown(await site.persistent()) ?? []),
     ...ofAddresses,
     hasExternalDns ? undefined : resolverFinding(ip, valueIfKnown(await site.resolverObstacle())),
@@ -494,11 +503,28 @@ async function hostWarnings(
 }
 
 /** Determines the interface and prefix of the virtual address on this node. @throws Refusal. */
-async function placeVip(site: Site, { ip, nic, netmask }: SetupOptions) {
+async function placeVip(site: Site, { ip, nic, netmask }: SetupOptions, cluster: Cluster | undefined) {
   const link = await site.link(nic);
   const held = valueOrSkip(await site.addresses());
-  refuseProblems(interfaceStateProblem(link.nic, link.state) ?? vipPlacementProblem(ip, link.nic, netmask, held));
+  const isManaged = cluster !== undefined && nodeRunningGroup(cluster) === cluster.node;
+  refuseProblems(
+    interfaceStateProblem(link.nic, link.state) ?? vipPlacementProblem(ip, link.nic, netmask, held, isManaged),
+  );
   return { address: resolveInterface(ip, link.text, netmask, held), held };
+}
+
+/** This node's addresses, without those that the cluster has started. */
+function withoutVirtual({ held, cluster }: Host): NicAddress[] {
+  const virtual = registeredAddresses(cluster.cib).map(({ ip }) => ip);
+  return held.filter(({ ip }) => !virtual.includes(ip));
+}
+
+/** Of the further addresses, the set-up changes only those that it has registered itself, with a prefix. */
+function idsWithNewPrefix({ cib }: Cluster, planned: readonly NicAddress[]): string[] {
+  return registeredAddresses(cib)
+    .filter(({ id, prefix }) => id === vip.name || (isAddressId(id) && prefix !== undefined))
+    .filter(({ ip, prefix }) => planned.some((one) => one.ip === ip && one.prefix !== prefix))
+    .map(({ id }) => id);
 }
 
 /** This node's first address in each network. The kernel's primary one may be a former address of the host that becomes virtual. */

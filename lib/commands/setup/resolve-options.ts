@@ -64,11 +64,11 @@ function nameFromHosts(ip: string, hosts: string): string {
   throw new Error(`${ip} has no host name: give one with --hostname, or add a line for it to /etc/hosts`);
 }
 
-/** Returns a problem for each option that must agree, and differs from another node's. `prefix` is that of the virtual address here. */
-export function optionMismatches(resolved: ResolvedOptions, prefix: number, records: readonly NodeRecord[]): Finding[] {
+/** Returns a problem for each option that must agree, and differs from another node's. */
+export function optionMismatches(resolved: ResolvedOptions, records: readonly NodeRecord[]): Finding[] {
   return optionRowsHaving('mustAgree').flatMap(([name, row]) => {
     const textIn = (source: Compared) => String(comparedValues(source)[name] ?? row.default ?? 'not given');
-    const here = textIn({ ...resolved, prefix });
+    const here = textIn(resolved);
     const other = records.find((record) => textIn(record) !== here);
     if (!other) return [];
     const both = `${here} here and was ${textIn(other)} on ${other.node}`;
@@ -77,10 +77,10 @@ export function optionMismatches(resolved: ResolvedOptions, prefix: number, reco
   });
 }
 
-type Compared = Values & Pick<NodeRecord, 'prefix' | 'filesystem'>;
+type Compared = Values & Pick<NodeRecord, 'filesystem'>;
 
-/** Adds the two options that a record has in another form. */
-function comparedValues({ prefix, filesystem, ...values }: Compared): Values {
+/** Adds --device, which a record has in another form. */
+function comparedValues({ filesystem, ...values }: Compared): Values {
   const device = filesystem && [resolveDeviceTag(filesystem).device, filesystem.type, filesystem.options ?? ''];
-  return { ...values, netmask: prefix, device: device?.join(' ').trim() };
+  return { ...values, device: device?.join(' ').trim() };
 }

@@ -7,7 +7,7 @@ import type { NicAddress } from '../../host/network/addresses';
 import { hostPartProblem, ipFamily, isIPv4 } from '../../host/network/ip-address';
 import { hostIpInSubnet, parseVirtualAddress, type VirtualAddress } from '../../host/network/virtual-address';
 import { filesWithAddress } from '../../inspection/facts/host';
-import { netmaskWarning } from '../../inspection/rules/prerequisites';
+import { netmaskWarning } from '../../inspection/rules/netmask';
 import { bootAddressFinding, interfaceFinding } from '../../inspection/rules/vip';
 import type { SetupOptions } from '../../options';
 import type { Cib } from '../../pacemaker/cib';

@@ -6,6 +6,7 @@ import {
   services,
   shareddata,
 } from '../../cluster/configuration/resources';
+import { registeredAddresses } from '../../cluster/state/colocated';
 import { findMandatoryOrder } from '../../cluster/state/constraints';
 import { groupBans, movesInEffect, registeredParameters } from '../../cluster/state/group';
 import { filesystemIdChains } from '../../cluster/state/storage';
@@ -27,6 +28,7 @@ import {
 } from '../preconditions';
 import type { Facts } from '../queries';
 import { deviceCheck, diskCheck } from './device';
+import { netmaskFinding } from './netmask';
 import { singleNodeWarning } from './nodes';
 import { missingConstraints, operationProblems } from './registration';
 import { obstaclesForCheck } from './takeover-obstacles';
@@ -73,13 +75,10 @@ export const groupChecks: readonly Check[] = [
     const setParameter = { resource: services.name, name: 'except', value: except };
     return problem({ evidence, effect: 'stopping one makes the other fail' }, { setParameter });
   }),
-  check('group-parameters', 'the resources agree on the database', (facts) => {
-    const given = registeredParameters(registeredCluster(facts).cib) ?? {};
-    const engines = groupResources.slice(1).map(({ name }) => [name, given[name]?.database ?? 'sqlite']);
-    const said = engines.map((pair) => pair.join(' '));
-    if (new Set(engines.map(([, engine]) => engine)).size === 1) return ok(said.join(', '));
-    const setParameter = { resource: 'RESOURCE', name: 'database', value: 'ENGINE' };
-    return problem(`database is: ${said.join(', ')}`, [{ setParameter }, { restart: 'RESOURCE' }]);
+  check('group-parameters', 'the resources agree on the database, and with this node on the netmasks', (facts) => {
+    const { cib } = registeredCluster(facts);
+    const netmasks = netmaskFinding(registeredAddresses(cib), valueIfKnown(facts.addresses) ?? []);
+    return netmasks ? mergeFindings(databaseFinding(cib), netmasks) : databaseFinding(cib);
   }),
   check('group-timeouts', 'timeouts and monitors are as the agents recommend', (facts) => {
     const problems = operationProblems(registeredCluster(facts).cib);
@@ -141,6 +140,15 @@ export const groupChecks: readonly Check[] = [
     return warning({ evidence: ids, effect }, clear);
   }),
 ];
+
+function databaseFinding(cib: Cib): Finding {
+  const given = registeredParameters(cib) ?? {};
+  const engines = groupResources.slice(1).map(({ name }) => [name, given[name]?.database ?? 'sqlite']);
+  const said = engines.map((pair) => pair.join(' '));
+  if (new Set(engines.map(([, engine]) => engine)).size === 1) return ok(said.join(', '));
+  const setParameter = { resource: 'RESOURCE', name: 'database', value: 'ENGINE' };
+  return problem(`database is: ${said.join(', ')}`, [{ setParameter }, { restart: 'RESOURCE' }]);
+}
 
 /** The nodes that are set up, the constraints that keep the group off one of them, and those that are left. */
 function bansOf(facts: Facts) {

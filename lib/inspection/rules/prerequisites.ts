@@ -1,6 +1,6 @@
 import { groupId } from '../../cluster/configuration/model';
 import { isBannedEverywhere, registeredParameters } from '../../cluster/state/group';
-import { type Finding, problem, warning } from '../../findings/finding';
+import { type Finding, problem } from '../../findings/finding';
 import { remedy } from '../../findings/remedy';
 import type { NicAddress } from '../../host/network/addresses';
 import { hostPartProblem, prefixLength, sameNetwork } from '../../host/network/ip-address';
@@ -113,26 +113,16 @@ export function interfaceStateProblem(nic: string, state: string): Finding | und
 /** A host prefix adds no route, and is common for a floating address. */
 const hostPrefix = 32;
 
-/** Any mask other than the network's adds an unwanted route. */
-export function netmaskWarning(
-  { ip, nic, prefix }: NicAddress,
-  held: readonly NicAddress[],
-  option = '--netmask',
-): Finding | undefined {
-  const network = held.find((other) => other.nic === nic && other.ip !== ip && sameNetwork(other.ip, ip, other.prefix));
-  if (network === undefined || prefix === hostPrefix || prefix === network.prefix) return undefined;
-  return warning(
-    `${option} /${prefix}: ${nic} has ${network.ip}/${network.prefix}, so the kernel gets a second, overlapping route`,
-    `leave ${option === '--netmask' ? option : 'the prefix length'} out unless that is intended`,
-  );
-}
-
-/** Why the virtual address cannot be put on an interface, given the addresses that this node holds. */
+/**
+ * Why the virtual address cannot be put on an interface, given the addresses that this node holds. `isManaged`: the cluster runs it here,
+ * and can restart it with another prefix.
+ */
 export function vipPlacementProblem(
   ip: string,
   nic: string,
   netmask: string | undefined,
   held: readonly NicAddress[],
+  isManaged = false,
 ): Finding | undefined {
   const asked = netmask === undefined ? undefined : prefixLength(netmask);
   const reach = asked === undefined || asked === hostPrefix ? 0 : asked;
@@ -153,7 +143,7 @@ export function vipPlacementProblem(
   const prefix = asked ?? network.prefix;
   const unusable = hostPartProblem(ip, prefix);
   if (unusable) return problem(unusable, 'give another --vip');
-  if (!there || (there.nic === nic && there.prefix === prefix)) return undefined;
+  if (!there || (there.nic === nic && (there.prefix === prefix || isManaged))) return undefined;
   return problem(
     `this node has ${ip}/${there.prefix} on ${there.nic} already, not /${prefix} on ${nic}`,
     'give these values; to change them, first run xcatha-setup remove, or delete the address if the node is not set up',

@@ -62,6 +62,14 @@ test('a trailing slash on the directory is not a change', async (t) => {
   t.same(result.changes, []);
 });
 
+test('a dotted mask is changed only for another prefix length', async (t) => {
+  const live = await registered(undefined, { netmask: '255.255.254.0' });
+  t.strictSame(mergeModel(model({ netmask: '23' }), live).changes, []);
+  t.strictSame(mergeModel(model({ netmask: '24' }), live).changes, [
+    'change xcat-vip cidr_netmask from 255.255.254.0 to 24',
+  ]);
+});
+
 test("an administrator's meta attributes are kept", async (t) => {
   const edit = (text: string) => {
     const group = changed(

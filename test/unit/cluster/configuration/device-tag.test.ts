@@ -73,10 +73,10 @@ test('a tag that an earlier release recorded is the same device as its link', as
   for (const given of [{}, { device: `UUID=${uuid}`, fstype: 'xfs' }, { device: link, fstype: 'xfs' }]) {
     const settled = resolveOptions({ ...options, ...given }, records);
     t.same(settled.filesystem, { device: link, type: 'xfs' });
-    t.same(optionMismatches(settled, 24, records), []);
+    t.same(optionMismatches(settled, records), []);
   }
   const other = resolveOptions({ ...options, device: 'LABEL=other', fstype: 'xfs' }, records);
-  t.match(optionMismatches(other, 24, records), [{ evidence: /^--device is \/dev\/disk\/by-label\/other xfs here/ }]);
+  t.match(optionMismatches(other, records), [{ evidence: /^--device is \/dev\/disk\/by-label\/other xfs here/ }]);
 });
 
 test('the mount command that is advised can be pasted into a shell', async (t) => {

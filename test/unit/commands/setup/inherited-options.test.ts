@@ -67,6 +67,12 @@ test('options are taken from a registered group, and explicit options override t
   t.same(completeOptionsFrom(usual, { cib: await cibWith(group()), held }).taken, [], 'defaults are not listed');
 });
 
+test("a backup's netmask does not replace the one that the pair has got since", async (t) => {
+  const backup = { source: 'the backup', texts: { ...usual, netmask: '25' } };
+  t.equal(completeOptionsFrom({}, { cib: await cibWith(group()), held }, backup).texts.netmask, undefined);
+  t.equal(completeOptionsFrom({}, { cib: await cibWith(), held }, backup).texts.netmask, '25');
+});
+
 test('a host whose interface has another name does not inherit the interface option', async (t) => {
   for (const vip of [{ nic: 'eth0' }, {}] as Record<string, string>[]) {
     const evidence = {

@@ -3,7 +3,8 @@ import { Refusal } from '../../../../lib/changes/runner/refusal';
 import { localNodesWarnings, preflight } from '../../../../lib/commands/setup/preflight';
 import { findingText } from '../../../../lib/findings/finding';
 import type { NicAddress } from '../../../../lib/host/network/addresses';
-import { netmaskWarning, vipPlacementProblem } from '../../../../lib/inspection/rules/prerequisites';
+import { netmaskWarning } from '../../../../lib/inspection/rules/netmask';
+import { vipPlacementProblem } from '../../../../lib/inspection/rules/prerequisites';
 import { printed, recordingLog } from '../../support';
 import { options } from './samples';
 
@@ -65,6 +66,12 @@ test('a virtual address that is already configured must have the right interface
     /has 10\.0\.0\.100\/32 on eth0 already, not \/24/,
   );
   t.match(printed(vipPlacementProblem)('10.0.0.100', 'eth0', undefined, [...held, vip('eth1', 24)]), /on eth1 already/);
+});
+
+test('an address that the cluster runs here may get another prefix, but not another interface', async (t) => {
+  const started = (nic: string) => [...held, { nic, ip: '10.0.0.100', prefix: 23, label: undefined }];
+  t.equal(printed(vipPlacementProblem)('10.0.0.100', 'eth0', '24', started('eth0'), true), undefined);
+  t.match(printed(vipPlacementProblem)('10.0.0.100', 'eth0', '24', started('eth1'), true), /on eth1 already/);
 });
 
 test("a netmask gets a warning unless it is the network's or /32", async (t) => {

@@ -18,7 +18,7 @@ test('a later node inherits omitted options from the first node', async (t) => {
     after: 'fs',
     nodes: ['mn1', 'mn2'],
   });
-  t.same(printed(optionMismatches)(resolveOptions(options, [first]), 24, [first]), []);
+  t.same(printed(optionMismatches)(resolveOptions(options, [first]), [first]), []);
 });
 
 test('a new data set uses bind mounts, and an existing one keeps its symbolic links', async (t) => {
@@ -30,12 +30,12 @@ test('a new data set uses bind mounts, and an existing one keeps its symbolic li
 
 test('an option that differs between nodes is reported with both values', async (t) => {
   const other = { ...options, ip: '10.88.0.101', hostname: 'othermn' };
-  t.same(printed(optionMismatches)(resolveOptions(other, [record]), 24, [record]), [
+  t.same(printed(optionMismatches)(resolveOptions(other, [record]), [record]), [
     '--vip is 10.88.0.101 here and was 10.88.0.100 on mn1: give the same on all nodes; to change it, run xcatha-setup on the active node with --change-address',
     '--hostname is othermn here and was xcatmn on mn1: give the same on all nodes; to change it, run xcatha-setup on the active node with --change-address',
   ]);
   const after = { ...options, after: 'fs' };
-  t.same(printed(optionMismatches)(resolveOptions(after, [record]), 24, [record]), [
+  t.same(printed(optionMismatches)(resolveOptions(after, [record]), [record]), [
     '--after is fs here and was not given on mn1: give the same on all nodes; to change it, first run xcatha-setup remove on each node that is set up',
   ]);
 });
@@ -43,17 +43,16 @@ test('an option that differs between nodes is reported with both values', async 
 test('an option that differs from two other nodes is reported once', async (t) => {
   const other = { ...record, node: 'mn2' };
   t.equal(
-    printed(optionMismatches)(resolveOptions({ ...options, ip: '10.88.0.101' }, [record, other]), 24, [record, other])
+    printed(optionMismatches)(resolveOptions({ ...options, ip: '10.88.0.101' }, [record, other]), [record, other])
       .length,
     1,
   );
 });
 
-test('the shared directory and the prefix length must be the same on all nodes', async (t) => {
+test('the shared directory must be the same on all nodes', async (t) => {
   const elsewhere = { ...options, directory: '/mnt/shared' };
-  t.same(printed(optionMismatches)(resolveOptions(elsewhere, [record]), 16, [record]), [
+  t.same(printed(optionMismatches)(resolveOptions(elsewhere, [record]), [record]), [
     '--shared-directory is /mnt/shared here and was /shared on mn1: give the same on all nodes; to change it, first run xcatha-setup remove on each node that is set up',
-    '--netmask is 16 here and was 24 on mn1: give the same on all nodes; to change it, first run xcatha-setup remove on each node that is set up',
   ]);
 });
 
@@ -74,6 +73,6 @@ test('every recorded option reaches the next node and a backup, and one that mus
     const first = { ...record, ...recordedOptions(resolved('one', [])) };
     t.has(resolveOptions(options, [first]), { [name]: 'one' }, `${name} is inherited`);
     t.has(setupOptionsForRestore(requestedSettings(options), first, undefined), { [name]: 'one' }, `${name} is saved`);
-    t.equal(optionMismatches(resolved('two', [first]), 24, [first]).length, mustAgree ? 1 : 0, name);
+    t.equal(optionMismatches(resolved('two', [first]), [first]).length, mustAgree ? 1 : 0, name);
   }
 });

@@ -1,0 +1,47 @@
+import { type SetupContext, type Step, StepPlan } from '../../../changes/runner/step';
+import { withPreferredNode } from '../../../cluster/change/main-address';
+import { groupId } from '../../../cluster/configuration/model';
+import { vip } from '../../../cluster/configuration/resources';
+import { readClusterStatus } from '../../../cluster/state/status';
+import { waitForIdleCluster } from '../../../pacemaker/access';
+
+/** Longer than the stops and starts of all resources together, ms. */
+const restartMs = 1_800_000;
+
+const tablesWarning =
+  "xCAT's tables, DHCP and DNS keep the old netmask: afterwards correct the networks table, and make their configurations anew, as /usr/share/doc/xcatha/docs/addresses.md describes";
+
+/** Makes the registration announce the restart that a new prefix length causes, keep the group on its node, and wait for it. */
+export function withNetmaskRestart<Memo>(step: Step<Memo>): Step<Memo> {
+  return {
+    ...step,
+
+    async check(context) {
+      const plan = await step.check(context);
+      if (plan.state !== 'todo' || !restartsAddress(context)) return plan;
+      if ((await readClusterStatus()).resources.some(({ managed }) => !managed))
+        return StepPlan.impossible(
+          'a new netmask needs a restart, which Pacemaker does not do now: end the maintenance',
+        );
+      const restarts = context.newNetmasks.map((id) =>
+        id === vip.name ? `Pacemaker restarts ${groupId}: all services are down meanwhile` : `Pacemaker restarts ${id}`,
+      );
+      return { ...StepPlan.todo(...plan.plan, ...restarts), warnings: [...(plan.warnings ?? []), tablesWarning] };
+    },
+
+    async run(work) {
+      const { context, stop, warn } = work;
+      if (!restartsAddress(context)) return step.run?.(work);
+      await withPreferredNode(context.activeOn, async () => {
+        await step.run?.(work);
+        await waitForIdleCluster(restartMs, stop);
+      });
+      if ((await readClusterStatus()).activeNode === undefined)
+        warn('the management node does not run yet: xcatha-setup status says why');
+    },
+  };
+}
+
+function restartsAddress(context: SetupContext): context is SetupContext & { readonly activeOn: string } {
+  return context.activeOn !== undefined && context.newNetmasks.length > 0;
+}
