@@ -1,5 +1,6 @@
 import { groupId } from '../cluster/configuration/model';
 import { findMandatoryOrder } from '../cluster/state/constraints';
+import { ungroupedResourceIds } from '../cluster/state/missing';
 import { filesystemResources } from '../pacemaker/cib';
 import { type Fact, NotApplicable, valueIfKnown } from './fact';
 import { type Cluster, isGroupInTransition } from './facts/cluster';
@@ -67,8 +68,11 @@ export function registeredCluster(facts: BasicFacts): Cluster {
 
 /** Whether this node is active rather than passive. Skips the check if it is neither, or the group is starting or stopping here. */
 export function isNodeActive(facts: BasicFacts): boolean {
+  const cluster = valueIfKnown(facts.cluster);
+  // Without their group, the resources may be spread over both nodes.
+  if (cluster && ungroupedResourceIds(cluster.cib).length > 0)
+    throw new NotApplicable('the group has been deleted, see group-registered');
   if (facts.role === 'active') {
-    const cluster = valueIfKnown(facts.cluster);
     if (cluster && isGroupInTransition(cluster)) throw new NotApplicable('the group is starting or stopping');
   } else if (facts.role === 'plain') {
     settingsOrSkip(facts);

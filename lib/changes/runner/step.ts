@@ -237,12 +237,14 @@ export function plannedAddresses({ address, hostname, extraVips }: SetupContext)
   return [{ ...address, hostname }, ...extraVips] as const;
 }
 
-/** A step that makes the shared directory visible on this node. The other steps depend on what is there, and are planned afterwards. */
+/** A step on whose result the others depend, such as one that makes the shared directory visible. They are planned afterwards. */
 export interface PreparationStep {
   readonly id: string;
   readonly title: string;
   readonly finding: StepPlan;
   readonly node: string;
+  /** What the other steps wait for, unless that is the mount of the shared directory. */
+  readonly awaits?: string | undefined;
   /** The closing message for the administrator. Set only if the directory stays on another node, so that no step follows. */
   readonly conclusion?: string | undefined;
   /** @throws as performPlan. */

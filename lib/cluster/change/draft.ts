@@ -21,12 +21,13 @@ export interface Draft {
 
 /**
  * Lets `work` change a copy of the CIB, and returns the difference as a patch, which is empty if nothing changed. The copy holds fencing
- * passwords, so it is private and is deleted afterwards. @throws Failure as `work` does.
+ * passwords, so it is private and is deleted afterwards. It begins as `edited`, if the caller has changed the text. @throws Failure as `work` does.
  */
 export async function draftPatch(
   before: string,
   access: ClusterAccess,
   work: (draft: Draft) => Promise<void>,
+  edited = before,
 ): Promise<string> {
   const directory = mkdtempSync(join(tmpdir(), 'xcatha-'));
   const writeFile = (name: string, text: string) => {
@@ -36,7 +37,7 @@ export async function draftPatch(
   };
   try {
     const original = writeFile('before.xml', before);
-    const cibFile = writeFile('after.xml', before);
+    const cibFile = writeFile('after.xml', edited);
     await work({ access: { ...access, cibFile, home: directory }, writeFile });
     // Omit the CIB version, as crm and pcs do: it changes constantly with the status section of a running cluster.
     const args = ['--original', original, '--new', cibFile, '--no-version'];

@@ -121,7 +121,7 @@ function requireWholeGroup(model: ClusterModel, cib: Cib, group: XmlElement | un
   const names = missing.map((resource) => resource.id).join(', ');
   throw new Failure(
     'partly-registered',
-    `the cluster's group ${model.id} lacks ${names}, and one added now would be at the wrong position in the start order: add it by hand, or remove the group and register it again`,
+    `the cluster's group ${model.id} lacks ${names}: first run xcatha-setup on a node that is set up`,
   );
 }
 

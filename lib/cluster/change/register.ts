@@ -5,7 +5,14 @@ import { type ClusterAccess, queryCib, runTool, runToolOk } from '../../pacemake
 import { allNodes, type Cib, findResource, parseCib } from '../../pacemaker/cib';
 import { corosyncConf, requireNodeNames } from '../../pacemaker/corosync';
 import { arbiterId, fenceId } from '../../pacemaker/fencing/devices';
-import { buildModel, type ClusterOptions, filesystemId, pingId, type UngroupedResource } from '../configuration/model';
+import {
+  buildModel,
+  type ClusterOptions,
+  filesystemId,
+  groupId,
+  pingId,
+  type UngroupedResource,
+} from '../configuration/model';
 import { render, valueProblem } from '../configuration/render';
 import { type GroupOptions, optionProblems } from '../configuration/resources';
 import { isOnDisk } from '../configuration/storage';
@@ -13,10 +20,12 @@ import { type CibEdits, editFailureTimeouts } from '../fencing/edits';
 import { examineFencing, type FencingRequest, verifyStoredDevices } from '../fencing/review';
 import { hasDiskResource, othersBelowFilesystem } from '../state/disk';
 import { optInProblem, registeredParameters } from '../state/group';
+import { isGroupBroken, missingMemberIds } from '../state/missing';
 import { resolveStorage, usesMasterRole } from '../state/storage';
 import { applyPatch, backUpCib, type Draft, deleteElements, draftPatch, mergeXml, verifyDraft } from './draft';
 import { reconfiguredIds, repeatLostProbes } from './lost-probes';
 import { type MergedModel, mergeModel } from './reconcile';
+import { withWholeGroup } from './regroup';
 
 /** What is to be registered. */
 export interface RegistrationRequest
@@ -38,6 +47,8 @@ export interface RegistrationRequest
   readonly templates?: string | undefined;
   /** The tool that creates a new group. Default: crm if installed, else pcs, else cibadmin. */
   readonly shell?: CibTool;
+  /** Completes a group that lacks a member, or whose resources are outside it. That is refused otherwise. */
+  readonly regroups?: boolean | undefined;
   /** An earlier plan for this request. It is applied if the cluster's configuration has not changed since. */
   readonly drafted?: RegistrationPlan | undefined;
 }
@@ -74,7 +85,9 @@ export async function planRegistration(
 ): Promise<RegistrationPlan> {
   const problem = optionProblems(request.options)[0];
   if (problem) throw new Failure('bad-option', `${problem.option}: ${problem.problem}`);
-  const cib = await queryCib(access);
+  const live = await queryCib(access);
+  const isRegrouping = request.regroups && isGroupBroken(live);
+  const cib = isRegrouping ? await withWholeGroup(live) : live;
   if (access.cibFile === undefined) requireNodeNames(readLocalFile(corosyncConf) ?? '');
   requireSymmetricCluster(cib);
   const { existing, fences } = await examineFencing(cib, request);
@@ -87,12 +100,13 @@ export async function planRegistration(
   const { withoutDisk, diskWaitsFor } = planDisk(request, cib);
   const model = buildModel(request.options, { ...request, storage, further, notOn, existing, fences, withoutDisk });
   const carried = mergeModel(model, cib);
-  const { changes, kept } = carried;
-  const plan = { changes, kept, diskWaitsFor, before: cib.text };
+  const regrouping = isRegrouping ? [`put ${missingMemberIds(live).join(', ')} into the group ${groupId}`] : [];
+  const changes = [...regrouping, ...carried.changes];
+  const plan = { changes, kept: carried.kept, diskWaitsFor, before: live.text };
   if (changes.length === 0) return { ...plan, reconfigured: [], shell: undefined, patch: '' };
   let shell: CibTool = 'cibadmin';
   let reconfigured: string[] = [];
-  const patch = await draftPatch(cib.text, access, async (draft) => {
+  const loadModel = async (draft: Draft): Promise<void> => {
     // An old schema requires the old role names. Pacemaker 3 warns about them, and crmsh 5 refuses a configuration with such warnings.
     const trouble =
       (storage?.promoted && storage.oldRoles) || (further.some(({ promotable }) => promotable) && usesMasterRole(cib));
@@ -108,8 +122,9 @@ export async function planRegistration(
     await verifyDraft(draft);
     const drafted = await queryCib(draft.access);
     verifyStoredDevices(added, drafted);
-    reconfigured = reconfiguredIds(cib, drafted);
-  });
+    reconfigured = reconfiguredIds(live, drafted);
+  };
+  const patch = await draftPatch(live.text, access, loadModel, cib.text);
   return { ...plan, reconfigured, shell, patch };
 }
 

@@ -55,11 +55,17 @@ async function planAndRun(driver: ChangeRunner, options: SetupOptions): Promise<
   if (first.conclusion !== undefined) return driver.conclude(`${first.conclusion}\n`);
   try {
     const prepared = await makePlan();
-    if ('perform' in prepared) throw new Refusal([`${options.directory} is still not mounted: see findmnt`]);
+    if ('perform' in prepared) throw new Refusal([stillWaitingText(prepared, options.directory)]);
     await runSteps(driver, prepared);
   } catch (error) {
     throw error instanceof Refusal ? await first.abandon(error, driver.progress) : error;
   }
+}
+
+function stillWaitingText({ awaits }: PreparationStep, directory: string): string {
+  return awaits
+    ? `the other steps wait until ${awaits}: run this again`
+    : `${directory} is still not mounted: see findmnt`;
 }
 
 function installation(words: readonly string[]): PlannedChange {
@@ -76,7 +82,7 @@ function installation(words: readonly string[]): PlannedChange {
 
 function preliminaryStep(step: PreparationStep, directory: string): PlannedChange {
   const { id, node, conclusion, finding } = step;
-  const rest = conclusion ?? `the remaining steps are planned after ${directory} is mounted`;
+  const rest = conclusion ?? `the remaining steps are planned after ${step.awaits ?? `${directory} is mounted`}`;
   const { warnings = [] } = finding;
   const outcome = { node, mode: 'join', warnings: [rest, ...warnings], waitingFor: [], inventory: undefined } as const;
   return {

@@ -135,7 +135,7 @@ function degradedFinding(report: DegradedReport, shown: string): Finding {
 
 /** Explains why the group is not registered. If this node is set up, a removal is under way, or it was set up by an earlier release. */
 function absenceText({ notes, directory }: StatusReport): string {
-  if (notes.length > 0) return 'see the note';
+  if (notes.some(({ explainsAbsence }) => explainsAbsence)) return 'see the note';
   return directory === undefined
     ? 'xcatha-setup registers it'
     : 'xcatha-setup registers it, unless a removal has begun on another node';

@@ -1,6 +1,8 @@
 import { existsSync } from 'node:fs';
 import { pingId } from '../../cluster/configuration/model';
+import { shareddata, vip } from '../../cluster/configuration/resources';
 import { registeredParameters } from '../../cluster/state/group';
+import { isGroupBroken } from '../../cluster/state/missing';
 import { readDrbdRecord } from '../../features/drbd/record';
 import { parseDiskPath, resourceFile } from '../../features/drbd/resource-file';
 import { readLocalFile } from '../../host/files/local-file';
@@ -123,12 +125,12 @@ function sourcesOf(
 ): InheritedOptions[] {
   const lastRun = "this node's last set-up";
   const disk = cib && readDrbdRecord(cib) && drbdDisk ? [{ source: resourceFile, texts: { drbd: drbdDisk } }] : [];
-  const registered = cib && registeredTexts(cib);
-  if (registered) {
+  if (cib && (registeredParameters(cib) || (last && isGroupBroken(cib)))) {
+    const registered = registeredTexts(cib);
     return [
       ...disk,
       { source: "the cluster's configuration", texts: registered },
-      ...(last ? [{ source: lastRun, texts: stillNeeded(last, cib) }] : []),
+      ...(last ? [{ source: lastRun, texts: { ...ofDeletedResources(last, cib), ...stillNeeded(last, cib) } }] : []),
     ];
   }
   const pending = cib && readPendingOptions(cib);
@@ -143,15 +145,24 @@ function sourcesOf(
   return [...disk, ...sources.filter(isSameSet)];
 }
 
-function registeredTexts(cib: Cib): OptionTexts | undefined {
-  const parameters = registeredParameters(cib);
-  if (!parameters) return undefined;
-  const { ip, nic, hostname, cidr_netmask: netmask } = parameters['xcat-vip'] ?? {};
-  const { directory, database } = parameters['xcat-shareddata'] ?? {};
+function registeredTexts(cib: Cib): OptionTexts {
+  const parametersOf = (id: string) => {
+    const resource = findResource(cib, id);
+    return resource ? nvpairValues(resource, 'instance_attributes') : {};
+  };
+  const { ip, nic, hostname, cidr_netmask: netmask } = parametersOf(vip.name);
+  const { directory, database } = parametersOf(shareddata.name);
   const drbd = readDrbdRecord(cib)?.device;
   // Passing on --no-fencing changes nothing in the cluster here, and the set-up warns about it.
   const fencing = fencingSetting(cib).enabled;
   return only({ directory, nic, ip, hostname, netmask, database, drbd, fencing }, ...remembered);
+}
+
+/** Returns the options of the last run whose resources an administrator has deleted since. */
+function ofDeletedResources(last: Options, cib: Cib): OptionTexts {
+  const ofAddress = findResource(cib, vip.name) ? [] : ['ip', 'hostname', 'netmask'];
+  const ofData = findResource(cib, shareddata.name) ? [] : ['directory', 'database'];
+  return only(toOptionTexts(last), ...ofAddress, ...ofData);
 }
 
 /**

@@ -49,9 +49,10 @@ function getsDevice(node: string, { options, hasWatchdog }: SetupContext, cib: C
 
 /** Whether this run has yet to begin a change for which resources of a running management node stop. */
 function restartsResources(context: SetupContext, cib: Cib): boolean {
-  const { activeOn, options, newShares, journal } = context;
+  const { activeOn, options, newShares, newNetmasks, journal } = context;
   if (activeOn === undefined) return false;
   if (options.former) return !journal.entry('main-address');
+  if (newNetmasks.length > 0) return true;
   if (newShares.length > 0 && !journal.entry('shares')) return true;
   const wanted = {
     ...extraVipParameters(addressesToRegister(context)),

@@ -29,6 +29,7 @@ import { installXcat, notInstalledReason } from '../../xcat/installation';
 import { refuseStopBeforeFencing } from './pending-fencing';
 import { preflight } from './preflight';
 import { canonicalCommandLine } from './read-options';
+import { preliminaryGroupStep } from './regroup';
 import { retirementPlan } from './retire/plan';
 
 /** Chooses the steps for these options, which differ between a set-up and a restore, and the warnings to print before the set-up's own. */
@@ -86,7 +87,7 @@ export async function installMissingXcat(
 
 /**
  * Checks everything and returns the plan, without changing anything. Returns a preliminary step instead if one must first make the shared
- * directory available. @throws Refusal with all problems.
+ * directory available, or repair the group. @throws Refusal with all problems.
  */
 export async function prepareSetup(
   options: SetupOptions,
@@ -111,6 +112,8 @@ export async function prepareSetup(
   if ('perform' in found) return found;
   const context = { ...found, stop };
   await refuseStopBeforeFencing(context);
+  const regrouping = await preliminaryGroupStep(context);
+  if (regrouping) return regrouping;
   const plan = planOf(options);
   const checked = await checkPlan(plan.steps, context).catch((error: unknown) => {
     throw stop?.aborted ? new Refusal(['interrupted before the plan was complete']) : error;

@@ -9,6 +9,7 @@ import {
 import { registeredAddresses } from '../../cluster/state/colocated';
 import { findMandatoryOrder } from '../../cluster/state/constraints';
 import { groupBans, movesInEffect, registeredParameters } from '../../cluster/state/group';
+import { missingMemberIds } from '../../cluster/state/missing';
 import { filesystemIdChains } from '../../cluster/state/storage';
 import { type Finding, listText, mergeFindings, ok, problem, warning } from '../../findings/finding';
 import { remedy } from '../../findings/remedy';
@@ -17,6 +18,7 @@ import { type Cib, childrenOf, findConstraint, findResource } from '../../pacema
 import type { ServiceName } from '../../resources/services/catalogue';
 import { requestedServices } from '../../resources/services/selection';
 import { latestNodeList } from '../../xcat/records/management-hosts';
+import { enabledRows } from '../../xcat/references/rows';
 import { type Check, check } from '../check';
 import { NotApplicable, valueIfKnown, valueOrSkip } from '../fact';
 import {
@@ -28,7 +30,8 @@ import {
 } from '../preconditions';
 import type { Facts } from '../queries';
 import { deviceCheck, diskCheck } from './device';
-import { netmaskFinding } from './netmask';
+import { deletedAddressFindings, missingGroupFinding, missingResourcesFinding } from './missing-resources';
+import { netmaskFinding, networkRowFindings } from './netmask';
 import { singleNodeWarning } from './nodes';
 import { missingConstraints, operationProblems } from './registration';
 import { obstaclesForCheck } from './takeover-obstacles';
@@ -39,25 +42,32 @@ const resourceNames = resourceDefinitions.map(({ name }) => name);
 /** The group as it is configured. */
 export const groupChecks: readonly Check[] = [
   check('group-registered', 'the group is registered', (facts) => {
-    const { cib } = clusterOrSkip(facts);
+    const cluster = clusterOrSkip(facts);
+    const { cib } = cluster;
+    const deleted = deletedAddressFindings(cluster, valueIfKnown(facts.storage)?.records ?? []);
+    if (deleted.length > 0) return mergeFindings(...deleted);
     if (registeredParameters(cib)) return ok(`${groupId}: ${membersOf(cib).join(', ')}`);
     if (facts.localSet === undefined) throw new NotApplicable('this node is not set up');
     if (valueOrSkip(facts.removing)) throw new NotApplicable('a removal has begun on this node');
     if (wasCopiedBackElsewhere(facts)) throw new NotApplicable('a removal has copied the data back to another node');
-    return problem(
-      `this node is set up, and the cluster has no group ${groupId}`,
-      'run xcatha-setup, which registers it, unless a removal has begun on another node',
-    );
+    return missingGroupFinding(cluster, facts.settings?.directory);
   }),
   check('group-order', 'the members of the group are in the right order', (facts) => {
+    const cluster = registeredCluster(facts);
+    const missing = missingResourcesFinding(cluster, facts.settings?.directory);
+    if (missing && missingMemberIds(cluster.cib).length > 0) return missing;
     const expected = groupResources.map(({ name }) => name);
-    const own = membersOf(registeredCluster(facts).cib).filter((id) => resourceNames.includes(id));
+    const own = membersOf(cluster.cib).filter((id) => resourceNames.includes(id));
     if (own.join() === expected.join()) return ok(own.join(', '));
-    const evidence = `${own.join(', ') || 'none of them'}, expected ${expected.join(', ')}`;
+    const evidence = `${own.join(', ')}, expected ${expected.join(', ')}`;
     return problem({ evidence, effect: 'each depends on those before it' }, { edit: groupId });
   }),
   check('group-network', 'DNS and DHCP are a separate resource, colocated with the data', (facts) => {
-    const { cib } = registeredCluster(facts);
+    const cluster = registeredCluster(facts);
+    const { cib } = cluster;
+    if (missingMemberIds(cib).length > 0) throw new NotApplicable('the group lacks a member, see group-order');
+    const deleted = missingResourcesFinding(cluster, facts.settings?.directory);
+    if (deleted) return deleted;
     const again = 'run xcatha-setup again, on any node: it fixes this without an outage';
     if (!findResource(cib, network.name)) {
       const evidence = `${services.name} runs them, as in earlier releases of xcatha`;
@@ -77,8 +87,14 @@ export const groupChecks: readonly Check[] = [
   }),
   check('group-parameters', 'the resources agree on the database, and with this node on the netmasks', (facts) => {
     const { cib } = registeredCluster(facts);
-    const netmasks = netmaskFinding(registeredAddresses(cib), valueIfKnown(facts.addresses) ?? []);
-    return netmasks ? mergeFindings(databaseFinding(cib), netmasks) : databaseFinding(cib);
+    const addresses = registeredAddresses(cib);
+    const held = valueIfKnown(facts.addresses) ?? [];
+    const networks = enabledRows(valueIfKnown(facts.tables) ?? {}, 'networks');
+    return mergeFindings(
+      databaseFinding(cib),
+      netmaskFinding(addresses, held),
+      ...networkRowFindings(addresses, held, networks),
+    );
   }),
   check('group-timeouts', 'timeouts and monitors are as the agents recommend', (facts) => {
     const problems = operationProblems(registeredCluster(facts).cib);
@@ -143,9 +159,10 @@ export const groupChecks: readonly Check[] = [
 
 function databaseFinding(cib: Cib): Finding {
   const given = registeredParameters(cib) ?? {};
-  const engines = groupResources.slice(1).map(({ name }) => [name, given[name]?.database ?? 'sqlite']);
+  const present = groupResources.slice(1).filter(({ name }) => given[name]);
+  const engines = present.map(({ name }) => [name, given[name]?.database ?? 'sqlite']);
   const said = engines.map((pair) => pair.join(' '));
-  if (new Set(engines.map(([, engine]) => engine)).size === 1) return ok(said.join(', '));
+  if (new Set(engines.map(([, engine]) => engine)).size <= 1) return ok(said.join(', '));
   const setParameter = { resource: 'RESOURCE', name: 'database', value: 'ENGINE' };
   return problem(`database is: ${said.join(', ')}`, [{ setParameter }, { restart: 'RESOURCE' }]);
 }

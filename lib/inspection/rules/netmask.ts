@@ -4,11 +4,15 @@ import type { RegisteredAddress } from '../../cluster/state/colocated';
 import { type Finding, problem, warning } from '../../findings/finding';
 import { type Remedy, remedy } from '../../findings/remedy';
 import type { NicAddress } from '../../host/network/addresses';
-import { isIPv4 } from '../../host/network/ip-address';
+import { dottedMask, isIPv4, networkAddress, prefixLength, sameNetwork } from '../../host/network/ip-address';
 import { hostIpInSubnet, type VirtualAddress } from '../../host/network/virtual-address';
 import { shellWord } from '../../host/programs/shell-word';
+import type { Row } from '../../xcat/client';
+import { isInNetwork } from '../../xcat/references/extra-networks';
 
 // A virtual address needs the prefix length of the host's own address. Another one adds a route, and makedhcp writes a subnet for each.
+
+export const netmaskPage = '/usr/share/doc/xcatha/docs/addresses.md';
 
 /** This node's address in the network of a virtual one, if their prefixes differ. A host prefix adds no route, and so differs from none. */
 function differingHostAddress(address: VirtualAddress, own: readonly NicAddress[]): NicAddress | undefined {
@@ -71,6 +75,29 @@ export function netmaskFinding(
   const effect = 'makedhcp -n then gives compute nodes a wrong netmask, or no gateway';
   const advice = remedy`give both hosts the same netmask; if the hosts' is the right one, correct /etc/xcatha.conf on both where it has these addresses, or else run, for one restart: ${netmaskCommands(differing)}`;
   return warning({ evidence, effect }, advice);
+}
+
+/** Reports a row of xCAT's networks table that has a virtual address, but not the netmask of this node's own address there. */
+export function networkRowFindings(
+  addresses: readonly VirtualAddress[],
+  held: readonly NicAddress[],
+  networks: readonly Row[],
+): Finding[] {
+  const own = held.filter(({ ip }) => isIPv4(ip) && !addresses.some((one) => one.ip === ip));
+  return addresses.flatMap((address) => {
+    const host = hostIpInSubnet(address, own);
+    const rows = networks.filter((row) => isInNetwork(row, address.ip));
+    const fits = ({ mask = '' }: Row) =>
+      own.some(
+        ({ ip, prefix }) => prefixLength(mask.replace('/', '')) === prefix && sameNetwork(ip, address.ip, prefix),
+      );
+    if (!host || !rows[0] || rows.some(fits)) return [];
+    const { netname = '', mask } = rows[0];
+    const command = `chdef -t network -o ${shellWord(netname)} net=${networkAddress(host.ip, host.prefix)} mask=${dottedMask(host.prefix)}`;
+    const evidence = `xCAT's network ${netname} has the mask ${mask}, but ${host.nic} has ${host.ip}/${host.prefix}`;
+    const advice = remedy`on the active node, correct it: ${{ command }}; then make DHCP and DNS anew, as ${netmaskPage} describes`;
+    return warning({ evidence, effect: 'makedhcp -n then leaves out its gateway and dynamic range' }, advice);
+  });
 }
 
 /** The set-up leaves alone an address that an administrator has registered under another id. */

@@ -8,7 +8,7 @@ import { enabledRows, siteValue, type TableRows } from './rows';
 // Maintains the rows of xCAT's networks table for the additional virtual addresses.
 
 /** Whether an address is in a row's network. xCAT writes an IPv6 network as fd00::/64, with the mask /64. */
-function isInNetwork({ net = '', mask = '' }: Row, ip: string): boolean {
+export function isInNetwork({ net = '', mask = '' }: Row, ip: string): boolean {
   const [address = '', length = mask.replace('/', '')] = net.split('/');
   return sameNetwork(address, ip, prefixLength(length) ?? 128);
 }

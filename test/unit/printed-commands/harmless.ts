@@ -1,6 +1,7 @@
 /** The texts that look like a command that deletes or overwrites, and need no row in table.ts: by reason, then by file. */
 export const harmless: Readonly<Record<string, Readonly<Record<string, readonly string[]>>>> = {
   'It is spoken of, and not advised': {
+    'lib/inspection/rules/netmask.ts': ['makedhcp -n then'],
     'agents/xcat-services.ts': ['makedns -n, makedhcp -n and -a'],
     'agents/xcat-shareddata.ts': ['(xcatconfig -c, a package)'],
     'lib/commands/backup/contents.ts': ['makedns -n rebuilds'],
@@ -55,6 +56,7 @@ export const harmless: Readonly<Record<string, Readonly<Record<string, readonly 
     'lib/commands/backup/tables/rules.ts': ['xcatconfig -u'],
   },
   'It changes one setting, which is right on every host and at any time': {
+    'lib/inspection/rules/netmask.ts': ['chdef -t network -o'],
     'lib/commands/backup/restore/local-files.ts': ['chown -R … …'],
     'lib/inspection/rules/host.ts': ["sed -i 's/^SELINUX=", '--remove-args=enforcing'],
   },

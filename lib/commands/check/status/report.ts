@@ -11,6 +11,7 @@ import {
   type OperationRecord,
 } from '../../../cluster/state/history';
 import { type ClusterLog, clusterLog, emptyLog, mergeHistory } from '../../../cluster/state/log';
+import { missingResourceIds, ungroupedResourceIds } from '../../../cluster/state/missing';
 import {
   type FencingEvent,
   failedActionText,
@@ -39,6 +40,11 @@ import { failedDeviceFindings } from '../../../inspection/rules/failed-devices';
 import { type DegradedReport, degradedReports, groupCleanupAdvice } from '../../../inspection/rules/group-state';
 import { type SetupRunFacts, setupRunFinding } from '../../../inspection/rules/host';
 import { incompleteStopFinding } from '../../../inspection/rules/incomplete-stop';
+import {
+  deletedAddressFindings,
+  missingGroupFinding,
+  missingResourcesFinding,
+} from '../../../inspection/rules/missing-resources';
 import {
   onlineReplicaFindings,
   outdatedReplicaFinding,
@@ -81,12 +87,15 @@ const nodelistMs = 8000;
 export type GroupState = 'running' | 'partly' | 'stopped' | 'unregistered' | 'unknown';
 
 /** Something that blocks the cluster, and what to do about it. */
-type Note = Pick<Finding, 'evidence' | 'remedy'>;
+interface Note extends Pick<Finding, 'evidence' | 'remedy'> {
+  /** It says what to do about a group that is not registered. */
+  readonly explainsAbsence?: boolean;
+}
 
 /** A resource of the management node. */
 interface MemberReport {
   readonly id: string;
-  /** Pacemaker's word for its state, such as Started or Stopping. Unknown if it was unmanaged when its node left. */
+  /** Pacemaker's word for its state, such as Started. Unknown if it was unmanaged when its node left, and Absent if it was deleted. */
   readonly role: string;
   readonly node: string | undefined;
   /** Unix time at which it finished starting on that node. Undefined if a reload hides the start. */
@@ -302,10 +311,16 @@ function clusterProblem({ cluster }: StatusFacts): string | undefined {
 
 function memberReports(cluster: Cluster | undefined, history: readonly OperationRecord[]): MemberReport[] {
   if (!cluster) return [];
-  return cluster.situation.resources.map(({ id, role, nodes: [node], managed }) => {
+  const present = cluster.situation.resources.map(({ id, role, nodes: [node], managed }) => {
     const isSettled = node !== undefined && role !== 'Unknown' && !isInTransition({ role });
     return { id, role, node, since: isSettled ? startOf(history, id, node) : undefined, managed };
   });
+  // A deleted resource is still listed until it has stopped.
+  const absent = missingResourceIds(cluster.cib).filter((id) => !present.some((one) => one.id === id));
+  return [
+    ...present,
+    ...absent.map((id) => ({ id, role: 'Absent', node: undefined, since: undefined, managed: true })),
+  ];
 }
 
 function earliestStart(members: readonly MemberReport[]): number | undefined {
@@ -379,7 +394,7 @@ function overwrittenFailures(cluster: Cluster, history: readonly OperationRecord
 function interruptedRun(runs: SetupRunFacts): Note[] {
   if (runs.atWork !== undefined || !('known' in runs.removing && 'known' in runs.unfinished)) return [];
   const finding = setupRunFinding(runs);
-  return finding ? [finding] : [];
+  return finding ? [{ ...finding, explainsAbsence: true }] : [];
 }
 
 function startOf(history: readonly OperationRecord[], resource: string, node: string): number | undefined {
@@ -392,7 +407,7 @@ function groupStateOf(cluster: Cluster | undefined): GroupState {
   if (!cluster || whyStateUnknown(cluster.situation)) return 'unknown';
   const { resources, activeNode, absentNode } = cluster.situation;
   if (resources.length === 0) return 'unregistered';
-  if (activeNode !== undefined) return 'running';
+  if (activeNode !== undefined && missingResourceIds(cluster.cib).length === 0) return 'running';
   return !absentNode && resources.some(({ nodes }) => nodes.length > 0) ? 'partly' : 'stopped';
 }
 
@@ -437,6 +452,7 @@ function clusterNotes(cluster: Cluster, found: StatusFacts): Note[] {
   const managedStorage = managedStorageFinding(cluster);
   const incompleteStop = incompleteStopFinding(cluster);
   return [
+    ...deletionNotes(cluster, found),
     ...general,
     ...(incompleteStop ? [incompleteStop] : []),
     ...(managedStorage ? [managedStorage] : []),
@@ -449,6 +465,14 @@ function clusterNotes(cluster: Cluster, found: StatusFacts): Note[] {
     ...confirmationNotes(cluster),
     ...cluster.situation.nodes.flatMap((node) => (node.unclean ? (nodeFinding(node.name, node) ?? []) : [])),
   ];
+}
+
+/** What an administrator has deleted from the cluster's configuration. */
+function deletionNotes(cluster: Cluster, { settings, storage, role }: StatusFacts): Note[] {
+  if (role !== 'plain' && ungroupedResourceIds(cluster.cib).length > 0)
+    return [{ ...missingGroupFinding(cluster, settings?.directory), explainsAbsence: true }];
+  const missing = missingResourcesFinding(cluster, settings?.directory);
+  return [...(missing ? [missing] : []), ...deletedAddressFindings(cluster, valueIfKnown(storage)?.records ?? [])];
 }
 
 /** Why the cluster does not start the management node, apart from what keeps it from acting on the group at all. */

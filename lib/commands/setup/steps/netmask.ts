@@ -3,13 +3,13 @@ import { withPreferredNode } from '../../../cluster/change/main-address';
 import { groupId } from '../../../cluster/configuration/model';
 import { vip } from '../../../cluster/configuration/resources';
 import { readClusterStatus } from '../../../cluster/state/status';
+import { netmaskPage } from '../../../inspection/rules/netmask';
 import { waitForIdleCluster } from '../../../pacemaker/access';
 
 /** Longer than the stops and starts of all resources together, ms. */
 const restartMs = 1_800_000;
 
-const tablesWarning =
-  "xCAT's tables, DHCP and DNS keep the old netmask: afterwards correct the networks table, and make their configurations anew, as /usr/share/doc/xcatha/docs/addresses.md describes";
+const tablesWarning = `this changes neither xCAT's networks table nor DHCP and DNS: give them the new netmask afterwards, as ${netmaskPage} describes`;
 
 /** Makes the registration announce the restart that a new prefix length causes, keep the group on its node, and wait for it. */
 export function withNetmaskRestart<Memo>(step: Step<Memo>): Step<Memo> {

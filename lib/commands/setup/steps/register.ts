@@ -145,7 +145,7 @@ function turnsNameserverOff({ hasExternalDns, registered }: SetupContext): boole
   return hasExternalDns && !registered;
 }
 
-function requestOf(context: SetupContext): RegistrationRequest {
+export function requestOf(context: SetupContext): RegistrationRequest {
   const { address, options, records, node, registered, after, filesystem } = context;
   // Where the nodes' interfaces have different names, the agent finds each node's own by the address's network.
   const sameNic = records.every((record) => record.node === node || record.nic === address.nic);

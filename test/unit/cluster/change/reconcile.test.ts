@@ -363,7 +363,10 @@ test('a group member with our id and type but another provider is refused', asyn
 
 test('a group that lacks a member is refused, and the member is not appended', async (t) => {
   const live = await registered((text) => text.replace(/<primitive id="xcat-db".*?<\/primitive>/s, ''));
-  t.throws(() => mergeModel(model(), live), { id: 'partly-registered', message: /lacks xcat-db,/ });
+  t.throws(() => mergeModel(model(), live), {
+    id: 'partly-registered',
+    message: /lacks xcat-db: first run xcatha-setup/,
+  });
 });
 
 const stopTimeout = (seconds: number) => (text: string) =>

@@ -35,6 +35,7 @@ const refused: Record<string, Run> = {
   'the first set-up, with a device for another node': { given: { fences: ['mn2=fence_ipmilan:ip=10.0.1.2'] } },
   'a change of the address': { context: running, given: { former } },
   'a new share, even with the missing device': { context: { ...running, newShares: ['/srv'] }, given: fenceQ3 },
+  'a new netmask': { context: { ...running, newNetmasks: ['xcat-vip'] } },
   'another way of attaching': { context: running, given: { attach: 'symlink' } },
 };
 

@@ -52,6 +52,7 @@ export function sampleContext(journalPath: string, changes: Partial<SetupContext
     attachments: [{ path: '/install', source: '/shared/install' }],
     shares: [],
     newShares: [],
+    newNetmasks: [],
     units: [],
     after: undefined,
     filesystem: undefined,

@@ -1,6 +1,11 @@
 import { test } from 'tap';
 import { findingText } from '../../../../lib/findings/finding';
-import { netmaskChangeProblem, netmaskFinding, netmaskWarning } from '../../../../lib/inspection/rules/netmask';
+import {
+  netmaskChangeProblem,
+  netmaskFinding,
+  netmaskWarning,
+  networkRowFindings,
+} from '../../../../lib/inspection/rules/netmask';
 import { checked, goodFacts, passiveFacts } from '../../commands/check/samples';
 import { printed } from '../../support';
 
@@ -16,7 +21,7 @@ test("check warns on either node whose netmask is not the virtual address's, and
   for (const facts of [active, passive]) {
     const found = checked(facts).filter(({ state }) => state !== 'ok' && state !== 'skipped');
     t.match(found, [
-      { id: 'group-parameters', state: 'warning', evidence: /^10.88.0.100 has \/24, but eth0 has .*\/23$/ },
+      { id: 'group-parameters', state: 'warning', evidence: /^10.88.0.100 has \/24, but eth0 has \S+\/23/ },
     ]);
   }
 });
@@ -46,6 +51,16 @@ test('a host prefix, an interface without an address, and one of several own pre
   for (const address of [main(32), main(24), further(24), { ...six, prefix: 128 }, { ...six, prefix: 64 }])
     t.equal(finding([address], held), undefined, `${address.ip}/${address.prefix}`);
   t.match(finding([{ ...six, prefix: 32 }], held), /--extra-vip fd00::100\/64,eth0$/);
+});
+
+test("a row of xCAT's networks table with the former netmask is reported, unless another row has the new one", async (t) => {
+  const address = { ip: '10.0.1.100', prefix: 23 };
+  const held = [on('eth0', '10.0.1.1', 23), on('eth0', '10.0.1.100', 23)];
+  const former = { netname: 'prov', net: '10.0.1.0', mask: '255.255.255.0' };
+  const rowFindings = (...rows) => printed(networkRowFindings)([address], held, rows);
+  t.match(rowFindings(former), [/: chdef -t network -o prov net=10.0.0.0 mask=255.255.254.0;/]);
+  t.strictSame(rowFindings(former, { netname: 'new', net: '10.0.0.0', mask: '255.255.254.0' }), []);
+  t.strictSame(rowFindings({ netname: 'relayed', net: '10.5.0.0', mask: '255.255.0.0' }), []);
 });
 
 test("the set-up's warning names the prefix length to give", async (t) => {

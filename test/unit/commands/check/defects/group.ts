@@ -15,13 +15,28 @@ function withOtherDevice(device: string) {
   };
 }
 
+const networkResource = /<primitive id="xcat-network".*?<\/primitive>/s;
+
 export const groupDefects: readonly Defect[] = [
   { id: 'group-order', state: 'problem', evidence: /xcat-db, xcat-vip/, edits: { cib: swapped } },
   {
     id: 'group-network',
     state: 'warning',
     evidence: /xcat-services runs them/,
-    edits: { cib: (text) => text.replace(/<primitive id="xcat-network".*?<\/primitive>/s, '') },
+    edits: { cib: (text) => text.replace(networkResource, '').replace(/<nvpair [^>]*name="except"[^>]*>/, '') },
+  },
+  {
+    id: 'group-network',
+    state: 'problem',
+    evidence: /lacks xcat-network, so DNS, DHCP/,
+    edits: inCib(networkResource, ''),
+  },
+  {
+    id: 'group-order',
+    state: 'problem',
+    evidence: /lacks xcat-db, so xCAT does not work/,
+    advice: /xcatha-setup$/,
+    edits: inCib(/<primitive id="xcat-db".*?<\/primitive>/s, ''),
   },
   {
     id: 'group-network',

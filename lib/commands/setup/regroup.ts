@@ -1,0 +1,69 @@
+import { Refusal } from '../../changes/runner/refusal';
+import { performUnjournaled } from '../../changes/runner/runner';
+import { type PreparationStep, type SetupContext, StepPlan } from '../../changes/runner/step';
+import { planRegistration, type RegistrationRequest, register } from '../../cluster/change/register';
+import { groupId } from '../../cluster/configuration/model';
+import { network, shareddata, vip } from '../../cluster/configuration/resources';
+import { isGroupBroken, ownPrimitive } from '../../cluster/state/missing';
+import { toMessage } from '../../findings/finding';
+import { Deadline } from '../../ocf/deadline';
+import { queryCib, runToolOk, waitForIdleCluster } from '../../pacemaker/access';
+import type { Cib } from '../../pacemaker/cib';
+import { requestOf } from './steps/register';
+
+const registrationMs = 180_000;
+/** Longer than the stops and starts of all resources together, ms. */
+const restartMs = 1_800_000;
+
+/**
+ * Returns a step that puts the group together again, if an administrator has deleted it or one of its members. It comes before the plan:
+ * what is left of the group may be spread over both nodes, so that neither is active or passive. @throws Refusal.
+ */
+export async function preliminaryGroupStep(context: SetupContext): Promise<PreparationStep | undefined> {
+  if (context.isNew || context.mode !== 'join' || context.options.restore) return undefined;
+  const cib = await queryCib();
+  if (!isGroupBroken(cib)) return undefined;
+  const request = regroupingRequest(context, cib);
+  const { changes } = await planRegistration(request, { deadline: Deadline.in(registrationMs) }).catch(
+    (error: unknown) => {
+      throw new Refusal([toMessage(error)]);
+    },
+  );
+  const title = `the group ${groupId} has all its resources again`;
+  return {
+    id: 'regroup',
+    title,
+    finding: StepPlan.todo(
+      ...changes,
+      'clear the failures of these resources, and wait until the cluster has started them',
+    ),
+    node: context.node,
+    awaits: `${groupId} is complete`,
+    perform: (reporter, stop) =>
+      performUnjournaled(title, reporter, stop, async () => {
+        const { backup } = await register(request, { deadline: Deadline.in(registrationMs) });
+        if (backup) reporter.say(`backup of the previous CIB: ${backup}`);
+        await waitForIdleCluster(restartMs, stop);
+        // Without the resources before it, a member fails to start on both nodes.
+        for (const id of [groupId, network.name]) await runToolOk('crm_resource', ['--cleanup', '--resource', id], {});
+        await waitForIdleCluster(restartMs, stop);
+      }),
+    abandon: async ({ message }) => new Error(`${message}; the repair of ${groupId} stays`),
+  };
+}
+
+/** A resource that is still there keeps the administrator's parameters, and a deleted one gets those of a first registration. */
+function regroupingRequest(context: SetupContext, cib: Cib): RegistrationRequest {
+  const { options, shares, newShares } = context;
+  // The pair has served before, and new shared paths are left to their own step.
+  const ofPair = {
+    ...context,
+    options: { ...options, serveAtOnce: true },
+    shares: shares.filter((path) => !newShares.includes(path)),
+  };
+  const request = requestOf(ofPair);
+  const first = requestOf({ ...ofPair, registered: false, findsOwnNic: false }).options;
+  const { nic, setNameserver } = ownPrimitive(cib, vip) ? { nic: undefined, setNameserver: undefined } : first;
+  const { attach, shareList } = ownPrimitive(cib, shareddata) ? { attach: undefined, shareList: undefined } : first;
+  return { ...request, regroups: true, options: { ...request.options, nic, setNameserver, attach, shareList } };
+}
