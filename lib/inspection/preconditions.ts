@@ -68,11 +68,9 @@ export function registeredCluster(facts: BasicFacts): Cluster {
 
 /** Whether this node is active rather than passive. Skips the check if it is neither, or the group is starting or stopping here. */
 export function isNodeActive(facts: BasicFacts): boolean {
-  const cluster = valueIfKnown(facts.cluster);
-  // Without their group, the resources may be spread over both nodes.
-  if (cluster && ungroupedResourceIds(cluster.cib).length > 0)
-    throw new NotApplicable('the group has been deleted, see group-registered');
+  skipIfUngrouped(facts);
   if (facts.role === 'active') {
+    const cluster = valueIfKnown(facts.cluster);
     if (cluster && isGroupInTransition(cluster)) throw new NotApplicable('the group is starting or stopping');
   } else if (facts.role === 'plain') {
     settingsOrSkip(facts);
@@ -80,6 +78,13 @@ export function isNodeActive(facts: BasicFacts): boolean {
     registeredCluster(facts);
   }
   return facts.role === 'active';
+}
+
+/** Skips the check if the group was deleted without its resources, which may then be spread over both nodes. */
+export function skipIfUngrouped({ cluster }: BasicFacts): void {
+  const cib = valueIfKnown(cluster)?.cib;
+  if (cib && ungroupedResourceIds(cib).length > 0)
+    throw new NotApplicable('the group has been deleted, see group-registered');
 }
 
 export function skipIfPassive(facts: BasicFacts): void {

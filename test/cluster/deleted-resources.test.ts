@@ -65,6 +65,11 @@ for (const [id, checkId] of [
 test('after crm has deleted the group, the set-up puts its resources together again', async (t) => {
   await shell('crm --force configure delete g-xcat; crm_resource --wait');
   t.match(await statusOn(active), { code: 2, stdout: /\(see the note\)\n(.*\n)*note +this node is set up/ });
+  const holder = site.lab.node(await site.lab.cluster.waitActive('fs-xcat'));
+  t.match(await site.other(holder).exec(['xcatha-setup'], limit), {
+    code: 2,
+    stderr: `mounted on ${holder.name}: run`,
+  });
   await repair(t, 'group-registered');
 });
 

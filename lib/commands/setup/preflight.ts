@@ -77,6 +77,7 @@ import type { NodeAddress, NodeRecord } from '../../xcat/records/node-record';
 import { type ExaminedCluster, examineCluster } from './cluster-preflight';
 import { databasePassword } from './database-preflight';
 import { preliminaryFencingStep, storageAwaitsFencing } from './early-fencing';
+import { brokenGroupElsewhereProblem } from './regroup';
 import { optionMismatches, resolveOptions } from './resolve-options';
 import { softwareProblems } from './software-preflight';
 
@@ -217,6 +218,7 @@ async function admit(host: Host, log: Log): Promise<SetupContext> {
   const { cluster, ofCluster, storage, provided, address } = host;
   const { node, clusterNodes } = cluster;
   const { manifest, origin } = storage;
+  refuseProblems(brokenGroupElsewhereProblem(cluster, directory));
   const member = withMembership(host, requiredValue(await site.ownSet()));
   const { records, interrupted } = member;
   const former = options.former ?? member.ownRecord?.former;

@@ -5,7 +5,9 @@ import { planRegistration, type RegistrationRequest, register } from '../../clus
 import { groupId } from '../../cluster/configuration/model';
 import { network, shareddata, vip } from '../../cluster/configuration/resources';
 import { isGroupBroken, ownPrimitive } from '../../cluster/state/missing';
-import { toMessage } from '../../findings/finding';
+import { findPeerMount } from '../../cluster/state/storage';
+import { type Finding, problem, toMessage } from '../../findings/finding';
+import type { Cluster } from '../../inspection/facts/cluster';
 import { Deadline } from '../../ocf/deadline';
 import { queryCib, runToolOk, waitForIdleCluster } from '../../pacemaker/access';
 import type { Cib } from '../../pacemaker/cib';
@@ -43,13 +45,26 @@ export async function preliminaryGroupStep(context: SetupContext): Promise<Prepa
       performUnjournaled(title, reporter, stop, async () => {
         const { backup } = await register(request, { deadline: Deadline.in(registrationMs) });
         if (backup) reporter.say(`backup of the previous CIB: ${backup}`);
-        await waitForIdleCluster(restartMs, stop);
-        // Without the resources before it, a member fails to start on both nodes.
-        for (const id of [groupId, network.name]) await runToolOk('crm_resource', ['--cleanup', '--resource', id], {});
-        await waitForIdleCluster(restartMs, stop);
+        reporter.progress('waiting for the cluster, which first lets a start that is under way end');
+        await clearFailuresAndWait(stop);
+        // A start that was under way without the virtual address has failed only now.
+        await clearFailuresAndWait(stop);
       }),
     abandon: async ({ message }) => new Error(`${message}; the repair of ${groupId} stays`),
   };
+}
+
+/** No node relays the shared directory while the group is broken, so this node would take the pair for a new one. */
+export function brokenGroupElsewhereProblem(cluster: Cluster, directory: string): Finding | undefined {
+  const node = isGroupBroken(cluster.cib) ? findPeerMount(cluster, directory)?.node : undefined;
+  if (node === undefined) return undefined;
+  return problem(`${groupId} must be repaired first, and ${directory} is mounted on ${node}`, 'run xcatha-setup there');
+}
+
+/** Without the resources before it, a member has failed to start on both nodes. */
+async function clearFailuresAndWait(stop: AbortSignal): Promise<void> {
+  for (const id of [groupId, network.name]) await runToolOk('crm_resource', ['--cleanup', '--resource', id], {});
+  await waitForIdleCluster(restartMs, stop);
 }
 
 /** A resource that is still there keeps the administrator's parameters, and a deleted one gets those of a first registration. */

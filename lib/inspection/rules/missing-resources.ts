@@ -1,7 +1,8 @@
 import { addressResourceId } from '../../cluster/configuration/colocated';
-import { groupId } from '../../cluster/configuration/model';
+import { diskId, filesystemId, groupId } from '../../cluster/configuration/model';
 import { network } from '../../cluster/configuration/resources';
 import { registeredAddresses } from '../../cluster/state/colocated';
+import { hasDiskResource } from '../../cluster/state/disk';
 import { registeredParameters } from '../../cluster/state/group';
 import { missingResourceIds } from '../../cluster/state/missing';
 import { retireCommand } from '../../cluster/state/retired';
@@ -9,6 +10,7 @@ import { findPeerMount } from '../../cluster/state/storage';
 import { distinct, type Finding, listText, problem, warning } from '../../findings/finding';
 import { type Remedy, remedy } from '../../findings/remedy';
 import { shellWord } from '../../host/programs/shell-word';
+import { findResource } from '../../pacemaker/cib';
 import type { NodeRecord } from '../../xcat/records/node-record';
 import type { Cluster } from '../facts/cluster';
 
@@ -23,6 +25,15 @@ export function missingResourcesFinding(cluster: Cluster, directory: string | un
     'register what is missing',
     setupCommand(cluster, directory),
   ]);
+}
+
+/** The set-up cannot read its records before the directory is mounted. */
+export function missingFilesystemFinding({ cib }: Cluster): Finding | undefined {
+  if (!hasDiskResource(cib) || findResource(cib, filesystemId)) return undefined;
+  return problem(
+    `the management node lacks ${filesystemId}, so nothing mounts the shared disk`,
+    `mount it by hand on the node where ${diskId} runs, and run xcatha-setup there`,
+  );
 }
 
 /** For a node that is set up. */

@@ -42,6 +42,7 @@ import { type SetupRunFacts, setupRunFinding } from '../../../inspection/rules/h
 import { incompleteStopFinding } from '../../../inspection/rules/incomplete-stop';
 import {
   deletedAddressFindings,
+  missingFilesystemFinding,
   missingGroupFinding,
   missingResourcesFinding,
 } from '../../../inspection/rules/missing-resources';
@@ -471,7 +472,7 @@ function clusterNotes(cluster: Cluster, found: StatusFacts): Note[] {
 function deletionNotes(cluster: Cluster, { settings, storage, role }: StatusFacts): Note[] {
   if (role !== 'plain' && ungroupedResourceIds(cluster.cib).length > 0)
     return [{ ...missingGroupFinding(cluster, settings?.directory), explainsAbsence: true }];
-  const missing = missingResourcesFinding(cluster, settings?.directory);
+  const missing = missingFilesystemFinding(cluster) ?? missingResourcesFinding(cluster, settings?.directory);
   return [...(missing ? [missing] : []), ...deletedAddressFindings(cluster, valueIfKnown(storage)?.records ?? [])];
 }
 

@@ -29,6 +29,13 @@ test('status names a deleted resource on either node, and exits with 2', async (
   }
 });
 
+test('status names fs-xcat if only the resource below it is left', async (t) => {
+  const adding = (xml: string) => goodFacts({}, { cib: (text: string) => text.replace('</resources>', `${xml}$&`) });
+  const disk = '<primitive id="xcat-disk" class="ocf" provider="xcat" type="xcat-shareddata"/>';
+  t.match(statusText(await adding(disk)), /lacks fs-xcat, so nothing mounts/);
+  t.notMatch(statusText(await adding(`${disk}<primitive id="fs-xcat" type="Filesystem"/>`)), /lacks/);
+});
+
 test('a pair whose xcat-services runs DNS and DHCP needs no xcat-network', async (t) => {
   const { cib, mon } = deleting('xcat-network');
   const edits = { mon, cib: (text: string) => cib(text).replace(/<nvpair [^>]*name="except"[^>]*>/, '') };
