@@ -118,6 +118,8 @@ export interface SetupContext extends NodeContext, ResolvedOptions, SharesAndUni
   readonly former?: NodeRecord['former'];
   /** The extra virtual addresses: those that were given, and those that the pair already has. */
   readonly extraVips: readonly ExtraVip[];
+  /** The ids of the registered addresses to which this run gives another prefix length. */
+  readonly newNetmasks: readonly string[];
   /** The manifest of the data set in the shared directory, if there is one. */
   readonly manifest: Manifest | undefined;
   /** Where the data set came from; undefined if an older release created it. */
@@ -235,12 +237,14 @@ export function plannedAddresses({ address, hostname, extraVips }: SetupContext)
   return [{ ...address, hostname }, ...extraVips] as const;
 }
 
-/** A step that makes the shared directory visible on this node. The other steps depend on what is there, and are planned afterwards. */
+/** A step on whose result the others depend, such as one that makes the shared directory visible. They are planned afterwards. */
 export interface PreparationStep {
   readonly id: string;
   readonly title: string;
   readonly finding: StepPlan;
   readonly node: string;
+  /** What the other steps wait for, unless that is the mount of the shared directory. */
+  readonly awaits?: string | undefined;
   /** The closing message for the administrator. Set only if the directory stays on another node, so that no step follows. */
   readonly conclusion?: string | undefined;
   /** @throws as performPlan. */

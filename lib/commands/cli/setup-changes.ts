@@ -8,6 +8,7 @@ import { Refusal, XcatMissing } from '../../changes/runner/refusal';
 import { hasWork, performPlan } from '../../changes/runner/runner';
 import { attachmentPaths, type PreparationStep, StepPlan } from '../../changes/runner/step';
 import { groupId } from '../../cluster/configuration/model';
+import { vip } from '../../cluster/configuration/resources';
 import { reworded, toObservation } from '../../findings/finding';
 import { type Remedy, remedy } from '../../findings/remedy';
 import { remedyLines } from '../../findings/render';
@@ -54,11 +55,17 @@ async function planAndRun(driver: ChangeRunner, options: SetupOptions): Promise<
   if (first.conclusion !== undefined) return driver.conclude(`${first.conclusion}\n`);
   try {
     const prepared = await makePlan();
-    if ('perform' in prepared) throw new Refusal([`${options.directory} is still not mounted: see findmnt`]);
+    if ('perform' in prepared) throw new Refusal([stillWaitingText(prepared, options.directory)]);
     await runSteps(driver, prepared);
   } catch (error) {
     throw error instanceof Refusal ? await first.abandon(error, driver.progress) : error;
   }
+}
+
+function stillWaitingText({ awaits }: PreparationStep, directory: string): string {
+  return awaits
+    ? `the other steps wait until ${awaits}: run this again`
+    : `${directory} is still not mounted: see findmnt`;
 }
 
 function installation(words: readonly string[]): PlannedChange {
@@ -75,7 +82,7 @@ function installation(words: readonly string[]): PlannedChange {
 
 function preliminaryStep(step: PreparationStep, directory: string): PlannedChange {
   const { id, node, conclusion, finding } = step;
-  const rest = conclusion ?? `the remaining steps are planned after ${directory} is mounted`;
+  const rest = conclusion ?? `the remaining steps are planned after ${step.awaits ?? `${directory} is mounted`}`;
   const { warnings = [] } = finding;
   const outcome = { node, mode: 'join', warnings: [rest, ...warnings], waitingFor: [], inventory: undefined } as const;
   return {
@@ -118,8 +125,8 @@ async function runSteps(driver: ChangeRunner, prepared: PreparedSetup): Promise<
 }
 
 function switchedPaths({ context }: PreparedSetup): AffectedDir[] {
-  const { options, mode, newShares } = context;
-  if (options.former) return dirsAffectedByStop('pacemaker');
+  const { options, mode, newShares, newNetmasks } = context;
+  if (options.former || newNetmasks.includes(vip.name)) return dirsAffectedByStop('pacemaker');
   if (mode !== 'create') return affectedDirs('left-behind', newShares);
   // An interrupted run may have left the data attached.
   if (dataSetInUse()) return dirsAffectedByStop('command');

@@ -1,6 +1,8 @@
 import { existsSync } from 'node:fs';
 import { pingId } from '../../cluster/configuration/model';
+import { shareddata, vip } from '../../cluster/configuration/resources';
 import { registeredParameters } from '../../cluster/state/group';
+import { isGroupBroken } from '../../cluster/state/missing';
 import { readDrbdRecord } from '../../features/drbd/record';
 import { parseDiskPath, resourceFile } from '../../features/drbd/resource-file';
 import { readLocalFile } from '../../host/files/local-file';
@@ -90,10 +92,12 @@ export function completeOptionsFrom(
   if (sources.length === 0 || ip === undefined) return fillIn(given, [...sources, ...local]);
   const beside = (nic?: string) => hostIpInSubnet({ ip, nic: nic && splitAlias(nic).nic }, evidence.held);
   const hostAddress = beside(given.nic) ?? beside();
-  // The interface may have another name on this host, and the netmask of its network is the default.
+  // The interface may have another name on this host, and the netmask of its network is the default. Once a source has that, a later one
+  // must not supply an older netmask.
+  const netmask = sources.find(({ texts }) => texts.netmask !== undefined)?.texts.netmask;
+  const isUsual = netmask !== undefined && prefixLength(netmask) === hostAddress?.prefix;
   const fitted = sources.map(({ source, texts }) => {
     const isForeign = hostAddress !== undefined && texts.nic !== undefined && !beside(texts.nic);
-    const isUsual = texts.netmask !== undefined && prefixLength(texts.netmask) === hostAddress?.prefix;
     return { source, texts: without(texts, ...(isForeign ? ['nic'] : []), ...(isUsual ? ['netmask'] : [])) };
   });
   return fillIn(given, [
@@ -121,12 +125,12 @@ function sourcesOf(
 ): InheritedOptions[] {
   const lastRun = "this node's last set-up";
   const disk = cib && readDrbdRecord(cib) && drbdDisk ? [{ source: resourceFile, texts: { drbd: drbdDisk } }] : [];
-  const registered = cib && registeredTexts(cib);
-  if (registered) {
+  if (cib && (registeredParameters(cib) || (last && isGroupBroken(cib)))) {
+    const registered = registeredTexts(cib);
     return [
       ...disk,
       { source: "the cluster's configuration", texts: registered },
-      ...(last ? [{ source: lastRun, texts: stillNeeded(last, cib) }] : []),
+      ...(last ? [{ source: lastRun, texts: { ...ofDeletedResources(last, cib), ...stillNeeded(last, cib) } }] : []),
     ];
   }
   const pending = cib && readPendingOptions(cib);
@@ -141,15 +145,24 @@ function sourcesOf(
   return [...disk, ...sources.filter(isSameSet)];
 }
 
-function registeredTexts(cib: Cib): OptionTexts | undefined {
-  const parameters = registeredParameters(cib);
-  if (!parameters) return undefined;
-  const { ip, nic, hostname, cidr_netmask: netmask } = parameters['xcat-vip'] ?? {};
-  const { directory, database } = parameters['xcat-shareddata'] ?? {};
+function registeredTexts(cib: Cib): OptionTexts {
+  const parametersOf = (id: string) => {
+    const resource = findResource(cib, id);
+    return resource ? nvpairValues(resource, 'instance_attributes') : {};
+  };
+  const { ip, nic, hostname, cidr_netmask: netmask } = parametersOf(vip.name);
+  const { directory, database } = parametersOf(shareddata.name);
   const drbd = readDrbdRecord(cib)?.device;
   // Passing on --no-fencing changes nothing in the cluster here, and the set-up warns about it.
   const fencing = fencingSetting(cib).enabled;
   return only({ directory, nic, ip, hostname, netmask, database, drbd, fencing }, ...remembered);
+}
+
+/** Returns the options of the last run whose resources an administrator has deleted since. */
+function ofDeletedResources(last: Options, cib: Cib): OptionTexts {
+  const ofAddress = findResource(cib, vip.name) ? [] : ['ip', 'hostname', 'netmask'];
+  const ofData = findResource(cib, shareddata.name) ? [] : ['directory', 'database'];
+  return only(toOptionTexts(last), ...ofAddress, ...ofData);
 }
 
 /**
