@@ -89,6 +89,8 @@ export const extended: readonly string[] = [
   // Rare changes to a pair. cluster/adoption adds and retires an address.
   'cluster/address-change',
   'cluster/changed-parameters',
+  'cluster/deleted-resources',
+  'cluster/netmask',
   'cluster/retire',
   // Further faults and maintenance on a pair, beside those of cluster/life-postgresql, cluster/comeback and the conformance tests.
   'cluster/busy-day',

@@ -39,7 +39,9 @@ export function allVirtualAddresses(settings: Settings): readonly [VirtualAddres
 /** The settings of the registered group, which an administrator may have changed, or else those of this node's set-up. */
 export function configuredSettings(cib: Cib | undefined): Settings | undefined {
   const registered = cib && registeredParameters(cib);
-  if (registered) return { ...settingsOf(registered), extraVips: registeredExtraVips(cib) };
+  // An administrator may have deleted the resource that has the address or the directory.
+  if (cib && registered?.[vip.name] && registered[shareddata.name])
+    return { ...settingsOf(registered), extraVips: registeredExtraVips(cib) };
   // An unreadable journal is reported by the check setup-finished.
   return tryCall(() => {
     const options = Journal.read()?.options;

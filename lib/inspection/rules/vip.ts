@@ -9,7 +9,7 @@ import { sshSocket } from '../../resources/services/ssh';
 import { type Check, check } from '../check';
 import { NotApplicable, valueOrSkip } from '../fact';
 import { allVirtualAddresses } from '../facts/settings';
-import { isNodeActive, settingsOrSkip, skipIfSetupUnfinished } from '../preconditions';
+import { isNodeActive, settingsOrSkip, skipIfSetupUnfinished, skipIfUngrouped } from '../preconditions';
 
 /** Checks that only the active node has the virtual address, that only the cluster adds or removes it, and that ssh to it works. */
 export const networkChecks: readonly Check[] = [
@@ -31,6 +31,7 @@ export const networkChecks: readonly Check[] = [
   }),
   check('vip-unique', 'no other host answers for the address', (facts) => {
     const { ip } = settingsOrSkip(facts);
+    skipIfUngrouped(facts);
     const other = valueOrSkip(facts.otherHolder);
     if (other === undefined) return ok('no answer from another host');
     const who = other === 'unknown' ? 'another host' : `the host with hardware address ${other}`;
