@@ -36,7 +36,7 @@ export async function restoreTables(
   flags: Pick<Options, 'json' | 'dryRun' | 'onlyNodes' | 'onlyTables'>,
   stop: AbortSignal,
 ): Promise<void> {
-  const only = { nodes: flags.onlyNodes?.join(','), tables: flags.onlyTables?.join(',') };
+  const only = { nodes: oneLine(flags.onlyNodes), tables: oneLine(flags.onlyTables) };
   const target = await findTarget();
   const source = await chooseSource(given, stop, driver.session.say);
   await withScratchDirectory(async (scratch) => {
@@ -45,6 +45,11 @@ export async function restoreTables(
     );
     await carryOut(driver, plan, flags);
   });
+}
+
+/** A list may have a name on each line, and the commands that repeat or undo the restore are printed with it. */
+function oneLine(lists: readonly string[] | undefined): string | undefined {
+  return lists?.flatMap((list) => list.split(/[\r\n]+/).filter(Boolean)).join(',');
 }
 
 async function carryOut(driver: ChangeRunner, plan: TablesPlan, { json }: Pick<Options, 'json'>): Promise<void> {

@@ -98,6 +98,22 @@ const selectionScenarios: Scenarios = {
     t.equal(await type(active, copies), '600\n', 'the copies have the modes of a backup');
   },
 
+  async 'the range of a wrong rmdef brings its nodes back, and so does a list with a name on each line'(t, site) {
+    const active = await site.waitActive();
+    for (const number of [51, 52, 53]) await site.defineComputeNode(active, `r1n${number}`, number);
+    const saved = await tableContents(site, active);
+    const backup = await backUp(active, destination);
+    await site.xcat(active, 'rmdef', 'r1n51-r1n53');
+    const mistaken = await tableContents(site, active);
+
+    const output = await restore(active, backup, '--only-nodes', 'r1n51\r\nr[1]n[52,53]\r\n');
+    t.same(await tableContents(site, active), saved);
+    await undo(active, output);
+    t.same(await tableContents(site, active), mistaken, 'the undo runs as printed');
+    await restore(active, backup, '--only-nodes', 'r1n51-r1n53');
+    t.same(await tableContents(site, active), saved);
+  },
+
   async 'one table goes back'(t, site) {
     const active = await site.waitActive();
     const saved = await tableContents(site, active);

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
-import type { SavedTable, SavedTables, Value } from '../../../resources/database/tables/table-store';
+import type { RowFilter, SavedTable, SavedTables, Value } from '../../../resources/database/tables/table-store';
 import { groupsByNode, readable, restoredTable, tableIn } from './rows';
-import { objectColumn, type Schemas } from './selection';
+import { filtered, objectColumn, rowFilters, type Schemas, type Selection, withSelectedRows } from './selection';
 
 export const rowChanges = ['added', 'changed', 'removed'] as const;
 type RowChange = (typeof rowChanges)[number];
@@ -35,9 +35,9 @@ const settingTables = ['site', 'policy', 'passwd', 'networks'];
 /** The columns of nodelist that xCAT writes by itself as a node boots or is updated. */
 const statusColumn = /^(app|update)?status(time)?$/;
 
-/** Compares the tables with the given names, one after the other. Throws if one cannot be read, or if `stop` is aborted. */
+/** Compares the selected rows of the tables, one table after the other. Throws if one cannot be read, or if `stop` is aborted. */
 export async function compareTables(
-  names: readonly string[],
+  selection: Selection,
   schemas: Schemas,
   present: SavedTables,
   restored: SavedTables,
@@ -46,7 +46,8 @@ export async function compareTables(
   const tables: TableDifference[] = [];
   const changing = new Set<string>();
   const readdressed = new Set<string>();
-  for (const name of names) {
+  const filterOf = rowFilters(selection, schemas);
+  for (const name of selection.tables) {
     stop.throwIfAborted();
     const note = (object: string): void => {
       if (object === '') return;
@@ -58,13 +59,14 @@ export async function compareTables(
       schemas,
       tableIn(present, name),
       restoredTable(name, present, restored),
+      filterOf(name),
       note,
     );
     if (Object.values(difference.counts).some((count) => count > 0)) tables.push(difference);
   }
 
   const before = await groupsByNode(present);
-  const after = await groupsByNode(restored);
+  const after = await groupsByNode(withSelectedRows(selection, schemas, present, restored));
   const outdated = [...after].filter(
     ([node, groups]) =>
       before.get(node)?.join() !== groups.join() || [node, ...groups].some((one) => readdressed.has(one)),
@@ -97,11 +99,22 @@ async function compareTable(
   schemas: Schemas,
   present: SavedTable,
   restored: SavedTable,
+  filter: RowFilter | undefined,
   note: (object: string) => void,
 ): Promise<TableDifference> {
   const unmatched = new Map<string, RowSummary>();
-  for await (const [id, row] of summaries(name, schemas, present)) unmatched.set(id, row);
-  const presentRows = unmatched.size;
+  let presentRows = 0;
+  const counted: SavedTable = {
+    columns: present.columns,
+    async *rows() {
+      for await (const values of present.rows()) {
+        presentRows++;
+        yield values;
+      }
+    },
+  };
+  const selected = (table: SavedTable): SavedTable => (filter ? filtered(table, filter, true) : table);
+  for await (const [id, row] of summaries(name, schemas, selected(counted))) unmatched.set(id, row);
 
   const counts = { added: 0, changed: 0, removed: 0 };
   const keys: Record<RowChange, string[]> = { added: [], changed: [], removed: [] };
@@ -109,7 +122,7 @@ async function compareTable(
     counts[change]++;
     if (key !== undefined) keys[change].push(key);
   };
-  for await (const [id, row] of summaries(name, schemas, restored)) {
+  for await (const [id, row] of summaries(name, schemas, selected(restored))) {
     const now = unmatched.get(id);
     unmatched.delete(id);
     if (now?.digest !== row.digest) count(now ? 'changed' : 'added', row);

@@ -86,7 +86,7 @@ export async function planTables(
       const restored = await correctTables(names, selectedPart(selection, schemas, saved), present, backup, pair);
       refuse(await contentProblem(names, restored, backup, pair));
       const result = withSelectedRows(selection, schemas, present, restored);
-      const difference = await compareTables(names, schemas, present, result, stop);
+      const difference = await compareTables(selection, schemas, present, restored, stop);
       const differing = difference.tables.map(({ name }) => name);
       refuse(transactionProblem(differing, present));
       return {

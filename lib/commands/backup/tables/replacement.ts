@@ -28,7 +28,7 @@ import { lockTables } from './locks';
 import type { TablesPlan } from './plan';
 import { restoredTable } from './rows';
 import { contentProblem } from './rules';
-import { rowFilter, selectedPart, withSelectedRows } from './selection';
+import { rowFilters, selectedPart } from './selection';
 
 const recordMs = 60_000;
 const flushMs = 600_000;
@@ -70,7 +70,7 @@ export class TableReplacement {
 
   async lock(stop: AbortSignal): Promise<void> {
     const { database, difference, restored } = this.plan;
-    await this.requireActive();
+    await this.requireActive('no table was changed');
     await this.createMissingTables(stop);
     const differing = difference.tables.map(({ name }) => name);
     this.lockedAt = performance.now();
@@ -81,6 +81,7 @@ export class TableReplacement {
   /** Saves the tables as a backup that has nothing else, and returns its path. It is on the shared directory, so both nodes have it. */
   async save(stop: AbortSignal): Promise<string> {
     const { pair, database, schemas, selection, restored } = this.plan;
+    await this.requireActive('no table was changed');
     const path = newArchiveDirectory(database.directory, 'tables');
     const partial = join(dirname(path), '.partial-tables');
     removeSync(partial);
@@ -92,8 +93,7 @@ export class TableReplacement {
       for (const file of listPaths(partial)) chmodSync(file, 0o600);
       const isUsable = await withScratchDirectory(async (scratch) => {
         this.present = await this.store.open(partial, database, scratch, stop);
-        const result = withSelectedRows(selection, schemas, this.present, restored);
-        this.acceptDifference(await compareTables(selection.tables, schemas, this.present, result, stop));
+        this.acceptDifference(await compareTables(selection, schemas, this.present, restored, stop));
         return (await contentProblem(selection.tables, this.present, pair, pair)) === undefined;
       });
       // Flushing the whole file system could keep the tables locked for minutes.
@@ -111,16 +111,17 @@ export class TableReplacement {
   async replace(): Promise<void> {
     const { schemas, selection, database } = this.plan;
     const restored = selectedPart(selection, schemas, this.plan.restored);
+    const filterOf = rowFilters(selection, schemas);
     for (const { tables, session } of this.transactions) {
       for (const name of tables) {
         const content = restoredTable(name, this.present, restored);
-        const statements = this.store.replace(name, content, rowFilter(selection, schemas, name));
+        const statements = this.store.replace(name, content, filterOf(name));
         await session.execute(statements).catch((error: unknown) => {
           throw new Error(`cannot load ${name}, so no table was changed: ${errorText(error)}`);
         });
       }
     }
-    await this.requireActive();
+    await this.requireActive('no table was changed');
     await this.recordAsUnfinished();
     await this.commit();
     await this.close();
@@ -132,9 +133,18 @@ export class TableReplacement {
   /** Removes the record of the unfinished run. */
   async finish(): Promise<void> {
     const { directory } = this.plan.database;
-    await this.requireActive();
+    await this.requireActive('the tables are restored');
     await sharedStorage(directory, Deadline.in(recordMs)).remove(unfinishedRestoreFile(directory).path);
     this.isFinished = true;
+  }
+
+  /** Fails if the management node has left this node. `progress` tells the administrator how far the run has come. */
+  async requireActive(progress: 'no table was changed' | 'the tables are restored'): Promise<void> {
+    const { database, claim, path, selection } = this.plan;
+    if ((await heldClaim(database.directory)) === claim) return;
+    const again = restoreTablesCommand(path, selection.only);
+    const advice = remedy`complete the restore on the active node, which needs this backup: ${again}`;
+    throw toError(problem(`the management node was stopped or moved meanwhile; ${progress}`, advice));
   }
 
   /** Releases the locks, and rolls back what has not been committed. Never throws. */
@@ -157,11 +167,6 @@ export class TableReplacement {
     if (copy === undefined) throw new Error(evidence);
     const back = restoreTablesCommand(copy, this.plan.selection.only);
     throw toError(problem(evidence, remedy`only to go back to the tables from before the restore, run ${back}`));
-  }
-
-  private async requireActive(): Promise<void> {
-    if ((await heldClaim(this.plan.database.directory)) !== this.plan.claim)
-      throw new Error('the management node was stopped or moved meanwhile');
   }
 
   private async createMissingTables(stop: AbortSignal): Promise<void> {

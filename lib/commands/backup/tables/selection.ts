@@ -3,7 +3,7 @@ import { Refusal } from '../../../changes/runner/refusal';
 import { type Message, problem, shortListText, warning } from '../../../findings/finding';
 import type { RowFilter, SavedTable, SavedTables } from '../../../resources/database/tables/table-store';
 import type { Row } from '../../../xcat/client';
-import { expandRange } from '../../../xcat/node-range';
+import { expandRange, rangeItems } from '../../../xcat/node-range';
 import type { RestoreFilters } from '../../../xcat/records/unfinished-restore';
 import type { TableSchema } from '../../../xcat/tables';
 import { groupsByNode, listItems, readable, readRows, restoredTable, tableIn } from './rows';
@@ -21,6 +21,8 @@ export interface Selection {
   /** For each table, the groups whose rows go back too. */
   readonly groups?: Readonly<Record<string, readonly string[]>>;
 }
+
+const formsAdvice = 'give names, groups, or rising ranges such as cn01-cn20 or r[1-2]n[01,03-05], separated by commas';
 
 export function isPartial({ nodes, tables }: RestoreFilters): boolean {
   return nodes !== undefined || tables !== undefined;
@@ -78,7 +80,7 @@ export async function selectRows(
 function selectTables(only: RestoreFilters, schemas: Schemas): string[] {
   const possible = [...schemas.keys()].filter((name) => only.nodes === undefined || objectColumn(name, schemas)).sort();
   if (only.tables === undefined) return possible;
-  const names = requireItems('--only-tables', only.tables);
+  const names = requireItems('--only-tables', listItems(only.tables));
   const unknown = names.filter((name) => !schemas.has(name));
   refuseNames(
     unknown,
@@ -109,14 +111,15 @@ async function selectNodes(
   const nodes = new Set<string>();
   const groups = new Set<string>();
   const unknown: string[] = [];
-  for (const name of requireItems('--only-nodes', list).flatMap(expandRange)) {
+  const isDefined = (name: string): boolean => oldNodes.has(name) || savedGroups.has(name) || newNodes.has(name);
+  for (const name of namesInList(list, isDefined)) {
     const group = oldNodes.has(name) ? undefined : savedGroups.get(name);
     const node = oldNodes.get(name) ?? newNodes.get(name);
     if (group !== undefined) groups.add(group);
     else if (node !== undefined) nodes.add(node);
     else unknown.push(name);
   }
-  const advice = 'give names, ranges such as cn[01-20], or groups, separated by commas; or name an earlier backup';
+  const advice = `${formsAdvice}; or name an earlier backup`;
   refuseNames(unknown, 'the backup has no such node or group, and xCAT has no such node now', advice);
   const dynamic = definitions.filter(
     ({ groupname = '', grouptype }) => grouptype === 'dynamic' && groups.has(groupname),
@@ -130,6 +133,18 @@ async function selectNodes(
   return { nodes: [...nodes], groups: [...groups] };
 }
 
+/** @throws Refusal for a form that only xCAT understands, or nobody. */
+function namesInList(list: string, isDefined: (name: string) => boolean): string[] {
+  const items = requireItems('--only-nodes', rangeItems(list));
+  const expanded = items.map((item) => expandRange(item, isDefined));
+  refuseNames(
+    items.filter((_item, at) => expanded[at] === undefined),
+    '--only-nodes does not understand this form',
+    `${formsAdvice}, without xCAT's operators and patterns; a dry run without --only-nodes shows the nodes that would return`,
+  );
+  return expanded.flatMap((names) => names ?? []);
+}
+
 /** With the nodes that are disabled. */
 async function nodeNames(tables: SavedTables): Promise<string[]> {
   const { columns, rows } = tableIn(tables, 'nodelist');
@@ -139,8 +154,7 @@ async function nodeNames(tables: SavedTables): Promise<string[]> {
 }
 
 /** An empty list, as from a variable that is not set, must not select everything. */
-function requireItems(flag: string, list: string): string[] {
-  const items = listItems(list);
+function requireItems(flag: string, items: string[]): string[] {
   if (items.length === 0) throw new Refusal([`${flag} needs at least one name`]);
   return items;
 }
@@ -149,18 +163,24 @@ function refuseNames(names: readonly string[], reason: string, advice: string): 
   if (names.length > 0) throw new Refusal([problem(`${reason}: ${shortListText(names)}`, advice)]);
 }
 
-/** The selected rows of a selected table. Undefined if those are all. */
-export function rowFilter({ nodes, groups }: Selection, schemas: Schemas, table: string): RowFilter | undefined {
-  if (!nodes) return undefined;
-  const values = new Set([...(table === 'nodegroup' ? [] : nodes), ...(groups?.[table] ?? [])]);
-  return { column: objectColumn(table, schemas) ?? '', values };
+/** Gives the selected rows of a selected table, or undefined if those are all. The tables share one set of nodes, which may be large. */
+export function rowFilters({ nodes, groups }: Selection, schemas: Schemas): (table: string) => RowFilter | undefined {
+  if (!nodes) return () => undefined;
+  const allNodes = new Set(nodes);
+  return (table) => {
+    const column = objectColumn(table, schemas) ?? '';
+    const ownGroups = groups?.[table] ?? [];
+    if (table === 'nodegroup') return { column, values: new Set(ownGroups) };
+    return { column, values: ownGroups.length > 0 ? new Set([...nodes, ...ownGroups]) : allNodes };
+  };
 }
 
 /** Only the selected rows, and the site table, whose domain is needed to correct them. */
 export function selectedPart(selection: Selection, schemas: Schemas, tables: SavedTables): SavedTables {
   const byName = new Map([['site', tableIn(tables, 'site')]]);
+  const filterOf = rowFilters(selection, schemas);
   for (const name of selection.tables) {
-    const filter = rowFilter(selection, schemas, name);
+    const filter = filterOf(name);
     const table = tables.byName.get(name);
     if (table) byName.set(name, filter ? filtered(table, filter, true) : table);
   }
@@ -175,8 +195,9 @@ export function withSelectedRows(
   restored: SavedTables,
 ): SavedTables {
   const byName = new Map(present.byName);
+  const filterOf = rowFilters(selection, schemas);
   for (const name of selection.tables) {
-    const filter = rowFilter(selection, schemas, name);
+    const filter = filterOf(name);
     const table = restoredTable(name, present, restored);
     byName.set(name, {
       columns: table.columns,
@@ -189,7 +210,7 @@ export function withSelectedRows(
   return { byName };
 }
 
-function filtered(table: SavedTable, { column, values: selected }: RowFilter, isWanted: boolean): SavedTable {
+export function filtered(table: SavedTable, { column, values: selected }: RowFilter, isWanted: boolean): SavedTable {
   const position = table.columns.indexOf(column);
   return {
     columns: table.columns,

@@ -16,7 +16,13 @@ const schemas = new Map<string, object>([
 
 function compare(present: object, restored: object) {
   const tables = (given: object) => ({ byName: new Map(Object.entries(given)) });
-  return compareTables([...schemas.keys()], schemas, tables(present), tables(restored), new AbortController().signal);
+  return compareTables(
+    { only: {}, tables: [...schemas.keys()] },
+    schemas,
+    tables(present),
+    tables(restored),
+    new AbortController().signal,
+  );
 }
 
 /** The outdated nodes if one table has a row for `object` only in the backup, and if it has one only now. */
@@ -26,7 +32,8 @@ async function outdatedBy(name: string, object: string) {
     byName: new Map(Object.entries({ nodelist, [name]: table(['node'], ...rows) })),
   });
   const outdated = async (present, restored) =>
-    (await compareTables([name], schemas, present, restored, new AbortController().signal)).outdatedNodes;
+    (await compareTables({ only: {}, tables: [name] }, schemas, present, restored, new AbortController().signal))
+      .outdatedNodes;
   return [await outdated(site(), site([object])), await outdated(site([object]), site())];
 }
 

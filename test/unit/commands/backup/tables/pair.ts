@@ -118,6 +118,7 @@ export function sqlitePair(t: Test) {
       const target = { pair: { ...description, ...changes }, database, claim: 'first start', unfinished };
       return planTables(target, source.path, source, newDirectory(), never, false, only);
     },
+    replacementOf: (plan) => new TableReplacement(plan),
     /** `meanwhile` runs when the tables have been locked and saved. */
     async carryOut(plan, meanwhile = () => {}) {
       const replacement = new TableReplacement(plan);

@@ -94,6 +94,16 @@ test('no table is replaced if the management node has moved', async (t) => {
   t.notOk(existsSync(record));
 });
 
+test('no copy is saved if the management node has moved while the tables were being locked', async (t) => {
+  const { pair, source } = await afterMistake(t);
+  const replacement = pair.replacementOf(await pair.plan(source));
+  await replacement.lock(never);
+  pair.cluster.claim = 'another start';
+  await t.rejects(replacement.save(never), /was stopped or moved meanwhile; no table was changed/);
+  await replacement.close();
+  t.notOk(existsSync(join(pair.directory, '.xcatha/kept')));
+});
+
 test('no table is replaced if a later one rejects a row', async (t) => {
   const { pair, source, mistaken } = await afterMistake(t);
   pair.sql('nodelist', "CREATE TRIGGER no BEFORE INSERT ON nodelist BEGIN SELECT RAISE(FAIL, 'rejected'); END");

@@ -95,8 +95,7 @@ test('what selects nothing, or is unknown, is refused', async (t) => {
   pair.sql('nodelist', "UPDATE nodelist SET groups = 'later'");
   for (const [only, message] of [
     [{ nodes: 'cn[1-5],later' }, /no such node or group.*: cn4, cn5 and later/],
-    [{ nodes: 'cn[2-1]' }, /no such node or group.*: cn\[2-1\]/],
-    [{ nodes: 'cn[1-999999999]' }, /no such node or group/],
+    [{ nodes: 'cn1-cn4,cn9-bmc' }, /no such node or group.*: cn4 and cn9-bmc/],
     [{ nodes: 'booted' }, /dynamic group: booted/],
     [{ nodes: ',' }, /--only-nodes needs at least one name/],
     [{ tables: '' }, /--only-tables needs at least one name/],
@@ -106,9 +105,53 @@ test('what selects nothing, or is unknown, is refused', async (t) => {
     await t.rejects(pair.planOnly(source, only), { name: 'Refusal', message });
 });
 
+test("a form that is not understood is refused as such, and not as the backup's fault", async (t) => {
+  const { pair, source } = await afterLaterWork(t);
+  for (const [nodes, form] of [
+    ['all,-cn3', '-cn3'],
+    ['/cn.*', '/cn.*'],
+    ['cn9,cn[2-1]', 'cn[2-1]'],
+    ['cn[1-999999999]', 'cn[1-999999999]'],
+  ]) {
+    const { name, message } = await pair.planOnly(source, { nodes }).catch((error: Error) => error);
+    t.match({ name, message }, { name: 'Refusal', message: `--only-nodes does not understand this form: ${form}:` });
+    t.notMatch(message, 'backup');
+  }
+});
+
+test('a pasted range selects its nodes, unless a node or group has that name', async (t) => {
+  const pair = sqlitePair(t);
+  pair.sql('nodelist', "INSERT INTO nodelist VALUES ('cn1-cn2', 'cn2-cn3', NULL), ('mn1-bmc', 'old racks', NULL)");
+  const source = await pair.backUp();
+  pair.sql('nodelist', "INSERT INTO nodelist VALUES ('cn3-cn4', 'all', NULL)");
+  const selected = async (nodes: string) => (await pair.planOnly(source, { nodes })).selection.nodes;
+  t.strictSame(await selected('cn1-cn3'), ['cn1', 'cn2', 'cn3']);
+  t.strictSame(await selected('cn[1,3]\r\nmn1-bmc\r\n'), ['cn1', 'cn3', 'mn1-bmc']);
+  t.strictSame(await selected('cn1-cn2'), ['cn1-cn2'], 'a node of the backup');
+  t.strictSame(await selected('cn2-cn3,old racks'), ['cn1-cn2', 'mn1-bmc'], 'its groups');
+  t.strictSame(await selected('cn3-cn4'), ['cn3-cn4'], 'a newer node');
+});
+
+test('the plan counts all rows of a table, and only the selected ones as changes', async (t) => {
+  const { pair, source } = await afterLaterWork(t);
+  t.hasStrict((await pair.planOnly(source, { nodes: 'cn2' })).difference, {
+    tables: [
+      { name: 'mac', presentRows: 1, counts: { added: 1, changed: 0, removed: 0 } },
+      { name: 'nodelist', presentRows: 3, counts: { added: 1, changed: 0, removed: 0 } },
+    ],
+    returningNodes: ['cn2'],
+    outdatedNodes: ['cn2'],
+  });
+});
+
 test('every range that a plan prints can be given', async (t) => {
   const names = ['a', 'cn08', 'cn09', 'cn10', 'gpu9', 'gpu10', 'r1n1-ib', 'r1n2-ib'];
-  t.strictSame(nodeRange(names).split(',').flatMap(expandRange), names);
+  t.strictSame(
+    nodeRange(names)
+      .split(',')
+      .flatMap((item) => expandRange(item, () => false)),
+    names,
+  );
 });
 
 test('an address or MAC that another node has now is warned of, unless the nodes shared it before', async (t) => {
