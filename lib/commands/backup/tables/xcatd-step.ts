@@ -8,14 +8,15 @@ import { restartUnit } from '../../../host/programs/units';
 import { Deadline, sleep, waitUntil } from '../../../ocf/deadline';
 import { errorText, Failure } from '../../../ocf/failure';
 import { noLog } from '../../../ocf/log';
+import { waitForIdleCluster } from '../../../pacemaker/access';
 import { isUnmanaged } from '../../../pacemaker/fencing/node-state';
 import { saveSite } from '../../../resources/saved-state/saved-site';
 import { savedStateIn } from '../../../resources/saved-state/saved-state';
 import { catalogue } from '../../../resources/services/catalogue';
-import { cacheSiteTable, startedState } from '../../../resources/services/started-services';
+import { cacheSiteTable, forgetSite, startedState } from '../../../resources/services/started-services';
 import { hasXcatdOtherOptions, updateTftp } from '../../../resources/services/tftp';
 import { isFlashRunning } from '../../../resources/services/xcatd/requests';
-import { isXcatdStarting, xcatdProblem, xcatdProcesses } from '../../../resources/services/xcatd/service';
+import { isXcatdStarting, tftpUnit, xcatdProblem, xcatdProcesses } from '../../../resources/services/xcatd/service';
 import { siteFault } from '../../../resources/services/xcatd/site-faults';
 import type { SiteTable } from '../../../xcat/client';
 import { xcatdUnit } from '../../../xcat/layout';
@@ -23,6 +24,7 @@ import { endTransaction, tableCacheMs } from '../../../xcat/tables';
 import { readWorkingSite } from '../../../xcat/working-site';
 import type { TablesPlan } from './plan';
 import type { TableReplacement } from './replacement';
+import { isRunByCluster, requireServicesStay, restartIfRunByCluster, ServicesStopping } from './running-services';
 import { startAdvice, statusCommand } from './start-advice';
 
 // The last step of `restore --tables`: the running services learn of the new tables.
@@ -31,7 +33,10 @@ import { startAdvice, statusCommand } from './start-advice';
 const xcatdMs = 300_000;
 /** A restart would only interrupt the commands of an xcatd that is slow, or waits for the storage. */
 const waits = ['xcatd-busy', 'storage-waits', 'storage-delayed', 'storage-hung', 'timeout'];
+/** The step begins again if the cluster restarts the services meanwhile. */
+const mostAttempts = 3;
 const restart = { command: 'systemctl restart xcatd' };
+const repeatAdvice = remedy`see why with ${statusCommand}; then run this restore again to complete it`;
 
 export const xcatdStep: PlainStep<TableReplacement> = {
   id: 'xcatd-cache',
@@ -52,22 +57,62 @@ export const xcatdStep: PlainStep<TableReplacement> = {
   },
 
   async run({ context, ...io }) {
-    if (isXcatdExpected()) {
-      const site = await getXcatdWorking(context, io);
-      if (changes('site', context.plan)) await adoptSite(site, context.plan, io);
-      if (changes('site', context.plan) || changes('policy', context.plan))
-        io.say('status may report a repaired fault until the next deep monitor, for about a minute');
-    } else {
-      io.warn(warning(`xcatd does not run, because ${services.name} is not started`, await startAdvice()));
+    const wasXcatdExpected = isXcatdExpected();
+    if (!isRunByCluster('xcatd')) await waitForCluster(context, io);
+    for (let attempt = 1; !(await updateServices(context, io)); attempt++) {
+      if (attempt === mostAttempts) {
+        const evidence = `the tables are restored, but the cluster keeps stopping ${services.name}`;
+        throw toError(problem(evidence, repeatAdvice));
+      }
+      io.say(`waiting for the cluster, which stops or moves ${services.name}`);
+      await waitForCluster(context, io);
     }
+    const doesXcatdRun = isXcatdExpected();
     await context.finish();
+    if (doesXcatdRun) return;
+    // The next start of the resource reads the new tables.
+    const evidence = `xcatd does not run, because ${services.name} is not started`;
+    if (wasXcatdExpected) throw toError(problem(`the tables are restored, but ${evidence}`, await startAdvice()));
+    io.warn(warning(evidence, await startAdvice()));
   },
 };
 
 /** Whether the cluster has started the resource that runs xcatd, or xcatd runs without it. */
 function isXcatdExpected(): boolean {
-  const isStarted = startedState.all().some((state) => state.services.some(({ name }) => name === 'xcatd'));
-  return isStarted || xcatdProcesses().length > 0;
+  return isRunByCluster('xcatd') || xcatdProcesses().length > 0;
+}
+
+/** Only the end of a transition shows whether a stop was part of a move or of a restart. @throws Error if the management node has left. */
+async function waitForCluster(replacement: TableReplacement, { stop }: StepIo): Promise<void> {
+  await replacement.requireActive('the tables are restored');
+  await waitForIdleCluster(xcatdMs, stop);
+  stop.throwIfAborted();
+  await replacement.requireActive('the tables are restored');
+}
+
+/** Returns false if the cluster stops the services meanwhile, or is about to. @throws Error if xcatd does not work. */
+async function updateServices(replacement: TableReplacement, io: StepIo): Promise<boolean> {
+  const { plan } = replacement;
+  if (!isRunByCluster('xcatd')) {
+    // An xcatd that was started by hand is asked, but neither restarted nor trusted with the settings for the next node.
+    if (xcatdProcesses().length > 0)
+      await refreshXcatd(plan).catch((error: unknown) => failForXcatd(error, replacement));
+    return true;
+  }
+  try {
+    const site = await getXcatdWorking(plan, io).catch(async (error: unknown) => {
+      if (error instanceof ServicesStopping) throw error;
+      await requireServicesStay(plan.pair.node);
+      return failForXcatd(error, replacement);
+    });
+    if (changes('site', plan)) await adoptSite(site, replacement, io);
+  } catch (error) {
+    if (error instanceof ServicesStopping) return false;
+    throw error;
+  }
+  if (changes('site', plan) || changes('policy', plan))
+    io.say('status may report a repaired fault until the next deep monitor, for about a minute');
+  return true;
 }
 
 /** In MariaDB, a transaction sees the rows as they were when it began. */
@@ -86,30 +131,26 @@ function changesTftp(plan: TablesPlan): boolean {
   return Object.values(site?.keys ?? {}).some((keys) => keys.includes('tftpdir') || keys.includes('tftpflags'));
 }
 
-/** Returns the site settings with which xcatd has answered. @throws Error if it does not answer. */
-async function getXcatdWorking(replacement: TableReplacement, io: StepIo): Promise<SiteTable> {
-  const { plan } = replacement;
-  try {
-    const site = await refreshXcatd(plan).catch(async (error: unknown) => {
-      if (!isLasting(error) || !restartHelps(error, plan)) throw error;
-      const obstacle = await whyNotRestart(plan);
-      io.say(obstacle ? `not restarting xcatd, because ${obstacle}` : `restarting xcatd: ${errorText(error)}`);
-      if (obstacle) throw error;
-      return restartXcatd();
-    });
-    if (changesTftp(plan) && hasXcatdOtherOptions(site)) await restartForTftp(plan, io);
-    return site;
-  } catch (error) {
-    const evidence = `the tables are restored, but xcatd does not work: ${errorText(error)}`;
-    if (!isLasting(error))
-      throw toError(
-        problem(evidence, remedy`see why with ${statusCommand}; then run this restore again to complete it`),
-      );
-    // Repeating this run would not help, and its record would block the restore of another table.
-    await replacement.finish();
-    const advice = remedy`see why with ${statusCommand}; if xcatd still fails after the repair, restart it when that is safe: ${restart}`;
-    throw toError(problem(evidence, advice));
-  }
+/** Returns the site settings with which xcatd has answered. @throws Failure if it does not answer; ServicesStopping. */
+async function getXcatdWorking(plan: TablesPlan, io: StepIo): Promise<SiteTable> {
+  const site = await refreshXcatd(plan).catch(async (error: unknown) => {
+    if (!isLasting(error) || !restartHelps(error, plan)) throw error;
+    const obstacle = await whyNotRestart(plan);
+    if (!obstacle) return restartXcatd(errorText(error), plan, io);
+    io.say(`not restarting xcatd, because ${obstacle}`);
+    throw error;
+  });
+  if (changesTftp(plan) && hasXcatdOtherOptions(site)) await restartForTftp(plan, io);
+  return site;
+}
+
+async function failForXcatd(error: unknown, replacement: TableReplacement): Promise<never> {
+  const evidence = `the tables are restored, but xcatd does not work: ${errorText(error)}`;
+  if (!isLasting(error)) throw toError(problem(evidence, repeatAdvice));
+  // Repeating this run would not help, and its record would block the restore of another table.
+  await replacement.finish();
+  const advice = remedy`see why with ${statusCommand}; if xcatd still fails after the repair, restart it when that is safe: ${restart}`;
+  throw toError(problem(evidence, advice));
 }
 
 function isLasting(error: unknown): error is Failure {
@@ -122,7 +163,9 @@ function restartHelps({ id }: Failure, plan: TablesPlan): boolean {
   return hasFormerRows || xcatdProcesses().length === 0;
 }
 
+/** @throws ServicesStopping. */
 async function whyNotRestart(plan: TablesPlan): Promise<string | undefined> {
+  await requireServicesStay(plan.pair.node);
   const deadline = Deadline.in(xcatdMs);
   const isLeftAlone = await isUnmanaged(services.name, deadline);
   if (isLeftAlone === undefined) return `the cluster does not say whether it manages ${services.name}`;
@@ -133,21 +176,22 @@ async function whyNotRestart(plan: TablesPlan): Promise<string | undefined> {
   return fault?.message;
 }
 
-async function restartXcatd(): Promise<SiteTable> {
-  await restartUnit(xcatdUnit, Deadline.in(xcatdMs));
+async function restartXcatd(reason: string, { pair }: TablesPlan, { say }: StepIo): Promise<SiteTable> {
+  await requireServicesStay(pair.node);
+  say(`restarting xcatd: ${reason}`);
+  await restartIfRunByCluster('xcatd', xcatdUnit, () => restartUnit(xcatdUnit, Deadline.in(xcatdMs)));
   return askXcatd();
 }
 
 /** xcatd gives its own TFTP server new options only at a restart. @throws Failure if xcatd does not work afterwards. */
-async function restartForTftp(plan: TablesPlan, { say, warn }: StepIo): Promise<void> {
+async function restartForTftp(plan: TablesPlan, io: StepIo): Promise<void> {
   const evidence = "xcatd's own TFTP server has other options than the site table";
   const obstacle = await whyNotRestart(plan);
   if (obstacle) {
-    warn(warning(`${evidence}, but ${obstacle}`, remedy`restart xcatd when that is safe: ${restart}`));
+    io.warn(warning(`${evidence}, but ${obstacle}`, remedy`restart xcatd when that is safe: ${restart}`));
     return;
   }
-  say(`restarting xcatd: ${evidence}`);
-  await restartXcatd();
+  await restartXcatd(evidence, plan, io);
 }
 
 async function refreshXcatd(plan: TablesPlan): Promise<SiteTable> {
@@ -171,17 +215,32 @@ async function askXcatd(): Promise<SiteTable> {
   return site;
 }
 
-/** Does for the other services what a start of xcatd by the cluster does. */
-async function adoptSite(told: SiteTable, { pair, database }: TablesPlan, { warn }: StepIo): Promise<void> {
-  const deadline = Deadline.in(xcatdMs);
-  const { site } = await cacheSiteTable(told, { node: pair.node, deadline, log: noLog });
-  await saveSite(site, savedStateIn(database.directory, deadline));
-  await updateTftp(site, deadline).catch((error: unknown) => warn(errorText(error)));
+/** Does for the other services what a start of xcatd by the cluster does. @throws ServicesStopping; Error. */
+async function adoptSite(told: SiteTable, replacement: TableReplacement, { warn }: StepIo): Promise<void> {
+  const site = await saveForNextNode(told, replacement);
+  const update = () => updateTftp(site, Deadline.in(xcatdMs));
+  await restartIfRunByCluster('tftp', tftpUnit, update).catch((error: unknown) => warn(errorText(error)));
   for (const resource of startedState.resources()) {
     const names = servicesLeftDown(resource, site);
     if (names.length === 0) continue;
     const evidence = `the former site table has kept ${listText(names)} from starting`;
     warn(warning(evidence, remedy`restart the resource: ${{ restart: resource }}`));
+  }
+}
+
+/** Returns the settings with site.master corrected. They are the shared ones if the cluster still runs the xcatd that has given them. */
+async function saveForNextNode(told: SiteTable, replacement: TableReplacement): Promise<SiteTable> {
+  const { pair, database } = replacement.plan;
+  const deadline = Deadline.in(xcatdMs);
+  await replacement.requireActive('the tables are restored');
+  await requireServicesStay(pair.node);
+  try {
+    const { site } = await cacheSiteTable(told, { node: pair.node, deadline, log: noLog });
+    await saveSite(site, savedStateIn(database.directory, deadline));
+    return site;
+  } finally {
+    // The agent's stop may have cleaned up already, and this node's next start would use what is cached here.
+    if (!isRunByCluster('xcatd')) forgetSite();
   }
 }
 
