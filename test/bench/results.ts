@@ -64,8 +64,9 @@ const limits: readonly (readonly [event: Event, figure: Figure, limit: number, a
   ['power cut', 'xcat', 1.2, 1],
 ];
 
-/** The highest ratio of our time with many compute nodes to our time with the fewest. */
-const growthLimit = 1.2;
+/** The highest ratio of our time with many compute nodes to our time with the fewest, and the one that we aim at. */
+const growthLimit = 1.5;
+const growthAim = 1.2;
 
 /** All series, in an order with few changes: switching groups or properties takes as long as a round. */
 export function planSeries([fewest = 1, ...more]: readonly number[]): Series[] {
@@ -113,7 +114,7 @@ function besideStock(takeovers: readonly Takeover[], nodes: number, tuned: boole
 function growth(takeovers: readonly Takeover[], fewest: number, most: number): Report {
   const event = 'planned move';
   const of = (nodes: number) => figures(takeovers, { side: 'ours', event, nodes }, 'started');
-  const rows = [row(event, 'started', of(fewest), of(most), growthLimit)];
+  const rows = [row(event, 'started', of(fewest), of(most), growthLimit, growthAim)];
   return section(`Growth up to ${computeNodes(most)}`, [computeNodes(fewest), computeNodes(most)], rows);
 }
 

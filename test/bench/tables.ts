@@ -1,6 +1,7 @@
 import type { Site } from '../cluster/support/site';
 import { backUp, tableContents } from '../cluster/support/table-steps';
 import type { LabNode } from '../lab';
+import { markdownTable } from './markdown';
 import type { Report } from './results';
 
 const count = 10_000;
@@ -35,39 +36,72 @@ function writeTables(active: LabNode, directory: string, nodes: number): Promise
   return Promise.all(writes);
 }
 
-/** Runs a command. Prints its seconds, and the peak memory of its own process in MiB: wait4 would give that of its largest child too. */
+/**
+ * Runs a command. Prints its seconds, the processor's seconds with those of its children, and the peak memory of its own process in MiB:
+ * wait4 would give that of its largest child too.
+ */
 const measure = `
-import re, subprocess, sys, time
+import os, re, subprocess, sys, time
 began, peak = time.perf_counter(), 0
 child = subprocess.Popen(sys.argv[1:], stdout=sys.stderr)
 while child.poll() is None:
     found = re.search(r'VmHWM:\\s+(\\d+)', open(f'/proc/{child.pid}/status').read())
     peak = int(found[1]) if found else peak
     time.sleep(0.05)
-print(time.perf_counter() - began, peak / 1024)
+print(time.perf_counter() - began, os.times().children_user + os.times().children_system, peak / 1024)
 sys.exit(child.returncode)`;
 
-/** Brings back 10,000 nodes of which all but one were deleted, once with restorexCATdb and once with `restore --tables`. */
+/**
+ * Brings back 10,000 nodes of which all but one were deleted: with restorexCATdb, with `restore --tables`, and with `--only-nodes` for all
+ * of them. Then it brings back a single deleted node with `--only-nodes`. The limits are for the restore of the whole tables.
+ */
 export async function measureTableRestore(site: Site, say: (line: string) => void): Promise<Report> {
   const active = await site.waitActive();
-  const restore = async (...words: string[]) => {
+  const macs = async () => (await tableContents(site, active)).mac;
+  const deleteAllButOne = async () => {
     for (const file of await writeTables(active, '/root', 1)) await site.xcat(active, 'tabrestore', file);
-    const command = ['bash', '-c', '. /etc/profile.d/xcat.sh; exec "$@"', 'bash', 'python3', '-c', measure, ...words];
-    const [seconds, peakMiB] = (await active.run(command, { timeoutMs: 3_600_000 })).split(' ').map(Number);
-    say(`  ${words[0]}: ${seconds.toFixed(1)} s`);
-    return { seconds, peakMiB, macs: (await tableContents(site, active)).mac };
   };
+  const timed = async (name: string, words: readonly string[]) => {
+    const command = ['bash', '-c', '. /etc/profile.d/xcat.sh; exec "$@"', 'bash', 'python3', '-c', measure, ...words];
+    const [seconds, cpuSeconds, peakMiB] = (await active.run(command, { timeoutMs: 3_600_000 })).split(' ').map(Number);
+    say(`  ${name}: ${seconds.toFixed(1)} s`);
+    return { name, seconds, cpuSeconds, peakMiB };
+  };
+
   await site.xcat(active, 'dumpxCATdb', '-p', '/root/dump');
   await writeTables(active, '/root/dump', count);
-  const stock = await restore('restorexCATdb', '-p', '/root/dump');
-  if (stock.macs.trimEnd().split('\n').length !== count) throw new Error('restorexCATdb has not restored the nodes');
-  const ours = await restore('xcatha-setup', 'restore', await backUp(active, '/root/backups'), '--tables');
-  if (ours.macs !== stock.macs) throw new Error('xcatha-setup has not restored the nodes');
+  await deleteAllButOne();
+  const stock = await timed('restorexCATdb', ['restorexCATdb', '-p', '/root/dump']);
+  const restoredMacs = await macs();
+  if (restoredMacs.trimEnd().split('\n').length !== count) throw new Error('restorexCATdb has not restored the nodes');
+  const backup = await backUp(active, '/root/backups');
+  const restore = async (name: string, ...flags: string[]) => {
+    if ((await macs()) === restoredMacs) throw new Error(`no node was deleted for ${name}`);
+    const result = await timed(name, ['xcatha-setup', 'restore', backup, '--tables', ...flags]);
+    if ((await macs()) !== restoredMacs) throw new Error(`${name} has not restored the nodes`);
+    return result;
+  };
 
-  const ratio = ours.seconds / stock.seconds;
-  const passed = ratio <= 1 && ours.peakMiB <= memoryLimitMiB;
-  const times = `${ours.seconds.toFixed(1)} s, ${ratio.toFixed(2)} of the ${stock.seconds.toFixed(1)} s of restorexCATdb`;
-  const limits = `limits: 1 and ${memoryLimitMiB} MiB${passed ? '' : ', MISSED'}; aim: 0.25`;
-  const text = `\`restore --tables\` of 10,000 nodes on ${site.engine.name}: ${times}, in ${ours.peakMiB.toFixed(0)} MiB (${limits}).`;
-  return { text, passed };
+  await deleteAllButOne();
+  const whole = await restore('`restore --tables`');
+  await deleteAllButOne();
+  const allNodes = await restore('`--only-nodes`, all nodes', '--only-nodes', `n[1-${count}]`);
+  await site.xcat(active, 'noderm', 'n2');
+  const oneNode = await restore('`--only-nodes`, one node', '--only-nodes', 'n2');
+
+  const rows = [whole, allNodes, oneNode].map(({ name, seconds, cpuSeconds, peakMiB }) => [
+    name,
+    `${seconds.toFixed(1)} s`,
+    (seconds / stock.seconds).toFixed(2),
+    `${cpuSeconds.toFixed(1)} s`,
+    `${peakMiB.toFixed(0)} MiB`,
+  ]);
+  const passed = whole.seconds <= stock.seconds && whole.peakMiB <= memoryLimitMiB;
+  const text = [
+    `### Restoring 10,000 nodes on ${site.engine.name}`,
+    markdownTable('lrrrr', ['restore', 'time', 'ratio', 'processor time', 'peak memory'], rows),
+    `The ratio is to the ${stock.seconds.toFixed(1)} s of restorexCATdb.`,
+    `Limits for the first row: 1 and ${memoryLimitMiB} MiB${passed ? '' : ', MISSED'}; aim: 0.25.`,
+  ];
+  return { text: text.join('\n\n'), passed };
 }

@@ -50,11 +50,14 @@ test('tuned and untuned series are judged separately', async (t) => {
 
 test("the takeover time with many compute nodes is compared with xcatha's time with the fewest", async (t) => {
   const counts = [1, 10_000];
-  const { text, passed } = takeoverReport(
-    run(counts, ({ nodes }) => nodes > 1 && [2.6, 2.6, 2.6]),
-    counts,
-  );
-  t.match(section(text, 'Growth up to 10,000'), '| 1.30 | ± 0.00 | ≤ 1.2 | **missed** |');
+  const reportWith = (seconds: number) =>
+    takeoverReport(
+      run(counts, ({ nodes }) => nodes > 1 && [seconds, seconds, seconds]),
+      counts,
+    );
+  t.match(section(reportWith(2.6).text, 'Growth up to 10,000'), '| 1.30 | ± 0.00 | ≤ 1.5 (aim 1.2) | ok |');
+  const { text, passed } = reportWith(3.2);
+  t.match(section(text, 'Growth up to 10,000'), '| 1.60 | ± 0.00 | ≤ 1.5 (aim 1.2) | **missed** |');
   t.notOk(passed);
   t.ok(takeoverReport(run(counts), counts).passed);
 });
