@@ -72,6 +72,7 @@ export const extended: readonly string[] = [
   ...['sqlite', 'postgresql', 'mariadb'].map((name) => `cluster/restore-tables-${name}`),
   ...['sqlite', 'postgresql', 'mariadb'].map((name) => `cluster/restore-selection-${name}`),
   'cluster/restore-tftp',
+  'cluster/restore-move',
   // Further sites to adopt and remove, beside that of cluster/adoption.
   'cluster/after-fence',
   'cluster/database-files',
