@@ -1,14 +1,16 @@
 import { anyText } from '../lib/host/files/json';
+import { isBelow } from '../lib/host/files/paths';
 import { unitNameProblem } from '../lib/host/programs/unit-files';
 import { PerResourceState } from '../lib/host/run-state';
 import { stallTimeoutParameter, trackActions } from '../lib/host/stall';
 import type { ActionContext, Agent, AgentDefinition, Outcome } from '../lib/ocf/agent';
-import { Failure } from '../lib/ocf/failure';
+import { Failure, type Problem } from '../lib/ocf/failure';
 import type { ParameterTable, ParameterValues, StopParameters } from '../lib/ocf/parameters';
 import { ReturnCode } from '../lib/ocf/return-codes';
 import type { Database, DatabaseContext } from '../lib/resources/database/database';
-import { abortOnHungStorage, requireSharedData } from '../lib/xcat/attached-data';
-import { cfglocFile, parseCfgloc, readCfgloc } from '../lib/xcat/cfgloc';
+import { abortOnHungStorage, attachedPaths, requireSharedData } from '../lib/xcat/attached-data';
+import { cfglocProblem, parseCfgloc, readCfgloc } from '../lib/xcat/cfgloc';
+import { dbServerPaths } from '../lib/xcat/database-servers';
 import { type DatabaseEngine, databaseEngines } from '../lib/xcat/layout';
 
 const parameters = {
@@ -17,7 +19,7 @@ const parameters = {
     default: 'sqlite',
     oneOf: databaseEngines,
     shortdesc: 'database engine of xCAT',
-    longdesc: `xCAT's database: ${databaseEngines.join(', ')}. It must match what /etc/xcat/cfgloc says; start refuses otherwise and names both.`,
+    longdesc: `xCAT's database: ${databaseEngines.join(', ')}. It must match what /etc/xcat/cfgloc says; otherwise xcatd is not started, and the exit reason names both.`,
   },
   unit: {
     type: 'string',
@@ -43,6 +45,7 @@ export const definition: AgentDefinition<typeof parameters> = {
   longdesc: `Runs the database that xCAT is configured for and makes sure that it answers before xCAT starts. A server (PostgreSQL,
 MariaDB) is started through its systemd unit and is ready when xCAT's own tables answer over the connection that
 /etc/xcat/cfgloc describes, through the virtual address; recovering its log after a crash may take most of the start timeout.
+A server that answers keeps running in spite of a mistake in xCAT's files or tables, and the resource is degraded.
 Stop ends the server that was started, whatever the parameters say by then, and checks that no process uses the data.
 With SQLite, xCAT's default, there is no server: the table files must
 be present, belong to the shared data and be sound.`,
@@ -73,24 +76,36 @@ export const agent: Agent<typeof parameters> = {
 };
 
 async function start(values: Values, context: ActionContext): Promise<void> {
-  requireSharedData(context.log);
-  await requireEngine(values.database, context);
+  const { database } = values;
+  const { node, deadline, log } = context;
+  requireSharedData(log);
+  // Without the cluster, no monitor would report a fault, or follow its repair.
+  const isClusterServer = node !== undefined && hasSharedServerData(database);
+  const problem = await checkCfgloc(database, context);
+  if (problem && !isClusterServer) throw new Failure(problem.id, problem.message);
+
   const earlier = startedEngine(context);
-  if (earlier !== undefined && earlier !== values.database) await stop(values, context);
-  memory.remember(context.instance, { database: values.database });
+  if (earlier !== undefined && earlier !== database) await stop(values, context);
+  memory.remember(context.instance, { database });
+
   const { announceIfSlow } = await import('../lib/host/action-waits.js');
-  const starting = (await load(values.database)).start(databaseContext(values, context));
-  await announceIfSlow(`the start of ${values.database}`, abortOnHungStorage(starting, context.deadline));
-  context.log.info(`database ${values.database} is ready [Passed]`);
+  const recovery = isClusterServer ? await import('../lib/resources/database/start-recovery.js') : undefined;
+  const starting = (await load(database)).start(databaseContext(values, context));
+  const started = announceIfSlow(`the start of ${database}`, abortOnHungStorage(starting, deadline));
+  const fault = await (recovery && node ? recovery.awaitServerStart(started, problem, node, context) : started);
+  if (fault) log.warning(`database ${database} runs, but xCAT cannot use it: ${fault.message}`);
+  else log.info(`database ${database} is ready [Passed]`);
 }
 
-/** @throws Failure `bad-cfgloc`; `database-mismatch` when xCAT is configured for another engine than this resource. */
-async function requireEngine(database: string, { deadline }: ActionContext): Promise<void> {
-  const location = parseCfgloc(await readCfgloc(deadline));
-  if (location.flaw !== undefined) throw new Failure('bad-cfgloc', location.flaw);
-  if (location.engine === database) return;
-  const text = `${cfglocFile} says ${location.word}, the parameter database says ${database}; correct one of them`;
-  throw new Failure('database-mismatch', text);
+/** Whether the engine has a server whose data is attached, which shows that the parameter `database` is right. */
+function hasSharedServerData(engine: DatabaseEngine): boolean {
+  const attached = attachedPaths().map(({ path }) => path);
+  return engine !== 'sqlite' && dbServerPaths(engine).shared.some((path) => isBelow(path, attached));
+}
+
+/** @throws Failure `storage-*`. */
+async function checkCfgloc(engine: DatabaseEngine, { deadline }: ActionContext): Promise<Problem | undefined> {
+  return cfglocProblem(parseCfgloc(await readCfgloc(deadline)), engine);
 }
 
 /**
@@ -111,13 +126,10 @@ async function monitor(values: Values, context: ActionContext): Promise<Outcome>
   const engine = await load(started);
   const surroundings = databaseContext(values, context);
   const isDeep = context.depth >= 10;
-  const flaw = isDeep ? parseCfgloc(await readCfgloc(context.deadline)).flaw : undefined;
-  if (flaw !== undefined) {
-    await engine.check(surroundings);
-    // Only degraded: the running xcatd has already read cfgloc, and would not come up again after a restart.
-    return { code: ReturnCode.degraded, id: 'bad-cfgloc', reason: flaw };
-  }
-  const problem = await (isDeep ? engine.checkDeeply(surroundings) : engine.check(surroundings));
+  // The check of a server reads cfgloc itself. A mistake there only degrades, because the running xcatd has already read the file.
+  const ofCfgloc = isDeep && started === 'sqlite' ? await checkCfgloc(started, context) : undefined;
+  const ofEngine = await (isDeep && !ofCfgloc ? engine.checkDeeply(surroundings) : engine.check(surroundings));
+  const problem = ofCfgloc ?? ofEngine;
   return problem
     ? { code: ReturnCode.degraded, id: problem.id, reason: problem.message }
     : { code: ReturnCode.success };

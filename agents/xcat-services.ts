@@ -1,6 +1,6 @@
 import { hasStalled, stallTimeoutParameter, trackActions } from '../lib/host/stall';
 import type { ActionContext, Agent, AgentDefinition, Outcome } from '../lib/ocf/agent';
-import { type Problem, succeeds } from '../lib/ocf/failure';
+import { succeeds } from '../lib/ocf/failure';
 import type { ParameterTable, ParameterValues, StopParameters } from '../lib/ocf/parameters';
 import { ReturnCode } from '../lib/ocf/return-codes';
 import { catalogue, serviceNames } from '../lib/resources/services/catalogue';
@@ -14,6 +14,7 @@ import {
   servicesProblem,
 } from '../lib/resources/services/selection';
 import { readStartedState } from '../lib/resources/services/started-services';
+import type { DatabaseQuestions } from '../lib/resources/services/xcatd/database-questions';
 import { abortOnHungStorage, requireSharedData } from '../lib/xcat/attached-data';
 import { type DatabaseEngine, databaseEngines } from '../lib/xcat/layout';
 
@@ -115,7 +116,7 @@ async function start(values: Values, context: ActionContext): Promise<void> {
 
 async function runStartSteps(values: Values, context: ActionContext): Promise<void> {
   const steps = await import('../lib/resources/services/actions/resource-start.js');
-  const startup = await steps.prepareStart(values, context, () => whyDatabaseWaits(values.database, context));
+  const startup = await steps.prepareStart(values, context, databaseQuestions(values.database, context));
   const isConfigPending = await steps.startServices(startup);
   const { stopReplacedConsoleServer } = await import('../lib/resources/services/actions/replaced-consoles.js');
   await stopReplacedConsoleServer(context, startup.retry);
@@ -142,18 +143,19 @@ async function monitor(values: Values, context: ActionContext): Promise<Outcome>
     expected: () => monitoredState(readStartedState(context.instance) ?? state, asked, values.database),
     asked,
     critical: values.critical,
-    whyDatabaseWaits: () => whyDatabaseWaits(values.database, context),
+    database: databaseQuestions(values.database, context),
   };
   return monitorServices(watch, context);
 }
 
-/** The state of the database that would explain why xcatd does not answer, if any. */
-async function whyDatabaseWaits(
-  engine: DatabaseEngine,
-  { deadline, log }: ActionContext,
-): Promise<Problem | undefined> {
-  const { databaseFor } = await import('../lib/resources/database/engines.js');
-  return databaseFor(engine).whyWaiting({ deadline, log, statementTimeoutMs: 2000 });
+function databaseQuestions(engine: DatabaseEngine, { deadline, log }: ActionContext): DatabaseQuestions {
+  const load = async () => (await import('../lib/resources/database/engines.js')).databaseFor(engine);
+  const context = { deadline, log, statementTimeoutMs: 2000 };
+  return {
+    whyWaiting: async () => (await load()).whyWaiting(context),
+    // With SQLite there is nothing to ask, and a takeover need not load the code.
+    whyUnusable: async () => (engine === 'sqlite' ? undefined : (await load()).whyUnusable(context)),
+  };
 }
 
 /** Whether the database server is gone, stopped, or has been found hung. One that is only slow is not. */

@@ -9,7 +9,7 @@ interface ExitReason {
   readonly onlyDegrades: boolean;
   /** The retry timer clears the failure. Otherwise it needs an administrator. */
   readonly isRetried: boolean;
-  /** A resource that is degraded for this reason could not start again, on any node. */
+  /** If a resource is degraded for this reason, xCAT could not start again, on any node. */
   readonly preventsStart?: true;
   /** For a service's problem: `shared data` is the same on every node, and `host or configuration` needs a look at the files. */
   readonly cause?: 'shared data' | 'host or configuration';
@@ -78,7 +78,7 @@ const table = {
 
   // xcat-db
   'bad-cfgloc': { ...permanent, preventsStart: true },
-  'database-mismatch': permanent,
+  'database-mismatch': { ...permanent, preventsStart: true },
   'sqlite-tables': permanent,
   'sqlite-damaged': permanent,
   'sqlite-locked': transient,
@@ -99,7 +99,7 @@ const table = {
   'db-config': { ...degraded, code: ReturnCode.configured, preventsStart: true },
   'db-starting': transient,
   'db-connections': transient,
-  'db-access': { ...permanent, preventsStart: true },
+  'db-access': { ...transient, preventsStart: true },
   'db-tables': { ...permanent, preventsStart: true },
   'db-stays': transient,
 

@@ -2,6 +2,7 @@ import { join } from 'node:path';
 import { encodingProblem, textLines } from '../host/files/text-file';
 import { sharedStorage } from '../host/storage/storage';
 import type { Deadline } from '../ocf/deadline';
+import type { Problem } from '../ocf/failure';
 import { databaseServers, type ServerEngine, serverEngines } from './database-servers';
 import { configurationDirectory, type DatabaseEngine } from './layout';
 
@@ -16,6 +17,8 @@ export interface DatabaseLocation {
   readonly word: string;
   /** Why xCAT cannot use the file as it is saved, and what to do. The other fields say what was meant. */
   readonly flaw?: string;
+  /** Why the file names no database at all, which for xCAT means SQLite. */
+  readonly absence?: 'missing' | 'empty';
 }
 
 /** The connection parameters of a database server. Pass the password only to the client program, never into a message. */
@@ -31,11 +34,32 @@ export interface DatabaseConnection {
 export function parseCfgloc(text: string | null): DatabaseLocation {
   const source = sourceOf(text);
   const flaw = flawOf(text ?? '');
-  if (source === '') return { engine: 'sqlite', host: undefined, word: 'SQLite', ...(flaw && { flaw }) };
+  const absence = text === null ? 'missing' : 'empty';
+  if (source === '') return { engine: 'sqlite', host: undefined, word: 'SQLite', absence, ...(flaw && { flaw }) };
   const word = source.split(':')[0] ?? '';
   const host = settingOf(source, 'host') ?? settingOf(source, 'hostname');
   return { engine: parseEngine(word), host, word, ...(flaw && { flaw }) };
 }
+
+/** Why xCAT would not work on `database` with this cfgloc. Only a known driver's name is quoted: other text may be the password. */
+export function cfglocProblem(
+  { engine, word, flaw, absence }: DatabaseLocation,
+  database: DatabaseEngine,
+): Problem | undefined {
+  if (absence !== undefined && database !== 'sqlite')
+    return { id: 'bad-cfgloc', message: `${cfglocFile} is ${absence}; ${copyInBackup}` };
+  if (flaw !== undefined) return { id: 'bad-cfgloc', message: flaw };
+  if (engine === database) return undefined;
+  if (engine === 'other') {
+    const message = `${cfglocFile} does not begin with ${usualDrivers[database]} and a colon`;
+    return { id: 'bad-cfgloc', message };
+  }
+  const message = `${cfglocFile} says ${word}, the parameter database says ${database}; correct one of them`;
+  return { id: 'database-mismatch', message };
+}
+
+const copyInBackup = 'a backup has it in xcat.tar';
+const usualDrivers: Readonly<Record<DatabaseEngine, string>> = { sqlite: 'SQLite', postgresql: 'Pg', mariadb: 'mysql' };
 
 /** The drivers of Perl's DBI, whose names are case-sensitive. */
 const drivers = ['SQLite', 'Pg', 'mysql', 'MariaDB'];
@@ -53,6 +77,7 @@ function flawOf(text: string): string | undefined {
     return `${cfglocFile} begins with an empty line or a comment: remove it, xCAT reads one line only`;
   if (first.replace(/\n$/, '') !== line)
     return `${cfglocFile} has blanks around its line, which xCAT takes literally: remove them`;
+  if (Number.isNaN(Number(settingOf(sourceOf(text), 'port') ?? 0))) return `${cfglocFile} has a port that is no number`;
   const [word = ''] = line.split(':');
   const driver = drivers.includes(word) ? undefined : drivers.find((name) => parseEngine(name) === parseEngine(word));
   return driver && `${cfglocFile} begins with ${word}, a driver that xCAT does not know: write ${driver}`;

@@ -12,6 +12,7 @@ import { Deadline, sleep } from '../../ocf/deadline';
 import { errorText } from '../../ocf/failure';
 import { saveBeforeBackup } from '../../resources/services/data/save-state';
 import { dataSetInUse } from '../../xcat/attached-data';
+import { cfglocProblem, parseCfgloc, readCfgloc } from '../../xcat/cfgloc';
 import { lastBackupFile } from '../../xcat/records/last-backup';
 import { isSetUp } from '../../xcat/records/local-data-set';
 import { unfinishedRestoreFile } from '../../xcat/records/unfinished-restore';
@@ -80,6 +81,9 @@ async function backUpHere(
     running.warn(
       'a restore of the tables has not finished, and the backup has them as they are now; see xcatha-setup check',
     );
+  const cfgloc = parseCfgloc(await readCfgloc(Deadline.in(queryMs), directory));
+  if (cfglocProblem(cfgloc, manifest.database))
+    running.warn('this backup will have no usable /etc/xcat/cfgloc, so keep an earlier one; see xcatha-setup check');
   await saveBeforeBackup().catch((error: unknown) =>
     running.warn(`the backup may lack the latest edits of local files such as /etc/hosts: ${errorText(error)}`),
   );

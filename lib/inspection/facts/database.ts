@@ -10,7 +10,8 @@ import type { FileLocation } from '../../resources/database/provision';
 import { provisionerFor } from '../../resources/database/provisioners';
 import { querySiteTable, riskySettings } from '../../resources/database/server-kind';
 import { unsharedFiles } from '../../resources/database/unshared-files';
-import { parseCfgloc, parseConnection, readCfgloc } from '../../xcat/cfgloc';
+import { readXcatConnection } from '../../resources/database/xcat-connection';
+import { parseCfgloc, readCfgloc } from '../../xcat/cfgloc';
 import { serviceNodes } from '../../xcat/client';
 import { type DatabaseEngine, standardPaths } from '../../xcat/layout';
 import { readManagementHosts } from '../../xcat/records/management-hosts';
@@ -42,7 +43,8 @@ export async function queryDatabase(
     const problem = await databaseFor(engine).checkDeeply(context).catch(errorText);
     return { problem: typeof problem === 'string' ? problem : problem?.message, risks: [] };
   }
-  const connection = parseConnection((await readCfgloc(deadline, directory)) ?? '');
+  const connection = await readXcatConnection(engine, deadline, directory);
+  if (connection.problem) return { problem: connection.problem.message, id: connection.problem.id, risks: [] };
   const kind = serverKinds[engine];
   const failed = await querySiteTable(kind, connection, context);
   const mistake = failed?.id === 'db-waits' ? undefined : await nextStartConfigError(kind, connection, context);

@@ -3,6 +3,7 @@ import { reasonsPage, remedy } from '../../findings/remedy';
 import { sameIp } from '../../host/network/ip-address';
 import { grantCommand } from '../../resources/database/postgresql/schema-privilege';
 import { locationsText } from '../../resources/database/unshared-files';
+import { cfglocProblem } from '../../xcat/cfgloc';
 import { type Check, check } from '../check';
 import { NotApplicable, valueIfKnown, valueOrSkip } from '../fact';
 import type { DatabaseClient } from '../facts/database';
@@ -25,12 +26,15 @@ const overdueDays = 8;
 export const databaseChecks: readonly Check[] = [
   check('database-cfgloc', 'cfgloc names the database that the group runs, at the virtual address', (facts) => {
     const { database, ip } = settingsOrSkip(facts);
-    const { engine, word, host, flaw } = valueOrSkip(facts.cfgloc);
-    if (flaw !== undefined) return problem(flaw, 'xcat-db refuses to start until that is corrected');
-    if (engine !== database) skipIfSetupUnfinished(facts);
+    const location = valueOrSkip(facts.cfgloc);
+    const { engine, word, host, flaw } = location;
+    if (flaw === undefined && engine !== database) skipIfSetupUnfinished(facts);
+    const fault = cfglocProblem(location, database);
+    if (fault?.id === 'bad-cfgloc')
+      return problem(fault.message, `xcatd cannot start until that is corrected: see bad-cfgloc in ${reasonsPage}`);
     const wrongEngine = problem(
       `/etc/xcat/cfgloc says ${word}, the group ${database}`,
-      'xcat-db refuses to start: correct the one that is wrong',
+      'xcatd cannot start: correct the one that is wrong',
     );
     const wrongHost = problem(
       `/etc/xcat/cfgloc names the host ${host}, not ${ip}`,

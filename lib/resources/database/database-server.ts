@@ -22,11 +22,11 @@ import {
   requireOnSharedData,
   startedBeforeAttach,
 } from '../../xcat/attached-data';
-import { type DatabaseConnection, readConnection } from '../../xcat/cfgloc';
-import { dbServerPaths } from '../../xcat/database-servers';
+import type { DatabaseConnection } from '../../xcat/cfgloc';
+import { databaseServers, dbServerPaths } from '../../xcat/database-servers';
 import { isSetUp } from '../../xcat/records/local-data-set';
 import type { Database, DatabaseContext } from './database';
-import { type DatabaseFacts, diagnoseDatabase, isDiagnosisPending } from './diagnosis';
+import { type DatabaseFacts, diagnoseDatabase, isDiagnosisPending, isFaultOfXcat } from './diagnosis';
 import {
   gatherServerFacts,
   pendingConfigError,
@@ -35,12 +35,13 @@ import {
   type ServerContext,
   type StartAttempt,
 } from './server-facts';
-import type { Server, ServerKind } from './server-kind';
+import { querySiteTable, type Server, type ServerKind, type StartedServer } from './server-kind';
+import { queryAsXcat, readXcatConnection, type XcatConnection } from './xcat-connection';
 
 /** The id that xcatha-setup gives the resource. */
 const registered = 'xcat-db';
 /** Records the server before start touches it, because stop must know it even when the storage is gone. */
-const memory = new PerResourceState<Server & { readonly mistake?: string | undefined }>('db-server', registered, {
+const memory = new PerResourceState<StartedServer>('db-server', registered, {
   unit: anyText,
   data: anyText,
 });
@@ -58,7 +59,8 @@ export function databaseServer(kind: ServerKind): Database {
     stop: (context) => stop(kind, context),
     check: (context) => monitor(kind, undefined, context),
     whyWaiting: (context) => whyWaiting(kind, context),
-    checkDeeply: async (context) => monitor(kind, await readConnection(context.deadline), context),
+    whyUnusable: (context) => whyUnusable(kind, context),
+    checkDeeply: async (context) => monitor(kind, await readXcatConnection(kind.engine, context.deadline), context),
     version: kind.version,
     bootUnits: kind.bootUnits,
     runningUnits: kind.runningUnits,
@@ -67,18 +69,20 @@ export function databaseServer(kind: ServerKind): Database {
 
 async function start(kind: ServerKind, action: DatabaseContext): Promise<void> {
   const { resource = registered, deadline } = action;
-  const connection = await readConnection(deadline);
-  const server = await kind.find(connection.port, deadline, action.unit);
+  const connection = await readXcatConnection(kind.engine, deadline);
+  const server = await findServer(kind, connection.port, action);
   const context = { ...action, kind, server };
   requireOnSharedData(server.data);
   memory.remember(resource, server);
   await takeOverUnits([{ unit: server.unit, settings: kind.unitSettings }], deadline);
+  // pgsqlsetup enables the server at boot.
+  if (!context.keepsBoot) await disableIfEnabled(kind.bootUnits(server.unit), deadline);
   // A server that started before the virtual address will never listen on it, and one that started before the data was attached uses the
   // wrong data.
   const there = unitProcesses(server.unit);
   const mayStay = there.length > 0 && !there.some(startedBeforeAttach);
   const diagnosis = mayStay ? diagnoseDatabase(await gatherServerFacts(connection, context)) : undefined;
-  if (diagnosis?.row.start === 'waits') await waitForTables(connection, { began: Date.now() }, context);
+  if (diagnosis && diagnosis.row.start !== 'fails') await waitForTables(connection, { began: Date.now() }, context);
   else if (!mayStay || diagnosis) {
     await shutDownServer(kind, server, deadline);
     const { recallDatabaseDelegations } = await import('../../host/storage/delegations.js');
@@ -88,8 +92,18 @@ async function start(kind: ServerKind, action: DatabaseContext): Promise<void> {
     await chownData(context);
     await waitForTables(connection, await tryStart(context), context);
   }
-  // pgsqlsetup enables the server at boot.
-  if (!context.keepsBoot) await disableIfEnabled(kind.bootUnits(server.unit), deadline);
+  memory.remember(resource, { ...server, port: connection.port });
+}
+
+/** A port that no server has is a mistake in cfgloc, in spite of which the one at the usual port is started. @throws as ServerKind.find. */
+async function findServer(kind: ServerKind, port: number, { deadline, unit }: DatabaseContext): Promise<Server> {
+  const usualPort = databaseServers[kind.engine].port;
+  try {
+    return await kind.find(port, deadline, unit);
+  } catch (error) {
+    if (port === usualPort || !(error instanceof Failure) || error.id !== 'db-no-server') throw error;
+    return kind.find(usualPort, deadline, unit).catch(() => Promise.reject(error));
+  }
 }
 
 /**
@@ -137,7 +151,7 @@ async function tryStart({ server: { unit }, deadline, log }: ServerContext): Pro
  * Waits until xCAT's tables answer over the connection in cfgloc. @throws Failure `db-*` with the reason why they never will, or with the
  * last one when the time is up.
  */
-async function waitForTables(connection: DatabaseConnection, tried: StartAttempt, context: ServerContext) {
+async function waitForTables(connection: XcatConnection, tried: StartAttempt, context: ServerContext) {
   const { kind, deadline } = context;
   const { host, port } = connection;
   for (;;) {
@@ -218,7 +232,7 @@ async function shutDownServer(
 /** Returns what degrades the server, and throws what fails it. Only the deep monitor has a `connection`. */
 async function monitor(
   kind: ServerKind,
-  connection: DatabaseConnection | undefined,
+  connection: XcatConnection | undefined,
   action: DatabaseContext,
 ): Promise<Problem | undefined> {
   const { resource = registered } = action;
@@ -244,10 +258,7 @@ async function monitor(
 }
 
 /** Tries to start the server, and returns the facts after that. Does nothing if the resource is unmanaged, or Pacemaker does not say. */
-async function startIfManaged(
-  connection: DatabaseConnection,
-  context: ServerContext,
-): Promise<DatabaseFacts | undefined> {
+async function startIfManaged(connection: XcatConnection, context: ServerContext): Promise<DatabaseFacts | undefined> {
   const { resource = registered, deadline } = context;
   const { isUnmanaged } = await import('../../pacemaker/fencing/node-state.js');
   if ((await isUnmanaged(resource, deadline)) !== false) return undefined;
@@ -265,12 +276,29 @@ export async function nextStartConfigError(kind: ServerKind, connection: Databas
 
 async function whyWaiting(kind: ServerKind, context: DatabaseContext): Promise<Problem | undefined> {
   try {
-    const { problem, lock } = await queryAndFindLocks(kind, await readConnection(context.deadline), context, true);
+    const connection = await readXcatConnection(kind.engine, context.deadline);
+    if (connection.problem) return undefined;
+    const { problem, lock } = await queryAndFindLocks(kind, connection, context, true);
     if (lock) return { id: 'db-locked', message: lock };
     if (!problem || ['db-access', 'db-connections', 'db-tables'].includes(problem.id)) return undefined;
     return { id: 'xcatd-waits', message: `xcatd waits for its database (see xcat-db): ${problem.message}` };
   } catch {
     // The storage or the client program is missing, which says nothing about the server.
+    return undefined;
+  }
+}
+
+async function whyUnusable(kind: ServerKind, context: DatabaseContext): Promise<Problem | undefined> {
+  const server = memory.recall(registered);
+  if (!server) return undefined;
+  const query = async (over: DatabaseConnection) => ({ problem: await querySiteTable(kind, over, context) });
+  try {
+    const connection = await readXcatConnection(kind.engine, context.deadline);
+    const problem = connection.problem ?? (await queryAsXcat(connection, server, query)).problem;
+    if (!problem || !isFaultOfXcat(problem)) return undefined;
+    return { id: 'xcatd-waits', message: `xcatd cannot use its database (see xcat-db): ${problem.message}` };
+  } catch {
+    // As above.
     return undefined;
   }
 }

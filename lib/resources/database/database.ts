@@ -32,6 +32,11 @@ export interface Database {
    * others wait for. The message is a whole exit reason. Takes up to twice `statementTimeoutMs`. Never throws.
    */
   whyWaiting(context: DatabaseContext): Promise<Problem | undefined>;
+  /**
+   * Why xcatd must not be started: cfgloc does not lead to the server that xcat-db runs, or that rejects xCAT or lacks its tables. The
+   * message is a whole exit reason. Never throws.
+   */
+  whyUnusable(context: DatabaseContext): Promise<Problem | undefined>;
   /** Checks the data itself, for the monitor at depth 10. */
   checkDeeply(context: DatabaseContext): Promise<Problem | undefined>;
   /**

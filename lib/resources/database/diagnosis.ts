@@ -25,11 +25,18 @@ export interface DatabaseFacts {
 
 interface DatabaseRow extends Row<DatabaseFacts> {
   readonly monitor: 1 | 190;
-  /** A start that `waits` asks again, and fails for the same reason when its time is up. */
-  readonly start: 'waits' | 'fails';
+  /** A start that `waits` asks again, and fails for the same reason when its time is up. start-recovery.ts has the rest. */
+  readonly start: 'waits' | 'fails' | 'keeps it running';
 }
 
 const is = (problem: Problem | undefined, ...ids: ReasonId[]) => problem && ids.includes(problem.id) && problem;
+
+const faultsOfXcat: readonly ReasonId[] = ['bad-cfgloc', 'database-mismatch', 'db-access', 'db-tables'];
+
+/** Whether the server answers, and only xCAT's files, account or tables are wrong. */
+export function isFaultOfXcat({ id }: Problem): boolean {
+  return faultsOfXcat.includes(id);
+}
 
 /** Whether the server has given neither an answer nor evidence of a failure. */
 export function isDiagnosisPending({ problem, isRestarting }: DatabaseFacts): boolean {
@@ -78,11 +85,11 @@ export const diagnosisTable: readonly DatabaseRow[] = [
       (problem ? problem.id === 'db-down' && `${mistake}; ${name} is down` : `${mistake}; ${name} still runs`),
   },
   {
-    when: "It rejects xCAT's login, or lacks xCAT's tables",
+    when: "It answers, but cfgloc does not lead to it, or it rejects xCAT's login, or lacks xCAT's tables",
     monitor: 190,
-    start: 'fails',
-    ids: ['db-access', 'db-tables'],
-    reason: ({ problem }) => is(problem, 'db-access', 'db-tables'),
+    start: 'keeps it running',
+    ids: faultsOfXcat,
+    reason: ({ problem }) => problem && isFaultOfXcat(problem) && problem,
   },
   { when: 'It has any other problem', monitor: 1, start: 'fails', ids: [], reason: ({ problem }) => problem },
 ];

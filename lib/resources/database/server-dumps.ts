@@ -3,9 +3,11 @@ import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { type CommandResult, failureCause, run, runOk } from '../../host/programs/run';
 import { Deadline } from '../../ocf/deadline';
+import { errorText } from '../../ocf/failure';
 import { redact } from '../../ocf/secrets';
 import { dbConfigDirectories, type ServerEngine } from '../../xcat/database-servers';
 import { mariadbDumpProblem, portableMariadbDump, postgresqlDumpProblem } from './dump-compatibility';
+import { withRootLoginAdvice } from './mariadb/errors';
 import { runSql as mariadbSql } from './mariadb/provision';
 import { mariadbProgram, optionalTls, runMariadb } from './mariadb/server';
 import { pgdgProgram, pgdgVersionOf, psqlProgram } from './postgresql/installed-servers';
@@ -52,6 +54,10 @@ const dumpWarning = `-- WARNING: do not load this file into a server that is in 
 
 function requireSuccess(what: string, result: CommandResult): void {
   if (result.code !== 0) throw new Error(`${what}: ${failureCause({ ...result, stdout: '' })}`);
+}
+
+function requireMariadbSuccess(what: string, result: CommandResult): void {
+  if (result.code !== 0) throw new Error(withRootLoginAdvice(`${what}: ${failureCause({ ...result, stdout: '' })}`));
 }
 
 /** Writes database.sql into a directory, with one of the dump programs of xCAT's server. @throws Error. */
@@ -101,7 +107,10 @@ const systemDatabases = ['information_schema', 'performance_schema', 'mysql', 's
 const systemAccounts = "'', 'root', 'mysql', 'mariadb.sys', 'debian-sys-maint'";
 
 async function dumpMariadb(directory: string, stop: AbortSignal): Promise<void> {
-  const all = (await mariadbSql('SHOW DATABASES', Deadline.in(queryMs))).split('\n');
+  const listed = await mariadbSql('SHOW DATABASES', Deadline.in(queryMs)).catch((error: unknown) => {
+    throw new Error(withRootLoginAdvice(errorText(error)));
+  });
+  const all = listed.split('\n');
   // MariaDB shows a directory such as lost+found under this prefix.
   const databases = all.filter((name) => !systemDatabases.includes(name) && !name.startsWith('#mysql50#'));
   await runMariadbDump(['--routines', '--events', '--add-drop-database'], databases, directory, stop);
@@ -119,7 +128,7 @@ export async function runMariadbDump(
   const args = [...usual, ...flags, '--databases', '--', ...databases];
   const options = { outputFile: join(directory, dumpName), outputHeading: dumpWarning, timeoutMs: dumpMs, stop };
   const program = mariadbProgram('dump');
-  requireSuccess(`${program} failed`, await run(program, args, options));
+  requireMariadbSuccess(`${program} failed`, await run(program, args, options));
 }
 
 /** The statements that create the site's accounts, with their password hashes and privileges. */
@@ -142,7 +151,7 @@ async function loadMariadb(directory: string, stop: AbortSignal): Promise<string
       timeoutMs: dumpMs,
       stop,
     });
-  requireSuccess('MariaDB rejected the dump', await load(dumpName, '--max-allowed-packet=1G'));
+  requireMariadbSuccess('MariaDB rejected the dump', await load(dumpName, '--max-allowed-packet=1G'));
   // A rejected role grant or a missing authentication plugin must not keep xCAT's own account from being created.
   const result = await load(accountsName, '--force');
   const lines = [...result.stderr.matchAll(/^ERROR .*? at line (\d+)/gm)].map(([, line]) => line);

@@ -10,15 +10,15 @@ import type { DatabaseConnection } from '../../xcat/cfgloc';
 import { sharedConfigError } from './config-errors';
 import type { DatabaseContext } from './database';
 import type { DatabaseFacts } from './diagnosis';
-import { querySiteTable, type Server, type ServerKind } from './server-kind';
+import { querySiteTable, type ServerKind, type StartedServer } from './server-kind';
+import { queryAsXcat, type XcatConnection } from './xcat-connection';
 
 // Gathers the facts for diagnosis.ts.
 
 /** An action that works on one server. */
 export interface ServerContext extends DatabaseContext {
   readonly kind: ServerKind;
-  /** In a monitor, `mistake` is the one in its configuration that has kept it down so far. */
-  readonly server: Server & { readonly mistake?: string | undefined };
+  readonly server: StartedServer;
 }
 
 /** A start of the server's unit. */
@@ -31,7 +31,7 @@ export interface StartAttempt {
 
 /** Looks at a server. Without a `connection` it sends no query, and runs no program unless the server is down. */
 export async function gatherServerFacts(
-  connection: DatabaseConnection | undefined,
+  connection: XcatConnection | undefined,
   context: ServerContext,
   start?: StartAttempt,
 ): Promise<DatabaseFacts> {
@@ -42,7 +42,8 @@ export async function gatherServerFacts(
     if (main === undefined) return 'down';
     const hung: Problem = { id: 'db-hung', message: `${name} hangs: its process ${main} is stopped (SIGSTOP)` };
     if (isSuspended(main)) return { name, problem: hung };
-    return { name, ...(connection && (await queryAndFindLocks(kind, connection, context))) };
+    const query = (over: DatabaseConnection) => queryAndFindLocks(kind, over, context);
+    return { name, ...(connection && (await queryAsXcat(connection, server, query))) };
   };
   const first = await checkServer();
   if (first !== 'down' && first.problem?.id !== 'db-silent') return first;

@@ -15,6 +15,14 @@ export interface Server {
   readonly data: string;
 }
 
+/** What xcat-db remembers of its server. */
+export interface StartedServer extends Server {
+  /** The mistake in its configuration that has kept it down so far. */
+  readonly mistake?: string | undefined;
+  /** The port on which it has answered xCAT's query at its start. */
+  readonly port?: number;
+}
+
 /** Runs a read-only query with a timeout. */
 type Query = (question: string, connection: DatabaseConnection, context: DatabaseContext) => Promise<CommandResult>;
 

@@ -3,7 +3,8 @@ import { parseCfgloc, parseConnection, parseEngine, replaceCfglocHost } from '..
 
 test('no cfgloc, or an empty one, means SQLite', async (t) => {
   for (const text of [null, '', '\n']) {
-    t.strictSame(parseCfgloc(text), { engine: 'sqlite', host: undefined, word: 'SQLite' });
+    const absence = text === null ? 'missing' : 'empty';
+    t.strictSame(parseCfgloc(text), { engine: 'sqlite', host: undefined, word: 'SQLite', absence });
   }
 });
 

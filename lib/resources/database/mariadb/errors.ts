@@ -6,6 +6,7 @@ const reasons: Readonly<Record<string, ReasonId>> = {
   1044: 'db-access', // no privilege on the database
   1045: 'db-access', // a wrong account or password
   1049: 'db-access', // no such database
+  1102: 'db-access', // an invalid name of a database
   1130: 'db-access', // no account for this host
   1142: 'db-access', // no privilege on the table
   1143: 'db-access', // no privilege on the column
@@ -30,9 +31,19 @@ export const errorBoilerplate = /(?<=ERROR )2\d{3} \(\w+\): .*?:\s+(?=\d{4} - )/
 /** The numbers from 2000 on are the client's own, and 110 is ETIMEDOUT. */
 const timedOut = /ERROR 20\d\d .*\b110\b\)?$/m;
 
+/** What root has to do if the server has a password for it. */
+export const rootPasswordAdvice = 'write its password into /root/.my.cnf, as password=… below [client], on both nodes';
+
+/** Adds that advice to the error of a program that root has run, if the server has refused the login. */
+export function withRootLoginAdvice(error: string): string {
+  return /\berror:? (1045|1698)\b/i.test(error) ? `${error}; root cannot log in: ${rootPasswordAdvice}` : error;
+}
+
 /** What an error of MariaDB's client means. */
 export async function classifyError(stderr: string): Promise<ReasonId | undefined> {
   const error = stderr.replace(errorBoilerplate, '');
   if (timedOut.test(error)) return 'db-waits';
-  return reasons[/ERROR (\d+)/.exec(error)?.[1] ?? ''];
+  const [, number = '', sqlstate] = /ERROR (\d+)(?: \((\w{5})\))?/.exec(error) ?? [];
+  // The class 42S is about tables and their columns.
+  return reasons[number] ?? (sqlstate?.startsWith('42S') ? 'db-tables' : undefined);
 }

@@ -18,6 +18,7 @@ import { dbServerPaths } from '../../../xcat/database-servers';
 import { addedListenIps, listensOn, virtualListenAddresses } from '../listeners';
 import { type DatabaseSpec, databaseName, runStatements, type ServerProvisioner } from '../provision';
 import { fillTables } from '../sqlite-migration';
+import { rootPasswordAdvice } from './errors';
 import { likePattern, missingPrivileges } from './grants';
 import { configuredLocations, locationsQuery, parseVariablePaths } from './locations';
 import { mariadbUnit, mariadbUnits, refuseMysql, runMariadb, sqlString } from './server';
@@ -92,7 +93,7 @@ export const mariadbProvisioner: ServerProvisioner = {
       answer = await runSql('SELECT CURRENT_USER(); SHOW GRANTS', deadline);
     } catch (error) {
       const advice = /access denied/i.test(errorText(error))
-        ? 'write its password into /root/.my.cnf, as password=… below [client], on both nodes'
+        ? rootPasswordAdvice
         : 'check that the command mariadb works for root';
       return `root cannot log in to mariadb (${errorText(error)}): ${advice}`;
     }

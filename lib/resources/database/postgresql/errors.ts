@@ -42,7 +42,8 @@ export async function classifyError(
   const messages = [...stderr.matchAll(serverMessage)];
   // Warnings come before the error.
   const sqlstate = messages.map(({ groups }) => groups?.sqlstate).findLast(Boolean);
-  if (sqlstate !== undefined) return reasons[sqlstate];
+  // In class 42, the query does not fit the table.
+  if (sqlstate !== undefined) return reasons[sqlstate] ?? (sqlstate.startsWith('42') ? 'db-tables' : undefined);
 
   const matchedId = loginErrors.find(([pattern]) => pattern.test(stderr))?.[1];
   const wasRefused = messages.length > 0 && !/server closed the connection|connection to server was lost/.test(stderr);

@@ -35,6 +35,8 @@ export const sqlite: Database = {
 
   whyWaiting: async () => (await import('./locks.js')).lockHolder(),
 
+  whyUnusable: async () => undefined,
+
   async checkDeeply(context) {
     await requireTables(context);
     return checkIntegrity(context, 'readOnly');

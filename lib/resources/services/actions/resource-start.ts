@@ -1,12 +1,13 @@
 import { takeOverUnits } from '../../../host/programs/owned-units';
 import { identityOf } from '../../../host/programs/processes';
 import { unitProcesses } from '../../../host/programs/unit-processes';
-import { disableIfEnabled } from '../../../host/programs/units';
+import { disableIfEnabled, stopUnit } from '../../../host/programs/units';
 import type { ActionContext } from '../../../ocf/agent';
 import { raceTimeout } from '../../../ocf/deadline';
 import { errorText, Failure, type Problem } from '../../../ocf/failure';
 import { asWarning } from '../../../ocf/log';
 import type { SiteTable } from '../../../xcat/client';
+import { xcatdUnit } from '../../../xcat/layout';
 import { readWorkingSite } from '../../../xcat/working-site';
 import { readSavedSite, saveSite } from '../../saved-state/saved-site';
 import { openSavedState, type SavedState } from '../../saved-state/saved-state';
@@ -47,7 +48,8 @@ import {
 } from '../started-services';
 import { updateTftp } from '../tftp';
 import { ownedUnits } from '../unit-settings';
-import { isXcatdUp, xcatdRunsTftp } from '../xcatd/service';
+import type { DatabaseQuestions } from '../xcatd/database-questions';
+import { isXcatdUp, xcatdRunsTftp, xcatdStopTimeoutMs } from '../xcatd/service';
 import { adoptOrStopDaemons } from './adoption';
 import { restoreNamesAndKeys } from './names-and-keys';
 import { cancelGeneration, generateConfigurations, markOutdated, switchDhcpBackend } from './pending-config';
@@ -66,8 +68,9 @@ const otherServiceMs = 30_000;
 /** What the steps of one start have in common. */
 interface Startup {
   readonly options: ServiceOptions;
-  /** Asks why xCAT's database keeps its clients waiting, if it does. */
-  readonly whyDatabaseWaits: () => Promise<Problem | undefined>;
+  readonly database: DatabaseQuestions;
+  /** Why the start goes on without xcatd, if it does. */
+  readonly databaseFault: Promise<Problem | undefined> | undefined;
   readonly context: ActionContext;
   readonly retry: RetryContext;
   /** What the previous active node has left in the shared directory. */
@@ -90,7 +93,7 @@ interface Startup {
 export async function prepareStart(
   options: ServiceOptions,
   context: ActionContext,
-  whyDatabaseWaits: () => Promise<Problem | undefined>,
+  database: DatabaseQuestions,
 ): Promise<Startup> {
   const { deadline, log, instance } = context;
   const savedState = await openSavedState(context.node, deadline);
@@ -101,6 +104,7 @@ export async function prepareStart(
   ]);
   const asked = servicesForAction(options, context, record?.asked);
   const runsXcatd = asked.names.includes('xcatd');
+  const databaseFault = runsXcatd ? findDatabaseFault(database, context) : undefined;
   const site = runsXcatd ? saved : ((await currentSite(saved, context)) ?? saved);
   const missing = record ? missingAtStart(record, asked, site) : [];
   if (missing.length > 0) log.warning(missingServicesText(missing, instance));
@@ -142,7 +146,8 @@ export async function prepareStart(
   const retry = retryContext(options, context);
   return {
     options,
-    whyDatabaseWaits,
+    database,
+    databaseFault,
     context,
     retry,
     savedState,
@@ -153,6 +158,11 @@ export async function prepareStart(
     failures: [],
     failed: new Set<ServiceName>(),
   };
+}
+
+/** Finds none without the cluster, because no monitor would start xcatd after the repair. */
+async function findDatabaseFault(database: DatabaseQuestions, { node }: ActionContext): Promise<Problem | undefined> {
+  return node === undefined ? undefined : database.whyUnusable();
 }
 
 /**
@@ -386,11 +396,23 @@ async function excuseXcatd(failure: Failure, startup: Startup): Promise<boolean>
   return isExcused;
 }
 
+/** Keeps xcatd down until the deep monitor finds the fault repaired. It would wait for its database in vain, or start on another one. */
+async function goOnWithoutXcatd(fault: Problem, { context, failed, site }: Startup) {
+  context.log.warning(`continuing without xcatd, because a failover would not help: ${fault.message}`);
+  await stopUnit(xcatdUnit, context.deadline, xcatdStopTimeoutMs);
+  failed.add('xcatd');
+  cacheDiagnosis(context.instance, 'xcatd', { down: fault });
+  return { site, databaseHost: undefined };
+}
+
 /** Restores names and keys, starts xcatd on the expected data, and starts the console server. */
 async function startXcatdAndConsoles(pending: Promise<readonly ServiceName[]>, startup: Startup): Promise<void> {
   const { options, context, retry, savedState, state } = startup;
   const { deadline, log, instance } = context;
-  const firstTry = await restoreNamesAndKeys(startup.site, options.regenerate, savedState, context);
+  const fault = await startup.databaseFault;
+  // Without cfgloc, makehosts would read the SQLite tables that a migration has left.
+  const makehosts = fault ? 'never' : options.regenerate;
+  const firstTry = await restoreNamesAndKeys(startup.site, makehosts, savedState, context);
   // The console server only needs a running xcatd, so it does not wait for the queries that follow, which take a second.
   let consoles: Promise<unknown> | undefined;
   const startConsoles = () => {
@@ -398,17 +420,19 @@ async function startXcatdAndConsoles(pending: Promise<readonly ServiceName[]>, s
     consoles ??= pending.then((names) => startAll(servers, names, startup));
     consoles.catch(() => undefined);
   };
-  const { site: reportedSite, databaseHost } = await startXcatd(options.database, startup.site, retry, {
-    onUp: startConsoles,
-    whyDatabaseWaits: startup.whyDatabaseWaits,
-    isExcused: (failure) => excuseXcatd(failure, startup),
-  });
+  const { site: reportedSite, databaseHost } = fault
+    ? await goOnWithoutXcatd(fault, startup)
+    : await startXcatd(options.database, startup.site, retry, {
+        onUp: startConsoles,
+        whyDatabaseWaits: startup.database.whyWaiting,
+        isExcused: (failure) => excuseXcatd(failure, startup),
+      });
   const { site } = await cacheSiteTable(reportedSite, context);
   updateStartedState(instance, () => ({ databaseHost }));
   if (savedState) await saveSite(site, savedState);
   await updateTftp(site, deadline).catch(asWarning(log));
   // If makehosts lacked the database, the start of xcatd has waited for it.
-  const { key, names } = await restoreNamesAndKeys(site, options.regenerate, savedState, context, firstTry);
+  const { key, names } = await restoreNamesAndKeys(site, makehosts, savedState, context, firstTry);
   updateStartedState(instance, ({ restoreWarnings = [] }) => ({
     restoreWarnings: [...key, ...names, ...restoreWarnings],
   }));

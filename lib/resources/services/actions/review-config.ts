@@ -9,6 +9,7 @@ import type { ActionContext } from '../../../ocf/agent';
 import { Deadline, waitUntil } from '../../../ocf/deadline';
 import { errorText, type Problem } from '../../../ocf/failure';
 import type { SiteTable } from '../../../xcat/client';
+import { clearFailedStarts } from '../../saved-state/failed-starts';
 import { openSavedState, type SavedState } from '../../saved-state/saved-state';
 import { catalogue, sendHealthRequest } from '../catalogue';
 import { makednsMark } from '../dns/main-files';
@@ -22,7 +23,7 @@ import {
   zoneError,
 } from '../faults/configuration';
 import { type CachedDiagnosis, diagnosesOf } from '../faults/diagnosis-cache';
-import { clearFailedStarts, rejectedZone } from '../faults/shared-fault';
+import { rejectedZone } from '../faults/shared-fault';
 import { portProblem } from '../monitor/processes';
 import type { ServiceInstance } from '../selection';
 import { latestSite, readStartedState, startedState } from '../started-services';

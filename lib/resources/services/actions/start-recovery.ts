@@ -4,6 +4,7 @@ import type { ActionContext } from '../../../ocf/agent';
 import { exitReasons } from '../../../ocf/exit-reasons';
 import { errorText, Failure, succeeds } from '../../../ocf/failure';
 import type { SiteTable } from '../../../xcat/client';
+import { failedNodes, recordFailedStart } from '../../saved-state/failed-starts';
 import type { SavedState } from '../../saved-state/saved-state';
 import { catalogue } from '../catalogue';
 import { runOnStorage } from '../data/directories';
@@ -17,14 +18,7 @@ import {
 } from '../faults/accepted-config';
 import { readConfiguration } from '../faults/configuration';
 import { cacheDiagnosis } from '../faults/diagnosis-cache';
-import {
-  failedNodes,
-  failureOnAllNodes,
-  mayFailOnBoth,
-  RejectedConfig,
-  recordFailedStart,
-  sharedFault,
-} from '../faults/shared-fault';
+import { failureOnAllNodes, mayFailOnBoth, RejectedConfig, sharedFault } from '../faults/shared-fault';
 import type { ServiceInstance } from '../selection';
 import { recordStarted } from '../started-services';
 import { type NonXcatdService, startService } from './start-service';

@@ -7,8 +7,8 @@ import type { Deadline } from '../../../ocf/deadline';
 import { exitReasons } from '../../../ocf/exit-reasons';
 import { Failure, type Problem } from '../../../ocf/failure';
 import type { SiteTable } from '../../../xcat/client';
+import { failsEverywhere } from '../../saved-state/failed-starts';
 import type { SavedState } from '../../saved-state/saved-state';
-import type { ServiceName } from '../catalogue';
 import { runCheckerOnTexts } from '../data/checkers';
 import { allNodeAddresses } from '../data/peer-addresses';
 import { isIsc } from '../dhcp/dhcpd';
@@ -25,6 +25,8 @@ import {
   readConfiguration,
   zoneError,
 } from './configuration';
+
+export { clearFailedStarts } from '../../saved-state/failed-starts';
 
 // Tells a fault of the shared data, which no restart or failover can cure, from a fault of this host. Starts and monitors both ask here.
 // The shared data is blamed only on evidence. Everything else fails over, until a second node has failed too.
@@ -195,26 +197,10 @@ export async function failureOnAllNodes(
   problem: Problem,
   savedState: SavedState,
 ): Promise<Failure | undefined> {
-  const nodes = mayFailOnBoth(service, problem) ? await failedNodes(service.name, savedState) : [];
-  if (nodes.length < 2) return undefined;
-  return new Failure('fails-everywhere', `${service.name} failed on ${nodes.join(' and ')}: ${problem.message}`);
+  return mayFailOnBoth(service, problem) ? failsEverywhere(service.name, problem.message, savedState) : undefined;
 }
 
 /** Whether a failure counts towards `fails-everywhere`. An xcatd that does not run always fails: its resource has no use without it. */
 export function mayFailOnBoth({ name }: ServiceInstance, { id }: Problem): boolean {
   return name === 'xcatd' ? id === 'xcatd-certificates' : !id.startsWith('storage-');
-}
-
-/** The nodes on which a service has failed to start since it last worked. Like the next two, it throws Failure `storage-*`. */
-export async function failedNodes(name: ServiceName, savedState: SavedState): Promise<string[]> {
-  const nodes = await savedState.read(`failed-${name}`);
-  return Array.isArray(nodes) ? nodes : [];
-}
-
-export async function recordFailedStart(name: ServiceName, node: string, savedState: SavedState): Promise<void> {
-  await savedState.write(`failed-${name}`, [...new Set([...(await failedNodes(name, savedState)), node])]);
-}
-
-export function clearFailedStarts(name: ServiceName, savedState: SavedState): Promise<void> {
-  return savedState.remove(`failed-${name}`);
 }

@@ -15,6 +15,7 @@ import { cacheDiagnosis, diagnosesOf } from '../faults/diagnosis-cache';
 import { sharedFault } from '../faults/shared-fault';
 import type { ServiceInstance } from '../selection';
 import type { StartedState } from '../started-services';
+import type { DatabaseQuestions } from '../xcatd/database-questions';
 import { xcatdProcesses } from '../xcatd/service';
 import { hasKnownCause, problemOf } from './diagnosis';
 import { type Observation, serviceProblem } from './processes';
@@ -29,6 +30,7 @@ interface Investigation {
   /** When the monitor began to look at the service, in seconds after boot. */
   readonly since: number;
   readonly expectedState: StartedState;
+  readonly database: DatabaseQuestions;
   readonly context: ActionContext;
 }
 
@@ -37,12 +39,13 @@ export async function investigateCause(
   symptoms: Observation,
   since: number,
   expectedState: StartedState,
+  database: DatabaseQuestions,
   context: ActionContext,
 ): Promise<Observation> {
   const { name, service, loss, isCritical } = symptoms;
   const problem = problemOf(symptoms);
   if (!problem) return symptoms;
-  const investigation: Investigation = { symptoms, problem, since, expectedState, context };
+  const investigation: Investigation = { symptoms, problem, since, expectedState, database, context };
 
   // named may be waiting for its forwarders because it was asked for a former site.domain.
   const mayBeSiteChange = problem.id === 'site-changed' || (name === 'named' && problem.id === 'service-waits');
@@ -89,12 +92,16 @@ async function findSharedFault({
   symptoms,
   problem,
   expectedState,
+  database,
   context,
 }: Investigation): Promise<Problem | undefined> {
   // A service that is not critical may stay down for days, and its cause changes no return code.
   if (!symptoms.isCritical && context.depth < 10) return undefined;
   // Only a start can generate a configuration that is pending.
   if (expectedState.pendingConfig?.includes(symptoms.name)) return undefined;
+  // An xcatd on the wrong data must fail, so that it is stopped.
+  const ofDatabase = symptoms.name === 'xcatd' && problem.id !== 'wrong-data' && (await database.whyUnusable());
+  if (ofDatabase) return ofDatabase;
   const savedState = await openSavedState(context.node, context.deadline).catch(() => undefined);
   return sharedFault(symptoms.service, problem, expectedState.site, savedState);
 }

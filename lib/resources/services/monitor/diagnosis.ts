@@ -75,6 +75,7 @@ export const serviceDiagnoses: readonly ServiceRow[] = [
       'site-invalid',
       'certificate-missing',
       'certificate-expired',
+      'xcatd-waits',
       'fails-everywhere',
     ],
     reason: ({ problem, sharedFault }) => problem && sharedFault,

@@ -53,7 +53,7 @@ function ifInTime<T>(work: Promise<T>, otherwise: T, { deadline }: ActionContext
 export async function monitorServices(target: MonitorTarget, context: ActionContext): Promise<Outcome> {
   const { instance, depth } = context;
   let hasTriedStarts = false;
-  if (depth >= 10) {
+  if (depth >= 10 && !(await mustXcatdStayDown(target, context))) {
     const { startRepairedServices } = await import('./side-effects.js');
     hasTriedStarts = (await startRepairedServices(target.expected(), context)) === 'tried';
   }
@@ -69,6 +69,14 @@ export async function monitorServices(target: MonitorTarget, context: ActionCont
   const isHealthy = !observations.some(diagnoseService);
   const outcome = monitorOutcome(observations, await resourceFacts(target, isHealthy, context));
   return { ...outcome, isLogged: isSameReasonAsBefore(instance, depth, outcome.reason) };
+}
+
+/** Whether xcatd has a problem, and its database a fault with which it must not be started. That fault is then why it is down. */
+async function mustXcatdStayDown({ database }: MonitorTarget, { instance }: ActionContext): Promise<boolean> {
+  const { down, unanswered } = diagnosesOf(instance).xcatd ?? {};
+  const fault = (down ?? unanswered) && (await database.whyUnusable());
+  if (fault && down) cacheDiagnosis(instance, 'xcatd', { down: fault });
+  return fault !== undefined;
 }
 
 /** Observes all services in parallel. The deep monitor then also reviews their configurations. */
@@ -153,10 +161,11 @@ async function requestResult(
 async function addCause(
   symptoms: Observation,
   { takenAt, expectedState }: Snapshot,
-  { action, context }: MonitorRun,
+  { target, action, context }: MonitorRun,
 ): Promise<Observation> {
   const { investigateCause } = await import('./causes.js');
-  const observation = await ifInTime(investigateCause(symptoms, takenAt, expectedState, context), undefined, action);
+  const search = investigateCause(symptoms, takenAt, expectedState, target.database, context);
+  const observation = await ifInTime(search, undefined, action);
   if (!observation) return withLastDiagnosis(symptoms, context);
   if (!hasKnownCause(observation) && hasStuckStorageRequest()) return withLastDiagnosis(observation, context);
   return observation;

@@ -1,13 +1,14 @@
 import { type ListeningPorts, listenersOfPids, listeningPorts } from '../../../host/network/ports';
 import { isSuspended } from '../../../host/programs/processes';
 import { unitProcesses } from '../../../host/programs/unit-processes';
-import { Failure, type Problem } from '../../../ocf/failure';
+import { Failure } from '../../../ocf/failure';
 import type { SiteTable } from '../../../xcat/client';
 import { catalogue, type ServiceName, serviceNames, unitsOf } from '../catalogue';
 import { isConsoleServer } from '../consoles';
 import type { ConfigReview } from '../faults/configuration';
 import { type RequestedServices, type ServiceInstance, toServiceNames } from '../selection';
 import { isAnyStartRunning, latestSite, type StartedState } from '../started-services';
+import type { DatabaseQuestions } from '../xcatd/database-questions';
 import { isXcatdUp, portOwnerText } from '../xcatd/service';
 import { diagnoseService, type ServiceFacts } from './diagnosis';
 
@@ -31,7 +32,7 @@ export interface MonitorTarget {
   readonly asked: RequestedServices;
   /** The services whose loss is a failure. */
   readonly critical: readonly string[];
-  readonly whyDatabaseWaits: () => Promise<Problem | undefined>;
+  readonly database: DatabaseQuestions;
 }
 
 /** The facts about a service, and what the monitor needs besides in order to act on its diagnosis. */

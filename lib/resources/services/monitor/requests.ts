@@ -31,7 +31,7 @@ const briefMs = 10_000;
  * and two monitors then span the default `stall_timeout`.
  */
 export function healthRequestSender(
-  { expected, critical, whyDatabaseWaits }: MonitorTarget,
+  { expected, critical, database }: MonitorTarget,
   deadline: Deadline,
 ): RequestSender {
   const names = toServiceNames(expected().services);
@@ -56,7 +56,7 @@ export function healthRequestSender(
     const isStorage = request === 'skipped' || (typeof request === 'object' && request.id.startsWith('storage-'));
     const mayBeDatabase = name === 'xcatd' && request !== 'answered' && !isStorage;
     const databaseWait = mayBeDatabase
-      ? await raceTimeout(whyDatabaseWaits(), deadline.remaining(), undefined)
+      ? await raceTimeout(database.whyWaiting(), deadline.remaining(), undefined)
       : undefined;
     // A restart cannot end these waits, so they are no standstill of the service.
     if (isStorage || databaseWait) clearStall(name);

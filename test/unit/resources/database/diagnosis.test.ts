@@ -10,7 +10,7 @@ import { sourceTree } from '../../support';
 
 const evidence = ['db-down', 'db-hung', 'db-disk-full', 'db-silent'];
 const unanswered = ['db-waits', 'db-starting'];
-const answers = ['db-busy', 'db-connections', 'db-access', 'db-tables'];
+const answers = ['db-busy', 'db-connections', 'db-access', 'db-tables', 'bad-cfgloc', 'database-mismatch'];
 const maybe = <T>(value: fc.Arbitrary<T>) => fc.option(value, { nil: undefined, freq: 2 });
 
 /** Any combination of facts, also those that no monitor would gather. */
@@ -119,7 +119,7 @@ test('every row of the decision table is reachable, and gives exactly its listed
 
 test('docs/design.md shows the same decision table as the code', async (t) => {
   const page = readFileSync(join(sourceTree, 'docs/design.md'), 'utf8');
-  const shown = page.split('\n').filter((line) => /^\| .* \| \d+, and a start (waits|fails) \| .* \|$/.test(line));
+  const shown = page.split('\n').filter((line) => /^\| .* \| \d+, and a start (waits|fails|keeps it running) \| .* \|$/.test(line));
   const rows = diagnosisTable.map(({ when, monitor, start, ids }) => {
     const reasons = ids.map((id) => `\`${id}\``).join(', ') || 'that of the problem';
     return `| ${when} | ${monitor}, and a start ${start} | ${reasons} |`;

@@ -46,7 +46,7 @@ function anyService(): ServiceFacts {
     ),
     databaseWait: rarely(problem('xcatd-waits', 'db-locked')),
     restartSeconds: pick(undefined, pick(0, maxRestartSeconds - 1, maxRestartSeconds, 86_400)),
-    sharedFault: rarely(problem(...shared)),
+    sharedFault: rarely(problem(...shared, 'xcatd-waits')),
     wasStopped: rarely(true),
     remembered: rarely(problem(...shared, 'service-stopped')),
     objection: rarely(problem('config-invalid', 'zone-rejected')),

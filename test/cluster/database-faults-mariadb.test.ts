@@ -1,0 +1,3 @@
+import { databaseFaultTests } from './database-faults/run';
+
+databaseFaultTests('mariadb');
