@@ -68,7 +68,10 @@ async function wrongCfgloc(t: Test, { site }: Pair): Promise<void> {
     await (text === undefined ? active.run(['rm', cfgloc]) : active.writeFile(cfgloc, text, 0o600));
     t.strictSame(await monitor(site, active), [], 'no failure is counted');
     t.match(await status(active), report);
-    if (text === undefined) t.notMatch(JSON.stringify(await check(active)), /NaN|says SQLite/);
+    if (text !== undefined) continue;
+    t.notMatch(JSON.stringify(await check(active)), /NaN|says SQLite/);
+    const saved = await active.exec(['xcatha-setup', 'backup', '/shared/more-backups'], limit);
+    t.match(saved, { code: 0, stderr: /no usable \/etc\/xcat\/cfgloc/ });
   }
   await active.writeFile(cfgloc, good, 0o600);
   await worksAgain(t, site, active);

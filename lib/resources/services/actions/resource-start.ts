@@ -70,7 +70,7 @@ interface Startup {
   readonly options: ServiceOptions;
   readonly database: DatabaseQuestions;
   /** Why the start goes on without xcatd, if it does. */
-  readonly databaseFault: Promise<Problem | undefined> | undefined;
+  readonly databaseFault: Promise<Problem | undefined>;
   readonly context: ActionContext;
   readonly retry: RetryContext;
   /** What the previous active node has left in the shared directory. */
@@ -104,7 +104,7 @@ export async function prepareStart(
   ]);
   const asked = servicesForAction(options, context, record?.asked);
   const runsXcatd = asked.names.includes('xcatd');
-  const databaseFault = runsXcatd ? findDatabaseFault(database, context) : undefined;
+  const databaseFault = findDatabaseFault(asked, database, context);
   const site = runsXcatd ? saved : ((await currentSite(saved, context)) ?? saved);
   const missing = record ? missingAtStart(record, asked, site) : [];
   if (missing.length > 0) log.warning(missingServicesText(missing, instance));
@@ -161,8 +161,12 @@ export async function prepareStart(
 }
 
 /** Finds none without the cluster, because no monitor would start xcatd after the repair. */
-async function findDatabaseFault(database: DatabaseQuestions, { node }: ActionContext): Promise<Problem | undefined> {
-  return node === undefined ? undefined : database.whyUnusable();
+async function findDatabaseFault(
+  { names }: RequestedServices,
+  database: DatabaseQuestions,
+  { node }: ActionContext,
+): Promise<Problem | undefined> {
+  return names.includes('xcatd') && node !== undefined ? database.whyUnusable() : undefined;
 }
 
 /**

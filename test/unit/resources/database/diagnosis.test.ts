@@ -119,7 +119,9 @@ test('every row of the decision table is reachable, and gives exactly its listed
 
 test('docs/design.md shows the same decision table as the code', async (t) => {
   const page = readFileSync(join(sourceTree, 'docs/design.md'), 'utf8');
-  const shown = page.split('\n').filter((line) => /^\| .* \| \d+, and a start (waits|fails|keeps it running) \| .* \|$/.test(line));
+  const shown = page
+    .split('\n')
+    .filter((line) => /^\| .* \| \d+, and a start (waits|fails|keeps it running) \| .* \|$/.test(line));
   const rows = diagnosisTable.map(({ when, monitor, start, ids }) => {
     const reasons = ids.map((id) => `\`${id}\``).join(', ') || 'that of the problem';
     return `| ${when} | ${monitor}, and a start ${start} | ${reasons} |`;

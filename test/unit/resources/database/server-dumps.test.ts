@@ -46,3 +46,25 @@ test('rejected accounts are a warning, and a load of the accounts that breaks of
     await t.rejects(load(`echo "ERROR 2013 (HY000) at line 2: Lost connection" >&2; exit ${code}`), /ERROR 2013/);
   await t.rejects(load(`${rejection}; kill -KILL $$`), /accounts\.sql: it was killed/);
 });
+
+test("an error names root's option file only if MariaDB has refused the login", async (t) => {
+  const directory = t.testdir({ 'database.sql': '', 'accounts.sql': '' });
+  for (const [said, isNamed] of [
+    ["ERROR 1045 (28000): Access denied for user 'root'@'localhost' (using password: NO)", true],
+    ['mariadb-dump: Got error: 1045: "Access denied" when trying to connect', true],
+    ['ERROR 2002 (HY000): Cannot connect', false],
+  ] as const) {
+    const { dumpTools, runMariadbDump } = t.mockRequire('../../../../lib/resources/database/server-dumps', {
+      '../../../../lib/host/programs/run': {
+        ...programs,
+        run: () => programs.run('sh', ['-c', 'echo "$1" >&2; exit 1', 'sh', said]),
+      },
+    });
+    const { signal } = new AbortController();
+    const { dump, load } = dumpTools.mariadb;
+    for (const work of [dump, load, () => runMariadbDump([], ['xcatdb'], directory, signal)]) {
+      const message = await work(directory, signal).catch(String);
+      t.equal(message.includes('/root/.my.cnf'), isNamed, message);
+    }
+  }
+});
