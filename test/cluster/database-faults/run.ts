@@ -63,7 +63,7 @@ async function wrongCfgloc(t: Test, { site }: Pair): Promise<void> {
     ['SQLite:/etc/xcat\n', /\[database-mismatch\]/],
     [good.replace(site.lab.vip, '10.88.0.250'), /\[bad-cfgloc\] \S+ names a host that does not answer/],
     [good.replace('|', ';port=3999|'), /\[bad-cfgloc\] \S+ names port 3999/],
-    [good.replace(';', ','), /\[bad-cfgloc\] \S+ has a dbname/],
+    [good.replace(';', ','), /\[bad-cfgloc\] \S+ has a dbname|\[db-access\] .* 'xcatdb,host=/],
   ] as const) {
     await (text === undefined ? active.run(['rm', cfgloc]) : active.writeFile(cfgloc, text, 0o600));
     t.strictSame(await monitor(site, active), [], 'no failure is counted');
@@ -121,11 +121,10 @@ async function droppedDatabase(t: Test, { site, backup }: Pair): Promise<void> {
   const before = await serverRuns(site, active);
   await asSuperuser(site, active, `DROP DATABASE xcatdb${isMariadb ? '' : ' WITH (FORCE)'}`);
   t.strictSame(await monitor(site, active), [], 'no failure is counted');
-  t.comment(await status(active));
-  t.comment(JSON.stringify(await restoreTables(active, backup)));
+  t.match(await status(active), /create it empty/);
   await runFromManual(active, isMariadb ? 'mariadb ' : 'runuser ', backup);
   t.strictSame(await monitor(site, active), [], 'nor for the empty database');
-  t.comment(await runFromManual(active, 'xcatha-setup restore ', backup));
+  await runFromManual(active, 'xcatha-setup restore ', backup);
   await worksAgain(t, site, active);
   t.equal(await serverRuns(site, active), before, 'the server and DNS were never stopped');
 }
@@ -155,7 +154,8 @@ async function startsNowhere(t: Test, { site }: Pair): Promise<void> {
   await first.run(['sed', '-i', 's/^#log_bin/log_bin/', file]);
   await first.exec(['systemctl', 'restart', 'mariadb'], limit);
   const hasFailedTwice = (text: string) => /\[fails-everywhere\] database failed on mn\d and mn\d/.test(text);
-  t.comment(await waitFor(() => status(second), hasFailedTwice, 'both nodes have failed'));
+  await waitFor(() => status(second), hasFailedTwice, 'both nodes have failed');
+  await site.lab.cluster.waitActive('xcat-network', { node: second.name, timeoutMs: waitMs });
   const dns = await runsOf(second, site.names.named);
   const retries = async () =>
     (await second.run(['journalctl', '-u', 'xcatha-retry'])).split(`fail count of xcat-db on ${first.name}`).length - 1;

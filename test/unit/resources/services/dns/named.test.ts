@@ -32,5 +32,5 @@ test('a monitor notices a new site.domain while named waits for an answer for th
   t.capture(require(`${services}/monitor/side-effects`), 'refreshSiteSettings', async () => true);
   machine(t, {});
   const symptoms = { name: 'named', request: new Failure('service-waits', 'named waits') };
-  t.match(await investigateCause(symptoms, 0, {}, { instance: 'xcat-network' }), { hasChanged: true });
+  t.match(await investigateCause(symptoms, 0, {}, {}, { instance: 'xcat-network' }), { hasChanged: true });
 });
