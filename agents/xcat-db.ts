@@ -79,8 +79,9 @@ async function start(values: Values, context: ActionContext): Promise<void> {
   const { database } = values;
   const { node, deadline, log } = context;
   requireSharedData(log);
-  // Without the cluster, no monitor would report a fault, or follow its repair.
-  const isClusterServer = node !== undefined && hasSharedServerData(database);
+  const { pacemakerRuns } = await import('../lib/pacemaker/installation.js');
+  // Without Pacemaker, no monitor would report a fault, or follow its repair.
+  const isClusterServer = node !== undefined && hasSharedServerData(database) && pacemakerRuns();
   const problem = await checkCfgloc(database, context);
   if (problem && !isClusterServer) throw new Failure(problem.id, problem.message);
 

@@ -8,7 +8,7 @@ import { call, faulty, monitor, type ServerCases, type ServerUnderTest, vip } fr
 export const access: ServerCases = {
   'exhausted connections degrade the deep monitor': noConnections,
   'a wrong password fails start and degrades the deep monitor': wrongPassword,
-  'a missing site table degrades the deep monitor, and the server starts': noTables,
+  'a missing site table fails the deep monitor and start': noTables,
   'start fails without the virtual address': noAddress,
   'start recovers a server that was started before the virtual address': startedBeforeAddress,
 };
@@ -68,10 +68,10 @@ async function noTables(t: Test, agents: AgentNode, server: ServerUnderTest): Pr
   succeeds(t, await monitor(agents, server, 10), 'an empty table is no fault of the server');
   await node.run(server.sql('INSERT INTO site SELECT * FROM site_rows; DROP TABLE site_rows', 'xcatdb'));
   await node.run(server.sql('ALTER TABLE site RENAME TO site_away', 'xcatdb'));
-  const empty = faulty(server, "the database lacks xCAT's tables");
-  fault(t, await monitor(agents, server, 10), { ...empty, code: 190, id: 'db-tables', action: 'monitor 10' });
+  const empty = { ...faulty(server, "the database lacks xCAT's tables"), code: 1, id: 'db-tables' } as const;
+  fault(t, await monitor(agents, server, 10), { ...empty, code: 190, action: 'monitor 10' });
   succeeds(t, await call(agents, server, 'stop'));
-  fault(t, await call(agents, server, 'start'), { ...empty, action: 'start', code: 0 });
+  fault(t, await call(agents, server, 'start'), { ...empty, action: 'start' });
   await node.run(server.sql('ALTER TABLE site_away RENAME TO site', 'xcatdb'));
 }
 

@@ -16,6 +16,7 @@ const good = 'mysql:dbname=xcatdb;host=10.0.0.100|xcatadmin|secret\n';
 const failedStarts = '/shared/.xcatha/luggage/failed-database.json';
 const paths = ['/etc/xcat', '/var/lib/mysql'];
 const parameters = { database: 'mariadb' };
+const pacemakerPid = 4_900_000;
 const success = { code: 0, reason: '' };
 const error = (text: string) => ({ code: 1, stderr: `ERROR ${text}\n` });
 const denied = error("1045 (28000): Access denied for user 'xcatadmin'@'mn1'");
@@ -25,6 +26,7 @@ async function node(t: Test) {
   const world = {
     processes: ['/usr/sbin/mariadbd'],
     ports: [3306],
+    hasPacemaker: true,
     answer: '1\n' as ReturnType<Program>,
     lsxcatd: 'dbengine=mysql\ndbhost=10.0.0.100\n' as ReturnType<Program>,
   };
@@ -62,8 +64,13 @@ async function node(t: Test) {
   vipState.remember('xcat-vip', { address: { ip: '10.0.0.100', nic: 'eth0', prefix: 24 }, hostname: undefined });
   const runner =
     (agent) =>
-    (action: 'start' | 'stop' | 'monitor', depth: 0 | 10 = 0, more = {}) =>
-      mn1.run(agent, action, { ...parameters, ...more }, depth);
+    async (action: 'start' | 'stop' | 'monitor', depth: 0 | 10 = 0) => {
+      // A monitor that sees Pacemaker would ask it whether the resource is managed.
+      if (action === 'start' && world.hasPacemaker) mn1.systemd.begin('/usr/sbin/pacemakerd', pacemakerPid);
+      const outcome = await mn1.run(agent, action, parameters, depth);
+      mn1.systemd.kill(pacemakerPid);
+      return outcome;
+    };
   const [runDb, runServices] = [db, services].map(runner);
   const restart = (run = runDb) => run('stop').then(() => run('start'));
   t.strictSame(await mn1.run(sharedData, 'start', { ...parameters, directory: '/shared', links: `${paths}` }), success);
@@ -153,11 +160,12 @@ test('a server that has changed its port fails the monitor and the start', async
   t.match(await restart(), { code: 1, reason: /^\[db-silent\]/ });
 });
 
-test('without the cluster, a start without cfgloc fails and starts nothing', async (t) => {
-  const { mn1, runDb, runServices } = await node(t);
+test('without Pacemaker, a start without cfgloc fails and starts nothing', async (t) => {
+  const { mn1, world, runDb, runServices } = await node(t);
+  world.hasPacemaker = false;
   for (const run of [runServices, runDb]) await run('stop');
   rmSync(cfgloc);
-  t.match(await runDb('start', 0, { CRM_meta_on_node: '' }), { code: 1, reason: /^\[bad-cfgloc\]/ });
+  t.match(await runDb('start'), { code: 1, reason: /^\[bad-cfgloc\]/ });
   t.strictSame(mn1.systemd.running(), []);
 });
 

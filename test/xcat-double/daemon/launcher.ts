@@ -1,6 +1,6 @@
 import { spawn } from 'node:child_process';
-import { existsSync, readFileSync } from 'node:fs';
-import { ConfigurationMissing, configurationDirectory } from '../database/cfgloc';
+import { existsSync } from 'node:fs';
+import { ConfigurationMissing } from '../database/cfgloc';
 import { type Database, openDatabase } from '../database/database';
 import { reachDatabase } from '../database/reach';
 import { readSite, siteValue } from '../database/site';
@@ -27,18 +27,11 @@ export async function launch(args: readonly string[]): Promise<number> {
   }
   console.error('xCAT double: stands in for xCAT in tests');
   await pause(LOADING);
-  keepLocation();
   const code = await prepareDatabase();
   if (code !== 0) return code;
   await pause(STARTING);
   if (existsSync('/etc/xCATMN')) await startTftpd(await readSite());
   return startMain(args[args.indexOf('-p') + 1] ?? '/run/xcatd.pid');
-}
-
-/** The real daemon reads cfgloc once, and keeps its line in the environment. */
-function keepLocation(): void {
-  const file = `${configurationDirectory}/cfgloc`;
-  if (existsSync(file)) process.env.XCATCFG ||= readFileSync(file, 'utf8').split('\n')[0];
 }
 
 /** Makes sure that there is a configuration to run on; the exit code is that of the real daemon where there is none. */

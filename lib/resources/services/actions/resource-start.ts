@@ -6,6 +6,7 @@ import type { ActionContext } from '../../../ocf/agent';
 import { raceTimeout } from '../../../ocf/deadline';
 import { errorText, Failure, type Problem } from '../../../ocf/failure';
 import { asWarning } from '../../../ocf/log';
+import { pacemakerRuns } from '../../../pacemaker/installation';
 import type { SiteTable } from '../../../xcat/client';
 import { xcatdUnit } from '../../../xcat/layout';
 import { readWorkingSite } from '../../../xcat/working-site';
@@ -104,7 +105,7 @@ export async function prepareStart(
   ]);
   const asked = servicesForAction(options, context, record?.asked);
   const runsXcatd = asked.names.includes('xcatd');
-  const databaseFault = findDatabaseFault(asked, database, context);
+  const databaseFault = findDatabaseFault(asked, database);
   const site = runsXcatd ? saved : ((await currentSite(saved, context)) ?? saved);
   const missing = record ? missingAtStart(record, asked, site) : [];
   if (missing.length > 0) log.warning(missingServicesText(missing, instance));
@@ -160,13 +161,12 @@ export async function prepareStart(
   };
 }
 
-/** Finds none without the cluster, because no monitor would start xcatd after the repair. */
+/** Finds none without Pacemaker, because no monitor would start xcatd after the repair. */
 async function findDatabaseFault(
   { names }: RequestedServices,
   database: DatabaseQuestions,
-  { node }: ActionContext,
 ): Promise<Problem | undefined> {
-  return names.includes('xcatd') && node !== undefined ? database.whyUnusable() : undefined;
+  return names.includes('xcatd') && pacemakerRuns() ? database.whyUnusable() : undefined;
 }
 
 /**
