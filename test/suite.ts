@@ -97,6 +97,7 @@ export const extended: readonly string[] = [
   'cluster/busy-day',
   'cluster/busy-day-device',
   'cluster/busy-day-sqlite',
+  ...['postgresql', 'mariadb'].map((name) => `cluster/database-faults-${name}`),
   'cluster/database-mistakes',
   'cluster/disk-holders',
   'cluster/early-commands',

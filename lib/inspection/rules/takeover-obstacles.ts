@@ -65,8 +65,7 @@ export function takeoverObstacles(cluster: Cluster, forecast: Simulation, node: 
 }
 
 const startRemedies: Partial<Record<ReasonId, string>> = {
-  'db-access':
-    "if the password of xCAT's account was changed, write the new one into /etc/xcat/cfgloc on the management node, after the second |; otherwise run xcatha-setup there again, which gives the nodes access",
+  'db-access': `if the password of xCAT's account was changed, write the new one into /etc/xcat/cfgloc on the management node, after the second |, and restart xcatd; if the database was dropped, create it empty and restore the tables, as db-access in ${reasonsPage} says; otherwise run xcatha-setup on that node again, which gives the nodes access`,
   'db-config': 'correct that line on the management node',
 };
 

@@ -51,6 +51,7 @@ export const harmless: Readonly<Record<string, Readonly<Record<string, readonly 
   },
   'It only adds files that are missing': {
     'lib/commands/backup/tables/generated-files.ts': ['tar -xf … --skip-old-files'],
+    'docs/exit-reasons.md': ['tar -xf BACKUP/xcat.tar --keep-old-files'],
   },
   "Every upgrade of xCAT's packages runs it": {
     'lib/commands/backup/restore/plan.ts': ['xcatconfig -u'],

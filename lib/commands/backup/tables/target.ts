@@ -1,6 +1,6 @@
 import { errorToRefusal, Refusal } from '../../../changes/runner/refusal';
 import { problem } from '../../../findings/finding';
-import { remedy, rollbackCmd } from '../../../findings/remedy';
+import { reasonsPage, remedy, rollbackCmd } from '../../../findings/remedy';
 import { withScratchDirectory } from '../../../host/files/archive';
 import { type FactQueries, factQueries } from '../../../inspection/queries';
 import { Journal } from '../../../journal/journal';
@@ -10,7 +10,7 @@ import { databaseFor, serverKinds } from '../../../resources/database/engines';
 import { tableStores } from '../../../resources/database/tables/stores';
 import type { LiveDatabase, SavedTables } from '../../../resources/database/tables/table-store';
 import { dataSetInUse } from '../../../xcat/attached-data';
-import { parseConnection, readCfgloc } from '../../../xcat/cfgloc';
+import { cfglocProblem, parseCfgloc, parseConnection, readCfgloc } from '../../../xcat/cfgloc';
 import { isSetUp } from '../../../xcat/records/local-data-set';
 import { type UnfinishedRestore, unfinishedRestoreFile } from '../../../xcat/records/unfinished-restore';
 import { describePair, heldClaim, otherActiveNode, type PairDescription } from '../running-pair';
@@ -47,7 +47,12 @@ export async function findTarget(): Promise<TablesTarget> {
     }
     await requireDatabaseServer(site);
     const { pair } = await describePair(directory, site);
-    const connection = parseConnection((await readCfgloc(deadline, directory)) ?? '');
+    const cfgloc = await readCfgloc(deadline, directory);
+    const location = parseCfgloc(cfgloc);
+    // Missing tables would be created in another database, and xcatd would be restarted on that.
+    const fault = location.engine === pair.database ? undefined : cfglocProblem(location, pair.database);
+    if (fault) throw new Refusal([problem(fault.message, `repair that first: see ${fault.id} in ${reasonsPage}`)]);
+    const connection = parseConnection(cfgloc ?? '');
     const unfinished = await unfinishedRestoreFile(directory).read(deadline);
     return { pair, database: { directory, connection }, claim, unfinished };
   } catch (error) {

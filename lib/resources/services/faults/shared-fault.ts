@@ -26,8 +26,6 @@ import {
   zoneError,
 } from './configuration';
 
-export { clearFailedStarts } from '../../saved-state/failed-starts';
-
 // Tells a fault of the shared data, which no restart or failover can cure, from a fault of this host. Starts and monitors both ask here.
 // The shared data is blamed only on evidence. Everything else fails over, until a second node has failed too.
 
