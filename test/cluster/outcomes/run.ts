@@ -1,7 +1,7 @@
 import type { Test } from 'tap';
 import { waitIdle } from '../../bench/idle';
 import type { LabNode } from '../../lab';
-import { waitFor } from '../../lab/processes';
+import { waitUntil } from '../../lab/processes';
 import { freshSite } from '../support/backup-steps';
 import { check } from '../support/check-results';
 import { retest } from '../support/readiness-steps';
@@ -63,11 +63,12 @@ async function runRow(t: Test, { make, repair, reason, finding, isOutage }: Row,
   const earlier = await failuresOn(passive);
   await active.powerCut();
   if (isOutage) await passive.powerCut().then(() => Promise.all([active.boot(), passive.boot()]));
-  const outcome = await waitFor(
-    () => outcomeOn(site, passive, earlier),
-    Boolean,
-    'the management node serves, or has failed',
-  );
+  let outcome = '';
+  const isDecided = async () => {
+    outcome = await outcomeOn(site, passive, earlier);
+    return outcome !== '';
+  };
+  await waitUntil(isDecided, 360_000, 'the management node serves, or has failed');
   t.comment(`${state}; ${outcome}`);
   t.equal(outcome === 'serves', !(reason || (isOutage && finding)), 'the outcome agrees', { outcome });
 

@@ -49,7 +49,7 @@ export async function prepareMistakes(site: Site): Promise<string> {
 
 /** Neither node moves the group while the monitor reports a mistake with which the next xcatd would not work. */
 async function refusesMoves(t: Test, site: Site, active: LabNode): Promise<void> {
-  const passive = site.other(active.name);
+  const passive = site.other(active);
   for (const [node, flag] of [
     [active, '--deactivate'],
     [passive, '--activate'],
