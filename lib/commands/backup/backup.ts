@@ -82,8 +82,11 @@ async function backUpHere(
       'a restore of the tables has not finished, and the backup has them as they are now; see xcatha-setup check',
     );
   const cfgloc = parseCfgloc(await readCfgloc(Deadline.in(queryMs), directory));
-  if (cfglocProblem(cfgloc, manifest.database))
-    running.warn('this backup will have no usable /etc/xcat/cfgloc, so keep an earlier one; see xcatha-setup check');
+  const hasCfgloc = cfglocProblem(cfgloc, manifest.database) === undefined;
+  if (!hasCfgloc)
+    running.warn(
+      'this backup will have no usable /etc/xcat/cfgloc, so no earlier one is deleted; see xcatha-setup check',
+    );
   await saveBeforeBackup().catch((error: unknown) =>
     running.warn(`the backup may lack the latest edits of local files such as /etc/hosts: ${errorText(error)}`),
   );
@@ -109,7 +112,7 @@ async function backUpHere(
   );
   try {
     if (dataSetInUse()) await lastBackupFile(directory).write(last, Deadline.in(queryMs));
-    if (keep !== undefined) deleteOldBackups(path, keep);
+    if (keep !== undefined && hasCfgloc) deleteOldBackups(path, keep);
   } catch (error) {
     running.warn(`the backup is complete, but: ${errorText(error)}`);
   }

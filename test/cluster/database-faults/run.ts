@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { type Test, test } from 'tap';
 import type { LabNode } from '../../lab';
 import { waitFor, waitUntil } from '../../lab/processes';
@@ -54,7 +54,7 @@ async function worksAgain(t: Test, site: Site, node: LabNode): Promise<void> {
   t.match(await site.xcat(node, 'lsdef', 'cn1', '-i', 'ip'), 'ip=10.88.0.11', 'with its nodes');
 }
 
-async function wrongCfgloc(t: Test, { site }: Pair): Promise<void> {
+async function wrongCfgloc(t: Test, { site, backup }: Pair): Promise<void> {
   const active = await site.waitActive();
   const good = await active.readFile(cfgloc);
   const before = [await serverRuns(site, active), await runsOf(active, 'xcatd')];
@@ -70,8 +70,9 @@ async function wrongCfgloc(t: Test, { site }: Pair): Promise<void> {
     t.match(await status(active), report);
     if (text !== undefined) continue;
     t.notMatch(JSON.stringify(await check(active)), /NaN|says SQLite/);
-    const saved = await active.exec(['xcatha-setup', 'backup', '/shared/more-backups'], limit);
+    const saved = await active.exec(['xcatha-setup', 'backup', dirname(backup), '--keep', '1'], limit);
     t.match(saved, { code: 0, stderr: /no usable \/etc\/xcat\/cfgloc/ });
+    t.equal((await active.exec(['test', '-d', backup])).code, 0, '--keep leaves the backup that has the file');
   }
   await active.writeFile(cfgloc, good, 0o600);
   await worksAgain(t, site, active);
