@@ -4,6 +4,7 @@ import { type PreparationStep, type SetupContext, StepPlan } from '../../changes
 import { planRegistration, type RegistrationRequest, register } from '../../cluster/change/register';
 import { groupId } from '../../cluster/configuration/model';
 import { network, shareddata, vip } from '../../cluster/configuration/resources';
+import { registeredUnits } from '../../cluster/state/colocated';
 import { isGroupBroken, ownPrimitive } from '../../cluster/state/missing';
 import { findPeerMount } from '../../cluster/state/storage';
 import { type Finding, problem, toMessage } from '../../findings/finding';
@@ -69,12 +70,14 @@ async function clearFailuresAndWait(stop: AbortSignal): Promise<void> {
 
 /** A resource that is still there keeps the administrator's parameters, and a deleted one gets those of a first registration. */
 function regroupingRequest(context: SetupContext, cib: Cib): RegistrationRequest {
-  const { options, shares, newShares } = context;
-  // The pair has served before, and new shared paths are left to their own step.
+  const { options, shares, newShares, units, extraVips } = context;
+  // The pair has served before. New shared paths, units and addresses are left to their own steps.
   const ofPair = {
     ...context,
     options: { ...options, serveAtOnce: true },
     shares: shares.filter((path) => !newShares.includes(path)),
+    units: units.filter(({ name }) => registeredUnits(cib).some((unit) => unit.name === name)),
+    extraVips: extraVips.filter(({ registeredAs }) => registeredAs !== undefined),
   };
   const request = requestOf(ofPair);
   const first = requestOf({ ...ofPair, registered: false, findsOwnNic: false }).options;
