@@ -1,8 +1,10 @@
-import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { type Test, test } from 'tap';
 import { agent as db } from '../../../agents/xcat-db';
 import { agent as services } from '../../../agents/xcat-services';
 import { agent as sharedData } from '../../../agents/xcat-shareddata';
+import { xcatAccountAccess } from '../../../lib/commands/setup/steps/database';
+import { unitProcesses } from '../../../lib/host/programs/unit-processes';
 import { queryDatabase } from '../../../lib/inspection/facts/database';
 import { Deadline } from '../../../lib/ocf/deadline';
 import { xcatdPsTitles } from '../../../lib/resources/services/xcatd/service';
@@ -139,6 +141,23 @@ test('an xcatd that was restarted without cfgloc fails, and is not started again
   t.match(await runServices('monitor', 10), { code: 1, reason: /^\[wrong-data\]/ });
   t.strictSame(await restart(runServices), success);
   t.strictSame(mn1.systemd.running(), ['mariadb']);
+});
+
+test('an xcatd that denies the monitor is excused by a missing cfgloc, unless it has the old SQLite tables open', async (t) => {
+  const { world, runServices } = await node(t);
+  rmSync(cfgloc);
+  world.lsxcatd = { code: 1, stderr: 'Error: Permission denied for request\n' };
+  t.match(await runServices('monitor', 10), { code: 190, reason: /^\[xcatd-waits\]/ });
+  mkdirSync(`/proc/${unitProcesses('xcatd')[0]}/fd`, { recursive: true });
+  symlinkSync('/etc/xcat/site.sqlite', `/proc/${unitProcesses('xcatd')[0]}/fd/9`);
+  t.match(await runServices('monitor', 10), { code: 1 });
+});
+
+test('without cfgloc, no account is given access, because it would get no password', async (t) => {
+  await node(t);
+  t.match(xcatAccountAccess('10.0.0.100'), { password: 'secret' });
+  rmSync(cfgloc);
+  t.throws(() => xcatAccountAccess('10.0.0.100'), /names no account/);
 });
 
 test('a wrong cfgloc excuses no fault of the server', async (t) => {

@@ -236,9 +236,12 @@ export async function grantClientAccess(
     await provisionerFor(engine).admit(xcatAccountAccess(address, clients), Deadline.in(serverRequestMs));
 }
 
-/** The access of xCAT's existing account, whose password is in cfgloc. */
+/** The access of xCAT's existing account, whose password is in cfgloc. @throws Error without one: a new account would get no password. */
 export function xcatAccountAccess(address: string, clients: readonly string[] = []): DatabaseSpec {
-  return { address, clients, password: parseConnection(readLocalFile(cfglocFile) ?? '').password };
+  const { user, password } = parseConnection(readLocalFile(cfglocFile) ?? '');
+  if (user === '')
+    throw new Error(`${cfglocFile} names no account of the database: put back a copy that does, and run this again`);
+  return { address, clients, password };
 }
 
 function locationNow(): DatabaseLocation {

@@ -101,7 +101,7 @@ async function findSharedFault({
   if (expectedState.pendingConfig?.includes(symptoms.name)) return undefined;
   // An xcatd on the wrong data must fail, so that it is stopped.
   const ofDatabase = symptoms.name === 'xcatd' && problem.id !== 'wrong-data' && (await database.whyUnusable());
-  if (ofDatabase) return ofDatabase;
+  if (ofDatabase) return (await import('../xcatd/health-check.js')).hasSqliteSiteOpen() ? undefined : ofDatabase;
   const savedState = await openSavedState(context.node, context.deadline).catch(() => undefined);
   return sharedFault(symptoms.service, problem, expectedState.site, savedState);
 }

@@ -77,6 +77,13 @@ async function requireAttachedData(deadline: Deadline): Promise<void> {
   throw new Failure('wrong-data', `xcatd is not using the tables in ${configurationDirectory}: ${what}`);
 }
 
+/** Whether xcatd works on SQLite's tables. It need not answer for that, as it may not with the ports and the policy that those have. */
+export function hasSqliteSiteOpen(): boolean {
+  return xcatdProcesses()
+    .flatMap(openTables)
+    .some(([, table]) => table.endsWith('/site.sqlite'));
+}
+
 /** Returns the table files that a process has open, each as its path in /proc and the table's path in /etc/xcat. */
 function openTables(pid: number): [open: string, table: string][] {
   return openFiles(pid).flatMap(({ fd, target }) => {
