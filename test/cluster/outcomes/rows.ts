@@ -87,7 +87,7 @@ const storageRows: Record<string, Row> = {
   'disk-mounted': {
     what: 'the disk was mounted by hand, to look at a file',
     make: 'mount -o ro,noload /dev/san /mnt',
-    repair: withDiskStopped('umount /mnt'),
+    repair: withDiskStopped('! mountpoint -q /mnt || umount /mnt'),
     reason: /^standby-mount: the shared device \/dev\/san is mounted at \/mnt on this node too/,
   },
   'mount-point-missing': { what: 'the empty mount point was deleted', make: 'rmdir /srv/xcat', repair: 'true' },
