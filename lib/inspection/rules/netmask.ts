@@ -73,7 +73,7 @@ export function netmaskFinding(
     .map(({ ip, prefix, host }) => `${ip} has /${prefix}, but ${host.nic} has ${host.ip}/${host.prefix}`)
     .join('; ');
   const effect = 'makedhcp -n then gives compute nodes a wrong netmask, or no gateway';
-  const advice = remedy`give both hosts the same netmask; if the hosts' is the right one, correct /etc/xcatha.conf on both where it has these addresses, or else run, for one restart: ${netmaskCommands(differing)}`;
+  const advice = remedy`give both hosts the same netmask; if the hosts' is the right one, correct /etc/xcatha.conf on both if it has these addresses, and run the set-up, which restarts them once; without that file: ${netmaskCommands(differing)}`;
   return warning({ evidence, effect }, advice);
 }
 
