@@ -124,7 +124,12 @@ async function droppedDatabase(t: Test, { site, backup }: Pair): Promise<void> {
   t.strictSame(await monitor(site, active), [], 'no failure is counted');
   t.match(await status(active), /create it empty/);
   await runFromManual(active, isMariadb ? 'mariadb ' : 'runuser ', backup);
-  t.strictSame(await monitor(site, active), [], 'nor for the empty database');
+  // The stand-in creates the tables that it reads. With an empty policy table its xcatd denies the monitor, and is restarted once.
+  const isExpected = (failure: string) => !process.env.LAB_XCAT && failure.includes('xcat-services');
+  const failures = (await monitor(site, active)).filter((failure) => !isExpected(failure));
+  t.strictSame(failures, [], 'nor for the empty database');
+  await active.run(['crm_resource', '--cleanup', '--resource', 'xcat-services']);
+  await settle(active);
   await runFromManual(active, 'xcatha-setup restore ', backup);
   await worksAgain(t, site, active);
   t.equal(await serverRuns(site, active), before, 'the server and DNS were never stopped');
