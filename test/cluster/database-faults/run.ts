@@ -124,12 +124,7 @@ async function droppedDatabase(t: Test, { site, backup }: Pair): Promise<void> {
   t.strictSame(await monitor(site, active), [], 'no failure is counted');
   t.match(await status(active), /create it empty/);
   await runFromManual(active, isMariadb ? 'mariadb ' : 'runuser ', backup);
-  // The stand-in creates the tables that it reads. With an empty policy table its xcatd denies the monitor, and is restarted once.
-  const isExpected = (failure: string) => !process.env.LAB_XCAT && failure.includes('xcat-services');
-  const failures = (await monitor(site, active)).filter((failure) => !isExpected(failure));
-  t.strictSame(failures, [], 'nor for the empty database');
-  await active.run(['crm_resource', '--cleanup', '--resource', 'xcat-services']);
-  await settle(active);
+  t.strictSame(await monitor(site, active), [], 'nor for the empty database');
   await runFromManual(active, 'xcatha-setup restore ', backup);
   await worksAgain(t, site, active);
   t.equal(await serverRuns(site, active), before, 'the server and DNS were never stopped');
@@ -183,7 +178,8 @@ const ofBoth = {
   'a wrong cfgloc stops nothing': wrongCfgloc,
   'without cfgloc the server runs on either node, and xcatd only after the repair': withoutCfgloc,
   'a changed password needs only a restart of xcatd': changedPassword,
-  'a dropped database is created empty and restored': droppedDatabase,
+  // Unlike xCAT, the stand-in creates each table that it reads, so its database does not stay empty.
+  ...(process.env.LAB_XCAT && { 'a dropped database is created empty and restored': droppedDatabase }),
 };
 const ofMariadb = {
   "backup and restore name the file for root's password": rootWithPassword,
