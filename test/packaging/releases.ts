@@ -17,10 +17,11 @@ export type Release =
   | 'a0e2fe9f'
   | 'cb7f96ea'
   | '67f97c8f'
-  | '2d6356f9';
+  | '2d6356f9'
+  | '1ffc02ca';
 
 /** CI tests the upgrade from this one. */
-export const lastRelease: Release = '2d6356f9';
+export const lastRelease: Release = '1ffc02ca';
 
 /** False in a shallow clone or an unpacked archive. */
 export function hasRelease(release: Release): boolean {

@@ -1,0 +1,3 @@
+import { upgradeFrom } from './scenario';
+
+upgradeFrom('1ffc02ca', { engine: 'mariadb' });
