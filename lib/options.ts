@@ -381,7 +381,8 @@ export const optionTable = {
   },
   yes: {
     flags: '-y, --yes',
-    setup: 'do not ask for confirmation',
+    setup:
+      'do not ask for confirmation; without a terminal, it is required for restore, retire, rollback, remove, and a set-up that stops services of a running pair',
     rollback: 'do not ask for confirmation',
     retire: 'do not ask for confirmation',
     remove: 'do not ask for confirmation',

@@ -77,7 +77,7 @@ export async function measureTableRestore(site: Site, say: (line: string) => voi
   const backup = await backUp(active, '/root/backups');
   const restore = async (name: string, ...flags: string[]) => {
     if ((await macs()) === restoredMacs) throw new Error(`no node was deleted for ${name}`);
-    const result = await timed(name, ['xcatha-setup', 'restore', backup, '--tables', ...flags]);
+    const result = await timed(name, ['xcatha-setup', 'restore', backup, '--tables', ...flags, '--yes']);
     if ((await macs()) !== restoredMacs) throw new Error(`${name} has not restored the nodes`);
     return result;
   };

@@ -8,7 +8,7 @@ import { Site } from './support/site';
 
 const limit = { timeoutMs: 600_000 };
 const [oldIp, newIp] = ['10.88.0.100', '10.88.0.101'];
-const change = ['xcatha-setup', '--change-address', '-v', newIp, '-n', 'head'];
+const change = ['xcatha-setup', '--change-address', '-v', newIp, '-n', 'head', '--yes'];
 const places =
   '/etc/hosts /etc/resolv.conf /etc/xcat/cfgloc /etc/dhcp /etc/bind/named.conf* /tftpboot /etc/postgresql /etc/conserver.cf';
 
@@ -71,6 +71,7 @@ test('a new address is refused without --change-address, if it is in use, or on 
     [node, ['-v', newIp, '-n', 'head'], /to change it, .* --change-address/],
     [node, ['--change-address', '-v', '10.88.0.250'], /is in use/],
     [node, ['--change-address', '-v', '10.88.0.11'], /node cn1/],
+    [node, ['--change-address', '-v', newIp], /no terminal.*--yes/s],
     [site.other(node), change.slice(1), new RegExp(`run this on ${node.name}`)],
   ] as const)
     t.match(await where.exec(['xcatha-setup', ...words], limit), { code: 2, stderr }, words.join(' '));
@@ -81,7 +82,7 @@ test('a run that is killed after the restart is rolled back', async (t) => {
   t.match(await node.run([...change, '--dry-run'], limit), `master=${newIp} (old value: ${oldIp})`);
   await killWhen(t, `grep -q 'localhost,${newIp}' /var/lib/postgresql/*/main/postgresql.auto.conf`);
   t.equal(await dig(newIp, `head.${site.lab.domain}`), newIp);
-  t.comment(await node.run(['xcatha-setup', 'rollback'], limit));
+  t.comment(await node.run(['xcatha-setup', 'rollback', '--yes'], limit));
   t.same([await naming(oldIp), await naming(newIp)], [before, '']);
   await serves(t, oldIp, 'xcatmn');
   t.same(await findings(), []);
@@ -108,7 +109,10 @@ test('the passive node adopts the new address and takes over', async (t) => {
 });
 
 test('the address can be changed without the name', async (t) => {
-  t.notMatch(await node.run(['xcatha-setup', '--change-address', '-v', oldIp], limit), /keep pointing|not updated/);
+  t.notMatch(
+    await node.run(['xcatha-setup', '--change-address', '-v', oldIp, '--yes'], limit),
+    /keep pointing|not updated/,
+  );
   await site.other(node).run(['xcatha-setup'], limit);
   await serves(t, oldIp, 'head');
   t.equal(await naming(newIp), '');

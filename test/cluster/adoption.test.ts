@@ -121,7 +121,7 @@ test('adding an address keeps all services and data', async (t) => {
 });
 
 test('retiring the address keeps all services and data', async (t) => {
-  await active.run(['xcatha-setup', 'retire', '--extra-vip', '10.90.0.100'], limit);
+  await active.run(['xcatha-setup', 'retire', '--extra-vip', '10.90.0.100', '--yes'], limit);
   await waitIdle(site);
   t.notMatch(await site.xcat(active, 'tabdump', 'networks'), '10.90.0.100');
   await nothingIsLost(t, site.lab.vip);
@@ -137,7 +137,7 @@ test('a failover after a power cut keeps all services and data', async (t) => {
 });
 
 test('the removal keeps all services and data', async (t) => {
-  const remove = (node: LabNode) => node.run(['xcatha-setup', 'remove'], { timeoutMs: 600_000 });
+  const remove = (node: LabNode) => node.run(['xcatha-setup', 'remove', '--yes'], { timeoutMs: 600_000 });
   await workDuring(t, site, active, () => remove(active).then(() => active));
   await remove(site.other(active));
   t.strictSame(site.holders(), [], 'the virtual address is gone');

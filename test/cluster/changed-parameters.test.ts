@@ -61,7 +61,10 @@ test('the plans of --share and its retirement announce a restart only if one fol
   const change = async (...words: string[]) => {
     const before = await xcatd();
     const { stdout, stderr } = await active.exec([...words, '--dry-run'], limit);
-    await active.run(words, { timeoutMs: 600_000 });
+    const unconfirmed = await active.exec(words, { timeoutMs: 600_000 });
+    const needsYes = words.includes('retire') || /warning: after a cleanup or refresh/.test(stdout + stderr);
+    t.match(unconfirmed, needsYes ? { code: 2, stderr: /--yes/ } : { code: 0 }, `${words.at(-1)} without --yes`);
+    if (needsYes) await active.run([...words, '--yes'], { timeoutMs: 600_000 });
     await settle();
     await site.waitServed();
     const isAnnounced = /warning: after a cleanup or refresh/.test(stdout + stderr);
@@ -101,7 +104,9 @@ test("the guide's commands change a parameter of a resource whose probe has been
 test('--change-address restarts a group whose probe has been lost', async (t) => {
   await loseProbe();
   t.notMatch(await planForNewHostname(), /Restart/, 'Pacemaker alone would restart nothing');
-  await active.run(['xcatha-setup', '--change-address', '-v', site.lab.vip, '-n', 'head'], { timeoutMs: 600_000 });
+  await active.run(['xcatha-setup', '--change-address', '-v', site.lab.vip, '-n', 'head', '--yes'], {
+    timeoutMs: 600_000,
+  });
   t.equal((await active.run(['hostname'])).trim(), 'head');
   t.notMatch(await active.run(['cibadmin', '--query', '--scope', 'status']), 'fail-count-');
 });

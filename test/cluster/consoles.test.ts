@@ -130,8 +130,8 @@ test('the console logs are rotated on the active and on the passive node', async
 
 test('after the removal, only the host that keeps xCAT connects to the console', async (t) => {
   await mn2.run(['crm_resource', '--wait', '--timeout=120s'], limit);
-  await mn2.run(['xcatha-setup', 'remove'], limit);
-  t.match(await mn1.run(['xcatha-setup', 'remove'], limit), /xCAT stays on another host: .*goconserver/);
+  await mn2.run(['xcatha-setup', 'remove', '--yes'], limit);
+  t.match(await mn1.run(['xcatha-setup', 'remove', '--yes'], limit), /xCAT stays on another host: .*goconserver/);
   t.strictSame([await shown(mn1, 'ActiveState'), await shown(mn1, 'UnitFileState')], ['inactive', 'disabled']);
   t.strictSame([await shown(mn2, 'ActiveState'), await shown(mn2, 'UnitFileState')], ['active', 'enabled']);
   await servesConsole(t, mn2);

@@ -111,7 +111,7 @@ test('after a power cut, the other host answers a renewal', async (t) => {
 });
 
 test('after a removal, DHCP names the remaining host', async (t) => {
-  await active.run(['xcatha-setup', 'remove'], { timeoutMs: 600_000 });
+  await active.run(['xcatha-setup', 'remove', '--yes'], { timeoutMs: 600_000 });
   t.has(await getLease(site, cn1), { identifier: active.address, gateway: active.address, logServer: active.address });
   t.match(await networkAttributes(active), `gateway=<xcatmaster>\n    mgtifname=${bridges[active.name]}\n`);
 });

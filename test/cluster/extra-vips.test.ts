@@ -198,7 +198,7 @@ test('xcatha-failover starts and stops the additional addresses without Pacemake
 });
 
 test('a removal deletes the additional addresses from the cluster, the host and the tables', async (t) => {
-  await active.run(['xcatha-setup', 'remove'], limit);
+  await active.run(['xcatha-setup', 'remove', '--yes'], limit);
   t.same(await held(active), []);
   const left =
     (await active.run(['cibadmin', '--query', '--scope', 'configuration'])) +

@@ -170,7 +170,7 @@ test('a backup has an edit that nothing else has saved', async (t) => {
 
 test("after a removal, the aliases of the virtual address have only the host's address", async (t) => {
   await second.run(['crm_attribute', '--name=maintenance-mode', '--delete']).then(settle);
-  await second.run(['xcatha-setup', 'remove'], { timeoutMs: 600_000 });
+  await second.run(['xcatha-setup', 'remove', '--yes'], { timeoutMs: 600_000 });
   t.strictSame(await addressesOn(second, 'mirror'), [second.address]);
   t.strictSame([...new Set(await addressesOn(second, second.name))], [second.address]);
 });

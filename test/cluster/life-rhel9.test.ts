@@ -42,7 +42,7 @@ lifecycleTests({
       const atBoot = await mn2.exec(['systemctl', 'is-enabled', 'xcatd', 'postgresql']);
       t.equal(atBoot.stdout, 'enabled\nenabled\n', 'xCAT and its database start at boot');
 
-      await mn1.run(['xcatha-setup', 'remove'], { timeoutMs: 600_000 });
+      await mn1.run(['xcatha-setup', 'remove', '--yes'], { timeoutMs: 600_000 });
       t.not((await mn1.exec(['test', '-e', '/etc/xcat/cfgloc'])).code, 0, 'the first node uses its original tables');
       t.match(await site.xcat(mn1, 'lsxcatd', '-d'), /dbengine=SQLite/);
       t.equal(await tablesOf(site, mn1), originalTables);

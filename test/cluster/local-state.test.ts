@@ -226,7 +226,7 @@ test('after a move the host keys are the same, and compute nodes get the time', 
 
 test("remove leaves each host's sshd as it was", async (t) => {
   for (const node of [mn1, mn2]) {
-    await node.run(['xcatha-setup', 'remove'], { timeoutMs: 600_000 });
+    await node.run(['xcatha-setup', 'remove', '--yes'], { timeoutMs: 600_000 });
     t.equal(await node.run(['find', '/etc/systemd', '-name', 'xcatha*']), '');
     t.notMatch(await node.run(['nft', 'list', 'tables']), /xcatha/);
     t.equal(await login(node.address), node.name);

@@ -15,7 +15,7 @@ let passive: LabNode;
 teardown(() => site?.lab.down());
 
 const shell = (node: LabNode, command: string) => node.run(['sh', '-ec', command], limit);
-const setUp = (node: LabNode, ...words: string[]) => node.run(['xcatha-setup', ...words], limit);
+const setUp = (node: LabNode, ...words: string[]) => node.run(['xcatha-setup', ...words, '--yes'], limit);
 const prefixes = async () => (await shell(active, 'ip -o -4 address')).match(/(?<=\.100\/)\d+/g);
 const finding = async (node: LabNode) => (await check(node)).find(({ id }) => id === 'group-parameters');
 
@@ -79,7 +79,8 @@ test('a new netmask is refused in maintenance mode', async (t) => {
 test("check's command corrects both addresses", async (t) => {
   const [command = ''] = /xcatha-setup --[^;]*/.exec((await finding(active))?.advice ?? '') ?? [];
   t.match(await shell(active, `${command} --dry-run`), 'Pacemaker restarts g-xcat');
-  await restartsOnce(t, ['23', '23'], () => shell(active, command));
+  t.match(await active.exec(['sh', '-c', command], limit), { code: 2, stderr: /no terminal.*--yes/s });
+  await restartsOnce(t, ['23', '23'], () => shell(active, `${command} --yes`));
 });
 
 test("with check's commands for the networks table, makedhcp writes one subnet, which has the gateway", async (t) => {

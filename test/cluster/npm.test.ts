@@ -84,7 +84,7 @@ test('the commands run the version that the agents have, until xcatha-install re
 
 test('xcatha-install --remove is refused until the set-up is removed, and then leaves no files', async (t) => {
   t.match(await mn1.exec(['xcatha-install', '--remove']), { code: 2, stderr: /run xcatha-setup remove first/ });
-  for (const node of [mn1, mn2]) await node.run(['xcatha-setup', 'remove'], limit);
+  for (const node of [mn1, mn2]) await node.run(['xcatha-setup', 'remove', '--yes'], limit);
   for (const node of [mn1, mn2]) {
     await node.run(['xcatha-install', '--remove']);
     await node.run([...npmGlobal, 'uninstall', 'xcatha'], limit);

@@ -18,7 +18,7 @@ const log = '/var/log/xcat/cluster.log';
 const patient = { timeoutMs: 600_000 };
 
 const sh = (node: LabNode, script: string) => node.run(['sh', '-ec', script], patient);
-const setUp = (node: LabNode, ...words: string[]) => node.exec([...site.setupCommand, ...words], patient);
+const setUp = (node: LabNode, ...words: string[]) => node.exec([...site.setupCommand, ...words, '--yes'], patient);
 const state = async (node: LabNode, question: string, unit: string) =>
   (await node.exec(['systemctl', question, unit])).stdout.trim();
 const states = (node: LabNode, unit: string) =>
@@ -27,7 +27,7 @@ const idle = (node: LabNode) => node.run(['crm_resource', '--wait'], patient);
 const lines = async (node: LabNode, file: string) => (await node.run(['cat', file])).trim().split('\n');
 
 async function mustSetUp(node: LabNode, ...words: string[]): Promise<string> {
-  const output = await node.run([...site.setupCommand, ...words], patient);
+  const output = await node.run([...site.setupCommand, ...words, '--yes'], patient);
   await idle(node);
   return output;
 }
@@ -110,14 +110,14 @@ test('units are disabled however they were enabled, and a rollback restores each
   const links = () => sh(mn1, `find ${unitFiles} /run/systemd/system/*.wants /etc/rc?.d -printf '%p %l\\n' | sort`);
   const before = await links();
   const expected = { script: 'disabled', linked: 'linked', 'queue@a': 'disabled', runtime: 'disabled' };
-  const words = [...site.setupCommand, ...own, ...Object.keys(expected).flatMap((name) => ['--unit', name])];
+  const words = [...site.setupCommand, '--yes', ...own, ...Object.keys(expected).flatMap((name) => ['--unit', name])];
   const ended = `grep -qE 'only the cluster.*(Passed|Failed)' /run/output || ! kill -0 $!`;
   const script = `"$@" >/run/output 2>&1 & until ${ended}; do sleep 0.1; done; kill -9 $!; cat /run/output`;
   t.match(await mn1.run(['sh', '-c', script, 'sh', ...words], patient), /only the cluster.*Passed/);
   for (const [unit, wanted] of Object.entries({ ...expected, 'queue@b': 'enabled' })) {
     t.equal(await state(mn1, 'is-enabled', unit), wanted, unit);
   }
-  await mn1.run(['xcatha-setup', 'rollback'], patient);
+  await mn1.run(['xcatha-setup', 'rollback', '--yes'], patient);
   t.equal(await links(), before);
   t.strictSame(await states(mn1, 'web.socket'), ['enabled', 'active']);
 });
@@ -154,7 +154,7 @@ test('a socket that is enabled again is reported, and the set-up repairs that', 
 });
 
 test('a run that is killed while the units are stopped can be rolled back, or continued', async (t) => {
-  const words = [...site.setupCommand, '--share', '/srv/later'];
+  const words = [...site.setupCommand, '--share', '/srv/later', '--yes'];
   const killWhenPaused = async () => {
     const paused = 'cibadmin -Q -o resources | grep -q Stopped';
     // The set-up waits in the unit's stop until it is killed.
@@ -166,7 +166,7 @@ test('a run that is killed while the units are stopped can be rolled back, or co
   };
   await sh(mn2, 'mkdir /srv/later; echo data > /srv/later/file');
   await killWhenPaused();
-  await mn2.run(['xcatha-setup', 'rollback'], patient);
+  await mn2.run(['xcatha-setup', 'rollback', '--yes'], patient);
   await idle(mn2);
   t.equal(await state(mn2, 'is-active', 'jobd'), 'active');
   t.equal((await mn2.exec(['mountpoint', '/srv/later'])).code === 0, false);
@@ -256,7 +256,7 @@ test('without Pacemaker, xcatha-failover starts and stops the units and attaches
 
 test('a removal copies the paths back, and the units keep running on the node with the data', async (t) => {
   const events = await lines(mn2, `${spool}/events`);
-  for (const node of [mn2, mn1]) await node.run(['xcatha-setup', 'remove'], patient);
+  for (const node of [mn2, mn1]) await node.run(['xcatha-setup', 'remove', '--yes'], patient);
   await mn2.run(['rm', '-r', site.directory]);
   t.strictSame((await lines(mn2, `${spool}/events`)).slice(0, events.length), events);
   t.equal(await mn2.run(['stat', '-c', '%U %a %s', key]), 'jobd 400 8\n');

@@ -67,7 +67,7 @@ test("a pair works with non-default directories and ports in xCAT's tables", asy
 
   await t.test('the removal copies the new image back', async (t) => {
     await mn1.writeFile('/srv/tftp/file', 'second\n');
-    await mn1.run(['xcatha-setup', 'remove'], { timeoutMs: 600_000 });
+    await mn1.run(['xcatha-setup', 'remove', '--yes'], { timeoutMs: 600_000 });
     t.notMatch(await mn1.readFile('/proc/self/mountinfo'), / \/srv\//);
     t.equal(await mn1.run(['cat', '/srv/tftp/file', '/srv/images/gpu/file']), 'second\nfirst\n');
     t.match(await mn1.run(['dig', '+short', `@${mn1.address}`, `cn1.${site.lab.domain}`]), '10.88.0.11');

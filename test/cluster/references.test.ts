@@ -115,7 +115,7 @@ test('a set-up on the running pair that is killed can be rolled back, or resumed
   t.not((await node.exec(site.setupCommand, limit)).code, 0);
   const corrected = await state();
   t.match(corrected, new RegExp(`XCAT=${vip}:3001[^]*conserver=\\s+xcatmaster=${vip}`));
-  await node.run(['xcatha-setup', 'rollback'], limit);
+  await node.run(['xcatha-setup', 'rollback', '--yes'], limit);
   t.equal(await state(), before);
 
   await node.run(['cp', '-p', '/root/makeconservercf', '/usr/local/sbin']);
@@ -159,7 +159,7 @@ test('a corrected cell keeps its text outside ASCII, which tabdump prints as que
 
 test("the removal puts the host's address back", async (t) => {
   await node.run(['crm_resource', '--wait', '--timeout=120s'], limit);
-  t.match(await node.run(['xcatha-setup', 'remove'], limit), /xdsh all "[^"]*10\\\.88\\\.0\\\.100/);
+  t.match(await node.run(['xcatha-setup', 'remove', '--yes'], limit), /xdsh all "[^"]*10\\\.88\\\.0\\\.100/);
   t.equal(await booted(), original);
   const left =
     'for table in site networks noderes nodehm statelite; do tabdump $table; done; cat /tftpboot/pxelinux.cfg/*';

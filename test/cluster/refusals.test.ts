@@ -137,6 +137,7 @@ test('rollback previews and undoes a set-up that was killed after adding the add
   // script(1) gives it a terminal.
   const asked = ['script', '--quiet', '--return', '--command', rollback.join(' '), '/dev/null'];
   t.match(await node.exec(asked, { input: 'n\n' }), { code: 2, stdout: /Roll it back\? \[y\/N\][\s\S]*not confirmed/ });
+  t.match(await node.exec(rollback, { input: 'y\n' }), { code: 2, stderr: /no terminal.*--yes/s });
   t.equal(await wholeSnapshot(node), killed);
   const plan = JSON.parse(await node.run([...rollback, '--dry-run', '--json']));
   t.match(plan, { changes: true, takesBack: /the virtual address/ });
@@ -169,7 +170,7 @@ test('after a power cut, xCAT starts at boot and the set-up refuses to resume wi
     /xCAT has been started on mn1 since its data was copied: run:\n +xcatha-setup rollback\n/,
     2,
   );
-  await node.run(['xcatha-setup', 'rollback']);
+  await node.run(['xcatha-setup', 'rollback', '--yes']);
   t.equal((await node.exec(['test', '-e', `${site.directory}/etc/xcat`])).code, 1, 'the copy is put aside');
   t.match(await site.xcat(node, 'lsxcatd', '-d'), /dbengine=SQLite/);
 });
@@ -213,7 +214,7 @@ test('a set-up on the host without data warns, and the host with the data refuse
   );
   const joining = await node.exec([...site.setupCommand, '--give-up-own-data', '--dry-run']);
   t.equal(joining.code, 0, '--give-up-own-data allows the join');
-  await wrong.run(['xcatha-setup', 'remove'], { timeoutMs: 180_000 });
+  await wrong.run(['xcatha-setup', 'remove', '--yes'], { timeoutMs: 180_000 });
   await clearSharedData(site, wrong);
 });
 
@@ -285,7 +286,7 @@ test('rollback does nothing if the set-up was killed just before completing its 
   const { past, ...run } = JSON.parse(await active.readFile(file));
   const notNoted = JSON.stringify({ ...run, state: 'running', entries: past, past: [] });
   await active.writeFile(file, notNoted, 0o600);
-  t.match(await active.run(['xcatha-setup', 'rollback']), /^nothing to do/);
+  t.match(await active.run(['xcatha-setup', 'rollback', '--yes']), /^nothing to do/);
   t.same(JSON.parse(await active.readFile(file)), { ...run, state: 'complete', entries: [], past });
 
   await active.writeFile(file, notNoted, 0o600);
@@ -304,7 +305,7 @@ test('after a removal on the original host, xCAT keeps running there', async (t)
   const onTop = async () => (await first.run(['findmnt', '--noheadings', '--output', 'SOURCE', '/install'])).trim();
   t.match(await onTop(), /^own-install\n.*install\]$/, 'the shared data is mounted over the local file system');
   const shared = await first.run(['ls', '/install']);
-  await first.run(['xcatha-setup', 'remove'], { timeoutMs: 300_000 });
+  await first.run(['xcatha-setup', 'remove', '--yes'], { timeoutMs: 300_000 });
   await site.runsByItself(t, first);
   t.equal(await onTop(), 'own-install');
   t.equal(await first.run(['ls', '-I', '*.xcatha-before*', '/install']), shared, 'the local file system has the data');

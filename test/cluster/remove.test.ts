@@ -5,7 +5,7 @@ import { ownSnapshot, wholeSnapshot } from './support/snapshots';
 
 let site: Site;
 let before: Map<string, string>;
-const remove = ['xcatha-setup', 'remove'];
+const remove = ['xcatha-setup', 'remove', '--yes'];
 
 test('a site is set up, and the first node has crashed as the management node and come back', async (t) => {
   site = await Site.fresh('remove', (line) => t.comment(line), { attach: 'symlink' });

@@ -121,7 +121,7 @@ test('a pair with --device loses a host, and then its disk', async (t) => {
   });
 
   await t.test('without the storage, the set-up is removed only on request', async (t) => {
-    const remove = (...words: string[]) => mn2.exec(['xcatha-setup', 'remove', ...words], limit);
+    const remove = (...words: string[]) => mn2.exec(['xcatha-setup', 'remove', ...words, '--yes'], limit);
     t.match(await remove('--without-storage'), { code: 2, stderr: /runs on mn2, so its storage is not lost/ });
     await mn2.run(['mv', disk, `${disk}.lost`]);
     await mn2.run(['crm_resource', '--resource', 'fs-xcat', '--fail', '--node', 'mn2']);

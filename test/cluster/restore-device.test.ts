@@ -5,6 +5,7 @@ import { waitUntil } from '../lab/processes';
 import {
   assertRestored,
   backups,
+  confirmed,
   createSiteData,
   freshSite,
   guideCommands,
@@ -20,7 +21,7 @@ import { deviceChoices, setUpOnDevice } from './support/device-pair';
 // A pair on PostgreSQL and --device, whose backups are on each host's own disk.
 
 const choices = { ...deviceChoices, engine: 'postgresql', movedBy: 'setup' } as const;
-const shell = (node: LabNode, line: string) => node.exec(['sh', '-c', line], limit);
+const shell = (node: LabNode, line: string) => node.exec(['sh', '-c', confirmed(line)], limit);
 
 test('a pair on a shared disk goes back to its newest backup', async (t) => {
   const site = await freshSite(t, 'backup-restore-device', choices);

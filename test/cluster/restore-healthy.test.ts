@@ -3,6 +3,7 @@ import type { LabNode } from '../lab';
 import {
   assertRestored,
   backups,
+  confirmed,
   createSiteData,
   freshSite,
   guideCommands,
@@ -16,7 +17,7 @@ import {
 
 // Storage that both hosts mount, attached by symbolic links, with paths of --share. The backup has /install.
 
-const shell = (node: LabNode, line: string) => node.exec(['sh', '-c', `exec 2>&1; ${line}`], limit);
+const shell = (node: LabNode, line: string) => node.exec(['sh', '-c', `exec 2>&1; ${confirmed(line)}`], limit);
 
 test('damaged data on storage that both hosts mount is restored', async (t) => {
   const site = await freshSite(t, 'backup-restore-healthy', { attach: 'symlink', words: ['--share', '/srv/site'] });
@@ -28,7 +29,7 @@ test('damaged data on storage that both hosts mount is restored', async (t) => {
   const before = await createSiteData(site, mn1);
   await type(mn1, `xcatha-setup backup /shared/backups --with-install && cp -a /shared/backups ${backups}`);
   await type(mn2, `cp -a /shared/backups ${backups}`);
-  await type(mn1, 'xcatha-setup --share /var/added');
+  await type(mn1, 'xcatha-setup --share /var/added --yes');
   await type(mn2, 'xcatha-setup');
   await type(mn1, `echo later | tee /srv/site/state /var/added/state /install/later ${directory}/var/own`);
 

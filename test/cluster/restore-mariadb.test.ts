@@ -45,7 +45,7 @@ test('a pair on MariaDB and --device is restored', async (t) => {
   await mn2.run([...account, '-e', "CREATE TABLE jobs.job AS SELECT 'Größe' AS name"]);
   for (const node of [mn1, mn2]) t.same(await runNightlyJob(node), { code: 0, output: '' }, node.name);
   await type(mn2, `cp -a ${backups} /shared/backups`);
-  const elsewhere = ['xcatha-setup', 'restore', '/shared/backups'];
+  const elsewhere = ['xcatha-setup', 'restore', '/shared/backups', '--yes'];
   t.match(
     await mn1.exec(elsewhere, limit),
     { code: 2, stderr: /mounted the storage on mn2/ },

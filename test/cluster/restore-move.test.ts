@@ -20,7 +20,7 @@ test('restore --tables while the cluster stops the services', async (t) => {
   const restoreAround = async (node: LabNode, meanwhile: () => Promise<unknown>) => {
     await site.xcat(node, 'chtab', 'key=mistake', 'site.value=1');
     // The shell stays between: nsenter would suspend itself with its child.
-    const script = 'xcatha-setup restore "$1" --tables --only-tables site & echo $! >/run/restore.pid; wait $!';
+    const script = 'xcatha-setup restore "$1" --tables --only-tables site --yes & echo $! >/run/restore.pid; wait $!';
     const restore = node.exec(['bash', '-c', script, 'bash', backup], limit);
     const isReplaced = async () => (await sql(site, node, 'site', "SELECT 1 FROM site WHERE key = 'mistake'")) === '';
     await waitUntil(isReplaced, 240_000, 'the rows are replaced');

@@ -23,7 +23,7 @@ import type { Site } from './support/site';
 // The shared storage of a pair on SQLite is lost, and restored on the second node, whose own certificates and keys are different ones.
 
 const backup = ['xcatha-setup', 'backup', backups];
-const restore = ['xcatha-setup', 'restore', backups];
+const restore = ['xcatha-setup', 'restore', backups, '--yes'];
 const bootFile = '/tftpboot/xcat/xnba/nodes/cn1';
 const oldBootFile = '/tftpboot/xcat/xnba/nodes/cn9.uefi';
 /** Without the time of the last cleanup, which Pacemaker writes there itself. */
@@ -129,7 +129,7 @@ test('a pair is backed up, and restored after the loss of its storage', async (t
       mn2,
       `cp -a ${backups}/xcatha-* /root/damaged; printf X | dd of=/root/damaged/xcat.tar bs=1 seek=9000 conv=notrunc`,
     );
-    const refused = await mn2.exec(['xcatha-setup', 'restore', '/root/damaged'], limit);
+    const refused = await mn2.exec(['xcatha-setup', 'restore', '/root/damaged', '--yes'], limit);
     t.match(refused, { code: 2, stderr: /xcat\.tar is damaged/ });
     t.equal(await snapshot(), unchanged);
   });
@@ -137,7 +137,7 @@ test('a pair is backed up, and restored after the loss of its storage', async (t
   await t.test('a restore that is killed can be rolled back', async (t) => {
     const own = await changed();
     await killRestore(mn2, 'links');
-    await mn2.run(['xcatha-setup', 'rollback'], limit);
+    await mn2.run(['xcatha-setup', 'rollback', '--yes'], limit);
     t.equal(await changed(), own, "the node's own files are as they were");
     t.equal(await type(mn2, `ls ${site.directory}`), '', 'the storage is empty again');
     t.notMatch(await mn2.run(['cibadmin', '-Q', '-o', 'resources']), 'Stopped', 'and the group is not left stopped');

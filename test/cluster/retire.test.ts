@@ -14,7 +14,7 @@ const { vip: address } = secondNetwork;
 const [spool, key] = ['/var/spool/jobd', '/etc/jobd.key'];
 const retired = ['--share', spool, '--share', key, '--unit', 'jobd', '--unit', 'web'];
 const added = [...retired, '--unit', 'stays', '--extra-vip', `${address},eth1,xcatmn-b`];
-const retire = ['xcatha-setup', 'retire', ...retired, '--extra-vip', address];
+const retire = ['xcatha-setup', 'retire', ...retired, '--extra-vip', address, '--yes'];
 const unitFiles = '/etc/systemd/system';
 
 let site: Site;
@@ -110,7 +110,7 @@ test('paths, units and an address are added to the pair', async (t) => {
 test('invalid retire requests are refused, and nothing changes', async (t) => {
   const found = await configuration();
   const refused = async (node: LabNode, words: string[], stderr: RegExp) =>
-    t.match(await node.exec(['xcatha-setup', 'retire', ...words], limit), { code: 2, stderr }, String(stderr));
+    t.match(await node.exec(['xcatha-setup', 'retire', ...words, '--yes'], limit), { code: 2, stderr }, String(stderr));
   await active.writeFile('/etc/xcatha.conf', `share = ${spool}/\nunit = stays\nextra-vip = ${address},eth1\n`, 0o644);
   await refused(active, [], /specify what to retire/);
   await refused(
@@ -136,7 +136,7 @@ test('a run that is killed before it has changed the cluster is rolled back', as
   const found = await secondNetworkSnapshot();
   await killAtEndOf(t, 'retire-last-copy');
   t.match(await active.exec(['xcatha-setup'], limit), { code: 2, stderr: /continue it:\n +xcatha-setup retire\n/ });
-  await active.run(['xcatha-setup', 'rollback'], limit);
+  await active.run(['xcatha-setup', 'rollback', '--yes'], limit);
   await waitIdle(site);
   t.equal(await secondNetworkSnapshot(), found);
   t.equal(await states(active, 'jobd', 'stays'), 'disabled active disabled active\n');
@@ -148,9 +148,12 @@ test('a retire run that is killed at each step in turn completes without restart
   await active.writeFile('/root/writer', writer);
   await active.run(['systemd-run', '--unit=writer', 'sh', '/root/writer']);
   for (const step of ['copy', 'references', 'services', 'stop', 'cluster']) await killAtEndOf(t, `retire-${step}`);
-  t.match(await active.exec(['xcatha-setup', 'rollback'], limit), { code: 2, stderr: /can no longer be rolled back/ });
+  t.match(await active.exec(['xcatha-setup', 'rollback', '--yes'], limit), {
+    code: 2,
+    stderr: /can no longer be rolled back/,
+  });
   for (const step of ['paths', 'units', 'start', 'records']) await killAtEndOf(t, `retire-${step}`);
-  t.comment(await active.run(['xcatha-setup', 'retire'], limit));
+  t.comment(await active.run(['xcatha-setup', 'retire', '--yes'], limit));
   await sh(active, 'touch /run/enough; while systemctl --quiet is-active writer; do sleep 0.1; done');
   await waitIdle(site);
   t.equal(await sh(active, `ls ${spool} | grep -c job`), await active.readFile('/run/count'), 'no write is lost');
@@ -184,19 +187,19 @@ test('check warns until the other host also has the retired data', async (t) => 
 });
 
 test('a path can be shared again; a backup, a move and a removal ignore retired paths', async (t) => {
-  await active.run(['xcatha-setup', '--share', key], limit);
+  await active.run(['xcatha-setup', '--share', key, '--yes'], limit);
   await sh(active, `echo newer > ${key}; echo local > ${spool}/new`);
-  t.comment(await active.run(['xcatha-setup', 'retire', '--share', key], limit));
+  t.comment(await active.run(['xcatha-setup', 'retire', '--share', key, '--yes'], limit));
   await active.run(['xcatha-setup', 'backup', '/root/backups'], limit);
   t.notMatch(await sh(active, 'cat /root/backups/*/*.json'), new RegExp(`jobd|${address}`));
   await passive.run(['xcatha-failover', '--activate'], limit);
   await waitIdle(site);
-  t.match(await passive.exec(['xcatha-setup', 'remove'], limit), {
+  t.match(await passive.exec(['xcatha-setup', 'remove', '--yes'], limit), {
     code: 2,
     stderr: /old content .*\n +xcatha-setup retire(.*\\\n)*.* --share \/etc\/jobd.key/,
   });
   await passive.run(retire, limit);
-  for (const node of [passive, active]) await node.run(['xcatha-setup', 'remove'], limit);
+  for (const node of [passive, active]) await node.run(['xcatha-setup', 'remove', '--yes'], limit);
   t.equal(await sh(passive, `cat ${key} ${spool}/new`), 'newer\nnew\n');
   t.equal(await sh(active, `cat ${key} ${spool}/new`), 'newer\nlocal\n');
   t.equal(await states(active, 'jobd'), 'enabled active\n');

@@ -62,7 +62,7 @@ test('check reports the finished download, and the next set-up merges it into th
 });
 
 test('a removal is refused without space for the old files, and leaves a filer as it is', async (t) => {
-  const remove = () => node.exec(['xcatha-setup', 'remove'], limit);
+  const remove = () => node.exec(['xcatha-setup', 'remove', '--yes'], limit);
   await sh('head -c 60M /dev/urandom >/install/image; echo new >/srv/filer/file');
   t.match(await remove(), { code: 2, stderr: /local file system for \/install has .* beside the old files/ });
   await sh('echo small >/install/image');

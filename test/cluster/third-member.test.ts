@@ -124,8 +124,8 @@ test('while the third member awaits fencing, nothing stops the management node',
   await waitUntil(awaitsFencing, limit.timeoutMs, 'q3 is unclean');
 
   const commands: [LabNode, ...string[]][] = [
-    [active, 'xcatha-setup', '--change-address', '--vip', '10.88.0.101'],
-    [active, 'xcatha-setup', '--share', '/srv/own'],
+    [active, 'xcatha-setup', '--change-address', '--vip', '10.88.0.101', '--yes'],
+    [active, 'xcatha-setup', '--share', '/srv/own', '--yes'],
     [active, 'xcatha-setup', 'remove', '--yes'],
     [active, 'xcatha-failover', '--drill', '--force'],
     [site.other(active), 'xcatha-failover', '--activate'],

@@ -65,7 +65,7 @@ test('NFS exports that an upgrade of xCAT adds on the passive node are removed',
 });
 
 test("after the removal, the server runs under Ubuntu's unit alone", async (t) => {
-  for (const node of [mn2, mn1]) await node.run(['xcatha-setup', 'remove'], limit);
+  for (const node of [mn2, mn1]) await node.run(['xcatha-setup', 'remove', '--yes'], limit);
   await servesDhcp(t, mn2, mn2.address);
   t.equal(await mn2.run(['systemctl', 'show', '--property=DropInPaths', unit]), 'DropInPaths=\n');
 });

@@ -97,7 +97,7 @@ test('monitor and stop work when /run is full', async (t) => {
   const full = { ...storage, situation: 'the file system of /run is full', answers: {} };
   for (const agent of members)
     for (const action of ['monitor', 'monitor 10'] as const) await meets(t, agents, full, agent, action);
-  const refused = await node.exec(['xcatha-setup', 'rollback']);
+  const refused = await node.exec(['xcatha-setup', 'rollback', '--yes']);
   t.match(refused, {
     code: 2,
     stderr: /^xcatha-setup: cannot write \/run\/xcatha-setup\.lock: ENOSPC.*; free some space there/,

@@ -33,7 +33,7 @@ test('a pair on DRBD is set up on blank disks, fails over and is removed', async
     t.match(await first.run(['findmnt', '--output=SOURCE', site.directory]), '/dev/drbd0');
     t.match(await second.exec(site.setupCommand, limit), { code: 2, stderr: /is running on mn1, or was killed there/ });
     t.same(await signatures(second), []);
-    await first.run(['xcatha-setup', 'rollback'], limit);
+    await first.run(['xcatha-setup', 'rollback', '--yes'], limit);
     t.same(await signatures(first), []);
     t.equal(await configuration(), before);
     t.equal((await first.exec(['test', '-e', '/etc/drbd.d/xcat.res'])).code, 1);
@@ -95,8 +95,8 @@ test('a pair on DRBD is set up on blank disks, fails over and is removed', async
 
   await t.test('remove brings the data back, and leaves both disks as they are', async (t) => {
     const passive = site.other(active);
-    t.comment(await active.run(['xcatha-setup', 'remove'], limit));
-    t.comment(await passive.run(['xcatha-setup', 'remove'], limit));
+    t.comment(await active.run(['xcatha-setup', 'remove', '--yes'], limit));
+    t.comment(await passive.run(['xcatha-setup', 'remove', '--yes'], limit));
     t.match(await site.xcat(active, 'nodels'), /^cn2$/m);
     t.notMatch(await configuration(), /drbd|fs-xcat/);
     for (const node of site.lab.nodes) {

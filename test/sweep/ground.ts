@@ -36,7 +36,7 @@ export interface SweepTarget {
 /** The first node to be set up. It must be in standby, because the snapshots of an active node keep changing. */
 export class FirstNode implements SweepTarget {
   readonly node: LabNode;
-  readonly undoCommand: readonly string[] = ['xcatha-setup', 'remove'];
+  readonly undoCommand: readonly string[] = ['xcatha-setup', 'remove', '--yes'];
   readonly #units: readonly string[];
   readonly #directories: readonly string[];
   /** The services that run before the set-up. */

@@ -9,7 +9,7 @@ const savedShared = `${saved}-shared`;
 
 /** The second node of a pair that is set up, whose group is stopped and whose storage is empty. It restores a backup. */
 export class RestoringNode extends SecondNode {
-  override readonly undoCommand = ['xcatha-setup', 'rollback'];
+  override readonly undoCommand = ['xcatha-setup', 'rollback', '--yes'];
   #tables = '';
 
   constructor(site: Site) {
@@ -17,7 +17,7 @@ export class RestoringNode extends SecondNode {
   }
 
   override async command(): Promise<readonly string[]> {
-    return ['xcatha-setup', 'restore', backups];
+    return ['xcatha-setup', 'restore', backups, '--yes'];
   }
 
   override async save(): Promise<void> {

@@ -48,7 +48,7 @@ test('a set-up that is killed after registering the group is not rolled back', a
   const isRegistered = 'cibadmin --query --scope resources | grep -q g-xcat';
   const script = `"$@" & while kill -0 $! && ! ${isRegistered}; do sleep 0.1; done; kill -9 $!`;
   await node.run(['sh', '-c', script, 'sh', ...site.setupCommand], limit);
-  t.match(await node.run(['xcatha-setup', 'rollback'], limit), /^nothing to do/);
+  t.match(await node.run(['xcatha-setup', 'rollback', '--yes'], limit), /^nothing to do/);
   await site.waitActive('mn1');
   t.match(await site.setUp('mn1'), /^nothing to do/);
 });

@@ -38,7 +38,7 @@ export class TablesSweep {
   }
 
   readonly #restore: Swept = async (through) => {
-    const words = [...through, 'xcatha-setup', 'restore', backups, '--tables'];
+    const words = [...through, 'xcatha-setup', 'restore', backups, '--tables', '--yes'];
     const { code, stdout, stderr } = await this.node.exec(words, limit);
     return { code, stdout, stderr, reason: stderr.trim() || undefined };
   };

@@ -24,6 +24,8 @@ import type { Reporter } from './reporter';
 export type StepPlan = StepState & {
   /** What the administrator should know beforehand. A run that can foresee a warning must have it here. */
   readonly warnings?: readonly Message[];
+  /** The step stops or restarts resources of a running pair, so it never runs unconfirmed. */
+  readonly stopsServices?: boolean;
 };
 
 type StepState =

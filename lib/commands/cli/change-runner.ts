@@ -2,6 +2,7 @@ import { Interrupted, Refusal } from '../../changes/runner/refusal';
 import type { Reporter } from '../../changes/runner/reporter';
 import { findingText, type Message, summaryOf, toObservation } from '../../findings/finding';
 import { staticHostname } from '../../host/names/static-hostname';
+import { isInBackground } from '../../host/programs/processes';
 import { maskKeys } from '../../ocf/secrets';
 import type { Options } from '../../options';
 import { withSetupLock } from '../setup/setup';
@@ -10,7 +11,7 @@ import { describeError, type ErrorReport } from './errors';
 import { JsonReporter } from './json';
 import { ProgressReporter } from './progress';
 import { Session } from './session';
-import { print } from './terminal';
+import { formatMessage, print } from './terminal';
 
 /** A change of this node that has been planned. A command carries out several if one can only be planned after another. */
 export interface PlannedChange {
@@ -24,6 +25,8 @@ export interface PlannedChange {
   readonly switches?: readonly AffectedDir[];
   /** Without a question, the change needs no confirmation. */
   readonly question?: string | undefined;
+  /** Without a terminal, the change goes ahead unconfirmed. Any other change with a question then needs --yes. */
+  readonly mayRunUnattended?: boolean;
   /** Set if the node is in the wanted state: the text to print instead of any progress. `run` is still called. */
   readonly nothingToDo?: string | undefined;
   /** The first line of the progress. */
@@ -123,7 +126,7 @@ export class ChangeRunner {
       await change.run(new JsonReporter([], () => {}), session.catchInterruptions());
       this.printLast(nothingToDo);
     } else {
-      await this.confirm(change);
+      await this.confirm(change, unsaid);
       await this.runWithProgress(change, warnings);
     }
   }
@@ -146,10 +149,19 @@ export class ChangeRunner {
     this.printLast('');
   }
 
-  private async confirm({ plan, question }: PlannedChange): Promise<void> {
+  private async confirm(change: PlannedChange, warnings: readonly Message[]): Promise<void> {
     const { session, flags } = this;
-    if (question === undefined || flags.yes || flags.json || !session.hasTerminal) return;
-    if (!(await session.confirm(plan + question))) throw new Refusal(['not confirmed: nothing was changed']);
+    const { name, plan, question, mayRunUnattended } = change;
+    if (question === undefined || flags.yes || flags.json || (mayRunUnattended && !session.hasTerminal)) return;
+    // A background job that reads its terminal would be suspended, while it holds the set-up's lock.
+    if (!session.hasTerminal || isInBackground(process.pid)) {
+      const obstacle = session.hasTerminal ? 'a background job cannot ask' : 'there is no terminal to ask on';
+      throw new Refusal([`${name} must be confirmed, and ${obstacle}: read its plan with --dry-run, then add --yes`]);
+    }
+    const unseen = process.stderr.isTTY ? [] : warnings;
+    const lines = unseen.map((one) => formatMessage(toObservation(one), 'warning: ', session.stderr));
+    if (!(await session.confirm(lines.join('') + plan + question)))
+      throw new Refusal(['not confirmed: nothing was changed']);
   }
 
   private async runWithProgress(change: PlannedChange, warnings: readonly Message[]): Promise<void> {

@@ -1,12 +1,12 @@
-import { write } from 'node:fs';
-import { isatty } from 'node:tty';
+import { openSync, write } from 'node:fs';
+import { ReadStream } from 'node:tty';
 import { promisify } from 'node:util';
 import type { Message } from '../../findings/finding';
 import { hasEnded } from '../../host/programs/processes';
 import { useSeparateProcessGroups } from '../../host/programs/run';
 import { openSyslog } from '../../host/syslog';
 import { sleep } from '../../ocf/deadline';
-import { errnoName } from '../../ocf/failure';
+import { errnoName, tryCall } from '../../ocf/failure';
 import { type Log, noLog } from '../../ocf/log';
 import { maskKeys } from '../../ocf/secrets';
 import { formatMessage, standardTerminal, type Terminal, waitingLine } from './terminal';
@@ -24,8 +24,10 @@ export class Session {
   readonly stdout: Terminal;
   readonly stderr: Terminal;
   readonly syslog: (line: string) => void;
-  /** Determined at the start: a terminal that has hung up looks like none, and the plan would then run unconfirmed. */
-  readonly hasTerminal = isatty(0) && isatty(1);
+  /** Opened at the start: a terminal that has hung up looks like none, and a first set-up would then run unconfirmed. */
+  private readonly terminal = openControllingTerminal();
+  /** Whether there is a controlling terminal, wherever the standard streams lead. */
+  readonly hasTerminal = this.terminal !== undefined;
   /** Resolves once all output so far has been written, or its reader has gone. */
   private written = Promise.resolve();
   private readonly hangup = new AbortController();
@@ -73,21 +75,26 @@ export class Session {
     this.endangeredCallers = callers;
   }
 
-  /** Asks a question on the terminal. A hangup or an interruption, even an earlier one, counts as no. */
+  /** Asks a question on the controlling terminal. A hangup or an interruption, even an earlier one, counts as no. */
   async confirm(question: string): Promise<boolean> {
     const { createInterface } = await import('node:readline');
     const signal = AbortSignal.any([this.hangup.signal, this.catchInterruptions()]);
-    if (signal.aborted) return false;
-    this.stdout.write(`${question} [y/N] `);
+    const keyboard = signal.aborted ? undefined : openControllingTerminal();
+    if (this.terminal === undefined || keyboard === undefined) return false;
+    const prompt = `${question} [y/N] `;
+    waitingLine.beforeOutput(prompt);
+    this.enqueue(this.terminal, maskKeys(prompt));
+    const input = new ReadStream(keyboard);
     // Terminal mode is off, so that Ctrl-C still raises SIGINT.
-    const lines = createInterface({ input: process.stdin, terminal: false });
+    const lines = createInterface({ input, terminal: false });
     const answer = await new Promise<string>((resolve) => {
       const unanswered = () => resolve('');
       lines.once('line', resolve).once('close', unanswered).on('error', unanswered);
-      process.stdin.on('error', unanswered);
+      input.on('error', unanswered);
       signal.addEventListener('abort', unanswered);
     });
     lines.close();
+    input.destroy();
     waitingLine.beforeOutput(`${answer}\n`);
     return !signal.aborted && /^y(es)?$/i.test(answer.trim());
   }
@@ -122,6 +129,10 @@ export class Session {
     this.say(text);
     this.syslog(text);
   }
+}
+
+function openControllingTerminal(): number | undefined {
+  return tryCall(() => openSync('/dev/tty', 'r+'));
 }
 
 async function writeOrDrop(descriptor: number, text: string): Promise<void> {

@@ -45,12 +45,12 @@ async function planAndRun(driver: ChangeRunner, options: SetupOptions): Promise<
   const makePlan = () => prepareSetup(options, setupOrRestorePlan, session.log, session.catchInterruptions());
   const first = await makePlan().catch(async (error: unknown) => {
     if (!(error instanceof XcatMissing) || options.xcatInstall === undefined) throw error;
-    await driver.carryOut(installation(installCommand(options.xcatInstall)));
+    await driver.carryOut(installation(installCommand(options.xcatInstall), options));
     return options.dryRun ? undefined : makePlan();
   });
   if (!first) return;
   if (!('perform' in first)) return runSteps(driver, first);
-  await driver.carryOut(preliminaryStep(first, options.directory));
+  await driver.carryOut(preliminaryStep(first, options));
   if (options.dryRun) return;
   if (first.conclusion !== undefined) return driver.conclude(`${first.conclusion}\n`);
   try {
@@ -68,28 +68,30 @@ function stillWaitingText({ awaits }: PreparationStep, directory: string): strin
     : `${directory} is still not mounted: see findmnt`;
 }
 
-function installation(words: readonly string[]): PlannedChange {
+function installation(words: readonly string[], { restore }: SetupOptions): PlannedChange {
   const line = { id: 'xcat-install', title: installTitle, finding: StepPlan.todo(words.join(' ')) };
   const rest = 'the remaining steps are planned after xCAT is installed';
   return {
     name: 'the installation',
     plan: `${describePlan([line])}${rest}\n`,
     question: 'Install it?',
+    mayRunUnattended: !restore,
     run: (reporter, stop) => installMissingXcat(words, reporter, stop),
     planAsJson: () => firstStepAsJson(line, rest),
   };
 }
 
-function preliminaryStep(step: PreparationStep, directory: string): PlannedChange {
+function preliminaryStep(step: PreparationStep, { directory, restore }: SetupOptions): PlannedChange {
   const { id, node, conclusion, finding } = step;
   const rest = conclusion ?? `the remaining steps are planned after ${step.awaits ?? `${directory} is mounted`}`;
   const { warnings = [] } = finding;
   const outcome = { node, mode: 'join', warnings: [rest, ...warnings], waitingFor: [], inventory: undefined } as const;
   return {
-    name: 'the set-up',
+    name: restore ? 'the restore' : 'the set-up',
     plan: `${describePlan([step])}${rest}\n`,
     warnings,
     question: finding.state === 'todo' ? 'Run this step?' : undefined,
+    mayRunUnattended: !restore,
     run: (reporter, stop) => step.perform(reporter, stop),
     planAsJson: () => firstStepAsJson(step, rest, node),
     result:
@@ -111,6 +113,7 @@ async function runSteps(driver: ChangeRunner, prepared: PreparedSetup): Promise<
     warnings: prepared.warnings,
     switches: switchedPaths(prepared),
     question: questionOf(prepared),
+    mayRunUnattended: !context.options.restore && !checked.some(({ finding }) => finding.stopsServices),
     nothingToDo: hasWork(checked) ? undefined : `nothing to do: ${context.node} is set up\n${next}`,
     opening: `${nodeRoleText(context)} of the management node ${context.hostname} (${context.address.ip})`,
     // With nothing to do, this still completes the journal of a run that was killed after its last step.

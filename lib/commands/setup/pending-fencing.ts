@@ -54,6 +54,12 @@ function restartsResources(context: SetupContext, cib: Cib): boolean {
   if (options.former) return !journal.entry('main-address');
   if (newNetmasks.length > 0) return true;
   if (newShares.length > 0 && !journal.entry('shares')) return true;
+  return changesParameters(context, cib);
+}
+
+/** Whether the options change the attach mode or an extra address, for which Pacemaker restarts the resource. */
+export function changesParameters(context: SetupContext, cib: Cib): boolean {
+  const { options } = context;
   const wanted = {
     ...extraVipParameters(addressesToRegister(context)),
     [shareddata.name]: options.attach ? { attach: options.attach } : {},

@@ -112,7 +112,8 @@ export const sharesStep: Step<SharesMemo> = {
       ...singleFileNote(paths),
       `set ${shareddata.name} shares=${context.shares.join(',')}`,
     );
-    return { ...plan, warnings: await restartWarnings(await queryCib(), context.shares, node) };
+    const warnings = await restartWarnings(await queryCib(), context.shares, node);
+    return { ...plan, warnings, stopsServices: paused !== '' || warnings.length > 0 };
   },
 
   async run(work) {

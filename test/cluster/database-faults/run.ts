@@ -5,7 +5,7 @@ import type { LabNode } from '../../lab';
 import { waitFor, waitUntil } from '../../lab/processes';
 import { sourceTree } from '../../unit/support';
 import { countedFailures, runMonitors } from '../ordinary-day/monitors';
-import { freshSite, limit } from '../support/backup-steps';
+import { confirmed, freshSite, limit } from '../support/backup-steps';
 import { check } from '../support/check-results';
 import type { Site } from '../support/site';
 import { statusOn } from '../support/status-text';
@@ -44,7 +44,7 @@ function asSuperuser({ engine }: Site, node: LabNode, statement: string): Promis
 function runFromManual(node: LabNode, start: string, backup: string): Promise<string> {
   const lines = readFileSync(join(sourceTree, 'docs/exit-reasons.md'), 'utf8').split('\n');
   const command = lines.find((line) => line.startsWith(`    ${start}`)) ?? 'false';
-  return node.run(['bash', '-c', command.replace('BACKUP', backup)], limit);
+  return node.run(['bash', '-c', confirmed(command.replace('BACKUP', backup))], limit);
 }
 
 async function worksAgain(t: Test, site: Site, node: LabNode): Promise<void> {

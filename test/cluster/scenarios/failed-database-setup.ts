@@ -59,7 +59,7 @@ export async function interruptsOnHungServer(t: Test, site: Site): Promise<void>
     'it has ended, with its children, while the server still hangs',
   );
   await server('CONT');
-  await node.run(['xcatha-setup', 'rollback'], { timeoutMs: 120_000 });
+  await node.run(['xcatha-setup', 'rollback', '--yes'], { timeoutMs: 120_000 });
   t.strictSame(difference(before, await wholeSnapshot(node)), [], 'the node is unchanged');
 }
 

@@ -167,7 +167,7 @@ export function quickStartTests(distribution: Distribution): void {
   test('the removal keeps all services and data', async (t) => {
     await observer.end();
     t.strictSame(observer.conflicts(), [], 'the address and the data were never on two nodes');
-    for (const node of [mn1, mn2]) await node.run(['xcatha-setup', 'remove'], limit);
+    for (const node of [mn1, mn2]) await node.run(['xcatha-setup', 'remove', '--yes'], limit);
     t.strictSame(site.holders(), [], 'the virtual address is gone');
     await serves(t, mn1, mn1.address);
     for (const node of site.lab.nodes) t.equal(await resolvConfOf(node), before.resolvConf, node.name);

@@ -104,7 +104,7 @@ export function readinessTests(engine: EngineName): void {
     [active, passive] = [await site.move(passive.name), active];
     await active.run(['crm_resource', '--wait', '--timeout=180s'], { timeoutMs: limitMs });
     await becomesReady(t, active, passive);
-    for (const node of [active, passive]) await node.run(['xcatha-setup', 'remove'], { timeoutMs: limitMs });
+    for (const node of [active, passive]) await node.run(['xcatha-setup', 'remove', '--yes'], { timeoutMs: limitMs });
     t.same(await attributes(active), []);
     await site.lab.down();
   });

@@ -17,7 +17,7 @@ export async function setUpWithAKill(site: Site, node: LabNode): Promise<void> {
 
 /** Removes the set-up on the node with the data. Asserts that xCAT reaches its database at localhost and still has these tables. */
 export async function removeAndServeAlone(t: Test, site: Site, node: LabNode, tables: string): Promise<void> {
-  await node.run(['xcatha-setup', 'remove'], limit);
+  await node.run(['xcatha-setup', 'remove', '--yes'], limit);
   t.match(await node.readFile('/etc/xcat/cfgloc'), /;host=localhost\|/);
   const engine = new RegExp(`dbengine=${site.engine.word}`);
   t.match(await site.xcat(node, 'lsxcatd', '-d'), engine, 'xCAT still uses the database server');

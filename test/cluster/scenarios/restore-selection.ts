@@ -74,7 +74,7 @@ const selectionScenarios: Scenarios = {
         { code: 2, stderr: /gpu23|one name|macs/ },
         flags.join(' '),
       );
-    const whole = await active.exec(['xcatha-setup', 'restore', backup, '--only-nodes', 'gpu'], limit);
+    const whole = await active.exec(['xcatha-setup', 'restore', backup, '--only-nodes', 'gpu', '--yes'], limit);
     t.match(whole, { code: 2, stderr: 'need --tables' });
     t.same(await tableContents(site, active), mistaken, 'a refusal changes nothing');
 

@@ -123,7 +123,7 @@ const tablesScenarios: Scenarios = {
     const active = await site.waitActive();
     const { backup, mistaken } = await makeMistake(site, active, '/shared/backups');
     const refused = async (node: LabNode, words: string[], stderr: RegExp) => {
-      const result = await node.exec(['xcatha-setup', 'restore', ...words], limit);
+      const result = await node.exec(['xcatha-setup', 'restore', ...words, '--yes'], limit);
       t.match({ ...result, stderr: result.stderr.replace(/\s+/g, ' ') }, { code: 2, stderr });
     };
     await refused(site.other(active), [backup, '--tables'], new RegExp(`runs on ${active.name}: run this there`));
@@ -229,7 +229,7 @@ const tablesScenarios: Scenarios = {
   async 'a backup from before a change of the address is corrected'(t, site) {
     const active = await site.waitActive();
     const { backup } = await makeMistake(site, active);
-    await active.run(['xcatha-setup', '--change-address', '-v', '10.88.0.101', '-n', 'head'], limit);
+    await active.run(['xcatha-setup', '--change-address', '-v', '10.88.0.101', '-n', 'head', '--yes'], limit);
     await site.other(active).run(['xcatha-setup'], limit);
     const changed = await tableContents(site, active);
 

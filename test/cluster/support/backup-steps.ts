@@ -19,9 +19,14 @@ export function guideCommands(heading: string): string[] {
   return guideBlocks('backup.md', heading).flat();
 }
 
-/** Runs a command line; returns all that it printed, and throws unless it ended with 0. */
+/** Adds --yes to a command that is written for a terminal, which a test's commands do not have. */
+export function confirmed(line: string): string {
+  return line.replace(/xcatha-setup (restore|retire|rollback|remove)\b/g, '$& --yes');
+}
+
+/** Runs a command line and confirms it; returns all that it printed, and throws unless it ended with 0. */
 export function type(node: LabNode, line: string): Promise<string> {
-  return node.run(['sh', '-c', `exec 2>&1; ${line}`], limit);
+  return node.run(['sh', '-c', `exec 2>&1; ${confirmed(line)}`], limit);
 }
 
 /** Installs the guide's cron file, and runs its job as cron would. */

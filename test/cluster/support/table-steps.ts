@@ -57,7 +57,7 @@ export async function backUp(node: LabNode, destination: string): Promise<string
 }
 
 export function restoreTables(node: LabNode, backup: string, ...flags: string[]) {
-  return node.exec(['xcatha-setup', 'restore', backup, '--tables', ...flags], limit);
+  return node.exec(['xcatha-setup', 'restore', backup, '--tables', ...flags, '--yes'], limit);
 }
 
 /** The commands in an output that begin with `program`, as they are printed. */

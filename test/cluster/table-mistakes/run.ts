@@ -2,7 +2,7 @@ import { type Test, test } from 'tap';
 import type { LabNode } from '../../lab';
 import { waitFor, waitUntil } from '../../lab/processes';
 import { countedFailures, runMonitors } from '../ordinary-day/monitors';
-import { freshSite, limit } from '../support/backup-steps';
+import { confirmed, freshSite, limit } from '../support/backup-steps';
 import type { EngineName } from '../support/databases';
 import type { Site } from '../support/site';
 import { statusOn } from '../support/status-text';
@@ -79,7 +79,7 @@ async function restartXcatd(site: Site, first: LabNode, { loses, moves, failsOve
 /** Restores with the command that `status` has printed, if any, and then runs what the restore prints about the cluster. */
 async function restore(t: Test, active: LabNode, backup: string, status: string): Promise<void> {
   const [command = `xcatha-setup restore ${backup} --tables`] = printedCommands(status, /^xcatha-setup restore/);
-  const { code, stdout } = await shell(active, command);
+  const { code, stdout } = await shell(active, confirmed(command));
   t.equal(code, 0, `${command.trim()} succeeds`, { stdout });
   for (const printed of printedCommands(stdout, /^crm /))
     t.equal((await shell(active, printed)).code, 0, printed.trim());

@@ -76,7 +76,7 @@ export function upgradeFrom(release: Release, choices: SiteChoices): void {
   });
 
   test('after the set-up and the package are removed, xCAT keeps running with its data', async (t) => {
-    for (const node of [mn2, mn1]) await node.run(['xcatha-setup', 'remove'], { timeoutMs: limitMs });
+    for (const node of [mn2, mn1]) await node.run(['xcatha-setup', 'remove', '--yes'], { timeoutMs: limitMs });
     t.notMatch(await mn2.run(['cibadmin', '--query', '--scope', 'resources']), /provider="xcat"|fence_xcatha/);
     t.strictSame(site.holders(), []);
     for (const node of [mn1, mn2]) {

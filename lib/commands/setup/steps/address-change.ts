@@ -240,7 +240,7 @@ const restart: Step<Change & { readonly records: readonly NodeRecord[] }> = {
       `replace ${from.hostname} (${from.ip}) ${listText(places)}`,
     );
     const later = `afterwards, run xcatha-setup on ${listText(others)}, to correct its /etc/hosts and its ssh socket`;
-    return { ...plan, warnings: others.length > 0 ? [later] : [] };
+    return { ...plan, warnings: others.length > 0 ? [later] : [], stopsServices: true };
   },
 
   async run({ context, memo, note, warn }) {

@@ -26,7 +26,8 @@ export function withNetmaskRestart<Memo>(step: Step<Memo>): Step<Memo> {
       const restarts = context.newNetmasks.map((id) =>
         id === vip.name ? `Pacemaker restarts ${groupId}: all services are down meanwhile` : `Pacemaker restarts ${id}`,
       );
-      return { ...StepPlan.todo(...plan.plan, ...restarts), warnings: [...(plan.warnings ?? []), tablesWarning] };
+      const warnings = [...(plan.warnings ?? []), tablesWarning];
+      return { ...StepPlan.todo(...plan.plan, ...restarts), warnings, stopsServices: true };
     },
 
     async run(work) {

@@ -36,6 +36,7 @@ import { queryCib, runToolOk, waitForIdleCluster } from '../../../pacemaker/acce
 import type { Cib } from '../../../pacemaker/cib';
 import { configuredServices } from '../../../resources/services/required/managed-services';
 import { addToManifest } from '../../../xcat/records/manifest';
+import { changesParameters } from '../pending-fencing';
 import { mergeLocalWrites } from './merge-writes';
 
 const registrationMs = 180_000;
@@ -64,7 +65,9 @@ export const registerStep: Step<{ readonly admitsNode: true }> = {
     try {
       const plan = await planRegistration(requestOf(context), { deadline: Deadline.in(registrationMs) });
       drafts.set(context, plan);
-      return toStepPlan(plan, context);
+      const changesRunningPair = context.activeOn !== undefined && plan.changes.length > 0;
+      const stopsServices = changesRunningPair && changesParameters(context, await queryCib());
+      return { ...toStepPlan(plan, context), stopsServices };
     } catch (error) {
       return StepPlan.impossible(toMessage(error));
     }

@@ -129,6 +129,46 @@ for (const [answer, code, stdout] of [
   });
 }
 
+/** Runs a shell line on a terminal. */
+const lineOnTerminal = (line: string) =>
+  `exec script --quiet --return --command "${line.replace('driven', '$RUN')}" /dev/null`;
+
+for (const line of [
+  'driven | cat',
+  'driven | true',
+  'driven </dev/null',
+  'yes | driven',
+  'nohup driven >../log 2>&1',
+]) {
+  for (const answer of ['y', 'n']) {
+    test(`"${line}" shows its warnings and plan on the terminal, and obeys the answer "${answer}"`, async (t) => {
+      const command = start(t, lineOnTerminal(line));
+      command.child.stdin.write(`${answer}\n`);
+      t.match((await command.finish()).stdout, /warning: planned.*the plan\s+Run it\? \[y\/N\]/s);
+      t.match(command.events(), answer === 'y' ? `${undisturbed}exit 0` : /^planning.*\nexit 2\n$/);
+    });
+  }
+}
+
+for (const [line, code, output] of [
+  ['driven harmful', 2, /the test must be confirmed, and there is no terminal.* add --yes/s],
+  ['yes | driven harmful', 2, /no terminal/],
+  ['driven harmful yes', 0, / done\n/],
+  ['driven harmful json', 0, /"error": null/],
+  ['driven harmful dry-run', 0, /^the plan/],
+  ['driven', 0, / done\n/],
+  [lineOnTerminal('set -m; driven & wait \\$!'), 2, /a background job cannot ask.* add --yes/s],
+  [lineOnTerminal('set -m; driven harmful yes & wait \\$!'), 0, / done\s/],
+] as const) {
+  test(`where it cannot ask, "${line}" ends with ${code}`, async (t) => {
+    const command = start(t, line);
+    const result = await command.finish();
+    t.equal(result.code, code);
+    t.match(result.stdout + result.stderr, output);
+    t.equal(command.events().includes('waiting'), code === 0 && !line.includes('dry-run'), 'whether the step has run');
+  });
+}
+
 /** Collects what a command shows. `screen` is what remains of it once the erased lines are gone. */
 function watch(command: ReturnType<typeof start>) {
   let shown = '';

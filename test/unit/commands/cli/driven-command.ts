@@ -51,6 +51,7 @@ async function command(driver: ChangeRunner): Promise<void> {
     warnings: ['planned'],
     switches,
     question: 'Run it?',
+    mayRunUnattended: !words.includes('harmful'),
     run: (reporter, stop) => runStage(reporter, { number: 1, total: 1, title: 'the step' }, () => step(reporter, stop)),
     closing: 'done',
     planAsJson: (warnings) => removalPlanAsJson('mn1', [], undefined, warnings),
