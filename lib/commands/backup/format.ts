@@ -73,6 +73,10 @@ export interface BackupIndex {
   readonly siteFiles?: SiteFiles | undefined;
   /** In the copy that undoes a restore with --only-nodes: the rows that it has replaced. */
   readonly selection?: Selection | undefined;
+  /** Set if the nightly timer has made it. The timer deletes only these, and `--keep` only the others. */
+  readonly isNightly?: true | undefined;
+  /** Why its tables could not be restored. The name of such a backup ends with `unusableSuffix`. */
+  readonly flaw?: string | undefined;
   /** All other files of the backup. */
   readonly files: readonly string[];
 }
@@ -87,6 +91,14 @@ export const backupNamePattern = /^xcatha-\d{8}T\d{6}Z$/;
 /** The backups in a directory, the newest first. Throws system errors. */
 export function listBackups(directory: string): string[] {
   return listPaths(directory, backupNamePattern).reverse();
+}
+
+/** Marks a backup that does not count. `listBackups` leaves it out, in earlier releases too. */
+export const unusableSuffix = '.unusable';
+
+/** The marked backups in a directory, the newest first. Throws system errors. */
+export function listUnusableBackups(directory: string): string[] {
+  return listPaths(directory, /^xcatha-\d{8}T\d{6}Z\.unusable$/).reverse();
 }
 
 /** Whether a directory looks like a backup, complete or not. SHA256SUMS is no evidence, since a site may keep its own next to a dump. */
