@@ -233,8 +233,8 @@ const services: readonly Package[] = [
     checkedIn: 'PostgreSQL 10.6, by --help',
     programs: {
       initdb: '-D --auth',
-      pg_dump: '--create --exclude-table-data --no-password --port',
-      pg_dumpall: '--clean --if-exists --no-password --port',
+      pg_dump: '--exclude-table-data --no-password --port',
+      pg_dumpall: '--clean --if-exists --no-password --port --schema-only',
       postgres: '-C -D -c --version',
       psql: '-A -U -X -c -d -h -p -q -t -v -w',
     },
@@ -242,10 +242,11 @@ const services: readonly Package[] = [
   {
     checkedIn: 'MariaDB 10.3.24',
     programs: {
-      'mariadb mysql': `-P -e -h --batch --binary-mode --connect-timeout --defaults-file --force --max-allowed-packet --protocol
-      --raw --skip-column-names --skip-force --skip-reconnect --skip-ssl --skip-ssl-verify-server-cert --unbuffered`,
-      'mariadb-dump mysqldump': `--add-drop-database --databases --events --hex-blob --ignore-table --no-tablespaces --protocol
-      --routines --single-transaction --skip-ssl-verify-server-cert`,
+      'mariadb mysql': `-P -e -h --batch --binary-mode --connect-timeout --database --default-character-set --defaults-file --force
+      --max-allowed-packet --protocol --raw --skip-column-names --skip-force --skip-reconnect --skip-ssl --skip-ssl-verify-server-cert --unbuffered`,
+      'mariadb-dump mysqldump': `--add-drop-database --add-drop-table --databases --events --hex-blob --ignore-table
+      --no-create-db --no-create-info --no-data --no-tablespaces --protocol --routines --single-transaction --skip-databases
+      --skip-events --skip-routines --skip-ssl-verify-server-cert --skip-triggers --triggers`,
       'mariadbd mysqld': '--datadir --help --skip-log-bin --verbose --version',
       my_print_defaults: '--mysqld',
     },

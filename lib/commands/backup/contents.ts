@@ -6,6 +6,7 @@ import { run } from '../../host/programs/run';
 import { trackWait } from '../../host/waiting';
 import { Deadline } from '../../ocf/deadline';
 import { errorText } from '../../ocf/failure';
+import type { Dump } from '../../resources/database/dump-files';
 import { dumpTools } from '../../resources/database/server-dumps';
 import { archiveTables } from '../../resources/database/sqlite/snapshot';
 import { readSavedSite } from '../../resources/saved-state/saved-site';
@@ -54,7 +55,7 @@ export function pathsByArchive(
 }
 
 /** Writes the archives and the database dump. Returns their entries for the index. @throws Error; Failure `storage-*`. */
-export async function saveContents(saving: BackupJob): Promise<Pick<BackupIndex, 'trees' | 'siteFiles'>> {
+export async function saveContents(saving: BackupJob): Promise<Pick<BackupIndex, 'trees' | 'dumps' | 'siteFiles'>> {
   const { directory, manifest, withInstall, say } = saving;
   const deadline = Deadline.in(queryMs);
   const site = await readSavedSite(savedStateIn(directory, deadline));
@@ -65,7 +66,7 @@ export async function saveContents(saving: BackupJob): Promise<Pick<BackupIndex,
   const xcatPaths = [...sorted['xcat.tar'], ...(hasRoleState ? [savedState] : [])];
   const isSqlite = manifest.database === 'sqlite';
 
-  await waitForDatabase('the copy of the database', saving, () => saveDatabase(saving));
+  const dumps = await waitForDatabase('the copy of the database', saving, () => saveDatabase(saving));
   const tables = isSqlite ? ['', '-*'].map((end) => `${configurationDirectory}/*.sqlite${end}`) : [];
   const excluded = [...tables, `${savedState}/*connections*`];
   // makedhcp and dhcpd replace their files, so retry if something changed. Leases may be appended at any time, so the last pass is accepted
@@ -87,6 +88,7 @@ export async function saveContents(saving: BackupJob): Promise<Pick<BackupIndex,
       ...(shares.length > 0 && { 'shares.tar': shares }),
       ...(withInstall && { 'install.tar': install }),
     },
+    dumps,
     siteFiles,
   };
 }
@@ -129,17 +131,18 @@ async function save(
   return pack(join(target, name), { top: directory, paths, excluded }, stop);
 }
 
-async function saveDatabase(saving: BackupJob): Promise<void> {
+async function saveDatabase(saving: BackupJob): Promise<Dump[]> {
   const { directory, manifest, target, warn, stop } = saving;
   if (manifest.database !== 'sqlite') {
     const server = dumpTools[manifest.database];
-    await server.dump(target, stop);
+    const dumps = await server.dump(target, stop);
     await save('server.tar', await server.configuration(), saving);
-    return;
+    return dumps;
   }
   const restless = await archiveTables(directory, target, stop);
   if (restless.length > 0)
     warn(`${restless.join(', ')} kept changing, and may be a moment older than the other tables`);
+  return [];
 }
 
 /**

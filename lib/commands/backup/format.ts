@@ -8,6 +8,7 @@ import { textLines } from '../../host/files/text-file';
 import { bytesText } from '../../host/storage/directory';
 import type { Versions } from '../../inspection/facts/versions';
 import type { OptionTexts } from '../../options';
+import { accountsName, type Dump, dumpName } from '../../resources/database/dump-files';
 import type { NeededFile } from '../../xcat/files/missing';
 import type { DatabaseEngine } from '../../xcat/layout';
 import type { NodeRecord } from '../../xcat/records/node-record';
@@ -16,7 +17,7 @@ import type { Selection } from './tables/selection';
 
 // What a backup looks like on disk. docs/guide/backup.md describes it for administrators.
 
-const format = 1;
+const format = 2;
 const indexName = 'backup.json';
 const sumsName = 'SHA256SUMS';
 /** These two files are read into memory. The index has room for several paths for each of 10,000 nodes. */
@@ -69,6 +70,8 @@ export interface BackupIndex {
   readonly shares: readonly string[];
   /** The paths in each archive of trees. */
   readonly trees: Readonly<Partial<Record<TreeArchive, readonly string[]>>>;
+  /** What a restore loads into the database server, in that order. */
+  readonly dumps?: readonly Dump[];
   /** Undefined in a backup of an earlier release, whose boot.tar has only the postscripts and boot files. */
   readonly siteFiles?: SiteFiles | undefined;
   /** In the copy that undoes a restore with --only-nodes: the rows that it has replaced. */
@@ -143,7 +146,13 @@ export function readIndex(directory: string): BackupIndex {
     files: anyList,
   } as const);
   if (!index) throw new Error(`${indexName} is damaged`);
-  return index;
+  return index.format === 1 ? fromFormat1(index) : index;
+}
+
+/** In format 1, database.sql is a script that creates and fills all databases. */
+function fromFormat1(index: BackupIndex): BackupIndex {
+  const scripts = [dumpName, accountsName].filter((file) => index.files.includes(file));
+  return { ...index, dumps: scripts.map((file) => ({ file })) };
 }
 
 /** Reads all of a backup and compares it with its checksums. @throws Error that names the first file that is missing or damaged. */

@@ -1,5 +1,5 @@
-import { createReadStream } from 'node:fs';
 import { failureCause, run, runOk } from '../../host/programs/run';
+import { openDump } from './dump-files';
 import { isOlderVersion } from './server-kind';
 
 // A dump may have to be loaded on a host with older packages than the one that wrote it.
@@ -16,7 +16,7 @@ const optionalLines =
 /** Streams a MariaDB dump with `optionalLines` blanked rather than removed, so that errors report the right line number. */
 export async function* portableMariadbDump(file: string): AsyncGenerator<Buffer> {
   let rest = '';
-  for await (const piece of createReadStream(file, 'latin1') as AsyncIterable<string>) {
+  for await (const piece of openDump(file).setEncoding('latin1') as AsyncIterable<string>) {
     const end = piece.lastIndexOf('\n') + 1;
     if (end > 0) yield Buffer.from((rest + piece.slice(0, end)).replace(optionalLines, ''), 'latin1');
     rest = end > 0 ? piece.slice(end) : rest + piece;
@@ -35,9 +35,13 @@ const mariadbFeatures = [
 ] as const;
 
 /** Returns why a dump cannot be loaded into the `installed` series, if so. Most dumps from a newer series can be. @throws Error. */
-export async function mariadbDumpProblem(file: string, saved: string, installed: string): Promise<string | undefined> {
+export async function mariadbDumpProblem(
+  files: readonly string[],
+  saved: string,
+  installed: string,
+): Promise<string | undefined> {
   for (const [pattern, since] of mariadbFeatures.filter(([, first]) => isOlderVersion(installed, first))) {
-    const [found] = await search(file, `^(CREATE |ALTER |/\\*!|\\) ENGINE|  \`).*?\\K${pattern}`, '--max-count=1');
+    const [found] = await search(files, `^(CREATE |ALTER |/\\*!|\\) ENGINE|  \`).*?\\K${pattern}`, '--max-count=1');
     if (found !== undefined)
       return `it uses ${found.replace(/^` |\($/g, '')}, which MariaDB has since ${since}, and this node has ${installed}: install MariaDB ${saved}`;
   }
@@ -46,13 +50,13 @@ export async function mariadbDumpProblem(file: string, saved: string, installed:
 
 /** Returns why a PostgreSQL dump cannot be loaded here: it needs the same or a later version, and its locales. @throws Error. */
 export async function postgresqlDumpProblem(
-  file: string,
+  files: readonly string[],
   saved: string,
   installed: string,
 ): Promise<string | undefined> {
   if (isOlderVersion(installed, saved))
     return `it is from PostgreSQL ${saved}, and this node has ${installed}: install version ${saved} or later`;
-  const statements = await search(file, '^CREATE DATABASE .* WITH TEMPLATE = template0 .*');
+  const statements = await search(files, '^CREATE DATABASE .* WITH TEMPLATE = template0 .*');
   const locales = statements
     .filter((statement) => !statement.includes('LOCALE_PROVIDER = builtin'))
     .flatMap((statement) => statement.match(/(?<= (LOCALE|LC_COLLATE|LC_CTYPE) = ')[^']+/g) ?? []);
@@ -64,9 +68,9 @@ export async function postgresqlDumpProblem(
   return undefined;
 }
 
-async function search(file: string, pattern: string, ...flags: string[]): Promise<string[]> {
-  const args = ['--text', '--only-matching', '--perl-regexp', ...flags, '-e', pattern, '--', file];
+async function search(files: readonly string[], pattern: string, ...flags: string[]): Promise<string[]> {
+  const args = ['--text', '--no-filename', '--only-matching', '--perl-regexp', ...flags, '-e', pattern, '--', ...files];
   const result = await run('grep', args, { timeoutMs: searchMs });
-  if (result.code !== 0 && result.code !== 1) throw new Error(`cannot read ${file}: ${failureCause(result)}`);
+  if (result.code !== 0 && result.code !== 1) throw new Error(`cannot read the dump: ${failureCause(result)}`);
   return result.stdout.split('\n').filter(Boolean);
 }

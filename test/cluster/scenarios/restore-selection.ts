@@ -158,11 +158,12 @@ const selectionScenarios: Scenarios = {
 };
 
 const serverScenarios: Scenarios = {
-  async 'a dump begins with a warning'(t, site) {
+  async 'the dump of xCAT names no database'(t, site) {
     const active = await site.waitActive();
     const dumps = `${await backUp(active, destination)} $(ls -d ${site.directory}/.xcatha/kept/tables-* | tail -1)`;
-    const lines = await type(active, `for one in ${dumps}; do head -1 $one/database.sql; done`);
-    t.match(lines, /^(-- WARNING: do not load .* scratch database\.\n){2}$/);
+    const selecting = "'^(USE|.connect|(CREATE|DROP|ALTER) DATABASE) '";
+    const counts = await type(active, `for one in ${dumps}; do grep -cE ${selecting} $one/database.sql; done; true`);
+    t.equal(counts, '0\n0\n');
   },
 };
 

@@ -1,3 +1,4 @@
+import { join } from 'node:path';
 import { errorToRefusal, Refusal } from '../../../changes/runner/refusal';
 import { existsOnStorage } from '../../../changes/transfer/file-operations';
 import { groupId } from '../../../cluster/configuration/model';
@@ -203,7 +204,8 @@ export async function dumpVersionProblems(
   const saved = backup?.versions.databaseVersion;
   if (!backup || backup.database === 'sqlite' || saved === undefined) return [];
   const { databaseVersion: installed } = requiredValue(await versions());
-  const problem = installed && (await dumpTools[backup.database].problem(path, saved, installed));
+  const files = (backup.dumps ?? []).map(({ file }) => join(path, file));
+  const problem = installed && (await dumpTools[backup.database].problem(files, saved, installed));
   return problem ? [`the database dump in ${path} cannot be loaded: ${problem}`] : [];
 }
 

@@ -46,7 +46,7 @@ export const loadDumpStep: Step<{ readonly database: DatabaseEngine; readonly se
 
   async check(context) {
     if (context.journal.isDone('restore-database')) return StepPlan.done('loaded by an earlier run');
-    const load = `start ${context.database} on ${context.directory}, and load database.sql`;
+    const load = `start ${context.database} on ${context.directory}, and load its databases`;
     const open = `make ${context.database} listen on ${context.address.ip}, and let xCAT's account use and create its tables`;
     if (!matchesBackupVersions(context)) return StepPlan.todo(load, open);
     const { serverUnit, files } = restoreDetails(context).backup ?? {};
@@ -70,7 +70,7 @@ export const loadDumpStep: Step<{ readonly database: DatabaseEngine; readonly se
     await runAgent(shareddata, 'start', setting);
     const server = await provision.before(Deadline.in(serverMs));
     await provision.start(server, Deadline.in(serverMs));
-    for (const omission of await dumpTools[database].load(path, stop)) warn(omission);
+    for (const omission of await dumpTools[database].load(path, backup?.dumps ?? [], stop)) warn(omission);
 
     const deadline = Deadline.in(serverMs);
     if (backup?.files.includes('server.tar') && matchesBackupVersions(context)) {

@@ -1,7 +1,8 @@
 import { createReadStream } from 'node:fs';
 import { failureCause, run } from '../../../host/programs/run';
 
-// A server's dump also has its other databases, which may be very large. So grep finds xCAT's tables, and only those parts are read.
+// A dump also has xCAT's logs, and in format 1 the server's other databases. Both may be very large.
+// So grep finds xCAT's tables, and only those parts are read.
 
 const searchMs = 3600_000;
 

@@ -1,7 +1,8 @@
 import { join } from 'node:path';
 import { logTables } from '../../../xcat/tables';
+import { dumpName } from '../dump-files';
+import { dumpMariadbDatabase } from '../mariadb/dumps';
 import { printedCommand, runMariadb, sqlString } from '../mariadb/server';
-import { dumpName, runMariadbDump } from '../server-dumps';
 import { findLines, readLines } from './dump-file';
 import {
   deleteStatements,
@@ -16,7 +17,7 @@ import {
 export const mariadbTables: TableStore = {
   save({ connection: { database } }, target, stop) {
     const withoutLogs = logTables.map((table) => `--ignore-table=${database}.${table}`);
-    return runMariadbDump(withoutLogs, [database], target, stop);
+    return dumpMariadbDatabase(target, { file: dumpName, database }, withoutLogs, stop);
   },
 
   open: (backup, { connection }, _scratch, stop) => findTables(join(backup, dumpName), connection.database, stop),
@@ -65,7 +66,8 @@ function literal(value: Value): string {
 async function findTables(file: string, database: string, stop: AbortSignal): Promise<SavedTables> {
   const byName = new Map<string, SavedTable>();
   let encoding: string | undefined;
-  let isXcatDatabase = false;
+  // Only a dump of the whole server selects databases.
+  let isXcatDatabase = true;
   for (const { text, offset } of await findLines(file, '^(USE `|CREATE TABLE `|/\\*!40101 SET NAMES )', stop)) {
     encoding ??= /SET NAMES (\w+)/.exec(text)?.[1];
     if (text.startsWith('USE ')) isXcatDatabase = text === `USE ${quoteName(database)};`;

@@ -1,10 +1,11 @@
 import { join } from 'node:path';
 import type { DatabaseConnection } from '../../../xcat/cfgloc';
 import { logTables } from '../../../xcat/tables';
+import { dumpName } from '../dump-files';
+import { postgresqlDumper } from '../postgresql/dumps';
 import { psqlProgram } from '../postgresql/installed-servers';
 import { runAsPostgres } from '../postgresql/provision';
 import { sqlString } from '../postgresql/server';
-import { dumpName, runPostgresqlDump } from '../server-dumps';
 import { findLines, readLines } from './dump-file';
 import {
   deleteStatements,
@@ -18,10 +19,10 @@ import {
 } from './table-store';
 
 export const postgresqlTables: TableStore = {
-  save({ connection }, target, stop) {
+  async save({ connection: { database } }, target, stop) {
     const withoutLogs = logTables.map((table) => `--exclude-table-data=*.${table}`);
-    // With --create, the dump names its database as that of pg_dumpall does.
-    return runPostgresqlDump('pg_dump', ['--create', ...withoutLogs, '--', connection.database], target, stop);
+    const write = await postgresqlDumper(target, stop);
+    await write('pg_dump', { file: dumpName, database }, withoutLogs);
   },
 
   open: (backup, { connection }, _scratch, stop) => findTables(join(backup, dumpName), connection, stop),
@@ -67,7 +68,8 @@ async function findTables(file: string, connection: DatabaseConnection, stop: Ab
   const pattern = String.raw`^(\\connect .*|SET client_encoding = .*;|COPY .* FROM stdin;|\\\.)$`;
   const bySchema = new Map(schemasOf(connection).map((schema) => [schema, new Map<string, SavedTable>()]));
   let encoding: string | undefined;
-  let isXcatDatabase = false;
+  // Only a dump of the whole server selects databases.
+  let isXcatDatabase = true;
   let isInRows = false;
   for (const { text, offset } of await findLines(file, pattern, stop)) {
     // A row can look like a statement.

@@ -91,7 +91,7 @@ test('a restore takes the newest backup, and refuses each kind of damage', async
     [(path) => edit(join(path, 'SHA256SUMS'), (text) => text.replace(/.*xcat\.tar\n/, '')), /SHA256SUMS is damaged/],
     [(path) => truncateSync(join(path, 'backup.json'), 40), /backup\.json is damaged/],
     [(path) => edit(join(path, 'backup.json'), (text) => text.replace('mn1', 'mn2')), /backup\.json is damaged/],
-    [(path) => edit(join(path, 'backup.json'), (text) => text.replace('"format": 1', '"format": 2')), /newer release/],
+    [(path) => edit(join(path, 'backup.json'), (text) => text.replace('"format": 2', '"format": 3')), /newer release/],
   ];
   for (const [damage, message] of damages) {
     const path = await makeBackup(directory, 2);

@@ -28,10 +28,11 @@ test('a dump of MariaDB is loaded without the lines that older versions reject',
 });
 
 test('a dump that the installed server cannot load is refused', async (t) => {
-  const path = t.testdir();
+  const path = t.testdir({ 'definitions.sql': '' });
+  const dumps = [{ file: 'definitions.sql' }, { file: 'database.sql' }];
   const problem = async (database: string, saved: string, installed: string, dump = '') => {
     writeFileSync(join(path, 'database.sql'), dump);
-    const backup = { database, versions: { databaseVersion: saved } } as BackupIndex;
+    const backup = { database, versions: { databaseVersion: saved }, dumps } as unknown as BackupIndex;
     const here = { xcatVersion: '2.19.0', distribution: 'debian 12', databaseVersion: installed };
     return (await dumpVersionProblems({ path, backup }, async () => ({ known: here }))).join();
   };

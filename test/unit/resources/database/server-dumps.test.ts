@@ -19,10 +19,7 @@ for (const [client, dumper] of [
       },
     });
     await dumpTools.mariadb.dump(directory, new AbortController().signal);
-    t.match(
-      readFileSync(join(directory, 'database.sql'), 'utf8'),
-      new RegExp(`^-- WARNING: .*\n(--.*\n)*\n?dump of ${dumper}\n$`),
-    );
+    t.equal(readFileSync(join(directory, 'database.sql'), 'utf8'), `dump of ${dumper}\n`);
   });
 }
 
@@ -35,7 +32,7 @@ test('rejected accounts are a warning, and a load of the accounts that breaks of
         run: (_name, args) => programs.run('sh', ['-c', args.includes('--force') ? script : '']),
       },
     });
-    return dumpTools.mariadb.load(directory, new AbortController().signal);
+    return dumpTools.mariadb.load(directory, [{ file: 'database.sql' }], new AbortController().signal);
   };
   const rejection = 'echo "ERROR 1959 (OP000) at line 3: Invalid role specification" >&2';
   t.strictSame(await load(''), []);
@@ -54,7 +51,7 @@ test("an error names root's option file only if MariaDB has refused the login", 
     ['mariadb-dump: Got error: 1045: "Access denied" when trying to connect', true],
     ['ERROR 2002 (HY000): Cannot connect', false],
   ] as const) {
-    const { dumpTools, runMariadbDump } = t.mockRequire('../../../../lib/resources/database/server-dumps', {
+    const { dumpTools } = t.mockRequire('../../../../lib/resources/database/server-dumps', {
       '../../../../lib/host/programs/run': {
         ...programs,
         run: () => programs.run('sh', ['-c', 'echo "$1" >&2; exit 1', 'sh', said]),
@@ -62,8 +59,8 @@ test("an error names root's option file only if MariaDB has refused the login", 
     });
     const { signal } = new AbortController();
     const { dump, load } = dumpTools.mariadb;
-    for (const work of [dump, load, () => runMariadbDump([], ['xcatdb'], directory, signal)]) {
-      const message = await work(directory, signal).catch(String);
+    for (const work of [() => dump(directory, signal), () => load(directory, [{ file: 'database.sql' }], signal)]) {
+      const message = await work().catch(String);
       t.equal(message.includes('/root/.my.cnf'), isNamed, message);
     }
   }
