@@ -59,7 +59,7 @@ test('running requests are named and waited for; a download is reset by the move
   const held = home.run(['timeout', '120', 'sh', '-c', `until ${signal('STOP')}; do sleep 0.1; done`], {
     timeoutMs: 130_000,
   });
-  const request = site.xcat(home, 'rpower', 'cn1', 'stat').catch(String);
+  const request = site.xcat(home, 'rpower', 'cn1', 'off').catch(String);
   await held;
   const named = `${home.name} is running .*rpower .*for root@`;
   const isPublished = async () => new RegExp(named).test((await failover(next, '-a', '--dry-run')).stderr);
@@ -74,8 +74,8 @@ test('running requests are named and waited for; a download is reset by the move
   const onOutput = (piece: string) => {
     output += piece;
   };
-  const moved = next.run(['xcatha-failover', '-a', '--wait-for-requests', '5min'], { timeoutMs: 600_000, onOutput });
-  await waitUntil(async () => output.includes('waiting up to 300 s'), 120_000, 'the move waits');
+  const moved = next.run(['xcatha-failover', '-a'], { timeoutMs: 600_000, onOutput });
+  await waitUntil(async () => output.includes('waiting up to 600 s'), 120_000, 'the move waits');
   await home.run(['sh', '-c', signal('CONT')]);
   t.match(await request, /cn1: .*timeout/, 'the request ran to its end');
   t.match(await moved, `done: ${next.name} is the management node`);

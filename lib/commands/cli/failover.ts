@@ -15,12 +15,7 @@ import {
   withFailoverLock,
 } from '../failover/failover';
 import type { FailoverPlan } from '../failover/plan';
-import {
-  abortedRequestsWarning,
-  killedProcessesWarning,
-  requireNoFlash,
-  waitForRequests,
-} from '../failover/running-requests';
+import { abortedRequestsWarning, killedProcessesWarning, RequestWait } from '../failover/running-requests';
 import { flagsOf, optionValues } from '../setup/read-options';
 import { dirsAffectedByMove, dirsAffectedByStop } from './caller-directories';
 import { ChangeRunner } from './change-runner';
@@ -38,8 +33,8 @@ Examples:
     xcatha-failover --activate
   Move the management node to the other node, for example before maintenance:
     xcatha-failover --deactivate
-  The same, after waiting up to 10 minutes for running xCAT commands:
-    xcatha-failover --deactivate --wait-for-requests 10min
+  The same, but wait up to an hour for running xCAT commands, instead of 10 minutes:
+    xcatha-failover --deactivate --wait-for-requests 60min
   Move to the passive node and back, and prove every service on both:
     xcatha-failover --drill
   Take over without Pacemaker, after the active node mn1 has been powered off:
@@ -105,7 +100,7 @@ function optionProblem(texts: OptionTexts, options: Options): string | undefined
   return badTime ? `--wait-for-requests: ${badTime}` : undefined;
 }
 
-/** Makes a plan, compares it with the options, and waits for running requests or warns of them. Refuses to cut off an rflash. */
+/** Makes a plan, compares it with the options, and waits for the requests that it would cut off. */
 async function preparePlan<Plan extends Pick<FailoverPlan, 'parameters' | 'stops' | 'warnings'>>(
   makePlan: (isRepeated: boolean) => Promise<Plan>,
   options: Options,
@@ -117,15 +112,11 @@ async function preparePlan<Plan extends Pick<FailoverPlan, 'parameters' | 'stops
   if (options.ownerIsOff !== undefined && pacemakerRuns()) {
     log.warning('--owner-is-off has no effect while Pacemaker runs: the cluster relies on fencing');
   }
-  if (options.waitForRequests !== undefined && !options.dryRun && plan.stops) {
-    const say = (line: string) => (options.json ? log.warning(line) : stdout.write(`${line}\n`));
-    await waitForRequests(plan, options.waitForRequests, options.force ?? false, say);
-    // The cluster may have changed meanwhile.
-    plan = await makePlan(true);
-  }
-  const wouldWait = options.waitForRequests !== undefined && options.dryRun;
-  if (!options.force && !wouldWait) await requireNoFlash(plan);
-  const cutOff = [await abortedRequestsWarning(plan), await killedProcessesWarning(plan)].flatMap((text) => text ?? []);
+  const requests = new RequestWait(options, (line) => (options.json ? log.warning(line) : stdout.write(`${line}\n`)));
+  // The cluster may change during a wait, and a new request may begin during the planning.
+  while (!options.dryRun && (await requests.untilIdle(plan))) plan = await makePlan(true);
+  const ofRequests = await abortedRequestsWarning(plan, options.dryRun && !options.force);
+  const cutOff = [ofRequests, await killedProcessesWarning(plan)].flatMap((text) => text ?? []);
   return { ...plan, warnings: [...cutOff, ...(plan.warnings ?? [])] };
 }
 

@@ -169,7 +169,7 @@ function nextSteps({ context }: PreparedSetup): Remedy {
       ['on the active node, check that xCAT responds', { command: 'lsxcatd -a' }],
       ['on each node, list what still needs attention', { command: 'xcatha-setup check' }],
       ['on the active node, move the management node to the other node', { command: 'xcatha-failover --deactivate' }],
-      ['or, without a warning about running xCAT commands', { move: groupId }],
+      ['or, without waiting for running xCAT commands', { move: groupId }],
       // From 0.11 on, pcs clears the constraint itself.
       ['after that command, allow failover again', { clear: groupId }],
     ]

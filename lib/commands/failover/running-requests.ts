@@ -5,6 +5,7 @@ import { textLine } from '../../host/files/text-validators';
 import { killedProcessesText } from '../../inspection/rules/data';
 import { Deadline, pollUntil } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
+import type { Options } from '../../options';
 import { readRecords } from '../../pacemaker/attribute-records';
 import { nodeAttributes } from '../../pacemaker/node-attributes';
 import {
@@ -20,8 +21,7 @@ import type { FailoverPlan } from './plan';
 
 /** The active node publishes its requests every second. */
 const everyMs = 1000;
-
-const flashRisk = 'cutting off rflash can ruin a BMC';
+const defaultWaitMs = 600_000;
 
 type Stopping = NonNullable<FailoverPlan['stops']>;
 
@@ -30,26 +30,23 @@ async function requestsOn({ node, isHere }: Stopping): Promise<XcatdRequests | u
   return isHere ? runningRequests() : publishedRequests(node, Deadline.in(5000));
 }
 
-/** The warning for a move that would cut off requests, if it would. */
-export async function abortedRequestsWarning({ stops }: Pick<FailoverPlan, 'stops'>): Promise<string | undefined> {
+function flashRisk({ oldest }: XcatdRequests): string {
+  return oldest.some(isFlash) ? '; cutting off rflash can ruin a BMC' : '';
+}
+
+/** The warning for a move whose requests are unknown, or that does not wait for them: a forced one, or a dry run. */
+export async function abortedRequestsWarning(
+  { stops }: Pick<FailoverPlan, 'stops'>,
+  wouldWait = false,
+): Promise<string | undefined> {
   if (!stops) return undefined;
   const requests = await requestsOn(stops);
   if (!requests) return `${stops.node} does not report its xCAT requests, so the move may cut off some, even an rflash`;
   if (requests.count === 0) return undefined;
-  const effect =
-    'the move aborts requests that still run 30 s after xcatd is told to stop; --wait-for-requests waits first';
+  const effect = wouldWait
+    ? 'the move would wait until none runs'
+    : `the move aborts requests that still run 30 s after xcatd is told to stop${flashRisk(requests)}`;
   return `${stops.node} is running ${requestsText(requests)}; ${effect}`;
-}
-
-/** Refuses a move that would cut off a firmware update. @throws Failure `requests-running`. */
-export async function requireNoFlash({ stops }: Pick<FailoverPlan, 'stops'>): Promise<void> {
-  const requests = stops && (await requestsOn(stops));
-  if (!stops || !requests?.oldest.some(isFlash)) return;
-  const evidence = `${stops.node} is running ${requestsText(requests)}; ${flashRisk}`;
-  throw new Failure(
-    'requests-running',
-    `${evidence}, so nothing was moved: try again when it has ended, or add --force`,
-  );
 }
 
 /** The warning for a move that may end processes to free the shared disk, if it may. */
@@ -70,27 +67,53 @@ function publishedDiskHolders(node: string): Promise<readonly string[] | undefin
   );
 }
 
-/**
- * Waits up to `waitMs` until the active node runs no request. With `force` the move goes ahead in any case.
- * @throws Failure `requests-running`, `requests-unknown`.
- */
-export async function waitForRequests(
-  { stops }: Pick<FailoverPlan, 'stops'>,
-  waitMs: number,
-  force: boolean,
-  say: (line: string) => void,
-): Promise<void> {
-  if (!stops) return;
-  const ask = () => requestsOn(stops);
-  const first = await ask();
-  if (first?.count) say(`waiting up to ${waitMs / 1000} s: ${stops.node} is running ${requestsText(first)}`);
-  const requests = first?.count ? await pollUntil(ask, (now) => !now?.count, Deadline.in(waitMs), everyMs) : first;
-  if (force || requests?.count === 0) return;
-  if (!requests) {
-    const advice = remedy`run on ${stops.node}: ${{ command: 'xcatha-failover --deactivate' }}; or add --force`;
-    throw toFailure('requests-unknown', problem(`${stops.node} does not report its xCAT requests`, advice));
+/** Makes a move wait for the requests that change something. All waits of one move share the limit. */
+export class RequestWait {
+  private readonly limitMs: number;
+  private deadline: Deadline | undefined;
+
+  constructor(
+    private readonly options: Pick<Options, 'waitForRequests' | 'force'>,
+    private readonly say: (line: string) => void,
+    private readonly stop?: AbortSignal,
+  ) {
+    this.limitMs = options.waitForRequests ?? (options.force ? 0 : defaultWaitMs);
   }
-  const text = `after ${waitMs / 1000} s, ${stops.node} is still running ${requestsText(requests)}`;
-  const risk = requests.oldest.some(isFlash) ? `; ${flashRisk}` : '';
-  throw new Failure('requests-running', `${text}${risk}; nothing was moved: try again later, or add --force`);
+
+  /**
+   * Returns whether requests have ended meanwhile. The caller then plans anew, and calls this again. With --force, the move goes ahead after
+   * the limit. @throws Failure `requests-running`, `requests-unknown`.
+   */
+  async untilIdle({ stops }: Pick<FailoverPlan, 'stops'>): Promise<boolean> {
+    if (!stops || (this.options.force && (this.limitMs === 0 || this.deadline?.passed()))) return false;
+    const first = await requestsOn(stops);
+    const last = first?.count ? await this.watch(stops, first) : first;
+    if (!this.options.force && !this.stop?.aborted) this.requireIdle(stops.node, last);
+    return Boolean(first?.count) && !this.stop?.aborted;
+  }
+
+  private watch(stops: Stopping, first: XcatdRequests): Promise<XcatdRequests | undefined> {
+    this.deadline ??= Deadline.in(this.limitMs);
+    const seconds = Math.round(this.deadline.remaining() / 1000);
+    this.say(`waiting up to ${seconds} s: ${stops.node} is running ${requestsText(first)}`);
+    let oldest = first.oldest[0]?.pid;
+    const look = async () => {
+      const now = await requestsOn(stops);
+      if (now?.count && now.oldest[0]?.pid !== oldest) this.say(`now waiting for ${requestsText(now)}`);
+      oldest = now?.oldest[0]?.pid;
+      return now;
+    };
+    return pollUntil(look, (now) => !now?.count || this.stop?.aborted === true, this.deadline, everyMs);
+  }
+
+  private requireIdle(node: string, requests: XcatdRequests | undefined): void {
+    if (!requests && this.options.waitForRequests !== undefined) {
+      const advice = remedy`run on ${node}: ${{ command: 'xcatha-failover --deactivate' }}; or add --force`;
+      throw toFailure('requests-unknown', problem(`${node} does not report its xCAT requests`, advice));
+    }
+    if (!requests?.count) return;
+    const text = `after ${this.limitMs / 1000} s, ${node} is still running ${requestsText(requests)}${flashRisk(requests)}`;
+    const advice = 'try again later, give --wait-for-requests a longer time, or add --force';
+    throw new Failure('requests-running', `${text}; nothing was moved: ${advice}`);
+  }
 }

@@ -146,7 +146,8 @@ function readRequest(client: TLSSocket): Promise<string | undefined> {
 
 /** Starts the process that runs a request. */
 function startRequest(request: Request, caller: Caller): ChildProcess {
-  const title = `${REQUEST_TITLE}${request.command} for ${caller.name ?? 'nobody'}@${caller.host}`;
+  const range = request.command === 'rpower' ? ` to ${request.args.find((arg) => !arg.startsWith('-'))}` : '';
+  const title = `${REQUEST_TITLE}${request.command}${range} for ${caller.name ? `${caller.name}@` : ''}${caller.host}`;
   const child = startUnderTitle(title, { environment: { XCATD_CALLER: JSON.stringify(caller) }, ownGroup: true });
   child.stdin?.end(encodeRequest(request));
   return child;

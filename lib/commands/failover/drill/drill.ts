@@ -16,7 +16,7 @@ import { type SiteTable, unknownSite } from '../../../xcat/client';
 import { clearConstraint, clearMove, type RequestedMove, requestMove, requireNoConcurrentMove } from '../constraint';
 import { requireNoFailedStop } from '../incidents';
 import type { FailoverIo } from '../plan';
-import { requireNoFlash, waitForRequests } from '../running-requests';
+import { RequestWait } from '../running-requests';
 import { banUntilMoved, stickinessBan } from '../stickiness';
 import { moveFailure, waitUntilSettled, waitWithProgress } from '../with-pacemaker';
 import { startCleanupUnit } from './cleanup-unit';
@@ -151,9 +151,8 @@ export class Drill {
   private async moveBack(): Promise<void> {
     const { found, home, passive } = this.plan;
     const { show, stop } = this.work;
-    const { waitForRequests: waitMs, force } = this.options;
     const stops = { node: passive, isHere: passive === found.node };
-    if (waitMs !== undefined) await waitForRequests({ stops }, waitMs, false, (line) => show.say(line));
+    const requests = new RequestWait(this.options, (line) => show.say(line), stop);
     let obstacles: Finding[] = [];
     let ban: RequestedMove | undefined;
     const isFit = async (): Promise<boolean> => {
@@ -165,10 +164,10 @@ export class Drill {
       if (obstacles[0]) show.progress(`waiting, because ${obstacles[0].evidence}`);
       return obstacles.length === 0 || stop.aborted;
     };
-    await waitUntil(isFit, Deadline.in(recoveryMs), 2000);
+    do await waitUntil(isFit, Deadline.in(recoveryMs), 2000);
+    while (obstacles.length === 0 && (await requests.untilIdle({ stops })));
     if (stop.aborted) throw new Error('interrupted');
     if (obstacles.length > 0) throw toError(mergeFindings(...obstacles));
-    if (!force) await requireNoFlash({ stops });
     const back = moveTo(home);
     const before = await readClusterStatus();
     await requestMove(back);

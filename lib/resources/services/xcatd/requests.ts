@@ -7,7 +7,7 @@ import { printable } from '../../../ocf/parameters';
 import { attributeOf, nodeAttributes, setAttribute } from '../../../pacemaker/node-attributes';
 import { findXcatProcesses } from '../../../xcat/processes';
 
-/** The requests that xcatd is processing, which a move would cut off. */
+/** The requests that xcatd is processing, and that a move must not cut off. */
 export interface XcatdRequests {
   readonly count: number;
   /** The oldest ones, firmware updates first. A title reads `updatenode to cn1 for root@localhost`; `began` is in seconds since 1970. */
@@ -19,8 +19,24 @@ export const noRequests: XcatdRequests = { count: 0, oldest: [] };
 const namedAtMost = 5;
 const titleLength = 100;
 const prefix = 'xcatd SSL: ';
-/** A connection that has sent no request yet, and the queries of the monitors and of console servers. */
-const harmless = /^xcatd SSL: (Instance|lsxcatd|lsdef|tabdump|get[a-z]*cons)( |:|$)/;
+
+/** The commands that a move may cut off. Any other is taken to change something, including a site's own. */
+const harmlessCommands = [
+  // A connection that has sent no request yet.
+  'Instance',
+  // Queries of the tables, and of the nodes.
+  'ls(xcatd|def|tree|vm|slp)|tab(dump|grep)|gettab|nodels|get(AllEntries|Attribs|NodesAttribs|Tables\\w+Attribs)',
+  'nodestat|nodestat_internal|rinv|rvitals|mon(ls|show)|nodediscover(ls|status)',
+  // Consoles.
+  'get[a-z]*cons|getrvidparms',
+  // Booting nodes, whose service node may pass a request on with its own certificate.
+  'get(adapter|bmcconfig|credentials|destiny|postscript)|nextdestiny|lite(file|tree)|syncfiles',
+];
+const harmlessCommand = new RegExp(`^(${harmlessCommands.join('|')})( |:|$)`);
+/** A user's request ends in `for USER@HOST`. A node has no certificate, and so no user. */
+const fromNode = /^\S+( to \S+)? for [^@\s]+( |$)/;
+/** The title of an rpower request has its node range, but only the client's command line has the action. */
+const powerClient = /(?:^|\/)rpower (?:-\S+ )*(\S+) (.*)$/;
 
 /** The process that flashes one node's BMC. It outlives its request, and another command may have started it. */
 const flashingChild = /^\S+: rflash child process/;
@@ -30,11 +46,25 @@ export function isFlash({ title }: { readonly title: string }): boolean {
   return /^rflash( |:|$)/.test(title) || flashingChild.test(title);
 }
 
-/** The requests on this node. */
+function isHarmless(title: string, powerClients: readonly string[]): boolean {
+  if (harmlessCommand.test(title) || fromNode.test(title)) return true;
+  const range = /^rpower to (\S+?):?( |$)/.exec(title)?.[1];
+  const actions = powerClients.flatMap((words) => {
+    const [, nodes, action = ''] = powerClient.exec(words) ?? [];
+    return nodes === range ? [action] : [];
+  });
+  return actions.length > 0 && actions.every((action) => /\b(bmc)?stat(e|us)?\b/.test(action));
+}
+
+/** The requests on this node that may change something. */
 export function runningRequests(): XcatdRequests {
-  const pids = findXcatProcesses(
-    (words) => (words.startsWith(prefix) && !harmless.test(words)) || flashingChild.test(words),
-  );
+  const found = findXcatProcesses(
+    (words) => words.startsWith(prefix) || flashingChild.test(words) || powerClient.test(words),
+  ).map((pid) => ({ pid, words: commandLine(pid) }));
+  const powerClients = found.map(({ words }) => words).filter((words) => powerClient.test(words));
+  const isChange = (words: string) =>
+    words.startsWith(prefix) ? !isHarmless(words.slice(prefix.length), powerClients) : flashingChild.test(words);
+  const pids = found.filter(({ words }) => isChange(words)).map(({ pid }) => pid);
   const titleOf = (pid: number) => commandLine(pid).replace(prefix, '').slice(0, titleLength);
   const flashing = pids.filter((pid) => isFlash({ title: titleOf(pid) }));
   const bootedAt = Date.now() / 1000 - uptimeSeconds();

@@ -28,15 +28,13 @@ test('a move warns of running requests only if there may be some, and their node
   t.match(await withAnswers(t, undefined).abortedRequestsWarning(plan), /^mn1 does not report its xCAT requests/);
 });
 
-test('a move is refused while an rflash runs on the node to be stopped, and for no other request', async (t) => {
-  const running = (title: string) => withAnswers(t, { count: 2, oldest: [...one.oldest, request(title)] });
-  for (const title of ['rflash to cn1 for root@localhost', 'rflash: ipmi instance', 'cn1: rflash child process']) {
-    await t.rejects(running(title).requireNoFlash(plan), { id: 'requests-running', message: /ruin a BMC.*--force/ });
-    await t.resolves(running(title).requireNoFlash({}));
-  }
+test('the warning of a forced move names the risk of an rflash, and of no other request', async (t) => {
+  const warning = (title: string) =>
+    withAnswers(t, { count: 2, oldest: [...one.oldest, request(title)] }).abortedRequestsWarning(plan);
+  for (const title of ['rflash to cn1 for root@localhost', 'rflash: ipmi instance', 'cn1: rflash child process'])
+    t.match(await warning(title), 'ruin a BMC');
   for (const title of ['rpower to rflash for root@localhost', 'xdsh to cn1 for rflash@localhost', 'rflashlog to cn1'])
-    await t.resolves(running(title).requireNoFlash(plan), title);
-  for (const answer of [noRequests, undefined]) await t.resolves(withAnswers(t, answer).requireNoFlash(plan));
+    t.notMatch(await warning(title), 'ruin a BMC', title);
 });
 
 test('a move warns of the processes that it may end on the node to be stopped', async (t) => {
@@ -53,12 +51,39 @@ test('a move warns of the processes that it may end on the node to be stopped', 
   t.equal(await killedProcessesWarning({}), undefined);
 });
 
+/** Waits as a move does. Returns what was said, and how often the move was planned again. */
+async function wait(t, options: object, answers: unknown[], stop?: AbortSignal) {
+  const said: string[] = [];
+  const requests = new (withAnswers(t, ...answers).RequestWait)(options, (line: string) => said.push(line), stop);
+  let plans = 0;
+  while (await requests.untilIdle(plan)) plans++;
+  return { said, plans };
+}
+
+test('by default a move waits, also for a request that begins while it is planned again', async (t) => {
+  const next = { count: 1, oldest: [{ ...request('packimage'), pid: 2 }] };
+  const { said, plans } = await wait(t, {}, [one, next, noRequests, one, noRequests]);
+  t.match(said, [/^waiting up to 600 s: mn1 is running .*updatenode/, /^now waiting for .*packimage/, /updatenode/]);
+  t.equal(plans, 2);
+});
+
+test('an idle or forced move does not wait, nor one whose requests are unknown', async (t) => {
+  for (const [options, answer] of [
+    [{}, noRequests],
+    [{}, undefined],
+    [{ force: true }, one],
+  ] as const)
+    t.strictSame(await wait(t, options, [answer]), { said: [], plans: 0 });
+});
+
 test('a wait that fails refuses the move, unless it is forced', async (t) => {
-  const wait = (limitMs: number, force: boolean, ...answers: unknown[]) =>
-    withAnswers(t, ...answers).waitForRequests(plan, limitMs, force, () => undefined);
-  await t.resolves(wait(600_000, false, one, noRequests));
-  await t.rejects(wait(0, false, one), { id: 'requests-running' });
-  await t.rejects(wait(0, false, { count: 1, oldest: [request('rflash to cn1')] }), { message: /ruin a BMC/ });
-  await t.rejects(wait(600_000, false, undefined), { id: 'requests-unknown' });
-  for (const answer of [one, undefined]) await t.resolves(wait(0, true, answer));
+  await t.rejects(wait(t, { waitForRequests: 0 }, [one]), { id: 'requests-running' });
+  const flash = { count: 1, oldest: [request('rflash to cn1')] };
+  await t.rejects(wait(t, { waitForRequests: 0 }, [flash]), { message: /ruin a BMC/ });
+  await t.rejects(wait(t, { waitForRequests: 600_000 }, [undefined]), { id: 'requests-unknown' });
+  for (const answer of [one, undefined]) await t.resolves(wait(t, { waitForRequests: 10, force: true }, [answer]));
+});
+
+test('an interruption ends the wait', async (t) => {
+  t.has(await wait(t, {}, [one], AbortSignal.abort()), { plans: 0 });
 });

@@ -33,6 +33,36 @@ test("the monitors' own queries are no requests", async (t) => {
   t.equal(titlesAmong(t, queries).count, 0);
 });
 
+for (const [title, count] of [
+  ['packimage for root@localhost: packimage instance', 1],
+  ['getmacs to cn1 for root@localhost', 1],
+  ['lsandclean for root@localhost', 1],
+  ['nodeset to lsdef for admin@desk', 1],
+  ['copycds', 1],
+  ['nodestat to all for nagios@monitor: nodestat instance', 0],
+  ['getipmicons to cn1 for root@localhost', 0],
+  ['getpostscript', 0],
+  ['nextdestiny for root@sn1', 0],
+  ['sitescript for cn1', 0],
+  ['updatehwinv for cn1: nodediscover instance', 0],
+  ['Instance for root@localhost', 0],
+] as const) {
+  test(`"${title}" is ${count ? 'waited for' : 'not waited for'}`, async (t) => {
+    t.equal(titlesAmong(t, [[`xcatd SSL: ${title}`]]).count, count);
+  });
+}
+
+test('an rpower is a query only if all its clients ask for the state', async (t) => {
+  const countWith = (...clients: string[]) =>
+    titlesAmong(t, [
+      ['xcatd SSL: rpower to cn1 for root@localhost'],
+      ...clients.map((words) => [`/usr/bin/perl /opt/xcat/bin/rpower ${words}`] as const),
+    ]).count;
+  for (const words of ['cn1 stat', 'cn1 state', '-V cn1 status']) t.equal(countWith(words, 'cn2 off'), 0, words);
+  for (const clients of [[], ['cn1 off'], ['cn1 off', 'cn1 stat'], ['cn2 stat'], ['cn1 on --nodeps']])
+    t.equal(countWith(...clients), 1, clients.join());
+});
+
 test('a flash counts also without a request of its own, and a client or an editor does not', async (t) => {
   const child = 'cn1: rflash child process';
   t.strictSame(titlesAmong(t, [[child]]).titles, [child]);

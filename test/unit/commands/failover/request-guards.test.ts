@@ -1,15 +1,15 @@
 import { type Test, test } from 'tap';
 import { isFlash, requestsText } from '../../../../lib/resources/services/xcatd/requests';
 
-// That a move, and each move of a drill, really asks for a running rflash. running-requests.test.ts has what counts as one.
+// That a move, and each move of a drill, really asks for the running requests. running-requests.test.ts has the wait itself.
 
 const lib = '../../../../lib';
 const done = async () => undefined;
 
-/** The modules that report requests and processes, with this one request on `busyNode`. */
+/** The modules that report requests and processes, with this one request, if any, on `busyNode`. */
 function hostsRunning(title: string, busyNode: string) {
   const publishedRequests = async (node: string) =>
-    node === busyNode ? { count: 1, oldest: [{ pid: 1, title, began: 0 }] } : { count: 0, oldest: [] };
+    node === busyNode && title ? { count: 1, oldest: [{ pid: 1, title, began: 0 }] } : { count: 0, oldest: [] };
   return {
     [`${lib}/resources/services/xcatd/requests.js`]: { isFlash, publishedRequests, requestsText },
     [`${lib}/pacemaker/attribute-records.js`]: { readRecords: async () => new Map() },
@@ -23,7 +23,7 @@ async function outcomeOf(t: Test, request: string, ...args: string[]): Promise<s
   const record = (what: string) => {
     outcome = what;
   };
-  const driver = { session: {}, carryOut: async ({ name }) => record(name) };
+  const driver = { session: { stdout: { write: () => {} } }, carryOut: async ({ name }) => record(name) };
   const { failoverCommand } = t.mockRequire(`${lib}/commands/cli/failover.js`, {
     ...hostsRunning(request, 'mn1'),
     [`${lib}/commands/cli/change-runner.js`]: {
@@ -42,10 +42,10 @@ async function outcomeOf(t: Test, request: string, ...args: string[]): Promise<s
 }
 
 for (const [flag, change] of Object.entries({ '--activate': 'the move', '--drill': 'the drill' })) {
-  test(`${flag} is refused while an rflash runs, unless it is forced`, async (t) => {
-    t.equal(await outcomeOf(t, 'rflash to cn1', flag), 'requests-running');
-    t.equal(await outcomeOf(t, 'rflash to cn1', flag, '--force'), change);
-    t.equal(await outcomeOf(t, 'rpower to cn1', flag), change, 'another request does not stop it');
+  test(`${flag} is refused while a request runs, unless it is forced`, async (t) => {
+    t.equal(await outcomeOf(t, 'packimage', flag, '--wait-for-requests', '1s'), 'requests-running');
+    t.equal(await outcomeOf(t, 'packimage', flag, '--force'), change);
+    t.equal(await outcomeOf(t, 'packimage', flag, '--dry-run'), change, 'a dry run does not wait');
   });
 }
 
@@ -80,13 +80,13 @@ function drillWith(t: Test, request: string, options: object) {
     },
   });
   const plan = { found: { node: 'mn1', leftovers: [] }, home: 'mn1', passive: 'mn2', services: [], units: [] };
-  return new Drill(plan, { show: {}, stop: new AbortController().signal }, options).run();
+  return new Drill(plan, { show: { say: () => {} }, stop: new AbortController().signal }, options).run();
 }
 
 test('a drill does not move back while an rflash runs on the other node, unless it is forced', async (t) => {
-  const { result, activeNode, steps } = await drillWith(t, 'rflash to cn1', {});
+  const { result, activeNode, steps } = await drillWith(t, 'rflash to cn1', { waitForRequests: 0 });
   t.strictSame([result, activeNode], ['failed', 'mn2']);
-  t.match(steps.at(-1), { id: 'move-back', result: 'failed', detail: /mn2 is running .*rflash.*ruin a BMC/ });
+  t.match(steps.at(-1), { id: 'move-back', result: 'failed', detail: /mn2 is still running .*rflash.*ruin a BMC/ });
   t.has(await drillWith(t, 'rflash to cn1', { force: true }), { result: 'passed', activeNode: 'mn1' });
-  t.has(await drillWith(t, 'rpower to cn1', {}), { result: 'passed', activeNode: 'mn1' });
+  t.has(await drillWith(t, '', {}), { result: 'passed', activeNode: 'mn1' });
 });
