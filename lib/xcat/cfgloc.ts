@@ -11,9 +11,9 @@ export const cfglocFile = `${configurationDirectory}/cfgloc`;
 
 export interface DatabaseLocation {
   readonly engine: DatabaseEngine | 'other';
-  /** Host of the database server; undefined with SQLite. */
+  /** Host of the database server; undefined with SQLite, and if the fields of the line cannot be told apart. */
   readonly host: string | undefined;
-  /** The file's own word for the engine: the name of Perl's driver. */
+  /** The file's own word for the engine: the name of Perl's driver. Empty if that is not a known one. */
   readonly word: string;
   /** Why xCAT cannot use the file as it is saved, and what to do. The other fields say what was meant. */
   readonly flaw?: string;
@@ -37,8 +37,9 @@ export function parseCfgloc(text: string | null): DatabaseLocation {
   const absence = text === null ? 'missing' : 'empty';
   if (source === '') return { engine: 'sqlite', host: undefined, word: 'SQLite', absence, ...(flaw && { flaw }) };
   const word = source.split(':')[0] ?? '';
-  const host = settingOf(source, 'host') ?? settingOf(source, 'hostname');
-  return { engine: parseEngine(word), host, word, ...(flaw && { flaw }) };
+  const engine = parseEngine(word);
+  const host = hostOf(fieldsOf(text ?? '')?.source ?? '');
+  return { engine, host, word: engine === 'other' ? '' : word, ...(flaw && { flaw }) };
 }
 
 /** Why xCAT would not work on `database` with this cfgloc. Only a known driver's name is quoted: other text may be the password. */
@@ -80,21 +81,45 @@ function flawOf(text: string): string | undefined {
   if (Number.isNaN(Number(settingOf(sourceOf(text), 'port') ?? 0))) return `${cfglocFile} has a port that is no number`;
   const [word = ''] = line.split(':');
   const driver = drivers.includes(word) ? undefined : drivers.find((name) => parseEngine(name) === parseEngine(word));
-  return driver && `${cfglocFile} begins with ${word}, a driver that xCAT does not know: write ${driver}`;
+  if (driver) return `${cfglocFile} begins with ${word}, a driver that xCAT does not know: write ${driver}`;
+  if (!isServer(word) || fieldsOf(text)) return undefined;
+  return `${cfglocFile} has a wrong separator or lacks a field: write ${word}:dbname=NAME;host=ADDRESS|USER|PASSWORD`;
 }
 
-/** The connection that the text of a cfgloc describes: `Pg:dbname=xcatdb;host=10.0.0.100|xcatadm|password`. */
+function isServer(word: string): boolean {
+  return serverEngines.some((engine) => engine === parseEngine(word));
+}
+
+/**
+ * The three fields of a server's line; like xCAT, it ignores any further ones. Undefined if they cannot be told apart, because any part of
+ * the line may then be the password.
+ */
+function fieldsOf(text: string): Record<'source' | 'user' | 'password', string> | undefined {
+  const [source = '', user, password] = lineOf(text).split('|');
+  const runsOn = [hostOf(source), databaseOf(source), user].some((value) => /[\s,;=]/.test(value ?? ''));
+  if (!isServer(source.split(':')[0] ?? '') || !user || password === undefined || runsOn) return undefined;
+  return { source, user, password };
+}
+
+function hostOf(source: string): string | undefined {
+  return settingOf(source, 'host') ?? settingOf(source, 'hostname');
+}
+
+function databaseOf(source: string): string | undefined {
+  return settingOf(source, 'dbname') ?? settingOf(source, 'database');
+}
+
+/** The connection that the text of a cfgloc describes: `Pg:dbname=xcatdb;host=10.0.0.100|xcatadm|password`. A malformed one has no user. */
 export function parseConnection(text: string): DatabaseConnection {
-  const [, user = '', ...password] = lineOf(text).split('|');
-  const source = sourceOf(text);
+  const { source = '', user = '', password = '' } = fieldsOf(text) ?? {};
   const { engine, host } = parseCfgloc(text);
   const usualPort = engine === 'sqlite' || engine === 'other' ? undefined : databaseServers[engine].port;
   return {
     host: host ?? 'localhost',
-    port: Number(settingOf(source, 'port') ?? usualPort),
-    database: settingOf(source, 'dbname') ?? settingOf(source, 'database') ?? 'xcatdb',
+    port: Number(settingOf(sourceOf(text), 'port') ?? usualPort),
+    database: databaseOf(source) ?? 'xcatdb',
     user,
-    password: password.join('|'),
+    password,
   };
 }
 

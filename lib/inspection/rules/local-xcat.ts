@@ -57,8 +57,14 @@ export function engineProblem(
   if (flaw !== undefined) return problem(flaw, 'correct the file first');
   if (engine !== database) {
     return problem(
-      `xCAT's database is ${word} (${cfglocFile}), not ${database}`,
+      `xCAT's database is ${word || 'of an unknown kind'} (${cfglocFile}), not ${database}`,
       `give its name with --database, or move xCAT to ${database} first`,
+    );
+  }
+  if (engine === 'mariadb' && parseConnection(text ?? '').password === '') {
+    return problem(
+      `${cfglocFile} has no password, and the set-up would let xCAT's account in from other hosts without one`,
+      'give the account a password, and write it into the third field of that file',
     );
   }
   if (engine === 'sqlite' || host === ip || isStandardLocalDatabase(text ?? '', database, here)) return undefined;

@@ -98,7 +98,7 @@ export async function querySiteTable(
   connection: DatabaseConnection,
   context: DatabaseContext,
 ): Promise<Problem | undefined> {
-  const { host } = connection;
+  const { host, user } = connection;
   const question = `SELECT COUNT(*) FROM site WHERE ${kind.keyColumn} = 'xcatdport'`;
   const result = await kind.query(question, connection, context);
   if (result.missing) throw notInstalledFailure(kind.client.names[0] ?? '');
@@ -107,9 +107,15 @@ export async function querySiteTable(
     result.code === undefined ? 'db-waits' : await kind.classifyError(result.stderr, connection, context);
   const id = classifiedId ?? 'db-silent';
   // Drop the client's boilerplate, because Pacemaker truncates exit reasons.
-  const words = failureCause({ ...result, stderr: result.stderr.replace(kind.errorBoilerplate, '') });
+  const stderr = result.stderr.replace(kind.errorBoilerplate, '');
+  const words = failureCause({ ...result, stderr: withoutUnusualUser(stderr, user) });
   const cause = id === 'db-waits' ? `no answer within ${context.statementTimeoutMs} ms` : words;
   return { id, message: `${kind.name} at ${host}: ${cause}` };
+}
+
+/** If two fields of cfgloc are swapped, the name that the server rejects is the password. */
+function withoutUnusualUser(text: string, user: string): string {
+  return ['', 'xcatadm', 'xcatadmin'].includes(user) ? text : text.replaceAll(user, '***');
 }
 
 /** Describes the settings under which a power cut or a kill loses committed transactions. @throws Error if the query fails. */

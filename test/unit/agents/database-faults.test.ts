@@ -93,7 +93,9 @@ for (const [fault, make, reason, startsToFail] of [
   ['names another engine', write(good.replace('mysql', 'Pg')), /^\[database-mismatch\]/, 0],
   ['names another host', write(good.replace('.100', '.7')), /^\[bad-cfgloc\] .*answers at 10\.0\.0\.100$/, 1],
   ['names another port', write(good.replace('|', ';port=3307|')), /^\[bad-cfgloc\] .*3307.*3306$/, 1],
-  ['lacks its bars', write(good.replaceAll('|', ' ')), /^\[bad-cfgloc\]/, 1],
+  ['lacks its bars', write(good.replaceAll('|', ' ')), /^\[bad-cfgloc\] .*wrong separator/, 0],
+  ['has commas for its bars', write(good.replaceAll('|', ',')), /^\[bad-cfgloc\] .*wrong separator/, 0],
+  ['lacks its password', write(good.replace('|secret', '')), /^\[bad-cfgloc\] .*lacks a field/, 0],
   ['has another password', write(good.replace('secret', 'other')), /^\[db-access\]/, 1],
 ] as const) {
   test(`if cfgloc ${fault}, the server runs, and xcatd starts only after the repair`, async (t) => {
@@ -109,7 +111,7 @@ for (const [fault, make, reason, startsToFail] of [
     for (const depth of [0, 10] as const)
       t.match(await runServices('monitor', depth), { code: 190, reason: /^\[xcatd-waits\] xcatd cannot use/ });
     t.strictSame(mn1.systemd.running(), ['mariadb']);
-    t.notMatch(mn1.log(), 'secret');
+    t.notMatch(mn1.log(), /\bsecret\b/);
 
     writeFileSync(cfgloc, good);
     for (const run of [runDb, runServices]) t.strictSame(await run('monitor', 10), success);
@@ -156,8 +158,18 @@ test('an xcatd that denies the monitor is excused by a missing cfgloc, unless it
 test('without cfgloc, no account is given access, because it would get no password', async (t) => {
   await node(t);
   t.match(xcatAccountAccess('10.0.0.100'), { password: 'secret' });
+  writeFileSync(cfgloc, good.replace('|secret', ',secret'));
+  t.throws(() => xcatAccountAccess('10.0.0.100'), /names no account/);
   rmSync(cfgloc);
   t.throws(() => xcatAccountAccess('10.0.0.100'), /names no account/);
+});
+
+test('if the user and the password are swapped, the rejected name is not quoted', async (t) => {
+  const { mn1, world, runDb } = await node(t);
+  writeFileSync(cfgloc, good.replace('xcatadmin|secret', 'secret|xcatadmin'));
+  world.answer = error("1045 (28000): Access denied for user 'secret'@'mn1'");
+  t.match(await runDb('monitor', 10), { code: 190, reason: /^\[db-access\] .*user '\*{3}'/ });
+  t.notMatch(mn1.log(), /\bsecret\b/);
 });
 
 test('a wrong cfgloc excuses no fault of the server', async (t) => {

@@ -1,5 +1,6 @@
 import { test } from 'tap';
-import { parseCfgloc, parseConnection, parseEngine, replaceCfglocHost } from '../../../lib/xcat/cfgloc';
+import { engineProblem } from '../../../lib/inspection/rules/local-xcat';
+import { cfglocProblem, parseCfgloc, parseConnection, parseEngine, replaceCfglocHost } from '../../../lib/xcat/cfgloc';
 
 test('no cfgloc, or an empty one, means SQLite', async (t) => {
   for (const text of [null, '', '\n']) {
@@ -14,17 +15,17 @@ test('parseCfgloc returns the engine and host, but never the password', async (t
   t.notMatch(JSON.stringify(parseCfgloc(text)), /s3cret/);
   t.strictSame(parseCfgloc('SQLite:/etc/xcat'), { engine: 'sqlite', host: undefined, word: 'SQLite' });
   t.strictSame(parseCfgloc('mysql:dbname=xcatdb;host=db1|u|p\n'), { engine: 'mariadb', host: 'db1', word: 'mysql' });
-  t.strictSame(parseCfgloc('DB2:whatever'), { engine: 'other', host: undefined, word: 'DB2' });
+  t.strictSame(parseCfgloc('DB2:whatever'), { engine: 'other', host: undefined, word: '' });
   t.strictSame(['SQLite', 'Pg', 'MySQL', 'frob'].map(parseEngine), ['sqlite', 'postgresql', 'mariadb', 'other']);
 });
 
-test('parseConnection returns the host, port, database, user and password', async (t) => {
+test('parseConnection returns the host, port, database, user and password, which for xCAT ends at a bar', async (t) => {
   t.strictSame(parseConnection('Pg:dbname=xcatdb;host=10.88.0.100|xcatadm|a|b\n'), {
     host: '10.88.0.100',
     port: 5432,
     database: 'xcatdb',
     user: 'xcatadm',
-    password: 'a|b',
+    password: 'a',
   });
   t.match(parseConnection('mysql:dbname=x;host=h;port=3307|u|p'), { host: 'h', port: 3307, database: 'x' });
   t.match(parseConnection('mysql:host=h|u|p'), { port: 3306, database: 'xcatdb' });
@@ -66,4 +67,51 @@ test('a cfgloc that xCAT cannot read is still parsed, and its flaw is reported',
   }
   const more = `${line}\n# formerly: SQLite\r\n`;
   t.strictSame([parseCfgloc(more).flaw, parseConnection(more).password], [undefined, 's3cret'], 'xCAT reads one line');
+});
+
+const here = { held: [], hosts: '' };
+
+test('nothing of a line whose fields cannot be told apart is returned or quoted', async (t) => {
+  const source = 'mysql:dbname=xcatdb;host=10.0.0.100';
+  const lines = [
+    ...[',', ';', ':', ' ', '\t', '/', '\u00a6', '\uff5c', ''].flatMap((other) => [
+      `${source}${other}xcatadmin${other}s3cret`,
+      `${source}${other}xcatadmin|s3cret`,
+      `${source}|xcatadmin${other}s3cret`,
+      `mysql:host=10.0.0.100;dbname=xcatdb${other}xcatadmin${other}s3cret`,
+    ]),
+    `${source}|s3cret`,
+    `${source}||s3cret`,
+    `${source}|xcatadmin,s3cret|`,
+    `${source}|xcatadmin\ns3cret`,
+    `${source};user=xcatadmin;password=s3cret`,
+    `${source},password=s3cret|xcatadmin|`,
+    `s3cret|xcatadmin|${source}`,
+    `s3cret:host=s3cret|xcatadmin|x`,
+    's3cret',
+  ];
+  for (const line of lines) {
+    const location = parseCfgloc(`${line}\n`);
+    const problems = [cfglocProblem(location, 'mariadb'), engineProblem('mariadb', '10.0.0.100', line, here)];
+    t.match(problems, [{ id: 'bad-cfgloc' }, { severity: 'problem' }], JSON.stringify(line));
+    t.notMatch(JSON.stringify([location, parseConnection(line), problems]), /s3cret/);
+    t.equal(parseConnection(line).user, '');
+  }
+});
+
+test('lines that xCAT can use have no flaw', async (t) => {
+  for (const line of [
+    'Pg:dbname=xcatdb;host=db.example.org;sslmode=require|site-admin|a, b;c=d',
+    'Pg:dbname=xcatdb;host=/run/postgresql|xcatadm|',
+    'mysql:database=xcatdb|xcatadmin|secret|',
+    'SQLite:/etc/xcat',
+  ])
+    t.equal(parseCfgloc(`${line}\n`).flaw, undefined, line);
+});
+
+test('the set-up refuses a MariaDB account without a password', async (t) => {
+  const problemOf = (password: string) =>
+    engineProblem('mariadb', '10.0.0.100', `mysql:dbname=xcatdb;host=localhost|xcatadmin|${password}\n`, here);
+  t.match(problemOf(''), { evidence: /has no password/ });
+  t.equal(problemOf('secret'), undefined);
 });

@@ -14,6 +14,7 @@ import { restartUnit, startUnit } from '../../../host/programs/units';
 import type { Deadline } from '../../../ocf/deadline';
 import { errorText, Failure } from '../../../ocf/failure';
 import { wordsOf } from '../../../ocf/parameters';
+import { cfglocFile } from '../../../xcat/cfgloc';
 import { dbServerPaths } from '../../../xcat/database-servers';
 import { addedListenIps, listensOn, virtualListenAddresses } from '../listeners';
 import { type DatabaseSpec, databaseName, runStatements, type ServerProvisioner } from '../provision';
@@ -216,6 +217,10 @@ async function admit({ address, clients, password }: DatabaseSpec, deadline: Dea
 
 /** Creates an account for each host. An exact host takes precedence over any wildcard account. */
 async function grantAccess(hosts: readonly string[], password: string, deadline: Deadline): Promise<void> {
+  if (hosts.length > 0 && password === '') {
+    const advice = `give it one, and write that into the third field of ${cfglocFile}`;
+    throw new Failure('db-provision', `${account} is not let in from another host without a password: ${advice}`);
+  }
   for (const host of new Set(hosts)) {
     await runSql(`CREATE USER IF NOT EXISTS '${account}'@'${host}' IDENTIFIED BY ${sqlString(password)}`, deadline);
     await runSql(`GRANT ALL ON ${databaseName}.* TO '${account}'@'${host}'`, deadline);

@@ -76,3 +76,11 @@ test("undoing a migration drops xCAT's database and accounts, and nothing else",
   await mariadbProvisioner.drop(deadline());
   t.strictSame(dropped, ['DROP DATABASE IF EXISTS xcatdb;', ...accountsOf('localhost', mn1, mn2, vip, serviceNode)]);
 });
+
+test('no account is created without a password', async (t) => {
+  server(t);
+  const admit = (client: string) =>
+    mariadbProvisioner.admit({ address: vip, clients: [client], password: '' }, deadline());
+  await t.rejects(admit('10.88.0.51'), /without a password/);
+  await t.resolves(admit(mn2), 'a host that has access needs no account');
+});
