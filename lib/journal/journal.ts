@@ -38,6 +38,7 @@ export type StepId =
   | 'admission'
   | 'join'
   | 'interfaces'
+  | 'drbd-secret'
   | 'drbd-release'
   | 'register'
   | 'options'

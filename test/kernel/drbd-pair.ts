@@ -33,6 +33,23 @@ export async function drbdStateOn(node: LabNode): Promise<DrbdState | undefined>
   return parseDrbdStates(await node.run(['drbdsetup', 'events2', '--now'])).find(({ name }) => name === 'xcat');
 }
 
+/** Asserts that both kernels use the same shared secret, and that it is nowhere but in the resource files, which only root can read. */
+export async function assertAuthenticated(t: Test, nodes: readonly LabNode[]): Promise<void> {
+  const secrets = new Set<string | undefined>();
+  for (const node of nodes) {
+    const shown = await node.run(['drbdsetup', 'show', 'xcat']);
+    const [, secret] = /shared-secret\s+"([\da-f]{48})"/.exec(shown) ?? [];
+    t.ok(secret && /cram-hmac-alg\s+"sha256"/.test(shown), `${node.name} authenticates its peer`);
+    secrets.add(secret);
+    const search =
+      'journalctl >/run/journal.txt; grep -rlsF -f - /etc /root /run/journal.txt /var/lib/pacemaker /var/lib/xcatha /var/log';
+    const found = await node.exec(['sh', '-c', search], { input: `${secret}\n`, timeoutMs: 300_000 });
+    t.equal(found.stdout, '/etc/drbd.d/xcat.res\n');
+    t.equal(await node.run(['stat', '--format=%a', '/etc/drbd.d/xcat.res']), '600\n');
+  }
+  t.equal(secrets.size, 1);
+}
+
 /** Waits until a node sees its peer in this state. */
 export async function waitPeer(node: LabNode, property: 'connection' | 'disk', value: string): Promise<void> {
   const isSo = async () => (await drbdStateOn(node))?.peers[0]?.[property] === value;

@@ -2,7 +2,15 @@ import { test } from 'tap';
 import { invocations } from '../cluster/support/replacement-steps';
 import { statusOn } from '../cluster/support/status-text';
 import { guestDisks, type LabNode } from '../lab';
-import { addDisklessResource, blankPair, drbdStateOn, rejoin, signatures, waitReplicated } from './drbd-pair';
+import {
+  addDisklessResource,
+  assertAuthenticated,
+  blankPair,
+  drbdStateOn,
+  rejoin,
+  signatures,
+  waitReplicated,
+} from './drbd-pair';
 import { prepareWrites, verifyWrites, writeAndCut } from './durability';
 import { assertConfined, slowMonitors } from './support';
 
@@ -51,6 +59,7 @@ test('a pair on DRBD is set up on blank disks, fails over and is removed', async
     active = await site.waitActive();
     t.equal(await invocations(site, first), started, 'the second node joins without a restart');
     await waitReplicated(active);
+    await assertAuthenticated(t, site.lab.nodes);
     t.match(await site.xcat(active, 'nodels'), /^cn1$/m);
     for (const node of site.lab.nodes) {
       const plan = JSON.parse(await node.run([...site.setupCommand, '--dry-run', '--json'], limit));

@@ -11,7 +11,7 @@ import {
 import type { Site } from '../cluster/support/site';
 import { statusOn } from '../cluster/support/status-text';
 import { guestDisks, type LabNode } from '../lab';
-import { waitReplicated } from './drbd-pair';
+import { assertAuthenticated, waitReplicated } from './drbd-pair';
 
 // A new host in place of the passive node of a pair on DRBD, as in docs/guide/replacing-a-host.md.
 
@@ -48,6 +48,7 @@ export async function replaceHost(t: Test, site: Site, active: LabNode, isRename
 
   t.comment(await host.run(setupCommand(host, name), limit));
   await waitReplicated(active);
+  await assertAuthenticated(t, [active, host]);
   for (const node of [active, host]) {
     const text = await node.readFile(resourceFile);
     t.match(text, `on "${name}"`);

@@ -1,5 +1,5 @@
 import type { RemovalStep, Step } from '../../changes/runner/step';
-import { drbdStep, handOverDrbdStep, removeDrbdStep } from '../../features/drbd/steps';
+import { drbdStep, handOverDrbdStep, hideDrbdSecretStep, removeDrbdStep } from '../../features/drbd/steps';
 import { extraVipsStep } from '../../features/extra-vips/steps';
 import { sharesStep } from '../../features/shares/steps';
 import { restoreUnitLinksStep, unitsStep } from '../../features/units/steps';
@@ -51,6 +51,7 @@ export const setupPlan: readonly Step[] = [
   admitHostStep,
   joinDataSetStep,
   interfaceNamesStep,
+  hideDrbdSecretStep,
   handOverDrbdStep,
   withNetmaskRestart(registerStep),
   deleteOldOptionsStep,

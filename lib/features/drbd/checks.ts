@@ -1,6 +1,15 @@
 import { storagePrimitives } from '../../cluster/state/dependencies';
 import { type DrbdClone, isPromoted } from '../../cluster/state/drbd';
-import { addHeading, type Finding, listText, mergeFindings, ok, problem, warning } from '../../findings/finding';
+import {
+  addHeading,
+  type Finding,
+  isProblem,
+  listText,
+  mergeFindings,
+  ok,
+  problem,
+  warning,
+} from '../../findings/finding';
 import { type Remedy, remedy } from '../../findings/remedy';
 import { isEnabledAtBoot } from '../../host/programs/units';
 import {
@@ -62,6 +71,19 @@ export const drbdChecks: readonly Check<Known>[] = [
   }),
 ];
 
+/** The settings with which a failover would lose writes, for the set-up. */
+export function lossySettings(cluster: Cluster): Finding[] {
+  return cluster.replications.flatMap((replication) => {
+    const configuration = valueIfKnown(replication.configuration);
+    if (!configuration) return [];
+    const findings = [
+      ...dataFindings(replication.resource, configuration.options, cluster.cib),
+      policyFinding(replication, configuration),
+    ];
+    return findings.flatMap((finding) => (finding && isProblem(finding) ? finding : []));
+  });
+}
+
 function replicatedCluster(facts: Known): Cluster {
   const cluster = registeredCluster(facts);
   if (cluster.replications.length > 0) return cluster;
@@ -105,22 +127,35 @@ function dataFindings(resource: string, options: DrbdOptions, cib: Cib): (Findin
   ];
 }
 
-function fencingFindings(cluster: Cluster, replication: Replication, configuration: DrbdConfiguration): Finding[] {
-  const { resource, clone, state } = replication;
-  const { options, version, crmHandler } = configuration;
-  const policies = options.fencing ?? ['dont-care'];
+/** With a third node, DRBD 9's quorum does the job of a fencing policy. */
+function reliesOnQuorum({ state }: Replication, { options }: DrbdConfiguration): boolean {
   const peers = valueIfKnown(state)?.peers.length ?? 0;
-  // With a third node, DRBD 9's quorum does the same job.
-  if (!callsFenceHandler(options) && peers > 1 && options.quorum?.some((quorum) => quorum !== 'off')) return [];
-  const section = adviceForDrbdVersion(version, (major) => `the ${major >= 9 ? 'net' : 'disk'} section`);
+  return !callsFenceHandler(options) && peers > 1 && (options.quorum ?? []).some((quorum) => quorum !== 'off');
+}
+
+function policyFinding(replication: Replication, configuration: DrbdConfiguration): Finding | false {
+  if (reliesOnQuorum(replication, configuration)) return false;
+  const { resource, clone } = replication;
+  const policies = configuration.options.fencing ?? ['dont-care'];
+  const section = adviceForDrbdVersion(configuration.version, (major) => `the ${major >= 9 ? 'net' : 'disk'} section`);
   const policy = change(resource, `set fencing resource-and-stonith in ${section}`);
-  const findings = handlerFindings(cluster, replication, configuration);
   if (policies.includes('dont-care')) {
     const evidence = `${resource} has no fencing policy, so a node with old data can take over`;
-    findings.push(problem(evidence, clone ? policy : promotableCloneAdvice(resource)));
-  } else if (policies.includes('resource-only')) {
-    findings.push(warning(`${resource} has fencing resource-only, so it writes before the peer is fenced`, policy));
+    return problem(evidence, clone ? policy : promotableCloneAdvice(resource));
   }
+  const evidence = `${resource} has fencing resource-only, so it writes before the peer is fenced`;
+  return policies.includes('resource-only') && warning(evidence, policy);
+}
+
+function fencingFindings(
+  cluster: Cluster,
+  replication: Replication,
+  configuration: DrbdConfiguration,
+): (Finding | false)[] {
+  if (reliesOnQuorum(replication, configuration)) return [];
+  const { resource } = replication;
+  const { options, version, crmHandler } = configuration;
+  const findings = [...handlerFindings(cluster, replication, configuration), policyFinding(replication, configuration)];
   const unfences =
     options['unfence-peer'] || options['after-resync-target']?.some((handler) => handler.includes('unfence'));
   if (crmHandler && !unfences) {

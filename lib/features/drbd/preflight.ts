@@ -29,6 +29,7 @@ import { findResource, nvpairValues } from '../../pacemaker/cib';
 import { corosyncNodes } from '../../pacemaker/corosync';
 import { localSetId } from '../../xcat/records/local-data-set';
 import type { FenceHandlerReview, StorageInputs } from '../feature';
+import { lossySettings } from './checks';
 import { type ConfiguredResource, configuredResources, missingPrograms } from './installation';
 import { dataSetDeviceUuid, readDeviceUuid } from './metadata';
 import { drbdFileSystem } from './options';
@@ -38,6 +39,7 @@ import {
   diskSizeProblem,
   drbdSetupMode,
   kernelHostnameProblem,
+  missingSecretProblem,
   type NewHost,
   replaceDrbdHost,
   replicationAddressProblem,
@@ -139,6 +141,7 @@ export async function resolveDrbd(inputs: StorageInputs): Promise<DrbdSetup | un
   refuseProblems(
     ...diskProblems,
     resourceConflictProblem(given, disk, record, survey.otherResources),
+    missingSecretProblem(record, part, readLocalFile(resourceFile) ?? relayed?.drbdFile),
     !state && inUseProblem(record),
     ...hostProblems(survey, record),
     isRegistered
@@ -263,7 +266,7 @@ async function startAtBootProblem(deadline: Deadline): Promise<Finding | undefin
 
 /**
  * Examines the fence-peer handlers that a takeover would call after this set-up: those of the site's own DRBD, or the one that --drbd is
- * about to configure.
+ * about to configure. The findings include the settings of the site's DRBD with which a takeover would lose writes.
  */
 export async function examineFenceHandlers(
   { drbd, after, device }: SetupOptions,
@@ -281,7 +284,8 @@ export async function examineFenceHandlers(
   const planned = { after: after && parseStorage(after).id, device };
   const replications = isRegistered ? cluster.replications : await replicationFacts(cib, deadline, planned);
   const handlers = crmHandlers(replications);
-  const obstacles = promotionObstacles({ ...cluster, replications }, node);
+  const planning = { ...cluster, replications };
+  const obstacles = [...promotionObstacles(planning, node), ...lossySettings(planning)];
   if (obstacles.length > 0) return { handlers, findings: obstacles };
   return { handlers, findings: handlers.map((one) => peerTimeoutFinding(cluster, one)) };
 }
@@ -346,7 +350,8 @@ async function newRecord(
     options.drbdAddresses?.map(parseDrbdAddress) ??
     (await Promise.all((options.nodes ?? clusterNodes).map(corosyncHost)));
   const { type: fstype, options: mountOptions } = drbdFileSystem(minor, options);
-  return { set, first: node, device: options.drbd, hosts, port, minor, bytes, fstype, mountOptions, isReady: false };
+  const layout = { hosts, port, minor, bytes, fstype, mountOptions };
+  return { set, first: node, device: options.drbd, ...layout, isReady: false, isAuthenticated: true };
 }
 
 async function corosyncHost(node: string): Promise<DrbdHost> {

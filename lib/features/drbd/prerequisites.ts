@@ -8,7 +8,7 @@ import { bytesText } from '../../host/storage/directory';
 import type { ConfiguredResource } from './installation';
 import { superblockOffset } from './metadata';
 import { type DrbdRecord, drbdRecordId } from './record';
-import type { DrbdLayout } from './resource-file';
+import { type DrbdLayout, resourceFile } from './resource-file';
 import { drbdId } from './resources';
 
 // Whether this node may be set up with --drbd.
@@ -68,6 +68,19 @@ export function setupModeProblem(record: DrbdRecord | undefined, candidate: Node
         `xcatha-setup is running on ${first}, or was killed there`,
         remedy`let it finish there, or roll it back there; if that host is lost, run ${forget}`,
       );
+}
+
+/** Only the first node makes up the shared secret. `file` is this node's resource file, or else that of the active node. */
+export function missingSecretProblem(
+  { isAuthenticated }: DrbdRecord,
+  part: DrbdSetupMode,
+  file: string | undefined,
+): Finding | undefined {
+  if (!isAuthenticated || part === 'first' || file !== undefined) return undefined;
+  return problem(
+    "this node lacks DRBD's shared secret, which a new host gets from the running management node",
+    `finish the set-up of the other node and start the management node there, or copy ${resourceFile} from there with mode 600`,
+  );
 }
 
 /** DRBD finds its section by the kernel's host name, and its fence handler bans every cluster node that has another name. */

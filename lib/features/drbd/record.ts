@@ -19,6 +19,8 @@ export interface DrbdRecord extends DrbdLayout {
   readonly mountOptions: string | undefined;
   /** The first node has copied its data and unmounted it. */
   readonly isReady: boolean;
+  /** The resource files have a shared secret, which another node can get only from the active one. */
+  readonly isAuthenticated?: true;
 }
 
 export const drbdRecordId = 'xcatha-drbd';
@@ -28,7 +30,9 @@ export function drbdRecordValues(record: DrbdRecord): Record<string, string> {
   const { set, first, device, hosts, port, minor, bytes, fstype, mountOptions, isReady } = record;
   const addresses = hosts.map(({ node, ip }) => `${node}=${ip}`).join(' ');
   const values = { set, first, device, addresses, port, minor, bytes, fstype, options: mountOptions, ready: isReady };
-  const given = Object.entries(values).filter(([, value]) => value !== undefined);
+  const given = Object.entries({ ...values, authenticated: record.isAuthenticated }).filter(
+    ([, value]) => value !== undefined,
+  );
   return Object.fromEntries(given.map(([name, value]) => [name, String(value)]));
 }
 
@@ -47,6 +51,7 @@ export function readDrbdRecord(cib: Cib): DrbdRecord | undefined {
     fstype: values.fstype ?? '',
     mountOptions: values.options,
     isReady: values.ready === 'true',
+    ...(values.authenticated === 'true' && { isAuthenticated: true }),
   };
 }
 

@@ -33,7 +33,14 @@ function addressLine(ip: string, port: number): string {
   return `address ${isIPv4(ip) ? ip : `ipv6 [${ip}]`}:${port};`;
 }
 
-export function resourceText(set: string, { hosts, port, minor }: DrbdLayout, disk: string, major: number): string {
+/** `secret` authenticates the peer. A pair that was set up by an earlier release has none. */
+export function resourceText(
+  set: string,
+  { hosts, port, minor }: DrbdLayout,
+  disk: string,
+  major: number,
+  secret?: string,
+): string {
   const [fence, unfence] = fenceHandlers(major);
   const fencing = 'fencing resource-and-stonith;';
   const section = (name: string, ...lines: string[]): string[] => [
@@ -42,15 +49,16 @@ export function resourceText(set: string, { hosts, port, minor }: DrbdLayout, di
     '}',
   ];
   const handlers = [`fence-peer "${fence}";`, `unfence-peer "${unfence}";`];
+  const net = ['protocol C;', ...(secret ? ['cram-hmac-alg sha256;', `shared-secret "${secret}";`] : [])];
   const ofVersion =
     major >= 9
       ? [
           ...section('options', 'auto-promote no;'),
-          ...section('net', 'protocol C;', fencing),
+          ...section('net', ...net, fencing),
           ...section('handlers', ...handlers),
         ]
       : [
-          ...section('net', 'protocol C;'),
+          ...section('net', ...net),
           ...section('disk', fencing),
           // The module of the mainline kernel never calls unfence-peer; only the resource agent does.
           ...section('handlers', ...handlers, `after-resync-target "${unfence}";`),
@@ -70,6 +78,12 @@ export function resourceText(set: string, { hosts, port, minor }: DrbdLayout, di
 /** The disk that the text of a resource file names. */
 export function parseDiskPath(text: string | undefined): string | undefined {
   return /^\s*disk\s+"?(\/[^";]*)/m.exec(text ?? '')?.[1];
+}
+
+/** The shared secret in the text of a resource file. */
+export function parseSecret(text: string | undefined): string | undefined {
+  const [, quoted, bare] = /^[^#\n]*\bshared-secret\s+(?:"((?:[^"\\]|\\.)*)"|([^\s;]+))/m.exec(text ?? '') ?? [];
+  return quoted ?? bare;
 }
 
 /** Replaces the disk in a resource file, keeping the administrator's other changes. */

@@ -1,4 +1,5 @@
-import { mkdirSync } from 'node:fs';
+import { randomBytes } from 'node:crypto';
+import { chmodSync, mkdirSync, statSync } from 'node:fs';
 import { OwnerLease } from '../../changes/runner/owner-lease';
 import { Refusal } from '../../changes/runner/refusal';
 import { askActiveNode } from '../../changes/runner/relay/active-node';
@@ -35,6 +36,7 @@ import {
   type DrbdHost,
   drbdResource,
   isWrittenForDataSet,
+  parseSecret,
   replaceDisk,
   replacePeer,
   resourceFile,
@@ -51,6 +53,9 @@ const stopMs = 600_000;
 /** For mkfs, and for an unmount that has to write the page cache. */
 const diskMs = 3600_000;
 const label = 'xcatha';
+/** DRBD takes a secret of up to 63 characters. */
+const secretBytes = 24;
+const privateMode = 0o600;
 
 /** The part of the context that is known before the shared directory is mounted. */
 type DiskContext = Pick<DrbdContext, 'options' | 'node' | 'directory' | 'journal' | 'hold' | 'drbd'>;
@@ -119,6 +124,19 @@ export const drbdStep: Step<DrbdUndo, DiskContext> = {
   },
 };
 
+/** An earlier release has copied the active node's resource file for all to read, even with a secret in it. */
+export const hideDrbdSecretStep: Step = {
+  id: 'drbd-secret',
+  name: "the mode of DRBD's resource file",
+  title: () => `only root can read the shared secret in ${resourceFile}`,
+  applies: ({ options }) =>
+    options.drbd !== undefined &&
+    parseSecret(readLocalFile(resourceFile)) !== undefined &&
+    (statSync(resourceFile).mode & 0o077) !== 0,
+  check: async () => StepPlan.todo(`chmod 600 ${resourceFile}`),
+  run: async () => chmodSync(resourceFile, privateMode),
+};
+
 /** The lines of the plan for the step "drbd". */
 function plannedActions(setup: DrbdSetup, { node, directory }: DiskContext): string[] {
   const { part, record, disk, filesystem, isBlank, isConfigured, isRegistered, changesPeer, needsFormat } = setup;
@@ -148,7 +166,7 @@ async function prepareDisk({ context, memo: earlier, note }: DrbdWork): Promise<
     if (stored !== set) throw new Error(`${first} has begun a set-up at the same time: let it finish there first`);
   }
   if (drbdVersion() === undefined) await runOk('modprobe', ['drbd']);
-  if (!isConfigured || changesPeer) await replaceFile(resourceFile, ownResourceText(context));
+  if (!isConfigured || changesPeer) await replaceFile(resourceFile, ownResourceText(context), privateMode);
   if (!isBlank) return memo;
   // Check the disk again, since the plan may have waited a long time for confirmation.
   const { problem } = await examineDisk(disk.path, disk, set, memo.blankDisk);
@@ -160,14 +178,18 @@ async function prepareDisk({ context, memo: earlier, note }: DrbdWork): Promise<
 }
 
 /**
- * Returns this node's resource file. A new host starts from the active node's file, which keeps the site's changes such as a shared secret,
- * provided that it is for the same data set and DRBD version.
+ * Returns this node's resource file. A new host starts from the active node's file, which keeps the site's changes, provided that it is for
+ * the same data set and DRBD version. Otherwise it takes only the shared secret from there.
  */
-function ownResourceText(context: DiskContext): string {
-  const { record, disk, major, changesPeer, activeFile } = setupOf(context);
+export function ownResourceText(context: DiskContext): string {
+  const { part, record, disk, major, changesPeer, activeFile } = setupOf(context);
   const fits = isWrittenForDataSet(activeFile, record.set) && activeFile?.includes(fenceHandlers(major)[0]);
   const text = readLocalFile(resourceFile) ?? (fits ? activeFile : undefined);
-  if (!text) return resourceText(record.set, record, disk.path, major);
+  if (!text) {
+    const makesSecret = part === 'first' && record.isAuthenticated;
+    const secret = makesSecret ? randomBytes(secretBytes).toString('hex') : parseSecret(activeFile);
+    return resourceText(record.set, record, disk.path, major, secret);
+  }
   const { survivor, peer } = survivorAndPeer(context);
   return replaceDisk(changesPeer ? replacePeer(text, survivor, peer) : text, disk.path);
 }

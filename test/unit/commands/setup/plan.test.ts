@@ -28,7 +28,7 @@ test('the data is copied first, the copy is changed, and DNS and DHCP are stoppe
         'service-data',
         'deactivate',
       ],
-      ...['admission', 'join', 'interfaces', 'drbd-release', 'register'],
+      ...['admission', 'join', 'interfaces', 'drbd-secret', 'drbd-release', 'register'],
       ...['options', 'former-nodes', 'probes', 'first-start', 'late-files', 'host-references'],
     ],
   );
@@ -60,6 +60,7 @@ test('every step that changes something has an undo, changes only the copy, or c
     'database',
     'deactivate',
     'admission',
+    'drbd-secret',
     'register',
     'former-nodes',
     'probes',

@@ -20,11 +20,18 @@ const ignore =
 const corosync = 'nodelist {\nnode {\nname: mn1\n}\nnode {\nname: mn2\n}\n}\n';
 
 /** The findings on a node with DRBD 9, whose handler has this code. */
-async function findings(t: Test, storage: object, resources: string, code = '', state = 'online'): Promise<string> {
+async function findings(
+  t: Test,
+  storage: object,
+  resources: string,
+  code = '',
+  state = 'online',
+  settings = {},
+): Promise<string> {
   const command = '/usr/lib/drbd/crm-fence-peer.9.sh';
   const readCrmHandler = (given: string) =>
     configuration.readCrmHandler(given, (path) => (path === command ? code : undefined));
-  const options = { fencing: ['resource-and-stonith'], 'fence-peer': [command] };
+  const options = { fencing: ['resource-and-stonith'], 'fence-peer': [command], ...settings };
   const configured = { options, crmHandler: readCrmHandler(command), missingHandlers: [], hostname: 'mn2' };
   const { examineFenceHandlers } = t.mockRequire<typeof Preflight>(`${lib}/features/drbd/preflight`, {
     [`${lib}/host/storage/drbd`]: {
@@ -83,4 +90,18 @@ test('the set-up warns of a handler that lacks either correction for the crmadmi
   }
   for (const timeout of ['$(( tenths * 100 ))$unit', '$(( tenths * 100 ))ms', '$(( tenths / 10 ))', '4'])
     t.equal(await findings(t, { drbd: '/dev/sdb' }, '', asking(timeout, eitherAnswer)), '', timeout);
+});
+
+test("settings of the site's DRBD with which a takeover loses writes are problems before the set-up", async (t) => {
+  const having = (settings: object) => findings(t, { after: 'fs' }, fileSystem + clone, '', 'online', settings);
+  t.match(await having({ fencing: undefined }), /^problem: r0 has no fencing policy/);
+  t.match(await having({ protocol: ['A'] }), /^problem: r0 uses protocol A/);
+  t.match(await having({ 'after-sb-0pri': ['discard-younger-primary'] }), /^problem: .*discards changes/);
+  t.match(await having({ 'allow-two-primaries': ['yes'] }), /^problem: .*two primaries/);
+  t.equal(await having({ protocol: ['C'], fencing: ['resource-only'], 'after-sb-0pri': ['discard-zero-changes'] }), '');
+  t.equal(
+    await findings(t, {}, fileSystem + clone, '', 'online', { protocol: ['A'] }),
+    '',
+    'a DRBD of another service',
+  );
 });

@@ -32,6 +32,7 @@ const record = {
   fstype: 'xfs',
   mountOptions: 'noatime',
   isReady: true,
+  isAuthenticated: true,
 };
 const site = { directory: '/shared', nic: 'eth0', ip: '10.0.0.100' };
 const model = (oldRoles = false) =>
