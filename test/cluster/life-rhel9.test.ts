@@ -44,6 +44,7 @@ lifecycleTests({
 
       await mn1.run(['xcatha-setup', 'remove', '--yes'], { timeoutMs: 600_000 });
       t.not((await mn1.exec(['test', '-e', '/etc/xcat/cfgloc'])).code, 0, 'the first node uses its original tables');
+      await mn1.run(['systemctl', 'start', 'xcatd']);
       t.match(await site.xcat(mn1, 'lsxcatd', '-d'), /dbengine=SQLite/);
       t.equal(await tablesOf(site, mn1), originalTables);
       await mn1.run(['systemctl', 'start', 'postgresql']);

@@ -172,7 +172,10 @@ test('a node of a former data set cannot join the new one, and a removal restore
       'leave passed',
     ],
   );
-  t.match(told.remarks.join(), `left stopped and disabled, because xCAT stays on another host: ${site.names.dhcpd}`);
+  const leftOff = /left stopped and disabled, because xCAT stays on another host: (.*)/.exec(told.remarks.join('\n'));
+  for (const unit of ['xcatd', site.names.dhcpd]) t.match(leftOff?.[1], unit);
+  t.equal((await mn1.exec(['systemctl', 'is-active', 'xcatd'])).stdout, 'inactive\n', 'its tables are outdated');
+  await mn1.run(['systemctl', '--quiet', 'enable', '--now', 'xcatd']);
   t.equal(await ownSnapshot(mn1), before.get('mn1'));
   t.equal(await wholeSnapshot(mn2), now, 'the new set and its node are left alone');
   t.equal((await site.waitActive()).name, 'mn2', 'and so is its group');

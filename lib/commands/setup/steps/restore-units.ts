@@ -79,7 +79,9 @@ function unitsToRestore(
 ): Record<'enabled' | 'running' | 'idle' | 'withheld', readonly string[]> {
   const { enabled, running, idle } = originalUnitStates(context);
   const site = journaledUnitChanges(context.journal);
-  const superseded = isFormerXcatHost(context) ? [...unitsOf('dhcpd'), ...site.enabled, ...site.running] : [];
+  // Without the storage, the old data is all that the site has.
+  const xcatd = context.withoutStorage ? [] : [xcatdUnit];
+  const superseded = isFormerXcatHost(context) ? [...xcatd, ...unitsOf('dhcpd'), ...site.enabled, ...site.running] : [];
   const competing = [...superseded, ...staleConsoleServers(context)];
   const withheld = [...new Set([...enabled, ...running])].filter((unit) => competing.includes(unit));
   const restored = (units: readonly string[]) => units.filter((unit) => !withheld.includes(unit));

@@ -90,6 +90,24 @@ for (const where of ['first', 'second'] as const)
       if (unit === 'goconserver') t.equal(rotation, rule('systemctl reload goconserver.service'), 'no signal to PID 0');
     });
 
+test("a removal leaves xcatd off where it would run on the site's old data, unless there is no other", async (t) => {
+  for (const [name, data, changes, isStarted] of [
+    ['the first host', {}, {}, false],
+    ['the first host, without the storage', {}, { withoutStorage: true }, true],
+    ['the first host, which keeps xCAT', {}, { takesData: true }, true],
+    ['the host that joined', undefined, {}, true],
+  ] as const) {
+    await t.test(name, async (t) => {
+      const node = machine(t, { units: { xcatd: { processes: ['xcatd'] } } });
+      const memos = { services: { enabled: ['xcatd'], running: ['xcatd'] }, data };
+      const journal = { pastMemo: (id: string) => memos[id], pastMemos: () => [] };
+      await restoreUnitsStep.run({ context: { journal, set: 'set-1', database: 'sqlite', ...changes }, warn: t.fail });
+      t.equal(node.systemd.running().includes('xcatd'), isStarted);
+      t.equal(node.systemd.systemctl(['is-enabled', 'xcatd'], '') === 'enabled', isStarted);
+    });
+  }
+});
+
 test('the host that keeps xCAT gets its console server back', async (t) => {
   const { running, isEnabled, warnings } = await restored(t, 'goconserver', 'keeper');
   t.strictSame([running, isEnabled, warnings], [['named', 'goconserver'], true, []]);
