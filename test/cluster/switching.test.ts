@@ -21,13 +21,24 @@ test("a job in /install is refused, but the administrator's own shell is not", a
   await sh(`mknod /dev/loop-control c 10 237; for n in $(seq 0 31); do mknod /dev/loop$n b 7 $n; done
     mkfs.ext4 -q /shared/disk 1G; mount --mkdir -o loop /shared/disk /srv/xcat
     cp -a /install /root/kept; mount -t tmpfs -o mode=755,size=100M own /install; cp -a /root/kept/. /install
-    mkdir /srv/filer; echo old >/srv/filer/file; mount --mkdir --bind /srv/filer /install/filer
+    mkdir /srv/filer /install/filer; echo old | tee /srv/filer/file >/install/filer/file
     head -c 50M /dev/urandom >/install/image
     mkdir -p /tftpboot/pxelinux.cfg; echo XCAT=${node.address}:3001 >/tftpboot/pxelinux.cfg/cn9
     systemd-run --unit=inside --working-directory=/install sleep infinity`);
   const refused = await node.exec(['sh', '-c', 'cd /install; "$@" 2>&1 | cat', 'sh', ...site.setupCommand], limit);
   t.match(refused.stdout, /: sleep \(\d+\) uses \/install, and its writes would be lost/);
   await sh('systemctl stop inside');
+});
+
+test('a mount that the shared copy would freeze or lack is refused', async (t) => {
+  await sh(`mount --bind /srv/filer /install/filer; touch /etc/fstab; cp /etc/fstab /root/fstab
+    echo 'nas:/images /tftpboot/images nfs defaults 0 0' >>/etc/fstab`);
+  const { code, stderr } = await setUp();
+  t.equal(code, 2);
+  t.match(stderr, /\/install\/filer \(\w+\) is a mount, and files/);
+  t.match(stderr, /\/etc\/fstab mounts \/tftpboot\/images at boot/);
+  t.equal(await sh('ls -A /srv/xcat'), 'lost+found\n');
+  await sh('umount /install/filer; cp /root/fstab /etc/fstab');
 });
 
 test('a failed set-up keeps the files written to the shared copy, and discards its own corrections', async (t) => {
@@ -45,6 +56,7 @@ test('a failed set-up keeps the files written to the shared copy, and discards i
 test('files written while the group is stopped are merged into the shared data, and an open download is reported', async (t) => {
   await writeThroughout(t, node, async () => {
     t.match(await setUp(), { code: 0, stdout: /are off until mn2/ });
+    await sh('mount --bind /srv/filer /install/filer');
     await sh(`mkfifo /run/rest; systemd-run sh -c 'exec >/install/iso; printf 1; exec cat /run/rest'`);
     const started = await setUp('--serve-at-once');
     t.match(started, { code: 0, stdout: /cat \(\d+\) uses \/install\/iso, which the shared data now hides/ });

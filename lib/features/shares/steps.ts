@@ -3,6 +3,7 @@ import { type SetupContext, type Step, type StepIo, StepPlan, type StepRun } fro
 import { dropStamps } from '../../changes/transfer/changed-files';
 import { finishCopy, killOrphanCopies } from '../../changes/transfer/copy';
 import { existsOnStorage, flushStorage, makeParents, moveTree } from '../../changes/transfer/file-operations';
+import { frozenMountProblems } from '../../changes/transfer/frozen-mounts';
 import { localSize, outageEstimateText, sizeText, spaceProblem } from '../../changes/transfer/space';
 import {
   incomingCopy,
@@ -73,7 +74,7 @@ export const sharesStep: Step<SharesMemo> = {
 
   async check(context) {
     const { directory, node, newShares, manifest, journal } = context;
-    const problems = await shareProblems(context);
+    const problems = [...(await shareProblems(context)), ...(await mountProblems(context))];
     if (problems.length > 0) return StepPlan.impossible(...problems);
     if (!manifest) {
       return journal.isDone('data')
@@ -139,6 +140,12 @@ export const sharesStep: Step<SharesMemo> = {
     for (const path of await finish(memo, io)) io.warn(`${path} stays shared`);
   },
 };
+
+/** On the first node, the step "data" looks at these paths too. */
+async function mountProblems({ directory, newShares, manifest }: SetupContext): Promise<Message[]> {
+  const local = manifest ? detachedPaths(customSharedPaths(directory, newShares)) : [];
+  return frozenMountProblems(local.map(({ path }) => path));
+}
 
 function singleFileNote(paths: readonly string[]): string[] {
   const files = paths.filter((path) => localPath(path).kind === 'file');

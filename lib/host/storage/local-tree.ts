@@ -1,9 +1,10 @@
 import { PassThrough } from 'node:stream';
+import { isBelow } from '../files/paths';
 import { type CommandResult, type RunOptions, run, runOk } from '../programs/run';
 import { isSingleNodeFileSystem, type Mount, mountAt, readMounts, resolveSymlinks } from './mounts';
 import { inNamespace } from './namespaces';
 import { isBindMounted, originalPath, type SharedPath, sharedPathState } from './shared-path';
-import { mountsBelow } from './submounts';
+import { isPseudo, mountsBelow } from './submounts';
 
 // Access to this node's own content of a path, also while the shared data covers it.
 
@@ -20,6 +21,8 @@ export interface Submount extends Mount {
   readonly name: string;
   /** A local disk that is mounted only here. Anything else, such as a filer or an image, may have other users. */
   readonly isOwnDisk: boolean;
+  /** Its files can also be written through another path or by another host, so a copy of them would fall behind. */
+  readonly hasOtherWriters: boolean;
 }
 
 export function fileTreeAt(path: string, mounts = readMounts()): FileTree {
@@ -28,6 +31,7 @@ export function fileTreeAt(path: string, mounts = readMounts()): FileTree {
     ...mount,
     name: mount.mountPoint.slice(top.length),
     isOwnDisk: isOwnDisk(mount, mounts),
+    hasOtherWriters: hasOtherWriters(mount, mounts),
   });
   return { path, mounts: mountsBelow(mounts, top).map(describe) };
 }
@@ -37,6 +41,17 @@ function isOwnDisk(mount: Mount, mounts: readonly Mount[]): boolean {
   return (
     isSingleNodeFileSystem(mount) && !isImage && mounts.every((one) => one === mount || one.device !== mount.device)
   );
+}
+
+const imageTypes = ['iso9660', 'udf', 'squashfs', 'erofs'];
+
+function hasOtherWriters(mount: Mount, mounts: readonly Mount[]): boolean {
+  if (isPseudo(mount) || imageTypes.includes(mount.type)) return false;
+  if (!isSingleNodeFileSystem(mount)) return true;
+  // Subvolumes of Btrfs are on one device too, but none shows the files of another.
+  const shows = (outer: Mount, inner: Mount) => outer.root === '/' || isBelow(inner.root, [outer.root]);
+  const others = mounts.filter((one) => one.device === mount.device && one.mountPoint !== mount.mountPoint);
+  return others.some((other) => shows(other, mount) || shows(mount, other));
 }
 
 /** The local content as it would be without a bind mount over it. */

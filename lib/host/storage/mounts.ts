@@ -21,6 +21,8 @@ export interface Mount {
   readonly master?: string;
   /** The options of an overlay, which name its layers. */
   readonly overlay?: string;
+  /** An NFS mount on which a request fails after a timeout. */
+  readonly isSoft?: true;
 }
 
 let lastRead: readonly Mount[] | undefined;
@@ -69,6 +71,7 @@ export function parseMounts(text: string): Mount[] {
         ...(peerGroup && { peerGroup }),
         ...(master && { master }),
         ...(type === 'overlay' && { overlay: options }),
+        ...(isSoftNfs(type, options) && { isSoft: true }),
       };
     });
 }
@@ -124,6 +127,16 @@ const network = /^(nfs4?|cifs|smb3?)$/;
 
 export function isNfs(type = ''): boolean {
   return /^nfs4?$/.test(type);
+}
+
+export function isSmb(type: string): boolean {
+  return /^(cifs|smb3?)$/.test(type);
+}
+
+/** The last of these options counts. */
+export function isSoftNfs(type: string, options = ''): boolean {
+  const chosen = options.split(',').findLast((option) => ['hard', 'soft', 'softerr'].includes(option));
+  return isNfs(type) && chosen !== undefined && chosen !== 'hard';
 }
 
 /** Whether a file system cannot store POSIX ACLs and file capabilities. BeeGFS can only if it is configured to. */

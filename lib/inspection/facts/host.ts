@@ -199,8 +199,8 @@ export function pathFacts({ attachments, attach }: Settings) {
 }
 
 /**
- * This node's own mounts below the paths, which the shared data covers. Those whose content the set-up has copied are left out: if the
- * shared `directory` cannot be seen from here, the node's own disks are taken to be such.
+ * This node's own mounts below the paths, which the shared data covers. Those whose content the set-up has copied are left out, unless
+ * others can write to them. If the shared `directory` cannot be seen from here, the node's own disks are taken to be such.
  */
 export async function coveredMounts(
   attachments: readonly SharedPath[],
@@ -209,10 +209,10 @@ export async function coveredMounts(
 ) {
   const covered = new Set<string>();
   for (const attachment of attachments) {
-    for (const { name, isOwnDisk } of localSubmounts(attachment).filter((mount) => !isPseudo(mount))) {
+    for (const { name, isOwnDisk, hasOtherWriters } of localSubmounts(attachment).filter((mount) => !isPseudo(mount))) {
       const words = ['/usr/bin/find', attachment.source + name, '-maxdepth', '0', '!', '-empty'];
       const isCopied = directory ? (await sharedStorage(directory, deadline).run(words)).stdout !== '' : isOwnDisk;
-      if (!isCopied) covered.add(attachment.path + name);
+      if (!isCopied || hasOtherWriters) covered.add(attachment.path + name);
     }
   }
   return [...covered];

@@ -131,7 +131,7 @@ export const dataChecks: readonly Check[] = [
     if (mounts.length === 0) return ok('none is covered');
     return warning(
       `while this node is active, the shared data hides what it has mounted at ${listText(mounts)}`,
-      'copy the content into the shared data; then unmount it on both nodes, and remove it from /etc/fstab or disable its mount unit',
+      'copy the current content into the shared data; then unmount it on both nodes, and remove it from /etc/fstab or disable its mount unit',
     );
   }),
   check('data-holders', 'no container or overlay keeps the shared disk in use', (facts) => {

@@ -207,7 +207,7 @@ for (const mode of ['bind', 'symlink'] as const) {
       await attachPath(attachment, mode, deadline);
       t.strictSame(await covered(shared), [`${install}/post/media`]);
       writeFileSync(`${shared}/install/post/media/file`, '');
-      t.strictSame(await covered(shared), [], 'not once its content has been copied');
+      t.strictSame(await covered(shared), [`${install}/post/media`], 'a copy does not follow the source of a bind');
     },
     mode,
   );

@@ -12,6 +12,7 @@ import {
   removeEmptyParents,
   removeFromStorage,
 } from '../../../changes/transfer/file-operations';
+import { frozenMountProblems } from '../../../changes/transfer/frozen-mounts';
 import { mountPlanLines, rsyncPaths } from '../../../changes/transfer/plan-lines';
 import { rsyncCopyFlags } from '../../../changes/transfer/rsync';
 import { localSize, outageEstimateText, sizeText, spaceProblem } from '../../../changes/transfer/space';
@@ -38,7 +39,14 @@ import { pauseLoggers, resumeLoggers } from '../../../host/programs/loggers';
 import { run, runOk } from '../../../host/programs/run';
 import { unitProcesses } from '../../../host/programs/unit-processes';
 import { fileTreeAt } from '../../../host/storage/local-tree';
-import { fileSystemAdvice, fileSystemProblem } from '../../../host/storage/mounts';
+import {
+  fileSystemAdvice,
+  fileSystemProblem,
+  isSmb,
+  isSoftNfs,
+  readMounts,
+  resolveMount,
+} from '../../../host/storage/mounts';
 import {
   type AttachMode,
   detachedPaths,
@@ -154,6 +162,8 @@ export const copyDataStep: Step<DataUndo> = {
       const obstacles = attachments.flatMap(
         (attachment) => whyPathCannotBeShared(attachment, context.registeredAttach ?? context.attach) ?? [],
       );
+      const soft = context.isNew && !context.relayed ? softMountProblem(context) : undefined;
+      if (soft) obstacles.push(soft);
       if (obstacles.length > 0) return StepPlan.impossible(...obstacles);
       return StepPlan.done(`data set ${manifest.set}${joined && `, joined by ${joined}`}`);
     }
@@ -162,6 +172,8 @@ export const copyDataStep: Step<DataUndo> = {
     const places = pathsToCheckForWriters(context).filter((path) => !context.shares.includes(path));
     const checkResults = [
       unusableProblem(context),
+      softMountProblem(context),
+      ...(context.options.restore ? [] : await frozenMountProblems(attachmentPaths(context))),
       ...attachments.map((attachment) => attachProblem(attachment, context.attach)),
       ownerProblem(context),
       await foreignDataProblem(context),
@@ -333,9 +345,20 @@ async function finishAll(work: StepRun<DataUndo>, { moved }: DataUndo, merged: r
   await flushStorage(directory);
 }
 
-function unusableProblem({ directory, fileSystem, database }: SetupContext): string | undefined {
+function unusableProblem({ directory, fileSystem, database, options }: SetupContext): string | undefined {
+  if (isSmb(fileSystem) && !options.restore)
+    return `${directory} is on ${fileSystem}, where a lost connection loses the database's locks and writes: ${fileSystemAdvice}`;
   const found = fileSystemProblem(fileSystem, database);
   return found?.grade === 'unusable' ? `${directory}: ${found.problem}: ${fileSystemAdvice}` : undefined;
+}
+
+/** A restore goes ahead on whatever storage is left. */
+function softMountProblem({ directory, filesystem, options }: SetupContext): string | undefined {
+  const willBeSoft = filesystem !== undefined && isSoftNfs(filesystem.type, filesystem.options);
+  if (options.restore || !(willBeSoft || resolveMount(readMounts(), directory)?.isSoft)) return undefined;
+  const advice =
+    'mount it with the option hard, and take soft out of /etc/fstab, its cluster resource or --mount-options';
+  return `${directory} is a soft NFS mount, where a pause of the server makes writes fail and corrupts the database: ${advice}`;
 }
 
 function attachProblem(attachment: SharedPath, mode: AttachMode): string | undefined {

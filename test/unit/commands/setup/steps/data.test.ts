@@ -8,7 +8,7 @@ import { startUnit } from '../../../../../lib/host/programs/units';
 import { Deadline } from '../../../../../lib/ocf/deadline';
 import { machine } from '../../../agents/machine';
 import { compiledProgram } from '../../../support';
-import { sampleContext } from '../samples';
+import { options, sampleContext } from '../samples';
 
 /** Undoes mn1's data step on a shared directory with this owner. Returns whether the manifest still exists. */
 async function manifestSurvivesUndo(t: Test, owner: object): Promise<boolean> {
@@ -78,3 +78,39 @@ test('a resumed run of release e528c78 makes the preliminary copy, unless its da
   await context.journal.note('data', { ...memo, moved: [path] });
   t.match(await preCopyDataStep.check(context), { state: 'done' });
 });
+
+/** The problems of the data step on a host with this shared directory, given as in mountinfo, and maybe a further mount. */
+async function problemsOn(t: Test, shared: string, changes: object = {}, further = ''): Promise<string> {
+  const mountinfo = `1 0 8:1 / / rw - ext4 /dev/sda1 rw\n2 1 0:9 / /shared rw - ${shared}\n${further}`;
+  const files = { '/proc/self/mountinfo': mountinfo, '/install/file': '', '/shared/file': '' };
+  machine(t, { files, programs: { systemctl: () => '' } });
+  const context = sampleContext('/var/lib/xcatha/journal.json', { fileSystem: shared.split(' ')[0], ...changes });
+  return JSON.stringify((await copyDataStep.check(context)).problems ?? []);
+}
+
+const [soft, hard, cifs] = ['nfs4 nas:/xcat rw,soft', 'nfs4 nas:/xcat rw,hard,softreval', 'cifs //nas/xcat rw,soft'];
+const bind = '3 1 8:1 /srv/repo /install/repo rw - ext4 /dev/sda1 rw\n';
+const joining = { mode: 'join', manifest: { set: 'set-1' } };
+const restoring = { options: { ...options, restore: { path: '/backups/one', shares: [], kept: [], records: [] } } };
+const accepted = /^\[\]$/;
+
+for (const [name, expected, ...host] of [
+  ['a soft NFS mount is refused', /is a soft NFS mount/, soft],
+  ['softerr is refused', /is a soft NFS mount/, 'nfs nas:/xcat rw,softerr'],
+  ['--mount-options soft is refused', /soft .*--mount-options/, hard, { filesystem: { type: 'nfs', options: 'soft' } }],
+  ['a host that joins with a soft mount is refused', /is a soft NFS mount/, soft, joining],
+  ['CIFS is refused', /is on cifs/, cifs],
+  ['a bind below /install is refused', /repo \(ext4\) is a mount/, hard, {}, bind],
+  ['a hard NFS mount is accepted', accepted, hard],
+  [
+    'a host that is set up can be upgraded with a soft mount and a bind',
+    accepted,
+    soft,
+    { ...joining, isNew: false },
+    bind,
+  ],
+  ['a host can join a pair that is on CIFS already', accepted, cifs, joining],
+  ['a restore accepts a soft mount and a bind', accepted, soft, restoring, bind],
+  ['a restore accepts CIFS', accepted, cifs, restoring],
+] as const)
+  test(name, async (t) => t.match(await problemsOn(t, ...host), expected));
