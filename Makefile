@@ -33,7 +33,7 @@ COMMANDS := xcatha-setup xcatha-failover
 FENCING  := fence_xcatha
 UNITS    := xcatha-tidy.service xcatha-carry.path xcatha-carry@.path xcatha-carry.service \
             xcatha-retry.timer xcatha-retry.service xcatha-compare.timer xcatha-compare.service xcatha-ssh.socket xcatha-ssh@.service \
-            xcatha-tftp.service xcatha-clients.service xcatha-flush.service
+            xcatha-tftp.service xcatha-clients.service xcatha-flush.service xcatha-nightly-backup.timer xcatha-nightly-backup.service
 PAGES    := README.md CONTRIBUTING.md LICENSE CHANGELOG.md
 
 # Only recipes that run Node check its version, so that installing a finished build works without Node in root's PATH.

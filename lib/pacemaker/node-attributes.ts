@@ -65,6 +65,9 @@ export const nodeAttributes = {
   /** The result for crm_mon. Each change causes a transition, so it holds no time and no measured value. */
   ready: publicOne('xcatha-ready'),
 
+  /** When `xcatha-setup restore` last ran on this node, in ISO 8601. */
+  lastRestore: privateOne('xcatha-last-restore'),
+
   /** The requests of earlier releases' set-ups to the active node. */
   relay: publicOne('xcatha-relay'),
 } as const;

@@ -8,7 +8,8 @@ const directives: Readonly<Record<string, string>> = {
     StartLimitBurst StartLimitIntervalSec Wants`,
   // ExecCondition is a backport, which EL8 has from 8.3 on.
   Service: `EnvironmentFile ExecCondition ExecReload ExecStart ExecStartPost ExecStartPre ExecStop ExecStopPost GuessMainPID
-    KillMode=control-group KillMode=mixed KillMode=process KillSignal LogLevelMax Nice PIDFile RemainAfterExit Restart=always Restart=no
+    IOSchedulingClass=best-effort IOSchedulingPriority KillMode=control-group KillMode=mixed KillMode=process KillSignal LogLevelMax Nice
+    OOMScoreAdjust PIDFile RemainAfterExit Restart=always Restart=no
     Restart=on-abort Restart=on-failure RestartForceExitStatus RestartSec RuntimeDirectory RuntimeDirectoryPreserve StandardError=journal
     StandardInput=socket StartLimitInterval SuccessExitStatus SyslogIdentifier SyslogLevel TimeoutStartSec TimeoutStopSec Type=forking
     Type=oneshot User`,

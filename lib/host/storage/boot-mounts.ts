@@ -46,6 +46,12 @@ export async function bootMounts(deadline: Deadline): Promise<BootMount[]> {
   ];
 }
 
+/** The mount points that fstab lists, also those with noauto. Throws system errors. */
+export function fstabMountPoints(): string[] {
+  const entries = linesOf(fstabFile).map(parseFstabLine);
+  return entries.map(({ mountPoint }) => mountPoint).filter((path) => path.startsWith('/'));
+}
+
 /** Each file once, whichever links lead to it. */
 function executableFiles(paths: readonly string[]): string[] {
   const files = paths.filter((path) => (statSync(path, { throwIfNoEntry: false })?.mode ?? 0) & constants.S_IXUSR);
