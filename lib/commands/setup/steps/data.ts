@@ -346,6 +346,8 @@ async function finishAll(work: StepRun<DataUndo>, { moved }: DataUndo, merged: r
 }
 
 function unusableProblem({ directory, fileSystem, database, options }: SetupContext): string | undefined {
+  if (['tmpfs', 'ramfs'].includes(fileSystem))
+    return `${directory} is on ${fileSystem}, whose content is lost at the next boot: mount the shared storage there`;
   if (isSmb(fileSystem) && !options.restore)
     return `${directory} is on ${fileSystem}, where a lost connection loses the database's locks and writes: ${fileSystemAdvice}`;
   const found = fileSystemProblem(fileSystem, database);

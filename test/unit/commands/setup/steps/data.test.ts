@@ -99,6 +99,7 @@ for (const [name, expected, ...host] of [
   ['softerr is refused', /is a soft NFS mount/, 'nfs nas:/xcat rw,softerr'],
   ['--mount-options soft is refused', /soft .*--mount-options/, hard, { filesystem: { type: 'nfs', options: 'soft' } }],
   ['a host that joins with a soft mount is refused', /is a soft NFS mount/, soft, joining],
+  ['a directory in memory is refused', /lost at the next boot/, 'tmpfs none rw'],
   ['CIFS is refused', /is on cifs/, cifs],
   ['a bind below /install is refused', /repo \(ext4\) is a mount/, hard, {}, bind],
   ['a hard NFS mount is accepted', accepted, hard],
