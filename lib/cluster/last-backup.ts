@@ -1,5 +1,6 @@
 import type { Deadline } from '../ocf/deadline';
-import { tryCall } from '../ocf/failure';
+import { truncateText, tryCall } from '../ocf/failure';
+import { maskKeys } from '../ocf/secrets';
 import type { Cib } from '../pacemaker/cib';
 import { type LastBackup, lastBackupFile } from '../xcat/records/last-backup';
 import { putPropertySet, readPropertySet } from './property-set';
@@ -8,6 +9,52 @@ import { putPropertySet, readPropertySet } from './property-set';
 // directory is the only one if the backup was made while Pacemaker was stopped, or by an earlier release.
 
 export const lastBackupId = 'xcatha-backup';
+
+/** What the hosts share about the runs. It has a property set of its own, because a run may fail before there is any backup. */
+export const backupRunsId = 'xcatha-backup-runs';
+const reasonBytes = 400;
+
+export interface FailedBackup {
+  /** In ISO 8601. */
+  readonly at: string;
+  readonly node: string;
+  readonly reason: string;
+}
+
+interface BackupRuns {
+  /** When the timer's last good backup began, in ISO 8601. */
+  readonly nightly?: string | undefined;
+  readonly failure?: FailedBackup | undefined;
+}
+
+/** Updates the parts that are given. @throws Failure `cluster-refused`. */
+export function recordBackupRun({ nightly, failure }: BackupRuns, set: string): Promise<void> {
+  const reason = encodeURIComponent(truncateText(maskKeys(failure?.reason ?? ''), reasonBytes)).replaceAll("'", '%27');
+  return putPropertySet(backupRunsId, {
+    set,
+    ...(nightly && { nightly }),
+    ...(failure && { failed: failure.at, node: failure.node, reason }),
+  });
+}
+
+export function readBackupRuns(cib: Cib | undefined, dataSet: string | undefined): BackupRuns {
+  const { set, nightly, failed, node = '', reason = '' } = (cib && readPropertySet(cib, backupRunsId)) ?? {};
+  if (set !== dataSet) return {};
+  return {
+    nightly,
+    failure: failed ? { at: failed, node, reason: tryCall(() => decodeURIComponent(reason)) ?? reason } : undefined,
+  };
+}
+
+/** The failure of the last run, unless a good backup has followed it. */
+export function lastRunFailure(
+  cib: Cib | undefined,
+  dataSet: string | undefined,
+  last: LastBackup | undefined,
+): FailedBackup | undefined {
+  const { failure } = readBackupRuns(cib, dataSet);
+  return failure && failure.at > (last?.created ?? '') ? failure : undefined;
+}
 
 /** @throws Failure `cluster-refused`. */
 export function recordBackupInCluster({ created, node, path }: LastBackup, set: string): Promise<void> {

@@ -374,7 +374,6 @@ export function factQueries(deadline: Deadline, request?: SetupOptions) {
       return autoRestartedUnits(['corosync', 'pacemaker', ...servers], deadline);
     }),
     ssh: ofSetup(() => sshState(deadline)),
-    dumps: fact(host.backupJobFiles),
     lastBackup: ofData(async (_, directory) =>
       directory === undefined ? undefined : readLastBackup(await knownCib(), directory, deadline, await localSet()),
     ),

@@ -1,5 +1,6 @@
 import type { Command, Option } from 'commander';
-import { configFile, settableOptions } from '../../lib/commands/cli/config-file';
+import { settableOptions } from '../../lib/commands/cli/config-file';
+import { configFile } from '../../lib/commands/settings/settings-file';
 import { sizeLimit } from '../../lib/host/files/text-file';
 import { bold, entry, italic, type Page, plain } from './roff';
 
@@ -10,7 +11,8 @@ export const configRules = [
   'A # or ; after a blank starts a comment; quote a value that contains one. Keys and the values yes and no are case-insensitive.',
   'In a fence line, begin a comment with #: a ; stays in the value where a list of nodes or a command may continue after it.',
   'The command line takes precedence, but adds to the keys extra-vip, share and unit.',
-  'check and status read a file only if it is given with --config.',
+  'check and status take options from a file only if it is given with --config.',
+  `The keys that begin with nightly- are no options. The timer reads them from ${configFile} on the active node, before each run.`,
   `The file must be UTF-8, or UTF-16 with a byte order mark, and at most ${sizeLimit.text}. Any line endings are accepted.`,
   'It must be owned by root and not be writable by group or others. If it contains a password, only root should be able to read it.',
 ];
@@ -49,7 +51,6 @@ function keyValue(option: Option): string {
 
 /** Returns an option's description, prefixed by its subcommand if it is not an option of the program itself. */
 function optionDescription(option: Option, program: Command): string {
-  if (program.options.includes(option)) return option.description;
   const owner = program.commands.find(({ options }) => options.includes(option));
-  return `(${owner?.name()}) ${option.description}`;
+  return owner ? `(${owner.name()}) ${option.description}` : option.description;
 }

@@ -1,6 +1,7 @@
 import type { Command, Option } from 'commander';
 import { documentedOptions } from '../../lib/commands/cli/arguments';
 import { settableOptions } from '../../lib/commands/cli/config-file';
+import { nightlyKeys } from '../../lib/commands/settings/nightly-backup';
 import { configRules } from './config-example';
 import { type HelpBlock, helpBlocks, sentence, splitExitCodes } from './help-text';
 import { code, inline, linkTo, list, paragraph, table } from './markdown';
@@ -95,6 +96,7 @@ export function configSection(program: Command): string[] {
     const keys = settableOptions(program).filter((option) => ownerOf(option) === command);
     return keys.length > 0 ? [[linkTo(fullName(command)), keys.map((key) => code(key.name())).join(', ')]] : [];
   });
+  const ofTimer = Object.keys(nightlyKeys).map(code).join(', ');
   return [
     '## xcatha.conf',
     paragraph(`${purpose} For example:`),
@@ -102,6 +104,6 @@ export function configSection(program: Command): string[] {
       .map((line) => `    ${line}`)
       .join('\n'),
     list(rules),
-    table(['Described under', 'Keys'], rows),
+    table(['Described under', 'Keys'], [...rows, ['[The nightly backup](guide/backup.md#backing-up)', ofTimer]]),
   ];
 }

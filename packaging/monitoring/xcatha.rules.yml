@@ -44,6 +44,23 @@ groups:
         annotations:
           summary: The xCAT management node is degraded or has had failures. Run xcatha-setup status on {{ $labels.instance }}.
 
+      # The timer tries again every hour.
+      - alert: XcatBackupFailed
+        expr: xcatha_backup_failed == 1
+        for: 2h
+        labels:
+          severity: warning
+        annotations:
+          summary: The backup of the xCAT management node has failed. Run xcatha-setup status on {{ $labels.instance }}.
+
+      - alert: XcatBackupOld
+        expr: time() - xcatha_last_backup_timestamp_seconds > 2 * 86400
+        for: 1h
+        labels:
+          severity: warning
+        annotations:
+          summary: The newest good backup of the xCAT management node is over two days old. Run xcatha-setup check on {{ $labels.instance }}.
+
       - alert: XcatManagementNodeMoved
         expr: time() - max by (address) (xcatha_management_node_start_timestamp_seconds) < 900
         labels:

@@ -1,15 +1,7 @@
 import { test } from 'tap';
 import { waitUntil } from '../lab/processes';
-import {
-  assertRestored,
-  backups,
-  createSiteData,
-  freshSite,
-  guideCommands,
-  limit,
-  runNightlyJob,
-  type,
-} from './support/backup-steps';
+import { nightlyBackupTests } from './scenarios/nightly-backup';
+import { assertRestored, backups, createSiteData, freshSite, guideCommands, limit, type } from './support/backup-steps';
 
 // The cluster mounts a device on one node at a time. It gets a new file system, and the restore runs where that is mounted.
 
@@ -31,6 +23,11 @@ test('a pair on MariaDB and --device is restored', async (t) => {
   for (const node of [mn1, mn2]) {
     await type(node, 'mknod /dev/loop-control c 10 237; for n in $(seq 0 31); do mknod /dev/loop$n b 7 $n; done');
     await type(node, `mount --mkdir -t ext4 -o loop ${disk} ${directory}`);
+    const plan = await node.run([...site.setupCommand, ...(await site.passwordWords(node)), '--dry-run'], limit);
+    t.match(
+      plan,
+      RegExp(`back up to ${backups} .* keep 14 backups${node === mn1 ? '; the first takes about [1-9]' : ''}`),
+    );
     await site.setUp(node.name);
     if (node === mn1) await node.run(['umount', directory]);
   }
@@ -43,7 +40,7 @@ test('a pair on MariaDB and --device is restored', async (t) => {
     "CREATE DATABASE jobs; GRANT ALL ON jobs.* TO slurm@localhost IDENTIFIED BY 'hunter2'",
   ]);
   await mn2.run([...account, '-e', "CREATE TABLE jobs.job AS SELECT 'Größe' AS name"]);
-  for (const node of [mn1, mn2]) t.same(await runNightlyJob(node), { code: 0, output: '' }, node.name);
+  await nightlyBackupTests(t, site, mn2);
   await type(mn2, `cp -a ${backups} /shared/backups`);
   const elsewhere = ['xcatha-setup', 'restore', '/shared/backups', '--yes'];
   t.match(

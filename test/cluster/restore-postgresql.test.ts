@@ -1,13 +1,19 @@
 import { test } from 'tap';
 import type { LabNode } from '../lab';
+import { waitUntil } from '../lab/processes';
 import {
   assertRestored,
+  awaitNightlyBackup,
+  backupStatus,
+  backups,
   createSiteData,
   freshSite,
+  heldTar,
   killRestore,
+  limit,
   loseStorage,
   restoreInPlace,
-  runNightlyJob,
+  type,
 } from './support/backup-steps';
 import { secretSightings } from './support/secret-search';
 
@@ -25,7 +31,23 @@ test('a pair on PostgreSQL is restored', async (t) => {
   const before = await createSiteData(site, mn1);
   await psql(mn1, 'CREATE DATABASE jobs', '\\c jobs', "CREATE TABLE job AS SELECT 'Größe' AS name");
   await psql(mn1, "ALTER SYSTEM SET work_mem = '7MB'");
-  t.same(await runNightlyJob(mn1), { code: 0, output: '' });
+
+  await t.test('a move ends the nightly backup, and the other node makes up for it', async (t) => {
+    await mn1.writeFile('/usr/local/bin/tar', heldTar, 0o755);
+    await mn1.run(['touch', '/run/hold']);
+    await site.allowNightlyBackup();
+    await waitUntil(async () => (await mn1.exec(['test', '-e', '/run/held'])).code === 0, 600_000, 'the backup runs');
+    const mn2 = await site.move('mn2');
+    t.strictSame(await backupStatus(mn2), { lastBackup: null, failedBackup: null });
+    t.equal(await type(mn1, `rm /run/hold /usr/local/bin/tar; ls -A ${backups}`), '');
+    const path = await awaitNightlyBackup(site, mn2);
+    await site.move('mn1');
+    t.match(await backupStatus(mn1), { lastBackup: { node: 'mn2', path } });
+    const refused = await mn1.exec(['xcatha-setup', 'restore', backups, '--dry-run'], limit);
+    t.match(refused, { code: 2, stderr: RegExp(`mn2\\s+wrote\\s+${path}`) });
+    await type(mn2, `cp -a ${path} /shared/`);
+    await type(mn1, `mv /shared/xcatha-2* ${backups}/`);
+  });
 
   await loseStorage(site, mn1);
   await restoreInPlace(mn1, () => killRestore(mn1, 'restore-database'));

@@ -6,9 +6,11 @@ import { addOwnResources, liveIn } from './sites/hand-edited';
 import { firstSurvey, survey } from './sites/survey';
 import {
   assertRestored,
+  awaitNightlyBackup,
   backups,
   createSiteData,
   freshSite,
+  heldTar,
   killRestore,
   limit,
   loseStorage,
@@ -28,8 +30,6 @@ const bootFile = '/tftpboot/xcat/xnba/nodes/cn1';
 const oldBootFile = '/tftpboot/xcat/xnba/nodes/cn9.uefi';
 /** Without the time of the last cleanup, which Pacemaker writes there itself. */
 const readCib = 'cibadmin -Q -o configuration | grep -v last-lrm-refresh';
-/** In place of tar: it waits for as long as /run/hold exists. */
-const heldTar = '#!/bin/sh\ntouch /run/held\nwhile test -e /run/hold; do sleep 0.2; done\nexec /usr/bin/tar "$@"\n';
 
 /** An image with files below and outside /install, media that the node's own disk lacks, and a second user. */
 const ownWork = `set -e; mkdir -p /install/custom /install/prescripts /install/rhels9/x86_64 /srv/gpu
@@ -92,8 +92,9 @@ test('a pair is backed up, and restored after the loss of its storage', async (t
     t.match(await missing(mn2), { state: 'ok' });
   });
 
-  await t.test('the same cron job succeeds on both nodes', async (t) => {
-    for (const node of [mn1, mn2]) t.same(await runNightlyJob(node), { code: 0, output: '' }, node.name);
+  await t.test('the timer backs the active node up', async (t) => {
+    await awaitNightlyBackup(site, mn2);
+    t.same(await runNightlyJob(mn1), { code: 0, output: '' }, "a site's own job does nothing on the passive node");
     t.equal(await listing(mn1), '');
     t.equal(await type(mn2, `find ${backups} -perm /077`), '', 'only root can read it');
     t.match(await type(mn2, `cd ${backups}/xcatha-* && sha256sum --check SHA256SUMS`), /sqlite\.tar: OK/);

@@ -10,6 +10,7 @@ const layers: readonly (readonly string[])[] = [
   ['lib/commands/cli', 'lib/commands/daemons'],
   ['lib/commands/backup'],
   ['lib/commands/setup', 'lib/commands/check', 'lib/commands/failover'],
+  ['lib/commands/settings'],
   ['lib/features/features.ts'],
   // Adding a share pauses the site's units.
   ['lib/features/shares'],

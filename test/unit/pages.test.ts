@@ -117,7 +117,6 @@ test('the lab gets the commands of the quick start with its own addresses', asyn
     ['xcatha-setup'],
   ]);
   t.match(quickStart('The cluster on Debian and Ubuntu')[1]?.join('\n'), /^ {4}ring0_addr: 10\.88\.0\.2$/m);
-  t.same(quickStart('Back up')[0], guideBlocks('backup.md', 'Backing up')[0], 'both pages have the same nightly job');
   t.throws(() => quickStart('Uninstall'), /quick-start.md has no commands below "Uninstall"/);
 });
 
@@ -138,7 +137,7 @@ test('adopting a site takes the commands of the quick start, with the options fo
   ]);
   t.same(adopting('Create the cluster'), starting('The cluster on Enterprise Linux'));
   t.same(adopting('Set up the pair'), [`${onFirst} ${disk}`, onSecond]);
-  t.same(adopting('Back up and check'), starting('Back up', 'Check'));
+  t.same(adopting('Back up and check'), starting('Check'));
   t.same(adopting('Test a move and the fencing'), starting('Run a drill', 'Test fencing'));
 });
 

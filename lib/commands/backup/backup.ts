@@ -1,30 +1,45 @@
-import { existsSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Refusal } from '../../changes/runner/refusal';
 import type { StepIo } from '../../changes/runner/step';
-import { recordBackupInCluster } from '../../cluster/last-backup';
-import { withLock } from '../../host/lock';
+import { recordBackupInCluster, recordBackupRun } from '../../cluster/last-backup';
+import { toObservation } from '../../findings/finding';
+import { lockHolder, withLock } from '../../host/lock';
 import { useSeparateProcessGroups } from '../../host/programs/run';
 import { type Fact, valueIfKnown } from '../../inspection/fact';
 import type { Cluster } from '../../inspection/facts/cluster';
 import { type FactQueries, factQueries } from '../../inspection/queries';
 import { Deadline, sleep } from '../../ocf/deadline';
-import { errorText } from '../../ocf/failure';
+import { errorText, succeeds } from '../../ocf/failure';
+import { thisNode } from '../../pacemaker/access';
+import { tableStores } from '../../resources/database/tables/stores';
+import type { LiveDatabase } from '../../resources/database/tables/table-store';
 import { saveBeforeBackup } from '../../resources/services/data/save-state';
 import { dataSetInUse } from '../../xcat/attached-data';
-import { cfglocProblem, parseCfgloc, readCfgloc } from '../../xcat/cfgloc';
+import { cfglocProblem, parseCfgloc, parseConnection, readCfgloc } from '../../xcat/cfgloc';
 import { lastBackupFile } from '../../xcat/records/last-backup';
-import { isSetUp } from '../../xcat/records/local-data-set';
+import { isSetUp, localSetId } from '../../xcat/records/local-data-set';
 import { unfinishedRestoreFile } from '../../xcat/records/unfinished-restore';
 import { saveContents } from './contents';
-import { beginBackup, checkDestination, deleteOldBackups, discardPartialBackup, finishBackup } from './destination';
-import { type BackupIndex, backupName, type ExcludedPath, writeIndexAndChecksums } from './format';
-import { describePair, heldClaim, otherActiveNode } from './running-pair';
+import {
+  beginBackup,
+  checkDestination,
+  deleteOldBackups,
+  deleteOtherUnusableBackups,
+  discardPartialBackup,
+  finishBackup,
+  requireMounted,
+} from './destination';
+import { type BackupIndex, backupName, type ExcludedPath, unusableSuffix, writeIndexAndChecksums } from './format';
+import { describePair, heldClaim, otherActiveNode, type PairDescription } from './running-pair';
 import type { BackupJob } from './site-files';
+import { contentProblem } from './tables/rules';
 
 const queryMs = 60_000;
 const watchMs = 500;
-const lockFile = '/run/xcatha-backup.lock';
+export const backupLockFile = '/run/xcatha-backup.lock';
+/** The timer holds this one too. */
+export const nightlyLockFile = '/run/xcatha-nightly-backup.lock';
 
 export interface BackupRequest {
   /** The directory of the backups, as an absolute path. */
@@ -32,6 +47,8 @@ export interface BackupRequest {
   readonly withInstall: boolean;
   /** How many backups to keep; undefined keeps all. */
   readonly keep: number | undefined;
+  /** Set by the timer. */
+  readonly isNightly?: true;
 }
 
 interface Written {
@@ -43,19 +60,35 @@ type BackupIo = Omit<StepIo, 'progress'>;
 
 /**
  * Backs up the management node if it runs here, and returns the path of the backup. On a passive node, returns the name of the active node.
- * @throws Refusal; Error, also if no node is active, so that a nightly job is not silently skipped on both nodes.
+ * @throws Refusal; Error, also for a backup that does not count, and if no node is active: a job must not be silently skipped on both nodes.
  */
 export async function backUp(request: BackupRequest, running: BackupIo): Promise<Written | { activeOn: string }> {
   if (!isSetUp()) throw new Refusal(['this node is not set up, so there is no management node to back up']);
+  if (!request.isNightly) await awaitTimer(running);
   const site = factQueries(Deadline.in(queryMs));
   const directory = dataSetInUse()?.directory;
   if (directory === undefined) return { activeOn: requireActiveNode(await site.cluster()) };
+  requireMounted(request.destination);
   checkDestination(request.destination, directory, running.warn);
   // The tools that write the files inherit the umask.
   process.umask(0o077);
   useSeparateProcessGroups();
   const refusal = (error: unknown) => new Refusal([`another backup may be running: ${errorText(error)}`]);
-  return withLock(lockFile, () => backUpHere(request, directory, site, running), refusal);
+  return withLock(backupLockFile, () => backUpHere(request, directory, site, running), refusal);
+}
+
+/** A site's script must not be refused because it happens to meet the timer. */
+async function awaitTimer({ say, stop }: BackupIo): Promise<void> {
+  if (lockHolder(nightlyLockFile) !== undefined) say('waiting for the nightly backup to end');
+  while (lockHolder(nightlyLockFile) !== undefined && !stop.aborted) await sleep(watchMs);
+}
+
+/** Records a failed run for `status` on both nodes, unless the management node has left this node. Never throws. */
+export async function recordFailure(error: unknown): Promise<void> {
+  const set = localSetId();
+  if (set === undefined || !dataSetInUse()) return;
+  const failure = { at: new Date().toISOString(), reason: errorText(error) };
+  await succeeds(thisNode().then((node) => recordBackupRun({ failure: { ...failure, node } }, set)));
 }
 
 function requireActiveNode(cluster: Fact<Cluster | undefined>): string {
@@ -73,25 +106,21 @@ async function backUpHere(
   site: FactQueries,
   running: BackupIo,
 ): Promise<Written> {
-  const { destination, withInstall, keep } = request;
+  const { destination, withInstall, keep, isNightly } = request;
   const { manifest, pair, cib } = await describePair(directory, site).catch((error: unknown) => {
     throw error instanceof Refusal ? error : new Error(`no backup was made: ${errorText(error)}`);
   });
-  if (await unfinishedRestoreFile(directory).read(Deadline.in(queryMs)))
-    running.warn(
-      'a restore of the tables has not finished, and the backup has them as they are now; see xcatha-setup check',
-    );
-  const cfgloc = parseCfgloc(await readCfgloc(Deadline.in(queryMs), directory));
-  const hasCfgloc = cfglocProblem(cfgloc, manifest.database) === undefined;
-  if (!hasCfgloc)
-    running.warn(
-      'this backup will have no usable /etc/xcat/cfgloc, so no earlier one is deleted; see xcatha-setup check',
-    );
+  const cfgloc = await readCfgloc(Deadline.in(queryMs), directory);
+  const unfinished = await unfinishedRestoreFile(directory).read(Deadline.in(queryMs));
+  let flaw = unfinished
+    ? 'a restore of the tables has not finished'
+    : cfglocProblem(parseCfgloc(cfgloc), manifest.database)?.message;
   await saveBeforeBackup().catch((error: unknown) =>
     running.warn(`the backup may lack the latest edits of local files such as /etc/hosts: ${errorText(error)}`),
   );
   // Backup names have a resolution of one second.
-  while (existsSync(join(destination, backupName(new Date())))) await sleep(watchMs);
+  const isTaken = (name: string) => existsSync(name) || existsSync(name + unusableSuffix);
+  while (isTaken(join(destination, backupName(new Date())))) await sleep(watchMs);
   const now = new Date();
   const path = join(destination, backupName(now));
   const created = now.toISOString();
@@ -99,20 +128,27 @@ async function backUpHere(
   let contents: Pick<BackupIndex, 'trees' | 'siteFiles'>;
   try {
     contents = await saveWhileActive({ ...running, directory, manifest, target, withInstall });
+    flaw ??= await tablesFlaw(target, pair, { directory, connection: parseConnection(cfgloc ?? '') }, running.stop);
     if (cib) writeFileSync(join(target, 'cib.xml'), cib.text);
-    await writeIndexAndChecksums(target, { created, ...pair, ...contents }, running.stop);
-    await finishBackup(target, path);
+    await writeIndexAndChecksums(target, { created, ...pair, ...contents, isNightly, flaw }, running.stop);
+    await finishBackup(target, flaw ? path + unusableSuffix : path);
   } catch (error) {
     discardPartialBackup(target);
     throw new Error(`no backup was made: ${running.stop.aborted ? 'interrupted' : errorText(error)}`);
+  }
+  if (flaw) {
+    // The timer tries again every hour.
+    if (isNightly) deleteOtherUnusableBackups(path + unusableSuffix);
+    throw new Error(`${path}${unusableSuffix} does not count as a backup: ${flaw}`);
   }
   const last = { created, node: pair.node, path };
   await recordBackupInCluster(last, manifest.set).catch((error: unknown) =>
     running.warn(`the backup is complete, but the cluster has no record of it: ${errorText(error)}`),
   );
   try {
+    if (isNightly) await recordBackupRun({ nightly: created }, manifest.set);
     if (dataSetInUse()) await lastBackupFile(directory).write(last, Deadline.in(queryMs));
-    if (keep !== undefined && hasCfgloc) deleteOldBackups(path, keep);
+    if (keep !== undefined) deleteOldBackups(path, keep);
   } catch (error) {
     running.warn(`the backup is complete, but: ${errorText(error)}`);
   }
@@ -136,5 +172,27 @@ async function saveWhileActive(saving: BackupJob) {
     throw detached.signal.aborted ? moved : error;
   } finally {
     clearInterval(timer);
+  }
+}
+
+/** Returns why `restore --tables` would refuse the tables that were saved in `target`. */
+async function tablesFlaw(
+  target: string,
+  pair: PairDescription,
+  database: LiveDatabase,
+  stop: AbortSignal,
+): Promise<string | undefined> {
+  // In the backup's own directory, so that it takes no room elsewhere, and a killed run's is deleted with the rest.
+  const scratch = join(target, 'scratch');
+  mkdirSync(scratch);
+  try {
+    const tables = await tableStores[pair.database].open(target, database, scratch, stop);
+    const problem = await contentProblem(['site', 'policy'], tables, pair, pair);
+    return problem && toObservation(problem).evidence;
+  } catch (error) {
+    stop.throwIfAborted();
+    return `its tables cannot be read: ${errorText(error)}`;
+  } finally {
+    rmSync(scratch, { recursive: true });
   }
 }

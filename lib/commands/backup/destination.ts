@@ -1,13 +1,17 @@
 import { existsSync, mkdirSync, readdirSync, realpathSync, renameSync, statSync } from 'node:fs';
+import { statfs } from 'node:fs/promises';
 import { basename, dirname, join, relative } from 'node:path';
 import { ensureDirSync, removeSync } from 'fs-extra';
 import { Refusal } from '../../changes/runner/refusal';
 import { flushStorage } from '../../changes/transfer/file-operations';
+import { minFreeBytes } from '../../changes/transfer/space';
 import { syncDirectory } from '../../host/files/atomic-file';
 import { isBelow } from '../../host/files/paths';
-import { type Mount, mountOf, readMounts } from '../../host/storage/mounts';
+import { fstabMountPoints } from '../../host/storage/boot-mounts';
+import { bytesText } from '../../host/storage/directory';
+import { type Mount, mountAt, mountOf, readMounts } from '../../host/storage/mounts';
 import { errorText, tryCall } from '../../ocf/failure';
-import { type BackupIndex, listBackups, readIndex } from './format';
+import { type BackupIndex, listBackups, listUnusableBackups, readIndex } from './format';
 
 // The directory that holds the backups. A backup is written under a hidden name and renamed when it is complete.
 
@@ -46,6 +50,30 @@ export function checkDestination(destination: string, directory: string, warn: (
   if (overlap) warn(`${destination} is on the same file system as ${directory}, and may be lost with it: ${advice}`);
 }
 
+/** @throws Error if fstab has a file system for the destination that is not mounted: the backup would fill the disk below it. */
+export function requireMounted(destination: string): void {
+  const mounts = readMounts();
+  const place = realPath(destination);
+  const missing = fstabMountPoints()
+    .filter((path) => !mountAt(mounts, path))
+    .map(realPath)
+    .find((path) => isBelow(place, [path]) && !mountAt(mounts, path));
+  if (missing !== undefined) throw new Error(`no backup was made: ${missing} is in /etc/fstab, but is not mounted`);
+}
+
+/** The timer leaves a tenth of a file system free, but needs no more than this on a large one. */
+const largestReserve = 5 * 2 ** 30;
+
+/** Says so if the destination's file system is down to its reserve. Throws system errors. */
+export async function lackOfRoom(destination: string): Promise<string | undefined> {
+  if (!existsSync(destination)) return lackOfRoom(dirname(destination));
+  const { bavail, blocks, bsize } = await statfs(destination);
+  const reserve = Math.max(minFreeBytes, Math.min((blocks * bsize) / 10, largestReserve));
+  // Some network file systems report no size.
+  if (blocks === 0 || bavail * bsize >= reserve) return undefined;
+  return `it would leave less than ${bytesText(reserve)} free in ${destination}`;
+}
+
 /** The prefix of an incomplete backup. It includes the data set's id, because other pairs may use the same destination. */
 function partialPrefix(set: string): string {
   return `.xcatha-partial-${set}-`;
@@ -80,17 +108,33 @@ export async function finishBackup(partial: string, path: string): Promise<void>
 }
 
 /**
- * Deletes all but `keep` of the backups of the same kind as `newest`: those of the same data set that likewise include or omit /install.
- * Nightly backups thus do not displace weekly ones. Throws system errors.
+ * Deletes all but `keep` good backups of the same kind as `newest`, which is a good one, and the unusable ones that are older than all
+ * that stay. Throws system errors.
  */
 export function deleteOldBackups(newest: string, keep: number): void {
-  const kindOf = ({ set, trees }: BackupIndex) => `${set} ${trees['install.tar'] !== undefined}`;
-  const own = readIndex(newest);
-  const isLike = (path: string) => path !== newest && tryCall(() => kindOf(readIndex(path))) === kindOf(own);
-  const older = listBackups(dirname(newest)).filter(isLike);
-  for (const path of older.slice(keep - 1)) {
+  const older = othersOfKind(newest, listBackups);
+  const oldestKept = older.slice(0, keep - 1).at(-1) ?? newest;
+  const unusable = othersOfKind(newest, listUnusableBackups).filter((path) => path < oldestKept);
+  deleteBackups([...older.slice(keep - 1), ...unusable]);
+}
+
+/** Deletes the other unusable backups of the same kind as `newest`. Throws system errors. */
+export function deleteOtherUnusableBackups(newest: string): void {
+  deleteBackups(othersOfKind(newest, listUnusableBackups));
+}
+
+/** A kind is one data set's backups by the timer, or by the command with or without /install. So none displaces those of another job. */
+function othersOfKind(backup: string, list: (directory: string) => string[]): string[] {
+  const kindOf = ({ set, trees, isNightly }: BackupIndex) =>
+    `${set} ${trees['install.tar'] !== undefined} ${isNightly}`;
+  const kind = kindOf(readIndex(backup));
+  return list(dirname(backup)).filter((path) => path !== backup && tryCall(() => kindOf(readIndex(path))) === kind);
+}
+
+function deleteBackups(paths: readonly string[]): void {
+  for (const path of paths) {
     // Rename it first, so that a partly deleted backup never has a valid name.
-    const aside = join(dirname(path), `${partialPrefix(own.set)}${basename(path)}`);
+    const aside = join(dirname(path), `${partialPrefix(readIndex(path).set)}${basename(path)}`);
     renameSync(path, aside);
     removeSync(aside);
   }

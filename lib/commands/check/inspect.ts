@@ -30,6 +30,7 @@ import { localStateChecks } from '../../readiness/comparison/checks';
 import { comparisonFactQueries } from '../../readiness/comparison/facts';
 import type { DetailedFinding } from '../../readiness/comparison/file-findings';
 import { firewallCheck, firewallFactQueries } from '../../readiness/firewall';
+import { backupCheck, backupFactQueries } from './backups';
 import { withFullExitReasons } from './full-exit-reasons';
 import { stuckBootFactQueries, stuckBootsCheck } from './stuck-boots';
 import { restoreFactQueries, unfinishedRestoreCheck } from './unfinished-restore';
@@ -46,6 +47,7 @@ export function allFactQueries(deadline: Deadline) {
     ...unitFactQueries(site, deadline),
     ...drbdFactQueries(site, deadline),
     ...stuckBootFactQueries(site),
+    ...backupFactQueries(site, deadline),
     ...restoreFactQueries(site, deadline),
   };
 }
@@ -63,7 +65,7 @@ export const checkGroups: Readonly<Record<string, readonly [about: string, check
   nodes: ['differences between the nodes', [...nodeChecks, ...localStateChecks, readinessCheck]],
   network: ['the virtual IP address', [...networkChecks, ...extraVipChecks]],
   names: ['names', nameChecks],
-  database: ['the database', [...databaseChecks, unfinishedRestoreCheck]],
+  database: ['the database', [...databaseChecks, backupCheck, unfinishedRestoreCheck]],
   xcat: ['xCAT', [...xcatChecks, serviceNodeCheck, stuckBootsCheck]],
   services: ['services', [...serviceChecks, ...unitChecks, ...serviceSettingChecks, firewallCheck]],
   certificates: ['certificates', certificateChecks],

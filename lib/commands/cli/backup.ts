@@ -5,7 +5,7 @@ import { Refusal } from '../../changes/runner/refusal';
 import { openSyslog } from '../../host/syslog';
 import { errorText } from '../../ocf/failure';
 import { type OptionTexts, optionTable } from '../../options';
-import { backUp } from '../backup/backup';
+import { backUp, recordFailure } from '../backup/backup';
 import { excludedPathLines } from '../backup/format';
 import { addSubcommand } from './command';
 import { describeError } from './errors';
@@ -13,13 +13,16 @@ import { print, printToStderr } from './terminal';
 
 const help = `
 Examples:
-  In /etc/cron.d on both nodes:
+  Before an upgrade, with the media and images:
+    xcatha-setup backup /var/backups/xcat --with-install
+  In /etc/cron.d on both nodes, in place of the nightly timer:
     0 3 * * * root /usr/sbin/xcatha-setup backup /var/backups/xcat --keep 14 >/dev/null
 
 Each backup is a new directory in the given one, and its path is printed. What it leaves out, such as installation media and generated
 images, is listed with its size on standard error, unless the output goes to /dev/null. On the passive node the command does nothing.
 
-Exit codes: 0 the backup is complete, or another node is active; 1 no backup was made, also because no node is active; 2 refused.`;
+Exit codes: 0 the backup is complete, or another node is active; 1 no backup was made, also because no node is active, or its
+tables could not be restored; 2 refused.`;
 
 /** Adds `xcatha-setup backup`. */
 export function addBackupCommand(program: Command): void {
@@ -48,8 +51,9 @@ async function run(directory: string, { withInstall = false, keep }: OptionTexts
     },
   };
   const request = { destination: resolve(directory), withInstall, keep: keep === undefined ? undefined : Number(keep) };
-  const result = await backUp(request, running).catch((error: unknown) => {
+  const result = await backUp(request, running).catch(async (error: unknown) => {
     log(`backup failed: ${errorText(error)}`);
+    if (!(error instanceof Refusal) && !running.stop.aborted) await recordFailure(error);
     throw error;
   });
   if ('activeOn' in result) return running.say(`no backup on this node: ${result.activeOn} is active`);

@@ -81,8 +81,18 @@ function gauges(report: StatusReport, now: number): Gauge[] {
     ],
     [
       'last_backup_timestamp_seconds',
-      'When the last complete xcatha-setup backup began.',
+      'When the newest good backup began.',
       lastBackup ? [[Date.parse(lastBackup.created) / 1000]] : [],
+    ],
+    [
+      'last_backup_node',
+      'The node that wrote the newest good backup.',
+      lastBackup ? [[1, { node: lastBackup.node }]] : [],
+    ],
+    [
+      'backup_failed',
+      'Whether the last run of the backup has failed.',
+      hasCluster ? [[report.failedBackup !== undefined]] : [],
     ],
     [
       'drbd_in_sync',

@@ -3,6 +3,7 @@ import type { Command } from 'commander';
 import { Refusal } from '../../changes/runner/refusal';
 import type { OptionTexts } from '../../options';
 import { hasOnlyTables } from '../backup/format';
+import { postponeNightlyBackup } from '../backup/nightly';
 import { chooseSource } from '../backup/restore/choice';
 import { restoreOptions } from '../backup/restore/request';
 import { ChangeRunner } from './change-runner';
@@ -43,9 +44,9 @@ export function addRestoreCommand(program: Command): void {
     const path = resolve(directory);
     const given = explicitOptions(command);
     return ChangeRunner.run(program.name(), given, async (driver) => {
-      if (!given.tables) return driver.exclusively((stop) => restore(driver, path, given, stop));
-      refuseSetupOptions(command);
-      return driver.exclusively((stop) => restoreTables(driver, path, given, stop));
+      if (given.tables) refuseSetupOptions(command);
+      const work = given.tables ? restoreTables : restore;
+      return driver.exclusively((stop) => work(driver, path, given, stop).finally(postponeNightlyBackup));
     });
   });
 }

@@ -6,12 +6,12 @@ import type { RetireFacts } from '../../features/feature';
 import { retirableOptions } from '../../features/features';
 import { remedyLines } from '../../findings/render';
 import type { Options } from '../../options';
+import { configuredValues } from '../settings/settings-file';
 import { optionKey } from '../setup/read-options';
 import { performRetirement, prepareRetirement } from '../setup/retire/plan';
 import { affectedDirs } from './caller-directories';
 import { ChangeRunner } from './change-runner';
 import { addSubcommand } from './command';
-import { configuredValues } from './config-file';
 import { confirmationPrompt, describePlan, planLines } from './plan';
 import { removalJson } from './remove';
 

@@ -15,6 +15,7 @@ import { eventTimeText, isManualFence } from '../../pacemaker/fencing/history';
 import { localTimeText } from '../../pacemaker/time';
 import { type Readiness, readinessText, stateTexts } from '../../readiness/verdict';
 import { groupBy } from '../../xcat/references/change';
+import { failedBackupFinding, lastBackupText } from '../check/backups';
 import { elapsedSeconds, type LastMove } from '../check/status/last-move';
 import { buildStatusReport, type GroupState, type StatusReport, statusCode, statusFacts } from '../check/status/report';
 import { colours, reasonDeduplicator } from './check';
@@ -24,8 +25,8 @@ import { coloured, print, proseWidth, standardTerminal, type Terminal } from './
 
 const exitCodes = `
 Exit codes: 0 the management node runs; 1 it runs, and something is degraded, has failed or keeps it from failing over, or a passive
-node's readiness test has failed or is stale; 2 it does not run, or no cluster answers here; 3 nothing was checked (not
-root, or wrong options).`;
+node's readiness test has failed or is stale, or the last backup has failed; 2 it does not run, or no cluster answers here;
+3 nothing was checked (not root, or wrong options).`;
 
 /** Adds `status`, which shows where the management node runs, since when, and whether it is healthy. */
 export function addStatusCommand(program: Command): void {
@@ -86,6 +87,7 @@ export function describeStatus(report: StatusReport, terminal: Terminal, now: Da
     'site units': [byState(report.units.map((one) => [placeText(one), one.unit]))],
     data: [dataMessage(report)],
     replication: report.replication.map((one) => finding(one.inSync ? 'ok' : 'warning', replicationText(one))),
+    backup: backupLines(report, now),
     'retry timer': report.retry ? [retryTexts[report.retry]] : [],
     'last move': lastMove ? [once(moveLines(lastMove).join('\n'))] : [],
     fencing: report.fencing.slice(0, shownEvents).map(fencingLine),
@@ -236,6 +238,12 @@ function dataMessage(report: StatusReport): Line {
   const text = `${directory}: ${owner.state} by ${owner.node}`;
   const isRight = activeNode === undefined || (owner.state === 'held' && owner.node === activeNode);
   return isRight ? text : finding('problem', `${text}, although the cluster has the group on ${activeNode}`);
+}
+
+function backupLines({ state, lastBackup, failedBackup }: StatusReport, now: Date): Line[] {
+  const failure = failedBackup ? [failedBackupFinding(failedBackup)] : [];
+  if (lastBackup) return [...failure, lastBackupText(lastBackup, now)];
+  return state === 'running' ? [...failure, 'none yet'] : failure;
 }
 
 /** Formats the status as JSON. Times are in ISO 8601, and unknown values are null. */

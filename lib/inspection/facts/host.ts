@@ -125,19 +125,6 @@ const schedulePlaces = [
   ...['/var/spool/cron', '/var/spool/cron/crontabs', '/var/spool/cron/tabs', '/etc/systemd/system'],
 ];
 
-/** Lines that put xCAT's commands into PATH: its profile, a PATH of their own, or a login shell. */
-const setsXcatPath =
-  /^(?!\s*#).*(\/etc\/profile|PATH\s*=.*(xcat|XCATROOT)|sh +(-\w*l|--login)|\b(su|runuser) +-l? )|^#!.* -l/m;
-
-/** Local files that back xCAT up on a schedule. Without xCAT's PATH, dumpxCATdb dumps nothing. Throws system errors. */
-export function backupJobFiles(): string[] {
-  const environment = readLocalFile('/etc/environment') ?? '';
-  return findJobFiles((text) => {
-    if (/^[^#\n]*\bxcatha-setup\b[^#\n]*\sbackup\b/m.test(text)) return true;
-    return /^[^#]*\bdumpxCATdb\b/m.test(text) && setsXcatPath.test(`${text}\n${environment}`);
-  });
-}
-
 export function findJobFiles(test: (text: string) => boolean): string[] {
   return filesIn(schedulePlaces).filter((file) => test(readLocalFile(file) ?? ''));
 }

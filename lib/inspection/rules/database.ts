@@ -18,10 +18,6 @@ import type { Facts } from '../queries';
 import { containsReason, degradedFindings, exitReasonFinding } from './group-state';
 import { exitReasonObstacle } from './takeover-obstacles';
 
-const dayMs = 24 * 3600_000;
-/** A weekly backup is not overdue yet. */
-const overdueDays = 8;
-
 /** xCAT's database. */
 export const databaseChecks: readonly Check[] = [
   check('database-cfgloc', 'cfgloc names the database that the group runs, at the virtual address', (facts) => {
@@ -105,25 +101,6 @@ export const databaseChecks: readonly Check[] = [
     return why === undefined
       ? ok(version === undefined ? 'its version fits' : `version ${version}`)
       : problem(why, 'install the same version on both nodes');
-  }),
-  check('database-dump', 'the management node is backed up on a schedule', (facts) => {
-    if (facts.role === 'plain') throw new NotApplicable('this node is not set up');
-    const files = valueOrSkip(facts.dumps);
-    if (files.length === 0) {
-      return warning(
-        "no cron file or timer of this node calls xcatha-setup backup, or dumpxCATdb with xCAT's commands in PATH",
-        remedy`shared storage does not replace a backup: add this line to a file in /etc/cron.d on both nodes: ${{ command: '0 3 * * * root /usr/sbin/xcatha-setup backup DIR --keep 14 >/dev/null', isFileLine: true }}`,
-      );
-    }
-    const last = valueIfKnown(facts.lastBackup);
-    if (!last) return ok(files.join(', '));
-    const evidence = `${files.join(', ')}; the last backup is ${last.path} on ${last.node}`;
-    const days = Math.floor((facts.now.getTime() - Date.parse(last.created)) / dayMs);
-    if (days < overdueDays) return ok(evidence);
-    return warning(
-      `${evidence}, ${days} days old`,
-      remedy`to see why it fails, run on the active node: ${{ command: 'xcatha-setup backup DIR' }}`,
-    );
   }),
 ];
 

@@ -42,6 +42,9 @@ const interpreter = /(^|\/)(\.|source|(ba|da|k|z)?sh|perl|python[\d.]*)$/;
 /** A command with the test, after which the rest of its list does not run on a passive node. */
 const endsList = /\b(if|for|while|until|case|exit|source)\b|^\s*\.\s/;
 
+/** Options may precede the subcommand. */
+const backupCall = /\bxcatha-setup["']?(\s+-\S+(\s+[^\s;&|]+)?)*\s+backup\s/;
+
 /** The scheduled jobs of this host. Never throws. */
 export function findJobs({ inputs, shared, digestOf }: JobSearch): Job[] {
   const xcatCommands = new Set(['bin', 'sbin'].flatMap((name) => inputs.names(`${xcatRoot}/${name}`)));
@@ -68,6 +71,15 @@ export function findJobs({ inputs, shared, digestOf }: JobSearch): Job[] {
       guarding: isFine ? undefined : guarding,
     };
   });
+}
+
+/** The places of the jobs that run `xcatha-setup backup`, directly or in one of the site's scripts. Never throws. */
+export function findBackupJobs(inputs: TrackedFiles): string[] {
+  const backsUp = (job: ScheduleEntry) =>
+    job.commands.some((command) => backupCall.test(withScripts(command, job, inputs).replaceAll('\\\n', ' ')));
+  return readSchedules(inputs)
+    .filter(backsUp)
+    .map(({ place }) => place);
 }
 
 function wordsOf(text: string): string[] {

@@ -130,7 +130,7 @@ function unmatched(patterns: readonly string[], leftOut: Iterable<string>, listi
 }
 
 /** The shared storage and all network storage. Their files belong to neither host, and reading them may block. */
-function mayHang({ directory, shared }: Pick<Scope, 'directory' | 'shared'>): string[] {
+export function mayHang({ directory, shared }: Pick<Scope, 'directory' | 'shared'>): string[] {
   const remote = readMounts().filter((mount) => isNetworkMount(mount) || mount.type === 'autofs');
   return [...(directory === undefined ? [] : [directory]), ...shared, ...remote.map(({ mountPoint }) => mountPoint)];
 }

@@ -1,7 +1,7 @@
 import { anyText, ifValid } from '../../host/files/json';
 import { type JsonRecord, jsonRecord } from './json-record';
 
-/** The last backup that `xcatha-setup backup` has completed, on either node. */
+/** The last good backup, on either node. */
 export interface LastBackup {
   /** When it began, in ISO 8601. */
   readonly created: string;

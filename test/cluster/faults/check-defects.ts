@@ -110,8 +110,8 @@ export const quietSeeds: readonly Seed[] = [
   {
     id: 'database-dump',
     on: 'passive',
-    make: 'mv /etc/cron.d/xcat-dump /root',
-    undo: 'mv /root/xcat-dump /etc/cron.d',
+    make: 'systemctl stop xcatha-nightly-backup.timer',
+    undo: 'systemctl start xcatha-nightly-backup.timer',
   },
   {
     id: 'names-resolution',

@@ -48,7 +48,6 @@ async function isGreen(t: Test, site: Site): Promise<void> {
   await site.waitServed();
   for (const node of site.lab.nodes) {
     await node.run(['systemctl', '--quiet', 'enable', '--now', 'chrony']);
-    await node.writeFile('/etc/cron.d/xcat-dump', '0 3 * * * root /usr/sbin/xcatha-setup backup /var/backups/xcat\n');
     const before = await settledSnapshot(node);
     const result = await node.exec(['xcatha-setup', 'check']);
     t.equal(result.code, 1, "check warns of the lab's limitations");

@@ -10,7 +10,7 @@ import { makePackage } from '../../packaging/made';
 import { Observer } from '../clients/observer';
 import { addOwnResources, liveIn, machines } from '../sites/hand-edited';
 import { firstSurvey, type Survey, survey } from '../sites/survey';
-import { backups, freshSite, limit, type } from '../support/backup-steps';
+import { awaitNightlyBackup, backups, freshSite, limit, type } from '../support/backup-steps';
 import { pretendClockIsSynchronised } from '../support/check-results';
 import { isBackHome } from '../support/drill';
 import { quickStart } from '../support/guide-commands';
@@ -157,9 +157,7 @@ export function quickStartTests(distribution: Distribution): void {
   });
 
   test('with a backup, check and status have nothing to report', async (t) => {
-    const [nightly, first] = quickStart('Back up');
-    for (const node of site.lab.nodes) await follow(node, nightly);
-    await follow(mn1, first);
+    await awaitNightlyBackup(site, mn1);
     t.match(await type(mn1, `cd ${backups}/xcatha-* && sha256sum --check SHA256SUMS`), /dns\.tar: OK/);
     for (const node of site.lab.nodes) await t.resolves(follow(node, quickStart('Check')[0]), node.name);
   });
@@ -169,6 +167,7 @@ export function quickStartTests(distribution: Distribution): void {
     t.strictSame(observer.conflicts(), [], 'the address and the data were never on two nodes');
     for (const node of [mn1, mn2]) await node.run(['xcatha-setup', 'remove', '--yes'], limit);
     t.strictSame(site.holders(), [], 'the virtual address is gone');
+    t.match(await type(mn1, `systemctl is-active xcatha-nightly-backup.timer; ls ${backups}`), /^inactive\nxcatha-/);
     await serves(t, mn1, mn1.address);
     for (const node of site.lab.nodes) t.equal(await resolvConfOf(node), before.resolvConf, node.name);
     await computeNodes.close();

@@ -29,12 +29,30 @@ export function type(node: LabNode, line: string): Promise<string> {
   return node.run(['sh', '-c', `exec 2>&1; ${confirmed(line)}`], limit);
 }
 
-/** Installs the guide's cron file, and runs its job as cron would. */
+/** Runs the job that a site may have in place of the timer, as cron would. */
 export async function runNightlyJob(node: LabNode) {
-  for (const command of guideCommands('Backing up')) await type(node, `mkdir -p /etc/cron.d; ${command}`);
-  const job = (await node.readFile('/etc/cron.d/xcatha-backup')).replace(/^.* root /, '');
+  const job = `/usr/sbin/xcatha-setup backup ${backups} --keep 14 >/dev/null`;
   const { code, stdout, stderr } = await node.exec(['env', '-i', 'PATH=/usr/bin:/bin', 'sh', '-c', job], limit);
   return { code, output: stdout + stderr };
+}
+
+/** In place of tar: it waits for as long as /run/hold exists. */
+export const heldTar =
+  '#!/bin/sh\ntouch /run/held\nwhile test -e /run/hold; do sleep 0.2; done\nexec /usr/bin/tar "$@"\n';
+
+export async function backupStatus(node: LabNode) {
+  const { lastBackup, failedBackup } = JSON.parse((await node.exec(['xcatha-setup', 'status', '--json'])).stdout);
+  return { lastBackup, failedBackup };
+}
+
+/** Waits until the timer has made a backup on the active node by itself, and returns its path. @throws if a run fails. */
+export async function awaitNightlyBackup(site: Site, active: LabNode): Promise<string> {
+  await site.allowNightlyBackup();
+  const log = () => type(active, 'journalctl --quiet --output=cat --identifier=xcatha-nightly-backup');
+  await waitUntil(async () => /^backup (complete|failed)/m.test(await log()), 600_000, 'the timer has run');
+  const [, path] = /^backup complete: (.*)/m.exec(await log()) ?? [];
+  if (path === undefined) throw new Error(await log());
+  return path;
 }
 
 /** A pair that is taken down when `t` ends, unless LAB_KEEP is set. */

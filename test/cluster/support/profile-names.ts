@@ -71,4 +71,4 @@ export function serviceUnits({ named, dhcpd, conserver, http, ntp }: Names): str
 }
 
 /** The timers that the set-up starts on both nodes. */
-export const timers: readonly string[] = ['xcatha-retry.timer', 'xcatha-compare.timer'];
+export const timers: readonly string[] = ['xcatha-retry.timer', 'xcatha-compare.timer', 'xcatha-nightly-backup.timer'];

@@ -285,7 +285,11 @@ export async function outputOf(situation: Situation): Promise<{ status: string; 
     log: { operations: [], notices: notices.map((one) => ({ ...one, exact: false })) },
     retrying: { known: undefined },
     actionWaits: { known: [] },
-    lastBackup: undefined,
+    lastBackup: {
+      created: new Date(at('04:08:00') * 1000).toISOString(),
+      node: 'mn2',
+      path: '/var/backups/xcat/xcatha-20261125T040800Z',
+    },
     moves: new Map(),
     isRetryTimerActive: { known: true },
   });

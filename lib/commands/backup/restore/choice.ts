@@ -14,7 +14,7 @@ import { errorText, tryCall } from '../../../ocf/failure';
 import { queryCib, thisNode } from '../../../pacemaker/access';
 import { type Cib, clusterNodes } from '../../../pacemaker/cib';
 import type { LastBackup } from '../../../xcat/records/last-backup';
-import { backupNamePattern, isBackup, listBackups } from '../format';
+import { backupNamePattern, isBackup, listBackups, listUnusableBackups } from '../format';
 import { dumpedTables } from './csv-dump';
 import { openSource, type RestoreSource } from './source';
 
@@ -39,14 +39,31 @@ export async function chooseSource(
     const { last, warnings } = await lastBackupOfPair(cib);
     if (basename(given) !== basename(last?.path ?? '')) await refuseAbsentBackup(given, cib);
     if (last && !isBackup(given)) await refuseWithoutLastBackup(given, last);
+    warnings.push(...skippedBackupWarnings(given));
     const source = await trackWait(`the verification of ${given}`, () => openSource(given, stop));
     const { path, backup } = source;
     if (backup) say(`the backup ${path} is intact; it was made on ${backup.node} at ${backup.created}`);
-    if (!last || !backup || backup.created >= last.created) return { ...source, warnings };
-    return { ...source, warnings: [`this is not the newest backup: ${lastBackupText(last)}`] };
+    if (backup?.flaw) warnings.push(`this backup is marked as unusable: ${backup.flaw}`);
+    if (last && backup && backup.created < last.created)
+      warnings.push(`this is not the newest backup: ${lastBackupText(last)}`);
+    return { ...source, warnings };
   } catch (error) {
     throw errorToRefusal(error);
   }
+}
+
+/** Names an unusable backup that is newer than all good ones in a directory. @throws Refusal if there is no good one. */
+function skippedBackupWarnings(given: string): string[] {
+  const [unusable] = tryCall(() => listUnusableBackups(given)) ?? [];
+  if (unusable === undefined) return [];
+  const [newest] = listBackups(given);
+  if (newest === undefined)
+    throw new Refusal([
+      problem(`${given} has only unusable backups`, `to restore one anyway, give its path: ${unusable}`),
+    ]);
+  return unusable > newest
+    ? [`the newer backup ${unusable} is passed over, because its tables could not be restored`]
+    : [];
 }
 
 /** The command that undoes `--tables` may be run after a full restore. No other backup can take the place of its copy. @throws Refusal. */

@@ -1,6 +1,6 @@
 import { isUngroupedCoreId } from '../../../cluster/configuration/colocated';
 import { type FencingGap, fencingGap } from '../../../cluster/fencing/gaps';
-import { readLastBackup } from '../../../cluster/last-backup';
+import { type FailedBackup, lastRunFailure, readLastBackup } from '../../../cluster/last-backup';
 import { storageIds } from '../../../cluster/state/dependencies';
 import { groupFailures } from '../../../cluster/state/failures';
 import { type MoveConstraint, movesInEffect, retryableIds } from '../../../cluster/state/group';
@@ -161,8 +161,10 @@ export interface StatusReport {
   readonly lastMove: LastMove | undefined;
   /** These are no fault of the management node, and leave the exit code alone. */
   readonly stuckBoots: StuckBootReport | undefined;
-  /** Known only if this node can read the shared directory. */
+  /** The newest good backup, on either node. */
   readonly lastBackup: LastBackup | undefined;
+  /** Set if the last run of the backup has failed. */
+  readonly failedBackup: FailedBackup | undefined;
   /** Whether xcatha-retry.timer clears transient failures. `inactive`: it is not turned off, but does not run here. */
   readonly retry: 'on' | 'off' | 'inactive' | undefined;
   /** The cluster's fencing history, newest first. */
@@ -205,6 +207,8 @@ export interface StatusFacts extends CommonFacts {
   readonly isRetryTimerActive: Fact<boolean | undefined>;
   /** Undefined if there was none, or its record cannot be read here. */
   readonly lastBackup: LastBackup | undefined;
+  /** The id of this node's data set. */
+  readonly localSet?: string | undefined;
   /** The cluster's log on this node. */
   readonly log: ClusterLog;
   /** How the group last came to each node, as that node has published it. */
@@ -245,6 +249,7 @@ export async function statusFacts({ withBoots = false } = {}): Promise<StatusFac
       const set = await site.localSet();
       return readLastBackup(valueIfKnown(await cluster())?.cib, directory, Deadline.in(backupRecordMs), set);
     }),
+    localSet: site.localSet,
     log,
     moves: once(async () => valueIfKnown(await cluster()) && publishedMoves(deadline)),
     stuckBoots: fact(async () => {
@@ -297,6 +302,7 @@ export function buildStatusReport(found: StatusFacts): StatusReport {
     lastMove: cluster && moveToCurrentNode(cluster, found, history),
     stuckBoots: stuckBootReport(stuckBootsWithoutRepeat(found)),
     lastBackup: found.lastBackup,
+    failedBackup: lastRunFailure(cluster?.cib, found.localSet, found.lastBackup),
     retry: cluster && retryState(cluster, found),
     fencing: distinctEvents(situation?.fencing ?? []),
     degraded: cluster ? degradedReports(cluster, valueIfKnown(found.services) ?? [], found.lastBackup) : [],
@@ -561,5 +567,5 @@ export function statusCode(report: StatusReport): 0 | 1 | 2 {
   if (state !== 'running') return 2;
   const isDegraded = services.some(({ problem }) => problem !== undefined) || storageProblem !== undefined;
   const isUnready = readiness.some(({ reasons }) => reasons.length > 0);
-  return degraded.length + failures.length + notes.length > 0 || isDegraded || isUnready ? 1 : 0;
+  return degraded.length + failures.length + notes.length > 0 || isDegraded || isUnready || report.failedBackup ? 1 : 0;
 }

@@ -110,7 +110,7 @@ test('the readiness check refers to another check that reports the same fault, i
   const good = await goodFacts();
   const [here, other] = ['mn2', 'mn1'];
   const differing = defects.find(({ id }) => id === 'nodes-files').look(good);
-  const noDump = { dumps: { known: [] } };
+  const noDump = { backupSchedule: { known: { jobs: [], usesTimer: false } } };
   t.match(
     await printedFor(other, 'nodes-files', differing),
     /is not ready \(tested 12 s ago\):\n +see nodes-files\n\n/,

@@ -8,7 +8,9 @@ import { checked, goodFacts } from './samples';
 const plain: Terminal = { write: () => {}, interactive: false, colour: false, columns: 80 };
 
 test('by default, check prints only warnings and problems with their evidence and advice, and the totals', async (t) => {
-  const results = checked(await goodFacts({ dumps: { known: [] }, xcatd: { why: 'xcatd hangs' } }));
+  const results = checked(
+    await goodFacts({ backupSchedule: { known: { jobs: [], usesTimer: false } }, xcatd: { why: 'xcatd hangs' } }),
+  );
   const lines = describeResults(results, plain, 'found')
     .split('\n')
     .filter((line) => !/^ {18}/.test(line));
@@ -29,7 +31,9 @@ test('by default, check prints only warnings and problems with their evidence an
 });
 
 test('--all prints one line for each check, and --verbose adds the evidence', async (t) => {
-  const results = checked(await goodFacts({ dumps: { known: [] }, xcatd: { why: 'xcatd hangs' } }));
+  const results = checked(
+    await goodFacts({ backupSchedule: { known: { jobs: [], usesTimer: false } }, xcatd: { why: 'xcatd hangs' } }),
+  );
   const lines = describeResults(results, plain, 'all').split('\n');
   for (const { id } of results) t.equal(lines.filter((line) => line.includes(` ${id} `)).length, 1, id);
   const at = lines.findIndex((line) => line.startsWith('  problem  xcatd-answers '));
@@ -45,7 +49,7 @@ test('--all prints one line for each check, and --verbose adds the evidence', as
 });
 
 test('the output is coloured only if the terminal supports it', async (t) => {
-  const results = checked(await goodFacts({ dumps: { known: [] } }));
+  const results = checked(await goodFacts({ backupSchedule: { known: { jobs: [], usesTimer: false } } }));
   t.notMatch(describeResults(results, plain, 'evidence'), /\x1b/);
   t.match(describeResults(results, { ...plain, colour: true }, 'found'), /\x1b\[33mwarning \x1b\[0m database-dump/);
 });

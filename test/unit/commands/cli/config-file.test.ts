@@ -3,8 +3,9 @@ import { truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'tap';
 import { Refusal } from '../../../../lib/changes/runner/refusal';
-import { parseSettings, permissionProblem, settableOptions } from '../../../../lib/commands/cli/config-file';
+import { settableOptions } from '../../../../lib/commands/cli/config-file';
 import { setupCommand } from '../../../../lib/commands/cli/setup';
+import { parseSettings, permissionProblem } from '../../../../lib/commands/settings/settings-file';
 import { templates } from '../../cluster/sources';
 import { savedForms } from '../../saved-forms';
 

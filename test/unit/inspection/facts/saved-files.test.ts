@@ -4,7 +4,7 @@ import { agent as xcatDb } from '../../../../agents/xcat-db';
 import type { CheckFacts } from '../../../../lib/commands/check/inspect';
 import { staticHostname } from '../../../../lib/host/names/static-hostname';
 import { fact } from '../../../../lib/inspection/fact';
-import { backupJobFiles, hostnameFacts } from '../../../../lib/inspection/facts/host';
+import { hostnameFacts } from '../../../../lib/inspection/facts/host';
 import { engineProblem } from '../../../../lib/inspection/rules/local-xcat';
 import { Deadline } from '../../../../lib/ocf/deadline';
 import { parseCfgloc } from '../../../../lib/xcat/cfgloc';
@@ -76,16 +76,4 @@ test('a manifest with a newer layout asks for an upgrade', async (t) => {
     evidence: /^upgrade xcatha on this node: .* has layout 2/,
     advice: /^upgrade xcatha/,
   });
-});
-
-test("a scheduled dump is accepted only if its job has xCAT's commands in PATH", async (t) => {
-  const job = '0 3 * * * root';
-  const files = {
-    '/etc/cron.d/bare': `# . /etc/profile.d/xcat.sh\nPATH=/usr/bin:/bin\n${job} /opt/xcat/sbin/dumpxCATdb -p /b\n`,
-    '/etc/cron.d/login': `${job} bash -lc 'dumpxCATdb -p /b'\n`,
-    '/etc/cron.d/path': `PATH=/opt/xcat/sbin:/bin\n${job} dumpxCATdb -p /b\n`,
-    '/etc/cron.d/profile': `${job} . /etc/profile.d/xcat.sh && dumpxCATdb -p /b\n`,
-  };
-  machine(t, { files });
-  t.strictSame(backupJobFiles().sort(), Object.keys(files).slice(1));
 });

@@ -170,3 +170,14 @@ test('the undo of --tables says where a full restore has moved its copy, and off
   t.equal((await choose(moved)).path, moved);
   t.match(findingText(await refusalOf(join(top, 'tables-1'))), /^there is no backup at/, 'another missing path');
 });
+
+test('an unusable backup is restored only if it is named', async (t) => {
+  const { here, older, choose, refusalOf } = await pair(t);
+  const { path } = await makeBackup(here, 'mn1', 2);
+  const unusable = `${path}.unusable`;
+  renameSync(path, unusable);
+  t.match(await choose(here), { path: older.path, warnings: [`${unusable} is passed over`] });
+  t.equal((await choose(unusable)).path, unusable);
+  rmSync(older.path, { recursive: true });
+  t.match(findingText(await refusalOf(here)), `give its path: ${unusable}`);
+});

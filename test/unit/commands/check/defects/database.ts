@@ -95,11 +95,28 @@ export const databaseDefects: readonly Defect[] = [
     evidence: /\/srv\/undo \(innodb_undo_directory\)$/,
     look: () => ({ databaseFilesOutside: { known: [{ what: 'innodb_undo_directory', path: '/srv/undo' }] } }),
   },
-  { id: 'database-dump', state: 'warning', evidence: /xcatha-setup backup/, look: () => ({ dumps: { known: [] } }) },
   {
     id: 'database-dump',
     state: 'warning',
-    evidence: /the last backup is \/backups\/old on mn1, \d+ days old/,
+    evidence: /is off, and there is no recent backup/,
+    look: () => ({ backupSchedule: { known: { jobs: [], usesTimer: false } } }),
+  },
+  {
+    id: 'database-dump',
+    state: 'warning',
+    evidence: /xcatha-nightly-backup\.timer does not run/,
+    look: () => ({ backupSchedule: { known: { jobs: [], usesTimer: true, isTimerActive: false } } }),
+  },
+  {
+    id: 'database-dump',
+    state: 'warning',
+    evidence: /the last run failed on mn2 at .*: Access denied/,
+    look: () => ({ failedBackup: { known: { at: '2020-01-01T03:00:00.000Z', node: 'mn2', reason: 'Access denied' } } }),
+  },
+  {
+    id: 'database-dump',
+    state: 'warning',
+    evidence: /the newest backup is \/backups\/old on mn1, \d+ d/,
     look: () => ({ lastBackup: { known: { created: '2020-01-01T03:00:00.000Z', node: 'mn1', path: '/backups/old' } } }),
   },
   {

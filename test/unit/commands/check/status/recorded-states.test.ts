@@ -40,6 +40,7 @@ async function reportsOn(cluster) {
     retrying: { known: undefined },
     actionWaits: { known: [] },
     isRetryTimerActive: { known: true },
+    lastBackup: undefined,
   });
   const metrics = statusAsMetrics(report, new Date());
   return { metrics, code: statusCode(report), status: JSON.parse(statusAsJson(report)), checks: checked(facts) };

@@ -26,7 +26,7 @@ test('only xcatd-answers reports an xcatd that answers no request, or only some'
 });
 
 test('a check that is unknown for another reason is still reported', async (t) => {
-  const facts = await goodFacts({ ...withoutAnswers, dumps: { why: 'EIO' } });
+  const facts = await goodFacts({ ...withoutAnswers, backupSchedule: { why: 'EIO' } });
   t.strictSame(findings(facts), ['database-dump unknown', 'xcatd-answers problem']);
 });
 

@@ -7,7 +7,7 @@ export const plain = { write: () => {}, interactive: false, colour: false, colum
 /** The report of `status` for the facts of `check`. */
 export function statusOf(facts) {
   const quiet = { retrying: { known: undefined }, actionWaits: { known: [] }, isRetryTimerActive: { known: true } };
-  return buildStatusReport({ ...facts, ...quiet, log: emptyLog });
+  return buildStatusReport({ ...facts, ...quiet, log: emptyLog, lastBackup: undefined });
 }
 
 /** What `status` prints, as one line. */

@@ -1,0 +1,136 @@
+import { rmSync, statSync, writeFileSync } from 'node:fs';
+import { backupRunsId, readBackupRuns } from '../../cluster/last-backup';
+import { deletePropertySet } from '../../cluster/property-set';
+import { uptimeSeconds } from '../../host/clock';
+import { lockHolder, withLock } from '../../host/lock';
+import { queryCluster } from '../../inspection/facts/cluster';
+import { lockFile as setupLockFile } from '../../journal/journal';
+import { Deadline } from '../../ocf/deadline';
+import { errorText, succeeds } from '../../ocf/failure';
+import { queryCib } from '../../pacemaker/access';
+import { nodeAttributes, readAttribute, setAttribute } from '../../pacemaker/node-attributes';
+import { startedState } from '../../resources/services/started-services';
+import { dataSetInUse } from '../../xcat/attached-data';
+import { localSetId } from '../../xcat/records/local-data-set';
+import { type NightlySettings, nightlySettings, ownBackupJobs } from '../settings/nightly-backup';
+import { configFile } from '../settings/settings-file';
+import { backUp, backupLockFile, nightlyLockFile, recordFailure } from './backup';
+import { lackOfRoom } from './destination';
+import { excludedPathLines } from './format';
+
+// xcatha-nightly-backup.timer runs this every minute on both nodes. The cluster records the timer's last backup, so a night that was
+// missed is made up for by whichever node is active next.
+
+const hourMs = 3600_000;
+/** In local time. */
+const backupHour = 3;
+/** After a takeover, waiting clients come first. */
+const settleSeconds = 60;
+const retryMs = hourMs;
+/** While an administrator restores, the newest backup must stay the newest, and the oldest must stay at all. */
+const afterRestoreMs = 2 * hourMs;
+const queryMs = 60_000;
+const watchMs = 100;
+/** Its modification time is when this node's last run began. */
+const attemptFile = '/run/xcatha-nightly-backup';
+
+/** Tells both nodes' timers that an administrator is restoring. Never throws. */
+export async function postponeNightlyBackup(): Promise<void> {
+  await succeeds(setAttribute(nodeAttributes.lastRestore, new Date().toISOString()));
+}
+
+/** One run of the timer. `say` logs a line. A failure is recorded for `status`. */
+export async function backUpIfDue(terminated: AbortSignal, say: (line: string) => void): Promise<void> {
+  const since = dataSetInUse()?.since ?? 0;
+  if (!dataSetInUse() || uptimeSeconds() - since < settleSeconds || isPausing()) return;
+  const services = startedState.resources().join();
+  if (!(await isDue()) || ownBackupJobs().length > 0 || lockHolder(backupLockFile) !== undefined) return;
+  let hasYielded = false;
+  const mustYield = () => {
+    // A stop of the group begins with its services, so the backup is gone before the database stops and the disk is released.
+    hasYielded ||= startedState.resources().join() !== services || lockHolder(setupLockFile) !== undefined;
+    return hasYielded || terminated.aborted;
+  };
+  if (mustYield()) return;
+  writeFileSync(attemptFile, '');
+  try {
+    const settings = nightlySettings();
+    if (settings.isOn) await withLock(nightlyLockFile, () => backUpWithin(settings, mustYield, say));
+    else await forgetEarlierFailure();
+  } catch (error) {
+    if (mustYield()) {
+      rmSync(attemptFile);
+      return say('the backup has given way to a stop or to xcatha-setup, and will be repeated');
+    }
+    say(`backup failed: ${errorText(error)}`);
+    await recordFailure(error);
+  }
+}
+
+/** Once the timer is turned off, no good backup would ever clear its last failure. */
+async function forgetEarlierFailure(): Promise<void> {
+  const { failure } = readBackupRuns(await queryCib(), localSetId());
+  if (failure && Date.parse(failure.at) < statSync(configFile).ctimeMs) await deletePropertySet(backupRunsId);
+}
+
+/** Whether this node has tried recently, with the settings that it has now. */
+function isPausing(): boolean {
+  const [attempt, settings] = [attemptFile, configFile].map((file) => statSync(file, { throwIfNoEntry: false }));
+  return attempt !== undefined && isWithin(attempt.mtimeMs, retryMs) && (settings?.ctimeMs ?? 0) < attempt.mtimeMs;
+}
+
+/** A time far in the future is from a wrong clock, and must not hold the backups up. */
+function isWithin(time: number, periodMs: number): boolean {
+  return Math.abs(Date.now() - time) < periodMs;
+}
+
+/** Whether the cluster runs and manages all of the management node here, and the pair lacks this night's backup. */
+async function isDue(): Promise<boolean> {
+  const deadline = Deadline.in(queryMs);
+  const cluster = await queryCluster({ deadline }).catch(() => undefined);
+  if (!cluster || cluster.situation.activeNode !== cluster.node) return false;
+  if (!cluster.situation.resources.every(({ managed }) => managed)) return false;
+  const last = Date.parse(readBackupRuns(cluster.cib, localSetId()).nightly ?? '');
+  if (last >= startOfNight(new Date()).getTime() && last < Date.now() + hourMs) return false;
+  const restores = await readAttribute(nodeAttributes.lastRestore, deadline);
+  return ![...restores.values()].some((time) => isWithin(Date.parse(time), afterRestoreMs));
+}
+
+/** The last time at which a backup became due. */
+export function startOfNight(now: Date): Date {
+  const day = now.getHours() < backupHour ? now.getDate() - 1 : now.getDate();
+  return new Date(now.getFullYear(), now.getMonth(), day, backupHour);
+}
+
+/** Makes the backup, and ends it as soon as it has to yield or the disk is down to its reserve. @throws as backUp. */
+async function backUpWithin(
+  { directory, keep }: NightlySettings,
+  mustYield: () => boolean,
+  say: (line: string) => void,
+): Promise<void> {
+  const abort = new AbortController();
+  let lack: string | undefined;
+  const watch = async () => {
+    if (mustYield()) abort.abort();
+    lack ??= await lackOfRoom(directory).catch(() => undefined);
+    if (lack !== undefined) abort.abort();
+  };
+  const timer = setInterval(watch, watchMs);
+  try {
+    const io = {
+      stop: abort.signal,
+      say,
+      warn: (text: string) => say(`warning: ${text}`),
+    };
+    const result = await backUp({ destination: directory, withInstall: false, keep, isNightly: true }, io);
+    if ('activeOn' in result) return;
+    for (const line of excludedPathLines(result.leftOut)) say(line);
+    say(`backup complete: ${result.path}`);
+  } catch (error) {
+    throw lack === undefined
+      ? error
+      : new Error(`no backup was made: ${lack}; free some space, or set nightly-directory in ${configFile}`);
+  } finally {
+    clearInterval(timer);
+  }
+}

@@ -1,0 +1,83 @@
+import { type FailedBackup, lastRunFailure } from '../../cluster/last-backup';
+import { ageText, type Finding, ok, unknown, warning } from '../../findings/finding';
+import { remedy } from '../../findings/remedy';
+import { isActive } from '../../host/programs/units';
+import { type Check, check } from '../../inspection/check';
+import { fact, NotApplicable, type Results, valueIfKnown, valueOrSkip } from '../../inspection/fact';
+import type { FactQueries, Facts } from '../../inspection/queries';
+import type { Deadline } from '../../ocf/deadline';
+import { localTimeText } from '../../pacemaker/time';
+import type { LastBackup } from '../../xcat/records/last-backup';
+import { nightlySettings, nightlyTimer, ownBackupJobs } from '../settings/nightly-backup';
+import { configFile } from '../settings/settings-file';
+
+// What `check` and `status` say about the backups.
+
+const dayMs = 24 * 3600_000;
+/** A site's own job may be a weekly one. */
+const overdueDays = { timer: 2, ownJob: 8 };
+
+type BackupFacts = Results<ReturnType<typeof backupFactQueries>> & Pick<Facts, 'role' | 'now' | 'lastBackup'>;
+
+export function backupFactQueries(site: FactQueries, deadline: Deadline) {
+  return {
+    backupSchedule: fact(async () => {
+      const jobs = ownBackupJobs();
+      const usesTimer = jobs.length === 0 && nightlySettings().isOn;
+      return { jobs, usesTimer, isTimerActive: await isActive(nightlyTimer, deadline) };
+    }),
+    failedBackup: fact(async () =>
+      lastRunFailure(
+        valueIfKnown(await site.cluster())?.cib,
+        await site.localSet(),
+        valueIfKnown(await site.lastBackup()),
+      ),
+    ),
+  };
+}
+
+export const backupCheck: Check<BackupFacts> = check(
+  'database-dump',
+  'the management node is backed up on a schedule',
+  (facts) => {
+    if (facts.role === 'plain') throw new NotApplicable('this node is not set up');
+    const failure = valueIfKnown(facts.failedBackup);
+    if (failure) return failedBackupFinding(failure);
+    const { jobs, usesTimer, isTimerActive } = valueOrSkip(facts.backupSchedule);
+    if (usesTimer && isTimerActive === undefined) return unknown(`systemd does not say whether ${nightlyTimer} runs`);
+    if (usesTimer && !isTimerActive)
+      return warning(`${nightlyTimer} does not run`, 'run xcatha-setup again on this node');
+    const last = valueIfKnown(facts.lastBackup);
+    if (usesTimer) return ageFinding(nightlyTimer, last, overdueDays.timer, facts.now);
+    if (jobs.length > 0) return ageFinding(jobs.join(', '), last, overdueDays.ownJob, facts.now);
+    // Another host may start the site's job.
+    const ofManual = last && ageFinding('the nightly backup is off', last, overdueDays.ownJob, facts.now);
+    if (ofManual?.severity === 'ok') return ofManual;
+    return warning(
+      'the nightly backup is off, and there is no recent backup',
+      `remove nightly-backup from ${configFile}`,
+    );
+  },
+);
+
+function ageFinding(schedule: string, last: LastBackup | undefined, limitDays: number, now: Date): Finding {
+  if (!last) return ok(schedule);
+  const evidence = `${schedule}; the newest backup is ${lastBackupText(last, now)}`;
+  if (now.getTime() - Date.parse(last.created) < limitDays * dayMs) return ok(evidence);
+  const command = 'journalctl -t xcatha-nightly-backup -t xcatha-setup';
+  return warning(
+    evidence,
+    remedy`the timer waits during maintenance; for other causes, run on the active node: ${{ command }}`,
+  );
+}
+
+export function lastBackupText({ created, node, path }: LastBackup, now: Date): string {
+  return `${path} on ${node}, ${ageText(Math.max(0, now.getTime() - Date.parse(created)) / 1000)} old`;
+}
+
+export function failedBackupFinding({ at, node, reason }: FailedBackup): Finding {
+  return warning(
+    `the last run failed on ${node} at ${localTimeText(Date.parse(at) / 1000)}: ${reason}`,
+    'repair that; the next good backup clears this warning',
+  );
+}

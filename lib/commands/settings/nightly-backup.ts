@@ -1,0 +1,75 @@
+import { Refusal } from '../../changes/runner/refusal';
+import { absolutePathProblem, trimSlash } from '../../host/files/paths';
+import { errorText } from '../../ocf/failure';
+import { printable } from '../../ocf/parameters';
+import { optionTable } from '../../options';
+import { findBackupJobs } from '../../readiness/comparison/jobs';
+import { mayHang } from '../../readiness/comparison/scan';
+import { TrackedFiles } from '../../readiness/comparison/tracked-files';
+import { configuredValues, parseYesOrNo } from './settings-file';
+
+// Whether this host's timer makes the nightly backup, and where.
+
+export const nightlyTimer = 'xcatha-nightly-backup.timer';
+
+const defaults = { isOn: true, directory: '/var/backups/xcat', keep: 14 };
+
+export type NightlySettings = Readonly<typeof defaults>;
+
+interface NightlyKey {
+  /** The name of its value in the documents. */
+  readonly value: string;
+  readonly help: string;
+  /** @throws Error that is worded to follow the text. */
+  read(text: string): Partial<NightlySettings>;
+}
+
+/** These keys of the configuration file are no options, because the timer would not see a command line. */
+export const nightlyKeys: Readonly<Record<string, NightlyKey>> = {
+  'nightly-backup': {
+    value: 'no',
+    help: 'no turns the nightly backup off (default: yes)',
+    read: (text) => ({ isOn: parseYesOrNo(text) }),
+  },
+  'nightly-directory': {
+    value: 'directory',
+    help: `where the nightly backups are kept, away from the shared storage (default: ${defaults.directory})`,
+    read: (text) => ({ directory: trimSlash(valid(text, absolutePathProblem)) }),
+  },
+  'nightly-keep': {
+    value: 'number',
+    help: `how many nightly backups are kept there (default: ${defaults.keep})`,
+    read: (text) => ({ keep: Number(valid(text, optionTable.keep.problem)) }),
+  },
+};
+
+function valid(text: string, problemOf: (text: string) => string | undefined): string {
+  const problem = problemOf(text);
+  if (problem !== undefined) throw new Error(problem);
+  return text;
+}
+
+/** Reads the settings from the configuration file. @throws Refusal that names the line. */
+export function nightlySettings(): NightlySettings {
+  const entries = configuredValues().filter(({ key }) => key.startsWith('nightly'));
+  const settings = entries.map(({ key, value, line, place }) => {
+    const known = nightlyKeys[key];
+    const first = entries.find((entry) => entry.key === key)?.line;
+    if (!known) throw new Refusal([`${place}: unknown key ${key}`]);
+    if (first !== line) throw new Refusal([`${place}: ${key} is already set in line ${first}`]);
+    try {
+      return known.read(value);
+    } catch (error) {
+      throw new Refusal([`${place}: ${key} "${printable(value)}" ${errorText(error)}`]);
+    }
+  });
+  return Object.assign({ ...defaults }, ...settings);
+}
+
+/**
+ * This host's own jobs that take the timer's place. One that only the other host has does not count: it does nothing while this one is
+ * active. Never throws.
+ */
+export function ownBackupJobs(): string[] {
+  return findBackupJobs(new TrackedFiles(mayHang({ directory: undefined, shared: [] })));
+}

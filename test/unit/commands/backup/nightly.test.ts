@@ -1,0 +1,117 @@
+import { existsSync, mkdirSync, readdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { type Test, test } from 'tap';
+import { lastRunFailure } from '../../../../lib/cluster/last-backup';
+import { propertySetXml } from '../../../../lib/cluster/property-set';
+import {
+  deleteOldBackups,
+  deleteOtherUnusableBackups,
+  requireMounted,
+} from '../../../../lib/commands/backup/destination';
+import { writeIndexAndChecksums } from '../../../../lib/commands/backup/format';
+import { startOfNight } from '../../../../lib/commands/backup/nightly';
+import { nightlySettings, ownBackupJobs } from '../../../../lib/commands/settings/nightly-backup';
+import { clusterOf } from '../check/samples';
+
+/** The runner gives this file a private /etc and /var. */
+function write(t: Test, path: string, text: string | Buffer, mode = 0o644): void {
+  mkdirSync(dirname(path), { recursive: true });
+  writeFileSync(path, text, { mode });
+  t.teardown(() => rmSync(path, { force: true }));
+}
+
+async function makeBackups(directory: string, days: readonly string[], isNightly?: true): Promise<string[]> {
+  const paths = days.map((day) => join(directory, day.replace(/^\d/, 'xcatha-2027010$&T030000Z')));
+  const about = { created: '', node: 'mn1', set: 's', database: 'sqlite', versions: {}, options: {} } as const;
+  for (const path of paths) {
+    mkdirSync(path);
+    const index = { ...about, records: [], shares: [], trees: {}, isNightly };
+    await writeIndexAndChecksums(path, index, new AbortController().signal);
+  }
+  return paths;
+}
+
+const daysIn = (directory: string) => readdirSync(directory).map((name) => name.replace(/^\D+2027010|T030000Z/g, ''));
+
+test('only good backups of the same job count towards the number to keep', async (t) => {
+  const directory = t.testdir();
+  const [, , manual] = await makeBackups(directory, ['1', '2.unusable', '8']);
+  const nightly = await makeBackups(directory, ['3', '4.unusable', '5', '6.unusable', '7.unusable', '9'], true);
+  deleteOldBackups(nightly[5], 2);
+  t.strictSame(daysIn(directory), ['1', '2.unusable', '5', '6.unusable', '7.unusable', '8', '9']);
+  deleteOtherUnusableBackups(nightly[4]);
+  t.strictSame(daysIn(directory), ['1', '2.unusable', '5', '7.unusable', '8', '9']);
+  deleteOldBackups(manual, 1);
+  t.strictSame(daysIn(directory), ['5', '7.unusable', '8', '9']);
+});
+
+test('a destination on a file system of fstab needs it to be mounted', async (t) => {
+  const top = t.testdir({ 'my nas': {}, old: {} });
+  symlinkSync('my nas', join(top, 'link'));
+  const lines = ['/dev/a / ext4', '/dev/b none swap', 'proc /proc proc', `#nas:/b ${top}/old nfs`];
+  write(t, '/etc/fstab', [...lines, `nas:/a\t${top}/my\\040nas/ nfs noauto`].join('\r\n'));
+  for (const name of ['my nas', 'my nas/xcat/new', 'link/xcat'])
+    t.throws(() => requireMounted(join(top, name)), /my nas is in \/etc\/fstab, but is not mounted/, name);
+  for (const path of [`${top}/my nas2`, `${top}/old`, top, '/proc/x']) t.doesNotThrow(() => requireMounted(path), path);
+  t.notOk(existsSync(join(top, 'my nas/xcat')));
+});
+
+test('a backup becomes due at 03:00 local time', async (t) => {
+  t.strictSame(startOfNight(new Date(2027, 0, 1, 2, 59)), new Date(2026, 11, 31, 3));
+  t.strictSame(startOfNight(new Date(2027, 0, 1, 3)), new Date(2027, 0, 1, 3));
+  t.strictSame(startOfNight(new Date(2027, 0, 1, 23, 59)), new Date(2027, 0, 1, 3));
+});
+
+test('the settings come from xcatha.conf, and a bad one is named with its line', async (t) => {
+  t.strictSame(nightlySettings(), { isOn: true, directory: '/var/backups/xcat', keep: 14 });
+  const read = (text: string) => {
+    write(t, '/etc/xcatha.conf', text, 0o600);
+    return nightlySettings();
+  };
+  const edited = '\ufeffkeep = 2\r\nNightly_Backup = Off\r\nnightly-directory = "/srv/b/" # NAS\r\nnightly-keep=30';
+  t.strictSame(read(edited), { isOn: false, directory: '/srv/b', keep: 30 });
+  const mistakes = {
+    'nightly-backup = never': /line 1: nightly-backup "never" must be yes or no/,
+    'nightly-keep = 0': /line 1: nightly-keep "0" must be a whole number/,
+    'nightly-directory = backups': /line 1: nightly-directory "backups" must be an absolute path/,
+    'nightly-dir = /b': /line 1: unknown key nightly-dir/,
+    'nightly-keep = 1\nnightly-keep = 9': /line 2: nightly-keep is already set in line 1/,
+  };
+  for (const [text, message] of Object.entries(mistakes)) t.throws(() => read(text), message);
+});
+
+test("only a job that runs xcatha-setup backup takes the timer's place", async (t) => {
+  const job = '0 3 * * * root';
+  const notJobs = [
+    `#${job} xcatha-setup backup /b`,
+    `${job} true # xcatha-setup backup /b`,
+    `${job} dumpxCATdb -p /b`,
+    `${job} xcatha-setup status; backup /b`,
+    `${job} xcatha-setup restore backup --dry-run`,
+  ];
+  write(t, '/etc/cron.d/others', notJobs.join('\n'));
+  write(t, '/etc/cron.d/old.rpmsave', `${job} xcatha-setup backup /b\n`);
+  write(t, '/etc/systemd/system/own.service', '[Service]\nExecStart=/usr/sbin/xcatha-setup --keep 3 backup /b\n');
+  write(t, '/etc/systemd/system/own.timer', '[Timer]\nOnCalendar=daily\n');
+  t.strictSame(ownBackupJobs(), [], 'a timer that is not enabled does not count');
+
+  write(t, '/etc/systemd/system/timers.target.wants/own.timer', '');
+  write(t, '/opt/site/save', '#!/bin/sh\nxcatha-setup \\\n  backup "$1"\n', 0o755);
+  write(
+    t,
+    '/etc/cron.d/xcatha-backup',
+    `${job} /usr/sbin/xcatha-setup backup /b >/dev/null\n${job} /opt/site/save /b\n`,
+  );
+  t.strictSame(ownBackupJobs(), ['/etc/cron.d/xcatha-backup line 1', '/etc/cron.d/xcatha-backup line 2', 'own.timer']);
+});
+
+test('a failed run is shown until a good backup follows, and only for its own data set', async (t) => {
+  const at = '2027-01-02T03:00:00.000Z';
+  const xml = propertySetXml('xcatha-backup-runs', { set: 's', failed: at, node: 'mn2', reason: 'disk%20full' });
+  const { cib } = await clusterOf({ cib: (text) => text.replace('</crm_config>', `${xml}$&`) });
+  const backupOf = (day: number) => ({ created: `2027-01-0${day}T03:00:00.000Z`, node: 'mn1', path: '/b' });
+  t.strictSame(lastRunFailure(cib, 's', undefined), { at, node: 'mn2', reason: 'disk full' });
+  t.ok(lastRunFailure(cib, 's', backupOf(1)));
+  t.equal(lastRunFailure(cib, 's', backupOf(3)), undefined);
+  t.equal(lastRunFailure(cib, 'other', undefined), undefined);
+});
