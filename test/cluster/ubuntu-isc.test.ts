@@ -56,7 +56,7 @@ test('DHCP follows a move, and does not start on the passive node', async (t) =>
 test('NFS exports that an upgrade of xCAT adds on the passive node are removed', async (t) => {
   const nfs = await standInForNfs(mn1);
   await mn1.writeFile('/etc/exports', '#xcatha /install *(rw)\n');
-  await site.xcat(mn1, 'xcatconfig', '-u');
+  await site.asPackageScript(mn1, 'xcatconfig -u');
   const isDisabled = async () => (await mn1.exec(['systemctl', 'is-enabled', 'nfs-server'])).code !== 0;
   await waitUntil(isDisabled, 300_000, 'the NFS server is disabled');
   t.match((await nfs.calls()).map(({ command }) => command).join(), /nfs-server start.*nfs-server stop/);

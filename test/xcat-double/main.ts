@@ -60,12 +60,21 @@ async function start(calledAs: string, args: readonly string[]): Promise<void> {
     return daemonProcess();
   }
   const name = basename(calledAs);
+  if (name === 'xcatd' && !(await modulesAdmitDaemon())) return;
   const opensTables = name === 'chtab' || process.env.XCATBYPASS;
   const { result, error } = await withModules(opensTables ? schemaModules() : [], 'client', [name], () =>
     runProgram(name, args),
   );
   if (error !== undefined) console.error(`Error: ${error}`);
   process.exitCode = result || (error === undefined ? 0 : 1);
+}
+
+async function modulesAdmitDaemon(): Promise<boolean> {
+  const { error } = await withModules(schemaModules(), 'launcher', ['xcatd'], async () => 0);
+  if (error === undefined) return true;
+  console.error(`Error: ${error}`);
+  process.exitCode = 1;
+  return false;
 }
 
 async function runProgram(name: string, args: readonly string[]): Promise<number> {

@@ -87,16 +87,13 @@ const roles: Readonly<Record<string, Role>> = {
     await (await import('../../resources/services/actions/review-config.js')).execStartPostHook(unit);
   },
 
-  // Started by xcatd, before makedns and makedhcp.
-  async 'update-hosts'({ say }) {
-    const { openLog } = await import('../../ocf/log.js');
-    const log = openLog(`xcatha-carry[${process.pid}]`, { HA_LOGFACILITY: 'daemon' });
-    const { prepareForCommand } = await import('../../resources/services/xcatd/before-command.js');
-    const refusal = await prepareForCommand(log.info);
-    await log.flush();
-    if (refusal === undefined) return 0;
-    say(refusal);
-    return (await import('../../resources/services/xcatd/flush-hook.js')).refusalCode;
+  // Started by xCAT's programs, before a command.
+  async guard({ args: [command = '', where], say }) {
+    return (await import('./admit-command.js')).admitCommand(command, where === 'in-xcatd', say);
+  },
+  /** An xcatd that an earlier release has started does not say whether the command is makedns or makedhcp. */
+  async 'update-hosts'({ args: [command = 'makedns'], say }) {
+    return (await import('./admit-command.js')).admitCommand(command, true, say);
   },
 
   // Started by a drill, to clean up if the drill is killed.

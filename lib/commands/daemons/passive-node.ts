@@ -12,15 +12,20 @@ import { serviceResources, surelyRequested } from '../../resources/services/requ
 import { dataSetInUse } from '../../xcat/attached-data';
 import { isSetUp } from '../../xcat/records/local-data-set';
 
+/** Whether this node is set up, and has its own data in xCAT's directories. Needs no running cluster. Throws system errors. */
+export async function isPassive(): Promise<boolean> {
+  if (dataSetInUse() !== undefined || !isSetUp()) return false;
+  // Check the mounts and links too, because the agents' run state is in another directory if Pacemaker sets HA_RSCTMP.
+  return !configuredSettings(await readOnDiskCib())?.attachments.some((one) => sharedPathState(one) === 'attached');
+}
+
 /** The services that the cluster runs elsewhere, if this is a passive node. Works before Pacemaker has started. Throws system errors. */
 export async function activeOnlyServices(select = surelyRequested): Promise<ServiceName[]> {
-  if (dataSetInUse() !== undefined || !isSetUp()) return [];
+  if (!(await isPassive())) return [];
   // A rollback or removal restarts the node's own services.
   if (lockHolder(lockFile) !== undefined) return [];
   if (!pacemakerRuns() && !(await isEnabledAtBoot('pacemaker', Deadline.in(10_000)))) return [];
   const cib = await readOnDiskCib();
-  // Check the mounts and links too, because the agents' run state is in another directory if Pacemaker sets HA_RSCTMP.
-  if (configuredSettings(cib)?.attachments.some((one) => sharedPathState(one) === 'attached')) return [];
   const parameters = (cib && registeredParameters(cib)) ?? {};
   return serviceResources.flatMap((id) => (id in parameters ? select(parameters[id]) : []));
 }

@@ -78,8 +78,18 @@ export function isInstalled(program: string): boolean {
   return searchPath.split(':').some((directory) => existsSync(join(directory, program)));
 }
 
+/** Set for every program that xcatha starts. The guard of xCAT's commands lets those through. */
+export const callerVariable = 'XCATHA_IS_CALLER';
+
 /** The whole environment of a command. LC_ALL makes messages parsable. xCAT's clients need HOME, which Pacemaker does not set. */
-const plainEnvironment = { PATH: searchPath, LC_ALL: 'C', HOME: '/root', XCATROOT: '/opt/xcat', TERM: 'dumb' };
+const plainEnvironment = {
+  PATH: searchPath,
+  LC_ALL: 'C',
+  HOME: '/root',
+  XCATROOT: '/opt/xcat',
+  TERM: 'dumb',
+  [callerVariable]: '1',
+};
 
 const defaultTimeoutMs = 60_000;
 /** How long a process that was killed may take to be gone, ms. */

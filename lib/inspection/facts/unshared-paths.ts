@@ -20,6 +20,7 @@ import { catalogue } from '../../resources/services/catalogue';
 import { daemonConfigs, includedFiles } from '../../resources/services/data/daemon-configs';
 import { savedFiles } from '../../resources/services/data/saved-files';
 import { customApacheFiles } from '../../resources/services/web-configuration';
+import { commandGuardFiles } from '../../resources/services/xcatd/command-guard';
 import { attachedDataSets } from '../../xcat/attached-data';
 import { type Row, type SiteTable, siteOf } from '../../xcat/client';
 import { type ConfiguredPath, configuredPaths, type TableWithPaths } from '../../xcat/data-paths';
@@ -227,8 +228,8 @@ async function linksIn(
 
 /** Local files that xcat-vip and the NFS server's takeover change on the active node. */
 const editedFiles = ['/etc/resolv.conf', '/etc/nsswitch.conf', '/etc/exports', '/etc/exports.d'];
-/** Those, and the files that follow the active node. */
-const agentFiles = [...savedFiles.flatMap(({ paths = [] }) => paths), ...editedFiles];
+/** Those, the files that follow the active node, and those of the set-up. */
+const agentFiles = [...savedFiles.flatMap(({ paths = [] }) => paths), ...editedFiles, ...commandGuardFiles];
 
 /** What is attached now, and what the agents carry to the next active node. */
 export function pathsThatFailOver(): string[] {

@@ -20,12 +20,16 @@ export interface Row {
 /** A host has a configuration of its own only if xCAT has made one there. */
 const configureDhcp = "echo 'subnet 10.88.0.0 netmask 255.255.255.0 {}' >/etc/dhcp/dhcpd.conf";
 
+const refused = (command: string) => `${command} 2>&1 | grep 'xcat-network is stopped'`;
+
 /** The last three rows change the DHCP or console server, so they stay last. */
 export const rows: Readonly<Record<string, Row>> = {
   'makedns-makedhcp': {
     resource: 'xcat-network',
     how: ['stopped'],
-    command: () => 'makedns -n; makedhcp -n; echo "// written meanwhile" >/etc/bind/meanwhile.conf',
+    command: ({ names }) =>
+      `${refused('makedns -n')}; ${refused('makedhcp -n')}; systemctl start ${names.named}
+      echo "// written meanwhile" >/etc/bind/meanwhile.conf`,
     kept: 'written meanwhile',
   },
   'conserver-on-other-host': {
@@ -82,7 +86,7 @@ export const rows: Readonly<Record<string, Row>> = {
   kea: {
     resource: 'xcat-network',
     how: ['stopped'],
-    command: () => 'makedhcp -n',
+    command: () => `${refused('makedhcp -n')}; systemctl start kea-dhcp4-server`,
     prepare: async (site, active) => {
       await site.xcat(active, 'chtab', 'key=dhcpbackend', 'site.value=kea');
       await restart(active, 'xcat-network');

@@ -152,8 +152,7 @@ export function weekTests(choices: SiteChoices): void {
 
   /** Does what the post-install scripts of xCAT's packages do, on either node. */
   async function upgrade(node: LabNode): Promise<void> {
-    await site.xcat(node, 'xcatconfig', '-u');
-    await node.run(['systemctl', 'restart', 'xcatd', site.names.http], limit);
+    await site.asPackageScript(node, `xcatconfig -u; systemctl restart xcatd ${site.names.http}`);
   }
 
   async function changePassword(): Promise<void> {

@@ -216,6 +216,11 @@ export class Site {
     return node.run(['bash', '-c', `. ${profile}; ${words}`], { timeoutMs: 300_000 });
   }
 
+  /** Runs shell text as dpkg runs the script of a package: with its lock file open. */
+  asPackageScript(node: LabNode, script: string): Promise<string> {
+    return this.xcat(node, 'sh', '-ec', 'exec 9>>/var/lib/dpkg/lock; sh -ec "$0" 9>&-; exit', script);
+  }
+
   /** Defines a compute node with an address, a hardware address and a console. */
   async defineComputeNode(node: LabNode, name: string, number: number): Promise<void> {
     const mac = `52:54:00:00:00:${String(number).padStart(2, '0')}`;

@@ -1,3 +1,4 @@
+import { callerVariable } from '../../../lib/host/programs/run';
 import type { LabNode } from '../../lab';
 import { waitUntil } from '../../lab/processes';
 import { namesOf, serviceUnits, timers } from './profile-names';
@@ -59,7 +60,12 @@ export async function settledSnapshot(node: LabNode): Promise<string> {
  */
 export async function ownSnapshot(node: LabNode): Promise<string> {
   const tables = await node.run(['sh', '-c', 'XCATBYPASS=1 tabdump site; XCATBYPASS=1 tabdump networks'], {
-    env: { PATH: '/opt/xcat/sbin:/opt/xcat/bin:/usr/bin:/bin', XCATROOT: '/opt/xcat', HOME: '/root' },
+    env: {
+      PATH: '/opt/xcat/sbin:/opt/xcat/bin:/usr/bin:/bin',
+      XCATROOT: '/opt/xcat',
+      HOME: '/root',
+      [callerVariable]: '1',
+    },
   });
   const tree = (await treeSnapshot(node, ['/etc', '/install', '/root', '/tftpboot'])).split('\n');
   // Ignore crmsh's own files too.

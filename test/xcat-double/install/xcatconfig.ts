@@ -1,4 +1,4 @@
-import { appendFileSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { appendFileSync, existsSync, mkdirSync, openSync, readFileSync, writeFileSync } from 'node:fs';
 import { commands } from '../commands/registry';
 import { openDatabase } from '../database/database';
 import { Output, printAnswer } from '../protocol/output';
@@ -67,6 +67,8 @@ async function update(): Promise<number> {
  * version. xcatd and the web server run afterwards, on a passive node too. Returns the exit code.
  */
 export async function upgradePackages(): Promise<number> {
+  // dpkg keeps this file open while the packages' scripts run.
+  openSync('/var/lib/dpkg/lock', 'a');
   await update();
   await systemctl('restart', unitOf('http'));
   return 0;

@@ -15,6 +15,7 @@ export function schemaModules(): string[] {
 const loading = `BEGIN { $0 = shift; require for @ARGV } sub work { print 'go'; open(STDOUT, '>', '/dev/null'); <STDIN> }`;
 const programs = {
   client: `${loading} work()`,
+  launcher: `${loading} sub plugin_command {} work()`,
   xcatd: `${loading}
     sub send_response { print STDERR "Error: $_\\n" for @{ $_[0]{error} }; $code ||= $_[0]{errorcode}[0] }
     sub xCAT::Utils::stopservice {}
@@ -41,8 +42,10 @@ export async function withModules<T>(
   work: (tell: (message: string) => void) => Promise<T>,
   clientName?: string,
 ): Promise<{ result?: T; error?: string }> {
-  if (modules.length === 0) return { result: await work(() => {}) };
-  const perl = Bun.spawn(['perl', '-e', programs[program], command, ...modules], {
+  // The real daemon keeps a module that has been deleted since its start, but this one cannot load it.
+  const present = modules.filter((file) => existsSync(file));
+  if (present.length === 0) return { result: await work(() => {}) };
+  const perl = Bun.spawn(['perl', '-e', programs[program], command, ...present], {
     stdin: 'pipe',
     stdout: 'pipe',
     stderr: 'pipe',

@@ -15,6 +15,11 @@ import { errorText } from '../../../ocf/failure';
 import { queryNodeGuarantee } from '../../../pacemaker/fencing/node-state';
 import { compareTimer, stopComparing } from '../../../readiness/comparison/refresh';
 import { clearFailedDrill } from '../../../readiness/failed-drill';
+import {
+  installCommandGuard,
+  outdatedGuardFiles,
+  removeCommandGuard,
+} from '../../../resources/services/xcatd/command-guard';
 import { localSetId, writeLocalSetId } from '../../../xcat/records/local-data-set';
 import { latestNodeList } from '../../../xcat/records/management-hosts';
 import { type NodeRecord, nodeRecordFile } from '../../../xcat/records/node-record';
@@ -62,10 +67,12 @@ export const joinDataSetStep: Step<JoinMemo> = {
     const isEntered = isDeepStrictEqual(found, wanted) && isListInForce && localSetId() === set;
     const areActive = await Promise.all(timers.map((timer) => isActive(timer, Deadline.in(hostOperationMs))));
     const stopped = timers.filter((_timer, index) => !areActive[index]);
-    if (isEntered && stopped.length === 0)
+    const guardFiles = outdatedGuardFiles().map(({ file }) => file);
+    if (isEntered && stopped.length + guardFiles.length === 0)
       return StepPlan.done(`${nodeRecordFile(context.directory, node).path} is up to date`);
     return StepPlan.todo(
       ...(isEntered ? [] : [`write ${nodeRecordFile(context.directory, node).path} and /var/lib/xcatha/set.json`]),
+      ...guardFiles.map((file) => `write ${file}, so that xCAT's commands fail while this node is passive`),
       ...stopped.map((timer) => `systemctl start ${timer}`),
     );
   },
@@ -79,6 +86,7 @@ export const joinDataSetStep: Step<JoinMemo> = {
     await writeLocalSetId(context.set);
     const record = { ...recordOf(context), joined: Math.floor(Date.now() / 1000) };
     await (relayed ? askActiveNode(node, 'record', { record }) : putNodeRecord(directory, node, record));
+    await installCommandGuard();
     // At boot they start together with Pacemaker.
     await startTriggers(timers, Deadline.in(hostOperationMs));
   },
@@ -89,11 +97,12 @@ export const joinDataSetStep: Step<JoinMemo> = {
     else if (before) await nodeRecordFile(before.directory, before.node).write(before, Deadline.in(hostOperationMs));
     else await removeFromStorage(record);
     await writeLocalSetId(set);
-    if (set === undefined) await stopTimers();
+    if (set === undefined) await endDutiesOfMember();
   },
 };
 
-async function stopTimers(): Promise<void> {
+async function endDutiesOfMember(): Promise<void> {
+  removeCommandGuard();
   await stopTrigger(retryTimer, Deadline.in(hostOperationMs));
   await stopComparing(Deadline.in(hostOperationMs));
 }
@@ -138,7 +147,7 @@ export const leaveDataSetStep: RemovalStep = {
     await deleteDataSetProperties(pendingSetupId, context.set);
     // Without the storage, a restore may follow.
     if (!context.withoutStorage) await deleteDataSetProperties(lastBackupId, context.set);
-    await stopTimers();
+    await endDutiesOfMember();
     await clearFailedDrill(context.node);
     discardOriginalFiles();
     await clearDataSetMembership();

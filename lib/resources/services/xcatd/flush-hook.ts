@@ -31,12 +31,12 @@ export const commandsNeedingFlush = [
 ];
 
 /** The commands that look up the nodes' addresses in /etc/hosts. */
-const commandsReadingHosts = ['makedns', 'makedhcp'];
+export const commandsReadingHosts = ['makedns', 'makedhcp'];
 
 interface HookSettings {
   /** Runs after one of `commandsNeedingFlush`, with its name. */
   readonly flush: readonly string[];
-  /** Runs before one of `commandsReadingHosts`. Any exit code but `refusalCode` is ignored. */
+  /** Runs before one of `commandsReadingHosts`, with its name. Any exit code but `refusalCode` is ignored. */
   readonly updateHosts: readonly string[];
   /** The commands that need the names or the key which the start could not restore. */
   readonly refused?: readonly string[];
@@ -102,7 +102,7 @@ sub update_hosts {
     my $command = shift;
     local ($!, $?, $_, $/);
     local $SIG{CHLD} = 'DEFAULT';
-    open(my $child, '-|', @update_hosts) or return;
+    open(my $child, '-|', @update_hosts, $command) or return;
     my $cause = join(' ', split(' ', <$child>));
     close($child);
     return $? >> 8 == ${refusalCode} ? "xcatha: $command was not run, because $cause" : ();
@@ -178,7 +178,7 @@ ${tftpHookText}
 `;
 }
 
-function perlString(text: string): string {
+export function perlString(text: string): string {
   return `'${text.replace(/['\\]/g, '\\$&')}'`;
 }
 
