@@ -23,9 +23,10 @@ import { Journal, lockFile } from '../../journal/journal';
 import { errorText, Failure } from '../../ocf/failure';
 import type { Log } from '../../ocf/log';
 import type { SetupOptions } from '../../options';
-import { comparisonForPlan, type WarningsAndNotes } from '../../readiness/comparison/plan';
+import { comparisonForPlan, copyingJobProblems, type WarningsAndNotes } from '../../readiness/comparison/plan';
 import { assumedPlatformText } from '../../resources/services/assumed-platform';
 import { installXcat, notInstalledReason } from '../../xcat/installation';
+import { standardPaths } from '../../xcat/layout';
 import { refuseStopBeforeFencing } from './pending-fencing';
 import { preflight } from './preflight';
 import { canonicalCommandLine } from './read-options';
@@ -109,6 +110,7 @@ export async function prepareSetup(
     ]);
   }
   const found = await preflight(options, earlier, log);
+  refuseCopyingJobs(options, 'perform' in found ? [] : found.shares);
   if ('perform' in found) return found;
   const context = { ...found, stop };
   await refuseStopBeforeFencing(context);
@@ -125,6 +127,12 @@ export async function prepareSetup(
     warnings: [...(plan.warnings?.(context) ?? []), ...warningsOf(context), ...warnings, ...plannedWarnings(checked)],
     notes,
   };
+}
+
+/** A restore goes ahead, because the site may be down. @throws Refusal. */
+function refuseCopyingJobs({ directory, restore }: SetupOptions, shares: readonly string[]): void {
+  const problems = restore ? [] : copyingJobProblems(directory, [...standardPaths('sqlite'), ...shares]);
+  if (problems.length > 0) throw new Refusal(problems);
 }
 
 /** On a host that is set up, `check` says the same. */

@@ -106,7 +106,7 @@ function compareWithEach(
     const age = Math.abs(past);
     const dated = past < -clockToleranceSeconds ? `dated ${ageText(age)} in the future` : `${ageText(age)} old`;
     const aged = age < 60 ? finding : reworded(finding, (text) => `${text} (its report is ${dated})`);
-    if (age < staleSeconds || finding.severity === 'warning') return aged;
+    if (age < staleSeconds || finding.severity === 'warning' || finding.severity === 'problem') return aged;
     return {
       severity: weight === 'note' ? 'skipped' : 'unknown',
       evidence: aged.evidence,

@@ -96,7 +96,7 @@ function isWorthAsking({ node, situation }: Cluster, own: Listing | undefined, p
   if (!own || Math.abs(Date.now() / 1000 - peer.at) >= staleSeconds) return false;
   const pair = makePair({ ...own, node }, { ...peer.listing, node: peer.node }, situation.activeNode);
   return runComparisons(comparisons, pair).some(
-    ({ severity, pending = [] }) => pending.length > 0 || severity === 'warning' || severity === 'unknown',
+    ({ severity, pending = [] }) => pending.length > 0 || !['ok', 'skipped'].includes(severity),
   );
 }
 

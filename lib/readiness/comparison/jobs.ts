@@ -22,6 +22,8 @@ export interface Job extends Pick<ScheduleEntry, 'file' | 'place' | 'line'> {
   readonly isForXcat: boolean;
   /** What it would also do on a passive node, and should not. */
   readonly does?: string | undefined;
+  /** The shared path that it would also copy on a passive node, to or from anywhere. */
+  readonly copies?: string | undefined;
   /** Undefined if it runs on the active node only, or is meant to run on every node. */
   readonly guarding?: ScheduleEdit | undefined;
 }
@@ -39,6 +41,8 @@ const notFiles = ['/dev', '/proc', '/sys', '/run', '/var/log'];
 const scriptLimit = 20;
 const xcatDirectory = /^(\/opt\/xcat|\$\{?XCATROOT\}?)\/(s?bin|share\/xcat\/tools)\/+(?=\w)/;
 const interpreter = /(^|\/)(\.|source|(ba|da|k|z)?sh|perl|python[\d.]*)$/;
+const copyPrograms = ['rsync', 'scp', 'unison'];
+const homePrefix = /^(~|\$HOME|\$\{HOME\})(?=\/|$)/;
 /** A command with the test, after which the rest of its list does not run on a passive node. */
 const endsList = /\b(if|for|while|until|case|exit|source)\b|^\s*\.\s/;
 
@@ -60,13 +64,15 @@ export function findJobs({ inputs, shared, digestOf }: JobSearch): Job[] {
     const codes = commands.map((command) => withScripts(command, job, inputs));
     const tests = codes.map((code) => wordsOf(code).includes(isActiveFlag));
     const end = commands.findIndex((command, at) => tests[at] && endsList.test(command));
-    const does = effectOf(codes.filter((_, at) => !tests[at] && (end < 0 || at < end)).join('\n'));
+    const unguarded = codes.filter((_, at) => !tests[at] && (end < 0 || at < end)).join('\n');
+    const copies = copiedPath(unguarded, shared);
+    const does = copies ? `copies ${copies}` : effectOf(unguarded);
     const hasTest = tests.includes(true);
     const runsSetup = codes.some((code) => wordsOf(code).some((word) => basename(word) === 'xcatha-setup'));
     const isFine = does === undefined && (hasTest || runsSetup);
     const guarding = runsSetup ? guardingBesideSetup : job.guarding;
     return {
-      ...{ file, place, line, does, id: digestOf('job', name), digest: digestOf(name, codes.join('\n')) },
+      ...{ file, place, line, does, copies, id: digestOf('job', name), digest: digestOf(name, codes.join('\n')) },
       isForXcat: hasTest || does !== undefined,
       guarding: isFine ? undefined : guarding,
     };
@@ -80,6 +86,17 @@ export function findBackupJobs(inputs: TrackedFiles): string[] {
   return readSchedules(inputs)
     .filter(backsUp)
     .map(({ place }) => place);
+}
+
+/** A script may have the path in a variable, so it counts anywhere in the code. */
+function copiedPath(code: string, shared: readonly string[]): string | undefined {
+  const words = wordsOf(code.replace(/\bxcatha-setup\b[^;&|\n]*|--exclude[= ]\S+/g, ''));
+  if (!words.some((word) => copyPrograms.includes(basename(word)))) return undefined;
+  // "mn1:/install /" writes to /install.
+  const localPath = (word: string, at: number) =>
+    word.includes(':') ? join(words[at + 1] ?? '', basename(word)) : word;
+  const paths = words.map((word, at) => localPath(word, at).replace(homePrefix, '/root'));
+  return shared.find((one) => paths.some((path) => isBelow(path, [one])));
 }
 
 function wordsOf(text: string): string[] {
@@ -122,7 +139,7 @@ function pathFinder(
 ): (word: string) => string | undefined {
   const account = textLines(inputs.text('/etc/passwd') ?? '').find((line) => line.startsWith(`${user}:`));
   const home = account?.split(':')[5] ?? (user === 'root' ? '/root' : `/home/${user}`);
-  const expand = (word: string) => word.replace(/^(~|\$HOME|\$\{HOME\})(?=\/|$)/, () => home);
+  const expand = (word: string) => word.replace(homePrefix, () => home);
   const current = resolve(home, expand(/\bcd\s+([^\s;&|]+)/.exec(commands.join(';'))?.[1] ?? '.'));
   const searched = [current, '/usr/local/sbin', '/usr/local/bin', ...searchPath.map(expand)];
   const directories = searched.filter((path) => path.startsWith('/') && path !== home && !isBelow(path, packaged));

@@ -1,4 +1,4 @@
-import type { Message } from '../../findings/finding';
+import type { Finding, Message } from '../../findings/finding';
 import { remedyText } from '../../findings/remedy';
 import { Deadline } from '../../ocf/deadline';
 import { errorText } from '../../ocf/failure';
@@ -20,6 +20,11 @@ interface Newcomer {
   readonly shared: readonly string[];
   /** Whether another host has been set up before it. */
   readonly isLater: boolean;
+}
+
+/** The jobs of this host that would overwrite current files with those that a passive node has at the `shared` paths. Never throws. */
+export function copyingJobProblems(directory: string | undefined, shared: readonly string[]): Finding[] {
+  return passiveJobFindings(localJobs({ directory, shared }).filter(({ copies }) => copies));
 }
 
 export interface WarningsAndNotes {

@@ -5,6 +5,7 @@ import {
   maxShownItems,
   mergeFindings,
   ok,
+  problem,
   shortListText,
   unknown,
   warning,
@@ -149,9 +150,16 @@ export function timeFinding(pair: Pair): Finding {
 
 /** The jobs that would run on a passive node. `where` precedes each place, such as `on mn1, `. */
 export function passiveJobFindings(jobs: readonly Job[], where = ''): Finding[] {
-  return jobs.flatMap(({ place, does, guarding }) =>
-    does && guarding ? warning(`${where}${place} ${does}, also on a passive node`, editRemedy(guarding)) : [],
-  );
+  return jobs.flatMap(({ place, does, copies, guarding }) => {
+    if (!does || !guarding) return [];
+    const evidence = `${where}${place} ${does}, also on a passive node`;
+    if (!copies) return warning(evidence, editRemedy(guarding));
+    const advice = 'if it copies between the two hosts, delete it, because they share these files; otherwise';
+    return problem(
+      `${evidence}, whose outdated files could replace current ones`,
+      remedy`${advice} ${editRemedy(guarding)}`,
+    );
+  });
 }
 
 function editRemedy({ where, line }: ScheduleEdit): Remedy {

@@ -2,6 +2,7 @@ import { chmodSync } from 'node:fs';
 import { type Test, test } from 'tap';
 import { remedyText } from '../../../../lib/findings/remedy';
 import { makePair } from '../../../../lib/readiness/comparison/pair';
+import { copyingJobProblems } from '../../../../lib/readiness/comparison/plan';
 import { jobFinding, passiveJobFindings } from '../../../../lib/readiness/comparison/state-findings';
 import { remedyLines } from '../../printed';
 import { listed, onHost } from './hosts';
@@ -126,7 +127,7 @@ test("unguarded commands are found in the site's scripts and enabled timers", as
     {
       length: 2,
       0: /^\/etc\/cron.daily\/prune runs tabprune; begin \/etc\/cron.daily\/prune with/,
-      1: /^on\.timer uses \/install; .* on\.service: ExecCondition=/,
+      1: /^on\.timer copies \/install; .* on\.service: ExecCondition=/,
     },
   );
 });
@@ -189,4 +190,38 @@ test('in a job that runs xcatha-setup and uses xCAT, only the other commands are
     '/root/rest.sh': `${guard} || exit 0\ntabprune -a\n`,
   };
   t.same(await unguarded(t, followed), []);
+});
+
+function copyingJobs(t: Test, commands: readonly string[]) {
+  const files = {
+    '/etc/cron.d/site': crontab(commands),
+    '/root/standby.sh': 'for path in /etc/hosts /tftpboot; do\n  rsync -a "$path" "$STANDBY:/"\ndone\n',
+  };
+  const shared = ['/install', '/tftpboot', '/etc/xcat', '/root/.xcat'];
+  return onHost(t, 'mn1', { files }, async () => copyingJobProblems('/shared/xcat', shared));
+}
+
+test('a job that copies a shared path, in either direction, is a problem', async (t) => {
+  const found = await copyingJobs(t, [
+    '/usr/bin/rsync -Lprogtz /install mn2:/',
+    'rsync -a --delete root@10.0.0.1:/install /',
+    'scp -rp $HOME/.xcat standby:',
+    'sh /root/standby.sh',
+  ]);
+  t.strictSame(
+    found.map(({ severity, evidence }) => `${severity} ${/copies [^,]+/.exec(evidence)}`),
+    ['/install', '/install', '/root/.xcat', '/tftpboot'].map((path) => `problem copies ${path}`),
+  );
+  t.match(remedyText(found[0].remedy), /delete it.*--is-active && \/usr\/bin\/rsync/);
+});
+
+test('a guarded copy, a copy of other files, and another use of a shared path are none', async (t) => {
+  const harmless = [
+    `${guard} && rsync -a /install sn1:/`,
+    'rsync -Lprogtz /etc/hosts /installers mn2:/etc/',
+    'rsync -a --exclude=/install --exclude /tftpboot / backup:/mn1',
+    'xcatha-setup backup /var/backups/xcat && rsync -a /var/backups/xcat backup:',
+    'du -s /install',
+  ];
+  t.strictSame(await copyingJobs(t, harmless), []);
 });
