@@ -5,6 +5,7 @@ import {
   isActiveCondition,
   nodeNameCondition,
   onlyIf,
+  type Remedy,
   remedy,
   rsyncWithBackup,
 } from '../../findings/remedy';
@@ -15,21 +16,39 @@ import { isChangedByMasking } from '../../ocf/secrets';
 import type { PassiveWrites } from './listing';
 import type { Pair } from './pair';
 import { passiveWritesFile } from './passive-writes';
+import type { Header, ReadError } from './report';
+
+/** For `status`, which reads only the heads of the nodes' reports. */
+export function ownWritesNotes(heads: ReadonlyMap<string, Header | ReadError>): Finding[] {
+  const nodes = [...heads].flatMap(([node, head]) => (typeof head === 'object' && head.hasOwnWrites ? node : []));
+  return nodes.map((node) =>
+    warning(
+      `files were written to /install or /tftpboot on ${node} while it was passive, and xCAT does not see them`,
+      'xcatha-setup check names them: copy them to the shared data, or delete them',
+    ),
+  );
+}
 
 export function passiveWritesFinding({ own, other, activeNode }: Pair): Finding {
   const findings = [own, other].flatMap(({ node, ownCopy }): Finding[] => {
-    if (!ownCopy || node === activeNode) return [];
+    if (!ownCopy || (node === activeNode && ownCopy.count === 0)) return [];
     const { files, count, isSearched, gap } = ownCopy;
     const gaps = gap ? [unknown(`on ${node}, ${gap}`)] : [];
     if (count === 0 && isSearched) return [ok(`nothing on ${node}`), ...gaps];
     if (count === 0) return [{ severity: 'skipped', evidence: `${node} is still searching` }, ...gaps];
     const names = listText(count > files.length ? [...files, `${count - files.length} more`] : files);
-    const command = transferCommand(node, activeNode ?? (node === own.node ? other : own).node, ownCopy);
-    const advice = remedy`the shared data does not have these writes; on ${node}, copy them: ${command}; what remains is older than the shared file: compare the two`;
+    const to = activeNode ?? (node === own.node ? other : own).node;
+    const advice = transferAdvice(node, to, ownCopy);
     return [warning(`written to the local copy on ${node}: ${names}`, advice), ...gaps];
   });
   if (findings.length === 0) throw new NotApplicable('no passive node has reported yet');
   return mergeFindings(...findings);
+}
+
+function transferAdvice(from: string, active: string, writes: PassiveWrites): Remedy {
+  if (from === active)
+    return `the shared data hides these files while ${from} is active; move the management node away, and this check gives the command that copies them`;
+  return remedy`the shared data does not have these writes; on ${from}, delete the files that you do not need, and copy the others: ${transferCommand(from, active, writes)}; what remains is older than the shared file: compare the two`;
 }
 
 /**

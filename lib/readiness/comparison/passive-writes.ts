@@ -1,23 +1,25 @@
 import { lstatSync, readdirSync, rmSync, type Stats } from 'node:fs';
 import { join } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
 import { replaceFile } from '../../host/files/atomic-file';
 import { tryParseJson } from '../../host/files/json';
 import { readLocalFile } from '../../host/files/local-file';
 import { isBelow } from '../../host/files/paths';
 import { packageDatabases } from '../../host/packages';
-import { fileTreeAt } from '../../host/storage/local-tree';
-import { readMounts } from '../../host/storage/mounts';
+import { type FileTree, fileTreeAt, reachablePath, runWithLocalTree } from '../../host/storage/local-tree';
+import type { SharedPath } from '../../host/storage/shared-path';
 import { xcatPackageFiles } from '../../inspection/facts/packaged-files';
 import type { Deadline } from '../../ocf/deadline';
 import { errnoName, tryCall } from '../../ocf/failure';
 import { dataSetInUse } from '../../xcat/attached-data';
+import { bootFileDirs } from '../../xcat/layout';
 import { loadCached, saveCached, stateDirectory } from '../cache';
 import { globMatcher } from './compared-paths';
 import type { PassiveWrites } from './listing';
 import { type CachedResult, cacheResult } from './tracked-files';
 
 // On a passive node, /install and the other shared paths are its own directories, which the shared data covers at a takeover. They may hold
-// millions of files, so each run searches for a moment, and the next one continues.
+// millions of files, so each run searches for a moment, and the next one continues. After a takeover, one more pass searches below the cover.
 
 /** The files that were found, for rsync. */
 export const passiveWritesFile = join(stateDirectory, 'written');
@@ -42,6 +44,8 @@ interface Progress {
   readonly found: readonly string[];
   readonly isSearched: boolean;
   readonly gap?: string | undefined;
+  /** When the shared data was attached, if the pass has begun after that. */
+  readonly coveredAt?: number | undefined;
 }
 
 export interface PassiveWritesSearch {
@@ -52,31 +56,60 @@ export interface PassiveWritesSearch {
   readonly slice: Deadline;
 }
 
-/** Continues the search. Undefined while the shared data is attached. @throws Failure as runOk. */
+/** A search, with this node's own content of each shared path. */
+interface Search extends PassiveWritesSearch {
+  readonly trees: ReadonlyMap<string, FileTree>;
+}
+
+/** Continues the search. Undefined while the shared data is being attached or detached. @throws Failure as runOk. */
 export async function findPassiveWrites(
   given: PassiveWritesSearch,
   deadline: Deadline,
 ): Promise<PassiveWrites | undefined> {
-  if (dataSetInUse()) return undefined;
+  const attached = dataSetInUse();
+  const coveredAt = attached?.since;
+  if (attached && coveredAt === undefined) return undefined;
   const kept = (tryParseJson(readLocalFile(sinceFile)) ?? {}) as PassiveWritesSearch['since'];
   const since = Object.fromEntries(Object.entries(given.since).map(([path, time]) => [path, kept[path] ?? time]));
-  const former = loadCached<Progress>('own-copy') ?? { queue: [], found: [], isSearched: false };
-  const searched = continueSearch(former, { ...given, since }, deadline);
-  const packaged = new Set(searched.found.length > 0 ? await packagedPaths(deadline) : []);
-  // A takeover has begun, and the search may have seen the shared data.
-  if (dataSetInUse()) return undefined;
-  const progress = withinLimit({ ...searched, found: searched.found.filter((path) => !packaged.has(path)) });
+  const saved = loadCached<Progress>('own-copy') ?? { queue: [], found: [], isSearched: false };
+  const former = saved.coveredAt === coveredAt ? saved : { ...saved, queue: [], isSearched: false, coveredAt };
+  // Nothing can write to a covered copy.
+  const isFinal = attached && former.isSearched && !former.found.some(given.isIgnored);
+  const covers = attached?.attachments.filter(({ path }) => path in since) ?? [];
+  const searched = isFinal
+    ? former
+    : await withOwnTrees(covers, (trees) => continueSearch(former, { ...given, since, trees }, deadline));
+  // A start or stop has begun, and the search may have seen the shared data.
+  if (!isDeepStrictEqual(dataSetInUse(), attached)) return undefined;
+  const progress = withinLimit({ ...searched, coveredAt });
   const { found, isSearched, gap } = progress;
   await saveCached('own-copy', progress);
   if (found.join() !== former.found.join()) await replaceFile(passiveWritesFile, found.join('\0'), 0o600);
   const isKept = Object.keys(kept).length > 0;
   if (found.length > 0 && !isKept) await replaceFile(sinceFile, JSON.stringify(since), 0o600);
-  if (found.length === 0 && isKept && isSearched) resetPassiveWrites();
-  return { files: found.slice(0, namedLimit), count: found.length, isSearched, gap };
+  if (found.length === 0 && isKept && isSearched && !attached) resetPassiveWrites();
+  const hasBootFiles = found.some((path) => isBelow(path, bootFileDirs));
+  return { files: found.slice(0, namedLimit), count: found.length, hasBootFiles, isSearched, gap };
+}
+
+function withOwnTrees<T>(
+  [first, ...rest]: readonly SharedPath[],
+  work: (trees: Search['trees']) => Promise<T>,
+): Promise<T> {
+  if (!first) return work(new Map());
+  return runWithLocalTree(first, (tree) =>
+    withOwnTrees(rest, (trees) => work(new Map([...trees, [first.path, tree]]))),
+  );
+}
+
+/** The path by which this process reaches this node's own file. */
+function ownFile(path: string, { trees }: Search): string {
+  const [top, tree] = [...trees].find(([one]) => isBelow(path, [one])) ?? [];
+  return top && tree ? reachablePath(tree) + path.slice(top.length) : path;
 }
 
 /** Searches for this run's slice of time, and drops the earlier findings that are gone or no longer count. */
-function continueSearch(former: Progress, search: PassiveWritesSearch, deadline: Deadline): Progress {
+async function continueSearch(former: Progress, search: Search, deadline: Deadline): Promise<Progress> {
   const tops = Object.keys(search.since);
   const isCurrent = (path: string) => isBelow(path, tops) && !search.isIgnored(path);
   const isNewPass = former.queue.length === 0;
@@ -85,10 +118,16 @@ function continueSearch(former: Progress, search: PassiveWritesSearch, deadline:
     ? []
     : searchSome(tops.filter(isCurrent), { ...search, slice: deadline.within(topMs) }, 'shift').written;
   const { written, gap } = searchSome(queue, search, 'pop');
-  const remaining = former.found.filter((path) => isCurrent(path) && tryCall(() => lstatSync(path)));
+  const candidates = [...new Set([...former.found.filter(isCurrent), ...nearTop, ...written])].sort();
+  const buildTimes = new Map(candidates.length > 0 ? await packageBuildTimes(deadline) : []);
+  // A package's file keeps the time that it has in the package, until somebody edits it.
+  const isSiteFile = (path: string) => {
+    const stats = tryCall(() => lstatSync(ownFile(path, search)));
+    return stats !== undefined && Math.floor(stats.mtimeMs / 1000) > (buildTimes.get(path) ?? -Infinity);
+  };
   return {
     queue,
-    found: [...new Set([...remaining, ...nearTop, ...written])].sort(),
+    found: candidates.filter(isSiteFile),
     isSearched: tops.length > 0 && (former.isSearched || queue.length === 0),
     gap: gap ?? (isNewPass ? undefined : former.gap),
   };
@@ -105,29 +144,31 @@ export function resetPassiveWrites(): void {
   rmSync(sinceFile, { force: true });
 }
 
-/** The files of xCAT's packages, which have their own check. */
-async function packagedPaths(deadline: Deadline): Promise<string[]> {
-  const former = loadCached<CachedResult<string[]>>('packaged');
+/** The files of xCAT's packages, each with the time when its package was built. */
+async function packageBuildTimes(deadline: Deadline): Promise<[string, number][]> {
+  const former = loadCached<CachedResult<[string, number][]>>('package-times');
   const current = await cacheResult(former, [], async (inputs) => {
     for (const path of packageDatabases) inputs.watch(path);
-    return (await xcatPackageFiles(deadline)).map(({ path }) => path);
+    return (await xcatPackageFiles(deadline)).map(({ path, built }): [string, number] => [path, built]);
   });
-  if (current !== former) await saveCached('packaged', current);
+  if (current !== former) await saveCached('package-times', current);
   return current.value;
 }
 
 /** Takes directories from the queue and adds those in them, until the time is over. `shift` searches breadth first. */
-function searchSome(queue: string[], { since, isIgnored, slice }: PassiveWritesSearch, take: 'pop' | 'shift') {
-  const mounts = readMounts();
+function searchSome(queue: string[], search: Search, take: 'pop' | 'shift') {
+  const { since, isIgnored, slice, trees } = search;
   const tops = Object.keys(since);
   const foreign = new Set(
-    tops.flatMap((top) => fileTreeAt(top, mounts).mounts.flatMap((one) => (one.isOwnDisk ? [] : top + one.name))),
+    tops.flatMap((top) =>
+      (trees.get(top) ?? fileTreeAt(top)).mounts.flatMap((one) => (one.isOwnDisk ? [] : top + one.name)),
+    ),
   );
   const written: string[] = [];
   let gap: string | undefined;
   const visit = (place: string): void => {
     const after = since[tops.find((top) => isBelow(place, [top])) ?? ''] ?? 0;
-    for (const [path, stats] of directoriesAndWrites(place, after, foreign)) {
+    for (const [path, stats] of directoriesAndWrites(place, ownFile(place, search), after, foreign)) {
       if (isIgnored(path) || isGenerated(path)) continue;
       if (stats.isDirectory()) queue.push(path);
       else written.push(path);
@@ -146,17 +187,22 @@ function searchSome(queue: string[], { since, isIgnored, slice }: PassiveWritesS
 }
 
 /**
- * The directories in `place`, and its files that were written after a time. `place` may also be a single shared file. The `foreign` mount
- * points are not accessed. Throws system errors.
+ * The directories in `place`, and its files that were written after a time. `place` may also be a single shared file, and is read at
+ * `own`. The `foreign` mount points are not accessed. Throws system errors.
  */
-function* directoriesAndWrites(place: string, after: number, foreign: ReadonlySet<string>): Generator<[string, Stats]> {
-  const parent = lstatSync(place);
+function* directoriesAndWrites(
+  place: string,
+  own: string,
+  after: number,
+  foreign: ReadonlySet<string>,
+): Generator<[string, Stats]> {
+  const parent = lstatSync(own);
   // A start leaves an empty file as the mount point of a shared one.
   if (parent.isSymbolicLink() || (parent.isFile() && parent.size === 0)) return;
-  const paths = parent.isDirectory() ? readdirSync(place).map((name) => `${place}/${name}`) : [place];
-  for (const path of paths) {
-    const stats = foreign.has(path) ? undefined : lstatSync(path, { throwIfNoEntry: false });
-    if (stats && (stats.isDirectory() || isWritten(stats, parent, after))) yield [path, stats];
+  const names = parent.isDirectory() ? readdirSync(own).map((name) => `/${name}`) : [''];
+  for (const name of names) {
+    const stats = foreign.has(place + name) ? undefined : lstatSync(own + name, { throwIfNoEntry: false });
+    if (stats && (stats.isDirectory() || isWritten(stats, parent, after))) yield [place + name, stats];
   }
 }
 

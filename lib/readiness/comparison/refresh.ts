@@ -127,6 +127,7 @@ async function refresh(demand: RefreshRequest | undefined, deadline: Deadline): 
     id: keyedDigest(listing, key),
     scopeId: keyedDigest(listing.scope, key),
     isActive,
+    hasOwnWrites: ownCopy?.hasBootFiles,
     demands,
     ignored: ignored.slice(0, headPatterns),
   };
@@ -243,8 +244,12 @@ function watchedPaths({ shared, setUpAt }: Scope): Record<string, number> {
   const here = lastSetUp();
   // The set-up collects what is written to a path that it still has a baseline of. A crash leaves links to the shared data.
   const paths = [...bootFileDirs, ...shares].filter((path) => !hasBaseline(path));
-  const own = detachedPaths(toSharedPaths(journal.options.directory, paths));
-  return Object.fromEntries(own.map(({ path }) => [path, shares.includes(path) ? Math.max(here, setUpAt) : here]));
+  const detached = detachedPaths(toSharedPaths(journal.options.directory, paths)).map(({ path }) => path);
+  const covered = attachedPaths().map(({ path }) => path);
+  const own = paths.filter((path) =>
+    dataSetInUse() ? bootFileDirs.includes(path) && covered.includes(path) : detached.includes(path),
+  );
+  return Object.fromEntries(own.map((path) => [path, shares.includes(path) ? Math.max(here, setUpAt) : here]));
 }
 
 async function publish(

@@ -62,12 +62,16 @@ import {
 import { groupStartObstacles, unfinishedSetupFinding } from '../../../inspection/rules/unfinished-setup';
 import { isXcatdFaultReported } from '../../../inspection/rules/xcatd-fault';
 import { Deadline } from '../../../ocf/deadline';
+import { tryCall } from '../../../ocf/failure';
 import { ReturnCode } from '../../../ocf/return-codes';
 import { fencingSetting } from '../../../pacemaker/cib';
 import { distinctEvents, isManualFence } from '../../../pacemaker/fencing/history';
 import { readFencing } from '../../../pacemaker/fencing/topology';
 import { crmTimeText, localTimeText } from '../../../pacemaker/time';
 import { verdictFactQueries } from '../../../readiness/check';
+import { ownWritesNotes } from '../../../readiness/comparison/passive-writes-finding';
+import { reportKey } from '../../../readiness/comparison/refresh';
+import { readHeaders } from '../../../readiness/comparison/report';
 import type { Readiness } from '../../../readiness/verdict';
 import { currentRetryText } from '../../../resources/services/actions/with-retries';
 import { packagesText } from '../../../resources/services/required/required-services';
@@ -205,6 +209,8 @@ export interface StatusFacts extends CommonFacts {
   readonly actionWaits: Fact<readonly string[]>;
   /** Whether xcatha-retry.timer runs on this node. Undefined if systemd does not say. */
   readonly isRetryTimerActive: Fact<boolean | undefined>;
+  /** What the nodes report of files that were written to their own copies. Undefined if the cluster does not answer. */
+  readonly ownWrites: readonly Finding[] | undefined;
   /** Undefined if there was none, or its record cannot be read here. */
   readonly lastBackup: LastBackup | undefined;
   /** The id of this node's data set. */
@@ -244,6 +250,10 @@ export async function statusFacts({ withBoots = false } = {}): Promise<StatusFac
     retrying: fact(currentRetryText),
     actionWaits: fact(actionWaitTexts),
     isRetryTimerActive: fact(() => isActive('xcatha-retry.timer', deadline)),
+    ownWrites: once(async () => {
+      if (!valueIfKnown(await cluster())) return undefined;
+      return readHeaders(tryCall(reportKey), deadline).then(ownWritesNotes, () => undefined);
+    }),
     lastBackup: once(async () => {
       const directory = valueIfKnown(await storage())?.manifest && (await registered())?.directory;
       const set = await site.localSet();
@@ -441,6 +451,7 @@ function statusNotes(found: StatusFacts): Note[] {
     ...(retrying === undefined ? [] : [{ evidence: `the agent on this node is retrying: ${retrying}` }]),
     ...(valueIfKnown(found.actionWaits) ?? []).map((evidence) => ({ evidence })),
     ...(cluster ? clusterNotes(cluster, found) : []),
+    ...(found.ownWrites ?? []),
   ];
 }
 

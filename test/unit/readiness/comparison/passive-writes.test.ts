@@ -1,10 +1,23 @@
-import { chmodSync, mkdirSync, readFileSync, rmSync, statSync, utimesSync, writeFileSync } from 'node:fs';
+import {
+  chmodSync,
+  mkdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  utimesSync,
+  writeFileSync,
+} from 'node:fs';
 import { type Test, test } from 'tap';
 import { Deadline } from '../../../../lib/ocf/deadline';
 import { findPassiveWrites, passiveWritesFile } from '../../../../lib/readiness/comparison/passive-writes';
 import { recordAttachedDataSet } from '../../../../lib/xcat/attached-data';
 import { machine } from '../../agents/machine';
 import { minute } from './hosts';
+
+/** When xCAT's package was built, in seconds since 1970. */
+const built = 1_700_000_000;
 
 /** A passive node whose files are older than the returned search. */
 function passiveNode(t: Test) {
@@ -15,6 +28,7 @@ function passiveNode(t: Test) {
     '/var/lib/xcatha/set.json': '',
   };
   machine(t, { files });
+  utimesSync('/var/lib/dpkg/info/xcat.md5sums', built, built);
   const tick = () => {
     writeFileSync('/run/xcatha-compare/clock', 'x');
     return statSync('/run/xcatha-compare/clock').ctimeMs;
@@ -27,7 +41,7 @@ function passiveNode(t: Test) {
 
 test('a write on the passive node is reported until the file is deleted, even with an old mtime', async (t) => {
   const search = passiveNode(t);
-  t.same(await search(), { files: [], count: 0, isSearched: true, gap: undefined });
+  t.same(await search(), { files: [], count: 0, hasBootFiles: false, isSearched: true, gap: undefined });
   mkdirSync('/install/new');
   writeFileSync('/install/new/a.rpm', '');
   utimesSync('/install/new/a.rpm', 1, 1);
@@ -41,6 +55,7 @@ test('a write on the passive node is reported until the file is deleted, even wi
 test("files from xCAT's packages, and mode changes, are not reported", async (t) => {
   const search = passiveNode(t);
   writeFileSync('/install/postscripts/syslog', '');
+  utimesSync('/install/postscripts/syslog', built, built);
   writeFileSync('/install/postscripts/_ssh/authorized_keys', '');
   chmodSync('/install/b/old', 0o600);
   t.equal((await search()).count, 0);
@@ -62,7 +77,26 @@ test('a new file in the top directory is found while a search is still in progre
   t.match(await search(Deadline.in(0)), { files: ['/install/new.iso'], isSearched: false });
 });
 
-test('no search runs while the shared data is attached', async (t) => {
+test("an edit of a package's file is reported", async (t) => {
+  const search = passiveNode(t);
+  writeFileSync('/install/postscripts/syslog', 'edited');
+  t.match(await search(), { files: ['/install/postscripts/syslog'], hasBootFiles: true });
+});
+
+test('a file that was written just before a takeover is found below the shared data', async (t) => {
+  const search = passiveNode(t);
+  await search();
+  writeFileSync('/install/a/mine', '');
+  mkdirSync('/shared/install', { recursive: true });
+  renameSync('/install', '/install.xcatha-local');
+  symlinkSync('/shared/install', '/install');
+  writeFileSync('/install/shared-file', '');
+  const attachments = [{ path: '/install', source: '/shared/install' }];
+  recordAttachedDataSet('xcat-shareddata', { directory: '/shared', attachments, since: 1000 });
+  for (const run of ['first', 'later']) t.match(await search(), { files: ['/install/a/mine'], isSearched: true }, run);
+});
+
+test('no search runs while the shared data is being attached', async (t) => {
   const search = passiveNode(t);
   recordAttachedDataSet('xcat-shareddata', { directory: '/shared', attachments: [] });
   t.equal(await search(), undefined);
