@@ -20,6 +20,9 @@ export const members = ['xcat-vip', 'xcat-shareddata', 'xcat-network', 'xcat-db'
 
 const profile = '/etc/profile.d/xcat.sh';
 const passwordFile = '/root/database-password';
+/** The nightly backup would begin at no fixed moment of a test, so it waits for a file. */
+const backupDropIn = '/usr/lib/systemd/system/xcatha-nightly-backup.service.d/lab.conf';
+const backupPermit = '/var/lib/lab-allows-nightly-backup';
 
 /** The options of a site. The defaults are Debian 12 and SQLite. */
 export interface SiteChoices {
@@ -142,6 +145,8 @@ export class Site {
   private async populate(): Promise<Site> {
     const first = this.lab.node('mn1');
     await first.run(['mkdir', '-p', this.directory]);
+    for (const node of this.lab.nodes)
+      await node.writeFile(backupDropIn, `[Unit]\nConditionPathExists=${backupPermit}\n`);
     await this.defineComputeNode(first, 'cn1', 11);
     if (this.engine.name !== 'sqlite' && this.choices.movedBy !== 'setup') await this.moveToServer(first);
     if (this.engine.name === 'mariadb' && this.choices.kernel) await this.prepareMariadbForGuests(first);
@@ -189,6 +194,11 @@ export class Site {
     const options = { timeoutMs: 600_000, ...(onOutput && { onOutput }) };
     const words = [...this.setupCommand, ...(await this.passwordWords(node))];
     return node.run(words, options).finally(() => node.run(['rm', '-f', passwordFile]));
+  }
+
+  /** From now on, the timer of the nightly backup works as at a real site. */
+  async allowNightlyBackup(): Promise<void> {
+    for (const node of this.lab.nodes) await node.writeFile(backupPermit, '');
   }
 
   /** In standby, the cluster starts nothing on a node. */

@@ -4,7 +4,7 @@ import { type RemovalStep, type SetupContext, type Step, StepPlan } from '../../
 import { removeFromStorage } from '../../../changes/transfer/file-operations';
 import { leaveSharedDirectory } from '../../../changes/transfer/leaving';
 import { unpinStorage } from '../../../cluster/change/storage-pin';
-import { lastBackupId } from '../../../cluster/last-backup';
+import { backupRunsId, lastBackupId } from '../../../cluster/last-backup';
 import { deleteDataSetProperties } from '../../../cluster/property-set';
 import { extraVipsToRecord } from '../../../features/extra-vips/steps';
 import { discardOriginalFiles } from '../../../host/files/original-files';
@@ -23,7 +23,9 @@ import {
 import { localSetId, writeLocalSetId } from '../../../xcat/records/local-data-set';
 import { latestNodeList } from '../../../xcat/records/management-hosts';
 import { type NodeRecord, nodeRecordFile } from '../../../xcat/records/node-record';
+import { nightlyTimer } from '../../settings/nightly-backup';
 import { pendingSetupId } from '../compat/pending-options';
+import { planNightlyBackup } from '../nightly-backup';
 import { putNodeRecord } from '../node-records';
 import { recordedOptions } from '../resolve-options';
 
@@ -31,7 +33,7 @@ const hostOperationMs = 30_000;
 
 /** Clears the failures that keep a resource from starting (daemons/retry.ts). It runs on every node that is set up. */
 const retryTimer = 'xcatha-retry.timer';
-const timers = [retryTimer, compareTimer] as const;
+const timers = [retryTimer, compareTimer, nightlyTimer] as const;
 
 interface JoinMemo {
   readonly record: string;
@@ -67,6 +69,8 @@ export const joinDataSetStep: Step<JoinMemo> = {
     const isEntered = isDeepStrictEqual(found, wanted) && isListInForce && localSetId() === set;
     const areActive = await Promise.all(timers.map((timer) => isActive(timer, Deadline.in(hostOperationMs))));
     const stopped = timers.filter((_timer, index) => !areActive[index]);
+    const nightly = await planNightlyBackup(context, stopped.includes(nightlyTimer));
+    if (nightly.problems.length > 0) return StepPlan.impossible(...nightly.problems);
     const guardFiles = outdatedGuardFiles().map(({ file }) => file);
     if (isEntered && stopped.length + guardFiles.length === 0)
       return StepPlan.done(`${nodeRecordFile(context.directory, node).path} is up to date`);
@@ -74,6 +78,7 @@ export const joinDataSetStep: Step<JoinMemo> = {
       ...(isEntered ? [] : [`write ${nodeRecordFile(context.directory, node).path} and /var/lib/xcatha/set.json`]),
       ...guardFiles.map((file) => `write ${file}, so that xCAT's commands fail while this node is passive`),
       ...stopped.map((timer) => `systemctl start ${timer}`),
+      ...nightly.plan,
     );
   },
 
@@ -103,6 +108,7 @@ export const joinDataSetStep: Step<JoinMemo> = {
 
 async function endDutiesOfMember(): Promise<void> {
   removeCommandGuard();
+  await stopTrigger(nightlyTimer, Deadline.in(hostOperationMs));
   await stopTrigger(retryTimer, Deadline.in(hostOperationMs));
   await stopComparing(Deadline.in(hostOperationMs));
 }
@@ -145,6 +151,7 @@ export const leaveDataSetStep: RemovalStep = {
     if (await leaveSharedDirectory(context)) say(copyNotice(directory));
     await unpinStorage(context.node);
     await deleteDataSetProperties(pendingSetupId, context.set);
+    await deleteDataSetProperties(backupRunsId, context.set);
     // Without the storage, a restore may follow.
     if (!context.withoutStorage) await deleteDataSetProperties(lastBackupId, context.set);
     await endDutiesOfMember();
