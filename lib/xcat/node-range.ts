@@ -14,8 +14,14 @@ export function nodeRange(names: readonly string[]): string {
   return exemptFromMasking(ranges.join(','));
 }
 
-/** No site has that many nodes, so a longer range is a typing error. */
-const mostNamesInRange = 1_000_000;
+/** No site has that many nodes, so a longer list is a typing error. */
+export const mostNamesInList = 1_000_000;
+
+/** Names that can be counted before they are made. */
+interface Names {
+  readonly count: number;
+  list(): string[];
+}
 
 /** Splits a list at its commas and line ends, except within brackets. Blanks stay, because the name of a group may have one. */
 export function rangeItems(list: string): string[] {
@@ -28,11 +34,21 @@ export function rangeItems(list: string): string[] {
  * A name that `isDefined` is taken as it is. Undefined for any other form, and for a range that counts down or is too long.
  */
 export function expandRange(item: string, isDefined: (name: string) => boolean): string[] | undefined {
-  if (isDefined(item)) return [item];
-  const words = item.match(/(\[[^[\]]*\]|\S)+/g) ?? [];
-  if (words.length > 1) return expandEach(words, (word) => expandRange(word, isDefined));
-  const names = item.includes('[') ? expandBrackets(item) : expandEnds(item);
+  const range = parseRange(item, isDefined);
+  const names = range && range.count <= mostNamesInList ? range.list() : undefined;
   return names?.every((name) => isDefined(name) || isPlainName(name)) ? names : undefined;
+}
+
+/** The number of names in the items, which takes neither time nor memory. An item in another form counts as none. */
+export function countNames(items: readonly string[], isDefined: (name: string) => boolean): number {
+  return items.reduce((sum, item) => sum + (parseRange(item, isDefined)?.count ?? 0), 0);
+}
+
+function parseRange(item: string, isDefined: (name: string) => boolean): Names | undefined {
+  if (isDefined(item)) return oneName(item);
+  const words = item.match(/(\[[^[\]]*\]|\S)+/g) ?? [];
+  if (words.length > 1) return joined(words.map((word) => parseRange(word, isDefined)));
+  return item.includes('[') ? parseBrackets(item) : parseEnds(item);
 }
 
 /** Not an operator or a pattern, nor a bare number, to which xCAT would add a prefix. */
@@ -41,30 +57,35 @@ function isPlainName(name: string): boolean {
 }
 
 /** As in xCAT, a range in the last brackets runs between whole names: cn[1-2]0 is cn10-cn20. */
-function expandBrackets(item: string): string[] | undefined {
+function parseBrackets(item: string): Names | undefined {
   const [, before, list, after = ''] = /^([^[]*)\[([^[\]]+)\](.*)$/.exec(item) ?? [];
   if (list === undefined) return undefined;
   const hasMore = after.includes('[');
-  const names = expandEach(list.split(','), (element) => {
+  const elements = list.split(',').map((element) => {
     const [, first, last = first] = /^\s*(\d+)(?:[-:](\d+))?\s*$/.exec(element) ?? [];
     const nameOf = (digits: string | undefined): string => `${before}${digits}${hasMore ? '' : after}`;
     return first === undefined ? undefined : namesBetween(nameOf(first), nameOf(last));
   });
-  return names && hasMore ? expandEach(names, (name) => expandBrackets(name + after)) : names;
+  const names = joined(elements);
+  if (!names || !hasMore) return names;
+  // The later brackets give as many names for each of these.
+  const rest = parseBrackets(`${before}1${after}`);
+  const expand = (name: string): string[] => parseBrackets(name + after)?.list() ?? [name + after];
+  return rest && { count: names.count * rest.count, list: () => names.list().flatMap(expand) };
 }
 
 /** Names may have hyphens, so the one in the middle separates the ends. If those differ in more than numbers, the item is one name. */
-function expandEnds(item: string): string[] | undefined {
+function parseEnds(item: string): Names | undefined {
   const parts = item.split(item.includes(':') ? ':' : '-');
   const first = parts.slice(0, parts.length / 2).join('-');
   const last = parts.slice(parts.length / 2).join('-');
   const shapeOf = (name: string): string => name.replace(/\d+/g, '0');
-  return /\d/.test(first) && shapeOf(first) === shapeOf(last) ? namesBetween(first, last) : [item];
+  return /\d/.test(first) && shapeOf(first) === shapeOf(last) ? namesBetween(first, last) : oneName(item);
 }
 
 /** The ends must differ in one number only. The first one gives it its width. */
-function namesBetween(first: string, last: string): string[] | undefined {
-  if (first === last) return [first];
+function namesBetween(first: string, last: string): Names | undefined {
+  if (first === last) return oneName(first);
   const firstParts = first.split(/(\d+)/);
   const lastParts = last.split(/(\d+)/);
   const position = firstParts.findIndex((part, at) => part !== lastParts[at]);
@@ -72,21 +93,19 @@ function namesBetween(first: string, last: string): string[] | undefined {
   const end = lastParts[position] ?? '';
   if (firstParts.with(position, end).join('') !== last || !Number.isSafeInteger(Number(end))) return undefined;
   const length = Number(end) - Number(start) + 1;
-  if (length < 1 || length > mostNamesInRange) return undefined;
+  if (length < 1) return undefined;
   const nameOf = (number: number): string =>
     firstParts.with(position, String(number).padStart(start.length, '0')).join('');
-  return Array.from({ length }, (_, at) => nameOf(Number(start) + at));
+  return { count: length, list: () => Array.from({ length }, (_, at) => nameOf(Number(start) + at)) };
 }
 
-/** Undefined if one of the texts cannot be expanded, or if they have too many names together. */
-function expandEach(texts: readonly string[], expand: (text: string) => string[] | undefined): string[] | undefined {
-  const all: string[] = [];
-  for (const text of texts) {
-    const names = expand(text);
-    if (!names || all.length + names.length > mostNamesInRange) return undefined;
-    for (const name of names) all.push(name);
-  }
-  return all;
+function oneName(name: string): Names {
+  return { count: 1, list: () => [name] };
+}
+
+function joined(parts: readonly (Names | undefined)[]): Names | undefined {
+  if (!parts.every((part) => part !== undefined)) return undefined;
+  return { count: parts.reduce((sum, { count }) => sum + count, 0), list: () => parts.flatMap((part) => part.list()) };
 }
 
 /** A terminal may cut a pasted line at 4,095 characters, and a guarded command has its range three times. */

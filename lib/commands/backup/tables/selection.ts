@@ -3,7 +3,7 @@ import { Refusal } from '../../../changes/runner/refusal';
 import { type Message, problem, shortListText, warning } from '../../../findings/finding';
 import type { RowFilter, SavedTable, SavedTables } from '../../../resources/database/tables/table-store';
 import type { Row } from '../../../xcat/client';
-import { expandRange, rangeItems } from '../../../xcat/node-range';
+import { countNames, expandRange, mostNamesInList, rangeItems } from '../../../xcat/node-range';
 import type { RestoreFilters } from '../../../xcat/records/unfinished-restore';
 import type { TableSchema } from '../../../xcat/tables';
 import { groupsByNode, listItems, readable, readRows, restoredTable, tableIn } from './rows';
@@ -133,9 +133,14 @@ async function selectNodes(
   return { nodes: [...nodes], groups: [...groups] };
 }
 
-/** @throws Refusal for a form that only xCAT understands, or nobody. */
+/** @throws Refusal for a form that only xCAT understands, or nobody, and for too many names. */
 function namesInList(list: string, isDefined: (name: string) => boolean): string[] {
   const items = requireItems('--only-nodes', rangeItems(list));
+  const count = countNames(items, isDefined);
+  if (count > mostNamesInList) {
+    const evidence = `--only-nodes has ${count} names, and the limit is ${mostNamesInList}`;
+    throw new Refusal([problem(evidence, 'correct its ranges, or give a group')]);
+  }
   const expanded = items.map((item) => expandRange(item, isDefined));
   refuseNames(
     items.filter((_item, at) => expanded[at] === undefined),

@@ -111,11 +111,27 @@ test("a form that is not understood is refused as such, and not as the backup's 
     ['all,-cn3', '-cn3'],
     ['/cn.*', '/cn.*'],
     ['cn9,cn[2-1]', 'cn[2-1]'],
-    ['cn[1-999999999]', 'cn[1-999999999]'],
   ]) {
     const { name, message } = await pair.planOnly(source, { nodes }).catch((error: Error) => error);
     t.match({ name, message }, { name: 'Refusal', message: `--only-nodes does not understand this form: ${form}:` });
     t.notMatch(message, 'backup');
+  }
+});
+
+test('a list with too many names is refused, whether they are in one range or in many', async (t) => {
+  const pair = sqlitePair(t);
+  const source = await pair.backUp();
+  const hundred = (range: string, joint = ',') => Array.from({ length: 100 }, (_, at) => `r${at}${range}`).join(joint);
+  for (const [nodes, count] of [
+    ['cn[1-999999999]', 999_999_999],
+    [hundred('n[1-999999]'), 99_999_900],
+    [hundred('n[1-999999]', ' '), 99_999_900],
+    [hundred('c[1-999]n[1-500,601-1100]'), 99_900_000],
+    [hundred('n[1-999]999'), 99_800_100],
+    ['a1-a600000,b1:b600000', 1_200_000],
+  ]) {
+    const { name, message } = await pair.planOnly(source, { nodes }).catch((error: Error) => error);
+    t.match({ name, message }, { name: 'Refusal', message: `--only-nodes has ${count} names, and the limit is` });
   }
 });
 
