@@ -48,9 +48,8 @@ export async function findTarget(): Promise<TablesTarget> {
     await requireDatabaseServer(site);
     const { pair } = await describePair(directory, site);
     const cfgloc = await readCfgloc(deadline, directory);
-    const location = parseCfgloc(cfgloc);
     // Missing tables would be created in another database, and xcatd would be restarted on that.
-    const fault = location.engine === pair.database ? undefined : cfglocProblem(location, pair.database);
+    const fault = cfglocProblem(parseCfgloc(cfgloc), pair.database);
     if (fault) throw new Refusal([problem(fault.message, `repair that first: see ${fault.id} in ${reasonsPage}`)]);
     const connection = parseConnection(cfgloc ?? '');
     const unfinished = await unfinishedRestoreFile(directory).read(deadline);
