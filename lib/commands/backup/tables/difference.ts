@@ -1,4 +1,4 @@
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import type { RowFilter, SavedTable, SavedTables, Value } from '../../../resources/database/tables/table-store';
 import { groupsByNode, readable, restoredTable, tableIn } from './rows';
 import { filtered, objectColumn, rowFilters, type Schemas, type Selection, withSelectedRows } from './selection';
@@ -155,5 +155,5 @@ async function* summaries(name: string, schemas: Schemas, table: SavedTable): As
 }
 
 function digestOf(values: readonly Value[]): string {
-  return createHash('sha256').update(JSON.stringify(values)).digest('base64');
+  return hash('sha256', JSON.stringify(values), 'base64');
 }

@@ -23,14 +23,22 @@ export async function findLines(file: string, pattern: string, stop: AbortSignal
   }));
 }
 
+/** On a host with much memory, Bun would let the rows that have been read add up to more than 100 MiB. */
+function collectGarbage(): void {
+  (globalThis as { Bun?: { gc(isFull: boolean): void } }).Bun?.gc(true);
+}
+
 /** Reads the lines of a file from the byte `start` on, with one character for each byte. Throws system errors. */
 export async function* readLines(file: string, start = 0): AsyncGenerator<string> {
   let rest = '';
+  let pieces = 0;
   for await (const piece of createReadStream(file, { encoding: 'latin1', start }) as AsyncIterable<string>) {
     const lines = piece.split('\n');
     lines[0] = rest + lines[0];
     rest = lines.pop() ?? '';
     yield* lines;
+    // After 2, 4, 8 pieces and so on, because a collection takes longer on a larger site.
+    if (++pieces > 1 && Number.isInteger(Math.log2(pieces))) collectGarbage();
   }
   if (rest !== '') yield rest;
 }
