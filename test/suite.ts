@@ -69,7 +69,7 @@ export const extended: readonly string[] = [
   'cluster/outcomes-all',
   'cluster/readiness-postgresql',
   'cluster/readiness-mariadb',
-  ...['postgresql', 'mariadb', 'new-hosts', 'device', 'healthy'].map((name) => `cluster/restore-${name}`),
+  ...['postgresql', 'mariadb', 'new-hosts', 'device', 'healthy', 'nodes'].map((name) => `cluster/restore-${name}`),
   ...['sqlite', 'postgresql', 'mariadb'].map((name) => `cluster/restore-tables-${name}`),
   ...['sqlite', 'postgresql', 'mariadb'].map((name) => `cluster/restore-selection-${name}`),
   'cluster/restore-tftp',

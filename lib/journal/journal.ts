@@ -21,6 +21,7 @@ export type StepId =
   | 'restore-files'
   | 'restore-local'
   | 'restore-missing'
+  | 'restore-disarm'
   | 'restore-database'
   | 'restore-tables'
   | 'start-group'

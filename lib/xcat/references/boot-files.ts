@@ -16,7 +16,7 @@ import { enabledRows, siteValue, type TableRows } from './rows';
 /** Below the tftp directory: the scripts of pxelinux, xnba, grub2, petitboot and yaboot, which nodeset and mknb write. */
 export const bootScriptDirs = ['pxelinux.cfg', 'xcat/xnba', 'boot/grub2', 'petitboot', 'etc'];
 /** nodeset also writes those of nimol, and precreated postscripts. */
-export const nodesetDirs = [...bootScriptDirs, 'vios/nodes', 'mypostscripts'];
+const nodesetDirs = [...bootScriptDirs, 'vios/nodes', 'mypostscripts'];
 /** In the tftp directory itself, petitboot and yaboot have hard links to a node's file. */
 const tftpLink = /^([0-9A-F]{8}|yaboot\.conf.*)$/;
 /** Below the install directory: kickstart, AutoYaST, preseed and Windows files. */
@@ -93,7 +93,9 @@ export function bootFilesText(files: readonly string[], tables: TableRows): stri
 /** nodeset names a file after its node, and the links to it after the node's addresses. */
 export function nodesOfBootFiles(files: readonly string[]): string[] {
   const names = files.map((file) => basename(file).replace(/^mypostscript\.|\.(uefi|elilo|pre|post)$/, ''));
-  return [...new Set(names)].filter((name) => !tftpLink.test(name) && !/^(grub\.cfg-|01(-\w\w){6}$)/.test(name));
+  return [...new Set(names)].filter(
+    (name) => !tftpLink.test(name) && !/^(grub\.cfg-|(01|25)(-\w\w){6}$|[0-9a-f]{8}$)/.test(name),
+  );
 }
 
 /** The data needed to undo a replacement. `files` maps the replaced words, joined by spaces, to the files that contained them. */

@@ -151,7 +151,7 @@ const program = String.raw`
  * Changes those cells of one table that still have the value that was read. A missing row is added, and one with no value left is deleted.
  * @throws Failure `xcat-change`, `storage-*`.
  */
-async function updateCells(
+export async function updateCells(
   table: string,
   changes: readonly AttributeChange[],
   deadline: Deadline,

@@ -28,7 +28,7 @@ export const harmless: Readonly<Record<string, Readonly<Record<string, readonly 
     'docs/guide/setting-up.md': ['rsync … /install/'],
   },
   "It sets one of xCAT's attributes, to the same value each time": {
-    'lib/commands/backup/restore/boot-files.ts': ['nodeset NODES boot'],
+    'lib/commands/backup/armed-nodes.ts': ['nodeset … …'],
     'lib/resources/services/xcatd/health-check.ts': ['chdef -t site master=…'],
     'lib/commands/setup/steps/address-change.ts': ['chdef … ip=…'],
     'lib/commands/setup/steps/attributes.ts': ['chdef -t site master=…'],
@@ -65,12 +65,7 @@ export const harmless: Readonly<Record<string, Readonly<Record<string, readonly 
   "It writes a file that is xcatha's own, or new": {
     'lib/inspection/rules/vip.ts': ["\\n' > …"],
     'lib/inspection/rules/upgrades.ts': ['>> /etc/apt/apt.conf.d/51xcatha', '>> /etc/needrestart/conf.d/xcatha.conf'],
-    'docs/guide/backup.md': [
-      '>/etc/cron.d/xcatha-backup',
-      'tar -xf /var/backups/xcat/xcatha-20270115T030000Z/boot.tar -C /root/old',
-    ],
-    'docs/guide/quick-start.md': ['>/etc/cron.d/xcatha-backup'],
-    'docs/guide/adopting.md': ['>/etc/cron.d/xcatha-backup'],
+    'docs/guide/backup.md': ['tar -xf /var/backups/xcat/xcatha-20270115T030000Z/boot.tar -C /root/old'],
     'docs/guide/troubleshooting.md': ['>/root/report/', 'tar -xf sqlite.tar --keep-old-files'],
   },
   "It deletes the one item of the cluster's configuration that it names, and no data": {

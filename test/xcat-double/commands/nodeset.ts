@@ -11,11 +11,12 @@ import { expandNoderange, InvalidNoderange } from './noderange';
 
 const [KERNEL, INITRD, ROOT_IMAGE] = ['kernel', 'initrd-stateless.gz', 'rootimg.cpio.gz'];
 
-/** `nodeset noderange osimage[=NAME] | boot | stat`, for stateless images: what the nodes boot next. */
+/** `nodeset noderange STATE[,STATE...] | stat`: what the nodes boot next. */
 export async function setNextBoot(context: Context): Promise<void> {
   const { args, database, output } = context;
   const [range = '', state = ''] = args.filter((arg) => !arg.startsWith('-'));
-  if (!/^(osimage(=.+)?|boot|stat)$/.test(state)) return output.error(`Unknown state ${state} requested`);
+  if (!/^((osimage(=.+)?|boot|shell|standby|runcmd=.+)(,.+)?|stat)$/.test(state))
+    return output.error(`Unknown state ${state} requested`);
   const nodes = await expandNoderange(database, range).catch((error: unknown) => {
     if (!(error instanceof InvalidNoderange)) throw error;
     output.plainError(error.message);
@@ -40,7 +41,8 @@ export async function setNextBoot(context: Context): Promise<void> {
 }
 
 /** Writes one node's files and its row of the chain table; returns its new state. */
-async function setNode(database: Database, site: ReadonlyMap<string, string>, own: Row, asked: string) {
+async function setNode(database: Database, site: ReadonlyMap<string, string>, own: Row, steps: string) {
+  const [asked = '', ...rest] = steps.split(',');
   const { node = '', netboot = '' } = own;
   const method = bootMethods[netboot];
   if (!method) throw new Error(`Unable to identify plugin for this command, check relevant tables: noderes.netboot`);
@@ -52,9 +54,11 @@ async function setNode(database: Database, site: ReadonlyMap<string, string>, ow
   );
   if (!facing) throw new Error(`The IP address of node ${node} is in an undefined subnet`);
   const tftpDirectory = site.get('tftpdir') || '/tftpboot';
-  const name = asked === 'boot' ? undefined : (asked.split('=')[1] ?? own.provmethod ?? '');
+  const name = asked.startsWith('osimage') ? (asked.split('=')[1] ?? own.provmethod ?? '') : undefined;
   const image = name === undefined ? undefined : await publishImage(database, name, tftpDirectory);
-  const state = image ? `netboot ${image.osvers}-${image.osarch}-${image.profile}` : 'boot';
+  const state = image
+    ? `${installs(image) ? 'install' : 'netboot'} ${image.osvers}-${image.osarch}-${image.profile}`
+    : asked;
   writeBootFiles(method, tftpDirectory, {
     node,
     address,
@@ -62,11 +66,19 @@ async function setNode(database: Database, site: ReadonlyMap<string, string>, ow
     facing: facing.address,
     tftpServer: (await serverAddress(own.tftpserver, own.xcatmaster)) ?? facing.address,
     httpPort: site.get('httpport') || '80',
-    ...(image && { linux: await linuxOf(site, own, image) }),
+    ...(state !== 'boot' && { linux: image ? await linuxOf(site, own, image) : genesis(state) }),
   });
-  await database.put('chain', { node }, { currstate: state });
+  const currchain = rest.join(',') || (image && installs(image) ? 'boot' : '');
+  await database.put('chain', { node }, { currstate: state, ...(currchain && { currchain }) });
   if (name) await database.put('nodetype', { node }, { provmethod: name });
   return state;
+}
+
+const installs = (image: Row) => image.provmethod === 'install';
+
+function genesis(state: string): NonNullable<Boot['linux']> {
+  const commandLine = `quiet xcatd=${FACING}:3001 destiny=${state}`;
+  return { kernel: 'xcat/genesis.kernel.x86_64', initrd: 'xcat/genesis.fs.x86_64.gz', commandLine };
 }
 
 /** Copies an image's kernel and initrd to the tftp directory; returns its attributes. */
@@ -75,6 +87,7 @@ async function publishImage(database: Database, name: string, tftpDirectory: str
   const definition = await rowOf('osimage');
   if (!definition) throw new Error(`Cannot find the OS image ${name} in the osimage table.`);
   const image = { ...definition, ...(await rowOf('linuximage')) };
+  if (installs(image)) return image;
   const missing = [KERNEL, INITRD, ROOT_IMAGE].find((file) => !existsSync(`${image.rootimgdir}/${file}`));
   if (missing) throw new Error(`Did you run "genimage" and "packimage"? ${image.rootimgdir}/${missing} is missing`);
   const directory = `${tftpDirectory}/xcat/osimage/${name}`;
@@ -86,6 +99,11 @@ async function publishImage(database: Database, name: string, tftpDirectory: str
 async function linuxOf(site: ReadonlyMap<string, string>, own: Row, image: Row): Promise<NonNullable<Boot['linux']>> {
   const httpPort = site.get('httpport') || '80';
   const imageServer = (await serverAddress(own.nfsserver, own.tftpserver, own.xcatmaster)) ?? FACING;
+  const directory = `xcat/osimage/${image.imagename}`;
+  if (installs(image)) {
+    const commandLine = `quiet inst.ks=http://${imageServer}:${httpPort}/install/autoinst/${own.node}`;
+    return { kernel: `${directory}/vmlinuz`, initrd: `${directory}/initrd.img`, commandLine };
+  }
   const words = [
     `imgurl=http://${imageServer}:${httpPort}/${image.rootimgdir}/${ROOT_IMAGE}`,
     `XCAT=${(await serverAddress(own.xcatmaster)) ?? FACING}:${site.get('xcatdport') || 3001}`,
@@ -93,7 +111,6 @@ async function linuxOf(site: ReadonlyMap<string, string>, own: Row, image: Row):
     own.addkcmdline,
     image.addkcmdline,
   ];
-  const directory = `xcat/osimage/${image.imagename}`;
   return {
     kernel: `${directory}/${KERNEL}`,
     initrd: `${directory}/${INITRD}`,

@@ -1,23 +1,18 @@
-import { existsSync, readdirSync } from 'node:fs';
+import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import type { StepIo } from '../../../changes/runner/step';
-import { type Finding, warning } from '../../../findings/finding';
-import { remedy } from '../../../findings/remedy';
+import type { Finding } from '../../../findings/finding';
 import { tarTimeoutMs, unpack, unpackMatching, withScratchDirectory } from '../../../host/files/archive';
 import { isBelow } from '../../../host/files/paths';
-import { type CommandResult, failureText, run } from '../../../host/programs/run';
-import { escapeGlob } from '../../../host/storage/submounts';
+import { failureText, run } from '../../../host/programs/run';
 import { Deadline } from '../../../ocf/deadline';
 import { readSavedSite } from '../../../resources/saved-state/saved-site';
 import { savedStateDirectory, savedStateIn } from '../../../resources/saved-state/saved-state';
 import { type SiteTable, siteOf } from '../../../xcat/client';
-import { nodeRange } from '../../../xcat/node-range';
-import { bootFilePaths, nodesetDirs, nodesOfBootFiles } from '../../../xcat/references/boot-files';
+import { rearmWarnings } from '../armed-nodes';
 import { readDumpedTable } from './csv-dump';
+import { disarmBootFiles, disarmDhcpHosts, findArmedFiles } from './disarm-files';
 import type { RestoreDetails, RestoreSource } from './source';
-
-/** nodeset writes the node's state as a comment. */
-const installState = '^#install ';
 
 /** The restored data set. */
 interface Target {
@@ -29,13 +24,13 @@ interface Target {
 }
 
 /**
- * Extracts the backup's files into the copied paths. Old boot files that tell a node to install are removed first, because they would erase
- * it at its next boot. So is everything that the site had deleted by the time of the backup. @throws Error.
+ * Extracts the backup's files into the copied paths, from which it first removes everything that the site had deleted by the time of the
+ * backup. Then it disarms the boot files, wherever they have come from. @throws Error.
  */
 export async function renewBootFiles(
   { path, backup, kept }: RestoreDetails,
   { directory, copied, xcatVersion }: Target,
-  { stop, warn }: Pick<StepIo, 'stop' | 'warn'>,
+  { stop }: Pick<StepIo, 'stop'>,
 ): Promise<void> {
   const { tftpDirectory = '/tftpboot', installDirectory = '/install' } = await siteIn(directory, { path, backup });
   const { trees = [], leftOut = [] } = backup?.siteFiles ?? {};
@@ -46,15 +41,9 @@ export async function renewBootFiles(
   ].map((path) => directory + path);
   const renewed = trees.filter((tree) => copied.includes(tree));
   await remove(renewed.flatMap((tree) => entriesExcept(directory + tree, spared)));
-  const tftpCopy = directory + tftpDirectory;
-  if (isBelow(tftpDirectory, copied) && existsSync(tftpCopy)) {
-    const places = bootFilePaths({ site: [{ key: 'tftpdir', value: tftpCopy }] }, [tftpCopy]);
-    // nodeset's scripts for UEFI lack the state, but name the installer's file in /install/autoinst.
-    await remove(await filesMatching([installState, '/autoinst/'], places));
-  }
   if (backup?.files.includes('boot.tar')) await unpack(join(path, 'boot.tar'), directory, 'numbers', stop, kept);
-  const reinstall = await reinstallWarning(tftpCopy);
-  if (reinstall) warn(reinstall);
+  await disarmBootFiles(directory + tftpDirectory);
+  await disarmDhcpHosts(directory);
 }
 
 /** The site's settings: those of a dump, or those that a backup has extracted into `directory`. */
@@ -71,21 +60,12 @@ export function restoredSite(source: RestoreSource): Promise<SiteTable> {
   });
 }
 
-/** Returns the warning that renewBootFiles will give, from the boot files in the backup or those that stay on the storage. @throws Error. */
-export function plannedReinstallWarning(restore: RestoreDetails, directory: string): Promise<Finding | undefined> {
-  const { path, backup, kept } = restore;
-  return withScratchDirectory(async (top) => {
-    const { tftpDirectory = '/tftpboot' } = await restoredSite(restore);
-    if (isBelow(tftpDirectory, kept)) return reinstallWarning(directory + tftpDirectory);
-    const trees = Object.entries(backup?.trees ?? {}).filter(([, paths]) => isBelow(tftpDirectory, paths));
-    const archives = [...trees.map(([name]) => name), ...(backup?.files.filter((name) => name === 'boot.tar') ?? [])];
-    // A hard link can only be extracted together with the name under which the archive has its content.
-    const patterns = [...nodesetDirs, '[0-9A-F]'.repeat(8), 'yaboot.conf*'].map(
-      (place) => `${escapeGlob(tftpDirectory)}/${place}`,
-    );
-    for (const name of archives) await unpackMatching(join(path, name), top, patterns);
-    return reinstallWarning(top + tftpDirectory);
-  });
+/** Boot files that stay on the storage may be newer than the restored tables, so their nodes are named apart. @throws Error. */
+export async function keptBootFileWarnings(restore: RestoreDetails, directory: string): Promise<Finding[]> {
+  const { tftpDirectory = '/tftpboot' } = await restoredSite(restore);
+  if (!isBelow(tftpDirectory, restore.kept)) return [];
+  const armed = await findArmedFiles(directory + tftpDirectory);
+  return rearmWarnings(armed, `the boot files of ${tftpDirectory}`);
 }
 
 /** Lists the entries in a directory, except the `spared` paths and their parents. */
@@ -98,37 +78,10 @@ function entriesExcept(directory: string, spared: readonly string[]): string[] {
   });
 }
 
-/** Returns a warning if boot files tell nodes to install: those nodes have probably been installed since the backup. @throws Error. */
-export async function reinstallWarning(tftpDirectory: string): Promise<Finding | undefined> {
-  if (!existsSync(tftpDirectory)) return undefined;
-  const nodes = nodesOfBootFiles(await filesMatching([installState], [tftpDirectory]));
-  if (nodes.length === 0) return undefined;
-  const advice = remedy`as soon as xCAT is up, run for those that are installed by now: ${{ command: 'nodeset NODES boot' }}`;
-  return warning(
-    `these nodes are set to install, which erases them at their next network boot: ${nodeRange(nodes)}`,
-    advice,
-  );
-}
-
-/** Runs a command on `paths` through xargs, because a site with petitboot has too many for one command line. */
-function runWithXargs(words: readonly string[], paths: readonly string[]): Promise<CommandResult> {
-  const input = paths.map((path) => `${path}\0`).join('');
-  return run('xargs', ['--null', '--no-run-if-empty', ...words, '--'], { input, timeoutMs: tarTimeoutMs });
-}
-
+/** Runs rm through xargs, because a site with petitboot has too many paths for one command line. */
 async function remove(paths: readonly string[]): Promise<void> {
-  const result = await runWithXargs(['rm', '-rf', '--one-file-system'], paths);
+  const input = paths.map((path) => `${path}\0`).join('');
+  const words = ['--null', '--no-run-if-empty', 'rm', '-rf', '--one-file-system', '--'];
+  const result = await run('xargs', words, { input, timeoutMs: tarTimeoutMs });
   if (result.code !== 0) throw new Error(failureText(result));
-}
-
-/** xargs's exit code when a grep has found nothing, or has failed. */
-const someFailed = 123;
-
-/** The text files that match a pattern. */
-async function filesMatching(patterns: readonly string[], places: readonly string[]): Promise<string[]> {
-  const search = ['--recursive', '--files-with-matches', '--null', '-I', ...patterns.flatMap((one) => ['-e', one])];
-  const found = await runWithXargs(['grep', ...search], places);
-  if (found.code !== 0 && (found.code !== someFailed || found.stderr !== ''))
-    throw new Error(failureText({ ...found, command: 'grep', stdout: '' }));
-  return found.stdout.split('\0').filter(Boolean);
 }

@@ -23,7 +23,7 @@ import { recordsDirectory } from '../../../xcat/layout';
 import { manifestFile } from '../../../xcat/records/manifest';
 import { nodeRecordFile } from '../../../xcat/records/node-record';
 import { copyDataStep, type DataUndo, isDataCreatedHere, newManifest } from '../../setup/steps/data';
-import { plannedReinstallWarning, renewBootFiles } from './boot-files';
+import { keptBootFileWarnings, renewBootFiles } from './boot-files';
 import { type RestoreDetails, restoredPaths } from './source';
 
 // The files of a restored data set: those of the backup, and this node's own in place of what the backup lacks.
@@ -98,11 +98,7 @@ export const restoreFilesStep: Step<FilesMemo> = {
   async check(context) {
     const { directory, journal, node } = context;
     const restore = restoreDetails(context);
-    const reinstall = await plannedReinstallWarning(restore, directory).catch(
-      (error: unknown) => `cannot tell yet whether nodes are set to install: ${errorText(error)}`,
-    );
-    const warnings = reinstall === undefined ? [] : [reinstall];
-    if (journal.isDone('restore-files')) return { ...StepPlan.done('done by an earlier run'), warnings };
+    if (journal.isDone('restore-files')) return StepPlan.done('done by an earlier run');
     const plan = Object.entries(restore.backup?.trees ?? {}).map(
       ([name, paths]) => `extract ${name}: ${paths.join(', ')}`,
     );
@@ -112,9 +108,13 @@ export const restoreFilesStep: Step<FilesMemo> = {
     const todo = StepPlan.todo(
       ...plan,
       ...(bootTrees(restore).length > 0 ? [`extract boot.tar: ${bootArchiveText(restore)}`] : []),
+      'cancel the installations and other destructive steps in boot files and DHCP entries',
       ...records.map((record) => `write ${nodeRecordFile(directory, record.node).path}`),
       `write ${directory}/.xcatha/manifest.json`,
     );
+    const warnings = await keptBootFileWarnings(restore, directory).catch((error: unknown) => [
+      `cannot tell which boot files will be disarmed: ${errorText(error)}`,
+    ]);
     return { ...todo, warnings };
   },
 

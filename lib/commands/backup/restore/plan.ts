@@ -16,6 +16,7 @@ import type { PlanBuilder } from '../../setup/setup';
 import { addressChangePlan } from '../../setup/steps/address-change';
 import { planAttributes } from '../../setup/steps/attributes';
 import { restoredSite } from './boot-files';
+import { disarmTablesStep } from './disarm-tables';
 import { copyLocalDataStep, isPreview, localPathsContext, restoreDetails, restoreFilesStep } from './files';
 import { lostResourceWarnings, startGroupStep, stopGroupStep } from './group';
 import { restoreLocalFilesStep } from './local-files';
@@ -53,7 +54,15 @@ const variants: Partial<Record<StepId, (step: Step) => readonly Step[]>> = {
   shares: () => [],
   // No other node is active.
   admission: () => [],
-  links: (step) => [amended(loadDumpStep, unlessUsed), step, amended(loadCsvStep, unlessUsed), listMissingFilesStep],
+  // xcatd tells a waiting node its state, so the tables are disarmed before it starts. Only those of a dump need it to be loaded.
+  links: (step) => [
+    amended(loadDumpStep, unlessUsed),
+    onlyIf((context) => !isFromDump(context), disarmTablesStep),
+    step,
+    amended(loadCsvStep, unlessUsed),
+    onlyIf(isFromDump, disarmTablesStep),
+    listMissingFilesStep,
+  ],
   // A backup's tables name the virtual addresses already, and come back unchanged.
   attributes: (step) => [
     { ...onlyIf(isFromDump, step), check: (context) => planAttributes(context, dumpTableReader(context)) },

@@ -126,7 +126,10 @@ export const loadCsvStep: Step = {
   async run({ context, stop, warn }) {
     for (const difference of await tableDifferences(context)) warn(difference);
     const decode = await fieldDecoder();
-    for (const [table, file] of dumpedTables(restoreDetails(context).path)) {
+    // chain comes last, since xcatd serves it until the next step has disarmed it.
+    const tables = [...dumpedTables(restoreDetails(context).path)];
+    tables.sort(([one], [other]) => Number(one === 'chain') - Number(other === 'chain'));
+    for (const [table, file] of tables) {
       await restoreTable(table, restorableLines(file, decode, stop), stop).catch((error: unknown) => {
         const text = `table ${table} was not restored: ${errorText(error)}`;
         if (stop.aborted || requiredTables.includes(table)) throw new Error(text);

@@ -11,6 +11,7 @@ import type { RestoreSource } from '../restore/source';
 import { conflictWarnings } from './conflicts';
 import { correctTables } from './corrections';
 import { compareTables } from './difference';
+import { disarmChain } from './disarm';
 import { type FileContext, readFileSettings } from './generated-files';
 import { requireNoOpenChange } from './locks';
 import { findOwnNodes } from './node-addresses';
@@ -85,6 +86,7 @@ export async function planTables(
         await requireNoOpenChange(store.transactions(existing, database, present.encoding), stop);
       const restored = await correctTables(names, selectedPart(selection, schemas, saved), present, backup, pair);
       refuse(await contentProblem(names, restored, backup, pair));
+      const disarmed = await disarmChain(selection, schemas, present, restored);
       const result = withSelectedRows(selection, schemas, present, restored);
       const difference = await compareTables(selection, schemas, present, restored, stop);
       const differing = difference.tables.map(({ name }) => name);
@@ -105,6 +107,7 @@ export async function planTables(
           ...laterChangeWarnings(backup, pair),
           ...restored.warnings,
           ...ofSelection,
+          ...disarmed,
           ...(isPartial(only) ? await conflictWarnings(difference, present, saved, result) : []),
           ...lostColumnWarnings(names, present, saved),
         ],

@@ -2,7 +2,7 @@ import { chmodSync, renameSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { ensureDirSync, removeSync } from 'fs-extra';
 import { flushStorage } from '../../../changes/transfer/file-operations';
-import { problem, shortListText, toError } from '../../../findings/finding';
+import { type Finding, problem, shortListText, toError } from '../../../findings/finding';
 import { remedy } from '../../../findings/remedy';
 import { withScratchDirectory } from '../../../host/files/archive';
 import { syncDirectory } from '../../../host/files/atomic-file';
@@ -23,6 +23,7 @@ import { restoreTablesCommand } from '../../check/unfinished-restore';
 import { writeIndexAndChecksums } from '../format';
 import { heldClaim } from '../running-pair';
 import { compareTables, type Difference } from './difference';
+import { disarmChain } from './disarm';
 import { changedSettings } from './generated-files';
 import { lockTables } from './locks';
 import type { TablesPlan } from './plan';
@@ -49,6 +50,8 @@ export class TableReplacement {
   readonly outdatedNodes: Set<string>;
   /** What the run changes: as planned, and once the tables are locked, as it is then. */
   difference: Difference;
+  /** About the nodes that were disarmed only when the tables were locked. */
+  lateWarnings: readonly Finding[] = [];
   /** Whether the run is complete, so that there is nothing to repeat. */
   isFinished = false;
   private readonly store: TableStore;
@@ -93,6 +96,8 @@ export class TableReplacement {
       for (const file of listPaths(partial)) chmodSync(file, 0o600);
       const isUsable = await withScratchDirectory(async (scratch) => {
         this.present = await this.store.open(partial, database, scratch, stop);
+        // A node may have finished its installation since the plan.
+        this.lateWarnings = await disarmChain(selection, schemas, this.present, restored);
         this.acceptDifference(await compareTables(selection, schemas, this.present, restored, stop));
         return (await contentProblem(selection.tables, this.present, pair, pair)) === undefined;
       });

@@ -67,13 +67,14 @@ export async function readRows(
   name: string,
   isWanted = (_row: Row): boolean => true,
 ): Promise<Row[]> {
-  const table = tableIn(tables, name);
   const rows: Row[] = [];
-  for await (const values of table.rows()) {
-    const row = toRow(table.columns, values);
-    if (isWanted(row)) rows.push(row);
-  }
+  for await (const row of streamRows(tables, name)) if (isWanted(row)) rows.push(row);
   return rows;
+}
+
+export async function* streamRows(tables: SavedTables, name: string): AsyncGenerator<Row> {
+  const table = tableIn(tables, name);
+  for await (const values of table.rows()) yield toRow(table.columns, values);
 }
 
 /** A table with further rows, and without those that they replace. */

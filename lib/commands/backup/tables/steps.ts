@@ -30,9 +30,10 @@ const saveStep: PlainStep<TableReplacement> = {
     );
   },
 
-  async run({ context, stop, say }) {
+  async run({ context, stop, say, warn }) {
     await context.lock(stop);
     say(`saved in ${await context.save(stop)}`);
+    for (const one of context.lateWarnings) warn(one);
   },
 };
 

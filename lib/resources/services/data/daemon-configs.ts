@@ -54,7 +54,7 @@ export interface DaemonConfig {
 }
 
 /** They hold the hosts of makedhcp too. */
-const iscLeases = ['/var/lib/dhcp/dhcpd.leases', '/var/lib/dhcpd/dhcpd.leases', '/var/lib/dhcp/db/dhcpd.leases'];
+export const iscLeases = ['/var/lib/dhcp/dhcpd.leases', '/var/lib/dhcpd/dhcpd.leases', '/var/lib/dhcp/db/dhcpd.leases'];
 /** Included files that belong to the host. */
 const hostFiles = ['/etc/crypto-policies', '/etc/named.root.key', '/etc/rndc.key', '/etc/named.conf.include'];
 /** Directories that have other programs' files too. */

@@ -12,7 +12,7 @@ async function planOf(t: Test, kept: readonly string[], siteFiles?: object) {
   truncateSync(join(path, 'boot.tar'), 1000);
   let bytes: number | undefined;
   const { restoreFilesStep } = t.mockRequire(`${lib}/commands/backup/restore/files`, {
-    [`${lib}/commands/backup/restore/boot-files`]: { plannedReinstallWarning: async () => undefined },
+    [`${lib}/commands/backup/restore/boot-files`]: { keptBootFileWarnings: async () => [] },
     [`${lib}/changes/transfer/space`]: {
       localSize: async () => ({ bytes: 0, inodes: 0 }),
       spaceProblem: async (_context, size) => {

@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process';
-import { existsSync, linkSync, readdirSync, writeFileSync } from 'node:fs';
+import { linkSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'tap';
 import { renewBootFiles } from '../../../../../lib/commands/backup/restore/boot-files';
@@ -50,7 +50,6 @@ test('backup and restore handle more boot files than fit on a command line', asy
 
   writeFiles(top, { 'site.csv': `#key,value\n"tftpdir","${tftp}"\n` });
   const restore = { path: top, kept: [], shares: [], records: [] };
-  await renewBootFiles(restore, { directory: '', copied: [tftp], xcatVersion: '2.19.0' }, { stop, warn: t.fail });
-  t.same(readdirSync(tftp), ['kernel', 'petitboot']);
-  t.notOk(existsSync(join(tftp, 'petitboot/cn1')));
+  await renewBootFiles(restore, { directory: '', copied: [tftp], xcatVersion: '2.19.0' }, { stop });
+  for (const path of [join(tftp, 'petitboot/cn1'), links[5999]]) t.equal(readFileSync(path, 'utf8'), '#boot\n');
 });

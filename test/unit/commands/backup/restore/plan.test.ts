@@ -47,11 +47,28 @@ test('a restore onto DRBD formats first and hands the disk over; a registered gr
     return ids.filter((id) => /drbd|group|register|restore/.test(id));
   };
   const drbd = { part: 'first' } as DrbdContext['drbd'];
-  t.same(stepsOf({ drbd }), ['drbd', 'restore-files', 'restore-tables', 'restore-missing', 'drbd-release', 'register']);
+  t.same(stepsOf({ drbd }), [
+    'drbd',
+    'restore-files',
+    'restore-tables',
+    'restore-disarm',
+    'restore-missing',
+    'drbd-release',
+    'register',
+  ]);
+  const ofBackup = { options: { ...options, restore: { ...restore, backup: { files: [] } } } };
+  const context = sampleContext(join(t.testdirName, 'journal'), ofBackup as Partial<DrbdContext>);
+  const ids = restorePlan.filter((step) => step.applies?.(context) ?? true).map(({ id }) => id);
+  t.same(
+    ids.filter((id) => /disarm|links/.test(id)),
+    ['restore-disarm', 'links'],
+    'xcatd never has an armed backup',
+  );
   t.same(stepsOf({ registered: true }), [
     'stop-group',
     'restore-files',
     'restore-tables',
+    'restore-disarm',
     'restore-missing',
     'start-group',
   ]);

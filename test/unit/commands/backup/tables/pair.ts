@@ -44,6 +44,7 @@ const schema = {
   noderes: ['node, xcatmaster, nfsserver', "('all', '10.0.0.100', '10.1.0.100')"],
   mac: ['node, mac', "('cn1', '52:54:00:00:00:0a'), ('cn2', '52:54:00:00:00:0b')"],
   nodegroup: ['groupname, grouptype', "('gpu', 'static'), ('booted', 'dynamic')"],
+  chain: ['node, currstate, currchain, chain', "('cn3', 'netboot rhels9-x86_64-compute', NULL, NULL)"],
   auditlog: ['recid', "('1')"],
 };
 
