@@ -18,7 +18,7 @@ export interface NeededFile {
 }
 
 export const missingAdvice =
-  'put the files back, or correct the references to them; repeat copycds for media, and genimage, packimage and nodeset for images';
+  'put the files back, or correct the references to them; repeat copycds for media, and genimage, packimage and nodeset for diskless images';
 
 /** Returns those of neededFiles that the active node lacks. @throws Error. */
 export async function missingFiles(tables: TableRows, directory: string, deadline: Deadline): Promise<NeededFile[]> {
