@@ -54,7 +54,7 @@ export async function rpmFiles(names: RegExp, deadline: Deadline): Promise<Packa
 
 /** Whether this is the file that dpkg or rpm keeps open and locked while it installs packages, whichever program has called it. */
 export function isPackageLock(path: string): boolean {
-  return path === '/var/lib/dpkg/lock' || path.endsWith('/rpm/.rpm.lock');
+  return path === '/var/lib/dpkg/lock' || path.endsWith('/.rpm.lock');
 }
 
 /** The files that change when a package is installed or removed. */

@@ -55,6 +55,7 @@ export function upgradeFrom(release: Release, choices: SiteChoices): void {
     t.equal((await mn1.run(['pgrep', '--count', '--exact', 'dhcpd'])).trim(), '1', 'the old dhcpd has ended');
     namesOnly(t, await getLease(site, '52:54:00:00:00:11'), site.lab.vip, 'to name the virtual address');
     for (const node of [mn1, mn2]) t.strictSame(await problemsOf(node), [], `check on ${node.name}`);
+    await t.rejects(site.xcat(mn2, 'chtab', 'key=lost', 'site.value=1'), /the active node is mn1/);
     t.strictSame(site.lab.fencings(), []);
   });
 
