@@ -31,7 +31,7 @@ docdir    := $(sharedir)/doc/xcatha
 AGENTS   := xcat-vip xcat-shareddata xcat-db xcat-services
 COMMANDS := xcatha-setup xcatha-failover
 FENCING  := fence_xcatha
-UNITS    := xcatha-tidy.service xcatha-carry.path xcatha-carry@.path xcatha-carry.service \
+UNITS    := xcatha-disk.service xcatha-tidy.service xcatha-carry.path xcatha-carry@.path xcatha-carry.service \
             xcatha-retry.timer xcatha-retry.service xcatha-compare.timer xcatha-compare.service xcatha-ssh.socket xcatha-ssh@.service \
             xcatha-tftp.service xcatha-clients.service xcatha-flush.service xcatha-nightly-backup.timer xcatha-nightly-backup.service
 PAGES    := README.md CONTRIBUTING.md LICENSE CHANGELOG.md
@@ -83,13 +83,14 @@ install: build $(if $(DESTDIR),,runnable) ## install below DESTDIR and PREFIX
 	mv -f $(libexec)/xcatha.new $(libexec)/xcatha
 	for agent in $(AGENTS); do ln -sfn ../../../xcatha/xcatha $(agentsdir)/$$agent; done
 	for command in $(COMMANDS) $(FENCING); do ln -sfn ../lib/xcatha/xcatha $(sbindir)/$$command; done
-	install -d $(unitsdir)/basic.target.wants $(unitsdir)/pacemaker.service.wants
+	install -d $(unitsdir)/sysinit.target.wants $(unitsdir)/basic.target.wants $(unitsdir)/pacemaker.service.wants
 	for unit in $(UNITS); do sed 's,@PREFIX@,$(PREFIX),' packaging/units/$$unit > $(unitsdir)/$$unit && chmod 644 $(unitsdir)/$$unit || exit; done
+	ln -sfn ../xcatha-disk.service $(unitsdir)/sysinit.target.wants/xcatha-disk.service
 	ln -sfn ../xcatha-tidy.service $(unitsdir)/basic.target.wants/xcatha-tidy.service
 	for timer in $(filter %.timer,$(UNITS)); do ln -sfn ../$$timer $(unitsdir)/pacemaker.service.wants/$$timer; done
 	install -m 644 crm-templates/* $(datadir)/crm-templates
 	install -m 755 packaging/monitoring/mail-alert $(datadir)
-	install -m 644 packaging/monitoring/xcatha.rules.yml packaging/monitoring/rsyslog.conf $(datadir)
+	install -m 644 packaging/monitoring/xcatha.rules.yml packaging/monitoring/rsyslog.conf packaging/packages/remove-disk-guard.sh $(datadir)
 	install -D -m 644 packaging/firewalld/xcatha.xml $(firewall)
 	install -m 644 $(PAGES) $(NOTICES) $(docdir)
 	install -m 644 docs/*.md docs/*.svg $(docdir)/docs
@@ -99,9 +100,11 @@ install: build $(if $(DESTDIR),,runnable) ## install below DESTDIR and PREFIX
 uninstall: ## remove the installed files
 	@if [ -z "$(DESTDIR)" ] && [ -e /var/lib/xcatha/set.json ]; then \
 	    echo "this node is set up: run xcatha-setup remove first (or move /var/lib/xcatha/set.json away)" >&2; exit 1; fi
+	[ -n "$(DESTDIR)" ] || sh packaging/packages/remove-disk-guard.sh
 	rm -f $(AGENTS:%=$(agentsdir)/%) $(addprefix $(sbindir)/,$(COMMANDS) $(FENCING))
 	rm -f $(addprefix $(sharedir)/man/man8/,$(addsuffix .8,$(COMMANDS) $(FENCING))) $(AGENTS:%=$(sharedir)/man/man7/ocf_xcat_%.7) $(sharedir)/man/man5/xcatha.conf.5
 	rm -f $(UNITS:%=$(unitsdir)/%) $(unitsdir)/basic.target.wants/xcatha-tidy.service $(addprefix $(unitsdir)/pacemaker.service.wants/,$(filter %.timer,$(UNITS)))
+	rm -f $(unitsdir)/sysinit.target.wants/xcatha-disk.service
 	rm -f $(COMMANDS:%=$(sharedir)/bash-completion/completions/%) $(firewall)
 	rm -rf $(libexec) $(datadir) $(docdir) $(sharedir)/crmsh/scripts/xcat-mn
 	-rmdir $(agentsdir)

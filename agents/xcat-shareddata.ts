@@ -79,7 +79,7 @@ const parameters = {
     type: 'string',
     shortdesc: 'shared disk to release, instead of attaching paths',
     longdesc:
-      'Set only on a second resource (xcat-disk), which starts before the Filesystem resource that mounts this device at the directory, and stops after it. That resource attaches nothing. Its stop ends whatever still has the disk on this node, and fails unless the device then opens exclusively.',
+      'Set only on a second resource (xcat-disk), which starts before the Filesystem resource that mounts this device at the directory, and stops after it. That resource attaches nothing. Its start makes the device writable. Its stop ends whatever still has the disk on this node, fails unless the device then opens exclusively, and makes it read-only.',
     check: (text) => (text.startsWith('/') ? undefined : 'must be an absolute path'),
   },
   stall_timeout: stallTimeoutParameter,
@@ -137,6 +137,7 @@ async function start(values: Values, context: ActionContext): Promise<void> {
   const { databaseFor, serverKinds } = await import('../lib/resources/database/engines.js');
   const { withdrawFlushReport } = await import('../lib/resources/shared-data/flush-report.js');
   const { stopXcatdOnLocalData } = await import('../lib/resources/services/actions/stop-service.js');
+  const { refuseSecondMount } = await import('../lib/resources/shared-data/second-mount.js');
   const { database } = values;
   const { deadline, log } = context;
   if (values.owner_timeout < shortOwnerTimeoutMs) {
@@ -147,6 +148,7 @@ async function start(values: Values, context: ActionContext): Promise<void> {
   const directory = trimSlash(values.directory);
   const configured = configuredSharedPaths(directory, values.links ?? standardPaths(database), values.shares);
   logAssumedPlatform(log);
+  await refuseSecondMount(directory, context);
   const manifest = await steps.requireDataSet(directory, database, context);
   const selection = await steps.selectPaths(directory, manifest, configured, deadline);
   for (const attachment of selection.attachments) checkPathCanBeShared(attachment, values.attach);
@@ -208,7 +210,9 @@ async function monitor(values: Values, context: ActionContext): Promise<Outcome>
   if (!set) {
     if (context.isProbe && context.node !== undefined && pacemakerRuns()) {
       const { publishFlushReport } = await import('../lib/resources/shared-data/flush-report.js');
+      const { publishDiskMount } = await import('../lib/resources/shared-data/second-mount.js');
       await publishFlushReport(trimSlash(values.directory));
+      await publishDiskMount(trimSlash(values.directory));
     }
     return { code: ReturnCode.notRunning };
   }

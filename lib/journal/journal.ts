@@ -12,6 +12,7 @@ export type SetupMode = 'create' | 'join';
 
 export type StepId =
   | 'drbd'
+  | 'disk-guard'
   | 'vip-free'
   | 'pre-copy'
   | 'vip'

@@ -74,6 +74,7 @@ const table = {
   'path-fixed': permanent,
   'path-busy': transient,
   'disk-busy': transient,
+  'second-mount': permanent,
   bind: transient,
 
   // xcat-db

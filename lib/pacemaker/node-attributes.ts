@@ -40,6 +40,8 @@ export const nodeAttributes = {
   xcatdRequests: privateOne('xcatha-requests'),
   /** The processes that a move may end to free the shared disk. */
   diskHolders: privateOne('xcatha-disk-holders'),
+  /** A passive node: where it had the shared disk mounted at the last probe. */
+  diskMount: privateOne('xcatha-disk-mount'),
 
   /** The node's encrypted listing, for the comparison of the hosts. It is long and seldom changes. */
   listingPage: (page: number) => privateOne(`xcatha-listing-${page}`),

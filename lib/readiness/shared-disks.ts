@@ -9,7 +9,6 @@ import {
   blockDevice,
   hostUseText,
   isDrbdDevice,
-  isReadOnlyDevice,
   linksById,
   lowerDevices,
   stackedDevices,
@@ -21,6 +20,7 @@ import type { Cluster } from '../inspection/facts/cluster';
 import type { Deadline } from '../ocf/deadline';
 import { errorText, Failure } from '../ocf/failure';
 import type { Cib, XmlElement } from '../pacemaker/cib';
+import { isWriteProtected } from '../resources/shared-data/disk-guard';
 
 // Whether a passive node could mount the file systems that the active node has on shared disks.
 
@@ -146,7 +146,8 @@ async function diskFault(
   if (!device) return { finding: problem(`${disk} is missing`, connectionAdvice), isAbsence: true };
   try {
     const { uuid } = await readFileSystemIdentity(device, deadline);
-    const finding = deviceFinding(disk, device, uuid, active, activeNode);
+    const isReadOnly = await isWriteProtected(device, deadline);
+    const finding = deviceFinding(disk, device, { uuid, isReadOnly }, active, activeNode);
     return finding && { finding, isAbsence: uuid === undefined };
   } catch (error) {
     const judged = error instanceof Failure && error.id === 'command-failed' ? problem : unknown;
@@ -158,7 +159,7 @@ async function diskFault(
 function deviceFinding(
   disk: string,
   device: BlockDevice,
-  uuid: string | undefined,
+  { uuid, isReadOnly }: { readonly uuid: string | undefined; readonly isReadOnly: boolean },
   active: ActiveDisk | undefined,
   activeNode: string,
 ): Finding | undefined {
@@ -174,7 +175,7 @@ function deviceFinding(
   const holders = stackedDevices(device);
   if (holders.length > 0)
     return problem(`${disk} is held by ${listText(holders)}`, `set up multipath, LVM and RAID as on ${activeNode}`);
-  if (isReadOnlyDevice(device))
+  if (isReadOnly)
     return problem(`${disk} is read-only`, 'allow this host to write to it on the storage, and rescan it');
   if (active && device.bytes < active.bytes) return tooSmall(disk, device, 'its file system needs', active.bytes);
   return undefined;

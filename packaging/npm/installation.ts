@@ -71,6 +71,7 @@ export class Installation {
           '(or, if this node is no longer in a cluster, move /var/lib/xcatha/set.json away)',
       );
     }
+    if (this.root === '/') spawnSync('sh', ['/usr/share/xcatha/remove-disk-guard.sh'], { stdio: 'inherit' });
     for (const path of [...this.installedPaths(), contentsPath]) this.delete(path);
     return true;
   }

@@ -19,6 +19,8 @@ export interface PackageMetadata {
   readonly changelog: string;
   /** The shell script that refuses a processor on which the self-contained executable cannot run. */
   readonly cpuCheck: string;
+  /** The shell script that makes the shared disk writable, after a removal or a downgrade. */
+  readonly diskGuardRemoval: string;
 }
 
 const description = `xcatha makes an xCAT management node highly available on two hosts: its virtual IP address and host name, data,
@@ -43,10 +45,22 @@ export function readPackageMetadata(top: string, runtime: Runtime): PackageMetad
   const changelog = read('CHANGELOG.md');
   const flowing = description.replace(/\s+/g, ' ');
   const cpuCheck = read('packaging/packages/check-cpu.sh');
+  const diskGuardRemoval = read('packaging/packages/remove-disk-guard.sh');
   const release = packageRelease(top, (text) => process.stderr.write(`packages: warning: ${text}\n`));
   const licenseText = read('LICENSE');
   const components = embeddedComponents(top, runtime);
-  return { version, release, summary, description: flowing, license, licenseText, components, changelog, cpuCheck };
+  return {
+    version,
+    release,
+    summary,
+    description: flowing,
+    license,
+    licenseText,
+    components,
+    changelog,
+    cpuCheck,
+    diskGuardRemoval,
+  };
 }
 
 /** The licences that apply to the program: xcatha's own, then those of the software in it. */

@@ -29,6 +29,8 @@ export function makeDeb(facts: PackageMetadata, runtime: Runtime, stage: string,
   outputFileSync(join(control, 'md5sums'), sumsOf(stage));
   writeFileSync(join(control, 'prerm'), removalScript);
   chmodSync(join(control, 'prerm'), 0o755);
+  writeFileSync(join(control, 'postrm'), afterRemovalScript(facts));
+  chmodSync(join(control, 'postrm'), 0o755);
   if (runtime === 'bun') {
     // It runs before anything is unpacked: when it fails, an installed version stays as it is.
     writeFileSync(join(control, 'preinst'), installationScript(facts));
@@ -70,6 +72,12 @@ if [ "$1" = remove ]; then
 ${removalGuard}
 fi
 `;
+
+/** The postrm script. An older version may not know the guard; if it does, its timer sets it again. */
+function afterRemovalScript(facts: PackageMetadata): string {
+  const isDowngrade = `{ [ "$1" = upgrade ] && dpkg --compare-versions "$2" lt ${debianVersion(facts)}; }`;
+  return facts.diskGuardRemoval.replace('\n', () => `\n[ "$1" = remove ] || ${isDowngrade} || exit 0\n`);
+}
 
 function debianVersion({ version, release }: PackageMetadata): string {
   return `${version}-${release}`;

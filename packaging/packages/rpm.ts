@@ -91,6 +91,10 @@ function specFile(facts: PackageMetadata, runtime: Runtime, stage: string, files
     ...removalGuard.split('\n'),
     'fi',
     '',
+    '%postun',
+    // The unit is gone after a removal, and after a downgrade to a version without the guard.
+    '[ ! -e /usr/lib/systemd/system/xcatha-disk.service ] || exit 0',
+    facts.diskGuardRemoval,
     '%files',
     '%defattr(-, root, root, -)',
     ...files.flatMap(fileLine),

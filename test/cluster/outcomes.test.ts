@@ -23,6 +23,11 @@ test('the set-up refuses a host that would mount the disk at boot', async (t) =>
   });
 });
 
+test('the passive node cannot mount the disk', async (t) => {
+  const { site, passive } = await sceneOf(pair);
+  t.not((await passive.exec(['mount', SanDisk.path, site.directory])).code, 0);
+});
+
 test('check reports each way to mount the disk at boot, on both nodes', async (t) => {
   const { active, passive } = await sceneOf(pair);
   const ofStorage = async (node) => (await findingsOf(node)).filter((one) => one.startsWith('storage-at-boot'));

@@ -1,10 +1,8 @@
-import { execFileSync } from 'node:child_process';
-import { openSync } from 'node:fs';
-import { join } from 'node:path';
 import { test } from 'tap';
 import type { LabNode } from '../lab';
 import { waitUntil } from '../lab/processes';
 import { check } from './support/check-results';
+import { SanDisk } from './support/san-disk';
 import { Site } from './support/site';
 
 // Planned moves with pcs on Pacemaker 3.0, with the shared directory on a disk that is named by its label.
@@ -13,6 +11,7 @@ const tag = 'LABEL=xcat\\040data';
 const limit = { timeoutMs: 240_000 };
 
 let site: Site;
+let san: SanDisk;
 let link: string;
 
 /** pcs waits for the cluster to settle, then removes its constraint. Returns the exit code: 124 if it was still waiting. */
@@ -36,20 +35,14 @@ test('a pair is set up on a disk that is named by its label', async (t) => {
   } as const;
   site = await Site.fresh('pcs-move', (line) => t.comment(line), choices);
   const first = site.lab.node('mn1');
-  await first.run(['truncate', '--size=2G', '/shared/disk']);
-  await first.run(['mkfs.ext4', '-q', '-L', 'xcat data', '/shared/disk']);
-  const image = join(site.lab.sharedDirectory, 'disk');
-  const disk = execFileSync('losetup', ['--find', '--show', image], { encoding: 'utf8' }).trim();
-  // A loop device that is open is detached when its last user is gone: however this test ends, it leaves none behind.
-  openSync(disk, 'r');
-  execFileSync('losetup', ['--detach', disk]);
-  const numbers = execFileSync('stat', ['--format=%Hr %Lr', disk], { encoding: 'utf8' }).trim().split(' ');
+  san = await SanDisk.attach(site.lab);
+  const disk = SanDisk.path;
+  await first.run(['e2label', disk, 'xcat data']);
   // Containers have no udev: make the link under the name that blkid gives udev for it.
-  const properties = await first.run(['blkid', '--probe', '--output', 'udev', '/shared/disk']);
+  const properties = await first.run(['blkid', '--probe', '--output', 'udev', disk]);
   link = `/dev/disk/by-label/${/^ID_FS_LABEL_ENC=(.*)$/m.exec(properties)?.[1]}`;
   for (const node of site.lab.nodes) {
     await node.run(['mkdir', '-p', site.directory, '/dev/disk/by-label']);
-    await node.run(['mknod', disk, 'b', ...numbers]);
     await node.run(['ln', '-s', disk, link]);
   }
   await first.run(['mount', disk, site.directory]);
@@ -102,4 +95,4 @@ test('a tag that an earlier release registered is reported, and the set-up repla
   t.match(await verdict(), { state: 'ok' });
 });
 
-test('the lab is taken down', () => site.lab.down());
+test('the lab is taken down', () => site.lab.down().then(() => san.detach()));

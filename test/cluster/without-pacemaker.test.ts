@@ -1,4 +1,5 @@
 import { test } from 'tap';
+import { commandsMatching } from '../lab/command-lines';
 import { waitUntil } from '../lab/processes';
 import { guideBlocks } from './support/guide-commands';
 import { follow } from './support/quick-start-steps';
@@ -24,17 +25,21 @@ test('without Pacemaker, a host takes over from one that is off, and hands back 
   await site.waitActive('mn1');
   for (const node of [mn2, mn1]) await node.run(['systemctl', 'disable', '--now', 'pacemaker'], limit);
 
+  const guarded = await mn1.exec(['xcatha-failover', '--activate'], limit);
+  await follow(mn1, commandsMatching(guarded.stdout + guarded.stderr, /blockdev/));
   await mn1.run(mount);
   await mn1.run(['xcatha-failover', '--activate'], limit);
   await site.defineComputeNode(mn1, 'cn9', 19);
   await mn1.powerCut();
   await waitUntil(async () => disk.users().length === 0, limit.timeoutMs, 'mn1 has lost the disk');
 
-  await mn2.run(mount);
+  const [mounting = [], takeover = []] = guideBlocks('administration.md', 'Taking over without Pacemaker');
+  const inLab = (line: string) => line.replace('/dev/mapper/xcat', SanDisk.path).replace('/shared/xcat', directory);
+  await follow(mn2, mounting.map(inLab));
   const unconfirmed = await mn2.exec(['xcatha-failover', '--activate'], limit);
   t.match(unconfirmed.stdout + unconfirmed.stderr, '[owner-held]');
   t.strictSame(site.holders(), [], 'nothing starts until the administrator confirms that mn1 is off');
-  await follow(mn2, guideBlocks('administration.md', 'Taking over without Pacemaker').flat());
+  await follow(mn2, takeover);
   t.match(await site.xcat(mn2, 'nodels', 'cn9'), /^cn9$/m, 'mn2 has the last change of mn1');
 
   await mn2.run(['xcatha-failover', '--deactivate'], limit);

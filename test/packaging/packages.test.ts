@@ -72,8 +72,9 @@ test('the packages for Node are for all architectures, and the same each time th
     'it needs Node',
   );
   const scripts = await run('rpm', ['-qp', '--scripts', noarch]);
-  t.notMatch(scripts, /(preinstall|postinstall|postuninstall) /, 'nothing is started or stopped by it');
-  t.match(scripts, /preuninstall [\s\S]*set\.json/, 'its only script prevents removal from a node that is set up');
+  t.notMatch(scripts, /(preinstall|postinstall) |systemctl/, 'nothing is started or stopped by it');
+  t.match(scripts, /preuninstall [\s\S]*set\.json/, 'it prevents removal from a node that is set up');
+  t.match(scripts, /postuninstall [\s\S]*blockdev --setrw/, 'its removal makes the shared disk writable');
 });
 
 test('rpm -U replaces 0.1.0-1, the version of both earlier releases', async (t) => {

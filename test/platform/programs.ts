@@ -55,6 +55,7 @@ const base: readonly Package[] = [
     checkedIn: "util-linux 2.32.1, Red Hat's branch rhel-8",
     programs: {
       blkid: '-o -p',
+      blockdev: '--getro --setro --setrw',
       fallocate: '--length',
       logger: '-t --prio-prefix',
       losetup: '--associated',
@@ -80,7 +81,7 @@ const base: readonly Package[] = [
         commands: `cancel daemon-reload disable enable is-active is-enabled is-system-running kill list-jobs reset-failed restart show start
           stop try-restart`,
         // systemd 239 has none of the last three: it leaves them out of its answer, and no unit there has such a dependency.
-        properties: `Accept ActiveState BindsTo BusName DropInPaths Environment FragmentPath Id Job LoadState NRestarts Names
+        properties: `Accept ActiveEnterTimestamp ActiveState BindsTo BusName DropInPaths Environment FragmentPath Id Job LoadState NRestarts Names
           NeedDaemonReload OnFailure PartOf Requires SourcePath StateChangeTimestampMonotonic SubState TriggeredBy Triggers
           UnitFileState Wants OnSuccess StopPropagatedFrom Upholds`,
       },

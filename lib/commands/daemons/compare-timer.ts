@@ -29,6 +29,8 @@ const firstRequestSeconds = 30;
 
 /** One run of xcatha-compare.timer. Usually nothing is due, and the test's code is not loaded. `say` logs a line. */
 export async function runCompareTimer(say: (line: string) => void): Promise<void> {
+  const { maintainDiskGuard } = await import('./disk-guard.js');
+  await maintainDiskGuard().catch((error: unknown) => say(`the shared disk is not guarded: ${errorText(error)}`));
   const duty = doDutyOfRole(say).catch((error: unknown) => say(errorText(error)));
   await compareAndTest(say).finally(() => duty);
   if (pathsWithBaseline().some((side) => unmergedFilesText(side) === undefined))

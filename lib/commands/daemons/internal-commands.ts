@@ -54,6 +54,10 @@ const roles: Readonly<Record<string, Role>> = {
     const { refreshReport } = await import('../../readiness/comparison/refresh.js');
     write(JSON.stringify((await refreshReport(JSON.parse(readFileSync(0, 'utf8')))) ?? null));
   },
+  async disk() {
+    const { Deadline } = await import('../../ocf/deadline.js');
+    await (await import('../../resources/shared-data/disk-guard.js')).guardDisk(Deadline.in(10_000));
+  },
   /** With `--once COMMAND`, an xCAT command saves its result before it returns. */
   async flush({ args, say }) {
     if (args[0] === '--once')

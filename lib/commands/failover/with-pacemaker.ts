@@ -34,6 +34,7 @@ import { requireFreeSpace } from './free-space';
 import { failedStopsAndFencing, newFailures, requireNoFailedStop } from './incidents';
 import { requireTargetPackages } from './missing-services';
 import type { FailoverAction, FailoverIo, FailoverOptions, FailoverPlan } from './plan';
+import { requireNoSecondMount } from './second-mount';
 import { banUntilMoved, stickinessBan } from './stickiness';
 
 const silenceMs = 30_000;
@@ -47,7 +48,7 @@ const moveMs = resourceDefinitions
 /**
  * Plans a failover with Pacemaker: request a move of the group and wait for it. The move constraint is always cleared, because it would
  * keep the group from failing over. Other constraints are left alone.
- * @throws Failure as readFailoverState, requireTargetNodes, requireFreeSpace and requireTargetPackages.
+ * @throws Failure as readFailoverState, requireTargetNodes, requireFreeSpace, requireTargetPackages and requireNoSecondMount.
  */
 export async function planWithPacemaker(
   direction: FailoverAction,
@@ -76,7 +77,10 @@ export async function planWithPacemaker(
   );
   const targets = requireTargetNodes(failoverState, direction, forecast, force);
   if (!force) await requireFreeSpace(failoverState, deadline);
-  const unchecked = force ? [] : await requireTargetPackages(targets, failoverState, dryRun, deadline);
+  const [unchecked] = await Promise.all([
+    force ? [] : requireTargetPackages(targets, failoverState, dryRun, deadline),
+    requireNoSecondMount(targets, failoverState, dryRun, deadline),
+  ]);
   const requestedMove: RequestedMove = { resource: groupId, way: direction === 'activate' ? 'to' : 'from', node };
   const ban = direction === 'activate' ? stickinessBan(forecast, node) : undefined;
   const ofBan = ban ? [moveCommand(ban), clearCommand(ban)] : [];

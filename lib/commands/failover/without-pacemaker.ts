@@ -12,6 +12,7 @@ import {
 import { startSiteUnits, stopSiteUnits, unitsToChange } from '../../features/units/failover';
 import { problem, toFailure } from '../../findings/finding';
 import { remedy } from '../../findings/remedy';
+import { shellWord } from '../../host/programs/shell-word';
 import { Journal } from '../../journal/journal';
 import type { Deadline } from '../../ocf/deadline';
 import { errorText, Failure } from '../../ocf/failure';
@@ -21,6 +22,7 @@ import { readSavedSite } from '../../resources/saved-state/saved-site';
 import { savedStateIn } from '../../resources/saved-state/saved-state';
 import { hasStoppedService } from '../../resources/services/faults/diagnosis-cache';
 import { packagesText } from '../../resources/services/required/required-services';
+import { guardedDevice } from '../../resources/shared-data/disk-guard';
 import { actionOwnerId, readOwner } from '../../resources/shared-data/owner';
 import { standardPaths } from '../../xcat/layout';
 import { readManifest } from '../../xcat/records/manifest';
@@ -83,6 +85,12 @@ async function requireNoOwner(
 ) {
   const directory = parameters['xcat-shareddata']?.directory;
   if (directory === undefined) return;
+  const guarded = guardedDevice();
+  if (guarded) {
+    const lift = { command: `blockdev --setrw ${shellWord(guarded.path)}` };
+    const advice = remedy`only if the other node is powered off or has unmounted it: ${lift}; then mount it afresh, and run this again`;
+    throw toFailure('not-mounted-here', problem('the shared disk is read-only on this node', advice));
+  }
   if (!(await readManifest(directory, deadline))) {
     throw new Failure(
       'not-mounted-here',

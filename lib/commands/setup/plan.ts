@@ -10,6 +10,7 @@ import { attributesStep, readdressXcatStep } from './steps/attributes';
 import { copyBackStep, preCopyBackStep } from './steps/copy-back';
 import { copyDataStep, preCopyDataStep } from './steps/data';
 import { databaseStep } from './steps/database';
+import { guardDiskStep, removeDiskGuardStep } from './steps/disk-guard';
 import { interfaceNamesStep } from './steps/interfaces';
 import { joinDataSetStep, leaveDataSetStep } from './steps/join';
 import { keepServicesRunningStep } from './steps/keep-services';
@@ -54,6 +55,7 @@ export const setupPlan: readonly Step[] = [
   hideDrbdSecretStep,
   handOverDrbdStep,
   withNetmaskRestart(registerStep),
+  guardDiskStep,
   deleteOldOptionsStep,
   removeFormerNodesStep,
   refreshProbesStep,
@@ -69,6 +71,7 @@ export const setupPlan: readonly Step[] = [
 export const removalPlan: readonly RemovalStep[] = [
   preCopyBackStep,
   removeGroupStep,
+  removeDiskGuardStep,
   removeLeftoversStep,
   copyBackStep,
   readdressXcatStep,

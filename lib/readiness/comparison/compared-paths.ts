@@ -63,7 +63,9 @@ const ofOneHost = [
     .split(' ')
     .map((name) => `/root/.${name}`),
   // xcatha's own, and what is shared even before an active node has said so.
-  ...inEtc('ssh/xcatha xcatha.ignore systemd/system/*.service.d/xcat.conf xcat postgresql mysql'),
+  ...inEtc(
+    'ssh/xcatha xcatha.ignore xcatha.disk udev/rules.d/99-xcatha-disk.rules systemd/system/*.service.d/xcat.conf xcat postgresql mysql',
+  ),
   `${xcatRoot}/xcatinfo`,
 ];
 

@@ -3,7 +3,7 @@ import { dirname } from 'node:path';
 import { anyText } from '../../host/files/json';
 import { readLocalFile } from '../../host/files/local-file';
 import { PerResourceState } from '../../host/run-state';
-import { type BlockDevice, blockDevice, hostUseText } from '../../host/storage/block-device';
+import { type BlockDevice, blockDevice, hostUseText, isReadOnlyDevice } from '../../host/storage/block-device';
 import { type Mount, mountAt, readMounts, resolveSymlinks } from '../../host/storage/mounts';
 import { tryCall } from '../../ocf/failure';
 
@@ -42,10 +42,12 @@ export function recordDisk(resource: string, path: string, directory: string): v
 
 /**
  * Whether the resource runs here. It does wherever the directory is mounted, even without a start: Pacemaker would otherwise restart all
- * that is above it when it is added to a running pair.
+ * that is above it when it is added to a running pair. A mount of a read-only device does not count, because only a start lifts the guard.
  */
 export function isDiskResourceRunning(resource: string, path: string, directory: string): boolean {
-  if (!hostMountAt(directory)) return diskRecords.recall(resource) !== undefined;
+  const device = blockDevice(path);
+  if (!hostMountAt(directory) || (device && isReadOnlyDevice(device)))
+    return diskRecords.recall(resource) !== undefined;
   tryCall(() => recordDisk(resource, path, directory));
   return true;
 }

@@ -2,8 +2,8 @@ import { trimSlash } from '../../host/files/paths';
 import type { ActionContext, Outcome } from '../../ocf/agent';
 import { ReturnCode } from '../../ocf/return-codes';
 
-// The actions of xcat-disk: a resource of the type xcat-shareddata that has the parameter `device`, and attaches nothing. Its start and its
-// monitor only keep a record for its stop, which frees the disk.
+// The actions of xcat-disk: a resource of the type xcat-shareddata that has the parameter `device`, and attaches nothing. Its start makes the
+// device writable. Its stop frees the disk, and makes the device read-only again.
 
 /** The parameters of xcat-shareddata that xcat-disk uses. */
 interface DiskValues {
@@ -27,8 +27,8 @@ export function withDiskResource<Values extends DiskValues & { directory: string
 
     async start(values, context) {
       if (values.device === undefined) return data.start(values, context);
-      const { recordDisk } = await import('./disk-record.js');
-      recordDisk(context.instance, values.device, trimSlash(values.directory));
+      const { startDisk } = await import('./disk-start.js');
+      await startDisk(values.device, trimSlash(values.directory), context);
     },
 
     async stop(values, context) {

@@ -8,7 +8,9 @@ import { sectorsWrittenTo } from '../../host/storage/stuck-child';
 import type { ActionContext } from '../../ocf/agent';
 import type { Deadline } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
+import { asWarning } from '../../ocf/log';
 import { isBelowAnotherResource } from './disk';
+import { guardDisk } from './disk-guard';
 import { type DiskRecord, diskRecords, hostMountAt, recordedDevice } from './disk-record';
 
 // The stop of xcat-disk. It follows the Filesystem resource's unmount, and is the last action before another node may mount the disk.
@@ -29,8 +31,8 @@ export async function stopDisk(record: DiskRecord, context: ActionContext): Prom
   } else {
     await freeDisk(record, context);
   }
-  clearStall(stallSubject(instance));
   diskRecords.forget(instance);
+  await guardDisk(context.deadline.reserving(reserveMs)).catch(asWarning(log, `${record.path} was not made read-only`));
 }
 
 /** Pacemaker also stops a resource that has been deleted, while the Filesystem resource keeps running. */
@@ -38,7 +40,8 @@ async function isBeingDeleted({ directory }: DiskRecord, { instance, deadline }:
   return hostMountAt(directory) !== undefined && !(await isBelowAnotherResource(instance, deadline));
 }
 
-async function freeDisk(record: DiskRecord, context: ActionContext): Promise<void> {
+/** Ends all use of the disk on this node. @throws Failure `disk-busy`. */
+export async function freeDisk(record: DiskRecord, context: ActionContext): Promise<void> {
   const { instance, log } = context;
   const lookDeadline = context.deadline.reserving(reserveMs);
   const deadline = lookDeadline.reserving(reserveMs);
@@ -58,6 +61,7 @@ async function freeDisk(record: DiskRecord, context: ActionContext): Promise<voi
       throw new Failure('disk-busy', `${device.real} stays in use, so no other node may mount it: ${holders}`);
     }
   }
+  clearStall(stallSubject(instance));
 }
 
 /** The disk's device, unless it is free or gone. */

@@ -53,8 +53,8 @@ const storageRows: Record<string, Row> = {
       await disk.enlarge();
       // A container may not resize a file system that is mounted.
       await site.setStandby(passive, 'on');
-      await shell(active, `${rescan}; crm --wait resource stop xcat-disk; resize2fs -f /dev/san`);
-      await shell(active, 'crm --wait resource start xcat-disk');
+      await shell(active, `${rescan}; crm --wait resource stop fs-xcat; resize2fs -f /dev/san`);
+      await shell(active, 'crm --wait resource start fs-xcat');
       await site.setStandby(passive, 'off');
       await site.waitActive(active.name);
     },
@@ -80,13 +80,17 @@ const storageRows: Record<string, Row> = {
   },
   'disk-read-only': {
     what: 'the disk is presented read-only',
-    make: 'blockdev --setro /dev/san',
-    repair: withDiskStopped('blockdev --setrw /dev/san'),
+    make: ({ disk, passive }) => disk.protect(passive, true),
+    async repair({ disk, passive }) {
+      await shell(passive, 'crm --wait resource stop xcat-disk');
+      await disk.protect(passive, false);
+      await shell(passive, 'crm resource start xcat-disk');
+    },
     reason: /^standby-mount: the shared device \/dev\/san is read-only/,
   },
   'disk-mounted': {
-    what: 'the disk was mounted by hand, to look at a file',
-    make: 'mount -o ro,noload /dev/san /mnt',
+    what: 'the disk was mounted by hand, around the guard',
+    make: 'blockdev --setrw /dev/san; mount -o ro,noload /dev/san /mnt',
     repair: withDiskStopped('! mountpoint -q /mnt || umount /mnt'),
     reason: /^standby-mount: the shared device \/dev\/san is mounted at \/mnt on this node too/,
   },

@@ -18,10 +18,8 @@ export async function pairWithDisk(t: Test, name: string, beforeSetUp = async (_
   const pair = { site, disk: await SanDisk.attach(site.lab), otherDisk: await SanDisk.attach(site.lab, '/dev/other') };
   t.teardown(() => pair.disk.detach().then(() => pair.otherDisk.detach()));
   for (const node of site.lab.nodes) {
-    const unit = `[Unit]\nBefore=pacemaker.service\n[Service]\nType=oneshot\nExecStart=-${pair.disk.mknodCommand(node)}
-[Install]\nWantedBy=multi-user.target\n`;
-    await node.writeFile('/etc/systemd/system/san.service', unit);
-    await shell(node, `systemctl --quiet enable san; mkdir -p ${site.directory}`);
+    await pair.disk.keepAtBoot(node);
+    await shell(node, `mkdir -p ${site.directory}`);
   }
   await startSiteNameServer(site);
   await shell(site.lab.node('mn1'), `mount ${SanDisk.path} ${site.directory}`);

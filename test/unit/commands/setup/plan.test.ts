@@ -29,7 +29,7 @@ test('the data is copied first, the copy is changed, and DNS and DHCP are stoppe
         'deactivate',
       ],
       ...['admission', 'join', 'interfaces', 'drbd-secret', 'drbd-release', 'register'],
-      ...['options', 'former-nodes', 'probes', 'first-start', 'late-files', 'host-references'],
+      ...['disk-guard', 'options', 'former-nodes', 'probes', 'first-start', 'late-files', 'host-references'],
     ],
   );
 });
@@ -40,6 +40,7 @@ test('a removal reverses the set-up, and leaves the data set as its last step', 
     [
       'pre-copy',
       'unregister',
+      'remove-disk-guard',
       'role-over',
       'bring-home',
       'own-xcat',
@@ -62,6 +63,7 @@ test('every step that changes something has an undo, changes only the copy, or c
     'admission',
     'drbd-secret',
     'register',
+    'disk-guard',
     'former-nodes',
     'probes',
     'first-start',

@@ -1,0 +1,19 @@
+import { type Cib, findResource, nvpairValues } from '../../pacemaker/cib';
+import { diskId, filesystemId } from '../configuration/model';
+import { findMandatoryOrder, isColocated } from './constraints';
+import { hasDiskResource } from './disk';
+import { isBannedEverywhere } from './group';
+
+/**
+ * The device that may be read-only wherever xcat-disk does not run, because that resource starts before each of its mounts. None while the
+ * group is registered stopped: the administrator then mounts the disk for the set-up.
+ */
+export function deviceToGuard(cib: Cib): string | undefined {
+  const [device, mounted] = [diskId, filesystemId].map((id) => {
+    const resource = findResource(cib, id);
+    return resource && nvpairValues(resource, 'instance_attributes').device;
+  });
+  const isBelow = findMandatoryOrder(cib, filesystemId, diskId) && isColocated(cib, filesystemId, diskId);
+  const isLifted = hasDiskResource(cib) && isBelow && device === mounted;
+  return isLifted && device?.startsWith('/dev/') && !isBannedEverywhere(cib) ? device : undefined;
+}

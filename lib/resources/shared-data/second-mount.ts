@@ -1,0 +1,98 @@
+import { run } from '../../host/programs/run';
+import { loadState, storeState } from '../../host/run-state';
+import { blockDevice, isMountOf } from '../../host/storage/block-device';
+import { singleNodeMount } from '../../host/storage/disk-holders';
+import { isSingleNodeFileSystem, readMounts } from '../../host/storage/mounts';
+import type { ActionContext } from '../../ocf/agent';
+import type { Deadline } from '../../ocf/deadline';
+import { Failure, succeeds, tryCall } from '../../ocf/failure';
+import { queryCib, readOnDiskCib } from '../../pacemaker/access';
+import {
+  type Cib,
+  descendants,
+  filesystemResources,
+  nodeStates,
+  nvpairValues,
+  primitives,
+  type XmlElement,
+} from '../../pacemaker/cib';
+import { nodeAttributes, noValue, setAttribute } from '../../pacemaker/node-attributes';
+import { hostMountAt } from './disk-record';
+
+// A disk that a host has mounted outside the cluster. Its cache knows nothing of what the other host writes meanwhile, and the Filesystem
+// agent would take such a mount for its own.
+
+const queryMs = 5000;
+/** The CIB and systemd give whole seconds. */
+const toleranceSeconds = 2;
+const stateName = 'mount-verdict';
+
+/** Where this host has mounted the disk of the shared directory. */
+export function diskMountPoints(cib: Cib, directory: string): string[] {
+  const mounts = filesystemResources(cib, directory).flatMap((resource) => {
+    const { device: path = '', directory: mountPoint = '' } = nvpairValues(resource, 'instance_attributes');
+    const device = blockDevice(path);
+    return [hostMountAt(mountPoint) ?? [], readMounts().filter((mount) => device && isMountOf(mount, device))].flat();
+  });
+  return [...new Set(mounts.filter(isSingleNodeFileSystem).map(({ mountPoint }) => mountPoint))];
+}
+
+/** For the probe on a passive node: tells a planned move whether the disk is mounted here. Never throws. */
+export async function publishDiskMount(directory: string): Promise<void> {
+  const cib = await readOnDiskCib().catch(() => undefined);
+  if (!cib || filesystemResources(cib, directory).length === 0) return;
+  const [mountPoint] = diskMountPoints(cib, directory);
+  await succeeds(setAttribute(nodeAttributes.diskMount, mountPoint ? encodeURI(mountPoint) : noValue));
+}
+
+/** Refuses a disk that was mounted here before its Filesystem resource started. What is unknown passes. @throws Failure `second-mount`. */
+export async function refuseSecondMount(directory: string, { node, isTrial, deadline }: ActionContext): Promise<void> {
+  const home = singleNodeMount(directory);
+  // DRBD admits no second mount.
+  if (node === undefined || isTrial || !home || home.source.startsWith('/dev/drbd')) return;
+  const by = deadline.within(queryMs);
+  const cib = await queryCib({ deadline: by }).catch(() => undefined);
+  const mountedAt = cib && (await earliestMountTime(diskMountPoints(cib, directory), by));
+  if (!cib || mountedAt === undefined) return;
+  // The first verdict on a mount stands: a refresh erases the start from the CIB, and systemd can miss a quick unmount and mount.
+  const earlier = loadState(stateName) as Record<number, boolean> | undefined;
+  const isSecond = earlier?.[mountedAt] ?? mountedAt < earliestStartTime(cib, directory, node) - toleranceSeconds;
+  tryCall(() => storeState(stateName, { [mountedAt]: isSecond }));
+  if (!isSecond) return;
+  const advice = 'see "A disk that was mounted twice" in the guide to storage';
+  throw new Failure(
+    'second-mount',
+    `${home.source} was mounted here outside the cluster, and may be outdated: ${advice}`,
+  );
+}
+
+/** In Unix time. systemd follows all mounts, whoever makes them. */
+async function earliestMountTime(mountPoints: readonly string[], deadline: Deadline): Promise<number | undefined> {
+  if (mountPoints.length === 0) return undefined;
+  const args = ['show', '--property=ActiveState,ActiveEnterTimestamp', '--', ...mountPoints];
+  const { stdout } = await run('systemctl', args, { deadline, env: { TZ: 'UTC' } });
+  const times = stdout
+    .split('\n\n')
+    .filter((unit) => /^ActiveState=active$/m.test(unit))
+    .map((unit) => Date.parse(/\d{4}-\d\d-\d\d [\d:]+ UTC$/m.exec(unit)?.[0] ?? '') / 1000)
+    .filter(Number.isFinite);
+  return times.length > 0 ? Math.min(...times) : undefined;
+}
+
+/** When the cluster began to mount the disk on a node, in Unix time; 0 if a probe has found it mounted, and on no other node. */
+function earliestStartTime(cib: Cib, directory: string, node: string): number {
+  const deviceOf = (resource: XmlElement) => nvpairValues(resource, 'instance_attributes').device;
+  const devices = filesystemResources(cib, directory).map(deviceOf);
+  const mounters = primitives(cib).filter(
+    (one) => one.attributes.type === 'Filesystem' && devices.includes(deviceOf(one)),
+  );
+  const operations = nodeStates(cib)
+    .filter(({ attributes }) => attributes.uname === node)
+    .flatMap((state) => descendants(state, 'lrm_rsc_op'));
+  const times = mounters.map(({ attributes: { id } }) => {
+    const last = operations.find(({ attributes }) => attributes.id === `${id}_last_0`)?.attributes;
+    // Depending on its release, Pacemaker records the beginning or the end.
+    return last?.operation === 'start' ? Number(last['last-rc-change']) - Number(last['exec-time'] ?? 0) / 1000 : 0;
+  });
+  return Math.min(...times);
+}
