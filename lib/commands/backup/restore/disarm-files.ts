@@ -1,4 +1,4 @@
-import { rmSync, writeFileSync } from 'node:fs';
+import { rmSync, statSync, writeFileSync } from 'node:fs';
 import { basename } from 'node:path';
 import { replaceFile } from '../../../host/files/atomic-file';
 import { findPaths } from '../../../host/files/find';
@@ -28,6 +28,9 @@ const loaders: readonly Loader[] = [
   { place: /\/(etc\/[^/]+|yaboot\.conf-[^/]+)$/, disarmed: '#boot\ntimeout=5\nbye\n', link: '/yb/node/yaboot-' },
 ];
 
+/** In bytes. The loaders' directories have programs too. */
+const largestScript = 65_536;
+
 interface ArmedFile extends Rearming {
   readonly path: string;
   readonly loader: Loader;
@@ -35,10 +38,10 @@ interface ArmedFile extends Rearming {
 
 /** The boot files that may erase a node, under all their names. @throws Error. */
 export async function findArmedFiles(tftpDirectory: string): Promise<ArmedFile[]> {
-  const paths = await findPaths([`${tftpDirectory}/`], { tests: ['-type', 'f', '-size', '-64k'] });
+  const paths = await findPaths([`${tftpDirectory}/`], { tests: ['-type', 'f'] });
   return paths.flatMap((path) => {
     const loader = loaders.find(({ place }) => place.test(path));
-    if (!loader) return [];
+    if (!loader || statSync(path).size > largestScript) return [];
     const text = readLocalFile(path, 'latin1') ?? '';
     const state = stateOf(path, text);
     if (state === undefined || isHarmlessState(state)) return [];
