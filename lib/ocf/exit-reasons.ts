@@ -194,6 +194,7 @@ const table = {
   'target-incomplete': ofCommand,
   'requests-running': ofCommand,
   'requests-unknown': ofCommand,
+  'synclists-differ': ofCommand,
   'no-quorum': ofCommand,
   'move-under-way': ofCommand,
   'already-there': ofCommand,

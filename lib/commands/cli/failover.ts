@@ -16,6 +16,7 @@ import {
 } from '../failover/failover';
 import type { FailoverPlan } from '../failover/plan';
 import { abortedRequestsWarning, killedProcessesWarning, RequestWait } from '../failover/running-requests';
+import { changedScope, requireSameSources } from '../failover/synclist-sources';
 import { flagsOf, optionValues } from '../setup/read-options';
 import { dirsAffectedByMove, dirsAffectedByStop } from './caller-directories';
 import { ChangeRunner } from './change-runner';
@@ -106,7 +107,13 @@ async function preparePlan<Plan extends Pick<FailoverPlan, 'parameters' | 'stops
   options: Options,
   { log, stdout }: Session,
 ): Promise<Plan & { readonly warnings: readonly Message[] }> {
-  let plan = await makePlan(false);
+  const makeCheckedPlan = async (isRepeated: boolean): Promise<Plan> => {
+    if (options.force || !pacemakerRuns()) return makePlan(isRepeated);
+    const [made, scope] = await Promise.all([makePlan(isRepeated), changedScope()]);
+    if (made.stops) await requireSameSources(scope);
+    return made;
+  };
+  let plan = await makeCheckedPlan(false);
   for (const problem of conflictingOptions(await withConfiguredNic(options, plan.parameters), plan.parameters))
     throw new Failure('bad-option', `${problem}: omit the option, or correct it`);
   if (options.ownerIsOff !== undefined && pacemakerRuns()) {
@@ -114,7 +121,7 @@ async function preparePlan<Plan extends Pick<FailoverPlan, 'parameters' | 'stops
   }
   const requests = new RequestWait(options, (line) => (options.json ? log.warning(line) : stdout.write(`${line}\n`)));
   // The cluster may change during a wait, and a new request may begin during the planning.
-  while (!options.dryRun && (await requests.untilIdle(plan))) plan = await makePlan(true);
+  while (!options.dryRun && (await requests.untilIdle(plan))) plan = await makeCheckedPlan(true);
   const ofRequests = await abortedRequestsWarning(plan, options.dryRun && !options.force);
   const cutOff = [ofRequests, await killedProcessesWarning(plan)].flatMap((text) => text ?? []);
   return { ...plan, warnings: [...cutOff, ...(plan.warnings ?? [])] };

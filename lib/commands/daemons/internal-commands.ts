@@ -46,7 +46,9 @@ const roles: Readonly<Record<string, Role>> = {
   async clients({ say }) {
     const stop = new AbortController();
     process.on('SIGTERM', () => stop.abort());
-    await (await import('../../resources/services/clients/client-tracker.js')).trackClients(stop.signal, say);
+    const { trackClients } = await import('../../resources/services/clients/client-tracker.js');
+    const { watchSources } = await import('../../readiness/comparison/source-watch.js');
+    await Promise.all([trackClients(stop.signal, say), watchSources(stop.signal)]);
   },
   /** With `--now`, `check` asks for a fresh report. */
   async compare({ args, write, say }) {

@@ -10,9 +10,9 @@ import type { Cluster } from '../../inspection/facts/cluster';
 import { allVirtualAddresses } from '../../inspection/facts/settings';
 import type { FactQueries, Facts } from '../../inspection/queries';
 import { Deadline, waitUntil } from '../../ocf/deadline';
-import { nodeAttributes, setAttribute } from '../../pacemaker/node-attributes';
+import { nodeAttributes, readAttribute, setAttribute } from '../../pacemaker/node-attributes';
 import { isSetUp } from '../../xcat/records/local-data-set';
-import { comparisons, runComparisons } from './comparisons';
+import { comparisons, type HostComparison, runComparisons } from './comparisons';
 import type { Listing } from './listing';
 import { makePair } from './pair';
 import { compareTimer, type RefreshRequest, refreshReport, reportKey } from './refresh';
@@ -67,7 +67,11 @@ export function comparisonFactQueries(site: FactQueries, deadline: Deadline) {
  * Lists this node now. Before a difference is reported, the other node is asked for a new listing, because the administrator may have just
  * changed both. That wait has its own time limit.
  */
-async function freshComparison(cluster: Cluster | undefined, tables: TableScope | undefined): Promise<NodeListings> {
+export async function freshComparison(
+  cluster: Cluster | undefined,
+  tables: TableScope | undefined,
+  chosen = comparisons,
+): Promise<NodeListings> {
   if (!cluster) throw new NotApplicable('the nodes report through the cluster, which does not answer');
   const limit = () => Deadline.in(30_000);
   const timerRuns = await isActive(compareTimer, limit());
@@ -77,25 +81,38 @@ async function freshComparison(cluster: Cluster | undefined, tables: TableScope 
     timerRuns,
   });
   const first = await compare();
-  const awaited = first.others.filter((peer) => isWorthAsking(cluster, first.own, peer)).map(({ node }) => node);
+  const awaited = first.others
+    .filter((peer) => isWorthAsking(cluster, first.own, peer, chosen))
+    .map(({ node }) => node);
   if (awaited.length === 0) return first;
-  const demand = randomUUID().slice(0, 8);
-  await setAttribute(nodeAttributes.listingDemand, demand);
-  const haveAnswered = async () => {
-    const heads = await readHeaders(reportKey(), limit());
-    return awaited
-      .map((node) => heads.get(node))
-      .every((head) => typeof head !== 'object' || head.demands.includes(demand));
-  };
-  await waitUntil(haveAnswered, Deadline.in(answerMs), 1000);
+  await setAttribute(nodeAttributes.listingDemand, randomUUID().slice(0, 8));
+  await awaitListings(awaited);
   return compare();
 }
 
-function isWorthAsking({ node, situation }: Cluster, own: Listing | undefined, peer: Peer): boolean {
+/** Waits, within a limit, until these nodes have met every demand for a new listing. */
+export async function awaitListings(nodes: readonly string[]): Promise<void> {
+  const haveAnswered = async () => {
+    const limit = Deadline.in(30_000);
+    const demands = [...(await readAttribute(nodeAttributes.listingDemand, limit)).values()];
+    const heads = await readHeaders(reportKey(), limit);
+    return nodes
+      .map((node) => heads.get(node))
+      .every((head) => typeof head !== 'object' || demands.every((demand) => head.demands.includes(demand)));
+  };
+  await waitUntil(haveAnswered, Deadline.in(answerMs), 1000);
+}
+
+function isWorthAsking(
+  { node, situation }: Cluster,
+  own: Listing | undefined,
+  peer: Peer,
+  chosen: readonly HostComparison[],
+): boolean {
   if ('obstacle' in peer) return peer.obstacle === 'damaged';
   if (!own || Math.abs(Date.now() / 1000 - peer.at) >= staleSeconds) return false;
   const pair = makePair({ ...own, node }, { ...peer.listing, node: peer.node }, situation.activeNode);
-  return runComparisons(comparisons, pair).some(
+  return runComparisons(chosen, pair).some(
     ({ severity, pending = [] }) => pending.length > 0 || !['ok', 'skipped'].includes(severity),
   );
 }

@@ -24,7 +24,7 @@ import { loadCached, saveCached, stateDirectory } from '../cache';
 import { withdrawReadiness } from '../messages';
 import { globMatcher } from './compared-paths';
 import { keyFromCorosync, keyFromXcatCa } from './key';
-import { hasUnreadFiles, type Listing, type PassiveWrites } from './listing';
+import { hasUnreadFiles, type Listing, type PassiveWrites, sourcesToWatch } from './listing';
 import { findPassiveWrites, resetPassiveWrites } from './passive-writes';
 import {
   deleteReportPages,
@@ -37,6 +37,7 @@ import {
   readListing,
   withdrawReport,
 } from './report';
+import { saveSources } from './saved-sources';
 import { type ScanCache, type ScanRequest, scanHost } from './scan';
 import { clusterMountPoints, configuredLocalPaths, readScope, type Scope, type TableScope } from './scope';
 
@@ -122,12 +123,18 @@ async function refresh(demand: RefreshRequest | undefined, deadline: Deadline): 
   const measured = await listHost({ isActive, scope: state.scope, ignoredByOthers }, key, deadline);
   const { ignored, scope } = measured;
   const ownCopy = ignored.join() === former.ignored.join() ? searched : await search(ignored);
-  const listing = { ...measured, ownCopy };
+  await saveCached('sources', sourcesToWatch(measured));
+  // If the storage fails, the next measurement tries again.
+  const hasUnsettledSources =
+    isActive &&
+    (await saveSources(measured, key, deadline.reserving(5000)).catch(() => published?.hasUnsettledSources));
+  const listing = { ...measured, ownCopy, hasUnsettledSources };
   const head = {
     id: keyedDigest(listing, key),
     scopeId: keyedDigest(listing.scope, key),
     isActive,
     hasOwnWrites: ownCopy?.hasBootFiles,
+    hasUnsettledSources,
     demands,
     ignored: ignored.slice(0, headPatterns),
   };
@@ -165,7 +172,12 @@ function firstState(): State {
   return { scope, scopeDue: 0, allTablesDue: 0, measurementDue: 0, ignored: [] };
 }
 
-function isServing(): boolean {
+/** What the tables name, as of the last listing. */
+export function knownScope(): TableScope | undefined {
+  return loadCached<State>('comparison')?.scope.tables;
+}
+
+export function isServing(): boolean {
   const hasStarted =
     startedState.all().some(({ hostsRestored }) => hostsRestored) && unitProcesses(xcatdUnit).length > 0;
   return hasStarted && dataSetInUse() !== undefined;

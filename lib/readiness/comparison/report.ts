@@ -31,6 +31,8 @@ export interface Header {
   readonly pages: number;
   /** Whether its own /install or /tftpboot has files that were written while it was passive. */
   readonly hasOwnWrites?: boolean | undefined;
+  /** As in its listing. */
+  readonly hasUnsettledSources?: boolean | undefined;
   /** The patterns of its own ignore file, so that the other hosts need not list those files either. */
   readonly ignored?: readonly string[];
 }

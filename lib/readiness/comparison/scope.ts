@@ -61,6 +61,23 @@ interface ScopeRequest {
 export async function readScope(known: TableRows, request: ScopeRequest, deadline: Deadline): Promise<TableScope> {
   const { directory, virtual, isFromCheck = false } = request;
   const tables = await readSeveralTables(scopeTables, async (table) => known[table] ?? readTable(table, deadline));
+  const networks = networksToReach(tables);
+  return {
+    sources: await readSources(tables, directory, deadline),
+    named: configuredLocalPaths(tables, directory),
+    users: sortedUnique(policyUsers(tables)),
+    networks,
+    connected: networks.filter((network) => virtual.some((ip) => networkContains(network, ip))),
+    managed: await managedAddresses({ ...known, ...tables }, isFromCheck, deadline),
+  };
+}
+
+/** The synclists and their sources that stay on each host. @throws as readScope. */
+export async function readSources(known: TableRows, directory: string, deadline: Deadline): Promise<string[]> {
+  const tables = await readSeveralTables(
+    ['site', 'osimage'],
+    async (table) => known[table] ?? readTable(table, deadline),
+  );
   const installdir = siteValues(tables).installdir || '/install';
   const defaults = (await defaultSynclists(installdir, directory, deadline)).map((path) => ({ path, environment: '' }));
   const texts = new Map<string, string>();
@@ -71,15 +88,7 @@ export async function readScope(known: TableRows, request: ScopeRequest, deadlin
     sources.push(path, ...synclistSources(text, environment));
   }
   const following = pathsThatFailOver();
-  const networks = networksToReach(tables);
-  return {
-    sources: sortedUnique(sources.filter((path) => !isBelow(path, following))),
-    named: configuredLocalPaths(tables, directory),
-    users: sortedUnique(policyUsers(tables)),
-    networks,
-    connected: networks.filter((network) => virtual.some((ip) => networkContains(network, ip))),
-    managed: await managedAddresses({ ...known, ...tables }, isFromCheck, deadline),
-  };
+  return sortedUnique(sources.filter((path) => !isBelow(path, following)));
 }
 
 export function clusterMountPoints(cib: Cib): string[] {

@@ -72,10 +72,12 @@ import { verdictFactQueries } from '../../../readiness/check';
 import { ownWritesNotes } from '../../../readiness/comparison/passive-writes-finding';
 import { reportKey } from '../../../readiness/comparison/refresh';
 import { readHeaders } from '../../../readiness/comparison/report';
+import { unsettledSources, unsettledSourcesElsewhere } from '../../../readiness/comparison/saved-sources';
 import type { Readiness } from '../../../readiness/verdict';
 import { currentRetryText } from '../../../resources/services/actions/with-retries';
 import { packagesText } from '../../../resources/services/required/required-services';
 import type { OwnerRecord } from '../../../resources/shared-data/owner';
+import { dataSetInUse } from '../../../xcat/attached-data';
 import { unbootedNodes } from '../../../xcat/client';
 import type { LastBackup } from '../../../xcat/records/last-backup';
 import { withFullExitReasons } from '../full-exit-reasons';
@@ -215,6 +217,8 @@ export interface StatusFacts extends CommonFacts {
   readonly lastBackup: LastBackup | undefined;
   /** The id of this node's data set. */
   readonly localSet?: string | undefined;
+  /** The sources of synclists that differ from those of an earlier active node. */
+  readonly sources?: Fact<readonly Finding[]>;
   /** The cluster's log on this node. */
   readonly log: ClusterLog;
   /** How the group last came to each node, as that node has published it. */
@@ -260,6 +264,12 @@ export async function statusFacts({ withBoots = false } = {}): Promise<StatusFac
       return readLastBackup(valueIfKnown(await cluster())?.cib, directory, Deadline.in(backupRecordMs), set);
     }),
     localSet: site.localSet,
+    sources: fact(async () => {
+      if (!dataSetInUse()) return valueIfKnown(await cluster()) ? unsettledSourcesElsewhere(reportKey(), deadline) : [];
+      // Start no second child on storage that hangs.
+      valueOrSkip(await storage());
+      return unsettledSources(reportKey(), deadline);
+    }),
     log,
     moves: once(async () => valueIfKnown(await cluster()) && publishedMoves(deadline)),
     stuckBoots: fact(async () => {
@@ -451,6 +461,7 @@ function statusNotes(found: StatusFacts): Note[] {
     ...(retrying === undefined ? [] : [{ evidence: `the agent on this node is retrying: ${retrying}` }]),
     ...(valueIfKnown(found.actionWaits) ?? []).map((evidence) => ({ evidence })),
     ...(cluster ? clusterNotes(cluster, found) : []),
+    ...((found.sources && valueIfKnown(found.sources)) ?? []),
     ...(found.ownWrites ?? []),
   ];
 }

@@ -1,0 +1,55 @@
+import { isDeepStrictEqual } from 'node:util';
+import { addHeading, toFailure } from '../../findings/finding';
+import { trackWait } from '../../host/waiting';
+import { queryCluster } from '../../inspection/facts/cluster';
+import { Deadline } from '../../ocf/deadline';
+import { comparisons } from '../../readiness/comparison/comparisons';
+import { awaitListings, freshComparison, staleSeconds } from '../../readiness/comparison/facts';
+import { synclistFinding } from '../../readiness/comparison/file-findings';
+import { makePair } from '../../readiness/comparison/pair';
+import { knownScope } from '../../readiness/comparison/refresh';
+import { readScope, readSources, type TableScope } from '../../readiness/comparison/scope';
+import { virtualAddressesHere } from '../../resources/vip/state';
+import { dataSetInUse } from '../../xcat/attached-data';
+
+/** An xcatd that hangs must not hold up the move. */
+const tablesMs = 10_000;
+const clusterMs = 30_000;
+
+/** On the active node, the scope if a synclist has changed since the timer last read them. Never throws. */
+export async function changedScope(): Promise<TableScope | undefined> {
+  const directory = dataSetInUse()?.directory;
+  if (directory === undefined) return undefined;
+  const limit = Deadline.in(tablesMs);
+  try {
+    if (isDeepStrictEqual(await readSources({}, directory, limit), knownScope()?.sources ?? [])) return undefined;
+    return await readScope({}, { directory, virtual: virtualAddressesHere().map(({ ip }) => ip) }, limit);
+  } catch {
+    return undefined;
+  }
+}
+
+/**
+ * Refuses a move after which xCAT would distribute other files. What could not be compared does not stop it, nor does a file that only the
+ * target has. @throws Failure `synclists-differ`.
+ */
+export async function requireSameSources(changed: TableScope | undefined): Promise<void> {
+  if (!(changed ?? knownScope())?.sources.length) return;
+  const cluster = await queryCluster({ deadline: Deadline.in(clusterMs) });
+  const { node, situation } = cluster;
+  const { activeNode } = situation;
+  if (activeNode === undefined) return;
+  const ofSynclists = comparisons.filter(({ judge }) => judge === synclistFinding);
+  const listings = await trackWait("the comparison of the synclists' sources", async () => {
+    if (activeNode !== node) await awaitListings([activeNode]);
+    return freshComparison(cluster, changed, ofSynclists);
+  }).catch(() => undefined);
+  const own = listings?.own && { ...listings.own, node };
+  if (!own?.scope.tables) return;
+  for (const peer of listings?.others ?? []) {
+    if (!('listing' in peer) || Math.abs(Date.now() / 1000 - peer.at) >= staleSeconds) continue;
+    const pair = makePair(own, { ...peer.listing, node: peer.node }, activeNode);
+    if (synclistFinding({ ...pair, isForTakeover: true }).severity !== 'warning') continue;
+    throw toFailure('synclists-differ', addHeading('nothing was moved', synclistFinding(pair)));
+  }
+}
