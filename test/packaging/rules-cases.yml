@@ -66,6 +66,19 @@ tests:
           - { labels: '{alertname="XcatServiceDown",instance="mn1"}', value: 1 }
           - { labels: '{alertname="XcatDegraded",instance="mn1"}', value: 1 }
 
+  - name: the backup has failed for three days
+    interval: 1m
+    input_series:
+      - { series: 'xcatha_status_timestamp_seconds{instance="mn1"}', values: 0+60x140 }
+      - { series: 'xcatha_backup_failed{instance="mn1"}', values: 1x140 }
+      - { series: 'xcatha_last_backup_timestamp_seconds{instance="mn1"}', values: -259200x140 }
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 130m
+        exp_samples:
+          - { labels: '{alertname="XcatBackupFailed",instance="mn1"}', value: 1 }
+          - { labels: '{alertname="XcatBackupOld",instance="mn1"}', value: 1 }
+
   - name: no node reports
     interval: 1m
     input_series: []

@@ -74,7 +74,8 @@ function refuseFile(error: unknown, action: Command, program: Command, file: str
 }
 
 function warnOfUnused(settings: readonly ConfigEntry[], action: Command, program: Command, file: string): void {
-  const keys = new Set(settings.map(({ key }) => key).filter((key) => !Object.hasOwn(nightlyKeys, key)));
+  const isForTimer = (key: string) => file === configFile && Object.hasOwn(nightlyKeys, key);
+  const keys = new Set(settings.map(({ key }) => key).filter((key) => !isForTimer(key)));
   const unused = [...keys].filter((key) => !action.options.some((option) => option.name() === key));
   const user = action === program ? 'the set-up' : action.name();
   if (unused.length > 0)

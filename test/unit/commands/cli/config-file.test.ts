@@ -196,10 +196,13 @@ test('an oversized file, a FIFO and a file of unrelated text are refused with a 
 
 test('generate warns about keys that it does not use', async (t) => {
   const file = join(t.testdir(), 'xcatha.conf');
-  writeFileSync(file, 'shared-directory = /s\nvip = 10.0.0.100\nnodes = mn1,mn2\nchecksum = yes\n', { mode: 0o644 });
+  writeFileSync(file, 'shared-directory = /s\nvip = 10.0.0.100\nnodes = mn1,mn2\nchecksum = yes\nnightly-keep = 3\n', {
+    mode: 0o644,
+  });
   t.match(runWith(file, 'generate', '--templates', templates), {
     status: 0,
-    stderr: `xcatha-setup: warning: ${file}: generate does not use nodes, checksum\n`,
+    // The timer reads only /etc/xcatha.conf.
+    stderr: `xcatha-setup: warning: ${file}: generate does not use nodes, checksum, nightly-keep\n`,
   });
 });
 
