@@ -67,6 +67,11 @@ const roles: Readonly<Record<string, Role>> = {
     await (await import('../../resources/shared-data/flush.js')).runFlushLoop(say);
     return 0;
   },
+  async 'nightly-backup'({ say }) {
+    const stop = new AbortController();
+    process.on('SIGTERM', () => stop.abort());
+    await (await import('../backup/nightly.js')).backUpIfDue(stop.signal, say);
+  },
   async retry({ say }) {
     await (await import('./retry.js')).retryFailedResources(say);
     await (await import('./resume-monitors.js')).resumeMonitors(say);
