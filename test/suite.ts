@@ -72,6 +72,7 @@ export const extended: readonly string[] = [
   ...['postgresql', 'mariadb', 'new-hosts', 'device', 'healthy', 'nodes'].map((name) => `cluster/restore-${name}`),
   ...['sqlite', 'postgresql', 'mariadb'].map((name) => `cluster/restore-tables-${name}`),
   ...['sqlite', 'postgresql', 'mariadb'].map((name) => `cluster/restore-selection-${name}`),
+  ...['postgresql', 'mariadb'].map((name) => `cluster/restore-formats-${name}`),
   'cluster/restore-tftp',
   'cluster/restore-move',
   // Further sites to adopt and remove, beside that of cluster/adoption.

@@ -1,7 +1,6 @@
 import { test } from 'tap';
 import type { LabNode } from '../lab';
 import { waitUntil } from '../lab/processes';
-import { generateImage } from './sites/diskless-image';
 import { addOwnResources, liveIn } from './sites/hand-edited';
 import { firstSurvey, survey } from './sites/survey';
 import {
@@ -35,6 +34,7 @@ const readCib = 'cibadmin -Q -o configuration | grep -v last-lrm-refresh';
 const ownWork = `set -e; mkdir -p /install/custom /install/prescripts /install/rhels9/x86_64 /srv/gpu
   echo '#INCLUDE:/srv/gpu/more.pkglist#' >/install/custom/gpu.pkglist; echo vim >/srv/gpu/more.pkglist; echo saved >/srv/gpu/gpu.tmpl
   echo true >/install/prescripts/own; rm /install/old; head -c 2M /dev/zero >/install/rhels9/x86_64/big.rpm
+  printf %032d, 0 >/install/rhels9/x86_64/.fingerprint
   chtab osdistroname=rhels9-x86_64 osdistro.dirpaths=/install/rhels9/x86_64
   chtab imagename=gpu linuximage.pkglist=/install/custom/gpu.pkglist linuximage.template=/srv/gpu/gpu.tmpl
   useradd -m bob; install -d -o bob /home/bob/.xcat; echo key >/home/bob/.xcat/client-cred.pem
@@ -157,10 +157,12 @@ test('a pair is backed up, and restored after the loss of its storage', async (t
       planned.map((text, at) => text.slice(0, repeated?.[at]?.length)),
       'the plan had all warnings',
     );
-    t.match(output, /without media and generated images, except for any on the disk of mn2: \/install, \/tftpboot/);
+    t.match(
+      output,
+      /without what the backup has left out, except for what is on the disk of mn2: \/install, \/tftpboot/,
+    );
     const active = await site.waitActive('mn1');
-    t.match(output, /make this again: \/install\/netboot\/diskless/);
-    await generateImage(active);
+    t.notMatch(output, /make this again: \/install\/netboot/, 'an image without a root is saved');
     await assertRestored(t, site, active, before);
     t.strictSame(await survey(site, active, site.lab.vip), served, "the site's services and data are unchanged");
     t.match(output, /mn2 has no account bob/);

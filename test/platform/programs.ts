@@ -112,8 +112,9 @@ const base: readonly Package[] = [
   {
     checkedIn: 'tar 1.29',
     programs: {
-      tar: `--acls --anchored --create --directory --exclude --extract --file --files-from --format=posix --no-recursion --no-unquote
-        --no-wildcards-match-slash --null --numeric-owner --recursion --same-permissions --sparse --warning=no-file-ignored
+      tar: `--acls --anchored --create --directory --exclude --extract --file --files-from --format=posix --keep-newer-files
+        --no-recursion --no-unquote --warning=no-ignore-newer -C -i -x
+        --no-wildcards-match-slash --null --numeric-owner --same-permissions --sparse --warning=no-file-ignored
         --wildcards --xattrs --xattrs-exclude --xattrs-include`,
     },
   },

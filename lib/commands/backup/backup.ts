@@ -31,8 +31,8 @@ import {
   requireMounted,
 } from './destination';
 import { type BackupIndex, backupName, type ExcludedPath, unusableSuffix, writeIndexAndChecksums } from './format';
+import type { BackupJob } from './job';
 import { describePair, heldClaim, otherActiveNode, type PairDescription } from './running-pair';
-import type { BackupJob } from './site-files';
 import { contentProblem } from './tables/rules';
 
 const queryMs = 60_000;
@@ -125,7 +125,7 @@ async function backUpHere(
   const path = join(destination, backupName(now));
   const created = now.toISOString();
   const target = beginBackup(destination, manifest.set);
-  let contents: Pick<BackupIndex, 'trees' | 'siteFiles'>;
+  let contents: Pick<BackupIndex, 'trees' | 'dumps' | 'siteFiles'>;
   try {
     contents = await saveWhileActive({ ...running, directory, manifest, target, withInstall });
     flaw ??= await tablesFlaw(target, pair, { directory, connection: parseConnection(cfgloc ?? '') }, running.stop);

@@ -1,6 +1,7 @@
 import { join } from 'node:path';
 import { existsOnStorage } from '../../changes/transfer/file-operations';
 import { pack } from '../../host/files/archive';
+import { listTrees } from '../../host/files/listing';
 import { outermostPaths } from '../../host/files/paths';
 import { run } from '../../host/programs/run';
 import { trackWait } from '../../host/waiting';
@@ -19,7 +20,9 @@ import { configurationDirectory, standardPaths } from '../../xcat/layout';
 import { type Manifest, manifestFile } from '../../xcat/records/manifest';
 import type { TableRows } from '../../xcat/references/rows';
 import type { BackupIndex, FileArchive, TreeArchive } from './format';
-import { type BackupJob, saveSiteFiles } from './site-files';
+import type { BackupJob } from './job';
+import { saveInPieces } from './pieces';
+import { saveSiteFiles } from './site-files';
 
 // What goes into a backup, and how each part is saved while it is in use.
 //
@@ -56,7 +59,7 @@ export function pathsByArchive(
 
 /** Writes the archives and the database dump. Returns their entries for the index. @throws Error; Failure `storage-*`. */
 export async function saveContents(saving: BackupJob): Promise<Pick<BackupIndex, 'trees' | 'dumps' | 'siteFiles'>> {
-  const { directory, manifest, withInstall, say } = saving;
+  const { directory, manifest, withInstall } = saving;
   const deadline = Deadline.in(queryMs);
   const site = await readSavedSite(savedStateIn(directory, deadline));
   const services = await sharedServiceDirectories(directory, deadline);
@@ -74,12 +77,11 @@ export async function saveContents(saving: BackupJob): Promise<Pick<BackupIndex,
   for (let count = 0; count < filePasses; count++)
     if ((await save('xcat.tar', [...xcatPaths, manifestFile('/').path], saving, excluded)) === undefined) break;
   await saveZones(dns, saving);
-  const changes = [await save('shares.tar', shares, saving)];
-  if (withInstall) changes.push(await save('install.tar', install, saving));
+  await saveLargeTrees('shares.tar', shares, saving);
+  if (withInstall) await saveLargeTrees('install.tar', install, saving);
   const layout = { shared: [...manifest.paths, ...services], install };
   const rows = await waitForDatabase("the file names in xCAT's tables", saving, () => readTables(saving));
   const siteFiles = await saveSiteFiles(rows, layout, saving);
-  for (const change of changes) if (change !== undefined) say(`saved while it was being written: ${change}`);
   return {
     trees: {
       'xcat.tar': xcatPaths,
@@ -129,6 +131,11 @@ async function save(
 ): Promise<string | undefined> {
   if (paths.length === 0) return undefined;
   return pack(join(target, name), { top: directory, paths, excluded }, stop);
+}
+
+async function saveLargeTrees(name: TreeArchive, paths: readonly string[], saving: BackupJob): Promise<void> {
+  const { directory, stop } = saving;
+  if (paths.length > 0) await saveInPieces(name, directory, [listTrees(directory, paths, {}, stop)], saving);
 }
 
 async function saveDatabase(saving: BackupJob): Promise<Dump[]> {

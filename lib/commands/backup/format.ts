@@ -1,4 +1,4 @@
-import { existsSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import { appendFileSync, existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { writeJsonSync } from 'fs-extra';
 import { sha256 } from '../../host/files/archive';
@@ -21,7 +21,7 @@ const format = 2;
 const indexName = 'backup.json';
 const sumsName = 'SHA256SUMS';
 /** These two files are read into memory. The index has room for several paths for each of 10,000 nodes. */
-const sizeLimitsMiB = { [indexName]: 32, [sumsName]: 1 } as const;
+const sizeLimitsMiB = { [indexName]: 32, [sumsName]: 32 } as const;
 
 /** The archives that hold whole trees. */
 export type TreeArchive = 'xcat.tar' | 'sqlite.tar' | 'dns.tar' | 'shares.tar' | 'install.tar';
@@ -35,6 +35,10 @@ export interface ExcludedPath {
   readonly reason: string;
   /** True for installation media and images, which xCAT's commands can recreate. */
   readonly isReproducible?: true;
+  /** For a packed image whose root is in the backup: the image's name. */
+  readonly packedImage?: string;
+  /** True for media of which the backup has the changed part. */
+  readonly isPartlySaved?: true;
   /** Undefined where it was not measured. */
   readonly bytes?: number;
 }
@@ -114,17 +118,47 @@ export function hasOnlyTables({ files }: BackupIndex): boolean {
   return !files.includes('xcat.tar');
 }
 
-/** Adds the index and the checksums to the files in a directory. @throws Error. */
+/** The name of a piece of `archive` (see pieces.ts). In sorted order, directories follow their files. */
+export function pieceName(archive: string, kind: 'files' | 'tree', key: string): string {
+  return archive.replace(/tar$/, `${kind}-${key}.tar`);
+}
+
+/** Undefined if the file is no piece. */
+export function pieceKey(name: string): string | undefined {
+  return /^\w+\.(?:files|tree)-(\w+)\.tar$/.exec(name)?.[1];
+}
+
+/** The files of a backup that make up an archive, in the order in which they are extracted. A piece may have been removed as damaged. */
+export function archiveFiles(directory: string, files: readonly string[], archive: string): string[] {
+  const pieces = files.filter((name) => pieceKey(name) && name.startsWith(archive.replace(/tar$/, '')));
+  return [...pieces.map((name) => join(directory, name)).filter(existsSync), join(directory, archive)];
+}
+
+/** Adds a file's checksum to a backup that is being written. Throws system errors. */
+export function recordChecksum(directory: string, name: string, checksum: string): void {
+  appendFileSync(join(directory, sumsName), `${checksum}  ${name}\n`);
+}
+
+/** The checksums by file name, and when the last was written. @throws Error. */
+export function readChecksums(directory: string): { checksums: Map<string, string>; writtenMs: number } {
+  const lines = textLines(readPart(directory, sumsName));
+  const checksums = new Map(lines.map((line) => [line.slice(66), line.slice(0, 64)]));
+  return { checksums, writtenMs: statSync(join(directory, sumsName)).mtimeMs };
+}
+
+/** Adds the index and the missing checksums to the files in a directory. @throws Error. */
 export async function writeIndexAndChecksums(
   directory: string,
   about: Omit<BackupIndex, 'format' | 'files'>,
   stop: AbortSignal,
 ): Promise<void> {
-  const files = readdirSync(directory).sort();
+  const files = readdirSync(directory)
+    .filter((name) => name !== sumsName)
+    .sort();
   writeJsonSync(join(directory, indexName), { format, ...about, files }, { spaces: 2 });
-  let sums = '';
-  for (const name of [indexName, ...files]) sums += `${await sha256(join(directory, name), stop)}  ${name}\n`;
-  writeFileSync(join(directory, sumsName), sums);
+  const known = existsSync(join(directory, sumsName)) ? readChecksums(directory).checksums : undefined;
+  for (const name of [indexName, ...files].filter((one) => !known?.has(one)))
+    recordChecksum(directory, name, await sha256(join(directory, name), stop));
 }
 
 /** Reads the index without verifying it. @throws Error where it is missing, unreadable, or of a newer release. */
@@ -155,15 +189,20 @@ function fromFormat1(index: BackupIndex): BackupIndex {
   return { ...index, dumps: scripts.map((file) => ({ file })) };
 }
 
-/** Reads all of a backup and compares it with its checksums. @throws Error that names the first file that is missing or damaged. */
-export async function verifyBackup(directory: string, stop: AbortSignal): Promise<BackupIndex> {
+/**
+ * Reads a backup and compares it with its checksums. Many backups may share a damaged piece, so a restore must be possible without one.
+ * @throws Error that names the first file that is missing or damaged.
+ */
+export async function verifyBackup(directory: string, stop: AbortSignal, withPieces = true): Promise<BackupIndex> {
   const index = readIndex(directory);
-  const sums = textLines(readPart(directory, sumsName));
+  const { checksums } = readChecksums(directory);
   for (const name of [indexName, ...index.files]) {
-    if (!sums.some((line) => line.endsWith(`  ${name}`)))
-      throw new Error(`${sumsName} is damaged: it has no checksum of ${name}`);
-    const sum = await sha256(partPath(directory, name), stop);
-    if (!sums.includes(`${sum}  ${name}`)) throw new Error(`${name} is damaged: it does not match ${sumsName}`);
+    const isPiece = pieceKey(name) !== undefined;
+    if (isPiece && !(withPieces && existsSync(join(directory, name)))) continue;
+    if (!checksums.has(name)) throw new Error(`${sumsName} is damaged: it has no checksum of ${name}`);
+    if ((await sha256(partPath(directory, name), stop)) === checksums.get(name)) continue;
+    const advice = isPiece ? '; to restore all but its files, move it out of the backup' : '';
+    throw new Error(`${name} is damaged: it does not match ${sumsName}${advice}`);
   }
   return index;
 }

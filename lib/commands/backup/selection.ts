@@ -4,7 +4,7 @@ import { leadsIntoAny, realPath } from '../../host/files/path-lookup';
 import { entryExists, isBelow, linkTarget, outermostPaths } from '../../host/files/paths';
 import { unshareablePaths } from '../../inspection/rules/shareable-paths';
 import { tryCall } from '../../ocf/failure';
-import { rebuildablePaths } from '../../xcat/files/images';
+import { type RebuildablePath, rebuildablePaths } from '../../xcat/files/images';
 import { referencedFiles } from '../../xcat/files/includes';
 import type { TableRows } from '../../xcat/references/rows';
 import type { ExcludedPath } from './format';
@@ -31,8 +31,10 @@ export interface FileSelection {
   readonly local: readonly string[];
   /** Files that xCAT reads and that are inside something that is left out, such as a package list in an image's root. */
   readonly exceptions: readonly string[];
-  /** Installation media and images, which xCAT's commands can recreate. */
+  /** Installation media and packed images, which xCAT's commands can recreate, and images on the host's own disk. */
   readonly reproducible: readonly ExcludedPath[];
+  /** The media among those that are in the install trees. */
+  readonly media: readonly string[];
   /** Referenced paths that are not saved for some other reason. */
   readonly unsaved: readonly ExcludedPath[];
   /** Errors from reading list files. The files that those lists name may be missing. */
@@ -83,7 +85,7 @@ class FileSelector {
   /** The outermost of the reproducible paths. */
   readonly leftOut: readonly string[];
   /** The paths that xCAT can recreate, each with what it is. */
-  private readonly reproducible = new Map<string, string>();
+  private readonly reproducible = new Map<string, RebuildablePath>();
   /** The other paths that are not saved, each with the reason. */
   private readonly unsaved = new Map<string, string>();
   private readonly local = new Set<string>();
@@ -94,9 +96,11 @@ class FileSelector {
     private readonly layout: DataLayout,
   ) {
     this.directory = realpathSync(layout.directory);
-    for (const { path, reason } of rebuildablePaths(tables)) {
-      const real = this.resolve(path);
-      if (real !== undefined && !layout.shared.some((top) => isBelow(top, [real]))) this.reproducible.set(real, reason);
+    for (const item of rebuildablePaths(tables)) {
+      const real = this.resolve(item.path);
+      if (real === undefined || layout.shared.some((top) => isBelow(top, [real]))) continue;
+      // Without its root, a packed image is the only copy.
+      if (!item.packs || this.resolve(item.packs.root) !== undefined) this.reproducible.set(real, item);
     }
     this.leftOut = outermostPaths(this.reproducible.keys()).sort();
     for (const mountPoint of layout.foreign) {
@@ -131,16 +135,27 @@ class FileSelector {
     const { shared, install } = this.layout;
     // A path of --share is saved whole.
     const isOutsideShares = (path: string) => !isBelow(path, shared) || isBelow(path, install);
+    // A root is saved whole, since nothing tells what is the site's work in it: a later genimage keeps that, and renews the initrd.
+    const isSavedRoot = (path: string) => this.reproducible.get(path)?.kind === 'root' && isBelow(path, install);
+    const leftOut = this.leftOut.filter((path) => isOutsideShares(path) && !isSavedRoot(path));
     return {
       local: outermostPaths(this.local).sort(),
-      exceptions: outermostPaths(this.exceptions).sort().filter(isOutsideShares),
-      reproducible: this.leftOut
-        .filter(isOutsideShares)
-        .map((path) => ({ path, reason: this.reproducible.get(path) ?? '', isReproducible: true })),
+      exceptions: outermostPaths(this.exceptions)
+        .sort()
+        .filter((path) => isBelow(path, leftOut)),
+      reproducible: leftOut.map((path) => this.describe(path)),
+      media: leftOut.filter((path) => this.reproducible.get(path)?.kind === 'media' && isBelow(path, install)),
       unsaved: outermostPaths(this.unsaved.keys())
         .sort()
         .map((path) => ({ path, reason: this.unsaved.get(path) ?? '' })),
     };
+  }
+
+  private describe(path: string): ExcludedPath {
+    const { reason = '', packs } = this.reproducible.get(path) ?? {};
+    if (!packs || !isBelow(this.resolve(packs.root), this.layout.install))
+      return { path, reason, isReproducible: true };
+    return { path, reason: `packed image ${packs.image} (packimage)`, isReproducible: true, packedImage: packs.image };
   }
 
   /** Adds the links on the way to a file, except those in the shared data and those that lead to the shared directory. */

@@ -1,35 +1,28 @@
 import { existsSync, realpathSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import type { StepIo } from '../../changes/runner/step';
-import { pack, tarTimeoutMs } from '../../host/files/archive';
+import { tarTimeoutMs } from '../../host/files/archive';
 import { findPaths } from '../../host/files/find';
+import { bytesOf, describeFile, type ListedFile, listTrees } from '../../host/files/listing';
 import { isBelow, parentDirs } from '../../host/files/paths';
 import { hasInvalidBytes } from '../../host/files/text-file';
 import { treeSize } from '../../host/storage/directory';
-import { escapeGlob } from '../../host/storage/submounts';
 import { Deadline } from '../../ocf/deadline';
 import { errorText } from '../../ocf/failure';
 import { customApacheFiles } from '../../resources/services/web-configuration';
 import { type NeededFile, neededFiles } from '../../xcat/files/missing';
 import { foreignMounts } from '../../xcat/files/table-files';
 import { credentialHomes } from '../../xcat/files/users';
-import type { Manifest } from '../../xcat/records/manifest';
 import type { TableRows } from '../../xcat/references/rows';
 import type { ExcludedPath, SiteFiles } from './format';
+import type { BackupJob } from './job';
+import { changedMediaFiles } from './media';
+import { type FileToSave, saveInPieces } from './pieces';
 import { type DataLayout, type FileSelection, selectFiles, storedPath } from './selection';
 
 const webServerMs = 60_000;
 
-/** A backup being written: from the shared `directory` into `target`. */
-export interface BackupJob extends Omit<StepIo, 'progress'> {
-  readonly directory: string;
-  readonly manifest: Manifest;
-  readonly target: string;
-  readonly withInstall: boolean;
-}
-
 /**
- * Saves what a site has made by hand: in boot.tar the `install` trees without media and generated images, and in local.tar the files
+ * Saves what a site has made by hand: in boot.tar the `install` trees without unchanged media and packed images, and in local.tar the files
  * that xCAT and the web server use outside the `shared` paths. @throws Error.
  */
 export async function saveSiteFiles(
@@ -54,17 +47,15 @@ export async function saveSiteFiles(
   for (const problem of selection.unread) warn(`the files that a list names are not saved: ${problem}`);
 
   const trees = withInstall ? [] : layout.install;
-  if (trees.length > 0) await saveInstall(selection, layout, saving);
+  const reproducible = trees.length > 0 ? await saveInstall(selection, layout, saving) : selection.reproducible;
   const local = await saveLocal(selection, layout, saving);
   const isLeftOut = ({ path }: ExcludedPath) => !withInstall || !isBelow(path, layout.install);
   const measured: ExcludedPath[] = [];
-  for (const reproducible of selection.reproducible.filter(isLeftOut)) {
+  for (const item of reproducible.filter(isLeftOut)) {
     stop.throwIfAborted();
     // du fails while genimage is writing there.
-    const size = await treeSize(storedPath(reproducible.path, layout), Deadline.in(tarTimeoutMs)).catch(
-      () => undefined,
-    );
-    measured.push({ ...reproducible, ...(size && { bytes: size.bytes }) });
+    const size = await treeSize(storedPath(item.path, layout), Deadline.in(tarTimeoutMs)).catch(() => undefined);
+    measured.push({ ...item, ...(size && { bytes: size.bytes }) });
   }
   const leftOut = [...measured, ...selection.unsaved];
   const unsaved = leftOut.map(({ path }) => path);
@@ -74,24 +65,37 @@ export async function saveSiteFiles(
   return { trees, local, homes, leftOut, needed: needed?.filter(isLacking) };
 }
 
-async function saveInstall(selection: FileSelection, { install }: DataLayout, saving: BackupJob): Promise<void> {
-  const { directory, target, say, stop } = saving;
-  const exceptions = selection.exceptions.filter((path) => isBelow(path, install)).map((path) => directory + path);
-  const entries = (await findPaths(exceptions, {}, stop)).map((place) => place.slice(directory.length));
-  const inside = (list: readonly ExcludedPath[]) =>
-    list.filter(({ path }) => isBelow(path, install)).map(({ path }) => escapeGlob(path));
-  // A mount point, or a link to one, is itself saved.
-  const excluded = [...inside(selection.reproducible), ...inside(selection.unsaved).map((path) => `${path}/*`)];
-  const change = await pack(join(target, 'boot.tar'), { top: directory, paths: install, excluded, entries }, stop);
-  if (change !== undefined) say(`saved while it was being written: ${change}`);
+/** Writes boot.tar, and returns the reproducible paths that it does not have in full. */
+async function saveInstall(
+  selection: FileSelection,
+  { install }: DataLayout,
+  saving: BackupJob,
+): Promise<ExcludedPath[]> {
+  const { directory, stop } = saving;
+  const unentered = selection.unsaved.map(({ path }) => path);
+  const list = (trees: readonly string[], skipped: readonly string[] = []) =>
+    listTrees(directory, trees, { skipped, unentered }, stop);
+  const savedParts = new Map<string, 'whole' | 'part'>();
+  async function* changedMedia(): AsyncGenerator<FileToSave> {
+    for (const tree of selection.media) {
+      const listing: ListedFile[] = [];
+      for await (const file of list([tree])) listing.push(file);
+      const changed = changedMediaFiles(tree, listing);
+      if (changed.length > 0) savedParts.set(tree, changed.length === listing.length ? 'whole' : 'part');
+      for (const file of changed) yield { ...file, tree };
+    }
+  }
+  const leftOut = selection.reproducible.map(({ path }) => path);
+  const exceptions = selection.exceptions.filter((path) => isBelow(path, install));
+  await saveInPieces('boot.tar', directory, [list(install, leftOut), list(exceptions), changedMedia()], saving);
+  return selection.reproducible
+    .filter(({ path }) => savedParts.get(path) !== 'whole')
+    .map((item) => (savedParts.has(item.path) ? { ...item, isPartlySaved: true } : item));
 }
 
 /** Writes local.tar and returns the saved paths. Their parent directories are included, to preserve owners and modes. */
-async function saveLocal(
-  selection: FileSelection,
-  layout: DataLayout,
-  { target, say, warn, stop }: BackupJob,
-): Promise<string[]> {
+async function saveLocal(selection: FileSelection, layout: DataLayout, saving: BackupJob): Promise<string[]> {
+  const { warn, stop } = saving;
   const { shared, foreign, destination } = layout;
   const exceptions = selection.exceptions.filter((path) => !isBelow(path, shared));
   const paths = [...selection.local, ...exceptions];
@@ -108,7 +112,6 @@ async function saveLocal(
     .map((path) => path.replaceAll('/', '\0'))
     .sort()
     .map((key) => key.replaceAll('\0', '/'));
-  const change = await pack(join(target, 'local.tar'), { top: '/', paths: [], entries: sorted }, stop);
-  if (change !== undefined) say(`saved while it was being written: ${change}`);
+  await saveInPieces('local.tar', '/', [sorted.flatMap((path) => describeFile('', bytesOf(path)) ?? [])], saving);
   return paths;
 }

@@ -38,7 +38,8 @@ export async function restoreTables(
 ): Promise<void> {
   const only = { nodes: oneLine(flags.onlyNodes), tables: oneLine(flags.onlyTables) };
   const target = await findTarget();
-  const source = await chooseSource(given, stop, driver.session.say);
+  // The tables need none of the large files.
+  const source = await chooseSource(given, stop, driver.session.say, false);
   await withScratchDirectory(async (scratch) => {
     const plan = await trackWait('the comparison of the tables', () =>
       planTables(target, given, source, scratch, stop, Boolean(flags.dryRun), only),

@@ -57,5 +57,5 @@ async function restore(driver: ChangeRunner, directory: string, given: OptionTex
   const source = await chooseSource(directory, stop, say);
   if (source.backup && hasOnlyTables(source.backup))
     throw new Refusal([`${source.path} has only xCAT's tables: restore it with --tables`]);
-  await performSetup(driver, await restoreOptions(source, given, say));
+  await performSetup(driver, await restoreOptions(source, given, say, stop));
 }

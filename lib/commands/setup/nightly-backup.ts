@@ -8,7 +8,7 @@ import { bytesText } from '../../host/storage/directory';
 import { Deadline } from '../../ocf/deadline';
 import { dataSetInUse } from '../../xcat/attached-data';
 import { readTable } from '../../xcat/client';
-import { rebuildablePaths } from '../../xcat/files/images';
+import { fingerprintOf, type RebuildablePath, rebuildablePaths } from '../../xcat/files/images';
 import { readFileTables } from '../../xcat/files/table-files';
 import { type NightlySettings, nightlySettings, ownBackupJobs } from '../settings/nightly-backup';
 import { configFile } from '../settings/settings-file';
@@ -51,9 +51,9 @@ async function estimatedBytes(context: SetupContext): Promise<number> {
   const deadline = Deadline.in(tablesMs);
   const tables = await readFileTables((table) => readTable(table, deadline));
   const saved = outermostPaths([...attachmentPaths(context), ...context.shares]);
-  const leftOut = outermostPaths(rebuildablePaths(tables).map(({ path }) => path)).filter(
-    (path) => !path.endsWith('/rootimg'),
-  );
+  const isSaved = ({ path, kind }: RebuildablePath) =>
+    kind === 'root' || (kind === 'media' && !existsSync(fingerprintOf(path)));
+  const leftOut = outermostPaths(rebuildablePaths(tables).flatMap((item) => (isSaved(item) ? [] : item.path)));
   const sizeOf = async (paths: readonly string[]) =>
     // With the slash, du follows a path that is attached by a link.
     (await totalSize(paths.filter(existsSync).map((path) => (saved.includes(path) ? `${path}/` : path)))).bytes;

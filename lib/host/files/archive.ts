@@ -1,4 +1,5 @@
 import { mkdtempSync, rmSync } from 'node:fs';
+import { Readable } from 'node:stream';
 import { errorLine } from '../programs/error-line';
 import { findProcesses } from '../programs/process-search';
 import { failureCause, run } from '../programs/run';
@@ -18,8 +19,6 @@ export interface ArchiveContents {
   readonly paths: readonly string[];
   /** Wildcard patterns of what is left out. */
   readonly excluded?: readonly string[];
-  /** Any number of further members, which no pattern leaves out. A directory among them is saved without its content. */
-  readonly entries?: readonly string[];
 }
 
 /** As for a copy: ACLs and extended attributes where the file system has them, but no SELinux labels. */
@@ -34,29 +33,43 @@ function excluding(patterns: readonly string[]): string[] {
 
 /** tar's exit code when files have changed or vanished while it read them. */
 const filesChanged = 1;
-/** For tar it is an error if one of the `entries` has vanished since it was listed. */
-const vanished = /No such file or directory$|file changed as we read it$|Exiting with failure status/;
+/** For tar it is an error if a file has vanished since it was listed. */
+const vanished = /No such file or directory$|file changed as we read it$|File shrank by|Exiting with failure status/;
+
+function creationFlags(file: string, top: string): string[] {
+  const flags = ['--create', `--file=${file}`, '--format=posix', '--sparse', '--warning=no-file-ignored'];
+  return [...flags, ...attributeFlags(top), `--directory=${top}`];
+}
 
 /** Writes an archive, without the content of pseudo file systems. Returns tar's message if files changed meanwhile. @throws Error. */
 export async function pack(file: string, trees: ArchiveContents, stop: AbortSignal): Promise<string | undefined> {
-  const { top, paths, excluded = [], entries = [] } = trees;
+  const { top, paths, excluded = [] } = trees;
   const mounts = readMounts();
   const pseudo = paths.flatMap((path) =>
     pseudoMountSubpaths(top + path, mounts).map((below) => `${escapeGlob(path + below)}/*`),
   );
-  const args = [
-    ...['--create', `--file=${file}`, '--format=posix', '--sparse', '--warning=no-file-ignored'],
-    ...attributeFlags(top),
-    // These options apply to the names that follow them.
-    ...[`--directory=${top}`, '--no-recursion', '--null', '--files-from=-'],
-    ...(paths.length === 0 ? [] : ['--recursion', '--no-unquote', ...excluding([...excluded, ...pseudo])]),
-    ...paths.map((path) => `.${path}`),
-  ];
-  const input = entries.map((path) => `.${path}\0`).join('');
+  const members = ['--no-unquote', ...excluding([...excluded, ...pseudo]), ...paths.map((path) => `.${path}`)];
+  const result = await run('tar', [...creationFlags(file, top), ...members], { timeoutMs: tarTimeoutMs, stop });
+  if (result.code === 0) return undefined;
+  if (result.code === filesChanged) return errorLine(result.stderr);
+  throw new Error(`cannot write ${file}: ${failureCause(result)}`);
+}
+
+/** As `pack`, for any number of single files. Each character of a path is one byte, and a directory is saved without its content. */
+export async function packFiles(
+  file: string,
+  top: string,
+  paths: readonly string[],
+  stop: AbortSignal,
+): Promise<string | undefined> {
+  const args = [...creationFlags(file, top), '--no-recursion', '--null', '--files-from=-'];
+  const input = Readable.from([Buffer.from(paths.map((path) => `.${path}\0`).join(''), 'latin1')], {
+    objectMode: false,
+  });
   const result = await run('tar', args, { input, timeoutMs: tarTimeoutMs, stop });
   if (result.code === 0) return undefined;
-  const haveVanished = paths.length === 0 && result.stderr.split('\n').every((line) => vanished.test(line));
-  if (result.code === filesChanged || haveVanished) return errorLine(result.stderr);
+  if (result.code === filesChanged || result.stderr.split('\n').every((line) => vanished.test(line)))
+    return errorLine(result.stderr);
   throw new Error(`cannot write ${file}: ${failureCause(result)}`);
 }
 

@@ -14,12 +14,16 @@ export interface RebuildablePath {
   readonly path: string;
   /** What it is, and which command makes it. */
   readonly reason: string;
+  /** What sites change by hand: the media, and the root of an image with the kernel and initrd that belong to it. */
+  readonly kind?: 'media' | 'root';
+  /** For the output of packimage: what it is made from. */
+  readonly packs?: { readonly image: string; readonly root: string };
 }
 
 const packed = ['gz', 'sfs', 'cpio.gz', 'cpio.xz', 'tar.gz', 'tar.xz'].map((suffix) => `rootimg.${suffix}`);
 
-/** In an image's rootimgdir: the output of genimage and packimage. */
-const generated = ['rootimg', 'kernel', 'initrd.gz', 'initrd-stateless.gz', 'initrd-statelite.gz', ...packed];
+/** In an image's rootimgdir: the output of genimage. */
+const generated = ['rootimg', 'kernel', 'initrd.gz', 'initrd-stateless.gz', 'initrd-statelite.gz'];
 
 /** The enabled images, each with the columns of osimage and linuximage. */
 function linuxImages(tables: TableRows): Row[] {
@@ -40,7 +44,11 @@ function imageDirectory({ rootimgdir, osvers = '', osarch = '', profile = '' }: 
 /** Media and generated images, whether they exist or not. genimage cannot make an image that has no package list. */
 export function rebuildablePaths(tables: TableRows): RebuildablePath[] {
   const { install, tftp } = siteDirectories(tables);
-  const media = (path: string) => ({ path: resolve(path), reason: 'installation media (copycds)' });
+  const media = (path: string): RebuildablePath => ({
+    path: resolve(path),
+    reason: 'installation media (copycds)',
+    kind: 'media',
+  });
   const ofImage = (image: Row): RebuildablePath[] => {
     const { imagename = '', osvers, osarch, pkgdir = '', pkglist, provmethod } = image;
     const [base] = pathsInValue('pkgdir', pkgdir);
@@ -52,16 +60,24 @@ export function rebuildablePaths(tables: TableRows): RebuildablePath[] {
     if (provmethod === 'install') return [...ofMedia, copies];
     if (!isDiskless(image) || !pkglist) return ofMedia;
     const reason = `image ${imagename} (genimage, packimage)`;
+    const directory = imageDirectory(image, install);
+    const packs = { image: imagename, root: join(directory, 'rootimg') };
     return [
       ...ofMedia,
       copies,
-      ...generated.map((name) => ({ path: join(imageDirectory(image, install), name), reason })),
+      ...generated.map((name) => ({ path: join(directory, name), reason, kind: 'root' as const })),
+      ...packed.map((name) => ({ path: join(directory, name), reason, packs })),
     ];
   };
   return [
     ...enabledRows(tables, 'osdistro').flatMap(({ dirpaths = '' }) => pathsInValue('dirpaths', dirpaths).map(media)),
     ...linuxImages(tables).flatMap(ofImage),
   ];
+}
+
+/** The file that copycds writes when it has copied an ISO of Enterprise Linux or SLES. */
+export function fingerprintOf(media: string): string {
+  return join(media, '.fingerprint');
 }
 
 /** The kernel of each diskless image that a node or group is set to. */

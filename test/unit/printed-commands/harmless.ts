@@ -10,7 +10,7 @@ export const harmless: Readonly<Record<string, Readonly<Record<string, readonly 
     'lib/inspection/rules/replication.ts': ['or drbdadm disconnect'],
     'docs/checks.md': ['makedhcp -n'],
     'docs/exit-reasons.md': ['xcatconfig -c'],
-    'docs/guide/backup.md': ['tar -tf'],
+    'docs/guide/backup.md': ['tar -ti', 'rsync -aH'],
     'docs/guide/local-state.md': ['makehosts -n'],
     'docs/guide/notifications.md': ['status > FILE.new && mv FILE.new FILE'],
     'docs/guide/own-services.md': ['sed -i'],
@@ -53,6 +53,9 @@ export const harmless: Readonly<Record<string, Readonly<Record<string, readonly 
     'lib/commands/backup/tables/generated-files.ts': ['tar -xf … --skip-old-files'],
     'docs/exit-reasons.md': ['tar -xf BACKUP/xcat.tar --keep-old-files'],
   },
+  'It replaces no file that is newer than that of the backup': {
+    'lib/commands/backup/restore/media.ts': ['tar -xi --numeric-owner --keep-newer-files'],
+  },
   "Every upgrade of xCAT's packages runs it": {
     'lib/commands/backup/restore/plan.ts': ['xcatconfig -u'],
     'lib/commands/backup/tables/rules.ts': ['xcatconfig -u'],
@@ -65,7 +68,7 @@ export const harmless: Readonly<Record<string, Readonly<Record<string, readonly 
   "It writes a file that is xcatha's own, or new": {
     'lib/inspection/rules/vip.ts': ["\\n' > …"],
     'lib/inspection/rules/upgrades.ts': ['>> /etc/apt/apt.conf.d/51xcatha', '>> /etc/needrestart/conf.d/xcatha.conf'],
-    'docs/guide/backup.md': ['tar -xf /var/backups/xcat/xcatha-20270115T030000Z/boot.tar -C /root/old'],
+    'docs/guide/backup.md': ['tar -xi -C /root/old'],
     'docs/guide/troubleshooting.md': ['>/root/report/', 'tar -xf sqlite.tar --keep-old-files'],
   },
   "It deletes the one item of the cluster's configuration that it names, and no data": {

@@ -2,7 +2,7 @@ import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import type { StepIo } from '../../../changes/runner/step';
 import type { Finding } from '../../../findings/finding';
-import { tarTimeoutMs, unpack, unpackMatching, withScratchDirectory } from '../../../host/files/archive';
+import { tarTimeoutMs, unpackMatching, withScratchDirectory } from '../../../host/files/archive';
 import { isBelow } from '../../../host/files/paths';
 import { failureText, run } from '../../../host/programs/run';
 import { Deadline } from '../../../ocf/deadline';
@@ -12,7 +12,7 @@ import { type SiteTable, siteOf } from '../../../xcat/client';
 import { rearmWarnings } from '../armed-nodes';
 import { readDumpedTable } from './csv-dump';
 import { disarmBootFiles, disarmDhcpHosts, findArmedFiles } from './disarm-files';
-import type { RestoreDetails, RestoreSource } from './source';
+import { type RestoreDetails, type RestoreSource, unpackArchive } from './source';
 
 /** The restored data set. */
 interface Target {
@@ -41,7 +41,8 @@ export async function renewBootFiles(
   ].map((path) => directory + path);
   const renewed = trees.filter((tree) => copied.includes(tree));
   await remove(renewed.flatMap((tree) => entriesExcept(directory + tree, spared)));
-  if (backup?.files.includes('boot.tar')) await unpack(join(path, 'boot.tar'), directory, 'numbers', stop, kept);
+  if (backup?.files.includes('boot.tar'))
+    await unpackArchive({ path, backup }, 'boot.tar', directory, 'numbers', stop, kept);
   await disarmBootFiles(directory + tftpDirectory);
   await disarmDhcpHosts(directory);
 }

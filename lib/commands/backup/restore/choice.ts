@@ -31,6 +31,7 @@ export async function chooseSource(
   given: string,
   stop: AbortSignal,
   say: (text: string) => void,
+  withPieces = true,
 ): Promise<RestoreSource> {
   await awaitJoin(say);
   try {
@@ -40,7 +41,7 @@ export async function chooseSource(
     if (basename(given) !== basename(last?.path ?? '')) await refuseAbsentBackup(given, cib);
     if (last && !isBackup(given)) await refuseWithoutLastBackup(given, last);
     warnings.push(...skippedBackupWarnings(given));
-    const source = await trackWait(`the verification of ${given}`, () => openSource(given, stop));
+    const source = await trackWait(`the verification of ${given}`, () => openSource(given, stop, withPieces));
     const { path, backup } = source;
     if (backup) say(`the backup ${path} is intact; it was made on ${backup.node} at ${backup.created}`);
     if (backup?.flaw) warnings.push(`this backup is marked as unusable: ${backup.flaw}`);

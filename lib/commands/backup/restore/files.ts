@@ -1,4 +1,3 @@
-import { statSync } from 'node:fs';
 import { join } from 'node:path';
 import { attachmentPaths, type SetupContext, type Step, StepPlan, type StepRun } from '../../../changes/runner/step';
 import {
@@ -11,7 +10,7 @@ import {
 } from '../../../changes/transfer/file-operations';
 import { localSize, spaceProblem } from '../../../changes/transfer/space';
 import { incomingDirectory, removeStagingDirectory } from '../../../changes/transfer/staging';
-import { killExtraction, tarTimeoutMs, unpack } from '../../../host/files/archive';
+import { killExtraction, tarTimeoutMs } from '../../../host/files/archive';
 import { isBelow } from '../../../host/files/paths';
 import { runOk } from '../../../host/programs/run';
 import { Deadline } from '../../../ocf/deadline';
@@ -23,8 +22,10 @@ import { recordsDirectory } from '../../../xcat/layout';
 import { manifestFile } from '../../../xcat/records/manifest';
 import { nodeRecordFile } from '../../../xcat/records/node-record';
 import { copyDataStep, type DataUndo, isDataCreatedHere, newManifest } from '../../setup/steps/data';
+import { pieceKey } from '../format';
 import { keptBootFileWarnings, renewBootFiles } from './boot-files';
-import { type RestoreDetails, restoredPaths } from './source';
+import { restoreMedia } from './media';
+import { archiveSize, type RestoreDetails, restoredPaths, unpackArchive } from './source';
 
 // The files of a restored data set: those of the backup, and this node's own in place of what the backup lacks.
 
@@ -138,6 +139,7 @@ export const restoreFilesStep: Step<FilesMemo> = {
       await makeParents(path, directory);
       await moveTree(staging + path, directory + path);
     }
+    await restoreMedia(restore, directory, staging, work.stop);
     const copied = attachmentPaths(localPathsContext(context));
     await renewBootFiles(restore, { directory, copied, xcatVersion: context.versions.xcatVersion }, work);
     await removeStaging(staging);
@@ -172,7 +174,7 @@ function bootTrees({ backup, kept }: RestoreDetails): string[] {
 function bootArchiveText(restore: RestoreDetails): string {
   const trees = bootTrees(restore).join(', ');
   return restore.backup?.siteFiles
-    ? `${trees}, except for media and generated images`
+    ? `${trees}, except for unchanged media and packed images`
     : `the postscripts and boot files in ${trees}`;
 }
 
@@ -190,7 +192,8 @@ async function problemsOf(context: SetupContext): Promise<string[]> {
       problems.push(inTheWay(place));
   const own = await localSize(context.journal.isDone('data') ? [] : localPathsContext(context).attachments);
   const needed = (restore.backup?.files ?? []).filter((name) => name !== 'boot.tar' || bootTrees(restore).length > 0);
-  const sizes = needed.map((name) => statSync(join(restore.path, name)).size);
+  const sizes = needed.filter((name) => !pieceKey(name)).map((name) => archiveSize(restore, name));
+  if (restore.media) sizes.push(archiveSize(restore.media, 'install.tar'));
   const shortage = await spaceProblem(context, { ...own, bytes: sizes.reduce((sum, size) => sum + size, own.bytes) });
   return shortage === undefined ? problems : [...problems, shortage];
 }
@@ -204,7 +207,7 @@ async function extract(paths: readonly string[], staging: string, work: StepRun<
   const needed = Object.entries(backup?.trees ?? {}).filter(([, trees]) => trees.some((one) => paths.includes(one)));
   await removeStaging(staging);
   await runOk('mkdir', ['-p', staging]);
-  for (const [name] of needed) await unpack(join(path, name), staging, 'numbers', work.stop);
+  for (const [name] of needed) await unpackArchive({ path, backup }, name, staging, 'numbers', work.stop);
 }
 
 async function removeStaging(staging: string): Promise<void> {

@@ -1,10 +1,10 @@
-import { rmSync, statSync } from 'node:fs';
+import { rmSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { ensureDirSync, removeSync } from 'fs-extra';
 import { type SetupContext, type Step, type StepIo, StepPlan } from '../../../changes/runner/step';
 import { type Message, shortListText, warning } from '../../../findings/finding';
 import { remedy } from '../../../findings/remedy';
-import { killExtraction, unpack, withScratchDirectory } from '../../../host/files/archive';
+import { killExtraction, withScratchDirectory } from '../../../host/files/archive';
 import { listDir } from '../../../host/files/local-file';
 import { entryExists, unusedPath } from '../../../host/files/paths';
 import { runOk } from '../../../host/programs/run';
@@ -18,6 +18,7 @@ import { homesOf } from '../../../xcat/files/users';
 import { systemPaths } from '../selection';
 import { restoreDetails } from './files';
 import { diffExtracted, type FileChanges, installFiles, type ProtectedPaths, rollBackFiles } from './install-files';
+import { archiveSize, unpackArchive } from './source';
 
 const stateDirectory = '/var/lib/xcatha';
 const staging = join(stateDirectory, 'restoring');
@@ -42,8 +43,8 @@ export const restoreLocalFilesStep: Step<LocalMemo> = {
 
   async check(context) {
     if (context.journal.isDone('restore-local')) return StepPlan.done('done by an earlier run');
-    const { path, backup } = restoreDetails(context);
-    const { size } = statSync(join(path, 'local.tar'));
+    const { backup } = restoreDetails(context);
+    const size = archiveSize(restoreDetails(context), 'local.tar');
     const free = await freeSpace(dirname(stateDirectory), Deadline.in(freeSpaceMs));
     if (free.bytes < size && !entryExists(staging))
       return StepPlan.impossible(
@@ -90,7 +91,7 @@ async function extractAndCompare(
 ): Promise<FileChanges> {
   const { node } = context;
   const archive = join(restoreDetails(context).path, 'local.tar');
-  await unpack(archive, top, 'names', stop);
+  await unpackArchive(restoreDetails(context), 'local.tar', top, 'names', stop);
   dropRootKeys(top);
   await disownUnknownUsers(top, context, warn);
   const changes = await diffExtracted(top, limitsOf(context));

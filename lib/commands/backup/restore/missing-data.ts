@@ -2,6 +2,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { mustRunXcatHere } from '../../../changes/runner/membership';
 import { type SetupContext, type Step, StepPlan } from '../../../changes/runner/step';
+import type { Message } from '../../../findings/finding';
 import { isBelow } from '../../../host/files/paths';
 import { Deadline } from '../../../ocf/deadline';
 import { errorText } from '../../../ocf/failure';
@@ -14,8 +15,9 @@ import {
   neededFiles,
 } from '../../../xcat/files/missing';
 import { readFileTables } from '../../../xcat/files/table-files';
-import { excludedPathTexts } from '../format';
+import { excludedPathTexts, pieceKey } from '../format';
 import { restoreDetails } from './files';
+import { editWarnings } from './media';
 import { type RestoreDetails, restoredPaths } from './source';
 import { dumpTableReader } from './tables';
 
@@ -25,7 +27,7 @@ const searchMs = 600_000;
 
 /** Returns the plan's warnings about what the backup lacks. `copied` are the paths that come from the disk of `node`. */
 export function missingDataWarnings(
-  { path, backup, kept }: RestoreDetails,
+  { path, backup, kept, media }: RestoreDetails,
   copied: readonly string[],
   node: string,
 ): string[] {
@@ -34,12 +36,21 @@ export function missingDataWarnings(
     paths.length === 0 ? [] : [`${text}: ${paths.join(', ')}`];
   const absent = copied.filter((tree) => !trees.includes(tree));
   const incomplete = copied.filter((tree) => trees.includes(tree));
+  const removedPieces = [{ path, backup }, ...(media ? [media] : [])].flatMap((one) =>
+    (one.backup?.files ?? [])
+      .filter(pieceKey)
+      .map((name) => join(one.path, name))
+      .filter((file) => !existsSync(file)),
+  );
   return [
     ...about(absent, `not in the backup, and taken from the disk of ${node}`),
     ...about(
       incomplete,
-      `these are restored without media and generated images, except for any on the disk of ${node}`,
+      media
+        ? `for these, the media and images that the backup has left out are taken from ${media.path}`
+        : `these are restored without what the backup has left out, except for what is on the disk of ${node}`,
     ),
+    ...about(removedPieces, 'these parts of the backup are missing, and their files are not restored'),
     ...excludedPathTexts(leftOut).map((text) => `the backup has left out ${text}`),
     ...kept.map((tree) =>
       trees.includes(tree)
@@ -95,14 +106,20 @@ function willExistAfter(context: SetupContext): (path: string) => boolean {
   const replaced = [...restoredPaths(restore), ...trees];
   return (path) => {
     if (isBelow(path, restore.kept)) return existsSync(context.directory + path);
+    if (restore.media && isBelow(path, spared) && isBelow(path, trees)) return true;
     return (isBelow(path, spared) || !isBelow(path, replaced)) && existsSync(path);
   };
 }
 
-function remakeWarnings(context: SetupContext, exists: (path: string) => boolean): string[] {
-  const leftOut = restoreDetails(context).backup?.siteFiles?.leftOut ?? [];
-  const absent = leftOut.filter(({ path, isReproducible }) => isReproducible && !exists(path));
-  return excludedPathTexts(absent).map((text) => `make this again: ${text}`);
+function remakeWarnings(context: SetupContext, exists: (path: string) => boolean): Message[] {
+  const restore = restoreDetails(context);
+  const absent = (restore.backup?.siteFiles?.leftOut ?? []).filter(
+    ({ path, isReproducible }) => isReproducible && !exists(path),
+  );
+  return [
+    ...excludedPathTexts(absent).map((text) => `make this again: ${text}`),
+    ...editWarnings(restore, context.directory),
+  ];
 }
 
 function missingWarnings(files: readonly NeededFile[]): string[] {

@@ -26,6 +26,7 @@ import { completeOptions, type InheritedOptions, inheritedOptionsText } from '..
 import { optionKey, optionRowsHaving, readOptions } from '../../setup/read-options';
 import { closeFinishedRun } from '../../setup/setup';
 import type { BackupIndex } from '../format';
+import { withMediaSource } from './media';
 import { findOldData } from './old-data';
 import { setupOrRestorePlan } from './plan';
 import {
@@ -48,6 +49,7 @@ export async function restoreOptions(
   source: RestoreSource,
   given: OptionTexts,
   say: (message: Message) => void,
+  stop: AbortSignal,
 ): Promise<SetupOptions> {
   try {
     const cluster = await clusterNow();
@@ -59,7 +61,7 @@ export async function restoreOptions(
     const journal = Journal.read();
     const restore = journal?.unfinished
       ? await resume(source, options, journal)
-      : await examine(source, options, Boolean(given.dryRun));
+      : await examine(source, options, Boolean(given.dryRun), stop);
     return { ...options, restore };
   } catch (error) {
     throw errorToRefusal(error);
@@ -121,7 +123,12 @@ async function resume(source: RestoreSource, options: SetupOptions, journal: Jou
 }
 
 /** In a dry run, an obstacle is returned instead of thrown, so that the plan can be read first. @throws Refusal; Failure `storage-*`. */
-async function examine(source: RestoreSource, options: SetupOptions, isDryRun: boolean): Promise<RestoreDetails> {
+async function examine(
+  source: RestoreSource,
+  options: SetupOptions,
+  isDryRun: boolean,
+  stop: AbortSignal,
+): Promise<RestoreDetails> {
   const { path, backup } = source;
   const { directory, database } = options;
   const { ownFileSystem, hasManifest, ...held } = await examineStorage(directory);
@@ -159,7 +166,7 @@ async function examine(source: RestoreSource, options: SetupOptions, isDryRun: b
   if (obstacle && !isDryRun) throw new Refusal([withPlanFirst(obstacle)]);
 
   const records = registered && set ? (backup?.records ?? []).map((record) => ({ ...record, set, directory })) : [];
-  return { ...source, set, shares, kept: oldData.kept, records, obstacle };
+  return { ...(await withMediaSource(source, oldData.kept, stop)), set, shares, kept: oldData.kept, records, obstacle };
 }
 
 /** Unlike storageFacts, this accepts damaged records: they may be the reason for the restore. @throws Failure `storage-*`. */

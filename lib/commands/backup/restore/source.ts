@@ -1,8 +1,9 @@
 import { statSync } from 'node:fs';
 import { Refusal } from '../../../changes/runner/refusal';
+import { unpack } from '../../../host/files/archive';
 import { errorText, tryCall } from '../../../ocf/failure';
 import type { RestoreRequest } from '../../../options';
-import { type BackupIndex, isBackup, listBackups, readIndex, verifyBackup } from '../format';
+import { archiveFiles, type BackupIndex, isBackup, listBackups, readIndex, verifyBackup } from '../format';
 import { dumpedTables, dumpProblems } from './csv-dump';
 
 /** What a restore reads. */
@@ -10,6 +11,8 @@ export interface RestoreSource {
   readonly path: string;
   /** Undefined if the source is a directory written by dumpxCATdb. */
   readonly backup?: BackupIndex | undefined;
+  /** The backup from which the media and images are taken that this one has left out. */
+  readonly media?: RestoreSource;
   /** What the plan says about the choice of this backup. */
   readonly warnings?: readonly string[];
 }
@@ -22,8 +25,25 @@ export function restoredPaths({ backup }: RestoreSource): string[] {
   return [...new Set(Object.values(backup?.trees ?? {}).flat())];
 }
 
+/** The bytes of an archive with its pieces. */
+export function archiveSize({ path, backup }: RestoreSource, name: string): number {
+  return archiveFiles(path, backup?.files ?? [], name).reduce((sum, file) => sum + statSync(file).size, 0);
+}
+
+/** Extracts an archive with its pieces, as `unpack` does. @throws Error. */
+export async function unpackArchive(
+  { path, backup }: RestoreSource,
+  name: string,
+  top: string,
+  owners: 'numbers' | 'names',
+  stop: AbortSignal,
+  excluded: readonly string[] = [],
+): Promise<void> {
+  for (const file of archiveFiles(path, backup?.files ?? [], name)) await unpack(file, top, owners, stop, excluded);
+}
+
 /** Finds and verifies a backup, the newest one in a directory of backups, or the files of dumpxCATdb. @throws Refusal. */
-export async function openSource(given: string, stop: AbortSignal): Promise<RestoreSource> {
+export async function openSource(given: string, stop: AbortSignal, withPieces = true): Promise<RestoreSource> {
   if (!statSync(given, { throwIfNoEntry: false })?.isDirectory())
     throw new Refusal([`${given} is not a directory: give a backup, or a directory that dumpxCATdb has written`]);
   const backups = isBackup(given) ? [given] : listBackups(given);
@@ -31,7 +51,7 @@ export async function openSource(given: string, stop: AbortSignal): Promise<Rest
   if (path === undefined) return openDump(given, stop);
   refuseSeveralPairs(given, backups);
   try {
-    return { path, backup: await verifyBackup(path, stop) };
+    return { path, backup: await verifyBackup(path, stop, withPieces) };
   } catch (error) {
     refuseIfInterrupted(stop);
     const other = previous === undefined ? '' : `; the one before it is ${previous}`;

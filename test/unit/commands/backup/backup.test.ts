@@ -5,7 +5,7 @@ import { pathsByArchive } from '../../../../lib/commands/backup/contents';
 import { deleteOldBackups, sharedDirOverlap } from '../../../../lib/commands/backup/destination';
 import { type BackupIndex, writeIndexAndChecksums } from '../../../../lib/commands/backup/format';
 import { openSource } from '../../../../lib/commands/backup/restore/source';
-import { pack, unpack } from '../../../../lib/host/files/archive';
+import { pack, packFiles, unpack } from '../../../../lib/host/files/archive';
 import { parseMounts } from '../../../../lib/host/storage/mounts';
 import { standardPaths } from '../../../../lib/xcat/layout';
 
@@ -51,7 +51,7 @@ test('an archive omits only the files that match its exclude patterns', async (t
   await unpack(file, top, 'numbers', never, ['/xcat']);
   t.notOk(existsSync(join(top, 'xcat')), 'an excluded tree is not extracted');
   await t.rejects(pack(file, { top, paths: ['/absent'] }, never), /cannot write .*absent/);
-  t.match(await pack(file, { top, paths: [], entries: ['/from', '/vanished'] }, never), /vanished/);
+  t.match(await packFiles(file, top, ['/from', '/vanished'], never), /vanished/);
 });
 
 test('a destination on the shared storage is recognised through any mount', async (t) => {

@@ -13,6 +13,11 @@ export function writeFiles(top: string, files: Readonly<Record<string, string>>)
   }
 }
 
+/** Marks a directory as copycds does when it has copied an ISO. */
+export function finishCopycds(media: string): void {
+  writeFileSync(join(media, '.fingerprint'), `${'0'.repeat(32)},`);
+}
+
 /** A management node below `top`, whose install and tftp directories are links to the shared `directory`. No file is missing. */
 export function livedInFiles(t: Test) {
   const top = realpathSync(t.testdir());
@@ -39,6 +44,7 @@ export function livedInFiles(t: Test) {
     'images/g[p]u/notes': '',
     'images/captured/rootimg.cpio.gz': '',
   });
+  finishCopycds(`${directory}${install}/rhels9/x86_64`);
   writeFiles(directory + tftp, {
     'xcat/osimage/gpu/kernel': '',
     'xcat/osimage/gpu/initrd-stateless.gz': '',

@@ -57,6 +57,7 @@ test("a backup contains all of the site's own files, and reports what it leaves 
     members('boot.tar').filter((name) => !/^install\/(custom|own)\/|^tftp\/(pxelinux.cfg|xcat\/xnba)\//.test(name)),
     [
       'images/captured/rootimg.cpio.gz',
+      'images/g[p]u/kernel',
       'images/g[p]u/notes',
       'post/otherpkgs/tool.rpm',
       'postscripts/syslog',
@@ -64,11 +65,11 @@ test("a backup contains all of the site's own files, and reports what it leaves 
       'rhels9/x86_64/AppStream/driver.rpm',
     ].map((name) => `install/${name}`),
   );
-  t.equal(members('boot.tar').length, 19);
+  t.equal(members('boot.tar').length, 20);
   t.match(
     excludedPathLines(siteFiles.leftOut).map((line) => line.replace(site.top, 'TOP')),
     [
-      /^left out: TOP\/install\/images\/g\[p\]u: image gpu \(genimage, packimage\), 1\d\d KiB$/,
+      /^left out: TOP\/install\/images\/g\[p\]u\/rootimg.cpio.gz: packed image gpu \(packimage\), (9\d|10\d) KiB$/,
       /^left out: TOP\/install\/rhels9\/x86_64: installation media \(copycds\), [23]\d\d KiB$/,
       /^left out: TOP\/tftp\/xcat\/osimage\/gpu: kernel and initrd of gpu \(nodeset\), \d/,
       /^left out: TOP: a general directory of the host$/,
@@ -82,8 +83,9 @@ test('with --with-install, the files outside are saved too; a list that is too l
   const site = livedInFiles(t);
   writeFiles(site.top, { 'site/gpu.synclist': '#\n'.repeat(600_000) });
   const { siteFiles, target, members, warnings } = await backUp(t, site, true);
-  t.same(readdirSync(target), ['local.tar']);
-  t.ok(members('local.tar').includes('site/gpu.synclist'));
+  const [piece, ...others] = readdirSync(target).sort();
+  t.same(others, ['local.tar']);
+  t.ok(members(piece).includes('site/gpu.synclist'));
   t.same([siteFiles.trees, siteFiles.leftOut.filter(({ isReproducible }) => isReproducible)], [[], []]);
   t.match(warnings, [/gpu\.synclist is larger than the limit of 1 MiB/]);
 });

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { test } from 'tap';
 import { renewBootFiles } from '../../../../../lib/commands/backup/restore/boot-files';
 import { CsvSplitter } from '../../../../../lib/commands/backup/restore/csv-file';
-import { pack } from '../../../../../lib/host/files/archive';
+import { packFiles } from '../../../../../lib/host/files/archive';
 import { findPaths } from '../../../../../lib/host/files/find';
 import { writeFiles } from '../lived-in-files';
 
@@ -46,7 +46,7 @@ test('backup and restore handle more boot files than fit on a command line', asy
   const links = Array.from({ length: 6000 }, (_, at) => join(tftp, (0xaa000000 + at).toString(16).toUpperCase()));
   for (const link of links) linkSync(join(tftp, 'petitboot/cn1'), link);
   t.equal((await findPaths(links, {})).length, links.length);
-  await pack(join(top, 'all.tar'), { top: '/', paths: [], entries: links }, stop);
+  await packFiles(join(top, 'all.tar'), '/', links, stop);
 
   writeFiles(top, { 'site.csv': `#key,value\n"tftpdir","${tftp}"\n` });
   const restore = { path: top, kept: [], shares: [], records: [] };

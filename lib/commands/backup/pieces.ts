@@ -1,0 +1,159 @@
+import { createHash } from 'node:crypto';
+import { existsSync, linkSync, statSync } from 'node:fs';
+import { basename, dirname, join } from 'node:path';
+import { packFiles, sha256 } from '../../host/files/archive';
+import type { ListedFile } from '../../host/files/listing';
+import { tryCall } from '../../ocf/failure';
+import { listBackups, listUnusableBackups, pieceKey, pieceName, readChecksums, recordChecksum } from './format';
+import type { BackupJob } from './job';
+
+// Large files, the roots of images and media cost their space once. They are saved in pieces: further archives, named after the state of
+// the files in them. If an earlier backup has a piece of that name, it is hard-linked, so each backup is still complete by itself.
+
+const largeBytes = 1024 * 1024;
+/** The average size of a piece, and so what one changed file costs. */
+const pieceBytes = 32 * 1024 * 1024;
+const dayMs = 24 * 3600_000;
+/** Reading all pieces every night would take longer than the rest of the backup. */
+const daysBetweenReads = 7;
+
+export interface FileToSave extends ListedFile {
+  /** The tree with which it goes into pieces, whatever its size. The files of such a tree must come in a row. */
+  readonly tree?: string;
+}
+
+type Files = AsyncIterable<FileToSave> | Iterable<FileToSave>;
+
+/** Writes an archive and its pieces. The paths are below `top`. @throws Error. */
+export async function saveInPieces(
+  name: string,
+  top: string,
+  sources: readonly Files[],
+  job: BackupJob,
+): Promise<void> {
+  const writer = new PieceWriter(name, top, job);
+  const small: string[] = [];
+  const large: ListedFile[] = [];
+  let ofTree: ListedFile[] = [];
+  let currentTree: string | undefined;
+  for (const source of sources) {
+    for await (const file of source) {
+      // xCAT gives this name to the root of every image.
+      const tree = file.tree ?? /^.*?\/rootimg(?=\/|$)/s.exec(file.path)?.[0];
+      if (tree !== currentTree) {
+        await writer.savePieces(ofTree);
+        ofTree = [];
+        currentTree = tree;
+      }
+      if (tree !== undefined) ofTree.push(file);
+      else if (file.size >= largeBytes && !file.isDirectory) large.push(file);
+      else small.push(file.path);
+    }
+  }
+  await writer.savePieces(ofTree);
+  await writer.savePieces(large);
+  await writer.write(name, small);
+}
+
+/** A piece of an earlier backup. */
+interface EarlierPiece {
+  readonly path: string;
+  readonly checksum: string;
+  /** When that backup was completed. */
+  readonly savedMs: number;
+}
+
+class PieceWriter {
+  /** By key, from the newest backup that has it. */
+  private readonly earlier = new Map<string, EarlierPiece>();
+
+  constructor(
+    private readonly archive: string,
+    private readonly top: string,
+    private readonly job: BackupJob,
+  ) {
+    const destination = dirname(job.target);
+    for (const backup of [...listBackups(destination), ...listUnusableBackups(destination)].sort()) {
+      const { checksums = [], writtenMs = 0 } = tryCall(() => readChecksums(backup)) ?? {};
+      for (const [name, checksum] of checksums) {
+        const key = pieceKey(name);
+        if (key) this.earlier.set(key, { path: join(backup, name), checksum, savedMs: writtenMs });
+      }
+    }
+  }
+
+  /** Directories get a piece of their own, because they change whenever a file is added or replaced. */
+  async savePieces(files: readonly ListedFile[]): Promise<void> {
+    const directories = files.filter(({ isDirectory }) => isDirectory);
+    for (const piece of cutIntoPieces(files.filter(({ isDirectory }) => !isDirectory)))
+      await this.savePiece('files', piece);
+    if (directories.length > 0) await this.savePiece('tree', directories);
+  }
+
+  async write(name: string, paths: readonly string[]): Promise<void> {
+    const change = await packFiles(join(this.job.target, name), this.top, paths, this.job.stop);
+    if (change !== undefined) this.job.say(`saved while it was being written: ${change}`);
+  }
+
+  /** Any change of a file's content, owner, mode or attributes sets its ctime, and no program can set that back. */
+  private async savePiece(kind: 'files' | 'tree', files: readonly ListedFile[]): Promise<void> {
+    const hash = createHash('sha256');
+    for (const { path, ino, size, mtimeMs, ctimeMs } of files)
+      hash.update(`${ino} ${size} ${mtimeMs} ${ctimeMs} ${path}\0`);
+    const key = hash.digest('hex').slice(0, 32);
+    const name = pieceName(this.archive, kind, key);
+    // A file that xCAT reads in the media is listed twice.
+    if (existsSync(join(this.job.target, name)) || (await this.linkEarlier(key, name))) return;
+    await this.write(
+      name,
+      files.map(({ path }) => path),
+    );
+  }
+
+  /** Returns false if there is no sound piece to link, or if the file system refuses. */
+  private async linkEarlier(key: string, name: string): Promise<boolean> {
+    const { target, warn, stop } = this.job;
+    const piece = this.earlier.get(key);
+    const modifiedMs = piece && tryCall(() => statSync(piece.path).mtimeMs);
+    if (!piece || modifiedMs === undefined) return false;
+    if (modifiedMs > piece.savedMs || isDueForReading(key, piece.savedMs)) {
+      const checksum = await sha256(piece.path, stop).catch(() => stop.throwIfAborted());
+      if (checksum !== piece.checksum) {
+        warn(
+          `${basename(piece.path)} is damaged in ${dirname(piece.path)} and in the backups that share it; this one saves its files again`,
+        );
+        return false;
+      }
+    }
+    try {
+      linkSync(piece.path, join(target, name));
+    } catch {
+      return false;
+    }
+    recordChecksum(target, name, piece.checksum);
+    return true;
+  }
+}
+
+/** Each piece has its own day of the week. It is due if that day has begun since the last backup. */
+function isDueForReading(key: string, savedMs: number): boolean {
+  const weekOf = (ms: number) => Math.floor((ms / dayMs + Number.parseInt(key.slice(0, 4), 16)) / daysBetweenReads);
+  return weekOf(Date.now()) !== weekOf(savedMs);
+}
+
+/**
+ * In the order of their last change, files that change often end up together, and so do hard links. Whether a piece ends between two files
+ * is drawn from those two alone, so a change does not shift the later pieces.
+ */
+function cutIntoPieces(files: ListedFile[]): ListedFile[][] {
+  const pieces: ListedFile[][] = [];
+  let last: ListedFile | undefined;
+  for (const file of files.sort((one, other) => one.ctimeMs - other.ctimeMs || one.ino - other.ino)) {
+    // Fibonacci hashing spreads consecutive inode numbers evenly between 0 and 1.
+    const lot = (Math.imul(file.ino, 0x9e3779b1) >>> 0) / 2 ** 32;
+    if (!last || (file.ino !== last.ino && lot < (last.size + file.size) / (2 * pieceBytes))) pieces.push([]);
+    pieces.at(-1)?.push(file);
+    last = file;
+  }
+  return pieces;
+}
