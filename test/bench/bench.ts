@@ -6,6 +6,7 @@ import { Site } from '../cluster/support/site';
 import { onInterrupt } from '../lab/interrupt';
 import { projectRoot } from '../lab/paths';
 import { type Adoption, adopters, adoptionReport, measureAdoption } from './adoption';
+import { measureBackup } from './backup';
 import { measureComparison } from './comparison';
 import { busyCores, describeCommit, describeHardware, describeSoftware } from './environment';
 import { measureFlushing } from './flushing';
@@ -33,8 +34,20 @@ async function bench(environment: NodeJS.ProcessEnv): Promise<number> {
   // The group of stock agents has no database server.
   const possible =
     engine === 'sqlite'
-      ? ['quick-start', 'monitors', 'comparison', 'takeover', 'hosts', 'shell', 'storm', 'flush', 'tables', 'adoption']
-      : ['monitors', 'tables', 'adoption'];
+      ? [
+          'quick-start',
+          'monitors',
+          'comparison',
+          'takeover',
+          'hosts',
+          'shell',
+          'storm',
+          'flush',
+          'tables',
+          'backup',
+          'adoption',
+        ]
+      : ['monitors', 'tables', 'backup', 'adoption'];
   const parts = environment.PART ? environment.PART.split(',').map((part) => oneOf('PART', part, possible)) : possible;
   const counts = new Set((environment.NODES || '1,10000').split(',').map((count) => natural('NODES', count)));
   const extent = {
@@ -152,6 +165,10 @@ async function bench(environment: NodeJS.ProcessEnv): Promise<number> {
   if (parts.includes('tables')) {
     const pair = { ...labPair, choices: { movedBy: 'setup' } } as const;
     await onPair(pair, async ({ site }) => note(await measureTableRestore(site, say)));
+  }
+  if (parts.includes('backup')) {
+    const pair = { ...labPair, choices: { movedBy: 'setup' } } as const;
+    await onPair(pair, async ({ site }) => note(await measureBackup(site, say)));
   }
   if (parts.includes('adoption')) {
     print(`Commit ${commit}, ${describeHardware()}. Rounds: ${extent.rounds}.`);

@@ -25,7 +25,7 @@ const rowsOfNode: Readonly<Record<string, (n: number) => Record<string, string>>
 };
 
 /** Writes the tables of `nodes` compute nodes into `directory`, as dumpxCATdb does. Returns the files. */
-function writeTables(active: LabNode, directory: string, nodes: number): Promise<string[]> {
+export function writeTables(active: LabNode, directory: string, nodes: number): Promise<string[]> {
   const writes = Object.entries(rowsOfNode).map(async ([table, rowOf]) => {
     const rows = Array.from({ length: nodes }, (_, at) => [`n${at + 1}`, ...Object.values(rowOf(at + 1))]);
     const lines = [`#node,${Object.keys(rowOf(1))}`, ...rows.map((row) => `"${row.join('","')}"`)];
@@ -51,6 +51,12 @@ while child.poll() is None:
 print(time.perf_counter() - began, os.times().children_user + os.times().children_system, peak / 1024)
 sys.exit(child.returncode)`;
 
+export async function timeCommand(node: LabNode, words: readonly string[]) {
+  const command = ['bash', '-c', '. /etc/profile.d/xcat.sh; exec "$@"', 'bash', 'python3', '-c', measure, ...words];
+  const [seconds, cpuSeconds, peakMiB] = (await node.run(command, { timeoutMs: 3_600_000 })).split(' ').map(Number);
+  return { seconds, cpuSeconds, peakMiB };
+}
+
 /**
  * Brings back 10,000 nodes of which all but one were deleted: with restorexCATdb, with `restore --tables`, and with `--only-nodes` for all
  * of them. Then it brings back a single deleted node with `--only-nodes`. The limits are for the restore of the whole tables.
@@ -62,10 +68,9 @@ export async function measureTableRestore(site: Site, say: (line: string) => voi
     for (const file of await writeTables(active, '/root', 1)) await site.xcat(active, 'tabrestore', file);
   };
   const timed = async (name: string, words: readonly string[]) => {
-    const command = ['bash', '-c', '. /etc/profile.d/xcat.sh; exec "$@"', 'bash', 'python3', '-c', measure, ...words];
-    const [seconds, cpuSeconds, peakMiB] = (await active.run(command, { timeoutMs: 3_600_000 })).split(' ').map(Number);
-    say(`  ${name}: ${seconds.toFixed(1)} s`);
-    return { name, seconds, cpuSeconds, peakMiB };
+    const figures = await timeCommand(active, words);
+    say(`  ${name}: ${figures.seconds.toFixed(1)} s`);
+    return { name, ...figures };
   };
 
   await site.xcat(active, 'dumpxCATdb', '-p', '/root/dump');
