@@ -57,6 +57,7 @@ export const extended: readonly string[] = [
   'cluster/size',
   'cluster/passive-node',
   'cluster/places',
+  'cluster/planned-move',
   'cluster/extra-vips',
   'cluster/own-services',
   'cluster/drill',
