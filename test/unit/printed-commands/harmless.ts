@@ -37,7 +37,6 @@ export const harmless: Readonly<Record<string, Readonly<Record<string, readonly 
     'lib/inspection/rules/xcat.ts': ['chdef -t site domain='],
     'lib/resources/services/xcatd/policy.ts': ['chtab priority=…'],
     'docs/exit-reasons.md': ['chdef -t site master=', 'chtab priority=1', 'chtab key=xcatdport'],
-    'docs/guide/backup.md': ['nodeset NODES boot'],
     'docs/guide/compute-nodes.md': ['chdef NODE status=booted'],
     'docs/guide/large-sites.md': ['chtab node=all noderes.xcatmaster='],
     'docs/guide/setting-up.md': ['chdef -t site master=', 'chtab node=all', 'chdef -t policy'],

@@ -1,4 +1,4 @@
-import { existsSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'tap';
 import type { OwnerLease } from '../../../lib/changes/runner/owner-lease';
@@ -51,5 +51,5 @@ test('a backup of e528c78 is restored', async (t) => {
   );
   t.match(read('etc/xcat/site.sqlite'), 'master10.88.0.100');
   t.equal(read('install/custom/compute.pkglist'), 'of the node', "files that the backup lacks keep the node's version");
-  t.notOk(existsSync(join(directory, 'srv/tftp/pxelinux.cfg/cn9')));
+  t.match(read('srv/tftp/pxelinux.cfg/cn9'), /^#boot\n.*LOCALBOOT 0$/s, "the node's old boot file installs nothing");
 });

@@ -113,8 +113,9 @@ function willExistAfter(context: SetupContext): (path: string) => boolean {
 
 function remakeWarnings(context: SetupContext, exists: (path: string) => boolean): Message[] {
   const restore = restoreDetails(context);
+  // The nodeset that copies a kernel may install its nodes again. The copies that boot files need are listed as missing files.
   const absent = (restore.backup?.siteFiles?.leftOut ?? []).filter(
-    ({ path, isReproducible }) => isReproducible && !exists(path),
+    ({ path, isReproducible }) => isReproducible && !exists(path) && !path.includes('/xcat/osimage/'),
   );
   return [
     ...excludedPathTexts(absent).map((text) => `make this again: ${text}`),
