@@ -6,12 +6,13 @@ import { listText, type Message, problem } from '../../findings/finding';
 import { isBelow, outermostPaths } from '../../host/files/paths';
 import { bytesText } from '../../host/storage/directory';
 import { Deadline } from '../../ocf/deadline';
+import { tryCall } from '../../ocf/failure';
 import { dataSetInUse } from '../../xcat/attached-data';
 import { readTable } from '../../xcat/client';
 import { fingerprintOf, type RebuildablePath, rebuildablePaths } from '../../xcat/files/images';
 import { readFileTables } from '../../xcat/files/table-files';
 import { type NightlySettings, nightlySettings, ownBackupJobs } from '../settings/nightly-backup';
-import { configFile } from '../settings/settings-file';
+import { configFile, configuredValues } from '../settings/settings-file';
 
 const tablesMs = 30_000;
 
@@ -34,7 +35,9 @@ export async function planNightlyBackup(
     }
     return { plan: isNew ? [await describe(settings, context)] : [], problems: [] };
   } catch (error) {
-    return { plan: [], problems: context.options.restore ? [] : errorToRefusal(error).problems };
+    // With --config, the set-up does not depend on the default file as a whole. `status` reports that the timer cannot read it.
+    const isOwnFault = !context.options.restore && tryCall(() => configuredValues()) !== undefined;
+    return { plan: [], problems: isOwnFault ? errorToRefusal(error).problems : [] };
   }
 }
 
