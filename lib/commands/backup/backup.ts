@@ -45,6 +45,7 @@ export interface BackupRequest {
   /** The directory of the backups, as an absolute path. */
   readonly destination: string;
   readonly withInstall: boolean;
+  readonly withoutImages?: true | undefined;
   /** How many backups to keep; undefined keeps all. */
   readonly keep: number | undefined;
   /** Set by the timer. */
@@ -106,7 +107,7 @@ async function backUpHere(
   site: FactQueries,
   running: BackupIo,
 ): Promise<Written> {
-  const { destination, withInstall, keep, isNightly } = request;
+  const { destination, withInstall, withoutImages, keep, isNightly } = request;
   const { manifest, pair, cib } = await describePair(directory, site).catch((error: unknown) => {
     throw error instanceof Refusal ? error : new Error(`no backup was made: ${errorText(error)}`);
   });
@@ -127,10 +128,14 @@ async function backUpHere(
   const target = beginBackup(destination, manifest.set);
   let contents: Pick<BackupIndex, 'trees' | 'dumps' | 'siteFiles'>;
   try {
-    contents = await saveWhileActive({ ...running, directory, manifest, target, withInstall });
+    contents = await saveWhileActive({ ...running, directory, manifest, target, withInstall, withoutImages });
     flaw ??= await tablesFlaw(target, pair, { directory, connection: parseConnection(cfgloc ?? '') }, running.stop);
     if (cib) writeFileSync(join(target, 'cib.xml'), cib.text);
-    await writeIndexAndChecksums(target, { created, ...pair, ...contents, isNightly, flaw }, running.stop);
+    await writeIndexAndChecksums(
+      target,
+      { created, ...pair, ...contents, isNightly, withoutImages, flaw },
+      running.stop,
+    );
     await finishBackup(target, flaw ? path + unusableSuffix : path);
   } catch (error) {
     discardPartialBackup(target);

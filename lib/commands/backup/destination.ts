@@ -125,8 +125,8 @@ export function deleteOtherUnusableBackups(newest: string): void {
 
 /** A kind is one data set's backups by the timer, or by the command with or without /install. So none displaces those of another job. */
 function othersOfKind(backup: string, list: (directory: string) => string[]): string[] {
-  const kindOf = ({ set, trees, isNightly }: BackupIndex) =>
-    `${set} ${trees['install.tar'] !== undefined} ${isNightly}`;
+  const kindOf = ({ set, trees, isNightly, withoutImages }: BackupIndex) =>
+    `${set} ${trees['install.tar'] !== undefined} ${isNightly} ${withoutImages}`;
   const kind = kindOf(readIndex(backup));
   return list(dirname(backup)).filter((path) => path !== backup && tryCall(() => kindOf(readIndex(path))) === kind);
 }

@@ -82,6 +82,8 @@ export interface BackupIndex {
   readonly selection?: Selection | undefined;
   /** Set if the nightly timer has made it. The timer deletes only these, and `--keep` only the others. */
   readonly isNightly?: true | undefined;
+  /** Set if the timer had no room for the roots of images and for the media. Such a backup displaces none that has them. */
+  readonly withoutImages?: true | undefined;
   /** Why its tables could not be restored. The name of such a backup ends with `unusableSuffix`. */
   readonly flaw?: string | undefined;
   /** All other files of the backup. */

@@ -7,4 +7,5 @@ export interface BackupJob extends Omit<StepIo, 'progress'> {
   readonly manifest: Manifest;
   readonly target: string;
   readonly withInstall: boolean;
+  readonly withoutImages?: true | undefined;
 }

@@ -55,7 +55,7 @@ export async function backUpIfDue(terminated: AbortSignal, say: (line: string) =
   writeFileSync(attemptFile, '');
   try {
     const settings = nightlySettings();
-    if (settings.isOn) await withLock(nightlyLockFile, () => backUpWithin(settings, mustYield, say));
+    if (settings.isOn) await withLock(nightlyLockFile, () => backUpWhatFits(settings, mustYield, say));
     else await forgetEarlierFailure();
   } catch (error) {
     if (mustYield()) {
@@ -102,12 +102,26 @@ export function startOfNight(now: Date): Date {
   return new Date(now.getFullYear(), now.getMonth(), day, backupHour);
 }
 
-/** Makes the backup, and ends it as soon as it has to yield or the disk is down to its reserve. @throws as backUp. */
-async function backUpWithin(
-  { directory, keep }: NightlySettings,
+/** Images and media that do not fit must not cost the site its tables and keys too. The run then fails. @throws as backUp. */
+export async function backUpWhatFits(
+  settings: NightlySettings,
   mustYield: () => boolean,
   say: (line: string) => void,
 ): Promise<void> {
+  const lack = await backUpWithin(settings, undefined, mustYield, say);
+  if (lack === undefined) return;
+  const isSmallOneMade = (await backUpWithin(settings, true, mustYield, say)) === undefined;
+  const outcome = isSmallOneMade ? 'the backup lacks the images and media' : 'no backup was made';
+  throw new Error(`${outcome}: ${lack}; free some space, or set nightly-directory in ${configFile}`);
+}
+
+/** Makes a backup, and ends it as soon as it has to yield or the disk is down to its reserve. Returns the latter. @throws as backUp. */
+async function backUpWithin(
+  { directory, keep }: NightlySettings,
+  withoutImages: true | undefined,
+  mustYield: () => boolean,
+  say: (line: string) => void,
+): Promise<string | undefined> {
   const abort = new AbortController();
   let lack: string | undefined;
   const watch = async () => {
@@ -122,14 +136,17 @@ async function backUpWithin(
       say,
       warn: (text: string) => say(`warning: ${text}`),
     };
-    const result = await backUp({ destination: directory, withInstall: false, keep, isNightly: true }, io);
-    if ('activeOn' in result) return;
+    const result = await backUp(
+      { destination: directory, withInstall: false, withoutImages, keep, isNightly: true },
+      io,
+    );
+    if ('activeOn' in result) return undefined;
     for (const line of excludedPathLines(result.leftOut)) say(line);
     say(`backup complete: ${result.path}`);
+    return undefined;
   } catch (error) {
-    throw lack === undefined
-      ? error
-      : new Error(`no backup was made: ${lack}; free some space, or set nightly-directory in ${configFile}`);
+    if (lack === undefined) throw error;
+    return lack;
   } finally {
     clearInterval(timer);
   }

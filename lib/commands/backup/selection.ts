@@ -19,6 +19,8 @@ export interface DataLayout {
   readonly shared: readonly string[];
   /** The trees from which nodes boot and install. */
   readonly install: readonly string[];
+  /** The trees in which the roots of images and the changes of media are saved. */
+  readonly withImages: readonly string[];
   /** Mount points that are not searched. */
   readonly foreign: readonly string[];
   /** The directory of the backups. */
@@ -33,7 +35,7 @@ export interface FileSelection {
   readonly exceptions: readonly string[];
   /** Installation media and packed images, which xCAT's commands can recreate, and images on the host's own disk. */
   readonly reproducible: readonly ExcludedPath[];
-  /** The media among those that are in the install trees. */
+  /** The media among those whose changes are saved. */
   readonly media: readonly string[];
   /** Referenced paths that are not saved for some other reason. */
   readonly unsaved: readonly ExcludedPath[];
@@ -132,11 +134,11 @@ class FileSelector {
   }
 
   selection(): Omit<FileSelection, 'unread'> {
-    const { shared, install } = this.layout;
+    const { shared, install, withImages } = this.layout;
     // A path of --share is saved whole.
     const isOutsideShares = (path: string) => !isBelow(path, shared) || isBelow(path, install);
     // A root is saved whole, since nothing tells what is the site's work in it: a later genimage keeps that, and renews the initrd.
-    const isSavedRoot = (path: string) => this.reproducible.get(path)?.kind === 'root' && isBelow(path, install);
+    const isSavedRoot = (path: string) => this.reproducible.get(path)?.kind === 'root' && isBelow(path, withImages);
     const leftOut = this.leftOut.filter((path) => isOutsideShares(path) && !isSavedRoot(path));
     return {
       local: outermostPaths(this.local).sort(),
@@ -144,7 +146,7 @@ class FileSelector {
         .sort()
         .filter((path) => isBelow(path, leftOut)),
       reproducible: leftOut.map((path) => this.describe(path)),
-      media: leftOut.filter((path) => this.reproducible.get(path)?.kind === 'media' && isBelow(path, install)),
+      media: leftOut.filter((path) => this.reproducible.get(path)?.kind === 'media' && isBelow(path, withImages)),
       unsaved: outermostPaths(this.unsaved.keys())
         .sort()
         .map((path) => ({ path, reason: this.unsaved.get(path) ?? '' })),
@@ -153,7 +155,7 @@ class FileSelector {
 
   private describe(path: string): ExcludedPath {
     const { reason = '', packs } = this.reproducible.get(path) ?? {};
-    if (!packs || !isBelow(this.resolve(packs.root), this.layout.install))
+    if (!packs || !isBelow(this.resolve(packs.root), this.layout.withImages))
       return { path, reason, isReproducible: true };
     return { path, reason: `packed image ${packs.image} (packimage)`, isReproducible: true, packedImage: packs.image };
   }

@@ -34,6 +34,7 @@ export async function saveSiteFiles(
   const layout = {
     ...paths,
     directory,
+    withImages: saving.withoutImages ? [] : paths.install,
     foreign: foreignMounts(directory),
     destination: realpathSync(dirname(target)),
   };

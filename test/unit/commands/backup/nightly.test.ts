@@ -1,3 +1,4 @@
+import { once } from 'node:events';
 import { existsSync, mkdirSync, readdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { type Test, test } from 'tap';
@@ -114,4 +115,31 @@ test('a failed run is shown until a good backup follows, and only for its own da
   t.ok(lastRunFailure(cib, 's', backupOf(1)));
   t.equal(lastRunFailure(cib, 's', backupOf(3)), undefined);
   t.equal(lastRunFailure(cib, 'other', undefined), undefined);
+});
+
+test('without room for the images, the timer saves the rest and fails', async (t) => {
+  const lib = '../../../../lib/commands/backup';
+  const outcome = async (room: number) => {
+    let used = 0;
+    const made: string[] = [];
+    const backUp = async ({ withoutImages }, { stop }) => {
+      used = withoutImages ? 1 : 10;
+      if (used > room) throw await once(stop, 'abort');
+      made.push(withoutImages ? 'small' : 'full');
+      return { path: '/b/new', leftOut: [] };
+    };
+    const { backUpWhatFits } = t.mockRequire(`${lib}/nightly`, {
+      [`${lib}/backup`]: { backUp },
+      [`${lib}/destination`]: { lackOfRoom: async () => (used > room ? 'no room' : undefined) },
+    });
+    const error = await backUpWhatFits(
+      { directory: '/b' },
+      () => false,
+      () => {},
+    ).catch(String);
+    return [made.join(), error?.replace(/;.*/, '')];
+  };
+  t.strictSame(await outcome(10), ['full', undefined]);
+  t.strictSame(await outcome(1), ['small', 'Error: the backup lacks the images and media: no room']);
+  t.strictSame(await outcome(0), ['', 'Error: no backup was made: no room']);
 });

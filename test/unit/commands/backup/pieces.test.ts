@@ -15,6 +15,7 @@ import {
 import { join } from 'node:path';
 import { mock } from 'node:test';
 import { type Test, test } from 'tap';
+import { deleteOldBackups } from '../../../../lib/commands/backup/destination';
 import {
   backupName,
   pieceKey,
@@ -49,18 +50,30 @@ function siteWithBackups(t: Test) {
   const { top, directory, install, tftp, tables } = site;
   const warnings: string[] = [];
   let nights = 0;
-  const backUp = async (withInstall = false, set = 'set-1') => {
+  const backUp = async (withInstall = false, set = 'set-1', withoutImages?: true) => {
     await nextTick();
     const created = new Date(Date.UTC(2027, 0, ++nights));
     const path = join(top, 'backups', backupName(created));
     const target = join(top, 'backups/.partial');
     mkdirSync(target, { recursive: true });
-    const job = { directory, target, withInstall, stop, say: t.fail, warn: (text: string) => warnings.push(text) };
+    const job = {
+      directory,
+      target,
+      withInstall,
+      withoutImages,
+      stop,
+      say: t.fail,
+      warn: (text: string) => warnings.push(text),
+    };
     if (withInstall) await saveInPieces('install.tar', directory, [listTrees(directory, [install], {}, stop)], job);
     const siteFiles = await saveSiteFiles(tables, { shared: [install, tftp], install: [install, tftp] }, job);
     const pair = { node: 'mn1', set, database: 'sqlite', versions: {}, options: { ip: set }, records: [], shares: [] };
     const trees = withInstall ? { 'install.tar': [install] } : {};
-    await writeIndexAndChecksums(target, { created: created.toISOString(), ...pair, trees, siteFiles }, stop);
+    await writeIndexAndChecksums(
+      target,
+      { created: created.toISOString(), ...pair, trees, siteFiles, withoutImages },
+      stop,
+    );
     renameSync(target, path);
     return path;
   };
@@ -152,6 +165,18 @@ test('a damaged piece is not inherited, and a restore can do without it', async 
     missingDataWarnings((await restore(first)).details, [], 'mn1').join(),
     `not restored: ${overwritten}, ${rotten}`,
   );
+});
+
+test('a backup without images says what it lacks, and displaces none that has them', async (t) => {
+  const { root, media, backUp } = siteWithBackups(t);
+  rmSync(`${media}/.fingerprint`);
+  const full = await backUp();
+  const small = await backUp(false, 'set-1', true);
+  t.strictSame(piecesOf(small), []);
+  const leftOut = readIndex(small).siteFiles.leftOut.map(({ path }) => path);
+  t.ok(leftOut.includes(root) && leftOut.includes(media));
+  deleteOldBackups(small, 1);
+  t.ok(existsSync(full));
 });
 
 test('a packed image is saved if its root is gone', async (t) => {
