@@ -327,7 +327,7 @@ export const optionTable = {
     problem: absolutePathProblem,
     remembered: true,
   },
-  withInstall: { flags: '--with-install', backup: 'also save the installation media and generated images' },
+  withInstall: { flags: '--with-install', backup: 'also save the installation media and packed images' },
   keep: {
     flags: '--keep <number>',
     backup:

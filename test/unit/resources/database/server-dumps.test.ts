@@ -1,7 +1,9 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
 import { test } from 'tap';
 import * as programs from '../../../../lib/host/programs/run';
+import { openDump } from '../../../../lib/resources/database/dump-files';
 
 for (const [client, dumper] of [
   ['mariadb', 'mariadb-dump'],
@@ -63,5 +65,28 @@ test("an error names root's option file only if MariaDB has refused the login", 
       const message = await work().catch(String);
       t.equal(message.includes('/root/.my.cnf'), isNamed, message);
     }
+  }
+});
+
+test("MariaDB: no database's dump selects a database, and the client quits at each file that does", async (t) => {
+  const directory = t.testdir();
+  const fake =
+    'case "$*" in *--skip-column-names*) grep -q DATABASES && printf "a/b\\nmysql\\nxcatdb\\n" ;; *) echo "$*" ;; esac; true';
+  const { dumpTools } = t.mockRequire('../../../../lib/resources/database/server-dumps', {
+    '../../../../lib/host/programs/run': {
+      ...programs,
+      run: (_name, args, options) => programs.run('sh', ['-c', fake, 'sh', ...args], options),
+    },
+  });
+  const dumps = await dumpTools.mariadb.dump(directory, new AbortController().signal);
+  t.strictSame(
+    dumps.map(({ file }) => file),
+    ['definitions.sql', 'database-a%2Fb.sql', 'database.sql', 'triggers.sql', 'accounts.sql'],
+  );
+  for (const { file, database } of dumps) {
+    const content = readFileSync(join(directory, file), 'utf8');
+    t.equal(content.startsWith('\\q\n'), database === undefined, file);
+    if (database !== undefined) t.notMatch(content, / --(databases|routines|triggers|events)/, file);
+    t.equal(await text(openDump(join(directory, file))), content.replace(/^\\q/, ''), 'a restore goes on');
   }
 });
