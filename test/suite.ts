@@ -132,6 +132,7 @@ export const extended: readonly string[] = [
   'cluster/upgrade/from-2d6356f9',
   'cluster/upgrade/between-hosts',
   'cluster/upgrade/device',
+  'cluster/upgrade/disk-guard',
   'cluster/upgrade/habits',
   'cluster/upgrade/host-files',
   'cluster/npm',

@@ -17,6 +17,7 @@ import {
   waitStopped,
 } from './support/backup-steps';
 import { deviceChoices, setUpOnDevice } from './support/device-pair';
+import { guideBlocks } from './support/guide-commands';
 
 // A pair on PostgreSQL and --device, whose backups are on each host's own disk.
 
@@ -81,7 +82,8 @@ test('a pair on a shared disk goes back to its newest backup', async (t) => {
   });
 
   await t.test('the newest backup is known after a new file system and a restart of the cluster', async (t) => {
-    const [stopDisk = '', ...startDisk] = guideCommands('A new file system on a destroyed disk');
+    const stopDisk = guideBlocks('storage.md', 'Working on the disk by hand')[0]?.join('; ');
+    const startDisk = guideCommands('A new file system on a destroyed disk');
     await type(mn1, `rm -r ${newest}; ${stop}; ${stopDisk}`);
     await waitUntil(async () => !(await isMounted(mn1)) && !(await isMounted(mn2)), 300_000, 'it is unmounted');
     await Promise.all([mn1, mn2].map((node) => type(node, 'systemctl stop pacemaker')));

@@ -43,7 +43,7 @@ async function configure(node: LabNode, device: string): Promise<void> {
 
 test('two guests have a volume on one disk, which neither may write to', async (t) => {
   const { xcathaTree } = builtTrees();
-  lab = await Lab.up({ name: 'disk-guard', kernel: {}, cluster: false, xcathaTree, log: (line) => t.comment(line) });
+  lab = await Lab.up({ name: 'guard-guests', kernel: {}, cluster: false, xcathaTree, log: (line) => t.comment(line) });
   [mn1, mn2] = lab.nodes;
   await Promise.all(
     lab.nodes.map(async (node) => {

@@ -32,11 +32,17 @@ function undoesNodeAttribute(name: string): ShellCase {
   return { given: editBy(`crm_attribute --node mn1 --name ${name} --update on`), removes: pairOf('1', name, 'on') };
 }
 
+/** The manual's commands that stop and start a resource which the pair does not have. */
+function stopAndStart(id: string): ShellCase[] {
+  const added = replace('</resources>', `<primitive id="${id}" class="ocf" provider="pacemaker" type="Dummy"/>$&`);
+  const { given: stopped, removes } = undoesMeta(id, 'target-role', 'Stopped');
+  return [
+    { manual: new RegExp(`resource (stop|disable) ${id}`), given: added, adds: removes },
+    { manual: new RegExp(`resource (start|enable) ${id}`), given: (cib) => stopped(added(cib)), removes },
+  ];
+}
+
 const withAlert = replace('</configuration>', '<alerts><alert id="xcat-alert" path="/bin/true"/></alerts>$&');
-const withDisk = replace('</resources>', '<primitive id="xcat-disk" class="ocf" provider="pacemaker" type="Dummy"/>$&');
-const stopDisk = editBy(
-  'crm_resource --resource xcat-disk --meta --set-parameter target-role --parameter-value Stopped',
-);
 const drbdBan = 'drbd-fence-by-handler-xcat-drbd-xcat-clone';
 
 export const cases: readonly ShellCase[] = [
@@ -57,12 +63,7 @@ export const cases: readonly ShellCase[] = [
     manual: /resource (start|enable) g-xcat/,
     ...undoesMeta('g-xcat', 'target-role', 'Stopped'),
   },
-  { manual: /resource (stop|disable) xcat-disk/, given: withDisk, adds: pairOf('xcat-disk', 'target-role', 'Stopped') },
-  {
-    manual: /resource (start|enable) xcat-disk/,
-    given: (cib) => stopDisk(withDisk(cib)),
-    removes: pairOf('xcat-disk', 'target-role', 'Stopped'),
-  },
+  ...['xcat-disk', 'fs-xcat'].flatMap(stopAndStart),
   { action: { manage: 'g-xcat' }, ...undoesMeta('g-xcat', 'is-managed', 'false') },
   { action: { endMaintenance: 'g-xcat' }, ...undoesMeta('g-xcat', 'maintenance', 'true') },
   { action: { enableDevice: 'fence-mn1' }, ...undoesMeta('fence-mn1', 'target-role', 'Stopped') },
