@@ -26,7 +26,7 @@ const checks = [
   'services-running',
 ];
 /** For these checks only a problem counts: their warnings do not prevent a takeover. */
-const checksForProblems = ['tools-installed', 'selinux', 'names-resolution', 'names-takeover'];
+const checksForProblems = ['storage-shared', 'tools-installed', 'selinux', 'names-resolution', 'names-takeover'];
 
 /** Finds a check of `xcatha-setup check`. `Known` is the type of its facts, some of which come from the layers above this one. */
 export type CheckFinder<Known> = (id: string) => Check<Known>;

@@ -40,6 +40,7 @@ import {
   mountProblems,
   peerMountProblem,
   secondMountProblem,
+  unmanagedDiskProblem,
 } from '../../inspection/rules/mounts';
 import { resolverFinding } from '../../inspection/rules/names';
 import { dependentNameFindings } from '../../inspection/rules/needed-names';
@@ -441,6 +442,7 @@ async function checkStorage(member: Member, { after, attach, filesystem }: Resol
   );
   if (provided) problems.add(manifest ? undefined : provided.emptyProblem);
   else if (filesystem) await checkDevice(member, filesystem);
+  else if (!after && member.isUnattached) problems.add(unmanagedDiskProblem(directory, storage, cluster.cib));
   if (!manifest) return;
   problems.add(databaseProblem(options, manifest));
   if (member.isUnattached) {

@@ -1,7 +1,8 @@
+import { existsSync } from 'node:fs';
 import type { Deadline } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
 import { type CommandResult, failureText, run, runOk } from '../programs/run';
-import { localOnlyFs, mountOf, readMounts } from './mounts';
+import { isSingleNodeFileSystem, localOnlyFs, type Mount, mountAt, mountOf, readMounts } from './mounts';
 import { escapeGlob, pseudoMountSubpaths } from './submounts';
 
 /** Facts about a directory, shared or not, before anything is written there. */
@@ -17,6 +18,8 @@ export interface DirectoryFacts {
   readonly type: string;
   /** Its file system, as text, when that is local to this node. */
   readonly ownFileSystem: string | undefined;
+  /** The source of its file system, if this host has mounted one that no other may mount meanwhile. */
+  readonly singleHostDisk?: string | undefined;
 }
 
 const fileSystemQueryLimitMs = 10_000;
@@ -33,7 +36,15 @@ export async function directoryFacts(path: string, deadline: Deadline): Promise<
   const led = answered(path, await run('readlink', ['-f', path], { deadline, timeoutMs: fileSystemQueryLimitMs }));
   const real = led.stdout.trim() || path;
   const mounts = readMounts();
-  const place = { real, type: mountOf(mounts, real)?.type ?? '', ownFileSystem: localOnlyFs(mounts, real) };
+  const mount = mountOf(mounts, real);
+  const place = {
+    real,
+    type: mount?.type ?? '',
+    ownFileSystem: localOnlyFs(mounts, real),
+    ...(mount &&
+      isSingleNodeFileSystem(mount) &&
+      !isOfContainerHost(mounts, mount) && { singleHostDisk: mount.source }),
+  };
   if (stat.code !== 0) return { kind: 'absent', writable: false, mode: 0, ...place };
   const [type, mode = '0'] = stat.stdout.split('|');
   const test = answered(path, await run('test', ['-w', path], { deadline, timeoutMs: fileSystemQueryLimitMs }));
@@ -43,6 +54,12 @@ export async function directoryFacts(path: string, deadline: Deadline): Promise<
     mode: Number.parseInt(mode, 8),
     ...place,
   };
+}
+
+/** Whether this is a container that lacks the device: its host has mounted that, and can give the directory to several containers. */
+function isOfContainerHost(mounts: readonly Mount[], { source }: Mount): boolean {
+  // A host's own /dev is a devtmpfs.
+  return mountAt(mounts, '/dev')?.type === 'tmpfs' && !existsSync(source);
 }
 
 /** The free space of a file system. `inodes` is undefined if it has no fixed number of them. */

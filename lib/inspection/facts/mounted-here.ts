@@ -19,7 +19,7 @@ export function isMountedHere(cluster: Cluster, directory: string, storage: Stor
   return !isInUse && isMountedByHand(storage, filesystems);
 }
 
-function resourcesBeforeGroup({ cib }: Cluster): XmlElement[] {
+export function resourcesBeforeGroup({ cib }: Pick<Cluster, 'cib'>): XmlElement[] {
   return neededPrimitives(cib).filter(({ parent }) => parent?.attributes.id !== groupId);
 }
 

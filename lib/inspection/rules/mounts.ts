@@ -6,8 +6,11 @@ import { type Finding, problem } from '../../findings/finding';
 import { type Command, onlyIf, type Remedy, remedy } from '../../findings/remedy';
 import { shellWord } from '../../host/programs/shell-word';
 import { majorMinor } from '../../host/storage/block-device';
+import type { DirectoryFacts } from '../../host/storage/directory';
 import { isNfs, type Mount, mountAt } from '../../host/storage/mounts';
+import { type Cib, filesystemResources } from '../../pacemaker/cib';
 import { type PackageNames, packageName } from '../../xcat/distribution';
+import { resourcesBeforeGroup } from '../facts/mounted-here';
 
 const agentFile = '/usr/lib/ocf/resource.d/heartbeat/Filesystem';
 export const filesystemAgentPackage: PackageNames = {
@@ -23,6 +26,19 @@ export const filesystemAgentPackage: PackageNames = {
 export function mountProblems(filesystem: FileSystemRequest, directory: string, mounts: readonly Mount[]): Finding[] {
   const wrong = mountProblem(filesystem, directory, mountAt(mounts, directory));
   return [...(wrong ? [wrong] : []), ...agentProblems()];
+}
+
+/** A file system for one host that nothing in the cluster mounts. The other host could only mount it a second time. */
+export function unmanagedDiskProblem(directory: string, storage: DirectoryFacts, cib: Cib): Finding | undefined {
+  const { singleHostDisk, ownFileSystem, type } = storage;
+  const hasProvider = filesystemResources(cib, directory).length > 0 || resourcesBeforeGroup({ cib }).length > 0;
+  if (singleHostDisk === undefined || hasProvider) return undefined;
+  if (ownFileSystem)
+    return problem(`${directory} is on ${ownFileSystem}`, 'mount the shared storage there, or use --drbd');
+  return problem(
+    `${directory} is on ${singleHostDisk} (${type}), which only one host may mount at a time, and the cluster does not mount it`,
+    `for a shared disk, set the pair up with --device, --fstype ${type} and --serve-at-once, and mount it on the first host only`,
+  );
 }
 
 function mountProblem(filesystem: FileSystemRequest, directory: string, mount: Mount | undefined): Finding | undefined {

@@ -67,7 +67,7 @@ export function dataSetMismatch(
     // Mounting a disk on two nodes corrupts it.
     return problem(
       `${directory} holds no data set here, and the management node ${cluster.situation.absentNode ? 'was last seen' : 'runs'} on ${activeOn}`,
-      remedy`if the cluster mounts it, run this there, or move the management node here first: ${{ move: groupId }}; never mount it by hand then; else mount it; ${lostStorageAdvice}`,
+      remedy`if the cluster mounts it, run this there, or move the management node here first: ${{ move: groupId }}; otherwise mount it, but only if it is NFS or a cluster file system: a disk needs --device on the first node; ${lostStorageAdvice}`,
     );
   }
   if (isRemoving) {

@@ -5,10 +5,11 @@ import { type DirectoryFacts, isUnsafelyWritable } from '../../host/storage/dire
 import { fileSystemAdvice, fileSystemProblem } from '../../host/storage/mounts';
 import type { AttachMode } from '../../host/storage/shared-path';
 import { type Check, check } from '../check';
-import { NotApplicable, valueOrSkip } from '../fact';
+import { NotApplicable, valueIfKnown, valueOrSkip } from '../fact';
 import { settingsOrSkip, storageOrSkip } from '../preconditions';
 import type { Facts } from '../queries';
 import { bootMountFinding } from './boot-mounts';
+import { unmanagedDiskProblem } from './mounts';
 
 const mib = 1024 * 1024;
 /** With less space, writes by xCAT, its database or a monitor may soon fail. */
@@ -59,9 +60,13 @@ export const storageChecks: readonly Check[] = [
     );
   }),
   check('storage-shared', 'it is storage that the other node can see', (facts) => {
-    const { ownFileSystem, manifest, type } = directoryOrSkip(facts);
-    if (ownFileSystem === undefined) return ok(`a separate ${type} file system`);
+    const storage = directoryOrSkip(facts);
+    const { ownFileSystem, manifest, type } = storage;
     const { directory } = settingsOrSkip(facts);
+    if (ownFileSystem === undefined) {
+      const cib = valueIfKnown(facts.cluster)?.cib;
+      return (cib && unmanagedDiskProblem(directory, storage, cib)) ?? ok(`a separate ${type} file system`);
+    }
     const advice = 'is the shared storage mounted? The other node does not see what is written there now';
     return (manifest ? warning : problem)(`${directory} is on ${ownFileSystem}`, advice);
   }),

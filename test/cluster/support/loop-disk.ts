@@ -25,6 +25,7 @@ export class LoopDisk {
     // The open file keeps the detached loop device alive through power cuts, until this process exits.
     openSync(device, 'r');
     await run('losetup', ['--detach', device]);
+    // Without the device, the nodes have the file system as they have /shared: from their host.
     const unit = `[Unit]
 Before=pacemaker.service
 [Service]
@@ -32,6 +33,7 @@ Type=oneshot
 RemainAfterExit=yes
 ExecStart=mknod /dev/shared b 7 ${device.replace('/dev/loop', '')}
 ExecStart=mount --mkdir /dev/shared ${site.directory}
+ExecStart=rm /dev/shared
 [Install]
 WantedBy=multi-user.target
 `;

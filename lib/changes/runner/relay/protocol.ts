@@ -47,6 +47,7 @@ const storageShape = fields<StorageFacts>({
   mode: number,
   type: textLine,
   ownFileSystem: optional(textLine),
+  singleHostDisk: optional(textLine),
   mountPoint: optional(textLine),
   freeBytes: number,
   freeInodes: optional(number),

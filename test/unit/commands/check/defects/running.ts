@@ -49,6 +49,7 @@ export const runningDefects: readonly Defect[] = [
     look: () => ({ delegations: { known: { server: 'nas', version: '4.2', leaseSeconds: 90, areGranted: true } } }),
   },
   { id: 'storage-type', state: 'problem', evidence: /vfat/, look: storage({ type: 'vfat' }) },
+  { id: 'storage-shared', state: 'problem', evidence: /only one host/, look: storage({ singleHostDisk: '/dev/sdb' }) },
   {
     id: 'storage-shared',
     state: 'warning',
