@@ -62,10 +62,10 @@ test("the advice is to keep the policy rule for the name in xcatd's certificate"
 test('each cron job from the guide is reported, and a passive node gets no other warning', async (t) => {
   const jobIn = (page: string) => /\* \* \* root [^'\n]*/.exec(guide(page))[0];
   const files = {
-    '/etc/cron.d/backup': jobIn('backup.md'),
+    '/etc/cron.d/backup': jobIn('../reference.md'),
     '/etc/cron.d/metrics': jobIn('notifications.md'),
     '/etc/cron.d/prune': jobIn('local-state.md'),
-    '/etc/cron.d/retired': `# ${jobIn('backup.md')}`,
+    '/etc/cron.d/retired': `# ${jobIn('../reference.md')}`,
     '/etc/cron.d/unrelated': '0 3 * * * root tabprune auditlog -d 90',
     '/etc/systemd/system/own.service': 'ExecCondition=/usr/sbin/xcatha-failover --is-active',
   };
