@@ -1,5 +1,5 @@
 import { rmSync, statSync, writeFileSync } from 'node:fs';
-import { backupRunsId, readBackupRuns } from '../../cluster/last-backup';
+import { backupRunsId, readBackupRuns, readLastBackup } from '../../cluster/last-backup';
 import { deletePropertySet } from '../../cluster/property-set';
 import { uptimeSeconds } from '../../host/clock';
 import { lockHolder, withLock } from '../../host/lock';
@@ -27,6 +27,8 @@ const backupHour = 3;
 /** After a takeover, waiting clients come first. */
 const settleSeconds = 60;
 const retryMs = hourMs;
+/** A site's own daily job has made its backup by then. */
+const ownJobMs = 26 * hourMs;
 /** While an administrator restores, the newest backup must stay the newest, and the oldest must stay at all. */
 const afterRestoreMs = 2 * hourMs;
 const queryMs = 60_000;
@@ -44,7 +46,7 @@ export async function backUpIfDue(terminated: AbortSignal, say: (line: string) =
   const since = dataSetInUse()?.since ?? 0;
   if (!dataSetInUse() || uptimeSeconds() - since < settleSeconds || isPausing()) return;
   const services = startedState.resources().join();
-  if (!(await isDue()) || ownBackupJobs().length > 0 || lockHolder(backupLockFile) !== undefined) return;
+  if (!(await isDue(since)) || lockHolder(backupLockFile) !== undefined) return;
   let hasYielded = false;
   const mustYield = () => {
     // A stop of the group begins with its services, so the backup is gone before the database stops and the disk is released.
@@ -85,15 +87,30 @@ function isWithin(time: number, periodMs: number): boolean {
 }
 
 /** Whether the cluster runs and manages all of the management node here, and the pair lacks this night's backup. */
-async function isDue(): Promise<boolean> {
+async function isDue(activeSince: number): Promise<boolean> {
   const deadline = Deadline.in(queryMs);
   const cluster = await queryCluster({ deadline }).catch(() => undefined);
   if (!cluster || cluster.situation.activeNode !== cluster.node) return false;
   if (!cluster.situation.resources.every(({ managed }) => managed)) return false;
-  const last = Date.parse(readBackupRuns(cluster.cib, localSetId()).nightly ?? '');
+  const { nightly } = readBackupRuns(cluster.cib, localSetId());
+  const last = Date.parse(nightly ?? '');
   if (last >= startOfNight(new Date()).getTime() && last < Date.now() + hourMs) return false;
+  if (ownBackupJobs().length > 0) {
+    const newest = await readLastBackup(cluster.cib, undefined, deadline, localSetId());
+    if (isLeftToOwnJob(newest?.created, nightly, uptimeSeconds() - activeSince)) return false;
+  }
   const restores = await readAttribute(nodeAttributes.lastRestore, deadline);
   return ![...restores.values()].some((time) => isWithin(Date.parse(time), afterRestoreMs));
+}
+
+/** A site's own job replaces the timer only while it makes a backup every day. It may be a weekly one, or not run at all. */
+export function isLeftToOwnJob(
+  newest: string | undefined,
+  ofTimer: string | undefined,
+  activeSeconds: number,
+): boolean {
+  if (newest === undefined) return activeSeconds * 1000 < ownJobMs;
+  return newest !== ofTimer && isWithin(Date.parse(newest), ownJobMs);
 }
 
 /** The last time at which a backup became due. */

@@ -14,18 +14,18 @@ import { configFile } from '../settings/settings-file';
 // What `check` and `status` say about the backups.
 
 const dayMs = 24 * 3600_000;
-/** A site's own job may be a weekly one. */
+/** With the timer turned off, a site's own job may be a weekly one. */
 const overdueDays = { timer: 2, ownJob: 8 };
 
 type BackupFacts = Results<ReturnType<typeof backupFactQueries>> & Pick<Facts, 'role' | 'now' | 'lastBackup'>;
 
 export function backupFactQueries(site: FactQueries, deadline: Deadline) {
   return {
-    backupSchedule: fact(async () => {
-      const jobs = ownBackupJobs();
-      const usesTimer = jobs.length === 0 && nightlySettings().isOn;
-      return { jobs, usesTimer, isTimerActive: await isActive(nightlyTimer, deadline) };
-    }),
+    backupSchedule: fact(async () => ({
+      jobs: ownBackupJobs(),
+      usesTimer: nightlySettings().isOn,
+      isTimerActive: await isActive(nightlyTimer, deadline),
+    })),
     failedBackup: fact(async () =>
       lastRunFailure(
         valueIfKnown(await site.cluster())?.cib,
@@ -48,7 +48,7 @@ export const backupCheck: Check<BackupFacts> = check(
     if (usesTimer && !isTimerActive)
       return warning(`${nightlyTimer} does not run`, 'run xcatha-setup again on this node');
     const last = valueIfKnown(facts.lastBackup);
-    if (usesTimer) return ageFinding(nightlyTimer, last, overdueDays.timer, facts.now);
+    if (usesTimer) return ageFinding(jobs.join(', ') || nightlyTimer, last, overdueDays.timer, facts.now);
     if (jobs.length > 0) return ageFinding(jobs.join(', '), last, overdueDays.ownJob, facts.now);
     // Another host may start the site's job.
     const ofManual = last && ageFinding('the nightly backup is off', last, overdueDays.ownJob, facts.now);

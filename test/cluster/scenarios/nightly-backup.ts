@@ -39,6 +39,7 @@ export async function nightlyBackupTests(t: Test, site: Site, active: LabNode): 
   await t.test("the timer leaves the backup to a site's own job, and waits during maintenance", async (t) => {
     const before = await listing();
     const job = '0 3 * * * root /usr/sbin/xcatha-setup backup /root/own\n';
+    await type(active, 'xcatha-setup backup /root/own');
     await active.writeFile('/etc/cron.d/own', job);
     await nextNight();
     await active.writeFile('/etc/cron.d/own', `#${job}`);

@@ -10,7 +10,7 @@ import {
   requireMounted,
 } from '../../../../lib/commands/backup/destination';
 import { writeIndexAndChecksums } from '../../../../lib/commands/backup/format';
-import { startOfNight } from '../../../../lib/commands/backup/nightly';
+import { isLeftToOwnJob, startOfNight } from '../../../../lib/commands/backup/nightly';
 import { nightlySettings, ownBackupJobs } from '../../../../lib/commands/settings/nightly-backup';
 import { clusterOf } from '../check/samples';
 
@@ -104,6 +104,18 @@ test("only a job that runs xcatha-setup backup takes the timer's place", async (
     `${job} /usr/sbin/xcatha-setup backup /b >/dev/null\n${job} /opt/site/save /b\n`,
   );
   t.strictSame(ownBackupJobs(), ['/etc/cron.d/xcatha-backup line 1', '/etc/cron.d/xcatha-backup line 2', 'own.timer']);
+});
+
+test("a site's own job replaces the timer only on the days on which it makes a backup", async (t) => {
+  const hoursAgo = (hours: number) => new Date(Date.now() - hours * 3600_000).toISOString();
+  const week = 7 * 86_400;
+  t.equal(isLeftToOwnJob(hoursAgo(24), undefined, week), true, 'a daily job');
+  t.equal(isLeftToOwnJob(hoursAgo(27), undefined, 60), false, 'a weekly job, also after a move');
+  const ofTimer = hoursAgo(23);
+  t.equal(isLeftToOwnJob(ofTimer, ofTimer, week), false, 'the timer goes on until the job has run again');
+  t.equal(isLeftToOwnJob(hoursAgo(1), ofTimer, week), true);
+  t.equal(isLeftToOwnJob(undefined, undefined, 60), true, 'the job has not had its turn yet');
+  t.equal(isLeftToOwnJob(undefined, undefined, week), false, 'the job never runs');
 });
 
 test('a failed run is shown until a good backup follows, and only for its own data set', async (t) => {
