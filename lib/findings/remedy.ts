@@ -146,12 +146,19 @@ export const backupPrefix = '/root/xcat-before';
 export const makeBackupDirectory = `mktemp -d ${backupPrefix}.$(date +%F).XXXX`;
 
 /**
- * An rsync to the same paths on `node`, which keeps there what it replaces. `rsync` has its other options, and `sources` are shell words.
+ * An rsync to the same paths below `root` on `node`, which keeps there what it replaces. `rsync` has its other options, and `sources` are
+ * shell words.
  * The commands in `before` run first, and have the backup directory in $old.
  */
-export function rsyncWithBackup(rsync: string, sources: string, node: string, before: readonly string[] = []): string {
+export function rsyncWithBackup(
+  rsync: string,
+  sources: string,
+  node: string,
+  before: readonly string[] = [],
+  root = '',
+): string {
   const prepare = [`old=$(ssh -n ${shellWord(node)} ${makeBackupDirectory})`, ...before].join(' && ');
-  return `${prepare} && ${rsync} --backup --backup-dir="$old" ${sources} ${shellWord(`${node}:/`)}`;
+  return `${prepare} && ${rsync} --backup --backup-dir="$old" ${sources} ${shellWord(`${node}:${root}/`)}`;
 }
 
 /**

@@ -29,7 +29,7 @@ export function ownWritesNotes(heads: ReadonlyMap<string, Header | ReadError>): 
   );
 }
 
-export function passiveWritesFinding({ own, other, activeNode }: Pair): Finding {
+export function passiveWritesFinding({ own, other, activeNode, scope }: Pair): Finding {
   const findings = [own, other].flatMap(({ node, ownCopy }): Finding[] => {
     if (!ownCopy || (node === activeNode && ownCopy.count === 0)) return [];
     const { files, count, isSearched, gap } = ownCopy;
@@ -38,24 +38,25 @@ export function passiveWritesFinding({ own, other, activeNode }: Pair): Finding 
     if (count === 0) return [{ severity: 'skipped', evidence: `${node} is still searching` }, ...gaps];
     const names = listText(count > files.length ? [...files, `${count - files.length} more`] : files);
     const to = activeNode ?? (node === own.node ? other : own).node;
-    const advice = transferAdvice(node, to, ownCopy);
+    const advice = transferAdvice(node, to, ownCopy, scope.directory);
     return [warning(`written to the local copy on ${node}: ${names}`, advice), ...gaps];
   });
   if (findings.length === 0) throw new NotApplicable('no passive node has reported yet');
   return mergeFindings(...findings);
 }
 
-function transferAdvice(from: string, active: string, writes: PassiveWrites): Remedy {
+function transferAdvice(from: string, active: string, writes: PassiveWrites, directory?: string): Remedy {
   if (from === active)
     return `the shared data hides these files while ${from} is active; move the management node away, and this check gives the command that copies them`;
-  return remedy`the shared data does not have these writes; on ${from}, delete the files that you do not need, and copy the others: ${transferCommand(from, active, writes)}; what remains is older than the shared file: compare the two`;
+  return remedy`the shared data does not have these writes; on ${from}, delete the files that you do not need, and copy the others: ${transferCommand(from, active, writes, directory)}; what remains is older than the shared file: compare the two`;
 }
 
 /**
  * After a move, the same paths lead to the shared files, which must not be removed. So both ends test their role, and the private mount
- * namespace keeps rsync on the own copy if this node takes over meanwhile.
+ * namespace keeps rsync on the own copy if this node takes over meanwhile. The target is the shared `directory`, because rsync 3.5 does not
+ * write through a path that is attached by a link.
  */
-function transferCommand(from: string, to: string, { files, count }: PassiveWrites): Command {
+function transferCommand(from: string, to: string, { files, count }: PassiveWrites, directory?: string): Command {
   const names = files.map(shellWord).join(' ');
   const areNamed = count === files.length && !/\p{Cc}/u.test(names) && !isChangedByMasking(names);
   const sources = areNamed ? names : `--from0 --files-from=${passiveWritesFile} /`;
@@ -64,7 +65,7 @@ function transferCommand(from: string, to: string, { files, count }: PassiveWrit
   const directories = areNamed ? namedDirectoriesCommands(files, to) : [listedDirectoriesCommand(to)];
   return onlyIf(
     `${nodeNameCondition(from)} && ! ${isActiveCondition}`,
-    rsyncWithBackup(rsync, sources, to, directories),
+    rsyncWithBackup(rsync, sources, to, directories, directory),
     `this is for ${from} while it is passive`,
   );
 }

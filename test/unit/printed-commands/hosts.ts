@@ -40,13 +40,17 @@ const standIns: Readonly<Record<string, string>> = {
   unshare: 'shift; exec "$@"',
 };
 
-/** mn1 is active. /install is the shared directory there, and the host's own one on mn2. */
+/** mn1 is active. /install is a link into the shared directory there, and the host's own directory on mn2. */
 export class Hosts {
   readonly top = fs.mkdtempSync(join(tmpdir(), 'printed-'));
 
   constructor(t: Test) {
     t.teardown(() => fs.rmSync(this.top, { recursive: true }));
-    const directories = ['real', 'shared', ...['mn1', 'mn2'].flatMap((host) => [`${host}/own`, `${host}/root`])];
+    const directories = [
+      'real',
+      'shared/install',
+      ...['mn1', 'mn2'].flatMap((host) => [`${host}/own`, `${host}/root`]),
+    ];
     for (const directory of directories) fs.mkdirSync(this.path(directory), { recursive: true });
     const env = { PATH: '/usr/bin:/bin:/usr/sbin:/sbin' };
     const link = 'cd "$0" && for name; do ln -s "$(command -v "$name")" "$name" || exit; done';
@@ -80,7 +84,12 @@ export class Hosts {
 
   activate(active: string): void {
     this.write({ 'state/active': active });
-    for (const host of ['mn1', 'mn2']) this.link(`${host}/install`, host === active ? 'shared' : `${host}/own`);
+    for (const host of ['mn1', 'mn2']) {
+      this.link(`${host}/shared`, 'shared');
+      fs.rmSync(this.path(`${host}/install`), { force: true });
+      // rsync treats a relative link within its tree like the directory that a passive host has there.
+      fs.symlinkSync(host === active ? this.path('shared/install') : 'own', this.path(`${host}/install`));
+    }
   }
 
   /** Runs a line on a host. `launcher` is a command that starts the shell. */

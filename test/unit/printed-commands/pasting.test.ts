@@ -80,7 +80,7 @@ for (const [form, count] of [
   const prepared = (t: Test) => {
     const hosts = new Hosts(t);
     for (const path of inNewDirectories) hosts.write({ [path.replace('/install', 'mn2/own')]: path });
-    hosts.write({ 'shared/repo/old': '', 'mn2/run/xcatha-compare/written': inNewDirectories.join('\0') });
+    hosts.write({ 'shared/install/repo/old': '', 'mn2/run/xcatha-compare/written': inNewDirectories.join('\0') });
     return hosts;
   };
 
@@ -88,11 +88,11 @@ for (const [form, count] of [
     const hosts = prepared(t);
     const directories = ['repo', "repo/the site's", "repo/the site's/keys"];
     for (const [at, mode] of [0o700, 0o750, 0o700].entries()) chmodSync(hosts.path(`mn2/own/${directories[at]}`), mode);
-    chmodSync(hosts.path('shared/repo'), 0o775);
+    chmodSync(hosts.path('shared/install/repo'), 0o775);
     t.strictSame(hosts.paste('mn2', command()), { status: 0, output: '' });
-    const modes = directories.map((name) => statSync(hosts.path(`shared/${name}`)).mode & 0o777);
+    const modes = directories.map((name) => statSync(hosts.path(`shared/install/${name}`)).mode & 0o777);
     t.strictSame(modes, [0o775, 0o750, 0o700]);
-    t.equal(hosts.files()["shared/repo/the site's/keys/key"], inNewDirectories[0]);
+    t.equal(hosts.files()["shared/install/repo/the site's/keys/key"], inNewDirectories[0]);
   });
 
   test(`the command that ${form} creates no directory on a node that is no longer active`, async (t) => {
@@ -109,7 +109,7 @@ test('the command for writes on the passive node reads a name with a newline fro
 
 test('the command for writes on the passive node changes nothing if it cannot keep a backup', async (t) => {
   const hosts = new Hosts(t);
-  hosts.write({ 'shared/a': 'shared', 'mn2/own/a': 'own' });
+  hosts.write({ 'shared/install/a': 'shared', 'mn2/own/a': 'own' });
   const before = hosts.files();
   for (const mktemp of ['exit 1', 'echo "$TOP/calls/no-directory"']) {
     hosts.standIn('mktemp', mktemp);
@@ -127,12 +127,14 @@ test('the command for writes on the passive node removes no shared file if a tak
   const hosts = new Hosts(t);
   for (const name of ['mn1/install', 'mn2/install']) rmSync(hosts.path(name));
   mkdirSync(hosts.path('mn1/install'));
-  hosts.write({ 'mn2/install/a': 'own', 'shared/a': 'shared' });
+  hosts.link('mn1/shared', 'mn1');
+  hosts.write({ 'mn2/install/a': 'own', 'shared/install/a': 'shared' });
   // The other node has told rsync that it is active, and then the shared data covers this node's /install.
-  const cover = '/usr/bin/nsenter --mount=/proc/$SHELL_PID/ns/mnt /bin/mount --bind "$TOP/shared" "$TOP/mn2/install"';
+  const cover =
+    '/usr/bin/nsenter --mount=/proc/$SHELL_PID/ns/mnt /bin/mount --bind "$TOP/shared/install" "$TOP/mn2/install"';
   hosts.standIn('unshare', 'IS_RSYNC=yes exec "$TOP/real/unshare" "$@"');
   hosts.standIn('xcatha-failover', `[ $HOST = mn1 ] || exit 1; [ -z "$IS_RSYNC" ] || ${cover}`);
   const command = `export SHELL_PID=$$; ${commandIn(ownCopyLines(['/install/a']))}; cat /install/a`;
   t.strictSame(hosts.paste('mn2', command, asRoot), { status: 0, output: 'shared' });
-  t.hasStrict(hosts.files(), { 'shared/a': 'shared', 'mn1/install/a': 'own' });
+  t.hasStrict(hosts.files(), { 'shared/install/a': 'shared', 'mn1/install/a': 'own' });
 });

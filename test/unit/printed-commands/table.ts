@@ -60,7 +60,9 @@ function inGuide(page: string, part: string): string[] {
 
 export function ownCopyLines(files: readonly string[], count = files.length): string[] {
   const other = { node: 'mn2', ownCopy: { files, count, isSearched: true } };
-  return linesOf(passiveWritesFinding({ own: { node: 'mn1' }, other, activeNode: 'mn1' }));
+  return linesOf(
+    passiveWritesFinding({ own: { node: 'mn1' }, other, activeNode: 'mn1', scope: { directory: '/shared' } }),
+  );
 }
 
 const written = ['/install/repo/new', "/install/repo/it's $both", '/install/repo/older', '/install/repo/same'];
@@ -74,19 +76,23 @@ const ownCopy: Row = {
   prepare(hosts) {
     const [fresh, both, older, same] = written.map((path) => path.replace('/install/', ''));
     hosts.write({
-      ...{ [`shared/${both}`]: 'shared 1', [`shared/${both}~`]: 'a backup', [`shared/${older}`]: 'shared 2' },
+      ...{
+        [`shared/install/${both}`]: 'shared 1',
+        [`shared/install/${both}~`]: 'a backup',
+        [`shared/install/${older}`]: 'shared 2',
+      },
       ...{ [`mn2/own/${both}`]: 'by mn2 1', [`mn2/own/${fresh}`]: 'by mn2 2', [`mn2/own/${older}`]: 'by mn2 3' },
-      ...{ [`shared/${same}`]: 'shared 4', [`mn2/own/${same}`]: 'by mn2 4', [`mn1/own/${fresh}`]: 'by mn1' },
+      ...{ [`shared/install/${same}`]: 'shared 4', [`mn2/own/${same}`]: 'by mn2 4', [`mn1/own/${fresh}`]: 'by mn1' },
       'mn2/run/xcatha-compare/written': written.join('\0'),
     });
     // The last two have the same size and time, and differ.
-    for (const name of [`shared/${both}`, `mn2/own/${older}`, `shared/${same}`, `mn2/own/${same}`])
+    for (const name of [`shared/install/${both}`, `mn2/own/${older}`, `shared/install/${same}`, `mn2/own/${same}`])
       utimesSync(hosts.path(name), 1e9, 1e9);
   },
   effect: {
-    'shared/repo/new': 'by mn2 2',
-    "shared/repo/it's $both": 'by mn2 1',
-    'shared/repo/older': 'shared 2',
+    'shared/install/repo/new': 'by mn2 2',
+    "shared/install/repo/it's $both": 'by mn2 1',
+    'shared/install/repo/older': 'shared 2',
     'mn2/own/repo/new': undefined,
     'mn2/own/repo/older': 'by mn2 3',
   },
@@ -276,10 +282,14 @@ export const rows: Readonly<Record<string, Row>> = {
     },
     on: 'mn1',
     prepare(hosts) {
-      hosts.write({ 'shared/postscripts/a': 'edited', 'mn1/own/postscripts/a': 'old', 'mn2/own/postscripts/a': 'own' });
+      hosts.write({
+        'shared/install/postscripts/a': 'edited',
+        'mn1/own/postscripts/a': 'old',
+        'mn2/own/postscripts/a': 'own',
+      });
       hosts.standIn('dnf', 'echo "$*" >"$TOP/$HOST/install/postscripts/a"');
     },
-    effect: { 'shared/postscripts/a': 'reinstall xCAT\n' },
+    effect: { 'shared/install/postscripts/a': 'reinstall xCAT\n' },
     keeps: { 'postscripts/a': 'edited' },
     alsoActs: ['twice'],
   },
