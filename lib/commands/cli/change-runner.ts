@@ -2,7 +2,7 @@ import { Interrupted, Refusal } from '../../changes/runner/refusal';
 import type { Reporter } from '../../changes/runner/reporter';
 import { findingText, type Message, summaryOf, toObservation } from '../../findings/finding';
 import { staticHostname } from '../../host/names/static-hostname';
-import { isInBackground } from '../../host/programs/processes';
+import { hasTerminalOfSudo, isInBackground } from '../../host/programs/processes';
 import { maskKeys } from '../../ocf/secrets';
 import type { Options } from '../../options';
 import { withSetupLock } from '../setup/setup';
@@ -154,7 +154,7 @@ export class ChangeRunner {
     const { name, plan, question, mayRunUnattended } = change;
     if (question === undefined || flags.yes || flags.json || (mayRunUnattended && !session.hasTerminal)) return;
     // A background job that reads its terminal would be suspended, while it holds the set-up's lock.
-    if (!session.hasTerminal || isInBackground(process.pid)) {
+    if (!session.hasTerminal || (isInBackground(process.pid) && !hasTerminalOfSudo(process.pid))) {
       const obstacle = session.hasTerminal ? 'a background job cannot ask' : 'there is no terminal to ask on';
       throw new Refusal([`${name} must be confirmed, and ${obstacle}: read its plan with --dry-run, then add --yes`]);
     }

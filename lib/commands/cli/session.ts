@@ -2,7 +2,7 @@ import { openSync, write } from 'node:fs';
 import { ReadStream } from 'node:tty';
 import { promisify } from 'node:util';
 import type { Message } from '../../findings/finding';
-import { hasEnded } from '../../host/programs/processes';
+import { hasEnded, isInBackground } from '../../host/programs/processes';
 import { useSeparateProcessGroups } from '../../host/programs/run';
 import { openSyslog } from '../../host/syslog';
 import { sleep } from '../../ocf/deadline';
@@ -85,6 +85,8 @@ export class Session {
     waitingLine.beforeOutput(prompt);
     this.enqueue(this.terminal, maskKeys(prompt));
     const input = new ReadStream(keyboard);
+    // sudo passes no input to a pipeline's command until that sets a mode of the terminal.
+    if (isInBackground(process.pid)) input.setRawMode(true).setRawMode(false);
     // Terminal mode is off, so that Ctrl-C still raises SIGINT.
     const lines = createInterface({ input, terminal: false });
     const answer = await new Promise<string>((resolve) => {

@@ -47,6 +47,11 @@ export function isInBackground(pid: number): boolean {
   return hasTerminal(pid) && fields?.[2] !== fields?.[5];
 }
 
+/** Whether sudo has given a process its terminal. It keeps a pipeline's command in the background until that uses the terminal. */
+export function hasTerminalOfSudo(pid: number): boolean {
+  return programName(Number(statFields(pid)?.[3])) === 'sudo';
+}
+
 /** The descendants of these processes that the kernel hangs up when their shell ends: foreground jobs, and suspended ones. */
 export function jobsEndingWith(pids: readonly number[]): number[] {
   const isHungUp = (pid: number) => hasTerminal(pid) && (!isInBackground(pid) || isSuspended(pid));

@@ -1,6 +1,6 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { setTimeout } from 'node:timers/promises';
@@ -168,6 +168,18 @@ for (const [line, code, output] of [
     t.equal(command.events().includes('waiting'), code === 0 && !line.includes('dry-run'), 'whether the step has run');
   });
 }
+
+test('a command that sudo keeps in the background until it uses the terminal asks', async (t) => {
+  const likeSudo =
+    'set -m; $RUN harmful & until jobs -s | grep -q .; do sleep 0.1; jobs -r | grep -q . || break; done; fg';
+  const command = start(t, `until [ -e ../sudo ]; do sleep 0.1; done; ${lineOnTerminal('exec ../sudo ../script')}`);
+  writeFileSync(join(t.testdirName, 'script'), likeSudo);
+  symlinkSync('/bin/bash', join(t.testdirName, 'sudo'));
+  const screen = watch(command);
+  await screen.shows(/y\/N|cannot ask/);
+  command.child.stdin.end('y\n');
+  t.match(await screen.screen(), / done\s/);
+});
 
 /** Collects what a command shows. `screen` is what remains of it once the erased lines are gone. */
 function watch(command: ReturnType<typeof start>) {
