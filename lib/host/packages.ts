@@ -42,13 +42,14 @@ export async function rpmFiles(names: RegExp, deadline: Deadline): Promise<Packa
   const all = await query('%{NAME}\\n', ['--all', '--nodigest', '--nosignature']);
   const installed = all.split('\n').filter((name) => names.test(name));
   if (installed.length === 0) return [];
-  const files = await query('[%{=NAME} %{=BUILDTIME} %{FILEDIGESTS} %{FILENAMES}\\n]', installed);
-  const lines = [...files.matchAll(/^(\S+) (\d+) ([0-9a-f]{64}|[0-9a-f]{32}) (.+)$/gm)];
-  return lines.map(([, name = '', built, digest = '', path = '']) => ({
+  const files = await query('[%{=NAME} %{=BUILDTIME} %{FILEMTIMES} %{FILEDIGESTS} %{FILENAMES}\\n]', installed);
+  const lines = [...files.matchAll(/^(\S+) (\d+) (\d+) ([0-9a-f]{64}|[0-9a-f]{32}) (.+)$/gm)];
+  return lines.map(([, name = '', begun, modified, digest = '', path = '']) => ({
     path,
     digest,
     package: name,
-    built: Number(built),
+    // BUILDTIME is when the build began.
+    built: Math.max(Number(begun), Number(modified)),
   }));
 }
 

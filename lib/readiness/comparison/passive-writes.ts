@@ -31,12 +31,13 @@ const namedLimit = 5;
 const topMs = 15;
 
 /** What xCAT's packages generate when they are installed. It has this host's keys and addresses, and must not replace the shared files. */
-const isGenerated = globMatcher([
+const hasGeneratedName = globMatcher([
   ...['_ssh', '_xcat', 'hostkeys', 'ca', 'xHRM'].map((name) => `/install/postscripts/${name}`),
-  ...['xcat/genesis.*', 'xcat/xnba/nets', 'pxelinux.cfg', 'pxelinux.0', 'etc', 'boot/grub2'].map(
-    (name) => `/tftpboot/${name}`,
-  ),
+  ...['xcat/genesis.*', 'xcat/xnba/nets', 'pxelinux.cfg/p', 'pxelinux.0'].map((name) => `/tftpboot/${name}`),
+  ...['grub2.ppc*', 'powerpc-ieee1275'].map((name) => `/tftpboot/boot/grub2/${name}`),
 ]);
+/** mknb names the boot file of a network after its address in hexadecimal. */
+const networkBootFile = /^\/tftpboot\/(pxelinux\.cfg|etc)\/[0-9a-f]{1,8}$/i;
 
 interface Progress {
   /** The directories that this pass has yet to search. */
@@ -169,7 +170,7 @@ function searchSome(queue: string[], search: Search, take: 'pop' | 'shift') {
   const visit = (place: string): void => {
     const after = since[tops.find((top) => isBelow(place, [top])) ?? ''] ?? 0;
     for (const [path, stats] of directoriesAndWrites(place, ownFile(place, search), after, foreign)) {
-      if (isIgnored(path) || isGenerated(path)) continue;
+      if (isIgnored(path) || hasGeneratedName(path) || networkBootFile.test(path)) continue;
       if (stats.isDirectory()) queue.push(path);
       else written.push(path);
     }

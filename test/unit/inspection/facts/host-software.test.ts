@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { existsSync, readFileSync, statSync, utimesSync } from 'node:fs';
 import { test } from 'tap';
-import { autoUpgradedPackages } from '../../../../lib/host/packages';
+import { autoUpgradedPackages, rpmFiles } from '../../../../lib/host/packages';
 import { selinuxState } from '../../../../lib/host/selinux';
 import { packagedFileFacts } from '../../../../lib/inspection/facts/packaged-files';
 import { missingKeaDdns } from '../../../../lib/inspection/facts/services';
@@ -87,12 +87,23 @@ test("files older than their deb package are found, and the site's own changes a
 });
 
 test("files older than their rpm package are found, and the site's own changes are not", async (t) => {
-  const lines = packaged.map((file) => `${file.package} ${built} ${digest('sha256', 'new')} ${file.path}\n`);
+  const lines = packaged.map(
+    (file) => `${file.package} ${built} ${built - 9} ${digest('sha256', 'new')} ${file.path}\n`,
+  );
   const rpm: Program = (args) =>
-    args.includes('--all') ? 'bash\nxcat\nxnba-undi\n' : `xcat ${built}  /install/postscripts\n${lines.join('')}`;
+    args.includes('--all')
+      ? 'bash\nxcat\nxnba-undi\n'
+      : `xcat ${built} ${built}  /install/postscripts\n${lines.join('')}`;
   const files = { ...onDisk, '/usr/bin/rpm': '' };
   machine(t, { files, programs: { ...fileTools, rpm } });
   t.strictSame(await outdatedFiles('redHat'), outdated);
+});
+
+test("a file that was made after an rpm's build had begun counts as the package's", async (t) => {
+  const line = `xnba-undi ${built} ${built + 40} ${digest('sha256', 'new')} /tftpboot/xcat/xnba.efi\n`;
+  const rpm: Program = (args) => (args.includes('--all') ? 'xnba-undi\n' : line);
+  machine(t, { files: { '/usr/bin/rpm': '' }, programs: { rpm } });
+  t.match(await rpmFiles(/xnba/, soon()), [{ built: built + 40 }]);
 });
 
 test('mariadb-upgrade is due after a new series, not after a new patch level', async (t) => {

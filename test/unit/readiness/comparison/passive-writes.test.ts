@@ -9,6 +9,7 @@ import {
   utimesSync,
   writeFileSync,
 } from 'node:fs';
+import { dirname } from 'node:path';
 import { type Test, test } from 'tap';
 import { Deadline } from '../../../../lib/ocf/deadline';
 import { findPassiveWrites, passiveWritesFile } from '../../../../lib/readiness/comparison/passive-writes';
@@ -20,7 +21,7 @@ import { minute } from './hosts';
 const built = 1_700_000_000;
 
 /** A passive node whose files are older than the returned search. */
-function passiveNode(t: Test) {
+function passiveNode(t: Test, paths = ['/install']) {
   const files = {
     ...{ '/install/a/old': '', '/install/b/old': '', '/install/postscripts/_ssh/old': '' },
     '/var/lib/dpkg/info/xcat.md5sums': `${'0'.repeat(32)}  install/postscripts/syslog\n`,
@@ -36,7 +37,10 @@ function passiveNode(t: Test) {
   const since = tick();
   while (tick() === since);
   return (slice = minute()) =>
-    findPassiveWrites({ since: { '/install': since }, isIgnored: () => false, slice }, minute());
+    findPassiveWrites(
+      { since: Object.fromEntries(paths.map((path) => [path, since])), isIgnored: () => false, slice },
+      minute(),
+    );
 }
 
 test('a write on the passive node is reported until the file is deleted, even with an old mtime', async (t) => {
@@ -59,6 +63,25 @@ test("files from xCAT's packages, and mode changes, are not reported", async (t)
   writeFileSync('/install/postscripts/_ssh/authorized_keys', '');
   chmodSync('/install/b/old', 0o600);
   t.equal((await search()).count, 0);
+});
+
+test("a boot file that is written by hand is reported, unlike those of mknb and grub2's package", async (t) => {
+  const search = passiveNode(t, ['/tftpboot']);
+  const byHand = ['boot/grub2/grub2.x86_64', 'etc/yaboot.conf', 'pxelinux.cfg/default'];
+  for (const name of [
+    ...byHand,
+    'boot/grub2/grub2.ppc',
+    'etc/0a58',
+    'pxelinux.cfg/0A58',
+    'pxelinux.cfg/p/10.88.0.0_16',
+  ]) {
+    mkdirSync(dirname(`/tftpboot/${name}`), { recursive: true });
+    writeFileSync(`/tftpboot/${name}`, '');
+  }
+  t.strictSame(
+    (await search()).files,
+    byHand.map((name) => `/tftpboot/${name}`),
+  );
 });
 
 test('a search that reaches its deadline resumes in later runs, and reports when it is complete', async (t) => {
