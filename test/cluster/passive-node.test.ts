@@ -49,6 +49,8 @@ test("xCAT's commands fail on the passive node, and name the active one", async 
 
 test("xCAT's packages can be upgraded there, and the xcatd that they leave running refuses requests", async (t) => {
   await site.asPackageScript(mn2, 'xcatconfig -u; systemctl restart xcatd; tabdump site');
+  await mn2.writeFile('/root/go-xcat', '#!/bin/bash\ntabdump site\nexit\n', 0o755);
+  t.match(await attempt(mn2, '/root/go-xcat'), { code: 0 }, "the installer's test after the upgrade");
   t.match(await attempt(mn2, 'XCATHOST=localhost:3001 mkdef -t node cn9 groups=all'), {
     code: 1,
     stdout: 'the active node is mn1',
@@ -80,6 +82,15 @@ test('a file that is written on the passive node keeps the status unhealthy, als
   await mn2.run(['rm', '/install/postscripts/mine']);
   t.match(await ownCopy(mn2), { state: 'ok' });
   t.notOk(await isReported());
+});
+
+test('a job that copies /install does not keep the set-up from repairing a pair that is down', async (t) => {
+  await mn1.writeFile('/etc/cron.d/standby', '0 2 * * * root /usr/bin/rsync -Lprogtz /install mn2:/\n');
+  t.match(await attempt(mn1, 'xcatha-setup --dry-run'), { code: 2, stdout: /copies\s+\/install/ });
+  await mn1.run(['crm', '--wait', 'resource', 'stop', 'g-xcat'], limit);
+  t.notMatch((await attempt(mn1, 'xcatha-setup --dry-run')).stdout, /copies\s+\/install/);
+  await mn1.run(['sh', '-c', 'rm /etc/cron.d/standby; crm --wait resource start g-xcat'], limit);
+  await site.waitActive('mn1');
 });
 
 test('after the removal, the commands work on both hosts', async (t) => {

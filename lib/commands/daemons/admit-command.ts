@@ -2,7 +2,7 @@ import { registeredParameters } from '../../cluster/state/group';
 import { readClusterStatus } from '../../cluster/state/status';
 import { lockHolder } from '../../host/lock';
 import { isPackageLock } from '../../host/packages';
-import { allProcesses, ancestors, openFiles } from '../../host/programs/processes';
+import { allProcesses, ancestors, openFiles, programName } from '../../host/programs/processes';
 import { lockFile } from '../../journal/journal';
 import { Deadline } from '../../ocf/deadline';
 import { openLog } from '../../ocf/log';
@@ -25,10 +25,14 @@ export async function admitCommand(command: string, isInXcatd: boolean, say: (li
   return refusalCode;
 }
 
-/** xCAT's packages and xcatha-setup may use this host's own data. They start xcatd through systemd, so it is not their descendant. */
+/** xCAT's installer, go-xcat, tests xcatd after the package manager has ended. */
+function isInstalling(pid: number): boolean {
+  return programName(pid) === 'go-xcat' || openFiles(pid).some(({ target }) => isPackageLock(target));
+}
+
+/** An upgrade of xCAT and xcatha-setup may use this host's own data. They start xcatd through systemd, so it is not their descendant. */
 async function refusalIfPassive(isInXcatd: boolean): Promise<string | undefined> {
   const callers = isInXcatd ? allProcesses() : ancestors();
-  const isInstalling = (pid: number) => openFiles(pid).some(({ target }) => isPackageLock(target));
   if ((isInXcatd && isSetupRunning()) || callers.some(isInstalling) || !(await isPassive())) return undefined;
   const status = await readClusterStatus({ deadline: Deadline.in(clusterAnswerMs) }).catch(() => undefined);
   const advice = status?.activeNode

@@ -110,7 +110,10 @@ export async function prepareSetup(
     ]);
   }
   const found = await preflight(options, earlier, log);
-  refuseCopyingJobs(options, 'perform' in found ? [] : found.shares);
+  const isDown = !('perform' in found) && found.registered && found.activeOn === undefined;
+  // A restore, a repair and the rest of an interrupted run go ahead, because the site may be down.
+  if (!options.restore && !isDown && !earlier?.unfinished)
+    refuseCopyingJobs(options, 'perform' in found ? [] : found.shares);
   if ('perform' in found) return found;
   const context = { ...found, stop };
   await refuseStopBeforeFencing(context);
@@ -129,9 +132,9 @@ export async function prepareSetup(
   };
 }
 
-/** A restore goes ahead, because the site may be down. @throws Refusal. */
-function refuseCopyingJobs({ directory, restore }: SetupOptions, shares: readonly string[]): void {
-  const problems = restore ? [] : copyingJobProblems(directory, [...standardPaths('sqlite'), ...shares]);
+/** @throws Refusal. */
+function refuseCopyingJobs({ directory }: SetupOptions, shares: readonly string[]): void {
+  const problems = copyingJobProblems(directory, [...standardPaths('sqlite'), ...shares]);
   if (problems.length > 0) throw new Refusal(problems);
 }
 
