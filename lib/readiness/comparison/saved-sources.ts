@@ -143,9 +143,8 @@ export function unsettledFinding(node: string, copy: string, names: readonly str
       ...diffs,
       copied.length > 0 ? remedy`to take the saved files: ${{ command: take }}` : [],
       names.some(isAccountFile)
-        ? 'add the missing accounts with the same ids: a copy would replace the system accounts'
-        : [],
-      remedy`to keep this host's files as they are then: ${{ command: keep }}`,
+        ? remedy`add the missing accounts with the same ids (a copy would replace the system accounts); then, to keep this host's files: ${{ command: keep }}`
+        : remedy`or, to keep this host's files: ${{ command: keep }}`,
     ],
   );
 }
