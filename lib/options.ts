@@ -436,6 +436,8 @@ export interface SetupOptions extends Options {
   readonly database: DatabaseEngine;
   readonly attach?: AttachMode;
   readonly fencing: boolean;
+  /** The options that the administrator gave; the others were filled in. Undefined for a restore, and in earlier releases' journals. */
+  readonly given?: readonly string[];
   /** Set by `xcatha-setup restore`: where the data comes from. */
   readonly restore?: RestoreRequest;
   /** Set by `xcatha-setup retire`, which shares the journal. */

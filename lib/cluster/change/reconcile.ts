@@ -18,7 +18,8 @@ import {
   type XmlElement,
 } from '../../pacemaker/cib';
 import { anyTarget, arbiterId } from '../../pacemaker/fencing/devices';
-import { isColocatedId } from '../configuration/colocated';
+import { isAddressId, isColocatedId } from '../configuration/colocated';
+import { isDeviceTag } from '../configuration/device-tag';
 import {
   type Arbiter,
   banInfix,
@@ -52,6 +53,8 @@ interface Notes extends CibEdits {
   readonly kept: string[];
   /** The timeouts that an earlier release has registered, by the id of the operation. */
   readonly formerTimeouts: Readonly<Record<string, string>>;
+  /** The parameters that no option of this run has asked for. */
+  readonly unasked: readonly string[];
 }
 
 /** The model to load into this cluster, and how it differs from the current CIB. */
@@ -65,11 +68,18 @@ export interface MergedModel extends CibEdits {
 
 /**
  * Merges the administrator's settings on our objects into the model. Once registered, meta attributes and the times and attributes of
- * operations belong to the administrator, so only missing ones are added. Parameters that were given are set; all others are kept. @throws
- * Failure `id-taken` when one of our ids belongs to something else, `partly-registered`.
+ * operations belong to the administrator, so only missing ones are added. Parameters that were given are set; all others, and the
+ * `unasked` ones, are kept. @throws Failure `id-taken` when one of our ids belongs to something else, `partly-registered`.
  */
-export function mergeModel(model: ClusterModel, cib: Cib): MergedModel {
-  const notes: Notes = { changes: [], kept: [], outdated: [], merges: [], formerTimeouts: formerTimeouts(cib) };
+export function mergeModel(model: ClusterModel, cib: Cib, unasked: readonly string[] = []): MergedModel {
+  const notes: Notes = {
+    changes: [],
+    kept: [],
+    outdated: [],
+    merges: [],
+    formerTimeouts: formerTimeouts(cib),
+    unasked,
+  };
   const group = findResource(cib, model.id);
   requireWholeGroup(model, cib, group);
   if (!group) notes.changes.push(`add group ${model.id} of ${model.resources.map(({ id }) => id).join(', ')}`);
@@ -97,7 +107,7 @@ export function mergeModel(model: ClusterModel, cib: Cib): MergedModel {
   const connectivity = model.connectivity && mergeRegistration(adaptedPingClone(model.connectivity, cib), cib, notes);
   const properties = mergeProperties(model.properties, cib, notes);
   const merged: ClusterModel = { ...model, ...parts, meta, fences, arbiter, connectivity, properties };
-  const { formerTimeouts: _, ...differences } = notes;
+  const { formerTimeouts: _, unasked: _unasked, ...differences } = notes;
   return { model: merged, isNew: group === undefined, ...differences };
 }
 
@@ -242,12 +252,18 @@ function setParameters(resource: Resource, live: XmlElement, notes: Notes): Nvpa
   const pairs = nvpairsOf(live, 'instance_attributes');
   const pairOf = (name: string) => pairs.find(({ attributes }) => attributes.name === name)?.attributes;
   const wanted = [...resource.params.settings, ...resource.givenDefaults.filter(({ name }) => pairOf(name))];
-  const settings = wanted.map(({ name, value }) => {
+  // The model has the parameters of a further address only if that address was given.
+  const isUnasked = (name: string) => notes.unasked.includes(name) && !isAddressId(resource.id);
+  // The Filesystem agent cannot mount a tag, so that is always replaced by the same device's path.
+  const isKept = (name: string, value: string) =>
+    resource.initial.includes(name) || (isUnasked(name) && !isDeviceTag(value));
+  const written = wanted.filter(({ name }) => pairOf(name) || !isUnasked(name));
+  const settings = written.map(({ name, value }) => {
     const { id: ownId = `${id}-${name}`, value: before } = pairOf(name) ?? {};
-    const isTheirs = before !== undefined && resource.initial.includes(name);
+    const isTheirs = before !== undefined && isKept(name, before);
     const isSame = before !== undefined && isSameValue(name, before, value);
     if (before === undefined) notes.changes.push(`set ${resource.id} ${name}=${value}`);
-    else if (isTheirs && before !== value) notes.kept.push(`${resource.id} ${name}=${before}`);
+    else if (isTheirs && !isSame) notes.kept.push(`${resource.id} ${name}=${before}`);
     else if (!isSame) notes.changes.push(`change ${resource.id} ${name} from ${before} to ${value}`);
     return { id: ownId, name, value: isTheirs || isSame ? before : value };
   });

@@ -43,6 +43,8 @@ export interface RegistrationRequest
   readonly allowed?: readonly string[] | undefined;
   /** The nodes whose release may not know xcat-disk. It is not added while there is one. */
   readonly withOlderAgent?: readonly string[] | undefined;
+  /** The parameters that stay as they are on a registered resource, set or not, because no option has asked for them. */
+  readonly unasked?: readonly string[] | undefined;
   /** A site's own templates. */
   readonly templates?: string | undefined;
   /** The tool that creates a new group. Default: crm if installed, else pcs, else cibadmin. */
@@ -99,7 +101,7 @@ export async function planRegistration(
   const further = request.further?.(cib) ?? [];
   const { withoutDisk, diskWaitsFor } = planDisk(request, cib);
   const model = buildModel(request.options, { ...request, storage, further, notOn, existing, fences, withoutDisk });
-  const carried = mergeModel(model, cib);
+  const carried = mergeModel(model, cib, request.unasked);
   const regrouping = isRegrouping ? [`put ${missingMemberIds(live).join(', ')} into the group ${groupId}`] : [];
   const changes = [...regrouping, ...carried.changes];
   const plan = { changes, kept: carried.kept, diskWaitsFor, before: live.text };

@@ -8,7 +8,7 @@ import {
   powerOnAttribute,
 } from '../../pacemaker/fencing/devices';
 import { defaultFencing, deviceOf, type Fencing, type Level } from '../../pacemaker/fencing/topology';
-import { arbitratedDevices, plannedFencing } from '../fencing/plan';
+import { arbiterHandling, arbitratedDevices, plannedFencing } from '../fencing/plan';
 import type { FenceDeviceSpec } from '../fencing/request';
 import { isUngroupedCoreId } from './colocated';
 import {
@@ -416,6 +416,7 @@ function buildArbiter(
   const { pcmk_host_list: _, ...own } = deviceOf(existing, arbiterId)?.params ?? {};
   const build = ({ id, agent }: Device) => ({
     ...buildResource(id, agent, id === arbiterId ? params : { ...own, ...params }, [['monitor', '60s', '60s']]),
+    initial: Object.keys(arbiterHandling),
     meta: nvpairSet(`${id}-meta_attributes`, deviceOf(existing, id) ? {} : fenceDeviceMeta),
   });
   return {

@@ -38,7 +38,7 @@ import type { FenceDeviceSpec } from './request';
  * Pacemaker's settings for the arbiter. Its actions may run in parallel, because one may be waiting for the network. A refusal is not
  * retried immediately: by then the target may have rejoined, and would be mistaken for a node that failed to stop a resource.
  */
-const arbiterHandling = { pcmk_action_limit: '-1', pcmk_off_retries: '1' };
+export const arbiterHandling = { pcmk_action_limit: '-1', pcmk_off_retries: '1' };
 
 /** The cluster's fencing once these devices are registered. The arbiter is not added to a topology that an administrator has made. */
 export function plannedFencing(existing: Fencing, fences: readonly FenceDeviceSpec[]): Fencing {

@@ -1,5 +1,6 @@
 import { Refusal } from '../../changes/runner/refusal';
 import { shareddata } from '../../cluster/configuration/resources';
+import { withClusterSettings } from '../../cluster/state/current-record';
 import { isStarted } from '../../cluster/state/status';
 import { features } from '../../features/features';
 import { isProblem } from '../../findings/finding';
@@ -65,7 +66,7 @@ export async function describePair(
     shares: paths.filter((path) => !standardPaths(database).includes(path)),
     versions: requiredValue(await site.versions()),
     serverUnit: (await provisionerFor(database)?.before(Deadline.in(queryMs)))?.unit,
-    options: setupOptionsForRestore(settings, record, cib),
+    options: setupOptionsForRestore(settings, withClusterSettings(record, cib), cib),
   };
   return { manifest, pair, cib };
 }

@@ -6,10 +6,12 @@ import { askForSharedDirectory } from '../../changes/runner/relay/active-node';
 import type { SharedDirectoryInfo } from '../../changes/runner/relay/protocol';
 import type { PreparationStep, SetupContext } from '../../changes/runner/step';
 import { isAddressId } from '../../cluster/configuration/colocated';
+import { filesystemId } from '../../cluster/configuration/model';
 import { checkTemplates } from '../../cluster/configuration/render';
 import { vip } from '../../cluster/configuration/resources';
 import type { FileSystemRequest } from '../../cluster/configuration/storage';
 import { registeredAddresses } from '../../cluster/state/colocated';
+import { withClusterSettings } from '../../cluster/state/current-record';
 import { isBannedEverywhere } from '../../cluster/state/group';
 import { findPeerMount } from '../../cluster/state/storage';
 import { examineExtraVips } from '../../features/extra-vips/preflight';
@@ -69,6 +71,7 @@ import { Journal } from '../../journal/journal';
 import { Deadline } from '../../ocf/deadline';
 import type { Log } from '../../ocf/log';
 import { directoryLocationProblem, type ResolvedOptions, type SetupOptions } from '../../options';
+import { findResource } from '../../pacemaker/cib';
 import { firewallWarnings } from '../../readiness/firewall';
 import { refuseMysql } from '../../resources/database/mariadb/server';
 import { readSavedSite } from '../../resources/saved-state/saved-site';
@@ -155,7 +158,7 @@ interface Member extends Host {
   readonly ownRecord: NodeRecord | undefined;
   /** The records of the other nodes. */
   readonly others: readonly NodeRecord[];
-  /** The records, without the nodes that have left the cluster. */
+  /** The records as the cluster is now: with its settings, and without the nodes that have left it. */
   readonly living: readonly NodeRecord[];
   /** The nodes that have a record but have left the cluster, if this host is a replacement. */
   readonly departed: readonly string[];
@@ -389,7 +392,9 @@ function withMembership(host: Host, localSet: string | undefined): Member {
     records,
     ownRecord,
     others: records.filter((record) => record.node !== node),
-    living: records.map((record) => withoutRemovedNodes(record, clusterNodes, departed.length > 0 ? node : undefined)),
+    living: records
+      .map((record) => (host.provided ? record : withClusterSettings(record, cluster.cib)))
+      .map((record) => withoutRemovedNodes(record, clusterNodes, departed.length > 0 ? node : undefined)),
     departed,
     activeOn,
     isUnattached,
@@ -420,7 +425,7 @@ async function checkAgreement(member: Member, resolved: ResolvedOptions, hosts: 
   if (!restore)
     problems.add(dataSetMismatch(directory, storage.manifest, cluster, localSet, valueOrSkip(await site.removing())));
   const prefix = registeredAddresses(cluster.cib).find(({ id }) => id === vip.name)?.prefix ?? records[0]?.prefix;
-  const compared = options.former ? records.map((one) => ({ ...one, ip, hostname: resolved.hostname })) : records;
+  const compared = options.former ? living.map((one) => ({ ...one, ip, hostname: resolved.hostname })) : living;
   problems.add(
     hostnameProblem(resolved.hostname, ip, cluster.clusterNodes, hosts),
     ...optionMismatches(resolved, compared),
@@ -457,10 +462,12 @@ async function checkDevice(member: Member, filesystem: FileSystemRequest): Promi
   const { registered, banned } = member.ofCluster;
   const { directory } = member.options;
   const mounts = await site.mounts();
+  // The site may have deleted fs-xcat for other storage, which the recorded device must not replace.
+  const isUnmanagedMount = !findResource(cluster.cib, filesystemId) && !relayed;
   // A removal leaves fs-xcat in the cluster.
   const peerMount = registered || mountAt(mounts, directory) ? undefined : findPeerMount(cluster, directory);
   if (peerMount) problems.add(peerMountProblem(directory, peerMount, cluster.node));
-  else if (!registered || isBannedEverywhere(cluster.cib))
+  else if (!registered || isBannedEverywhere(cluster.cib) || isUnmanagedMount)
     problems.add(...mountProblems(filesystem, directory, mounts));
   else if (banned.includes(cluster.node)) problems.add(secondMountProblem(directory, mounts));
   if (relayed) problems.add(...absentDeviceProblems(filesystem));

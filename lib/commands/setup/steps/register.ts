@@ -32,6 +32,7 @@ import { restartObstacles } from '../../../inspection/rules/takeover-obstacles';
 import { lastCopyProgress, writeCopyProgress } from '../../../journal/removal-progress';
 import { Deadline, waitUntil } from '../../../ocf/deadline';
 import { errorText } from '../../../ocf/failure';
+import type { OptionName } from '../../../options';
 import { queryCib, runToolOk, waitForIdleCluster } from '../../../pacemaker/access';
 import type { Cib } from '../../../pacemaker/cib';
 import { configuredServices } from '../../../resources/services/required/managed-services';
@@ -148,6 +149,29 @@ function turnsNameserverOff({ hasExternalDns, registered }: SetupContext): boole
   return hasExternalDns && !registered;
 }
 
+/** The option that sets each parameter of the group, its storage and the arbiter. */
+const optionOfParameter = {
+  ip: 'ip',
+  nic: 'nic',
+  cidr_netmask: 'netmask',
+  hostname: 'hostname',
+  directory: 'directory',
+  database: 'database',
+  device: 'device',
+  fstype: 'fstype',
+  options: 'mountOptions',
+  drbd_resource: 'drbd',
+} as const satisfies Readonly<Record<string, OptionName>>;
+
+/** The parameters whose options neither this run was given, nor the one that it continues. */
+export function unaskedParameters({ options, journal }: SetupContext): string[] {
+  const first = journal.options.given;
+  if (!first) return [];
+  const ofAddress = options.former ? ['ip', 'nic', 'netmask', 'hostname'] : [];
+  const asked = [...first, ...(options.given ?? []), ...ofAddress];
+  return Object.entries(optionOfParameter).flatMap(([parameter, option]) => (asked.includes(option) ? [] : parameter));
+}
+
 export function requestOf(context: SetupContext): RegistrationRequest {
   const { address, options, records, node, registered, after, filesystem } = context;
   // Where the nodes' interfaces have different names, the agent finds each node's own by the address's network.
@@ -171,6 +195,7 @@ export function requestOf(context: SetupContext): RegistrationRequest {
       setNameserver: turnsNameserverOff(context) ? 'false' : undefined,
       shareList: (!registered && context.shares.join(',')) || undefined,
     },
+    unasked: unaskedParameters(context),
     further: (cib) => features.flatMap((feature) => feature.resources?.(context, cib) ?? []),
     after,
     filesystem,
