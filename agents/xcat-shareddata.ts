@@ -1,4 +1,5 @@
 import { absolutePathListProblem, absolutePathProblem, trimSlash } from '../lib/host/files/paths';
+import { dropState } from '../lib/host/run-state';
 import { stallTimeoutParameter, trackActions } from '../lib/host/stall';
 import type { ActionContext, Agent, AgentDefinition, Outcome } from '../lib/ocf/agent';
 import type { Deadline } from '../lib/ocf/deadline';
@@ -10,11 +11,14 @@ import { pacemakerRuns } from '../lib/pacemaker/installation';
 import { withDiskResource } from '../lib/resources/shared-data/disk-resource';
 import {
   checkPathsAttached,
+  deviceVerdictName,
   enospcOutcome,
   probeWrite,
   refillReserve,
+  renewOwnerRecord,
   stalledStorageOutcome,
   unsharedPathOutcome,
+  wrongDeviceOutcome,
 } from '../lib/resources/shared-data/monitor';
 import { actionOwnerId, renewOwnership, requireOwnership } from '../lib/resources/shared-data/owner';
 import {
@@ -138,6 +142,7 @@ async function start(values: Values, context: ActionContext): Promise<void> {
   const { withdrawFlushReport } = await import('../lib/resources/shared-data/flush-report.js');
   const { stopXcatdOnLocalData } = await import('../lib/resources/services/actions/stop-service.js');
   const { refuseSecondMount } = await import('../lib/resources/shared-data/second-mount.js');
+  const { lastServed, publishGeneration, servesXcat } = await import('../lib/resources/shared-data/generation.js');
   const { database } = values;
   const { deadline, log } = context;
   if (values.owner_timeout < shortOwnerTimeoutMs) {
@@ -154,8 +159,18 @@ async function start(values: Values, context: ActionContext): Promise<void> {
   for (const attachment of selection.attachments) checkPathCanBeShared(attachment, values.attach);
   await withdrawFlushReport(directory, deadline);
   const me = { ...actionOwnerId(context.node), ...(context.isTrial && { bySetup: true as const }) };
+  const served = servesXcat(selection.attachments, context) ? await lastServed(deadline) : undefined;
   // Some time is reserved for attaching.
-  const space = await takeOwnership(directory, me, values.owner_timeout, deadline.reserving(10_000), log, database);
+  const space = await takeOwnership(
+    directory,
+    me,
+    values.owner_timeout,
+    deadline.reserving(10_000),
+    log,
+    database,
+    served,
+  );
+  if (served) await publishGeneration(directory, served, deadline);
   const serverAccount = database === 'sqlite' ? undefined : serverKinds[database].account;
   await steps.prepareDiskSpace(directory, database, serverAccount, space, context);
   const stopLocalDaemons = async (by: Deadline): Promise<void> => {
@@ -199,6 +214,7 @@ async function stop(values: StopParameters<typeof parameters>, context: ActionCo
     await releaseDisk(directory, all, context, respawns);
     await steps.releaseStorage(directory, values.database, dataSet, context);
   }
+  dropState(deviceVerdictName);
   clearAttachedDataSet(context.instance);
 }
 
@@ -211,6 +227,8 @@ async function monitor(values: Values, context: ActionContext): Promise<Outcome>
     if (context.isProbe && context.node !== undefined && pacemakerRuns()) {
       const { publishFlushReport } = await import('../lib/resources/shared-data/flush-report.js');
       const { publishDiskMount } = await import('../lib/resources/shared-data/second-mount.js');
+      const { learnGeneration } = await import('../lib/resources/shared-data/generation.js');
+      await learnGeneration({ reports: true });
       await publishFlushReport(trimSlash(values.directory));
       await publishDiskMount(trimSlash(values.directory));
     }
@@ -243,10 +261,13 @@ async function examine(set: AttachedData, values: Values, action: ActionContext)
   if (renewed.status === 'rejected') return enospcOutcome(renewed.reason);
   const outcome = paths.value.reason ? paths.value : (unsharedPathOutcome(set, values.shares) ?? paths.value);
   if (context.depth < 10) return outcome;
-  await requireOwnership(set.directory, me, context.deadline);
+  const record = await requireOwnership(set.directory, me, context.deadline);
+  const standing = outcome.reason ? outcome : ((await wrongDeviceOutcome(set)) ?? outcome);
   // If the storage is busy, skip the remaining writes: they would be as slow as the first, and exceed the timeout.
-  if (performance.now() - began > busyMs) return outcome;
+  if (performance.now() - began > busyMs) return standing;
+  await renewOwnerRecord(set, record, context);
+  if (performance.now() - began > busyMs) return standing;
   const full = await probeWrite(set.directory, context.deadline);
-  if (performance.now() - began > busyMs) return full ?? outcome;
-  return (await refillReserve(set, values.database, context.deadline)) ?? full ?? outcome;
+  if (performance.now() - began > busyMs) return full ?? standing;
+  return (await refillReserve(set, values.database, context.deadline)) ?? full ?? standing;
 }

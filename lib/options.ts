@@ -80,6 +80,11 @@ export const optionTable = {
     failover:
       'test the passive node: check its readiness, move there and back, send each service a request, and report',
   },
+  acceptOlderData: {
+    flags: '--accept-older-data',
+    failover:
+      'after a start has refused the data as older than what the pair last served: serve it anyway; run this where the storage is mounted',
+  },
   isActive: {
     flags: '--is-active',
     failover:

@@ -55,6 +55,7 @@ export const extended: readonly string[] = [
   'cluster/fencing-levels',
   'cluster/ipmi',
   'cluster/size',
+  'cluster/older-data',
   'cluster/passive-node',
   'cluster/places',
   'cluster/planned-move',

@@ -75,6 +75,8 @@ const table = {
   'path-busy': transient,
   'disk-busy': transient,
   'second-mount': permanent,
+  'older-data': permanent,
+  'wrong-device': degraded,
   bind: transient,
 
   // xcat-db

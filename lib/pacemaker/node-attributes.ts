@@ -28,6 +28,9 @@ export const nodeAttributes = {
   /** Set while the storage hangs after a stop. Earlier releases read only this one. */
   pendingWrites: publicOne('xcatha-pending-writes'),
 
+  /** The data set, and the highest generation of it that the node knows. */
+  generation: privateOne('xcatha-generation'),
+
   /** When and why this node could not power a fenced node on again. */
   leftOff: (target: string) => publicOne(`xcatha-left-off-${target}`),
 

@@ -6,6 +6,7 @@ import { Failure } from '../../ocf/failure';
 import { type Options, type OptionTexts, optionTable } from '../../options';
 import { pacemakerRuns } from '../../pacemaker/installation';
 import { buildStatusReport, statusFacts } from '../check/status/report';
+import { planAcceptance } from '../failover/accept-older-data';
 import { planDrill } from '../failover/drill/plan';
 import {
   conflictingOptions,
@@ -67,13 +68,14 @@ export function failoverCommand(): Command {
 
 async function failOver(driver: ChangeRunner, texts: OptionTexts): Promise<void> {
   const options = optionValues(texts);
-  const problem = optionProblem(texts, options);
+  const problem = options.acceptOlderData ? acceptanceProblem(options) : optionProblem(texts, options);
   if (problem) throw new Failure('bad-option', problem);
   const warnOfCallers = async () => driver.warnOfCallers(await dirsAffectedByMove());
   const drill = (isRepeated: boolean) => planDrill(options, isRepeated, warnOfCallers);
   const move = () => planFailover(options.activate ? 'activate' : 'deactivate', options);
   await withFailoverLock(async () => {
     if (options.drill) await performDrill(driver, await preparePlan(drill, options, driver.session), options);
+    else if (options.acceptOlderData) await performMove(driver, await planAcceptance());
     else await performMove(driver, await preparePlan(move, options, driver.session));
   });
 }
@@ -84,6 +86,12 @@ function describeFailure(error: unknown, hasBegun: boolean): ErrorReport {
   const message = toMessage(error);
   if (typeof message === 'string' || !id) return { exitCode, messages: [id ? `${message} [${id}]` : message] };
   return { exitCode, messages: [message, `${reasonsPage} explains [${id}]`] };
+}
+
+function acceptanceProblem({ activate, deactivate, drill, isActive, json }: Options): string | undefined {
+  return activate || deactivate || drill || isActive || json
+    ? '--accept-older-data is a command of its own'
+    : undefined;
 }
 
 function optionProblem(texts: OptionTexts, options: Options): string | undefined {

@@ -14,6 +14,7 @@ import {
   staleSeconds,
   type Verdict,
 } from '../../readiness/messages';
+import { learnGeneration } from '../../resources/shared-data/generation';
 import { dataSetInUse } from '../../xcat/attached-data';
 import { pathsWithBaseline, unmergedFilesText } from '../../xcat/records/baselines';
 import { isSetUp } from '../../xcat/records/local-data-set';
@@ -50,6 +51,7 @@ async function compareAndTest(say: (line: string) => void): Promise<void> {
   const deadline = Deadline.in(timerRunMs);
   const forTest = deadline.reserving(comparisonMs);
   const attached = dataSetInUse();
+  if (!attached) await learnGeneration();
   try {
     if (attached) await answerPassiveNodes(attached.since ?? 0, forTest);
     else await testIfDue(say, forTest);

@@ -27,6 +27,9 @@ const commandInReason = new RegExp(`${repairCommandPrefix}(.*?)(?=; |$)`, 'g');
 const uncertainHolderAdvice =
   'MariaDB does not say which session has the lock: look at SHOW PROCESSLIST before you end any';
 
+const wrongDeviceAdvice =
+  'if this is the storage to keep, set the parameter device to it on the Filesystem resource and on xcat-disk, which restarts xCAT';
+
 /** What is known about a reason besides its text. */
 export interface ReasonFacts {
   /** The id of its first problem. */
@@ -66,6 +69,7 @@ export function exitReasonFinding(reason: string, host = 'the active node', fact
   if (reason.includes(' may hold a lock ')) return warning(evidence, uncertainHolderAdvice);
   // By now, the id in such a command may be that of another session or process.
   if (commands.length > 0 && isOld) return warning(evidence, 'look again once monitoring has resumed');
+  if (reasonId === 'wrong-device') return warning(evidence, wrongDeviceAdvice);
   const ofTable = [restoreAdvice(host, facts), newDomainAdvice(reason, host)].filter((one) => one !== undefined);
   if (commands.length > 0 || ofTable.length > 0) return warning(evidence, [...commands, ...ofTable]);
   if (clausesOf(reason, reasonId).some(({ id }) => id === 'config-rejected')) {

@@ -8,6 +8,7 @@ import { Failure } from '../../ocf/failure';
 import type { Log } from '../../ocf/log';
 import { queryNodeGuarantee } from '../../pacemaker/fencing/node-state';
 import { type DatabaseEngine, recordsDirectory } from '../../xcat/layout';
+import { nextGeneration, refuseOlderCopy, type ServedData } from './generation';
 import { heartbeatPath, nextHeartbeat, type OwnerId, type OwnerRecord, ownerRecordPath, readOwner } from './owner';
 import { type DiskSpace, measureSpace, releaseReserve } from './reserve';
 import { awaitOwnerStopped, proofOwnerStopped, requireOwnerStopped, type Takeover } from './takeover-proof';
@@ -18,12 +19,14 @@ interface Claim extends Takeover {
   readonly me: OwnerId;
   readonly ownerTimeoutMs: number;
   readonly database: DatabaseEngine;
+  /** Given if the claim is to serve the data. Any other claim leaves the generation as it is. */
+  readonly served: ServedData | undefined;
 }
 
 /**
  * Makes this node the owner, as soon as it is certain that no other one is. On a full disk it frees room for a start with that database.
  * Returns the disk space, if it has measured that and not changed it.
- * @throws Failure `owned` naming the other owner; `storage-*`.
+ * @throws Failure `owned` naming the other owner; `older-data`, `storage-*`.
  */
 export async function takeOwnership(
   directory: string,
@@ -32,11 +35,12 @@ export async function takeOwnership(
   deadline: Deadline,
   log: Log,
   database: DatabaseEngine = 'sqlite',
+  served?: ServedData,
 ): Promise<DiskSpace | undefined> {
   // If the storage pauses after the decision, the claim waits and then decides again. A disk that is only slow gets more time.
   for (let writeMs = storageTimeoutMs; ; writeMs *= 2) {
     try {
-      return await tryClaim({ directory, me, ownerTimeoutMs, database, deadline, log }, writeMs);
+      return await tryClaim({ directory, me, ownerTimeoutMs, database, served, deadline, log }, writeMs);
     } catch (error) {
       const isLate = error instanceof Failure && ['storage-hung', 'storage-delayed', 'timeout'].includes(error.id);
       if (!isLate || !runningStartOrStop() || hasStorageStalled() || deadline.remaining() < 4 * writeMs) throw error;
@@ -45,9 +49,11 @@ export async function takeOwnership(
 }
 
 async function tryClaim(claim: Claim, writeMs: number): Promise<DiskSpace | undefined> {
-  const { directory, me, database, deadline, log } = claim;
+  const { directory, me, database, served, deadline, log } = claim;
   if (isStartingOnNfs4(directory)) await recallOwnerFiles(claim);
   const recordedOwner = await readOwner(directory, deadline);
+  // An older copy may name an owner that has stopped long since, and nobody is to be fenced for that.
+  if (served) refuseOlderCopy(recordedOwner, served.generation);
   const former =
     recordedOwner && !isFree(recordedOwner, me) ? await awaitFormerOwner(recordedOwner, claim) : recordedOwner;
   // From here on nothing may wait for a pause or a lease to end: the decision to take over would be out of date by then.
@@ -70,7 +76,8 @@ async function tryClaim(claim: Claim, writeMs: number): Promise<DiskSpace | unde
   if (former && former.node !== me.node) {
     await soon().remove(heartbeatPath(directory, former.node));
   }
-  const record: OwnerRecord = { ...me, claim: crypto.randomUUID(), since: uptimeSeconds(), state: 'held' };
+  const generation = served ? nextGeneration(former, served) : former?.generation;
+  const record: OwnerRecord = { ...me, claim: crypto.randomUUID(), since: uptimeSeconds(), state: 'held', generation };
   await write(ownerRecordPath(directory), JSON.stringify(record));
   const written = await readOwner(directory, deadline);
   if (written?.claim !== record.claim) {

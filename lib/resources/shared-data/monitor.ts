@@ -2,16 +2,18 @@ import { existsSync } from 'node:fs';
 import { uptimeSeconds } from '../../host/clock';
 import { trimSlash } from '../../host/files/paths';
 import { shellWord } from '../../host/programs/shell-word';
+import { loadState, storeState } from '../../host/run-state';
 import { linkReplacementAt } from '../../host/storage/replaced-link';
 import { detachedPaths } from '../../host/storage/shared-path';
 import { sharedStorage } from '../../host/storage/storage';
 import { clearChildStall, recordChildStall, stuckChild } from '../../host/storage/stuck-child';
-import type { Outcome } from '../../ocf/agent';
+import type { ActionContext, Outcome } from '../../ocf/agent';
 import type { Deadline } from '../../ocf/deadline';
-import { Failure } from '../../ocf/failure';
+import { Failure, tryCall } from '../../ocf/failure';
 import { ReturnCode } from '../../ocf/return-codes';
 import { type AttachedData, attachedPaths } from '../../xcat/attached-data';
 import { type DatabaseEngine, recordsDirectory } from '../../xcat/layout';
+import type { OwnerRecord } from './owner';
 
 // What xcat-shareddata's monitor examines.
 
@@ -31,6 +33,32 @@ export async function refillReserve(
   if (!isTooFullToStart(room, database)) return undefined;
   const reason = `${directory} has no room for a takeover: ${database} would not start; free some space there`;
   return { code: ReturnCode.degraded, id: 'storage-exhausted', reason };
+}
+
+/** A claim must be older than the clock skew that takeover-proof.ts allows for a renewed record, in seconds. */
+const renewableSeconds = 60;
+
+/** Raises the generation of the data. Storage that is full or slow is left to the other tests. @throws Failure `older-data`. */
+export async function renewOwnerRecord(set: AttachedData, record: OwnerRecord, context: ActionContext): Promise<void> {
+  if (uptimeSeconds() - (record.since ?? 0) < renewableSeconds) return;
+  const { renewGeneration, servesXcat } = await import('./generation.js');
+  if (!servesXcat(set.attachments, context)) return;
+  await renewGeneration(set.directory, record, context.deadline).catch((error: unknown) => {
+    if (error instanceof Failure && error.id === 'older-data') throw error;
+  });
+}
+
+export const deviceVerdictName = 'device-verdict';
+
+/** "Degraded" where the data is not on the configured device. The CIB is read once for each start, since a new device restarts the group. */
+export async function wrongDeviceOutcome({ directory, since }: AttachedData): Promise<Outcome | undefined> {
+  let verdict = loadState(deviceVerdictName) as { since: number | undefined; reason: string | undefined } | undefined;
+  if (!verdict || verdict.since !== since || verdict.reason) {
+    const cib = await (await import('../../pacemaker/access.js')).readOnDiskCib().catch(() => undefined);
+    verdict = { since, reason: cib && (await import('./wrong-device.js')).wrongDeviceText(cib, directory) };
+    tryCall(() => storeState(deviceVerdictName, verdict));
+  }
+  return verdict.reason ? { code: ReturnCode.degraded, id: 'wrong-device', reason: verdict.reason } : undefined;
 }
 
 /** How long a write may take to reach the disk before it is reported, ms. While a distribution is copied into /install, that takes seconds. */

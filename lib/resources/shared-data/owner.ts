@@ -28,6 +28,10 @@ export interface OwnerRecord {
   readonly byCluster?: true;
   /** Claimed by xcatha-setup, or by an agent that it runs. Earlier releases did not record it. */
   readonly bySetup?: true;
+  /** Tells an older copy of the data from the current one (generation.ts). Earlier releases did not record it. */
+  readonly generation?: number | undefined;
+  /** A monitor has written the record again, a minute or more after the claim. */
+  readonly isRenewed?: true;
 }
 
 export function ownerRecordPath(directory: string): string {
@@ -81,9 +85,10 @@ export async function renewOwnership(directory: string, me: OwnerId, deadline: D
  * Verifies ownership by reading the record itself. Normally it changes only after the owner's heartbeat file is removed.
  * @throws Failure `owner-lost` if this node does not own the data; `storage-*`.
  */
-export async function requireOwnership(directory: string, me: OwnerId, deadline: Deadline): Promise<void> {
+export async function requireOwnership(directory: string, me: OwnerId, deadline: Deadline): Promise<OwnerRecord> {
   const record = await readOwner(directory, deadline);
-  if (!isHeldBy(record, me)) throw ownerLostFailure(directory, me, record);
+  if (!record || !isHeldBy(record, me)) throw ownerLostFailure(directory, me, record);
+  return record;
 }
 
 function isHeldBy(record: OwnerRecord | undefined, me: OwnerId): boolean {
@@ -102,11 +107,16 @@ export function nextHeartbeat(): string {
 }
 
 /** Releases the data. Returns false where this node does not hold it, as on storage that is not mounted. @throws Failure `storage-*`. */
-export async function releaseOwnership(directory: string, me: OwnerId, deadline: Deadline): Promise<boolean> {
+export async function releaseOwnership(
+  directory: string,
+  me: OwnerId,
+  deadline: Deadline,
+  lastGeneration = (record: OwnerRecord) => record.generation,
+): Promise<boolean> {
   const record = await readOwner(directory, deadline);
   if (record?.node !== me.node || record.state === 'released') return false;
   const path = ownerRecordPath(directory);
-  const text = JSON.stringify({ ...record, state: 'released' });
+  const text = JSON.stringify({ ...record, state: 'released', generation: lastGeneration(record) });
   const storage = sharedStorage(directory, deadline);
   try {
     await storage.write(path, text);

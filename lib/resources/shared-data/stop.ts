@@ -12,6 +12,7 @@ import { pacemakerRuns } from '../../pacemaker/installation';
 import { type AttachedData, dataSetOfResource, recordAttachedDataSet } from '../../xcat/attached-data';
 import type { DatabaseEngine } from '../../xcat/layout';
 import { hasPendingWrites, notePendingWrites, publishOwnerRelease } from './flush-report';
+import { isOlderCopy, lastServed, nextGeneration, publishGeneration, servesXcat } from './generation';
 import { actionOwnerId, releaseOwnership, requireOwnership } from './owner';
 import { releaseReserve } from './reserve';
 
@@ -119,7 +120,7 @@ export async function releaseStorage(
     if (!(hasPendingWrites(directory) && isInCluster())) {
       // The next node may have an earlier release, which does not know the reserve.
       if (dataSet) await releaseReserve(directory, database, deadline, log);
-      const isReleased = await releaseOwnership(directory, actionOwnerId(node), deadline);
+      const isReleased = await releaseWithGeneration(directory, dataSet, context);
       if (isReleased && isInCluster()) await publishOwnerRelease(directory, log);
       if (isReleased || !dataSet) return;
     }
@@ -129,4 +130,20 @@ export async function releaseStorage(
   }
   if (node === undefined || !isInCluster()) return;
   await notePendingWrites(directory, node, { device: dataSet?.attachments[0]?.device, hangs }, log);
+}
+
+/** Raises the generation with the release, so that a copy from before the stop is older. @throws as releaseOwnership. */
+async function releaseWithGeneration(
+  directory: string,
+  dataSet: AttachedData | undefined,
+  context: ActionContext,
+): Promise<boolean> {
+  const { node, deadline } = context;
+  const served = dataSet && servesXcat(dataSet.attachments, context) ? await lastServed(deadline) : undefined;
+  // Storage that was rolled back under this node must stay older.
+  const isReleased = await releaseOwnership(directory, actionOwnerId(node), deadline, (record) =>
+    served && !isOlderCopy(record, served.own) ? nextGeneration(record, served) : record.generation,
+  );
+  if (isReleased && served) await publishGeneration(directory, served, deadline);
+  return isReleased;
 }

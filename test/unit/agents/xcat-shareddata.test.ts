@@ -21,8 +21,9 @@ const files = {
 const parameters = { directory: '/shared' };
 const success = { code: 0, reason: '' };
 
-const claim = ['write /shared/.xcatha/owner.alive.mn1', 'write /shared/.xcatha/owner.json'];
-const release = 'write /shared/.xcatha/owner.json';
+const generation = '/var/lib/xcatha/generation';
+const recorded = ['write /shared/.xcatha/owner.json', `write ${generation}`];
+const claim = ['write /shared/.xcatha/owner.alive.mn1', ...recorded];
 const attached = [
   'link /install to /shared/install',
   'move /etc/xcat to /etc/xcat.xcatha-local',
@@ -38,10 +39,10 @@ const detached = [
   'remove /install',
 ];
 
-/** All files except the owner record and the owner's status files. */
+/** All files except the owner record, the owner's status files and the generation. */
 function dataOf(node: Machine) {
   const all = Object.entries(node.files());
-  return Object.fromEntries(all.filter(([path]) => !path.startsWith('/shared/.xcatha/owner.')));
+  return Object.fromEntries(all.filter(([path]) => !path.startsWith('/shared/.xcatha/owner.') && path !== generation));
 }
 
 function ownerIn(node: Machine): unknown {
@@ -64,7 +65,7 @@ test('the data has an owner before the first path is attached, and until the las
   t.strictSame(mn1.changes(), []);
 
   t.strictSame(await mn1.run(agent, 'stop', parameters), success);
-  t.strictSame(mn1.changes(), [...detached, release]);
+  t.strictSame(mn1.changes(), [...detached, ...recorded]);
   t.strictSame(dataOf(mn1), files);
   t.strictSame(ownerIn(mn1), ['mn1', 'released']);
 });
@@ -85,7 +86,7 @@ test('if one path cannot be attached, start detaches the others', async (t) => {
   t.strictSame(mn1.changes(), [...claim, ...attached, ...detached.slice(1)]);
   t.strictSame(dataOf(mn1), files);
   t.strictSame(await mn1.run(agent, 'stop', parameters), success, 'the recovery stop succeeds');
-  t.strictSame([mn1.changes(), ownerIn(mn1)], [[release], ['mn1', 'released']]);
+  t.strictSame([mn1.changes(), ownerIn(mn1)], [recorded, ['mn1', 'released']]);
 });
 
 test('start fails and changes nothing if another node owns the data', async (t) => {
@@ -137,7 +138,7 @@ test('a path that was added by hand and never copied stays local, and xCAT runs'
     const reason = new RegExp(`^\\[path-not-shared\\] ${path} .* --share ${path}$`);
     for (const depth of [0, 10] as const) t.match(await mn1.run(agent, 'monitor', given, depth), { code: 190, reason });
     t.strictSame(await mn1.run(agent, 'stop', given), success);
-    t.strictSame(mn1.changes(), [...detached, release]);
+    t.strictSame(mn1.changes(), [...detached, ...recorded]);
   }
 });
 

@@ -63,6 +63,8 @@ const storageShape = fields<StorageFacts>({
       state: oneOf(['held', 'released']),
       byCluster: optional(oneOf([true])),
       bySetup: optional(oneOf([true])),
+      generation: optional(number),
+      isRenewed: optional(oneOf([true])),
     }),
   ),
   records: listOf(nodeRecordShape),

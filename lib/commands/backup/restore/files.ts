@@ -16,6 +16,7 @@ import { runOk } from '../../../host/programs/run';
 import { Deadline } from '../../../ocf/deadline';
 import { errorText } from '../../../ocf/failure';
 import { savedStateDirectory } from '../../../resources/saved-state/saved-state';
+import { acceptCopy } from '../../../resources/shared-data/generation';
 import { readOwner } from '../../../resources/shared-data/owner';
 import { dataSetInUse } from '../../../xcat/attached-data';
 import { recordsDirectory } from '../../../xcat/layout';
@@ -127,6 +128,8 @@ export const restoreFilesStep: Step<FilesMemo> = {
     let memo = work.memo ?? { directory, node, placed: [] };
     await note(memo);
     await hold.take();
+    // An owner record that has outlived the data may be an old one.
+    await acceptCopy(directory, Deadline.in(storageAccessMs));
     const missing: string[] = [];
     for (const path of restoredPaths(restore))
       if (!(memo.placed.includes(path) && (await existsOnStorage(directory, directory + path)))) missing.push(path);

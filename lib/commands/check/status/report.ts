@@ -46,6 +46,7 @@ import {
   missingGroupFinding,
   missingResourcesFinding,
 } from '../../../inspection/rules/missing-resources';
+import { olderDataFinding } from '../../../inspection/rules/older-data';
 import {
   onlineReplicaFindings,
   outdatedReplicaFinding,
@@ -62,6 +63,7 @@ import {
 import { groupStartObstacles, unfinishedSetupFinding } from '../../../inspection/rules/unfinished-setup';
 import { isXcatdFaultReported } from '../../../inspection/rules/xcatd-fault';
 import { Deadline } from '../../../ocf/deadline';
+import { idOfReason } from '../../../ocf/exit-reasons';
 import { tryCall } from '../../../ocf/failure';
 import { ReturnCode } from '../../../ocf/return-codes';
 import { fencingSetting } from '../../../pacemaker/cib';
@@ -77,6 +79,7 @@ import type { Readiness } from '../../../readiness/verdict';
 import { currentRetryText } from '../../../resources/services/actions/with-retries';
 import { packagesText } from '../../../resources/services/required/required-services';
 import type { OwnerRecord } from '../../../resources/shared-data/owner';
+import { wrongDeviceText } from '../../../resources/shared-data/wrong-device';
 import { dataSetInUse } from '../../../xcat/attached-data';
 import { unbootedNodes } from '../../../xcat/client';
 import type { LastBackup } from '../../../xcat/records/last-backup';
@@ -460,10 +463,18 @@ function statusNotes(found: StatusFacts): Note[] {
     ...(missing.length > 0 ? [{ evidence: `this node lacks ${packagesText(missing)}` }] : []),
     ...(retrying === undefined ? [] : [{ evidence: `the agent on this node is retrying: ${retrying}` }]),
     ...(valueIfKnown(found.actionWaits) ?? []).map((evidence) => ({ evidence })),
+    ...(cluster ? wrongDeviceNotes(cluster, found) : []),
     ...(cluster ? clusterNotes(cluster, found) : []),
     ...((found.sources && valueIfKnown(found.sources)) ?? []),
     ...(found.ownWrites ?? []),
   ];
+}
+
+/** The monitor of xcat-shareddata sees only the mount on which it has started. */
+function wrongDeviceNotes(cluster: Cluster, { settings }: StatusFacts): Note[] {
+  const evidence = settings && wrongDeviceText(cluster.cib, settings.directory);
+  const isReported = groupFailures(cluster).degraded.some(({ reason }) => idOfReason(reason) === 'wrong-device');
+  return evidence && !isReported ? [{ evidence }] : [];
 }
 
 function clusterNotes(cluster: Cluster, found: StatusFacts): Note[] {
@@ -518,7 +529,8 @@ function whyNotRunning(cluster: Cluster, found: StatusFacts): Note[] {
     evidence: 'not all resources are started, after failures',
     remedy: remedy`repair the cause; then, to let the cluster try again, clear the fail counts: ${groupCleanupAdvice(cluster)}`,
   };
-  const failures = isStoppedByFailures(cluster, startForecast) ? [givenUp] : [];
+  const refusal = olderDataFinding(cluster, found.settings?.directory);
+  const failures = isStoppedByFailures(cluster, startForecast) ? [refusal ?? givenUp] : [];
   return distinct<Note>(
     [...failures, ...startObstacles(cluster, startForecast), ...probes],
     ({ evidence }) => evidence,

@@ -20,6 +20,7 @@ import {
   outdatedGuardFiles,
   removeCommandGuard,
 } from '../../../resources/services/xcatd/command-guard';
+import { forgetGeneration } from '../../../resources/shared-data/generation';
 import { localSetId, writeLocalSetId } from '../../../xcat/records/local-data-set';
 import { latestNodeList } from '../../../xcat/records/management-hosts';
 import { type NodeRecord, nodeRecordFile } from '../../../xcat/records/node-record';
@@ -157,6 +158,7 @@ export const leaveDataSetStep: RemovalStep = {
     await endDutiesOfMember();
     await clearFailedDrill(context.node);
     discardOriginalFiles();
+    forgetGeneration();
     await clearDataSetMembership();
     // Remove the journal last: a removal killed here has nothing left to do, and a new set-up does not need it.
     journal.remove();
