@@ -5,7 +5,7 @@ import { Writer } from '../cluster/clients/table-writer';
 import type { Site, SiteChoices } from '../cluster/support/site';
 import { waitUntil } from '../lab/processes';
 import { cleanUpTarget } from './bans';
-import { ClusterLog, failedStopsIn } from './cluster-log';
+import { ClusterLog, failedStopsIn, refusalsIn } from './cluster-log';
 import { type Consequence, inflict, type Scene } from './fault';
 import { secondsToService, violations } from './judge';
 import { draw } from './kinds';
@@ -133,6 +133,7 @@ export class Campaign {
       ...(now === undefined || now === active.name ? [] : [['a move', `${active.name} to ${now}`] as const]),
       ...fenced.map(({ node }) => ['fencing', node] as const),
       ...failedStopsIn(log).map((stop) => ['a failed stop', stop] as const),
+      ...refusalsIn(log).map((refusal) => ['a refusal of the data', refusal] as const),
     ];
   }
 }

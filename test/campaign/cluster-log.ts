@@ -33,3 +33,9 @@ export function failedStopsIn(log: string): string[] {
   const lines = log.matchAll(/Result of stop operation for (\S+ on \S+): (?!ok\b)([^|\n]*)/g);
   return [...lines].map(([, what, how = '']) => `${what}: ${how.trim()}`);
 }
+
+/** The actions in a log excerpt that have refused the data as older. */
+export function refusalsIn(log: string): string[] {
+  const lines = log.matchAll(/Result of (\S+) operation for \S+ on (\S+): [^|\n]*\[older-data\]/g);
+  return [...lines].map(([, action, node]) => `${action} on ${node}`);
+}

@@ -2,8 +2,8 @@ import type { Site } from '../cluster/support/site';
 import type { LabNode } from '../lab';
 import type { Random } from './random';
 
-/** A reaction of the cluster that some faults justify. */
-export type Consequence = 'a move' | 'fencing' | 'a failed stop';
+/** A reaction of the cluster that some faults justify. None justifies a refusal of the data. */
+export type Consequence = 'a move' | 'fencing' | 'a failed stop' | 'a refusal of the data';
 
 /** The state of the site before a fault. */
 export interface Scene {

@@ -6,7 +6,7 @@ import { guestDisks, type LabNode } from '../lab';
 import { waitUntil } from '../lab/processes';
 import { sourceTree } from '../unit/support';
 import { blankPair, drbdStateOn, setUpReplicated, waitPeer, waitReplicated } from './drbd-pair';
-import { assertConfined } from './support';
+import { assertConfined, refusalsOfData } from './support';
 
 // A pair on DRBD with MariaDB and a replication network: the faults of docs/guide/drbd.md, with that page's own commands, then a power cut.
 
@@ -75,6 +75,7 @@ test('a pair on DRBD recovers from power cuts, a broken link, a split brain and 
     }
     t.match(await passive.exec(['xcatha-failover', '--activate'], limit), { code: 2, stderr: /is disconnected/ });
     await site.defineComputeNode(active, 'cn3', 13);
+    t.strictSame(await refusalsOfData(site.lab), []);
   });
 
   await t.test('after a power cut the outdated node does not start, and says why', async (t) => {
@@ -105,7 +106,13 @@ test('a pair on DRBD recovers from power cuts, a broken link, a split brain and 
       'master-drbd-xcat',
     ];
     await waitUntil(async () => (await survivor.exec(score)).code !== 0, limit.timeoutMs, 'the score is withdrawn');
-    await survivor.run(['sh', '-ec', guideCommands('An outdated survivor').join('')], limit);
+    const [unban, promote, accept] = guideCommands('An outdated survivor');
+    await survivor.run(['sh', '-ec', `${unban}${promote}`], limit);
+    // The survivor knows that its copy is older only if a monitor has raised the generation since the cut.
+    const isDecided = async () =>
+      /\[older-data\]|xcat-shareddata\s.*Started/.test(await survivor.run(['crm_mon', '-1']));
+    await waitUntil(isDecided, limit.timeoutMs, 'the copy is served or refused');
+    t.comment(await survivor.run(['sh', '-ec', `${accept}`], limit));
     active = await site.waitActive(survivor.name);
     t.match(await site.xcat(active, 'nodels'), /^cn1\ncn2\n?$/);
   });
@@ -153,8 +160,10 @@ test('a pair on DRBD recovers from power cuts, a broken link, a split brain and 
     const former = active;
     await site.defineComputeNode(former, 'cn4', 14);
     await former.powerCut();
+    const refusals = await refusalsOfData(site.lab);
     active = await site.waitActive(site.other(former).name);
     t.match(await site.xcat(active, 'nodels'), /^cn4$/m);
+    t.strictSame(await refusalsOfData(site.lab), refusals, 'the takeover was not refused');
   });
 
   await assertConfined(t, site.lab);

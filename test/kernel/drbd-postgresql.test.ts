@@ -3,7 +3,7 @@ import { test } from 'tap';
 import { check } from '../cluster/support/check-results';
 import { waitUntil } from '../lab/processes';
 import { blankPair, setUpReplicated } from './drbd-pair';
-import { assertConfined } from './support';
+import { assertConfined, refusalsOfData } from './support';
 
 // PostgreSQL on DRBD, in a cluster whose only fencing is SBD with a disk.
 
@@ -42,5 +42,6 @@ test('SBD resets the active node while clients write to PostgreSQL', async (t) =
     [],
     `none of ${acknowledged.length} acknowledged writes is lost`,
   );
+  t.strictSame(await refusalsOfData(site.lab), [], 'the current data was never refused');
   await assertConfined(t, site.lab);
 });

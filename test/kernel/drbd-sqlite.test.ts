@@ -12,7 +12,7 @@ import {
   waitReplicated,
 } from './drbd-pair';
 import { prepareWrites, verifyWrites, writeAndCut } from './durability';
-import { assertConfined, slowMonitors } from './support';
+import { assertConfined, refusalsOfData, slowMonitors } from './support';
 
 // The life of a pair that was set up with --drbd, on SQLite: from two blank disks to the removal.
 
@@ -119,5 +119,6 @@ test('a pair on DRBD is set up on blank disks, fails over and is removed', async
     t.match(await passive.exec(site.setupCommand, limit), { code: 2, stderr: /is not blank/ });
   });
 
+  t.strictSame(await refusalsOfData(site.lab), [], 'the current data was never refused');
   await assertConfined(t, site.lab);
 });

@@ -2,7 +2,7 @@ import { test } from 'tap';
 import { check } from '../cluster/support/check-results';
 import type { LabNode } from '../lab';
 import { waitUntil } from '../lab/processes';
-import { assertConfined, guestSite, setUpPair, slowMonitors } from './support';
+import { assertConfined, guestSite, refusalsOfData, setUpPair, slowMonitors } from './support';
 
 // The shared directory on a Linux NFSv4 server that grants delegations. Its lease is an hour, so nothing here races with it: the test
 // expires the dead node itself, as the server would.
@@ -95,5 +95,6 @@ test("a pair with its shared directory on NFSv4 fails over despite the lost node
     await t.resolves(waitUntil(isOk, 240_000, 'the check finds no delegation'));
   });
 
+  t.strictSame(await refusalsOfData(site.lab), [], 'the current data was never refused');
   await assertConfined(t, site.lab);
 });

@@ -3,7 +3,7 @@ import { type Test, test } from 'tap';
 import type { Lab, LabNode } from '../lab';
 import { labFile } from '../lab/paths';
 import { waitUntil } from '../lab/processes';
-import { assertConfined, guestSite, setUpPair, slowMonitors } from './support';
+import { assertConfined, guestSite, refusalsOfData, setUpPair, slowMonitors } from './support';
 
 // mn1 also exports a /home of its own. mn2 exports nothing of its own, but has an NFSv3 mount, which keeps its lockd running.
 
@@ -55,6 +55,7 @@ test('NFS clients get no error and keep their locks through moves and a power cu
   await mn1.boot();
   await served(t, 'after the boot of the old node', client, [mn2, shared], [mn1, own]);
   t.notMatch(await mn1.run(['exportfs']), /install|tftpboot/, 'it exports no shared path');
+  t.strictSame(await refusalsOfData(lab), [], 'the current data was never refused');
   await assertConfined(t, lab);
 });
 

@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs';
 import type { Test } from 'tap';
+import { refusalsIn } from '../campaign/cluster-log';
 import { Site, type SiteChoices } from '../cluster/support/site';
 import { guestDisks, type Lab, type LabNode } from '../lab';
 
@@ -80,6 +81,14 @@ export async function slowMonitors(node: LabNode, isChosen = (_operation: string
       : operation,
   );
   await node.run(['cibadmin', '--replace', '--scope', 'resources', '--xml-pipe'], { input: slowed });
+}
+
+/** How often the nodes that are on have refused the data as older. Such a refusal may hide behind a start on the other node. */
+export async function refusalsOfData({ nodes }: Lab): Promise<string[]> {
+  const search = ['grep', '--text', 'older-data', '/var/log/pacemaker/pacemaker.log'];
+  const results = await Promise.all(nodes.filter((node) => node.hasPower()).map((node) => node.exec(search)));
+  if (results.some(({ code }) => code !== 0 && code !== 1)) throw new Error("Pacemaker's log cannot be read");
+  return refusalsIn(results.map(({ stdout }) => stdout).join(''));
 }
 
 /** Debian's dhcpd tries to read this at every start, whatever its configuration, and runs without it. */

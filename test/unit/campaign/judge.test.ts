@@ -1,5 +1,5 @@
 import { test } from 'tap';
-import { failedStopsIn } from '../../campaign/cluster-log';
+import { failedStopsIn, refusalsIn } from '../../campaign/cluster-log';
 import { type Course, secondsToService, violations } from '../../campaign/judge';
 import type { Observation } from '../../cluster/clients/observer';
 import { lostWrites } from '../../cluster/clients/table-writer';
@@ -102,13 +102,15 @@ test('an acknowledged write is lost unless the table has it or a later write to 
   t.same(lostWrites(table, [1, 2, 3, 4, 1001, 1002]), [3, 1002]);
 });
 
-test('failed stops are extracted from the cluster log', async (t) => {
+test('failed stops and refusals of the data are extracted from the cluster log', async (t) => {
   const line = (result: string) =>
     `Dec 17 22:02:35.133 mn1 pacemaker-controld  [76] (log_executor_event) \tnotice: Result of ${result} | CIB update 119, graph action\n`;
   const log = [
     line('stop operation for xcat-db on mn1: ok'),
     line('start operation for xcat-db on mn1: error ([unit-start] no)'),
+    line('start operation for xcat-shareddata on mn2: error ([older-data] this copy)'),
     line('stop operation for xcat-services on mn1: error ([services-stay] xcatd)'),
   ];
   t.same(failedStopsIn(log.join('')), ['xcat-services on mn1: error ([services-stay] xcatd)']);
+  t.same(refusalsIn(log.join('')), ['start on mn2']);
 });
