@@ -8,6 +8,7 @@ import type { FactQueries, Facts } from '../../inspection/queries';
 import type { Deadline } from '../../ocf/deadline';
 import { localTimeText } from '../../pacemaker/time';
 import type { LastBackup } from '../../xcat/records/last-backup';
+import { setUpTime } from '../../xcat/records/local-data-set';
 import { nightlySettings, nightlyTimer, ownBackupJobs } from '../settings/nightly-backup';
 import { configFile } from '../settings/settings-file';
 
@@ -22,6 +23,7 @@ type BackupFacts = Results<ReturnType<typeof backupFactQueries>> & Pick<Facts, '
 export function backupFactQueries(site: FactQueries, deadline: Deadline) {
   return {
     backupSchedule: fact(async () => ({
+      setUpAt: setUpTime(),
       jobs: ownBackupJobs(),
       usesTimer: nightlySettings().isOn,
       isTimerActive: await isActive(nightlyTimer, deadline),
@@ -48,10 +50,10 @@ export const backupCheck: Check<BackupFacts> = check(
     if (usesTimer && !isTimerActive)
       return warning(`${nightlyTimer} does not run`, 'run xcatha-setup again on this node');
     const last = valueIfKnown(facts.lastBackup);
-    if (usesTimer) return ageFinding(jobs.join(', ') || nightlyTimer, last, overdueDays.timer, facts.now);
-    if (jobs.length > 0) return ageFinding(jobs.join(', '), last, overdueDays.ownJob, facts.now);
+    if (usesTimer) return ageFinding(jobs.join(', ') || nightlyTimer, overdueDays.timer, facts);
+    if (jobs.length > 0) return ageFinding(jobs.join(', '), overdueDays.ownJob, facts);
     // Another host may start the site's job.
-    const ofManual = last && ageFinding('the nightly backup is off', last, overdueDays.ownJob, facts.now);
+    const ofManual = last && ageFinding('the nightly backup is off', overdueDays.ownJob, facts);
     if (ofManual?.severity === 'ok') return ofManual;
     return warning(
       'the nightly backup is off, and there is no recent backup',
@@ -60,10 +62,15 @@ export const backupCheck: Check<BackupFacts> = check(
   },
 );
 
-function ageFinding(schedule: string, last: LastBackup | undefined, limitDays: number, now: Date): Finding {
-  if (!last) return ok(schedule);
-  const evidence = `${schedule}; the newest backup is ${lastBackupText(last, now)}`;
-  if (now.getTime() - Date.parse(last.created) < limitDays * dayMs) return ok(evidence);
+/** The first backup is overdue as long after the set-up as any other is after the one before it. */
+function ageFinding(schedule: string, limitDays: number, { lastBackup, backupSchedule, now }: BackupFacts): Finding {
+  if (!('known' in lastBackup)) return ok(schedule);
+  const last = lastBackup.known;
+  const since = last ? new Date(last.created) : (valueOrSkip(backupSchedule).setUpAt ?? now);
+  const isRecent = now.getTime() - since.getTime() < limitDays * dayMs;
+  if (isRecent && !last) return ok(schedule);
+  const evidence = `${schedule}; ${last ? `the newest backup is ${lastBackupText(last, now)}` : 'no backup has been made'}`;
+  if (isRecent) return ok(evidence);
   const command = 'journalctl -t xcatha-nightly-backup -t xcatha-setup';
   return warning(
     evidence,

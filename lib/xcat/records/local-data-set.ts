@@ -1,4 +1,4 @@
-import { existsSync } from 'node:fs';
+import { existsSync, statSync } from 'node:fs';
 import { installFile, removeFile } from '../../host/files/atomic-file';
 import { anyText, ifValid, tryParseJson } from '../../host/files/json';
 import { readLocalFile } from '../../host/files/local-file';
@@ -20,6 +20,11 @@ export function localSetId(): string | undefined {
 /** Whether xcatha-setup has run here. Never throws. */
 export function isSetUp(): boolean {
   return existsSync(localSetFile);
+}
+
+/** When this node was set up. Throws system errors. */
+export function setUpTime(): Date | undefined {
+  return statSync(localSetFile, { throwIfNoEntry: false })?.mtime;
 }
 
 /** Records which data set this node belongs to; undefined removes the record. Throws system errors. */

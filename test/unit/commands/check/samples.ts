@@ -304,7 +304,7 @@ export async function goodFacts(changes: Partial<CheckFacts> = {}, edits: Edits 
     unattended: { known: [] },
     autoRestarted: { known: [] },
     bootScript: { known: 200 },
-    backupSchedule: { known: { jobs: [], usesTimer: true, isTimerActive: true } },
+    backupSchedule: { known: { jobs: [], usesTimer: true, isTimerActive: true, setUpAt: new Date('2026-11-24') } },
     failedBackup: { known: undefined },
     lastBackup: { known: undefined },
     unfinishedRestore: { known: undefined },

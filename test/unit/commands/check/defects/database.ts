@@ -120,6 +120,14 @@ export const databaseDefects: readonly Defect[] = [
     look: () => ({ lastBackup: { known: { created: '2020-01-01T03:00:00.000Z', node: 'mn1', path: '/backups/old' } } }),
   },
   {
+    id: 'database-dump',
+    state: 'warning',
+    evidence: /no backup has been made/,
+    look: () => ({
+      backupSchedule: { known: { jobs: [], usesTimer: true, isTimerActive: true, setUpAt: new Date('2026-11-22') } },
+    }),
+  },
+  {
     id: 'database-restore',
     state: 'problem',
     evidence: /from \/backups\/old has not finished, so only some may have been replaced/,
