@@ -22,7 +22,7 @@ export interface FailedBackup {
 }
 
 interface BackupRuns {
-  /** When the timer's last good backup began, in ISO 8601. */
+  /** When the timer's last backup began, even an unusable one, in ISO 8601. */
   readonly nightly?: string | undefined;
   readonly failure?: FailedBackup | undefined;
 }

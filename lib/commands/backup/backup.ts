@@ -25,13 +25,13 @@ import {
   beginBackup,
   checkDestination,
   deleteOldBackups,
-  deleteOtherUnusableBackups,
   discardPartialBackup,
   finishBackup,
   requireMounted,
 } from './destination';
 import { type BackupIndex, backupName, type ExcludedPath, unusableSuffix, writeIndexAndChecksums } from './format';
 import type { BackupJob } from './job';
+import { writeWhatFits } from './room';
 import { describePair, heldClaim, otherActiveNode, type PairDescription } from './running-pair';
 import { contentProblem } from './tables/rules';
 
@@ -45,7 +45,6 @@ export interface BackupRequest {
   /** The directory of the backups, as an absolute path. */
   readonly destination: string;
   readonly withInstall: boolean;
-  readonly withoutImages?: true | undefined;
   /** How many backups to keep; undefined keeps all. */
   readonly keep: number | undefined;
   /** Set by the timer. */
@@ -75,7 +74,7 @@ export async function backUp(request: BackupRequest, running: BackupIo): Promise
   process.umask(0o077);
   useSeparateProcessGroups();
   const refusal = (error: unknown) => new Refusal([`another backup may be running: ${errorText(error)}`]);
-  return withLock(backupLockFile, () => backUpHere(request, directory, site, running), refusal);
+  return withLock(backupLockFile, () => backUpWhatFits(request, directory, site, running), refusal);
 }
 
 /** A site's script must not be refused because it happens to meet the timer. */
@@ -101,8 +100,27 @@ function requireActiveNode(cluster: Fact<Cluster | undefined>): string {
   throw new Error(`no backup was made: ${why}; see xcatha-setup status`);
 }
 
-async function backUpHere(
+/** If images or media had to be left out, `status` shows that as a failed run. */
+async function backUpWhatFits(
   request: BackupRequest,
+  directory: string,
+  site: FactQueries,
+  running: BackupIo,
+): Promise<Written> {
+  if (request.withInstall) return backUpHere(request, directory, site, running);
+  const { written, lack } = await writeWhatFits(request, running.stop, (stop, withoutImages) =>
+    backUpHere({ ...request, withoutImages }, directory, site, { ...running, stop }),
+  );
+  if (lack !== undefined && written.leftOut.some(({ isReproducible }) => isReproducible)) {
+    const reason = `the backup lacks the images and media: ${lack}`;
+    running.warn(reason);
+    await recordFailure(new Error(reason));
+  }
+  return written;
+}
+
+async function backUpHere(
+  request: BackupRequest & Pick<BackupJob, 'withoutImages'>,
   directory: string,
   site: FactQueries,
   running: BackupIo,
@@ -141,17 +159,17 @@ async function backUpHere(
     discardPartialBackup(target);
     throw new Error(`no backup was made: ${running.stop.aborted ? 'interrupted' : errorText(error)}`);
   }
-  if (flaw) {
-    // The timer tries again every hour.
-    if (isNightly) deleteOtherUnusableBackups(path + unusableSuffix);
-    throw new Error(`${path}${unusableSuffix} does not count as a backup: ${flaw}`);
-  }
+  // Repeated every hour, an unusable backup would fill the disk, and one without images would displace those of earlier nights.
+  if (isNightly)
+    await recordBackupRun({ nightly: created }, manifest.set).catch((error: unknown) =>
+      running.warn(`the cluster has no record of this night's run: ${errorText(error)}`),
+    );
+  if (flaw) throw new Error(`${path}${unusableSuffix} does not count as a backup: ${flaw}`);
   const last = { created, node: pair.node, path };
   await recordBackupInCluster(last, manifest.set).catch((error: unknown) =>
     running.warn(`the backup is complete, but the cluster has no record of it: ${errorText(error)}`),
   );
   try {
-    if (isNightly) await recordBackupRun({ nightly: created }, manifest.set);
     if (dataSetInUse()) await lastBackupFile(directory).write(last, Deadline.in(queryMs));
     if (keep !== undefined) deleteOldBackups(path, keep);
   } catch (error) {

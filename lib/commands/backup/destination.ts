@@ -11,7 +11,7 @@ import { fstabMountPoints } from '../../host/storage/boot-mounts';
 import { bytesText } from '../../host/storage/directory';
 import { type Mount, mountAt, mountOf, readMounts } from '../../host/storage/mounts';
 import { errorText, tryCall } from '../../ocf/failure';
-import { type BackupIndex, listBackups, listUnusableBackups, readIndex } from './format';
+import { type BackupIndex, hasImages, listBackups, listUnusableBackups, readIndex } from './format';
 
 // The directory that holds the backups. A backup is written under a hidden name and renamed when it is complete.
 
@@ -61,7 +61,7 @@ export function requireMounted(destination: string): void {
   if (missing !== undefined) throw new Error(`no backup was made: ${missing} is in /etc/fstab, but is not mounted`);
 }
 
-/** The timer leaves a tenth of a file system free, but needs no more than this on a large one. */
+/** A backup leaves a tenth of a file system free, but needs no more than this on a large one. */
 const largestReserve = 5 * 2 ** 30;
 
 /** Says so if the destination's file system is down to its reserve. Throws system errors. */
@@ -109,24 +109,20 @@ export async function finishBackup(partial: string, path: string): Promise<void>
 
 /**
  * Deletes all but `keep` good backups of the same kind as `newest`, which is a good one, and the unusable ones that are older than all
- * that stay. Throws system errors.
+ * that stay. The newest backup that has the images always stays. Throws system errors.
  */
 export function deleteOldBackups(newest: string, keep: number): void {
   const older = othersOfKind(newest, listBackups);
   const oldestKept = older.slice(0, keep - 1).at(-1) ?? newest;
   const unusable = othersOfKind(newest, listUnusableBackups).filter((path) => path < oldestKept);
-  deleteBackups([...older.slice(keep - 1), ...unusable]);
-}
-
-/** Deletes the other unusable backups of the same kind as `newest`. Throws system errors. */
-export function deleteOtherUnusableBackups(newest: string): void {
-  deleteBackups(othersOfKind(newest, listUnusableBackups));
+  const withImages = [newest, ...older].find((path) => hasImages(readIndex(path)));
+  deleteBackups([...older.slice(keep - 1).filter((path) => path !== withImages), ...unusable]);
 }
 
 /** A kind is one data set's backups by the timer, or by the command with or without /install. So none displaces those of another job. */
 function othersOfKind(backup: string, list: (directory: string) => string[]): string[] {
-  const kindOf = ({ set, trees, isNightly, withoutImages }: BackupIndex) =>
-    `${set} ${trees['install.tar'] !== undefined} ${isNightly} ${withoutImages}`;
+  const kindOf = ({ set, trees, isNightly }: BackupIndex) =>
+    `${set} ${trees['install.tar'] !== undefined} ${isNightly}`;
   const kind = kindOf(readIndex(backup));
   return list(dirname(backup)).filter((path) => path !== backup && tryCall(() => kindOf(readIndex(path))) === kind);
 }

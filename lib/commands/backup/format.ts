@@ -1,5 +1,5 @@
 import { appendFileSync, existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import { writeJsonSync } from 'fs-extra';
 import { sha256 } from '../../host/files/archive';
 import { anyList, anyObject, anyText, ifValid, number, tryParseJson } from '../../host/files/json';
@@ -20,6 +20,8 @@ import type { Selection } from './tables/selection';
 const format = 2;
 const indexName = 'backup.json';
 const sumsName = 'SHA256SUMS';
+/** With this file, an administrator accepts that pieces of a backup are lost. */
+export const incompleteMarker = 'INCOMPLETE';
 /** These two files are read into memory. The index has room for several paths for each of 10,000 nodes. */
 const sizeLimitsMiB = { [indexName]: 32, [sumsName]: 32 } as const;
 
@@ -82,7 +84,7 @@ export interface BackupIndex {
   readonly selection?: Selection | undefined;
   /** Set if the nightly timer has made it. The timer deletes only these, and `--keep` only the others. */
   readonly isNightly?: true | undefined;
-  /** Set if the timer had no room for the roots of images and for the media. Such a backup displaces none that has them. */
+  /** Set if there was no room for the roots of images and for the media. */
   readonly withoutImages?: true | undefined;
   /** Why its tables could not be restored. The name of such a backup ends with `unusableSuffix`. */
   readonly flaw?: string | undefined;
@@ -120,6 +122,11 @@ export function hasOnlyTables({ files }: BackupIndex): boolean {
   return !files.includes('xcat.tar');
 }
 
+/** Whether it has the roots of images and the changes of media. */
+export function hasImages(index: BackupIndex): boolean {
+  return index.format > 1 && !index.withoutImages;
+}
+
 /** The name of a piece of `archive` (see pieces.ts). In sorted order, directories follow their files. */
 export function pieceName(archive: string, kind: 'files' | 'tree', key: string): string {
   return archive.replace(/tar$/, `${kind}-${key}.tar`);
@@ -128,6 +135,14 @@ export function pieceName(archive: string, kind: 'files' | 'tree', key: string):
 /** Undefined if the file is no piece. */
 export function pieceKey(name: string): string | undefined {
   return /^\w+\.(?:files|tree)-(\w+)\.tar$/.exec(name)?.[1];
+}
+
+/** The paths of the pieces that a backup should have, and lacks. */
+export function missingPieces(directory: string, files: readonly string[]): string[] {
+  return files
+    .filter(pieceKey)
+    .map((name) => join(directory, name))
+    .filter((file) => !existsSync(file));
 }
 
 /** The files of a backup that make up an archive, in the order in which they are extracted. A piece may have been removed as damaged. */
@@ -191,13 +206,19 @@ function fromFormat1(index: BackupIndex): BackupIndex {
   return { ...index, dumps: scripts.map((file) => ({ file })) };
 }
 
+export class MissingPieces extends Error {}
+
 /**
- * Reads a backup and compares it with its checksums. Many backups may share a damaged piece, so a restore must be possible without one.
+ * Reads a backup and compares it with its checksums. Many backups may share a damaged piece, so one that is marked as incomplete may lack
+ * pieces.
  * @throws Error that names the first file that is missing or damaged.
  */
 export async function verifyBackup(directory: string, stop: AbortSignal, withPieces = true): Promise<BackupIndex> {
   const index = readIndex(directory);
   const { checksums } = readChecksums(directory);
+  const [missing, ...more] = missingPieces(directory, index.files);
+  if (withPieces && missing !== undefined && !existsSync(join(directory, incompleteMarker)))
+    throw new MissingPieces(`${basename(missing)} is missing${more.length > 0 ? `, and ${more.length} more` : ''}`);
   for (const name of [indexName, ...index.files]) {
     const isPiece = pieceKey(name) !== undefined;
     if (isPiece && !(withPieces && existsSync(join(directory, name)))) continue;

@@ -15,7 +15,6 @@ import { localSetId } from '../../xcat/records/local-data-set';
 import { type NightlySettings, nightlySettings, ownBackupJobs } from '../settings/nightly-backup';
 import { configFile } from '../settings/settings-file';
 import { backUp, backupLockFile, nightlyLockFile, recordFailure } from './backup';
-import { lackOfRoom } from './destination';
 import { excludedPathLines } from './format';
 
 // xcatha-nightly-backup.timer runs this every minute on both nodes. The cluster records the timer's last backup, so a night that was
@@ -36,7 +35,7 @@ const watchMs = 100;
 /** Its modification time is when this node's last run began. */
 const attemptFile = '/run/xcatha-nightly-backup';
 
-/** Tells both nodes' timers that an administrator is restoring. Never throws. */
+/** Tells both nodes' timers that an administrator is restoring. A dry run does too: the backup that it has read must stay. Never throws. */
 export async function postponeNightlyBackup(): Promise<void> {
   await succeeds(setAttribute(nodeAttributes.lastRestore, new Date().toISOString()));
 }
@@ -57,7 +56,7 @@ export async function backUpIfDue(terminated: AbortSignal, say: (line: string) =
   writeFileSync(attemptFile, '');
   try {
     const settings = nightlySettings();
-    if (settings.isOn) await withLock(nightlyLockFile, () => backUpWhatFits(settings, mustYield, say));
+    if (settings.isOn) await withLock(nightlyLockFile, () => backUpUnlessYielding(settings, mustYield, say));
     else await forgetEarlierFailure();
   } catch (error) {
     if (mustYield()) {
@@ -119,51 +118,20 @@ export function startOfNight(now: Date): Date {
   return new Date(now.getFullYear(), now.getMonth(), day, backupHour);
 }
 
-/** Images and media that do not fit must not cost the site its tables and keys too. The run then fails. @throws as backUp. */
-export async function backUpWhatFits(
-  settings: NightlySettings,
+/** Makes a backup, and ends it as soon as it has to yield. @throws as backUp. */
+async function backUpUnlessYielding(
+  { directory, keep }: NightlySettings,
   mustYield: () => boolean,
   say: (line: string) => void,
 ): Promise<void> {
-  const lack = await backUpWithin(settings, undefined, mustYield, say);
-  if (lack === undefined) return;
-  const isSmallOneMade = (await backUpWithin(settings, true, mustYield, say)) === undefined;
-  const outcome = isSmallOneMade ? 'the backup lacks the images and media' : 'no backup was made';
-  throw new Error(`${outcome}: ${lack}; free some space, or set nightly-directory in ${configFile}`);
-}
-
-/** Makes a backup, and ends it as soon as it has to yield or the disk is down to its reserve. Returns the latter. @throws as backUp. */
-async function backUpWithin(
-  { directory, keep }: NightlySettings,
-  withoutImages: true | undefined,
-  mustYield: () => boolean,
-  say: (line: string) => void,
-): Promise<string | undefined> {
   const abort = new AbortController();
-  let lack: string | undefined;
-  const watch = async () => {
-    if (mustYield()) abort.abort();
-    lack ??= await lackOfRoom(directory).catch(() => undefined);
-    if (lack !== undefined) abort.abort();
-  };
-  const timer = setInterval(watch, watchMs);
+  const timer = setInterval(() => mustYield() && abort.abort(), watchMs);
   try {
-    const io = {
-      stop: abort.signal,
-      say,
-      warn: (text: string) => say(`warning: ${text}`),
-    };
-    const result = await backUp(
-      { destination: directory, withInstall: false, withoutImages, keep, isNightly: true },
-      io,
-    );
-    if ('activeOn' in result) return undefined;
+    const io = { stop: abort.signal, say, warn: (text: string) => say(`warning: ${text}`) };
+    const result = await backUp({ destination: directory, withInstall: false, keep, isNightly: true }, io);
+    if ('activeOn' in result) return;
     for (const line of excludedPathLines(result.leftOut)) say(line);
     say(`backup complete: ${result.path}`);
-    return undefined;
-  } catch (error) {
-    if (lack === undefined) throw error;
-    return lack;
   } finally {
     clearInterval(timer);
   }

@@ -2,11 +2,13 @@ import { fstatSync } from 'node:fs';
 import { resolve } from 'node:path';
 import type { Command } from 'commander';
 import { Refusal } from '../../changes/runner/refusal';
+import { lockHolder } from '../../host/lock';
 import { openSyslog } from '../../host/syslog';
 import { errorText } from '../../ocf/failure';
 import { type OptionTexts, optionTable } from '../../options';
-import { backUp, recordFailure } from '../backup/backup';
+import { backUp, backupLockFile, recordFailure } from '../backup/backup';
 import { excludedPathLines } from '../backup/format';
+import { ownBackupJobs } from '../settings/nightly-backup';
 import { addSubcommand } from './command';
 import { describeError } from './errors';
 import { print, printToStderr } from './terminal';
@@ -18,8 +20,9 @@ Examples:
   In /etc/cron.d on both nodes, in place of the nightly timer:
     0 3 * * * root /usr/sbin/xcatha-setup backup /var/backups/xcat --keep 14 >/dev/null
 
-Each backup is a new directory in the given one, and its path is printed. What it leaves out, such as installation media and generated
+Each backup is a new directory in the given one, and its path is printed. What it leaves out, such as installation media and packed
 images, is listed with its size on standard error, unless the output goes to /dev/null. On the passive node the command does nothing.
+If the roots of images and the changes of media would leave too little room, it saves the rest, and warns.
 
 Exit codes: 0 the backup is complete, or another node is active; 1 no backup was made, also because no node is active, or its
 tables could not be restored; 2 refused.`;
@@ -53,7 +56,7 @@ async function run(directory: string, { withInstall = false, keep }: OptionTexts
   const request = { destination: resolve(directory), withInstall, keep: keep === undefined ? undefined : Number(keep) };
   const result = await backUp(request, running).catch(async (error: unknown) => {
     log(`backup failed: ${errorText(error)}`);
-    if (!(error instanceof Refusal) && !running.stop.aborted) await recordFailure(error);
+    if (isFailedRun(error) && !running.stop.aborted) await recordFailure(error);
     throw error;
   });
   if ('activeOn' in result) return running.say(`no backup on this node: ${result.activeOn} is active`);
@@ -63,6 +66,12 @@ async function run(directory: string, { withInstall = false, keep }: OptionTexts
   }
   log(`backup complete: ${result.path}`);
   print(`${result.path}\n`);
+}
+
+/** A refusal counts only for a site's job, which nobody watches, and not if another backup is running. */
+function isFailedRun(error: unknown): boolean {
+  if (!(error instanceof Refusal)) return true;
+  return !process.stderr.isTTY && ownBackupJobs().length > 0 && lockHolder(backupLockFile) === undefined;
 }
 
 function reportError(error: unknown): void {

@@ -49,6 +49,14 @@ export async function nightlyBackupTests(t: Test, site: Site, active: LabNode): 
     t.strictSame(await listing(), before);
   });
 
+  await t.test('the command still backs up to a disk that is down to its reserve', async (t) => {
+    await type(active, 'mount --mkdir -t tmpfs -o size=60m tmpfs /mnt/tight');
+    const made = await backUp('/mnt/tight');
+    t.comment(made.stderr);
+    t.equal(made.code, 0);
+    t.match(await type(active, 'cat /mnt/tight/xcatha-*/backup.json'), '"withoutImages": true');
+  });
+
   await t.test('the timer and --keep delete only their own backups', async (t) => {
     await configure('nightly-keep = 1\n');
     const [first] = await listing();
@@ -111,7 +119,8 @@ export async function nightlyBackupTests(t: Test, site: Site, active: LabNode): 
     await runTimer();
     const names = await listing();
     t.strictSame(names.slice(0, 2), good);
-    t.match(names.slice(2), [/\.unusable$/, /\.unusable$/], "the command's, and the timer's latest");
+    t.match(names.slice(2), [/\.unusable$/, /\.unusable$/], "the command's, and one a night of the timer");
+    t.equal(names.length, 4);
     t.match(await backupStatus(passive), { lastBackup, failedBackup: { reason: 'site table has no master' } });
 
     t.match(await type(active, `xcatha-setup restore ${backups} --tables`), /unusable\s+is\s+passed\s+over/);

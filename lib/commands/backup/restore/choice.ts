@@ -14,7 +14,7 @@ import { errorText, tryCall } from '../../../ocf/failure';
 import { queryCib, thisNode } from '../../../pacemaker/access';
 import { type Cib, clusterNodes } from '../../../pacemaker/cib';
 import type { LastBackup } from '../../../xcat/records/last-backup';
-import { backupNamePattern, isBackup, listBackups, listUnusableBackups } from '../format';
+import { backupNamePattern, isBackup, listBackups, listUnusableBackups, missingPieces } from '../format';
 import { dumpedTables } from './csv-dump';
 import { openSource, type RestoreSource } from './source';
 
@@ -43,7 +43,8 @@ export async function chooseSource(
     warnings.push(...skippedBackupWarnings(given));
     const source = await trackWait(`the verification of ${given}`, () => openSource(given, stop, withPieces));
     const { path, backup } = source;
-    if (backup) say(`the backup ${path} is intact; it was made on ${backup.node} at ${backup.created}`);
+    const state = missingPieces(path, backup?.files ?? []).length > 0 ? 'incomplete' : 'intact';
+    if (backup) say(`the backup ${path} is ${state}; it was made on ${backup.node} at ${backup.created}`);
     if (backup?.flaw) warnings.push(`this backup is marked as unusable: ${backup.flaw}`);
     if (last && backup && backup.created < last.created)
       warnings.push(`this is not the newest backup: ${lastBackupText(last)}`);

@@ -10,7 +10,7 @@ import {
 } from '../../../changes/transfer/file-operations';
 import { localSize, spaceProblem } from '../../../changes/transfer/space';
 import { incomingDirectory, removeStagingDirectory } from '../../../changes/transfer/staging';
-import { killExtraction, tarTimeoutMs } from '../../../host/files/archive';
+import { killExtraction } from '../../../host/files/archive';
 import { isBelow } from '../../../host/files/paths';
 import { runOk } from '../../../host/programs/run';
 import { Deadline } from '../../../ocf/deadline';
@@ -25,7 +25,7 @@ import { nodeRecordFile } from '../../../xcat/records/node-record';
 import { copyDataStep, type DataUndo, isDataCreatedHere, newManifest } from '../../setup/steps/data';
 import { pieceKey } from '../format';
 import { keptBootFileWarnings, renewBootFiles } from './boot-files';
-import { restoreMedia } from './media';
+import { removeTree, restoreMedia } from './media';
 import { archiveSize, type RestoreDetails, restoredPaths, unpackArchive } from './source';
 
 // The files of a restored data set: those of the backup, and this node's own in place of what the backup lacks.
@@ -197,6 +197,7 @@ async function problemsOf(context: SetupContext): Promise<string[]> {
   const needed = (restore.backup?.files ?? []).filter((name) => name !== 'boot.tar' || bootTrees(restore).length > 0);
   const sizes = needed.filter((name) => !pieceKey(name)).map((name) => archiveSize(restore, name));
   if (restore.media) sizes.push(archiveSize(restore.media, 'install.tar'));
+  if (restore.images) sizes.push(archiveSize(restore.images, 'boot.tar'));
   const shortage = await spaceProblem(context, { ...own, bytes: sizes.reduce((sum, size) => sum + size, own.bytes) });
   return shortage === undefined ? problems : [...problems, shortage];
 }
@@ -217,10 +218,6 @@ async function removeStaging(staging: string): Promise<void> {
   killExtraction(staging);
   await removeTree(staging);
   await removeStagingDirectory([], staging);
-}
-
-async function removeTree(place: string): Promise<void> {
-  await runOk('rm', ['-rf', '--one-file-system', '--', place], { timeoutMs: tarTimeoutMs });
 }
 
 /**

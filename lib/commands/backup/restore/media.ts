@@ -7,10 +7,11 @@ import { isBelow } from '../../../host/files/paths';
 import { runOk } from '../../../host/programs/run';
 import { shellWord } from '../../../host/programs/shell-word';
 import { errorText, tryCall } from '../../../ocf/failure';
-import { type ExcludedPath, listBackups, readIndex, verifyBackup } from '../format';
+import { type BackupIndex, type ExcludedPath, hasImages, listBackups, readIndex, verifyBackup } from '../format';
 import { type RestoreDetails, type RestoreSource, unpackArchive } from './source';
 
-// The media and packed images that a backup has left out come from one that was made with --with-install, or are made again.
+// The media and packed images that a backup has left out come from one that was made with --with-install, or are made again. If it had
+// no room for the roots of images and the changes of media, those come from the newest backup that has them.
 
 /** What the backup lacks in the trees that it restores. */
 function lackingPaths({ backup, kept }: Pick<RestoreDetails, 'backup' | 'kept'>): ExcludedPath[] {
@@ -18,7 +19,15 @@ function lackingPaths({ backup, kept }: Pick<RestoreDetails, 'backup' | 'kept'>)
   return leftOut.filter(({ path, isReproducible }) => isReproducible && isBelow(path, trees) && !isBelow(path, kept));
 }
 
-/** Adds the newest intact backup of the same pair, in the same directory, that has what the source lacks. */
+/** The backups in a directory that are of the same pair as `backup`, the newest first. */
+function backupsOfPair(directory: string, { set, options }: BackupIndex): { path: string; index: BackupIndex }[] {
+  return (tryCall(() => listBackups(directory)) ?? []).flatMap((path) => {
+    const index = tryCall(() => readIndex(path));
+    return index && (index.set === set || index.options.ip === options.ip) ? [{ path, index }] : [];
+  });
+}
+
+/** Adds the newest intact backups of the same pair, in the same directory, that have what the source lacks. */
 export async function withMediaSource(
   source: RestoreSource,
   kept: readonly string[],
@@ -27,17 +36,33 @@ export async function withMediaSource(
   const { backup } = source;
   if (!backup || lackingPaths({ backup, kept }).length === 0) return source;
   const warnings = [...(source.warnings ?? [])];
-  for (const path of tryCall(() => listBackups(dirname(source.path))) ?? []) {
-    const index = tryCall(() => readIndex(path));
-    if (!index?.trees['install.tar'] || (index.set !== backup.set && index.options.ip !== backup.options.ip)) continue;
+  let images: RestoreSource | undefined;
+  for (const { path, index } of backupsOfPair(dirname(source.path), backup)) {
+    const hasAll = index.trees['install.tar'] !== undefined;
+    if (!hasAll && (images || hasImages(backup) || !hasImages(index))) continue;
     try {
-      return { ...source, warnings, media: { path, backup: await verifyBackup(path, stop) } };
+      const found = { path, backup: await verifyBackup(path, stop) };
+      if (hasAll) return { ...source, warnings, images, media: found };
+      images = found;
     } catch (error) {
       stop.throwIfAborted();
       warnings.push(`media and images cannot be taken from ${path}: ${errorText(error)}`);
     }
   }
-  return { ...source, warnings };
+  return { ...source, warnings, images };
+}
+
+/** Of the paths that the backup lacks, those that `images` has in full, and the media of which it has the changed part. */
+export function pathsFromImages(restore: RestoreDetails): { whole: string[]; partly: string[] } {
+  const { trees = [], leftOut = [] } = restore.images?.backup?.siteFiles ?? {};
+  const wanted = lackingPaths(restore)
+    .map(({ path }) => path)
+    .filter((path) => isBelow(path, trees));
+  const unsaved = leftOut.flatMap(({ path, isReproducible }) => (isReproducible ? path : []));
+  return {
+    whole: wanted.filter((path) => !isBelow(path, unsaved)),
+    partly: wanted.filter((path) => leftOut.some((one) => one.path === path && one.isPartlySaved)),
+  };
 }
 
 /** Replaces the copies from this node's own disk, which may be years old. Uses the directory `staging`. @throws Error. */
@@ -47,19 +72,35 @@ export async function restoreMedia(
   staging: string,
   stop: AbortSignal,
 ): Promise<void> {
-  if (!restore.media) return;
-  await unpackArchive(restore.media, 'install.tar', staging, 'numbers', stop);
-  for (const { path } of lackingPaths(restore)) {
-    if (!(await existsOnStorage(directory, staging + path))) continue;
-    await runOk('rm', ['-rf', '--one-file-system', '--', directory + path], { timeoutMs: tarTimeoutMs });
-    await makeParents(path, directory);
-    await moveTree(staging + path, directory + path);
-  }
+  const take = async (from: RestoreSource, archive: string, whole: readonly string[], partly: readonly string[]) => {
+    await removeTree(staging);
+    await runOk('mkdir', ['-p', staging]);
+    await unpackArchive(from, archive, staging, 'numbers', stop);
+    for (const path of [...whole, ...partly]) {
+      if (!(await existsOnStorage(directory, staging + path))) continue;
+      await makeParents(path, directory);
+      if (partly.includes(path)) {
+        await runOk('rsync', ['-aHS', `${staging}${path}/`, directory + path], { timeoutMs: tarTimeoutMs, stop });
+      } else {
+        await removeTree(directory + path);
+        await moveTree(staging + path, directory + path);
+      }
+    }
+  };
+  const lacking = lackingPaths(restore).map(({ path }) => path);
+  const { whole, partly } = pathsFromImages(restore);
+  if (restore.media) await take(restore.media, 'install.tar', lacking, []);
+  if (restore.images) await take(restore.images, 'boot.tar', whole, partly);
+}
+
+export async function removeTree(place: string): Promise<void> {
+  await runOk('rm', ['-rf', '--one-file-system', '--', place], { timeoutMs: tarTimeoutMs });
 }
 
 /** How the restored edits of images and media take effect. Any packed image or media that are in place may be older. */
 export function editWarnings(restore: RestoreDetails, directory: string): Finding[] {
-  return lackingPaths(restore).flatMap(({ path, packedImage, isPartlySaved }) => {
+  const source = { ...(restore.images ?? restore), kept: restore.kept };
+  return lackingPaths(source).flatMap(({ path, packedImage, isPartlySaved }) => {
     if (packedImage !== undefined) {
       const command = `packimage ${shellWord(packedImage)}`;
       return warning(
@@ -68,7 +109,7 @@ export function editWarnings(restore: RestoreDetails, directory: string): Findin
       );
     }
     if (!isPartlySaved) return [];
-    const archives = `${shellWord(restore.path)}/boot.files-*.tar`;
+    const archives = `${shellWord(source.path)}/boot.files-*.tar`;
     const command = `cat ${archives} | tar -xi --numeric-owner --keep-newer-files --warning=no-ignore-newer -C ${shellWord(directory)} ${shellWord(`.${path}`)}`;
     return warning(
       `of the media in ${path}, the backup has only the directories that were changed`,

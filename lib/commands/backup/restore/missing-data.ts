@@ -15,9 +15,9 @@ import {
   neededFiles,
 } from '../../../xcat/files/missing';
 import { readFileTables } from '../../../xcat/files/table-files';
-import { excludedPathTexts, pieceKey } from '../format';
+import { excludedPathTexts, missingPieces } from '../format';
 import { restoreDetails } from './files';
-import { editWarnings } from './media';
+import { editWarnings, pathsFromImages } from './media';
 import { type RestoreDetails, restoredPaths } from './source';
 import { dumpTableReader } from './tables';
 
@@ -27,7 +27,7 @@ const searchMs = 600_000;
 
 /** Returns the plan's warnings about what the backup lacks. `copied` are the paths that come from the disk of `node`. */
 export function missingDataWarnings(
-  { path, backup, kept, media }: RestoreDetails,
+  { path, backup, kept, media, images }: RestoreDetails,
   copied: readonly string[],
   node: string,
 ): string[] {
@@ -36,11 +36,8 @@ export function missingDataWarnings(
     paths.length === 0 ? [] : [`${text}: ${paths.join(', ')}`];
   const absent = copied.filter((tree) => !trees.includes(tree));
   const incomplete = copied.filter((tree) => trees.includes(tree));
-  const removedPieces = [{ path, backup }, ...(media ? [media] : [])].flatMap((one) =>
-    (one.backup?.files ?? [])
-      .filter(pieceKey)
-      .map((name) => join(one.path, name))
-      .filter((file) => !existsSync(file)),
+  const removedPieces = [{ path, backup }, media, images].flatMap((one) =>
+    one ? missingPieces(one.path, one.backup?.files ?? []) : [],
   );
   return [
     ...about(absent, `not in the backup, and taken from the disk of ${node}`),
@@ -50,6 +47,7 @@ export function missingDataWarnings(
         ? `for these, the media and images that the backup has left out are taken from ${media.path}`
         : `these are restored without what the backup has left out, except for what is on the disk of ${node}`,
     ),
+    ...(images ? [`the roots of images and the changes of media are taken from ${images.path}`] : []),
     ...about(removedPieces, 'these parts of the backup are missing, and their files are not restored'),
     ...excludedPathTexts(leftOut).map((text) => `the backup has left out ${text}`),
     ...kept.map((tree) =>
@@ -104,8 +102,10 @@ function willExistAfter(context: SetupContext): (path: string) => boolean {
   const { trees = [], leftOut = [] } = restore.backup?.siteFiles ?? {};
   const spared = leftOut.flatMap(({ path, isReproducible }) => (isReproducible ? path : []));
   const replaced = [...restoredPaths(restore), ...trees];
+  const fromImages = pathsFromImages(restore).whole;
   return (path) => {
     if (isBelow(path, restore.kept)) return existsSync(context.directory + path);
+    if (isBelow(path, fromImages)) return true;
     if (restore.media && isBelow(path, spared) && isBelow(path, trees)) return true;
     return (isBelow(path, spared) || !isBelow(path, replaced)) && existsSync(path);
   };

@@ -1,9 +1,22 @@
 import { statSync } from 'node:fs';
+import { join } from 'node:path';
 import { Refusal } from '../../../changes/runner/refusal';
+import { problem } from '../../../findings/finding';
+import { remedy } from '../../../findings/remedy';
 import { unpack } from '../../../host/files/archive';
+import { shellWord } from '../../../host/programs/shell-word';
 import { errorText, tryCall } from '../../../ocf/failure';
 import type { RestoreRequest } from '../../../options';
-import { archiveFiles, type BackupIndex, isBackup, listBackups, readIndex, verifyBackup } from '../format';
+import {
+  archiveFiles,
+  type BackupIndex,
+  incompleteMarker,
+  isBackup,
+  listBackups,
+  MissingPieces,
+  readIndex,
+  verifyBackup,
+} from '../format';
 import { dumpedTables, dumpProblems } from './csv-dump';
 
 /** What a restore reads. */
@@ -13,6 +26,8 @@ export interface RestoreSource {
   readonly backup?: BackupIndex | undefined;
   /** The backup from which the media and images are taken that this one has left out. */
   readonly media?: RestoreSource;
+  /** If this one has no images: a backup whose boot.tar has their roots and the changes of media, and that is newer than `media`. */
+  readonly images?: RestoreSource | undefined;
   /** What the plan says about the choice of this backup. */
   readonly warnings?: readonly string[];
 }
@@ -55,7 +70,11 @@ export async function openSource(given: string, stop: AbortSignal, withPieces = 
   } catch (error) {
     refuseIfInterrupted(stop);
     const other = previous === undefined ? '' : `; the one before it is ${previous}`;
-    throw new Refusal([`the backup ${path} cannot be used: ${errorText(error)}${other}`]);
+    const reason = `the backup ${path} cannot be used: ${errorText(error)}${other}`;
+    if (!(error instanceof MissingPieces)) throw new Refusal([reason]);
+    const command = `touch ${shellWord(join(path, incompleteMarker))}`;
+    const withoutThem = remedy`to restore without the pieces that are lost for good, first run: ${{ command }}`;
+    throw new Refusal([problem(reason, ['if this is a copy, complete it', withoutThem])]);
   }
 }
 
@@ -83,7 +102,7 @@ async function openDump(path: string, stop: AbortSignal): Promise<RestoreSource>
     throw new Refusal([`${path} holds neither a backup of xcatha-setup nor a dump of dumpxCATdb`]);
   const problems = await dumpProblems(path, stop).catch((error: unknown) => [errorText(error)]);
   refuseIfInterrupted(stop);
-  if (problems.length > 0) throw new Refusal(problems.map((problem) => `the dump ${path} cannot be used: ${problem}`));
+  if (problems.length > 0) throw new Refusal(problems.map((text) => `the dump ${path} cannot be used: ${text}`));
   return { path };
 }
 

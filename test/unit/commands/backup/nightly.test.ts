@@ -1,14 +1,9 @@
-import { once } from 'node:events';
 import { existsSync, mkdirSync, readdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { type Test, test } from 'tap';
 import { lastRunFailure } from '../../../../lib/cluster/last-backup';
 import { propertySetXml } from '../../../../lib/cluster/property-set';
-import {
-  deleteOldBackups,
-  deleteOtherUnusableBackups,
-  requireMounted,
-} from '../../../../lib/commands/backup/destination';
+import { deleteOldBackups, requireMounted } from '../../../../lib/commands/backup/destination';
 import { writeIndexAndChecksums } from '../../../../lib/commands/backup/format';
 import { isLeftToOwnJob, startOfNight } from '../../../../lib/commands/backup/nightly';
 import { nightlySettings, ownBackupJobs } from '../../../../lib/commands/settings/nightly-backup';
@@ -40,10 +35,8 @@ test('only good backups of the same job count towards the number to keep', async
   const nightly = await makeBackups(directory, ['3', '4.unusable', '5', '6.unusable', '7.unusable', '9'], true);
   deleteOldBackups(nightly[5], 2);
   t.strictSame(daysIn(directory), ['1', '2.unusable', '5', '6.unusable', '7.unusable', '8', '9']);
-  deleteOtherUnusableBackups(nightly[4]);
-  t.strictSame(daysIn(directory), ['1', '2.unusable', '5', '7.unusable', '8', '9']);
   deleteOldBackups(manual, 1);
-  t.strictSame(daysIn(directory), ['5', '7.unusable', '8', '9']);
+  t.strictSame(daysIn(directory), ['5', '6.unusable', '7.unusable', '8', '9']);
 });
 
 test('a destination on a file system of fstab needs it to be mounted', async (t) => {
@@ -127,31 +120,4 @@ test('a failed run is shown until a good backup follows, and only for its own da
   t.ok(lastRunFailure(cib, 's', backupOf(1)));
   t.equal(lastRunFailure(cib, 's', backupOf(3)), undefined);
   t.equal(lastRunFailure(cib, 'other', undefined), undefined);
-});
-
-test('without room for the images, the timer saves the rest and fails', async (t) => {
-  const lib = '../../../../lib/commands/backup';
-  const outcome = async (room: number) => {
-    let used = 0;
-    const made: string[] = [];
-    const backUp = async ({ withoutImages }, { stop }) => {
-      used = withoutImages ? 1 : 10;
-      if (used > room) throw await once(stop, 'abort');
-      made.push(withoutImages ? 'small' : 'full');
-      return { path: '/b/new', leftOut: [] };
-    };
-    const { backUpWhatFits } = t.mockRequire(`${lib}/nightly`, {
-      [`${lib}/backup`]: { backUp },
-      [`${lib}/destination`]: { lackOfRoom: async () => (used > room ? 'no room' : undefined) },
-    });
-    const error = await backUpWhatFits(
-      { directory: '/b' },
-      () => false,
-      () => {},
-    ).catch(String);
-    return [made.join(), error?.replace(/;.*/, '')];
-  };
-  t.strictSame(await outcome(10), ['full', undefined]);
-  t.strictSame(await outcome(1), ['small', 'Error: the backup lacks the images and media: no room']);
-  t.strictSame(await outcome(0), ['', 'Error: no backup was made: no room']);
 });

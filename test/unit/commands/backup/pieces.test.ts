@@ -30,6 +30,7 @@ import { openSource, unpackArchive } from '../../../../lib/commands/backup/resto
 import { saveSiteFiles } from '../../../../lib/commands/backup/site-files';
 import { listTrees } from '../../../../lib/host/files/listing';
 import { setSelfCommand } from '../../../../lib/host/programs/self';
+import { printedCommands } from '../../printed';
 import { compiledProgram } from '../../support';
 import { finishCopycds, livedInFiles, writeFiles } from './lived-in-files';
 
@@ -161,22 +162,75 @@ test('a damaged piece is not inherited, and a restore can do without it', async 
   await t.rejects(restore(first), /is damaged.*move it out of the backup/);
   await t.resolves(openSource(first, stop, false), 'the tables need no piece');
   for (const piece of [overwritten, rotten]) rmSync(piece);
+  const [refused] = await openSource(first, stop).then(
+    () => [],
+    ({ problems }) => problems,
+  );
+  t.match(refused?.evidence, /\.tar is missing, and 1 more$/);
+  await t.resolves(openSource(first, stop, false));
+  shell(printedCommands(refused)[0]);
   t.match(
     missingDataWarnings((await restore(first)).details, [], 'mn1').join(),
     `not restored: ${overwritten}, ${rotten}`,
   );
 });
 
-test('a backup without images says what it lacks, and displaces none that has them', async (t) => {
+test('a backup without images says what it lacks, and never displaces the last that has them', async (t) => {
   const { root, media, backUp } = siteWithBackups(t);
   rmSync(`${media}/.fingerprint`);
-  const full = await backUp();
+  const [older, full] = [await backUp(), await backUp()];
   const small = await backUp(false, 'set-1', true);
   t.strictSame(piecesOf(small), []);
   const leftOut = readIndex(small).siteFiles.leftOut.map(({ path }) => path);
   t.ok(leftOut.includes(root) && leftOut.includes(media));
   deleteOldBackups(small, 1);
-  t.ok(existsSync(full));
+  t.strictSame([older, full].map(existsSync), [false, true]);
+  deleteOldBackups(await backUp(), 2);
+  t.strictSame([full, small].map(existsSync), [false, true]);
+  deleteOldBackups(await backUp(), 2);
+  t.notOk(existsSync(small), 'it goes in its turn once there is room again');
+});
+
+test('a backup without images gets them from the newest backups that have them', async (t) => {
+  const { root, media, backUp, restore } = siteWithBackups(t);
+  rmSync(`${media}/AppStream/driver.rpm`);
+  writeFiles(media, { 'BaseOS/base.rpm': 'iso' });
+  finishCopycds(media);
+  writeFiles(root, { 'etc/gone': '' });
+  const weekly = await backUp(true);
+  await backUp();
+  rmSync(`${root}/etc/gone`);
+  writeFiles(root, { 'etc/motd': 'by hand' });
+  writeFiles(media, { 'AppStream/added.rpm': 'own' });
+  const nightly = await backUp();
+  await backUp(false, 'another pair');
+  await backUp(false, 'set-1', true);
+  const small = await backUp(false, 'set-1', true);
+  const { shared, details } = await restore(small);
+  t.strictSame([details.media?.path, details.images?.path], [weekly, nightly]);
+  t.equal(survey(shared + root), survey(root));
+  t.equal(survey(shared + media), survey(media));
+  t.match(missingDataWarnings(details, [], 'mn1').join(), `are taken from ${nightly}`);
+  t.match(
+    editWarnings(details, shared).map(({ remedy }) => remedy.at(-1).command),
+    ['packimage gpu', nightly],
+  );
+  t.equal((await restore(nightly)).details.images, undefined, 'a backup that has the roots needs no others');
+
+  rmSync(weekly, { recursive: true });
+  t.equal(survey((await restore(small)).shared + root), survey(root), 'without a weekly backup');
+  writeFiles(root, { 'etc/motd': 'later' });
+  await backUp(true);
+  t.equal(survey((await restore(small)).shared + root), survey(root), 'a newer weekly backup wins');
+});
+
+test('media are not taken from an incomplete copy', async (t) => {
+  const { backUp, restore } = siteWithBackups(t);
+  const [complete, incomplete] = [await backUp(true), await backUp(true)];
+  rmSync(piecesOf(incomplete)[0]);
+  const { details } = await restore(await backUp());
+  t.equal(details.media?.path, complete);
+  t.match(details.warnings, [/cannot be taken from .*\.tar is missing$/]);
 });
 
 test('a packed image is saved if its root is gone', async (t) => {
