@@ -117,8 +117,11 @@ function addedId(device: string, name: string): string {
   return `${device}-xcatha-${name}`;
 }
 
-function pairXml(device: XmlElement, setName: string, id: string, name: string, value: string): string {
-  const setId = nvsetsWithoutRules(device, setName)[0]?.attributes.id ?? `${device.attributes.id}-${setName}`;
+/** The XML that sets an nvpair of a device: in the set that has it, or else in the first one. */
+export function pairXml(device: XmlElement, setName: string, id: string, name: string, value: string): string {
+  const present = nvpairsOf(device, setName).find(({ attributes }) => attributes.id === id);
+  const set = present?.parent ?? nvsetsWithoutRules(device, setName)[0];
+  const setId = set?.attributes.id ?? `${device.attributes.id}-${setName}`;
   const pair = `<nvpair id="${id}" name="${name}" value="${escapeXmlAttr(value)}"/>`;
   return `<primitive id="${device.attributes.id}"><${setName} id="${setId}">${pair}</${setName}></primitive>`;
 }

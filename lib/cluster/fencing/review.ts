@@ -14,6 +14,7 @@ import { render } from '../configuration/render';
 import type { GroupOptions } from '../configuration/resources';
 import { bannedNodes, registeredParameters } from '../state/group';
 import { fencingGap, unusedDevices } from './gaps';
+import { deviceChanges, reviewDeviceChange } from './parameter-changes';
 import { isArbitrated, plannedFencing } from './plan';
 import {
   exposedSecretWarnings,
@@ -36,6 +37,12 @@ export interface FencingRequest {
   readonly unlisted?: readonly string[] | undefined;
 }
 
+/** The options that decide whether a registered device may be changed. */
+interface Confirmation {
+  readonly yes?: boolean | undefined;
+  readonly restore?: unknown;
+}
+
 /**
  * Checks the fencing that the registration will lead to, and returns warnings.
  * @throws Failure `fence-unknown`, `no-fencing`, `value-altered`, `bad-option` (2).
@@ -43,17 +50,22 @@ export interface FencingRequest {
 export async function reviewFencing(
   cib: Cib,
   requested: readonly FenceDeviceSpec[],
-  options: GroupOptions & FenceOptions & Pick<FencingRequest, 'nodes' | 'unlisted'>,
+  options: GroupOptions & FenceOptions & Pick<FencingRequest, 'nodes' | 'unlisted'> & Confirmation,
   deadline: Deadline,
 ): Promise<Message[]> {
   const { ip, directory, fencing, nodes, unlisted } = options;
   const { existing, fences } = await examineFencing(cib, { fences: requested, noFencing: !fencing, nodes, unlisted });
   const added = fences.filter(({ node }) => !findResource(cib, fenceId(node)));
   await requireStorableDevices(added, { ip, directory }, { deadline });
+  const changes = deviceChanges(cib, fences);
+  // A restore does not register an existing group again.
+  const skipped = options.restore && registeredParameters(cib) ? changes : [];
+  if (skipped.length === 0) await Promise.all(changes.map((one) => reviewDeviceChange(one, options.yes === true)));
   const members = fencing ? clusterNodes(cib).filter((node) => !unlisted?.includes(node)) : [];
   return [
     ...(options.fences ?? []).flatMap(exposedSecretWarnings),
     ...(options.fences ?? []).flatMap(missingCommaWarnings),
+    ...skipped.map(({ device }) => `a restore does not change ${device.id}: afterwards, run xcatha-setup with --fence`),
     ...fencingWarnings(cib, fences),
     ...gapWarnings(plannedFencing(existing, fences), members, readLocalFile(corosyncConf) ?? ''),
   ];
@@ -133,16 +145,6 @@ function withoutFencing(seen: string, advice: Remedy): Failure {
 
 /** Returns warnings about devices that will not have the effect that the administrator expects. */
 export function fencingWarnings(cib: Cib, fences: readonly FenceDeviceSpec[]): Message[] {
-  const kept = fences.flatMap((fence) => {
-    const id = fenceId(fence.node);
-    const device = findResource(cib, id);
-    if (!device) return [];
-    const differing = differingParameters(fence, cib).join(', ');
-    if (device.attributes.type === fence.agent && !differing) return [];
-    const change = remedy`change it with ${{ edit: id }}`;
-    const detail = differing && `, with another ${differing}`;
-    return warning(`--fence ${fence.node}: the cluster has ${id} already, which stays as it is${detail}`, change);
-  });
   const planned = plannedFencing(readFencing(cib), fences);
   const unused = planned.nodes.flatMap(({ name }) =>
     unusedDevices(planned, name)
@@ -153,7 +155,7 @@ export function fencingWarnings(cib: Cib, fences: readonly FenceDeviceSpec[]): M
         ({ id }) => `the fencing levels of ${name} do not name ${id}, so Pacemaker will not use it: add a level for it`,
       ),
   );
-  return [...kept, ...fences.flatMap(strippedValueWarnings), ...unused];
+  return [...fences.flatMap(strippedValueWarnings), ...unused];
 }
 
 /** The parameters of a requested device that the CIB has with another value, or not at all. */

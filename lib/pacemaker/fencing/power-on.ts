@@ -1,8 +1,6 @@
-import { join } from 'node:path';
-import { readLocalFile } from '../../host/files/local-file';
 import { findProcesses } from '../../host/programs/process-search';
 import { killProcess } from '../../host/programs/processes';
-import { failureCause, run } from '../../host/programs/run';
+import { failureCause } from '../../host/programs/run';
 import { logSignal } from '../../host/programs/signals';
 import { type Deadline, waitUntil } from '../../ocf/deadline';
 import { errorText } from '../../ocf/failure';
@@ -12,6 +10,7 @@ import { queryCib } from '../access';
 import { nodeAttributes, setAttribute } from '../node-attributes';
 import { localTimeText } from '../time';
 import type { Device } from './devices';
+import { runFenceAgent } from './run-agent';
 import { deviceOf, type Fencing, levelsFor, readFencing } from './topology';
 
 // Pacemaker starts nothing until a reboot is complete, although the node is safely fenced after the "off". No setting shortens only the
@@ -19,12 +18,6 @@ import { deviceOf, type Fencing, levelsFor, readFencing } from './topology';
 // device, and the arbiter sends it in the background.
 
 const timeoutMs = 120_000;
-
-/** Where cibsecret keeps the parameters whose value in the CIB is `lrm://`. */
-const secretsDirectory = '/var/lib/pacemaker/lrm/secrets';
-
-/** With this, the stock agents drop their own timeouts, which are too short for a slow BMC, as they do for Pacemaker. */
-const env = { PCMK_service: 'pacemaker-fenced' };
 
 /** Powers a node on with each device that leaves this to the arbiter. A failure is logged, and published for `status` and `check`. */
 export async function powerOn(target: string, log: Log): Promise<void> {
@@ -35,7 +28,7 @@ export async function powerOn(target: string, log: Log): Promise<void> {
   };
   try {
     for (const device of deferredDevices(readFencing(await queryCib()), target)) {
-      const attempt = () => run(device.agent, [], { input: requestText(device), env, timeoutMs });
+      const attempt = () => runFenceAgent(device, 'on', timeoutMs);
       // Twice, like Pacemaker.
       const result = await attempt().then((first) => (first.code === 0 ? first : attempt()));
       if (result.code === 0) log.info(`${device.id} has powered ${target} on`);
@@ -65,11 +58,4 @@ function deferredDevices(fencing: Fencing, target: string): Device[] {
     .filter(
       ({ defersPowerOn, isEnabled, params }) => defersPowerOn && isEnabled && params.pcmk_reboot_action !== 'off',
     );
-}
-
-/** The agent's standard input. */
-function requestText({ id, params }: Device): string {
-  const secret = (name: string) => readLocalFile(join(secretsDirectory, id, name))?.trimEnd() ?? '';
-  const own = Object.entries(params).filter(([name]) => !name.startsWith('pcmk_'));
-  return `${own.map(([name, value]) => `${name}=${value === 'lrm://' ? secret(name) : value}\n`).join('')}action=on\n`;
 }

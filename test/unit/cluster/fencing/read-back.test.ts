@@ -1,6 +1,6 @@
 import { test } from 'tap';
-import { fencingWarnings, verifyStoredDevices } from '../../../../lib/cluster/fencing/review';
-import { findingText } from '../../../../lib/findings/finding';
+import { deviceChanges } from '../../../../lib/cluster/fencing/parameter-changes';
+import { verifyStoredDevices } from '../../../../lib/cluster/fencing/review';
 import { cluster, device, ipmi, request } from './clusters';
 
 const wanted = [request('mn1', 'fence_ipmilan', { ip: '10.0.1.11', password: 'Grüße1' })];
@@ -13,10 +13,8 @@ test('a fence parameter that was altered in the CIB is reported by name, without
     id: 'value-altered',
     message: /^password of fence-mn1 did not arrive(?!.*Gr)/,
   });
-  t.match(fencingWarnings(altered, wanted).map(findingText), [
-    /has fence-mn1 already, which stays as it is, with another password:/,
-  ]);
-  t.same(fencingWarnings(await stored('Gr&#252;&#223;e1'), wanted), [], 'an identical device causes no warning');
+  t.match(deviceChanges(altered, wanted), [{ names: ['password'] }]);
+  t.same(deviceChanges(await stored('Gr&#252;&#223;e1'), wanted), [], 'an identical device needs no change');
 });
 
 test('provides=unfencing that a template has omitted is reported', async (t) => {
