@@ -72,6 +72,7 @@ export async function testRegistration(t: Test, lab: Lab, { crmTakesOldRoles }: 
     const { changed, failure, message, plan } = await registrar(node, { action: 'register', ...job });
     t.same([changed, failure, message], [true, undefined, undefined]);
     t.match(plan?.changes, [
+      'change plug of fencing device fence-mn1',
       /^add group/,
       /^add resource xcat-network/,
       'add location: g-xcat prefers mn2 (score 50)',
@@ -90,7 +91,7 @@ export async function testRegistration(t: Test, lab: Lab, { crmTakesOldRoles }: 
       'set the cluster property stonith-max-attempts=1000',
     ]);
     t.notMatch(JSON.stringify(plan?.changes), 'not-to-be-told');
-    t.same(plan?.kept, ['fencing device fence-mn1'], 'the one that is there stays');
+    t.strictSame(plan?.kept, []);
     await onFile(node, cibFile, ['crm_verify', '--xml-file', cibFile]);
     const written = await node.readFile(cibFile);
     t.same((await registrar(node, { action: 'register', ...job })).changed, false);
