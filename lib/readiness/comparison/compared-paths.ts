@@ -1,5 +1,6 @@
 import { trimSlash } from '../../host/files/paths';
 import { textLines } from '../../host/files/text-file';
+import { dbServerPaths, type ServerEngine, serverEngines } from '../../xcat/database-servers';
 
 // Everything in /etc, /opt/xcat and `adminFilePatterns` is compared, except what is known to belong to one host.
 
@@ -33,6 +34,18 @@ export const serviceConfigPaths = inEtc(
 export const loadedConfigPatterns =
   inEtc(`${serviceFiles} ${serviceDirectories.replace(/\S+/g, '$&/*.conf')} httpd/conf/httpd.conf
   apache2/apache2.conf apache2/httpd.conf apache2/ports.conf apache2/mods-enabled/*.load profile.d/xcat.sh profile.d/xcat.csh`);
+
+/** What a database server loads from each host. It counts only while that server's data is shared. */
+const databaseConfigs: Readonly<Record<ServerEngine, readonly string[]>> = {
+  mariadb: inEtc(`my.cnf my.cnf.d/*.cnf sysconfig/mysql default/mariadb systemd/system/mariadb.service.d/*.conf
+    systemd/system/mysql*.service.d/*.conf`),
+  postgresql: inEtc('sysconfig/postgresql systemd/system/postgresql*.service.d/*.conf'),
+};
+
+export function databaseConfigPatterns(shared: readonly string[]): string[] {
+  const isShared = (engine: ServerEngine) => dbServerPaths(engine).shared.some((path) => shared.includes(path));
+  return serverEngines.filter(isShared).flatMap((engine) => databaseConfigs[engine]);
+}
 
 /** These two and the rest of /etc are compared for a note. */
 export const adminFilePatterns = ['/root/.*', '/root/bin', '/usr/local'];
@@ -104,7 +117,7 @@ export function ignoredPatterns(text: string): string[] {
 /** The programs that accept more than comment lines with `#`, by the paths of their files. The group is what precedes the comment. */
 const commentSyntax = [
   { paths: /^\/etc\/chrony/, comment: /^()[#!;%].*/ },
-  { paths: /^\/etc\/(nfs\.conf|systemd\/)/, comment: /^()[#;].*/ },
+  { paths: /^\/etc\/(nfs\.conf|systemd\/|my\.cnf)/, comment: /^()[#;].*/ },
   {
     paths: /^\/etc\/(rsyslog|ntp|ssh\/|sysconfig\/|default\/|pam\.d\/)/,
     comment: /^((?:"(?:\\.|[^"\\])*"|'[^']*'|[^"'])*?)(?:^|\s)#.*/,

@@ -5,16 +5,27 @@ import { textLines } from '../../host/files/text-file';
 import { isHostSpecific, isLoadedByService, loadedConfigPatterns } from './compared-paths';
 import type { TrackedFiles } from './tracked-files';
 
-/** The directives with which Apache, chronyd, rsyslog and sshd read further configuration, certificates and accounts. */
+/** The directives with which Apache, chronyd, rsyslog, sshd and MariaDB read further configuration, certificates and accounts. */
 const directive =
-  /^\s*(?:include(?:optional)?\s+|\$includeconfig\s+|include\s*\(\s*file\s*=\s*|(?:(?:conf|source)dir|ssl(?:ca)?certificate\w*file|auth(?:user|group)file|trustedusercakeys)\s+)(?:"([^"$]+)"|([^\s"$]+)(?!\S))/i;
+  /^\s*(?:!?include(?:optional|dir)?\s+|\$includeconfig\s+|include\s*\(\s*file\s*=\s*|(?:(?:conf|source)dir|ssl(?:ca)?certificate\w*file|auth(?:user|group)file|trustedusercakeys)\s+)(?:"([^"$]+)"|([^\s"$]+)(?!\S))/i;
 
-/** What chronyd reads of a directory. */
-const chronyFiles: Readonly<Record<string, string>> = { confdir: '*.conf', sourcedir: '*.sources' };
+/** What chronyd and MariaDB read of a directory. */
+const filesOfDirectory: Readonly<Record<string, string>> = {
+  confdir: '*.conf',
+  sourcedir: '*.sources',
+  includedir: '*.cnf',
+};
 
-/** The further files that the services' configuration reads, with wildcards. Nothing below `skipped` is accessed. Never throws. */
-export function includedFiles(inputs: TrackedFiles, skipped: readonly string[]): string[] {
-  const found = new Set<string>();
+/**
+ * The database's configuration, and the further files that it and the services' configuration read, with wildcards. Nothing below `skipped`
+ * is accessed. Never throws.
+ */
+export function includedFiles(
+  inputs: TrackedFiles,
+  ofDatabase: readonly string[],
+  skipped: readonly string[],
+): string[] {
+  const found = new Set(ofDatabase);
   const seen = new Set<string>();
   /** `root` is where relative names begin, such as /etc/httpd. */
   const read = (path: string, root: string): void => {
@@ -31,7 +42,8 @@ export function includedFiles(inputs: TrackedFiles, skipped: readonly string[]):
     if (/[*?[]/.test(pattern)) inputs.watch(dirname(pattern.replace(/[*?[].*/, 'x')));
     for (const path of expandGlob(pattern, skipped)) read(path, root);
   };
-  for (const pattern of loadedConfigPatterns) readAll(pattern, /^\/etc(\/[^/]+(?=\/))?/.exec(pattern)?.[0] ?? '/');
+  for (const pattern of [...loadedConfigPatterns, ...ofDatabase])
+    readAll(pattern, /^\/etc(\/[^/]+(?=\/))?/.exec(pattern)?.[0] ?? '/');
   return [...found].sort();
 }
 
@@ -41,7 +53,7 @@ function includedPatterns(text: string, root: string): string[] {
     const [, quoted, name = quoted] = directive.exec(line) ?? [];
     if (!name) return [];
     const keyword = /\w+/.exec(line)?.[0] ?? '';
-    return join(name.startsWith('/') ? '/' : root, name, chronyFiles[keyword] ?? '');
+    return join(name.startsWith('/') ? '/' : root, name, filesOfDirectory[keyword] ?? '');
   });
 }
 

@@ -24,6 +24,7 @@ import { homeDirectories } from '../../xcat/files/users';
 import { parseXcatVersion, versionFile } from '../../xcat/layout';
 import {
   adminFilePatterns,
+  databaseConfigPatterns,
   globMatcher,
   ignoredPatterns,
   ignoreFile,
@@ -80,7 +81,9 @@ export async function scanHost(given: ScanRequest, key: Buffer, kept: ScanCache,
   // A time configuration follows only if makentp wrote it.
   const carried = pathsThatFailOver().filter((path) => !Object.values(timeConfigFiles).includes(path));
   const own = sortedUnique([...given.scope.shared, ...carried]);
-  const included = await cacheResult(former.included, unsafe, (inputs) => includedFiles(inputs, unsafe));
+  const ofDatabase = databaseConfigPatterns(given.scope.shared);
+  const listIncluded = (inputs: TrackedFiles) => includedFiles(inputs, ofDatabase, unsafe);
+  const included = await cacheResult(former.included, unsafe, listIncluded, ofDatabase.join());
   const scope = given.isActive
     ? { ...given.scope, following: [...own, ...fromMakentp], included: included.value }
     : given.scope;

@@ -28,7 +28,7 @@ export interface Scope {
   readonly namedElsewhere?: readonly string[] | undefined;
   /** Where the cluster mounts file systems, which a passive node may therefore lack. */
   readonly mounted?: readonly string[] | undefined;
-  /** What the services' configuration includes. */
+  /** The database's configuration, and what the services' configuration includes. */
   readonly included?: readonly string[] | undefined;
 }
 

@@ -13,6 +13,7 @@ interface Preparation {
   /** What the synclists name. */
   readonly sources?: readonly string[];
   readonly mounted?: readonly string[];
+  readonly shared?: readonly string[];
   /** What the other tables name. */
   readonly named?: readonly string[];
   /** The files of a package that both hosts have. */
@@ -26,7 +27,7 @@ async function findings(
   t: Test,
   first: object,
   second: object,
-  { sources = [], named = [], packaged, mounted, onFirst, onSecond }: Preparation = {},
+  { sources = [], named = [], packaged, mounted, shared = ['/install'], onFirst, onSecond }: Preparation = {},
 ) {
   const rpm = () => `installed xCAT 2.17-1\n${packaged.replace(/\s*(\S+)/g, ' $1\n')}`;
   const software = packaged ? { '/usr/bin/rpm': '' } : {};
@@ -39,7 +40,7 @@ async function findings(
         node,
       };
     });
-  const own = await list('mn1', first, { shared: ['/install'], following: [], setUpAt: 0, tables, mounted }, onFirst);
+  const own = await list('mn1', first, { shared, following: [], setUpAt: 0, tables, mounted }, onFirst);
   return runComparisons(comparisons, makePair(own, await list('mn2', second, own.scope, onSecond, own.ignored), 'mn1'));
 }
 
@@ -208,6 +209,32 @@ test("files that a service's configuration includes are compared in any director
   t.same(await reported(t, { ...both, ...filled(names, 'x'), '/srv/tls/a b.crt': '' }, both), [
     'warning: /srv/log/a.conf is missing on mn2, /srv/time/a.conf is missing on mn2 and /srv/tls/a b.crt is missing on mn2',
   ]);
+});
+
+test("the database's configuration on each host is compared like a service's, if its data is shared", async (t) => {
+  const second = { '/etc/my.cnf': '!includedir /srv/sql\n!include /srv/one.ini\n', '/etc/my.cnf.d/a.cnf': 'a=1' };
+  const first = {
+    ...filled('/etc/my.cnf.d/slurm.cnf /etc/my.cnf.d/notes /srv/sql/a.cnf /srv/sql/notes /srv/one.ini', 'x'),
+    ...filled('/etc/systemd/system/mariadb.service.d/limits.conf /etc/systemd/system/mariadb.service.d/xcat.conf', 'x'),
+    '/etc/systemd/system/postgresql-16.service.d/limits.conf': 'x',
+    '/etc/my.cnf': `${second['/etc/my.cnf']}innodb_lock_wait_timeout=900\n`,
+    '/etc/my.cnf.d/a.cnf': '; tuned\n# for Slurm\na=1',
+  };
+  const warned = async (...shared: string[]) =>
+    (await reported(t, first, second, { shared }))
+      .filter((line) => line.startsWith('warning'))
+      .flatMap((line) => line.match(/\/\S+/g));
+  t.strictSame(await warned('/var/lib/mysql'), [
+    '/etc/my.cnf',
+    '/etc/my.cnf.d/slurm.cnf',
+    '/etc/systemd/system/mariadb.service.d/limits.conf',
+    '/srv/one.ini',
+    '/srv/sql/a.cnf',
+  ]);
+  t.strictSame(await warned('/var/lib/pgsql', '/var/lib/postgresql'), [
+    '/etc/systemd/system/postgresql-16.service.d/limits.conf',
+  ]);
+  t.strictSame(await warned('/install'), []);
 });
 
 test("a site's drop-in that one host lacks gives a warning, but the set-up's drop-in does not", async (t) => {
