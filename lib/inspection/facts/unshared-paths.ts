@@ -102,11 +102,32 @@ export async function unsharedPaths(
   const named = places.flatMap((place) =>
     outside(place).filter(({ found }) => !(place.mayBeElsewhere && found === 'absent')),
   );
-  const linked = (await linksIn(trees, shared, deadline))
+  const links = await linksIn(trees, shared, deadline);
+  const linked = links
     .filter(({ path }) => !isBelow(path, ['/usr']))
     .flatMap(outside)
     .filter(({ path, found }) => found === undefined || (found !== 'absent' && localPath(path).kind === 'directory'));
-  return [...named, ...linked];
+  const leaving = links.filter(({ path }) => !isBelow(path, shared.paths)).map(({ namedBy }) => namedBy);
+  const used = places.map(({ path }) => path).filter((path) => isBelow(path, shared.paths));
+  return [...named, ...linked, ...brokenLinks([...leaving, ...used], shared, mounts)];
+}
+
+/** The links by which these paths leave the shared data for something that this node lacks, as it does after a move from the host that has it. */
+function brokenLinks(paths: readonly string[], shared: SharedData, mounts: readonly Mount[]): UnsharedPath[] {
+  const foreign = foreignMounts(shared.directory, mounts);
+  const realOf = (path: string, links?: string[]) => tryCall(() => realPath(path, '/', foreign, links));
+  const data = [shared.directory, ...shared.paths].map((path) => realOf(path) ?? path);
+  const broken = paths.flatMap((path) => {
+    const links: string[] = [];
+    const real = realOf(path, links);
+    if (real === undefined || isBelow(real, data)) return [];
+    const link = links.findLast((one) => isBelow(one, data));
+    const target = link && realOf(link);
+    if (!link || !target || existsSync(target)) return [];
+    const namedBy = isBelow(link, [shared.directory]) ? link.slice(shared.directory.length) : link;
+    return [[link, { namedBy, path: target, isRemote: false, found: 'absent' }] as const];
+  });
+  return [...new Map(broken).values()];
 }
 
 /** What this node has at a path that xCAT uses. `data` is what could be shared as it is. */

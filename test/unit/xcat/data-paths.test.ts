@@ -67,6 +67,33 @@ test('only an existing local directory of data counts as shareable, not a link, 
   );
 });
 
+test('a link that leaves the shared data for something that this host lacks is named', async (t) => {
+  const top = t.testdir({ shared: { install: { netboot: { el9: { x86_64: { plain: {} } } } } }, data: { file: '' } });
+  const install = `${top}/shared/install`;
+  symlinkSync(install, `${top}/install`);
+  const links = {
+    'netboot/img': `${top}/data/img`,
+    'netboot/el9/x86_64/deep': `${top}/data/deep`,
+    'netboot/loader': '/usr/share/no-such-loader',
+    'netboot/present': `${top}/data/file`,
+    'netboot/inside': 'removed',
+    'netboot/loop': 'loop',
+  };
+  for (const [name, target] of Object.entries(links)) symlinkSync(target, `${install}/${name}`);
+  const used = ['img', 'el9/x86_64/deep', 'el9/x86_64/deep/packages', 'el9/x86_64/plain', 'el9/x86_64/not-built'];
+  const linuximage = used.map((name) => ({ imagename: name, rootimgdir: `${top}/install/netboot/${name}` }));
+  const shared = { directory: `${top}/shared`, paths: [`${top}/install`], isAttached: true };
+  const found = await unsharedPaths(await placesIn({ linuximage }), shared, Deadline.in(60_000), shared.paths);
+  t.strictSame(
+    found.map(({ namedBy, path, found }) => `${namedBy} ${path.replace(top, '')} ${found}`),
+    [
+      '/install/netboot/img /data/img absent',
+      '/install/netboot/loader /usr/share/no-such-loader absent',
+      '/install/netboot/el9/x86_64/deep /data/deep absent',
+    ],
+  );
+});
+
 test('running the set-up again is advised only for paths that it can share', async (t) => {
   const text = (path: string, found: UnsharedPath['found']) => {
     const place = { namedBy: 'site.tftpdir', path, isRemote: false, ...(found && { found }) };

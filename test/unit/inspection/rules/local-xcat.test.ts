@@ -41,8 +41,7 @@ test('paths and links that lead outside the copied data are reported', async (t)
   const install = join(top, 'install');
   symlinkSync(join(top, 'data/rhels8'), join(install, 'rhels8'));
   symlinkSync('../../data/rhels8', join(install, 'images/old'));
-  for (const harmless of ['rhels9', '/usr', '/nowhere'])
-    symlinkSync(harmless, join(install, `to${basename(harmless)}`));
+  for (const target of ['rhels9', '/usr', '/nowhere']) symlinkSync(target, join(install, `to${basename(target)}`));
   const places = ['/data/install', `${install}/images`, '/proc/shared/more'].map((path) => ({
     namedBy: 'the site table',
     path,
@@ -60,6 +59,7 @@ test('paths and links that lead outside the copied data are reported', async (t)
       'the site table leads to /data/install',
       `${install}/images/old leads to ${top}/data/rhels8`,
       `${install}/rhels8 leads to ${top}/data/rhels8`,
+      `${install}/tonowhere leads to /nowhere`,
     ],
   );
 });
