@@ -91,6 +91,7 @@ const needs: readonly Dependency[] = [
   { what: "xCAT's certificates, the drill", deb: 'openssl', rpm: 'openssl' },
   { what: 'dig, nsupdate, named-checkzone', deb: 'bind9-dnsutils | dnsutils', rpm: 'bind-utils' },
   { what: 'find, xargs', rpm: 'findutils' },
+  { what: 'reading past the page cache', rpm: '/usr/bin/perl' },
   { what: 'cmp', rpm: 'diffutils' },
   { what: 'zgrep', rpm: 'gzip' },
   { what: 'units', deb: 'systemd', rpm: 'systemd' },

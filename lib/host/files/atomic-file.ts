@@ -130,6 +130,9 @@ export function syncDirectory(path: string): void {
   }
 }
 
+/** The same for a file. `sync FILE` of uutils flushes every file system instead, and so waits for any that hangs. */
+export const syncFile = syncDirectory;
+
 /**
  * Reads a local JSON record and validates it with `whole`. Returns undefined if the file does not exist. A damaged record does not count as
  * missing, because it is needed to restore something. @throws Error with `advice`; system errors.

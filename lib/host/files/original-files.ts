@@ -1,7 +1,7 @@
 import { existsSync, lstatSync, mkdirSync, readFileSync, readlinkSync, renameSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { runOk } from '../programs/run';
-import { readJsonFile, syncDirectory, writeJsonFile } from './atomic-file';
+import { readJsonFile, syncDirectory, syncFile, writeJsonFile } from './atomic-file';
 import { anyList, ifValid } from './json';
 import { entryExists } from './paths';
 
@@ -76,7 +76,7 @@ async function putBack(copy: string, path: string): Promise<void> {
 /** Copies a file or link with all its attributes, and syncs it to disk. */
 async function copyWhole(from: string, to: string): Promise<void> {
   await runOk('cp', ['--archive', '--no-target-directory', from, to], { timeoutMs: copyOrSyncLimitMs });
-  if (!lstatSync(to).isSymbolicLink()) await runOk('sync', [to], { timeoutMs: copyOrSyncLimitMs });
+  if (!lstatSync(to).isSymbolicLink()) syncFile(to);
 }
 
 function isSame(one: string, other: string): boolean {

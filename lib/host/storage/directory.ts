@@ -3,7 +3,7 @@ import type { Deadline } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
 import { type CommandResult, failureText, run, runOk } from '../programs/run';
 import { isSingleNodeFileSystem, localOnlyFs, type Mount, mountAt, mountOf, readMounts } from './mounts';
-import { escapeGlob, pseudoMountSubpaths } from './submounts';
+import { pseudoMountSubpaths } from './submounts';
 
 /** Facts about a directory, shared or not, before anything is written there. */
 export interface DirectoryFacts {
@@ -84,7 +84,8 @@ export interface TreeSize {
 
 /** Measures a tree, hard links counted once, pseudo file systems not at all. @throws Failure `command-failed`. */
 export async function treeSize(path: string, deadline: Deadline): Promise<TreeSize> {
-  const excluded = pseudoMountSubpaths(path).map((below) => `--exclude=${escapeGlob(path + below)}`);
+  // The du of uutils knows no backslash in a pattern, so `?` stands for each special character.
+  const excluded = pseudoMountSubpaths(path).map((below) => `--exclude=${(path + below).replace(/[\\*[]/g, '?')}`);
   const measure = async (unit: string) => {
     const answer = await run('du', ['-s', unit, ...excluded, path], { deadline, timeoutMs: deadline.remaining() });
     // du also fails if a file vanishes meanwhile, but then prints its total.

@@ -55,7 +55,7 @@ export class SharedStorage {
   /** The text of a file; null when there is none. */
   async read(path: string): Promise<string | null> {
     const command = findNfs4Mount(path)
-      ? ['/bin/dd', `if=${path}`, 'iflag=direct', 'bs=1M', 'status=none']
+      ? (await import('./direct-read.js')).directReadCommand(path, 'all')
       : ['/bin/cat', '--', path];
     const result = await this.child({ command, subject: path, mayOutlive: true });
     if (isAbsence(result.stderr)) return null;
@@ -234,9 +234,9 @@ function lateFailure(delay: DelayCause, directory: string, subject: string, pid:
   return new Failure(runningAction()?.name === 'monitor' ? 'storage-waits' : 'storage-hung', text);
 }
 
-/** Only ENOENT and ENOTDIR prove that a path does not exist. */
+/** Only ENOENT and ENOTDIR prove that a path does not exist. uutils adds the error's number. */
 function isAbsence(complaint: string): boolean {
-  return /: (No such file or directory|Not a directory)$/m.test(complaint);
+  return /: (No such file or directory|Not a directory)( \(os error \d+\))?$/m.test(complaint);
 }
 
 function kindOf(line: string | undefined): PathKind {

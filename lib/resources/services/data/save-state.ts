@@ -1,5 +1,5 @@
+import { syncFile } from '../../../host/files/atomic-file';
 import { hostsFile } from '../../../host/names/hosts-file';
-import { runOk } from '../../../host/programs/run';
 import { Deadline } from '../../../ocf/deadline';
 import { errorText, succeeds } from '../../../ocf/failure';
 import type { SiteTable } from '../../../xcat/client';
@@ -88,7 +88,7 @@ export async function flushAfterCommand(say: (line: string) => void, command?: s
     await succeeds(restoreVirtualNames(0, savedState.deadline));
     await saveStateFiles('command', { site: resource.site, services: serviceNamesHere(), savedState });
     // This node needs its own entries when it boots again.
-    await runOk('sync', [hostsFile], { deadline: savedState.deadline, timeoutMs: saveLimitMs });
+    syncFile(hostsFile);
     return 0;
   } catch (error) {
     say(errorText(error));

@@ -86,8 +86,9 @@ test('on NFSv4, and only there, files are read and overwritten with O_DIRECT', a
     await storage.read(file);
     await storage.overwrite(file, '');
   }
-  const flags = runChild.calls.map(({ args: [words] }) => words.filter((word) => word.endsWith('=direct')));
-  t.strictSame(flags, [['iflag=direct'], ['oflag=direct'], [], []]);
+  const isDirect = (word: string) => word.endsWith('=direct') || word === String(fs.constants.O_DIRECT);
+  const flags = runChild.calls.map(({ args: [words] }) => words.filter(isDirect));
+  t.strictSame(flags, [[String(fs.constants.O_DIRECT)], ['oflag=direct'], [], []]);
 });
 
 test('outside a start, a write that an NFS lease delays fails with storage-delayed, and blocks no other request', async (t) => {

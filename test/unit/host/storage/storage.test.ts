@@ -211,3 +211,16 @@ test('a write does not create a shared directory that is gone', async (t) => {
   t.equal(failure.id, 'storage-error');
   t.strictSame(await storageOf(shared).kinds([shared]), ['absent']);
 });
+
+test('a missing path is recognised in the words of uutils, and no other error is taken for one', async (t) => {
+  const kindsAfter = (error: string) => {
+    const runChild = async () => ({ code: 1, stdout: '', stderr: `stat: cannot stat '/a': ${error}\n` });
+    const mocks = { '../../../../lib/host/programs/child.js': { runChild } };
+    const code = t.mockRequire('../../../../lib/host/storage/storage.js', mocks);
+    return code.sharedStorage(shared, Deadline.in(limitMs)).kinds(['/a']);
+  };
+  const shared = fixture(t);
+  t.strictSame(await kindsAfter('No such file or directory (os error 2)'), ['absent']);
+  t.strictSame(await kindsAfter('Not a directory (os error 20)'), ['absent']);
+  await t.rejects(kindsAfter('Input/output error (os error 5)'), { id: 'storage-error' });
+});
