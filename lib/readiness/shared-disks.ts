@@ -1,7 +1,6 @@
 import { neededPrimitives } from '../cluster/state/dependencies';
 import { type ExclusiveMount, exclusiveMounts } from '../cluster/state/storage';
 import { type Finding, listText, problem, unknown } from '../findings/finding';
-import { remedy } from '../findings/remedy';
 import { fields, listOf, number, optional, type TypeOf } from '../host/files/json';
 import { matching, textLine } from '../host/files/text-validators';
 import {
@@ -9,12 +8,12 @@ import {
   blockDevice,
   hostUseText,
   isDrbdDevice,
-  linksById,
+  isSameDevice,
   lowerDevices,
   stackedDevices,
 } from '../host/storage/block-device';
 import { bytesText } from '../host/storage/directory';
-import { fileSystemBytes, readFileSystemIdentity } from '../host/storage/file-system-identity';
+import { fileSystemBytes, listPhysicalVolumes, readFileSystemIdentity } from '../host/storage/file-system-identity';
 import { mountAt, readMounts, resolveSymlinks } from '../host/storage/mounts';
 import type { Cluster } from '../inspection/facts/cluster';
 import type { Deadline } from '../ocf/deadline';
@@ -24,7 +23,9 @@ import { isWriteProtected } from '../resources/shared-data/disk-guard';
 
 // Whether a passive node could mount the file systems that the active node has on shared disks.
 
-const physicalVolumeLink = /^\/dev\/disk\/by-id\/lvm-pv-uuid-[\w-]+$/;
+/** A physical volume is published under the name of udev's link to it. */
+const volumePrefix = '/dev/disk/by-id/lvm-pv-uuid-';
+const physicalVolumeLink = new RegExp(`^${volumePrefix}[\\w-]+$`);
 
 export const disksShape = listOf(
   fields({
@@ -52,10 +53,10 @@ export async function activeDisks(cib: Cib, deadline: Deadline): Promise<ActiveD
     if (!device || isDrbdDevice(device)) continue;
     const { type = '', uuid } = await readFileSystemIdentity(device, deadline);
     const bytes = (await fileSystemBytes(type, device, directory, deadline)) ?? device.bytes;
-    const physicalVolumes = lowerDevices(device).flatMap((lower) => {
-      const link = linksById(lower.real).find((one) => physicalVolumeLink.test(one));
-      return link ? [{ link, bytes: lower.bytes }] : [];
-    });
+    const lower = lowerDevices(device);
+    const physicalVolumes = (lower.length > 0 ? await listPhysicalVolumes(deadline) : [])
+      .filter((volume) => lower.some((one) => isSameDevice(volume.path, one)))
+      .map((volume) => ({ link: volumePrefix + volume.uuid, bytes: volume.bytes }));
     disks.push({ id, uuid, bytes, physicalVolumes });
   }
   return disks;
@@ -81,7 +82,7 @@ export async function testDisks(
     const active = disks?.find((disk) => disk.id === id);
     const providers = providerTypes(cib, id);
     const fault = await diskFault(path, active, activeNode, deadline);
-    if (active) faults.push(...physicalVolumeFaults(active, providers, activeNode));
+    if (active) faults.push(...(await physicalVolumeFaults(active, providers, activeNode, deadline)));
     if (fault?.isAbsence && providers.length > 0) remarks.push(`${path} can be tested only by a takeover`);
     else if (fault) faults.push(fault.finding);
     else if (!active) remarks.push(`${path} was not compared: ${activeNode} has not described its disk`);
@@ -112,18 +113,25 @@ function mountPointFault({ directory }: ExclusiveMount): Finding | undefined {
   );
 }
 
-function physicalVolumeFaults(
+/** LVM is asked, because its filters and its devices file may hide a disk that this host has. */
+async function physicalVolumeFaults(
   { physicalVolumes }: ActiveDisk,
   providers: readonly string[],
   activeNode: string,
-): Finding[] {
+  deadline: Deadline,
+): Promise<Finding[]> {
+  if (physicalVolumes.length === 0) return [];
+  const seen = await listPhysicalVolumes(deadline).catch(errorText);
+  if (typeof seen === 'string') return [unknown(`LVM does not list its physical volumes: ${seen}`, connectionAdvice)];
   const areProvided = providers.some((type) => !type.startsWith('LVM'));
-  // udev may have examined the disk before the other host made it a physical volume.
-  const advice = remedy`${connectionAdvice}; if this host has the disk, have udev examine it: ${{ command: 'udevadm trigger' }}`;
+  const advice = `${connectionAdvice}, that lvm2 is installed, and that its devices file (see lvmdevices) and its filters admit the disk`;
   return physicalVolumes.flatMap(({ link, bytes }) => {
-    const volume = blockDevice(link);
-    if (volume) return volume.bytes < bytes ? tooSmall(link, volume, `on ${activeNode} it has`, bytes) : [];
-    return areProvided ? [] : unknown(`${activeNode} uses the physical volume ${link}, which is not seen here`, advice);
+    const uuid = link.slice(volumePrefix.length);
+    const here = seen.find((one) => one.uuid === uuid);
+    if (here) return here.bytes < bytes ? tooSmall(here.path, here.bytes, `on ${activeNode} it has`, bytes) : [];
+    return areProvided
+      ? []
+      : problem(`LVM does not find the physical volume ${uuid}, which ${activeNode} uses`, advice);
   });
 }
 
@@ -177,13 +185,13 @@ function deviceFinding(
     return problem(`${disk} is held by ${listText(holders)}`, `set up multipath, LVM and RAID as on ${activeNode}`);
   if (isReadOnly)
     return problem(`${disk} is read-only`, 'allow this host to write to it on the storage, and rescan it');
-  if (active && device.bytes < active.bytes) return tooSmall(disk, device, 'its file system needs', active.bytes);
+  if (active && device.bytes < active.bytes) return tooSmall(disk, device.bytes, 'its file system needs', active.bytes);
   return undefined;
 }
 
-function tooSmall(name: string, device: BlockDevice, expectation: string, bytes: number): Finding {
-  const rounded = [device.bytes, bytes].map(bytesText);
-  const [here, needed] = rounded[0] === rounded[1] ? [`${device.bytes} bytes`, `${bytes} bytes`] : rounded;
+function tooSmall(name: string, size: number, expectation: string, bytes: number): Finding {
+  const rounded = [size, bytes].map(bytesText);
+  const [here, needed] = rounded[0] === rounded[1] ? [`${size} bytes`, `${bytes} bytes`] : rounded;
   return problem(
     `${name} has ${here} here, but ${expectation} ${needed}`,
     'rescan the disk on this host, as "Enlarging the storage" in the guide to storage describes',

@@ -126,6 +126,10 @@ const base: readonly Package[] = [
         --numeric-ids --omit-dir-times --stats`,
     },
   },
+  {
+    checkedIn: 'LVM 2.03.02',
+    programs: { pvs: '--all --foreign --noheadings --nosuffix --options --readonly --separator --shared --units' },
+  },
   { checkedIn: 'kmod 25', programs: { modinfo: '--field', modprobe: '--dry-run --quiet' } },
   { checkedIn: 'e2fsprogs 1.45.6', programs: { chattr: '', dumpe2fs: '-h', 'mkfs.ext4': '-E -F -L -q' } },
   {

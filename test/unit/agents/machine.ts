@@ -357,7 +357,7 @@ function spawner(isInstalled: (program: string) => boolean, answer: Program) {
       const { code = 0, ...output } = typeof said === 'string' ? { stdout: said } : (said ?? {});
       for (const [index, text = ''] of [output.stdout, output.stderr].entries()) {
         const file = files[index + 1];
-        if (typeof file === 'number') fs.writeSync(file, text);
+        if (typeof file === 'number' && text !== '') fs.writeSync(file, text);
         streams[index + 1]?.end(text);
       }
       child.exitCode = code;

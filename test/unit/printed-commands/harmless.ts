@@ -16,7 +16,6 @@ export const harmless: Readonly<Record<string, Readonly<Record<string, readonly 
     'docs/guide/own-services.md': ['sed -i'],
   },
   'It is code, and not printed': {
-    'lib/host/storage/file-system-identity.ts': ['dd …'],
     'lib/resources/services/nfs/service.ts': ['/bin/dd if=… of=…'],
     'lib/resources/services/xcatd/flush-hook.ts': ['makedns -n'],
     'packaging/packages/rpm.ts': ['cp -a …/. %{buildroot}'],

@@ -1,12 +1,14 @@
 import { type Test, test } from 'tap';
 import * as blockDevices from '../../../lib/host/storage/block-device';
+import { directReadCommand } from '../../../lib/host/storage/direct-read';
 import { Deadline } from '../../../lib/ocf/deadline';
-import { type MachineOptions, machine } from '../agents/machine';
+import { type MachineOptions, machine, type Program } from '../agents/machine';
 import { clusterOf } from '../commands/check/samples';
 
 const gib = 2 ** 30;
 const path = '/dev/mapper/xcat';
 const link = '/dev/disk/by-id/lvm-pv-uuid-abc';
+const lun = '/dev/mapper/lun';
 const filesystem = `<primitive id="fs" class="ocf" provider="heartbeat" type="Filesystem"><instance_attributes id="i">
   <nvpair id="d" name="device" value="${path}"/><nvpair id="p" name="directory" value="/srv/xcat"/></instance_attributes></primitive>`;
 const lvm = '<primitive id="vg" class="ocf" provider="heartbeat" type="LVM-activate"/>';
@@ -26,8 +28,8 @@ async function onHost(t: Test, { sizes = { [path]: 2 * gib }, below = '', above 
     '../../../lib/host/storage/block-device': {
       ...blockDevices,
       blockDevice,
-      lowerDevices: () => [blockDevice(link) ?? []].flat(),
-      linksById: (real: string) => ['/dev/disk/by-id/wwn-1', real],
+      lowerDevices: () => [blockDevice(lun) ?? []].flat(),
+      isSameDevice: (name: string, device) => name === device.real,
     },
   });
   const cluster = await clusterOf({
@@ -37,7 +39,8 @@ async function onHost(t: Test, { sizes = { [path]: 2 * gib }, below = '', above 
         .replace('</constraints>', '<rsc_order id="o" first="storage" then="g-xcat"/>$&'),
   });
   const blkid = () => 'ID_FS_UUID_ENC=one\nID_FS_TYPE=xfs\n';
-  machine(t, { files, programs: { dd: () => undefined, blkid, ...programs }, simulatedTime: true });
+  const dd = () => ({ code: 1, stderr: 'dd: IO error: Invalid input' });
+  machine(t, { files, programs: { dd, perl: () => undefined, blkid, ...programs }, simulatedTime: true });
   return { ...code, cluster };
 }
 
@@ -71,10 +74,10 @@ const cases: [string, Host, RegExp[]][] = [
   ['a blank device fails', { programs: { blkid: () => ({ code: 2 }) } }, [/has no file system here/]],
   [
     'a path with errors fails',
-    { programs: { dd: () => ({ code: 1, stderr: 'dd: Input/output error' }) } },
+    { programs: { perl: () => ({ code: 1, stderr: `${path}: Input/output error` }) } },
     [/^problem: .*output error/],
   ],
-  ['a path that does not answer is unknown', { programs: { dd: () => null } }, [/^unknown: .* has no answer$/]],
+  ['a path that does not answer is unknown', { programs: { perl: () => null } }, [/^unknown: .* has no answer$/]],
   ['a read-only device fails', { files: { '/sys/dev/block/253:0/ro': '1\n' } }, [/^problem: .* is read-only$/]],
   [
     'a device that multipath has taken fails',
@@ -111,26 +114,49 @@ test('without a description from the active node, the disk is not compared', asy
   t.match(await results(t, { sizes: { [path]: gib } }, null), [/was not compared: mn1 has not described/]);
 });
 
-test('a physical volume that has not been rescanned fails, although its logical volume is not active', async (t) => {
-  const disks = [{ ...active, physicalVolumes: [{ link, bytes: 4 * gib }] }];
-  t.match(await results(t, { sizes: { [link]: 3 * gib }, below: lvm }, disks), [
-    /^problem: .*lvm-pv-uuid-abc has 3.0 GiB here, but on mn1 it has 4.0 GiB$/,
-    /only by a takeover/,
-  ]);
+const ownVolume = '  own:1073741824:/dev/sda2\n  :1073741824:/dev/sda1\n';
+const listing = (bytes: number) => `${ownVolume}  abc:${bytes}:${lun}\n`;
+const withLvm = (pvs: Program, rest: Host = {}): Host => ({
+  sizes: {},
+  below: lvm,
+  files: { '/usr/sbin/pvs': '' },
+  programs: { pvs },
+  ...rest,
 });
+const notFound = /^problem: LVM does not find the physical volume abc, which mn1 uses$/;
 
-for (const [below, expected] of [
-  [lvm, [/^unknown: mn1 uses the physical volume \S+abc, which is not seen here$/, /only by a takeover/]],
-  [`<primitive id="lun" class="ocf" provider="heartbeat" type="iscsi"/>${lvm}`, [/only by a takeover/]],
-] as const)
-  test(`a missing physical volume ${below === lvm ? 'is reported' : 'may come with iSCSI'}`, async (t) => {
-    const disks = [{ ...active, physicalVolumes: [{ link, bytes: gib }] }];
-    t.match(await results(t, { sizes: {}, below }, disks), expected);
+const lvmCases: [string, Host, RegExp[]][] = [
+  ['that LVM finds passes, although udev has made no link to it', withLvm(() => listing(4 * gib)), []],
+  [
+    'that has not been rescanned fails',
+    withLvm(() => listing(3 * gib)),
+    [/^problem: .*mapper\/lun has 3.0 GiB here, but on mn1 it has 4.0 GiB$/],
+  ],
+  [
+    'that the devices file hides fails, although udev has made a link to it',
+    withLvm(() => ownVolume, { sizes: { [link]: 4 * gib } }),
+    [notFound],
+  ],
+  ['that LVM knows only from its volume group fails', withLvm(() => '  abc:0:[unknown]\n'), [notFound]],
+  ['fails without lvm2', { sizes: { [link]: 4 * gib }, below: lvm }, [notFound]],
+  [
+    'may come with iSCSI',
+    withLvm(() => ownVolume, { below: `<primitive id="lun" class="ocf" provider="heartbeat" type="iscsi"/>${lvm}` }),
+    [],
+  ],
+  ['is unknown if pvs does not answer', withLvm(() => null), [/^unknown: .*pvs has no answer$/]],
+  ['is unknown if pvs fails', withLvm(() => ({ code: 5, stderr: 'bad lvm.conf' })), [/^unknown: .*bad lvm.conf/]],
+];
+
+for (const [title, host, expected] of lvmCases)
+  test(`a physical volume ${title}`, async (t) => {
+    const disks = [{ ...active, physicalVolumes: [{ link, bytes: 4 * gib }] }];
+    t.match(await results(t, host, disks), [...expected, /only by a takeover/]);
   });
 
 test('no second read is started while one waits for the device', async (t) => {
   const files = {
-    '/proc/77/cmdline': ['dd', `if=${path}`, 'iflag=direct', 'bs=2M', 'count=1', 'status=none'].join('\0'),
+    '/proc/77/cmdline': directReadCommand(path, 'start').join('\0'),
     '/proc/77/status': `Uid:\t${process.getuid?.()}\n`,
   };
   t.match(await results(t, { files }), [/^unknown: .*an earlier read/]);
@@ -140,9 +166,9 @@ test('the active node gives the size of the file system, and its physical volume
   const xfs_info = () =>
     'meta-data=/dev/dm-0 isize=512 agsize=131072 blks\ndata     =     bsize=4096   blocks=524288, imaxpct=25\n';
   const host = {
-    sizes: { [path]: 3 * gib, [link]: 4 * gib },
-    files: { '/usr/sbin/xfs_info': '' },
-    programs: { xfs_info },
+    sizes: { [path]: 3 * gib, [lun]: 4 * gib },
+    files: { '/usr/sbin/xfs_info': '', '/usr/sbin/pvs': '' },
+    programs: { xfs_info, pvs: () => listing(4 * gib) },
   };
   const { activeDisks, cluster } = await onHost(t, host);
   t.strictSame(await activeDisks(cluster.cib, Deadline.in(60_000)), [
