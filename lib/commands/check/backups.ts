@@ -1,6 +1,7 @@
 import { type FailedBackup, lastRunFailure } from '../../cluster/last-backup';
 import { ageText, type Finding, ok, unknown, warning } from '../../findings/finding';
 import { remedy } from '../../findings/remedy';
+import { shellWord } from '../../host/programs/shell-word';
 import { isActive } from '../../host/programs/units';
 import { type Check, check } from '../../inspection/check';
 import { fact, NotApplicable, type Results, valueIfKnown, valueOrSkip } from '../../inspection/fact';
@@ -86,5 +87,17 @@ export function failedBackupFinding({ at, node, reason }: FailedBackup): Finding
   return warning(
     `the last run failed on ${node} at ${localTimeText(Date.parse(at) / 1000)}: ${reason}`,
     'repair that; the next good backup clears this warning',
+  );
+}
+
+/** For shared storage that does not start. The hosts' own disks have the backups. */
+export function lostStorageFinding(last: LastBackup | undefined): Finding {
+  const evidence = 'the shared storage cannot be mounted';
+  if (!last)
+    return warning(`${evidence}, and the cluster knows of no backup`, 'check its connection and its file system');
+  const plan = { command: `xcatha-setup restore ${shellWord(last.path)} --dry-run`, host: last.node };
+  return warning(
+    `${evidence}; the last backup is ${last.path} on ${last.node}`,
+    remedy`check its connection and its file system; if its data is lost, see what a restore needs ${plan}`,
   );
 }

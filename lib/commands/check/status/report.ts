@@ -13,6 +13,7 @@ import {
 import { type ClusterLog, clusterLog, emptyLog, mergeHistory } from '../../../cluster/state/log';
 import { missingResourceIds, ungroupedResourceIds } from '../../../cluster/state/missing';
 import {
+  type FailedAction,
   type FencingEvent,
   failedActionText,
   isInTransition,
@@ -83,6 +84,7 @@ import { wrongDeviceText } from '../../../resources/shared-data/wrong-device';
 import { dataSetInUse } from '../../../xcat/attached-data';
 import { unbootedNodes } from '../../../xcat/client';
 import type { LastBackup } from '../../../xcat/records/last-backup';
+import { lostStorageFinding } from '../backups';
 import { withFullExitReasons } from '../full-exit-reasons';
 import { findStuckBoots, type StuckBoots, stuckBootReport } from '../stuck-boots';
 import { type LastMove, publishedMoves, recordedMove, withoutDnsEvent } from './last-move';
@@ -499,6 +501,7 @@ function clusterNotes(cluster: Cluster, found: StatusFacts): Note[] {
     ...(lock ? [lock] : []),
     ...unitFindings(cluster),
     ...stopped,
+    ...(isStorageGivenUp(cluster, found) ? [lostStorageFinding(found.lastBackup)] : []),
     ...moves.map((constraint) => moveNote(constraint, cluster)),
     ...(stuck ? [stuck] : []),
     ...storageNotes(cluster, stuck ? [stuck] : stopped),
@@ -535,6 +538,13 @@ function whyNotRunning(cluster: Cluster, found: StatusFacts): Note[] {
     [...failures, ...startObstacles(cluster, startForecast), ...probes],
     ({ evidence }) => evidence,
   );
+}
+
+function isStorageGivenUp(cluster: Cluster, { startForecast }: StatusFacts): boolean {
+  const ids = storageIds(cluster.cib);
+  const isOfStorage = ({ resource, task }: FailedAction) => task === 'start' && ids.includes(resource);
+  const isDown = cluster.situation.resources.every(({ nodes }) => nodes.length === 0);
+  return isDown && groupFailures(cluster).failed.some(isOfStorage) && isStoppedByFailures(cluster, startForecast);
 }
 
 /** Why no node can take over from the active one, apart from what has been `said`. */
