@@ -13,6 +13,7 @@ export type SetupMode = 'create' | 'join';
 export type StepId =
   | 'drbd'
   | 'disk-guard'
+  | 'no-fencing'
   | 'vip-free'
   | 'pre-copy'
   | 'vip'

@@ -1,8 +1,10 @@
+import { isFencingLeftOff } from '../cluster/fencing/waiver';
 import { endedOperations } from '../cluster/state/history';
 import { ageText, type Finding, warning } from '../findings/finding';
 import { type Remedy, remedy } from '../findings/remedy';
 import { type Cluster, passiveNodes } from '../inspection/facts/cluster';
 import type { Simulation } from '../inspection/placement/simulation';
+import { fencingOffFinding } from '../inspection/rules/fencing';
 import { clockToleranceSeconds } from '../inspection/rules/node-mismatches';
 import { nodeFinding, takeoverObstacles } from '../inspection/rules/takeover-obstacles';
 import { compareTimer } from './comparison/refresh';
@@ -37,9 +39,11 @@ export interface Verdicts {
 export function judgeReadiness(cluster: Cluster, forecast: Simulation, published: Verdicts, now: number): Readiness[] {
   const { nodes, activeNode } = cluster.situation;
   const unfenced = nodes.flatMap((one) => (one.name === activeNode && one.unclean && nodeFinding(one.name, one)) || []);
+  // It is no obstacle to a move.
+  const leftOff = isFencingLeftOff(cluster.cib) ? [fencingOffFinding(cluster.cib)] : [];
   return passiveNodes(cluster).map((node) => {
     const tested = withDrill(readinessByVerdict(cluster, node, published, now), failedDrillFinding(cluster.cib, node));
-    const obstacles = [...unfenced, ...takeoverObstacles(cluster, forecast, node)];
+    const obstacles = [...unfenced, ...leftOff, ...takeoverObstacles(cluster, forecast, node)];
     if (obstacles.length === 0) return tested;
     const unfit = obstacles.map(({ severity, evidence, remedy = '' }) => ({
       id: 'cluster-nodes',

@@ -10,6 +10,7 @@ import { colocationId, diskId, groupId, locationPrefix, orderId, pingId, startOr
 import { groupResources, network, resourceDefinitions } from '../configuration/resources';
 import { addedDeviceNvpairs, arbiterResources, levelXml } from '../fencing/edits';
 import { isArbitrated, isGeneratedLevel } from '../fencing/plan';
+import { waiverId } from '../fencing/waiver';
 import { addressResourceIds, colocatedIds } from '../state/colocated';
 import { hasDiskResource } from '../state/disk';
 import { retiredSharesId } from '../state/retired';
@@ -69,6 +70,7 @@ export function objectsToUnregister(cib: Cib): XmlElement[] {
     beside,
     group,
     elementById(cib.configuration, retiredSharesId),
+    elementById(cib.configuration, waiverId),
   ].filter((element) => element !== undefined);
   return [...about, ...resources, ...tuningObjects(cib)];
 }

@@ -11,6 +11,7 @@ import { copyBackStep, preCopyBackStep } from './steps/copy-back';
 import { copyDataStep, preCopyDataStep } from './steps/data';
 import { databaseStep } from './steps/database';
 import { guardDiskStep, removeDiskGuardStep } from './steps/disk-guard';
+import { fencingWaiverStep } from './steps/fencing-waiver';
 import { interfaceNamesStep } from './steps/interfaces';
 import { joinDataSetStep, leaveDataSetStep } from './steps/join';
 import { keepServicesRunningStep } from './steps/keep-services';
@@ -56,6 +57,7 @@ export const setupPlan: readonly Step[] = [
   handOverDrbdStep,
   withNetmaskRestart(registerStep),
   guardDiskStep,
+  fencingWaiverStep,
   deleteOldOptionsStep,
   removeFormerNodesStep,
   refreshProbesStep,

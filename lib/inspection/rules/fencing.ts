@@ -8,6 +8,7 @@ import {
   levelNeedsArbiter,
   noPowerOnParams,
 } from '../../cluster/fencing/plan';
+import { hasWaiver } from '../../cluster/fencing/waiver';
 import { type Finding, listText, mergeFindings, ok, problem, unknown, warning } from '../../findings/finding';
 import { type Remedy, remedy } from '../../findings/remedy';
 import { canonicalIp } from '../../host/network/ip-address';
@@ -44,7 +45,7 @@ export const fencingChecks: readonly Check[] = [
     const { cib } = clusterOrSkip(facts);
     const { enabled, offBy } = fencingSetting(cib);
     if (enabled) return startupFencingFinding(cib) ?? ok(`${offBy} is not false`);
-    return problem({ evidence: `${offBy}=false`, effect: risk }, { setProperty: { name: offBy, value: 'true' } });
+    return fencingOffFinding(cib);
   }),
   check('fencing-devices', 'each node has a fencing device', (facts) => {
     const { clusterNodes } = clusterOrSkip(facts);
@@ -152,6 +153,15 @@ export const fencingChecks: readonly Check[] = [
     );
   }),
 ];
+
+export function fencingOffFinding(cib: Cib): Finding {
+  const { offBy } = fencingSetting(cib);
+  const waiver = remedy`or, if this pair is meant to run without fencing: ${{ command: 'xcatha-setup --no-fencing' }}`;
+  return problem({ evidence: `fencing is off (${offBy}=false)`, effect: risk }, [
+    { setProperty: { name: offBy, value: 'true' } },
+    ...(hasWaiver(cib) ? [] : [waiver]),
+  ]);
+}
 
 function fencingOrSkip(facts: Facts): Fencing {
   return readFencing(clusterOrSkip(facts).cib, valueIfKnown(facts.fenceTraits));

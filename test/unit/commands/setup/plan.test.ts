@@ -29,7 +29,16 @@ test('the data is copied first, the copy is changed, and DNS and DHCP are stoppe
         'deactivate',
       ],
       ...['admission', 'join', 'interfaces', 'drbd-secret', 'drbd-release', 'register'],
-      ...['disk-guard', 'options', 'former-nodes', 'probes', 'first-start', 'late-files', 'host-references'],
+      ...[
+        'disk-guard',
+        'no-fencing',
+        'options',
+        'former-nodes',
+        'probes',
+        'first-start',
+        'late-files',
+        'host-references',
+      ],
     ],
   );
 });
@@ -64,6 +73,7 @@ test('every step that changes something has an undo, changes only the copy, or c
     'drbd-secret',
     'register',
     'disk-guard',
+    'no-fencing',
     'former-nodes',
     'probes',
     'first-start',

@@ -59,6 +59,14 @@ test('status neither promises a failover nor refers to the active node while tha
   t.notMatch(text, /ready to take over|run this command on/);
 });
 
+test('fencing that is off is healthy only if --no-fencing is recorded', async (t) => {
+  const off = (text: string) => text.replace(/(name="stonith-enabled" value=)"true"/, '$1"false"');
+  const waived = (text: string) => text.replace('</crm_config>', '<cluster_property_set id="xcatha-no-fencing"/>$&');
+  t.match(await status({ cib: off }), { code: 1, text: /mn1 is not ready: fencing is off \(stonith-enabled=false\)/ });
+  t.match(await status({ cib: (text) => waived(off(text)) }), { code: 0, text: 'is ready to take over' });
+  t.match(await status({ cib: waived }), { code: 0 });
+});
+
 function reboot(client: string, time: string): string {
   return `action="reboot" client="${client}" completed="2026-11-25 ${time}Z"`;
 }
