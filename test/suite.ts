@@ -54,6 +54,7 @@ export const extended: readonly string[] = [
   'cluster/after-maintenance',
   'cluster/fencing-levels',
   'cluster/ipmi',
+  'cluster/true-reports',
   'cluster/size',
   'cluster/older-data',
   'cluster/passive-node',
