@@ -13,7 +13,6 @@ import { readManifest } from '../../xcat/records/manifest';
 import type { FailoverPlan } from './plan';
 
 const accessMs = 60_000;
-const cleanup = ['--cleanup', '--resource', shareddata.name];
 
 /** Plans --accept-older-data, for the copy that is mounted on this node. @throws Failure `not-set-up`, `not-mounted-here`, `storage-*`. */
 export async function planAcceptance(): Promise<FailoverPlan> {
@@ -38,12 +37,12 @@ export async function planAcceptance(): Promise<FailoverPlan> {
     parameters,
     plan: [
       ...(isOlder ? [`accept the older data on ${directory}: what has changed since is given up`] : []),
-      ...(retries ? [`crm_resource ${cleanup.join(' ')}`] : []),
+      ...(retries ? [`clear the failures of ${shareddata.name}`] : []),
     ],
     currentState: isServing ? 'the data is in use' : `the data on ${directory} is not refused`,
     async execute() {
       if (isOlder) await acceptCopy(directory, Deadline.in(accessMs));
-      if (retries) await runToolOk('crm_resource', cleanup, {});
+      if (retries) await runToolOk('crm_resource', ['--cleanup', '--resource', shareddata.name], {});
       return `${isManaged ? 'the cluster' : 'xcatha-failover --activate'} may start xCAT on the data of ${directory}`;
     },
   };

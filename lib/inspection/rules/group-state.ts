@@ -27,7 +27,7 @@ const commandInReason = new RegExp(`${repairCommandPrefix}(.*?)(?=; |$)`, 'g');
 const uncertainHolderAdvice =
   'MariaDB does not say which session has the lock: look at SHOW PROCESSLIST before you end any';
 
-const wrongDeviceAdvice =
+export const wrongDeviceAdvice =
   'if this is the storage to keep, set the parameter device to it on the Filesystem resource and on xcat-disk, which restarts xCAT';
 
 /** What is known about a reason besides its text. */

@@ -40,7 +40,9 @@ export async function wholeSnapshot(node: LabNode): Promise<string> {
     ['cibadmin', '-Q', '-o', 'configuration'],
   ];
   const outputs = await Promise.all(commands.map(async (command) => (await node.exec(command)).stdout));
-  const state = (await node.exec(['find', '/var/lib/xcatha', '-printf', '%p %y %m %s\n'])).stdout;
+  // The generation rises by itself while the pair serves.
+  const search = ['find', '/var/lib/xcatha', '!', '-name', '*generation*', '-printf', '%p %y %m %s\n'];
+  const state = (await node.exec(search)).stdout;
   return [await treeSnapshot(node, ['/etc', '/install', '/root', '/tftpboot']), state, ...outputs].join('\n');
 }
 

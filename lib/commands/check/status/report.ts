@@ -38,7 +38,12 @@ import { isMountedElsewhere, settingsOrSkip } from '../../../inspection/precondi
 import { type Facts, factQueries } from '../../../inspection/queries';
 import { notInCorosyncFinding, unlistedNodes } from '../../../inspection/rules/cluster';
 import { failedDeviceFindings } from '../../../inspection/rules/failed-devices';
-import { type DegradedReport, degradedReports, groupCleanupAdvice } from '../../../inspection/rules/group-state';
+import {
+  type DegradedReport,
+  degradedReports,
+  groupCleanupAdvice,
+  wrongDeviceAdvice,
+} from '../../../inspection/rules/group-state';
 import { type SetupRunFacts, setupRunFinding } from '../../../inspection/rules/host';
 import { incompleteStopFinding } from '../../../inspection/rules/incomplete-stop';
 import {
@@ -476,7 +481,7 @@ function statusNotes(found: StatusFacts): Note[] {
 function wrongDeviceNotes(cluster: Cluster, { settings }: StatusFacts): Note[] {
   const evidence = settings && wrongDeviceText(cluster.cib, settings.directory);
   const isReported = groupFailures(cluster).degraded.some(({ reason }) => idOfReason(reason) === 'wrong-device');
-  return evidence && !isReported ? [{ evidence }] : [];
+  return evidence && !isReported ? [{ evidence, remedy: wrongDeviceAdvice }] : [];
 }
 
 function clusterNotes(cluster: Cluster, found: StatusFacts): Note[] {
