@@ -75,7 +75,8 @@ function commandsRun(mn1: Machine): { chain: string[]; web: string[] } {
 }
 
 function outsideRecords(all: Readonly<Record<string, string>>): Record<string, string> {
-  return Object.fromEntries(Object.entries(all).filter(([path]) => !path.startsWith('/shared/.xcatha/')));
+  const isRecord = (path: string) => path.startsWith('/shared/.xcatha/') || path === '/var/lib/xcatha/generation';
+  return Object.fromEntries(Object.entries(all).filter(([path]) => !isRecord(path)));
 }
 
 test('start runs makehosts, then xcatd, then the dependent services, and generates each configuration only once', async (t) => {
