@@ -126,8 +126,17 @@ const bypass = { XCATBYPASS: '1' };
 
 /** The rows of a table, read without xcatd. There are none if a database server is down. @throws Failure `xcat-table`. */
 export async function readTableFile(table: string, deadline: Deadline): Promise<Row[]> {
-  const options = { deadline, timeoutMs: bypassMs, env: bypass };
-  return rowsIn(await runXcat('tabdump', [table], options), table);
+  return (await readTableIfReachable(table, deadline)) ?? [];
+}
+
+/**
+ * Like readTableFile, but undefined if xCAT cannot open its database. Only its complaint tells that from an empty table.
+ * @throws Failure `xcat-table`.
+ */
+export async function readTableIfReachable(table: string, deadline: Deadline): Promise<Row[] | undefined> {
+  const answer = await runXcat('tabdump', [table], { deadline, timeoutMs: bypassMs, env: bypass });
+  const rows = rowsIn(answer, table);
+  return rows.length === 0 && answer.stdout.includes('Unable to open basic site table') ? undefined : rows;
 }
 
 /**

@@ -1,4 +1,4 @@
-import { readFileSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { type Test, test } from 'tap';
 import { agent } from '../../../agents/xcat-services';
 import { agent as sharedData } from '../../../agents/xcat-shareddata';
@@ -33,6 +33,7 @@ async function node(t: Test, programs: Record<string, Program> = {}) {
   const world = {
     site: goodSite as Record<string, string>,
     hasDatabase: true,
+    isEmpty: false,
     isHostBroken: false,
     /** The answers to the next requests of lsxcatd. */
     refusals: [] as ReturnType<Program>[],
@@ -73,7 +74,8 @@ async function node(t: Test, programs: Record<string, Program> = {}) {
       },
       tabdump: ([table]) => {
         world.requests.push(`tabdump ${table}`);
-        if (!world.hasDatabase) return '#key\n';
+        if (!world.hasDatabase) return 'ERROR: Unable to open basic site table for configuration\n#key\n';
+        if (world.isEmpty) return '#key\n';
         if (table === 'site') return ['#key,value', ...Object.entries(world.site)].join('\n');
         return table === 'policy' ? '#priority,name,rule\n1,root,allow\n' : '#node\n';
       },
@@ -181,6 +183,17 @@ for (const [title, change] of Object.entries({
     t.match(await run('start'), { code: 1, reason: /^\[(unit-start|luggage-lost)\]/ });
   });
 }
+
+test('if the rows of all tables are deleted, neither a monitor nor a start fails', async (t) => {
+  const { mn1, world, run } = await node(t);
+  mkdirSync('/opt/xcat/lib/perl/xCAT_schema', { recursive: true });
+  Object.assign(world, { site: {}, isEmpty: true, refusals: [denial, denial] });
+  t.match(await run('monitor'), { code: 190, reason: /^\[policy-denies\]/ });
+  mn1.systemd.end('xcatd');
+  t.match(await run('monitor', 0), noPort);
+  await run('stop');
+  t.strictSame(await run('start'), success);
+});
 
 test('a fault of the host is not excused once the site table is repaired', async (t) => {
   const { mn1, world, run } = await node(t);

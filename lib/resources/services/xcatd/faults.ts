@@ -5,10 +5,10 @@ import { Failure } from '../../../ocf/failure';
 import { readRecords } from '../../../pacemaker/attribute-records';
 import { nodeAttributes } from '../../../pacemaker/node-attributes';
 import { isValidAt, parseCertificate, tlsFiles, type ValidityPeriod, validityPeriod } from '../../../xcat/certificates';
-import { readTableFile, type SiteTable } from '../../../xcat/client';
+import { readTableIfReachable, type SiteTable } from '../../../xcat/client';
 import type { SavedState } from '../../saved-state/saved-state';
 import { policyDenialCause } from './policy';
-import { canReadTables, siteFault } from './site-faults';
+import { siteFault } from './site-faults';
 
 /** How a refusal shows depends on the versions of TLS and of Perl's modules, so an invalid certificate may be behind any of these. */
 const refusals = ['xcatd-certificates', 'xcatd-denies', 'xcatd-silent', 'xcat-table'];
@@ -72,8 +72,8 @@ async function differingClocks(now: Date, deadline: Deadline): Promise<Date[]> {
 
 /** xcatd gives the same answer when it has lost its database, so the table is read without xcatd. */
 async function policyFault(deadline: Deadline): Promise<Failure | undefined> {
-  const rules = await readTableFile('policy', deadline);
-  if (rules.length === 0 && !(await canReadTables(deadline, 'policy'))) return undefined;
+  const rules = await readTableIfReachable('policy', deadline);
+  if (!rules) return undefined;
   // xcatd names a client by the reverse lookup of its address, without the domain.
   const { stdout } = await run('getent', ['hosts', '127.0.0.1'], { deadline, timeoutMs: 3000 });
   const obstacle = policyDenialCause(rules, /^\S+\s+([^\s.]+)/.exec(stdout)?.[1]);

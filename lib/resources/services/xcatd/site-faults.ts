@@ -3,15 +3,12 @@ import { runToEnd } from '../../../host/programs/run';
 import type { Deadline } from '../../../ocf/deadline';
 import { Failure } from '../../../ocf/failure';
 import { tlsFiles } from '../../../xcat/certificates';
-import { isPerlTrue, type Row, readTableFile } from '../../../xcat/client';
+import { isPerlTrue, type Row, readTableIfReachable } from '../../../xcat/client';
 import { configurationDirectory } from '../../../xcat/layout';
 import { portMistake, siteValues } from '../../../xcat/working-site';
 import type { SavedState } from '../../saved-state/saved-state';
 
 // Settings of the site table with which xcatd works on no node. The table is read without xcatd.
-
-/** Tables that have rows on every site. */
-const filledTables = ['site', 'policy', 'networks', 'nodelist'];
 
 /** The settings that xcatd passes to IO::Socket::SSL for each connection, and their names there. */
 const tlsSettings = { xcatsslversion: 'SSL_version', xcatsslciphers: 'SSL_cipher_list' };
@@ -26,9 +23,8 @@ const tryTlsOption = `
 export async function siteFault(savedState: SavedState): Promise<Failure | undefined> {
   // Without its database the read would take all the time there is, and delay the recovery.
   const deadline = savedState.deadline.within(savedState.deadline.remaining() / 2);
-  const rows = await readTableFile('site', deadline);
-  if (rows.length === 0 && !(await canReadTables(deadline, 'site'))) return undefined;
-  const mistake = await siteMistake(rows, savedState, deadline);
+  const rows = await readTableIfReachable('site', deadline);
+  const mistake = rows && (await siteMistake(rows, savedState, deadline));
   return mistake === undefined ? undefined : new Failure('site-invalid', mistake);
 }
 
@@ -39,15 +35,6 @@ export async function siteMistake(
   deadline: Deadline = savedState.deadline,
 ): Promise<string | undefined> {
   return portMistake(rows) ?? (await directoryMistake(rows, savedState)) ?? (await tlsMistake(rows, deadline));
-}
-
-/**
- * Whether a table that looks empty really is. Without the database, or Perl's driver for it, all tables look so. @throws Failure `xcat-table`.
- */
-export async function canReadTables(deadline: Deadline, emptyTable: string): Promise<boolean> {
-  for (const table of filledTables.filter((name) => name !== emptyTable))
-    if ((await readTableFile(table, deadline)).length > 0) return true;
-  return false;
 }
 
 async function directoryMistake(rows: readonly Row[], { directory, storage }: SavedState): Promise<string | undefined> {
