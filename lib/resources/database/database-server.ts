@@ -23,7 +23,7 @@ import {
   startedBeforeAttach,
 } from '../../xcat/attached-data';
 import type { DatabaseConnection } from '../../xcat/cfgloc';
-import { databaseServers, dbServerPaths } from '../../xcat/database-servers';
+import { dbServerPaths } from '../../xcat/database-servers';
 import { isSetUp } from '../../xcat/records/local-data-set';
 import type { Database, DatabaseContext } from './database';
 import { type DatabaseFacts, diagnoseDatabase, isDiagnosisPending, isFaultOfXcat } from './diagnosis';
@@ -70,7 +70,7 @@ export function databaseServer(kind: ServerKind): Database {
 async function start(kind: ServerKind, action: DatabaseContext): Promise<void> {
   const { resource = registered, deadline } = action;
   const connection = await readXcatConnection(kind.engine, deadline);
-  const server = await findServer(kind, connection.port, action);
+  const server = await findServer(kind, connection, action);
   const context = { ...action, kind, server };
   requireOnSharedData(server.data);
   memory.remember(resource, server);
@@ -95,14 +95,19 @@ async function start(kind: ServerKind, action: DatabaseContext): Promise<void> {
   memory.remember(resource, { ...server, port: connection.port });
 }
 
-/** A port that no server has is a mistake in cfgloc, in spite of which the one at the usual port is started. @throws as ServerKind.find. */
-async function findServer(kind: ServerKind, port: number, { deadline, unit }: DatabaseContext): Promise<Server> {
-  const usualPort = databaseServers[kind.engine].port;
+/** If cfgloc leads to no server, the one that ran last is started in spite of that. @throws as ServerKind.find. */
+async function findServer(
+  kind: ServerKind,
+  { port, problem }: XcatConnection,
+  { deadline, unit }: DatabaseContext,
+): Promise<Server> {
+  const lastUsed = () => kind.find(undefined, deadline, unit);
+  if (problem) return lastUsed();
   try {
     return await kind.find(port, deadline, unit);
   } catch (error) {
-    if (port === usualPort || !(error instanceof Failure) || error.id !== 'db-no-server') throw error;
-    return kind.find(usualPort, deadline, unit).catch(() => Promise.reject(error));
+    if (!(error instanceof Failure) || error.id !== 'db-no-server') throw error;
+    return lastUsed().catch(() => Promise.reject(error));
   }
 }
 

@@ -48,8 +48,8 @@ export interface ServerKind extends Pick<Database, 'version' | 'runningUnits'> {
   readonly listenSetting: string;
   /** Units that start it at boot where they are enabled; `unit` is the one that the administrator named. */
   readonly bootUnits: (unit?: string) => readonly string[];
-  /** The server at this port, or that of the `unit` that the administrator named. @throws Failure `db-no-server`. */
-  readonly find: (port: number, deadline: Deadline, unit?: string) => Promise<Server>;
+  /** The server of the `unit` that the administrator named, at this port, or else the one that ran last. @throws Failure `db-no-server`. */
+  readonly find: (port: number | undefined, deadline: Deadline, unit?: string) => Promise<Server>;
   /** The servers that this node would run on the data below a shared directory, attached or not. @throws Failure `storage-*`. */
   readonly dataBelow: (directory: string, deadline: Deadline) => Promise<Server[]>;
   /** Checks that the installed server version can use the data. @throws Failure `db-version`, `db-no-data`. */

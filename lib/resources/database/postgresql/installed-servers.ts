@@ -72,7 +72,7 @@ interface Initialized extends Server {
  * installed. If `directory` is given, the data is read below that shared directory instead of at the local paths.
  * @throws Failure `db-no-server`, `storage-*`.
  */
-export async function chooseServer(port: number, deadline: Deadline, directory = ''): Promise<Server> {
+export async function chooseServer(port: number | undefined, deadline: Deadline, directory = ''): Promise<Server> {
   const installed = serverUnits();
   const [newest = distributionUnit] = installed;
   if (newest === distributionUnit) return serverOfUnit(newest, deadline);

@@ -1,6 +1,7 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { listDir } from '../../../host/files/local-file';
+import { isBelow } from '../../../host/files/paths';
 import { withSecretFile } from '../../../host/files/secret-file';
 import { errorLine } from '../../../host/programs/error-line';
 import { identityOf } from '../../../host/programs/processes';
@@ -165,39 +166,42 @@ export function usesDebianClusters(): boolean {
   return dbServerPaths('postgresql').data === '';
 }
 
-function find(port: number, deadline: Deadline, unit?: string): Promise<Server> {
+function find(port: number | undefined, deadline: Deadline, unit?: string): Promise<Server> {
   if (usesDebianClusters()) return findCluster(port, deadline, unit);
   return unit === undefined ? chooseServer(port, deadline) : serverOfUnit(unit, deadline);
 }
 
 /**
  * Lists Debian's clusters as pg_lsclusters does, with its module. That program also looks up the owners, and so hangs while an LDAP server
- * does.
+ * does. The last column is the time of the last checkpoint or shutdown.
  */
 const listClusters = String.raw`
   use PgCommon;
   for my $version (get_versions()) {
     for my $name (get_version_clusters($version)) {
       my %info = cluster_info($version, $name);
-      print join("\t", $version, $name, @info{'port', 'pgdata'}), "\n";
+      print join("\t", $version, $name, @info{'port', 'pgdata'}, (stat "$info{pgdata}/global/pg_control")[9]), "\n";
     }
   }`;
 
-/** Finds the Debian cluster that has the port of xCAT's connection, or the unit that was named. */
-async function findCluster(port: number, deadline: Deadline, unit?: string): Promise<Server> {
+/** Finds the Debian cluster that has the unit that was named, or the port of xCAT's connection. Without either, the shared one that ran last. */
+async function findCluster(port: number | undefined, deadline: Deadline, unit?: string): Promise<Server> {
   if (!existsSync('/usr/bin/pg_lsclusters'))
     throw new Failure('db-no-server', 'PostgreSQL is not installed on this node', ReturnCode.installed);
   const storage = sharedStorage('/etc/postgresql', deadline, storageTimeoutMs * 2);
   const answer = await storage.run(['/usr/bin/perl', '-e', listClusters]);
   const clusters = answer.stdout.split('\n').map((line) => line.split('\t'));
-  const cluster = clusters.find(([version, name, itsPort]) =>
-    unit === undefined ? itsPort === String(port) : unit === `${template}@${version}-${name}`,
-  );
+  const latestFirst = clusters.toSorted((one, other) => Number(other[4] ?? 0) - Number(one[4] ?? 0));
+  const cluster = (port === undefined ? latestFirst : clusters).find(([version, name, itsPort, itsData = '']) => {
+    if (unit !== undefined) return unit === `${template}@${version}-${name}`;
+    return port === undefined ? isBelow(itsData, dbServerPaths('postgresql').shared) : itsPort === String(port);
+  });
   const [version = '', name = '', , data = ''] = cluster ?? [];
   if (cluster) return { unit: `${template}@${version}-${name}`, data };
   const mistake = await sharedConfigError('postgresql', answer.stderr, deadline);
   if (mistake) throw new Failure('db-config', `${mistake}; PostgreSQL is down`);
-  const wanted = unit === undefined ? `with port ${port}, which /etc/xcat/cfgloc names` : `with the unit ${unit}`;
+  const unnamed = port === undefined ? 'in the shared data' : `with port ${port}, which /etc/xcat/cfgloc names`;
+  const wanted = unit === undefined ? unnamed : `with the unit ${unit}`;
   const error = errorLine(answer.stderr);
   throw new Failure('db-no-server', `there is no cluster of PostgreSQL ${wanted} (${error || 'see pg_lsclusters'})`);
 }

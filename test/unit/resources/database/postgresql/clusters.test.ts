@@ -1,4 +1,5 @@
 import { execFileSync } from 'node:child_process';
+import { utimesSync } from 'node:fs';
 import { type Test, test } from 'tap';
 import { Deadline } from '../../../../../lib/ocf/deadline';
 import { postgresql } from '../../../../../lib/resources/database/postgresql/server';
@@ -15,10 +16,10 @@ const realPerl = (directory: string, args: readonly string[]) =>
   execFileSync('perl', ['-I', directory, ...args], { encoding: 'utf8' });
 
 /** A Debian host whose name service hangs, and with it pg_lsclusters. */
-function debianHost(t: Test): void {
+function debianHost(t: Test, more: Record<string, string> = {}): void {
   const files = { '/usr/bin/pg_ctlcluster': '', '/usr/bin/pg_lsclusters': '', '/perl/PgCommon.pm': pgCommon };
   const perl = (args: readonly string[]) => realPerl(`${t.testdirName}/perl`, args);
-  machine(t, { files, programs: { perl, pg_lsclusters: () => null }, simulatedTime: true });
+  machine(t, { files: { ...files, ...more }, programs: { perl, pg_lsclusters: () => null }, simulatedTime: true });
 }
 
 test('a Debian cluster is found by its port or unit without a name service', async (t) => {
@@ -36,4 +37,23 @@ test('a Debian cluster is found by its port or unit without a name service', asy
 test('no Debian cluster is chosen for a port that none has', async (t) => {
   debianHost(t);
   await t.rejects(postgresql.find(5555, Deadline.in(60_000)), { id: 'db-no-server', message: /with port 5555/ });
+});
+
+test('without a port, the shared Debian cluster that ran last is chosen', async (t) => {
+  const names = ['old', 'xcat', 'unshared'];
+  const module = `
+    BEGIN { *CORE::GLOBAL::stat = sub { CORE::stat("$ENV{ROOT}$_[0]") } }
+    sub get_versions { (15) }
+    sub get_version_clusters { qw(${names.join(' ')}) }
+    sub cluster_info { (port => $_[1] eq 'old' ? 5432 : 5444, pgdata => $_[1] eq 'unshared' ? '/srv/pg' : "/var/lib/postgresql/15/$_[1]") }
+    1;`;
+  const controls = ['/var/lib/postgresql/15/old', '/var/lib/postgresql/15/xcat', '/srv/pg'].map(
+    (data) => `${data}/global/pg_control`,
+  );
+  debianHost(t, {
+    '/perl/PgCommon.pm': module.replace('$ENV{ROOT}', t.testdirName),
+    ...Object.fromEntries(controls.map((file) => [file, ''])),
+  });
+  for (const [at, file] of controls.entries()) utimesSync(file, 1000 + at, 1000 + at);
+  t.match(await postgresql.find(undefined, Deadline.in(60_000)), { unit: 'postgresql@15-xcat' });
 });
