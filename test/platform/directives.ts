@@ -4,8 +4,8 @@ import { isListed } from './programs';
 // only after you have found it in src/core/load-fragment-gperf.gperf.m4 of systemd 239, Red Hat's branch rhel-8.10.0.
 
 const directives: Readonly<Record<string, string>> = {
-  Unit: `After Before CollectMode=inactive-or-failed ConditionPathExists Conflicts DefaultDependencies Description Documentation PartOf
-    StartLimitBurst StartLimitIntervalSec Wants`,
+  Unit: `After Before CollectMode=inactive-or-failed ConditionPathExists Conflicts DefaultDependencies Description Documentation
+    IgnoreOnIsolate PartOf StartLimitBurst StartLimitIntervalSec Wants`,
   // ExecCondition is a backport, which EL8 has from 8.3 on.
   Service: `EnvironmentFile ExecCondition ExecReload ExecStart ExecStartPost ExecStartPre ExecStop ExecStopPost GuessMainPID
     IOSchedulingClass=best-effort IOSchedulingPriority KillMode=control-group KillMode=mixed KillMode=process KillSignal LogLevelMax Nice

@@ -87,7 +87,7 @@ const base: readonly Package[] = [
       },
       'systemd-run': {
         ...launcher('--collect --description --property --service-type=forking --unit'),
-        properties: 'Restart RestartSec StartLimitBurst StartLimitIntervalSec SyslogIdentifier',
+        properties: 'IgnoreOnIsolate Restart RestartSec StartLimitBurst StartLimitIntervalSec SyslogIdentifier',
       },
       timedatectl: { options: '--property --value', commands: 'show', properties: 'NTPSynchronized' },
     },

@@ -1,6 +1,7 @@
+import { registeredUnits } from '../../cluster/state/colocated';
 import { registeredParameters } from '../../cluster/state/group';
 import { undoNameEdits } from '../../host/names/name-service';
-import { takeOverUnits } from '../../host/programs/owned-units';
+import { keepOnIsolate, takeOverUnits } from '../../host/programs/owned-units';
 import { disableIfEnabled, stopUnit } from '../../host/programs/units';
 import { hasStateWithPrefix } from '../../host/run-state';
 import { detachPath } from '../../host/storage/attach-detach';
@@ -30,7 +31,8 @@ export async function runBootCleanup(say: (line: string) => void): Promise<numbe
   if (!settings) return 0;
   const attachments = settings.attachments.map((attachment) => ({ ...attachment, by: settings.attach }));
   const database = { engine: settings.database, unit: cib && registeredParameters(cib)?.['xcat-db']?.unit };
-  const problems = await cleanUpAfterCrash(attachments, { ...noLog, warning: say }, database);
+  const siteUnits = cib ? registeredUnits(cib).map(({ name }) => name) : [];
+  const problems = await cleanUpAfterCrash(attachments, { ...noLog, warning: say }, database, siteUnits);
   for (const problem of problems) say(`not restored: ${problem}`);
   return problems.length === 0 ? 0 : 1;
 }
@@ -52,6 +54,7 @@ export async function cleanUpAfterCrash(
   attachments: readonly SharedPath[],
   log: Log,
   database: ConfiguredDatabase = { engine: 'sqlite' },
+  siteUnits: readonly string[] = [],
 ): Promise<string[]> {
   // The state of the flush report remains after a clean stop, so it does not count.
   if (hasStateWithPrefix('', 'xcatha-reported')) return [];
@@ -62,6 +65,7 @@ export async function cleanUpAfterCrash(
     ...[...attachments].reverse().map((attachment) => () => detachPath(attachment, deadline, log.warning)),
     undoNameEdits,
     () => cleanUpNfsAtBoot(places, deadline),
+    () => keepOnIsolate(siteUnits),
     // Do this now: during a takeover it is too late to reload systemd.
     async () => takeOverUnits([...unitsToManage(), ...expectedDatabaseUnits(database.engine, database.unit)], deadline),
     () => cancelStarts(deadline, log),

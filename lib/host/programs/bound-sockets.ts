@@ -13,7 +13,7 @@ export interface SocketBinding {
 function dropIns({ socket, service }: SocketBinding): [file: string, setting: string][] {
   return [
     [`/etc/systemd/system/${service}.d/xcatha-${socket}.conf`, `Wants=${socket}`],
-    [`/etc/systemd/system/${socket}.d/xcatha-${service}.conf`, `PartOf=${service}`],
+    [`/etc/systemd/system/${socket}.d/xcatha-${service}.conf`, `PartOf=${service}\nIgnoreOnIsolate=yes`],
   ];
 }
 

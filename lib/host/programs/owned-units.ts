@@ -1,7 +1,7 @@
 import { existsSync, readdirSync, rmdirSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Deadline } from '../../ocf/deadline';
-import { installFile, removeFile, replaceFile } from '../files/atomic-file';
+import { installFile, removeDropIn, removeFile, replaceFile } from '../files/atomic-file';
 import { ifValid, tryParseJson } from '../files/json';
 import { listDir, readLocalFile } from '../files/local-file';
 import { stallTimeoutMs } from '../stall';
@@ -17,6 +17,16 @@ export const agentDepsTarget = 'resource-agents-deps.target';
 /** While the cluster owns a unit, systemd restarts it only if its settings say so (xcatd's own unit has Restart=on-failure). */
 const noRestart = 'Restart=no';
 
+/** `systemctl isolate`, as `init 3` runs it, stops what is not enabled at boot, and the cluster's units are not. */
+const ignoreOnIsolate = 'IgnoreOnIsolate=yes';
+const isolateDropIn = '50-xcatha-isolate.conf';
+
+/** The services whose stop would stop or break an owned unit, by the name of that unit or its template. */
+const neededUnits: Readonly<Record<string, readonly string[]>> = {
+  'nfs-server': ['nfs-mountd', 'nfs-idmapd', 'nfsdcld', 'fsidd', 'rpc-statd'],
+  'postgresql@': ['postgresql'],
+};
+
 /**
  * At shutdown an owned unit outlives Pacemaker, which stops it in order. With Before=pacemaker.service every job of the unit would also wait
  * during a plain `systemctl stop pacemaker`, while Pacemaker waits for the agent that asked for the job. Ordered through the target, jobs
@@ -26,7 +36,7 @@ function dropInText(settings: readonly string[]): string {
   const order = hasUnitFile(agentDepsTarget)
     ? [`Wants=${agentDepsTarget}`, `Before=${agentDepsTarget}`]
     : ['Before=pacemaker.service'];
-  return `${['[Unit]', ...order, '[Service]', noRestart, ...settings].join('\n')}\n`;
+  return `${['[Unit]', ...order, ignoreOnIsolate, '[Service]', noRestart, ...settings].join('\n')}\n`;
 }
 
 /** A unit that the cluster controls, with lines for its [Service] section while it does. */
@@ -49,6 +59,7 @@ export async function takeOverUnits(units: readonly OwnedUnit[], deadline: Deadl
   const toWrite = wanted.filter((one) => !isUpToDate(one));
   for (const { unit, text, obsolete } of toWrite) {
     if (hasPermanent(unit, obsolete)) removeFile(permanentFile(unit));
+    await keepOnIsolate(neededUnits[unit.replace(/@.*/, '@')] ?? []);
     await installFile(dropInFile(unit), text);
   }
   const loadedTexts = ifValid<Readonly<Record<string, string>>>(tryParseJson(readLocalFile(loadedUnitsFile)), {}) ?? {};
@@ -58,6 +69,15 @@ export async function takeOverUnits(units: readonly OwnedUnit[], deadline: Deadl
   if (toWrite.length > 0 || (await needReload(names, deadline))) await reloadUnits(deadline);
   const read = { ...loadedTexts, ...Object.fromEntries(unread.map(({ unit, text }) => [unit, text])) };
   await replaceFile(loadedUnitsFile, JSON.stringify(read));
+}
+
+/**
+ * Has `systemctl isolate` spare services that are not owned, from the next reload until the last owned unit is released. Throws system
+ * errors.
+ */
+export async function keepOnIsolate(units: readonly string[]): Promise<void> {
+  for (const unit of units)
+    await installFile(join(dropInDirectory(unit), isolateDropIn), `[Unit]\n${ignoreOnIsolate}\n`);
 }
 
 function isUpToDate({ unit, settings = [], obsolete }: OwnedUnit): boolean {
@@ -93,6 +113,10 @@ export async function releaseUnits(units: readonly string[], deadline: Deadline,
   for (const unit of units.filter((each) => existsSync(dropInDirectory(each)))) {
     removeFile(dropInFile(unit));
     if (readdirSync(dropInDirectory(unit)).length === 0) rmdirSync(dropInDirectory(unit));
+  }
+  if (clusterManagedUnits().length === 0) {
+    const files = listDir(runtimeDirectory).map((name) => join(runtimeDirectory, name, isolateDropIn));
+    for (const file of files.filter(existsSync)) removeDropIn(file);
   }
   if (reload && (owned.length > 0 || (await needReload(units, deadline)))) await reloadUnits(deadline);
 }

@@ -173,7 +173,7 @@ for (const [valid, typo] of [
 }
 
 const dropIn = (unit: string) => `/run/systemd/system/${unit}.service.d/50-xcatha.conf`;
-const ordering = '[Unit]\nWants=resource-agents-deps.target\nBefore=resource-agents-deps.target\n';
+const ordering = '[Unit]\nWants=resource-agents-deps.target\nBefore=resource-agents-deps.target\nIgnoreOnIsolate=yes\n';
 const earlier = '[Unit]\nBefore=pacemaker.service\n';
 const settings = '[Service]\nRestart=no\nLimitNOFILE=9\n';
 

@@ -16,7 +16,9 @@ export async function startCleanupUnit(): Promise<void> {
     `--unit=xcatha-drill-${process.pid}`,
     '--description=Clear the move constraint of a killed xCAT failover drill',
     '--collect',
-    ...[...properties, 'SyslogIdentifier=xcatha-failover'].map((property) => `--property=${property}`),
+    ...[...properties, 'IgnoreOnIsolate=yes', 'SyslogIdentifier=xcatha-failover'].map(
+      (property) => `--property=${property}`,
+    ),
     // Through env: under SELinux, systemd may not execute a file in a library directory.
     '/usr/bin/env',
     ...selfCommand(['drill-guard']),
