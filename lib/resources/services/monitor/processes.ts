@@ -9,7 +9,7 @@ import type { ConfigReview } from '../faults/configuration';
 import { type RequestedServices, type ServiceInstance, toServiceNames } from '../selection';
 import { isAnyStartRunning, latestSite, type StartedState } from '../started-services';
 import type { DatabaseQuestions } from '../xcatd/database-questions';
-import { isXcatdUp, portOwnerText } from '../xcatd/service';
+import { isXcatdUp, portOwnerText, xcatdRunsTftp } from '../xcatd/service';
 import { diagnoseService, type ServiceFacts } from './diagnosis';
 
 // What a monitor expects, and what /proc shows of it.
@@ -69,7 +69,7 @@ export function monitoredState(state: StartedState, asked: RequestedServices, da
 
 /**
  * Returns the services that a resource has started, and those that were idle then and work now: xCAT starts a console server when the first
- * console is defined. Leaves out those that other hosts provide.
+ * console is defined. Leaves out those that other hosts provide, and TFTP if xcatd has started its own server meanwhile.
  */
 export function watchedServices(state: StartedState): WatchedService[] {
   const { services, idle = [], tftp } = state;
@@ -80,7 +80,9 @@ export function watchedServices(state: StartedState): WatchedService[] {
     .map((name) => ({ name, units: unitsOf(name).filter((unit) => unitProcesses(unit).length > 0), wasIdle: true }))
     .filter(({ name, units }) => units.length > 0 && catalogue[name].idleReason?.() === undefined)
     .filter((service) => !serviceProblem(service, { site, tftp }, listeningPorts()));
-  return [...services, ...woken].filter(({ name }) => !catalogue[name].externalReason?.(site));
+  const isLeftToXcatd = ({ name, units }: ServiceInstance) =>
+    name === 'tftp' && units.flatMap(unitProcesses).length === 0 && xcatdRunsTftp();
+  return [...services, ...woken].filter((one) => !catalogue[one.name].externalReason?.(site) && !isLeftToXcatd(one));
 }
 
 /** Checks a service's processes and ports in /proc, without running any program. Returns the problem, if any. */

@@ -4,6 +4,8 @@ import { test } from 'tap';
 import { hasEnded } from '../../../../lib/host/programs/processes';
 import { unitProcesses } from '../../../../lib/host/programs/unit-processes';
 import { Deadline } from '../../../../lib/ocf/deadline';
+import { watchedServices } from '../../../../lib/resources/services/monitor/processes';
+import type { StartedState } from '../../../../lib/resources/services/started-services';
 import { hasXcatdOtherOptions, tftp } from '../../../../lib/resources/services/tftp';
 import { xcatdProblem, xcatdPsTitles } from '../../../../lib/resources/services/xcatd/service';
 import { unknownSite } from '../../../../lib/xcat/client';
@@ -87,3 +89,22 @@ test("xcatd has lost its own server only if xcatha's has not got the port instea
   t.equal(problemAfterStart('other'), 'xcatd-tftp');
   t.equal(problemAfterStart('xcatha-tftp'), undefined);
 });
+
+for (const [unit, watched] of [
+  ['xcatd', []],
+  ['tftpd-hpa', ['tftp']],
+] as const) {
+  test(`a stopped server is ${watched.length > 0 ? 'a' : 'no'} fault while ${unit} has its port`, async (t) => {
+    const { systemd } = machine(t, { units: { [unit]: { processes: ['in.tftpd'], ports: [69] } } });
+    systemd.systemctl(['start', unit], '');
+    writeFileSync('/proc/net/udp', 'header\n0: 0:45 0:0 07 0:0 0:0 0 0 0 69');
+    const state = {
+      services: [{ name: 'tftp', units: ['xcatha-tftp'] }],
+      site: unknownSite,
+    } as unknown as StartedState;
+    const names = () => watchedServices(state).map(({ name }) => name);
+    t.strictSame(names(), watched);
+    systemd.end(unit);
+    t.strictSame(names(), ['tftp']);
+  });
+}
