@@ -76,9 +76,14 @@ export const agent: Agent<typeof parameters> = {
 };
 
 async function start(values: Values, context: ActionContext): Promise<void> {
+  requireSharedData(context.log);
+  const { startAfterPredecessors } = await import('../lib/resources/vip/predecessors.js');
+  await startAfterPredecessors(() => startDatabase(values, context), context);
+}
+
+async function startDatabase(values: Values, context: ActionContext): Promise<void> {
   const { database } = values;
   const { node, deadline, log } = context;
-  requireSharedData(log);
   const { pacemakerRuns } = await import('../lib/pacemaker/installation.js');
   // Without Pacemaker, no monitor would report a fault, or follow its repair.
   const isClusterServer = node !== undefined && hasSharedServerData(database) && pacemakerRuns();

@@ -1,6 +1,6 @@
 import { hasStalled, stallTimeoutParameter, trackActions } from '../lib/host/stall';
 import type { ActionContext, Agent, AgentDefinition, Outcome } from '../lib/ocf/agent';
-import { succeeds } from '../lib/ocf/failure';
+import { Failure, succeeds } from '../lib/ocf/failure';
 import type { ParameterTable, ParameterValues, StopParameters } from '../lib/ocf/parameters';
 import { ReturnCode } from '../lib/ocf/return-codes';
 import { catalogue, serviceNames } from '../lib/resources/services/catalogue';
@@ -111,7 +111,21 @@ export const agent: Agent<typeof parameters> = {
 
 async function start(values: Values, context: ActionContext): Promise<void> {
   requireSharedData(context.log);
-  await abortOnHungStorage(runStartSteps(values, context), context.deadline);
+  const { startAfterPredecessors } = await import('../lib/resources/vip/predecessors.js');
+  const work = () => abortOnHungStorage(runStartSteps(values, context), context.deadline);
+  await startAfterPredecessors(work, context, () => lacksDatabase(values, context));
+}
+
+/** Whether the resource is to run xcatd, and its database server does not run on this node. xcatd would wait for it without end. */
+async function lacksDatabase(values: Values, context: ActionContext): Promise<boolean> {
+  const { database } = values;
+  if (database === 'sqlite' || !servicesForAction(values, context, undefined).names.includes('xcatd')) return false;
+  const { databaseFor } = await import('../lib/resources/database/engines.js');
+  const check = databaseFor(database).check({ deadline: context.deadline, log: context.log, statementTimeoutMs: 0 });
+  return check.then(
+    () => false,
+    (error: unknown) => error instanceof Failure && error.id === 'db-down',
+  );
 }
 
 async function runStartSteps(values: Values, context: ActionContext): Promise<void> {

@@ -134,6 +134,8 @@ function ownerTimeoutProblem(text: string): string | undefined {
 }
 
 async function start(values: Values, context: ActionContext): Promise<void> {
+  const { requireAddress } = await import('../lib/resources/vip/predecessors.js');
+  await requireAddress(context);
   const steps = await import('../lib/resources/shared-data/start.js');
   const { takeOwnership } = await import('../lib/resources/shared-data/claim.js');
   const { checkPathCanBeShared } = await import('../lib/host/storage/attach-detach.js');

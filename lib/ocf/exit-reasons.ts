@@ -26,6 +26,7 @@ const table = {
   'bad-parameter': { ...permanent, code: ReturnCode.configured },
   'parameter-ignored': degraded,
   'node-stopping': transient,
+  'predecessor-missing': transient,
   'not-root': { ...permanent, code: ReturnCode.permission },
   timeout: degraded,
   unexpected: transient,

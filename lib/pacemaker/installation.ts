@@ -12,6 +12,11 @@ export function isChildOfFencer(): boolean {
   return programName(process.ppid) === 'pacemaker-fence';
 }
 
+/** Whether Pacemaker runs this action of an agent, and not a command or an administrator. */
+export function isChildOfExecutor(): boolean {
+  return programName(process.ppid) === 'pacemaker-execd';
+}
+
 /** Whether a node is in this node's partition. Undefined if the query does not finish in time. */
 export async function isInPartition(node: string, timeoutMs: number): Promise<boolean | undefined> {
   const { stdout, timedOut } = await run('crm_node', ['--partition'], { timeoutMs });

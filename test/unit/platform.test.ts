@@ -23,6 +23,7 @@ const passesOptionsTo: Readonly<Record<string, string>> = {
   'lib/host/programs/apache.ts': 'httpd',
   'lib/readiness/comparison/file-remedies.ts': 'rsync',
   'lib/resources/services/xcatd/before-command.ts': 'crm_mon',
+  'lib/resources/vip/predecessors.ts': 'crm_mon',
   'lib/readiness/facts.ts': 'httpd',
 };
 

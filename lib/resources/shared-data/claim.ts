@@ -6,7 +6,7 @@ import { hasStorageStalled } from '../../host/storage/stuck-child';
 import { Deadline } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
 import type { Log } from '../../ocf/log';
-import { queryNodeGuarantee } from '../../pacemaker/fencing/node-state';
+import { queryNodeGuarantee, tryClusterState } from '../../pacemaker/fencing/node-state';
 import { type DatabaseEngine, recordsDirectory } from '../../xcat/layout';
 import { nextGeneration, refuseOlderCopy, type ServedData } from './generation';
 import { heartbeatPath, nextHeartbeat, type OwnerId, type OwnerRecord, ownerRecordPath, readOwner } from './owner';
@@ -133,9 +133,8 @@ function isFree(record: OwnerRecord, me: OwnerId): boolean {
 }
 
 /**
- * Waits until another owner's heartbeat has not changed for the whole timeout, by this node's clock. A live owner may be about to release
- * the data, since without fencing a start can precede the other node's stop. So a start by the cluster keeps watching while it has time.
- * Returns the last owner record seen.
+ * Waits until another owner's heartbeat has not changed for the whole timeout, by this node's clock. An owner that may be about to release
+ * the data is watched while there is time. Returns the last owner record seen.
  */
 async function waitForSilence(first: OwnerRecord, claim: Claim): Promise<OwnerRecord | undefined> {
   const { directory, me, ownerTimeoutMs, deadline, log } = claim;
@@ -167,11 +166,21 @@ async function waitForSilence(first: OwnerRecord, claim: Claim): Promise<OwnerRe
     // While the storage pauses, a live owner cannot write either.
     if (inTime.passed()) silence = Deadline.in(ownerTimeoutMs);
     if (now.claim === owner.claim && next === sequence) continue;
-    if (!me.byCluster) throw refuse(now, 'which is alive');
+    if (!(await mayRelease(now, claim))) throw refuse(now, 'which is alive');
     if (owner === first) log.info(`${now.node} is alive, and may be about to release ${directory}: still waiting`);
     owner = now;
     sequence = next;
     silence = Deadline.in(ownerTimeoutMs);
   }
   return owner;
+}
+
+/**
+ * Without fencing, a start by the cluster can precede the stop on a node that is cut off. Once that node is a member again, Pacemaker stops
+ * nothing there before this start has ended, and both nodes have the address meanwhile.
+ */
+async function mayRelease({ node }: OwnerRecord, { me, deadline }: Claim): Promise<boolean> {
+  if (!me.byCluster) return false;
+  const state = await tryClusterState(deadline.within(deadline.remaining() / 2));
+  return !state?.nodes.some(({ name, isMember }) => name === node && isMember);
 }

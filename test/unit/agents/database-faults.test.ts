@@ -24,11 +24,12 @@ const error = (text: string) => ({ code: 1, stderr: `ERROR ${text}\n` });
 const denied = error("1045 (28000): Access denied for user 'xcatadmin'@'mn1'");
 
 /** A node with both resources started. `world` is what a test may change. */
-async function node(t: Test) {
+async function node(t: Test, simulatedTime = false) {
   const world = {
     processes: ['/usr/sbin/mariadbd'],
     ports: [3306],
     hasPacemaker: true,
+    crmMon: { code: 102 } as ReturnType<Program>,
     answer: '1\n' as ReturnType<Program>,
     lsxcatd: 'dbengine=mysql\ndbhost=10.0.0.100\n' as ReturnType<Program>,
   };
@@ -55,10 +56,12 @@ async function node(t: Test) {
       mariadb: { processes: world.processes, ports: world.ports },
       xcatd: { processes: xcatdPsTitles, ports: [3001, 3002] },
     },
+    simulatedTime,
     programs: {
       mariadbd: () => 'mariadbd  Ver 10.11.6-MariaDB',
       mariadb: client,
       makehosts: () => '',
+      crm_mon: () => world.crmMon,
       lsxcatd: () => world.lsxcatd,
       tabdump: () => '#key,value\nmaster,10.0.0.100\nxcatdport,3001\nxcatiport,3002\n',
     },
@@ -207,7 +210,7 @@ test('a server that does not start fails over once, and again only after it has 
   for (const turn of ['first', 'second']) t.match(await restart(), down, `${turn} failure on one node`);
   writeFileSync(failedStarts, '["mn2"]');
   for (const turn of ['first', 'second'])
-    t.match(await restart(), { code: 6, reason: /^\[fails-everywhere\] database failed on mn2 and mn1: Maria/ }, turn);
+    t.match(await restart(), { code: 1, reason: /^\[fails-everywhere\] database failed on mn2 and mn1: Maria/ }, turn);
 
   world.processes.push(...processes);
   t.strictSame(await restart(), success);
@@ -221,4 +224,46 @@ test('a server that is too old on this node is no failure everywhere', async (t)
   writeFileSync(failedStarts, '["mn2"]');
   writeFileSync('/shared/var/lib/mysql/mariadb_upgrade_info', '11.8.2-MariaDB');
   t.match(await restart(), { code: 5, reason: /^\[db-version\]/ });
+});
+
+/** From now on, the agents' parent is Pacemaker's executor. */
+function runByPacemaker(): void {
+  mkdirSync(`/proc/${process.ppid}`, { recursive: true });
+  writeFileSync(`/proc/${process.ppid}/comm`, 'pacemaker-execd\n');
+}
+
+const lacks = (id: string) => ({ code: 1, reason: new RegExp(`^\\[predecessor-missing\\] \\S+ needs ${id},`) });
+const addressOn = (name: string) => `<resources><resource id="xcat-vip"><node name="${name}"/></resource></resources>`;
+
+test('a start fails at once if the address is on the other node, but not if a probe has found it here', async (t) => {
+  const { mn1, world, runDb, runServices } = await node(t);
+  runByPacemaker();
+  for (const run of [runServices, runDb]) await run('stop');
+  vipState.forget('xcat-vip');
+  world.crmMon = addressOn('mn2');
+  for (const run of [runDb, runServices]) t.match(await run('start'), lacks('xcat-vip'));
+  t.strictSame(mn1.systemd.running(), []);
+  for (const answer of [addressOn('mn1'), { code: 102 }]) {
+    world.crmMon = answer;
+    for (const run of [runDb, runServices]) t.strictSame(await run('start'), success);
+  }
+});
+
+test('xcatd is not started without its database server, but the network services are', async (t) => {
+  const { mn1, runDb, runServices } = await node(t);
+  runByPacemaker();
+  for (const run of [runServices, runDb]) await run('stop');
+  t.match(await runServices('start'), lacks('xcat-db'));
+  t.strictSame(mn1.systemd.running(), []);
+  const network = { ...parameters, except: 'xcatd,consoles' };
+  t.strictSame(await mn1.run(services, 'start', network, 0, 'xcat-network'), success);
+});
+
+test('a start of xcatd ends when its database server goes away', async (t) => {
+  const { mn1, world, runServices } = await node(t, true);
+  runByPacemaker();
+  await runServices('stop');
+  world.lsxcatd = null;
+  setTimeout(() => mn1.systemd.end('mariadb'), 12_000);
+  t.match(await runServices('start'), lacks('xcat-db'));
 });
