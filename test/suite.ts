@@ -96,6 +96,7 @@ export const extended: readonly string[] = [
   'cluster/address-change',
   'cluster/changed-parameters',
   'cluster/deleted-resources',
+  'cluster/after-repair',
   'cluster/netmask',
   'cluster/retire',
   // Further faults and maintenance on a pair, beside those of cluster/life-postgresql, cluster/comeback and the conformance tests.

@@ -1,11 +1,12 @@
-import { network, shareddata } from '../../cluster/configuration/resources';
+import { network, services, shareddata } from '../../cluster/configuration/resources';
 import { retryableIds } from '../../cluster/state/group';
-import { endedOperations, type OperationRecord } from '../../cluster/state/history';
+import { endedOperations, latestOperation, type OperationRecord } from '../../cluster/state/history';
 import { ifValid, number } from '../../host/files/json';
 import { loadState, storeState } from '../../host/run-state';
 import { exitReasons, idOfReason } from '../../ocf/exit-reasons';
 import { ReturnCode } from '../../ocf/return-codes';
 import { queryCib, runToolOk, thisNodeIfUp, waitForIdleCluster } from '../../pacemaker/access';
+import type { Cib } from '../../pacemaker/cib';
 import { type ClusterState, clusterState, type ResourceStatus } from '../../pacemaker/crm-mon';
 import { parseCrmTime } from '../../pacemaker/time';
 
@@ -17,6 +18,8 @@ const firstPause = 15;
 const longestPause = 600;
 /** A failure this many seconds after the last retry belongs to a new incident. */
 const incidentSeconds = 900;
+/** From this retry on, each one that fails is followed by a try on the other node, which may be the one that was repaired. */
+const firstRetryOnBoth = 4;
 const toolMs = 30_000;
 
 /** The retries of this incident, and the time of the last one in seconds since 1970. */
@@ -45,6 +48,7 @@ export async function retryFailedResources(log: (line: string) => void): Promise
   const node = await thisNodeIfUp();
   if (node === undefined) return;
   const cib = await queryCib();
+  if (await refreshUntried(state, cib, node, log)) return;
   const now = Date.now() / 1000;
   const earlier = ifValid<RetryHistory>(loadState('retry'), { count: number, at: number });
   const { bans, count } = dueRetry(state, retryableIds(cib), node, now, earlier, endedOperations(cib));
@@ -57,6 +61,55 @@ export async function retryFailedResources(log: (line: string) => void): Promise
     const isOnline = state.nodes.some(({ name, online }) => name === ban.node && online);
     await (isOnline ? cleanUp(ban) : eraseFatalResult(ban));
   }
+}
+
+/**
+ * Lets the last node try without a pause, and returns whether it has. A cleanup would not do if the ban was another node's fatal result:
+ * fencing erases that, but the scheduler does not run again.
+ */
+async function refreshUntried(
+  state: ClusterState,
+  cib: Cib,
+  node: string,
+  log: (line: string) => void,
+): Promise<boolean> {
+  const untried = (now: Cib) =>
+    untriedResource(state, retryableIds(now), node, Date.now() / 1000, endedOperations(now));
+  if (!untried(cib) || !(await waitForIdleCluster(1000))) return false;
+  // The takeover may have ended during that wait.
+  const resource = untried(await queryCib());
+  if (resource === undefined) return false;
+  log(`refreshing ${resource} on ${node}: it has not been tried since this node took over`);
+  const args = ['--refresh', '--force', '--resource', resource, '--node', node];
+  await runToolOk('crm_resource', args, {}, { timeoutMs: toolMs });
+  return true;
+}
+
+/** The stopped resource that `node` has not tried since it took the data over, if no other node is left to run it. */
+export function untriedResource(
+  state: ClusterState,
+  ids: readonly string[],
+  node: string,
+  now: number,
+  operations: readonly OperationRecord[],
+): string | undefined {
+  const resources = resourcesToRetry(state, ids);
+  const hasData = resources.some(({ id, nodes }) => id === shareddata.name && nodes.includes(node));
+  const isLast = state.nodes.every(({ name, online, standby }) => name === node || !online || standby);
+  if (!hasData || !isLast) return undefined;
+  const here = (id: string) => operations.filter((one) => one.resource === id && one.node === node);
+  const takenOver = here(shareddata.name).find(({ task }) => task === 'start')?.since;
+  if (takenOver === undefined || takenOver > now) return undefined;
+  return stoppedResources(resources, true).find((id) => {
+    const last = latestOperation(here(id));
+    return last !== undefined && last.since < takenOver && isTransientFailure(last.reason);
+  });
+}
+
+/** The resources `ids`. None if the cluster or an administrator prevents a start. */
+function resourcesToRetry(state: ClusterState, ids: readonly string[]): ResourceStatus[] {
+  const resources = ids.flatMap((id) => state.resources.find((resource) => resource.id === id) ?? []);
+  return !state.mayAct || state.maintenanceMode || resources.some(({ managed }) => !managed) ? [] : resources;
 }
 
 async function cleanUp({ resource, node }: FailCountBan): Promise<void> {
@@ -88,8 +141,7 @@ export function dueRetry(
   operations: readonly OperationRecord[] = [],
 ): { readonly bans: readonly FailCountBan[]; readonly count: number } {
   const nothing = { bans: [], count: 0 };
-  const resources = ids.flatMap((id) => state.resources.find((resource) => resource.id === id) ?? []);
-  if (!state.mayAct || state.maintenanceMode || resources.some(({ managed }) => !managed)) return nothing;
+  const resources = resourcesToRetry(state, ids);
   const all = [...bansOfOnlineNodes(state), ...bansOfOfflineNodes(state, operations)].filter(({ resource }) =>
     ids.includes(resource),
   );
@@ -103,12 +155,17 @@ export function dueRetry(
   if (dataNode === undefined) {
     return { bans: transient.filter((ban) => ban.node === node && isOlder(ban.at, firstPause)), count: 0 };
   }
-  // A move would interrupt what still runs. So retries are in place, and only the second one lets the group try the other node.
+  // A move would interrupt what still runs. So the first retries are in place, except for the second one.
   const newest = Math.max(...all.map(({ at }) => at));
   const count = earlier && newest - earlier.at < incidentSeconds ? earlier.count : 0;
   if (node !== dataNode || !isOlder(newest, Math.min(firstPause * 2 ** count, longestPause))) return nothing;
   const inPlace = transient.filter((ban) => ban.node === node || ban.isFatal);
-  return { bans: inPlace.length === 0 || count === 1 ? transient : inPlace, count: count + 1 };
+  const elsewhere = transient.filter((ban) => !inPlace.includes(ban));
+  const hasFailedAlike = inPlace.some(({ exitReason }) => idOfReason(exitReason) === 'fails-everywhere');
+  const isXcatDown = resources.some(({ id, role }) => id === services.name && role === 'Stopped');
+  const mayMove = (count === 1 && !hasFailedAlike) || (count + 1 >= firstRetryOnBoth && isXcatDown);
+  // This node is cleared first, so that it has its try before the group moves.
+  return { bans: inPlace.length === 0 || mayMove ? [...inPlace, ...elsewhere] : inPlace, count: count + 1 };
 }
 
 /** The bans that matter: those on a node that could run the resource, and the fatal ones. A node in maintenance is left alone. */

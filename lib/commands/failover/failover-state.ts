@@ -20,6 +20,7 @@ import { Failure } from '../../ocf/failure';
 import { queryCib } from '../../pacemaker/access';
 import { alreadyOnNodeFailure, type ClassifiedMoves, classifyMoves, refuseMoveConflict } from './constraint';
 import type { FailoverAction } from './plan';
+import { cleanupsFor } from './second-try';
 import { querySiteTable, type SiteAnswer } from './site-mistake';
 
 /** The cluster's state, move constraints and resource parameters before a failover. */
@@ -103,9 +104,15 @@ export function requireTargetNodes(
   if (why.length > 0)
     throw toFailure('node-unfit', addHeading(`${node} cannot become the management node`, mergeFindings(...why)));
   // crm_resource refuses to move a group to its current node, even if the group is only partly started.
-  const places = new Set(situation.resources.flatMap(({ nodes }) => nodes));
-  if (places.size === 1 && places.has(node)) throw alreadyOnNodeFailure(node, situation.resources);
+  if (isGroupOn(node, situation) && cleanupsFor(failoverState, [node]).length === 0)
+    throw alreadyOnNodeFailure(node, situation.resources);
   return [node];
+}
+
+/** Whether a part of the group is started on this node, and none on another. */
+export function isGroupOn(node: string, { resources }: Cluster['situation']): boolean {
+  const places = new Set(resources.flatMap(({ nodes }) => nodes));
+  return places.size === 1 && places.has(node);
 }
 
 /** The obstacles that the cluster knows of, brought up to date with the answers of the database and of xcatd. */

@@ -27,6 +27,7 @@ import {
   conflictingMoves,
   type FailoverState,
   isAlreadyDone,
+  isGroupOn,
   readFailoverState,
   requireTargetNodes,
 } from './failover-state';
@@ -35,6 +36,7 @@ import { failedStopsAndFencing, newFailures, requireNoFailedStop } from './incid
 import { requireTargetPackages } from './missing-services';
 import type { FailoverAction, FailoverIo, FailoverOptions, FailoverPlan } from './plan';
 import { requireNoSecondMount } from './second-mount';
+import { type Cleanup, cleanupsFor, runCleanups } from './second-try';
 import { banUntilMoved, stickinessBan } from './stickiness';
 
 const silenceMs = 30_000;
@@ -70,12 +72,13 @@ export async function planWithPacemaker(
     refuseMoveConflict(conflictingMoves(failoverState, direction));
     return { parameters, plan: cleared, currentState: standing, execute: clearLeftovers };
   }
-  const forecast = await simulateMove(
-    failoverState,
-    direction === 'activate' ? { to: [node] } : { from: node },
-    deadline,
-  );
+  const others = failoverState.clusterNodes.filter((name) => name !== node);
+  const cleanupsOn = (nodes: readonly string[]) => cleanupsFor(failoverState, nodes);
+  const forecast = await (direction === 'activate'
+    ? simulateMove(failoverState, { to: [node] }, deadline, cleanupsOn([node]))
+    : simulateMove(failoverState, { from: node }, deadline, cleanupsOn(others)));
   const targets = requireTargetNodes(failoverState, direction, forecast, force);
+  const cleanups = cleanupsOn(targets);
   if (!force) await requireFreeSpace(failoverState, deadline);
   const [unchecked] = await Promise.all([
     force ? [] : requireTargetPackages(targets, failoverState, dryRun, deadline),
@@ -84,12 +87,18 @@ export async function planWithPacemaker(
   const requestedMove: RequestedMove = { resource: groupId, way: direction === 'activate' ? 'to' : 'from', node };
   const ban = direction === 'activate' ? stickinessBan(forecast, node) : undefined;
   const ofBan = ban ? [moveCommand(ban), clearCommand(ban)] : [];
-  const commands = [moveCommand(requestedMove), ...ofBan, clearCommand(requestedMove)];
+  const ofCleanups = cleanups.map(({ command }) => command);
+  const staysHere = direction === 'activate' && isGroupOn(node, situation);
+  const commands = staysHere
+    ? ofCleanups
+    : [moveCommand(requestedMove), ...ofCleanups, ...ofBan, clearCommand(requestedMove)];
   const plan = [...cleared, ...commands.map((words) => words.join(' '))];
   const go = async (work: FailoverIo) => {
     for (const target of unchecked) work.show.say(`${target} does not report its packages: it may lack a service`);
     await clearLeftovers(work);
-    const now = await move(failoverState, requestedMove, ban, targets, work);
+    const now = await (staysHere
+      ? retryInPlace(failoverState, cleanups, work)
+      : move(failoverState, requestedMove, ban, cleanups, targets, work));
     const findings = now.units.length > 0 ? unitFindings({ cib: failoverState.cib, situation: now }) : [];
     for (const finding of findings) work.show.warn(finding);
     requireNoFailedStop(situation, now);
@@ -116,6 +125,7 @@ async function move(
   failoverState: FailoverState,
   requestedMove: RequestedMove,
   ban: RequestedMove | undefined,
+  cleanups: readonly Cleanup[],
   targets: readonly string[],
   work: FailoverIo,
 ) {
@@ -129,6 +139,7 @@ async function move(
     try {
       await requireNoConcurrentMove(requestedMove);
       return await stage(2, `${targets.join(' or ')} takes over`, async () => {
+        await runCleanups(cleanups);
         if (ban) await banUntilMoved(ban, requestedMove.node, stop);
         const now = await waitWithProgress(work);
         if (now.activeNode !== undefined && targets.includes(now.activeNode)) return now;
@@ -146,6 +157,17 @@ async function move(
       `${error.message}; ${activeNodeText(requestedMove.node, await waitUntilSettled(stop))}`,
     );
   }
+}
+
+/** Lets this node try again to start the rest of the group, and returns the resulting state. @throws as move. */
+async function retryInPlace(failoverState: FailoverState, cleanups: readonly Cleanup[], work: FailoverIo) {
+  const { node } = failoverState;
+  return runStage(work.show, { number: 1, total: 1, title: `${node} tries again`, stop: work.stop }, async () => {
+    await runCleanups(cleanups);
+    const now = await waitWithProgress(work);
+    if (now.activeNode === node) return now;
+    throw await moveFailure(failoverState, now, undefined, [node]);
+  });
 }
 
 /** Waits until the cluster is idle and returns its state. @throws Failure `failover-interrupted`, `cluster-down`. */
@@ -206,7 +228,7 @@ function unfencedTexts({ nodes }: ClusterStatus): string[] {
 export async function moveFailure(
   before: FailoverState,
   now: ClusterStatus,
-  own: RequestedMove,
+  own: RequestedMove | undefined,
   targets: readonly string[],
 ): Promise<Failure> {
   const why = newFailures(before.situation, now)
@@ -217,7 +239,7 @@ export async function moveFailure(
   why.push(
     ...critical.flatMap(({ failures }) => failures.filter(({ node }) => targets.includes(node)).map(failedActionText)),
   );
-  if (!moveConstraints(await queryCib()).some((constraint) => isSameMove(constraint, own))) {
+  if (own && !moveConstraints(await queryCib()).some((constraint) => isSameMove(constraint, own))) {
     why.push('the move constraint was cleared or replaced by someone else');
   }
   const reasons = why.length > 0 ? why.join('; ') : 'crm_mon shows what the cluster is waiting for';

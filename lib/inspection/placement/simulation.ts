@@ -66,9 +66,15 @@ export async function simulateNodeLoss(
 /** A move away from a node, or to each of several nodes. With `isHeld`, it does not matter what happens once its constraint is cleared. */
 export type Move = ({ readonly from: string } | { readonly to: readonly string[] }) & { readonly isHeld?: boolean };
 
-/** Simulates a planned move, which begins by clearing what earlier moves have left. Never throws. */
-export async function simulateMove(cluster: Cluster, move: Move, deadline: Deadline): Promise<Simulation> {
-  const removed = moveConstraints(cluster.cib).flatMap(({ id }) => findConstraint(cluster.cib, id) ?? []);
+/** Simulates a planned move, which begins by clearing what earlier moves have left, and the failures `cleaned`. Never throws. */
+export async function simulateMove(
+  cluster: Cluster,
+  move: Move,
+  deadline: Deadline,
+  cleaned: readonly PossibleCause[] = [],
+): Promise<Simulation> {
+  const leftovers = moveConstraints(cluster.cib).flatMap(({ id }) => findConstraint(cluster.cib, id) ?? []);
+  const removed = [...leftovers, ...cleaned.flatMap(({ elements }) => elements)];
   const trial = (node: string, score: string): Trial => ({
     removed,
     added: [{ rsc: groupId, node, score }],

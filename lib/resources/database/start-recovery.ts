@@ -15,7 +15,7 @@ const name = 'database';
 /**
  * Waits for the start of a server. Returns the fault in xCAT's files or tables in spite of which the resource counts as started: the
  * server may hold other databases, and a restore needs it. `cfglocProblem` is what was known before the start.
- * @throws Failure `fails-everywhere` (6), or what `start` throws.
+ * @throws Failure `fails-everywhere`, or what `start` throws.
  */
 export async function awaitServerStart(
   start: Promise<void>,
@@ -47,14 +47,13 @@ async function hasFailedBefore(savedState: SavedState): Promise<boolean> {
 }
 
 /**
- * Records a failure that the retry timer will clear, and returns what to report. After code 6 Pacemaker moves nothing, and the timer tries
- * again in place.
+ * Records a failure that the retry timer will clear, and returns what to report. The group stays while both nodes have a fail count. Code 6
+ * would also keep it from a node that has been repaired and cleaned up.
  */
 async function countFailure(error: Failure, node: string, savedState: SavedState): Promise<Failure> {
   // The server refuses the connection that cfgloc names. That must be retried, since there may be no other node.
   const failure = error.id === 'bad-cfgloc' ? new Failure('db-silent', error.message) : error;
   if (failure.code !== ReturnCode.generic || !exitReasons[failure.id].isRetried) return failure;
   if (failure.id === 'node-stopping' || !(await succeeds(recordFailedStart(name, node, savedState)))) return failure;
-  const everywhere = await failsEverywhere(name, failure.message, savedState).catch(() => undefined);
-  return everywhere ? new Failure(everywhere.id, everywhere.message, ReturnCode.configured) : failure;
+  return (await failsEverywhere(name, failure.message, savedState).catch(() => undefined)) ?? failure;
 }

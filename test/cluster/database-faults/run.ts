@@ -159,8 +159,9 @@ async function startsNowhere(t: Test, { site }: Pair): Promise<void> {
   await site.lab.cluster.waitActive('xcat-network', { node: second.name, timeoutMs: waitMs });
   const dns = await runsOf(second, site.names.named);
   const retries = async () =>
-    (await second.run(['journalctl', '-u', 'xcatha-retry'])).split(`fail count of xcat-db on ${first.name}`).length - 1;
-  await waitUntil(async () => (await retries()) > 0, waitMs, 'the retry that lets the group try the other node');
+    (await second.run(['journalctl', '-u', 'xcatha-retry'])).split(`fail count of xcat-db on ${second.name}`).length -
+    1;
+  await waitUntil(async () => (await retries()) > 1, waitMs, 'the second retry');
   await settle(second);
 
   await second.run(['sed', '-i', 's/^log_bin/#log_bin/', file]);
@@ -174,6 +175,17 @@ async function startsNowhere(t: Test, { site }: Pair): Promise<void> {
   await t.resolves(site.waitServed(), 'a later fault of one host fails over');
 }
 
+async function otherPort(t: Test, { site }: Pair): Promise<void> {
+  const first = await site.waitActive();
+  await first.run(['sh', '-c', "sed -i 's/^port = 5432/port = 5444/' /etc/postgresql/*/main/postgresql.conf"]);
+  const moved = (await first.readFile(cfgloc)).replace('|', ';port=5444|');
+  await first.run(['rm', cfgloc]);
+  const active = await site.move(site.other(first).name);
+  t.equal(await active.run(['runuser', '-u', 'postgres', '--', 'psql', '-p', '5444', '-Atc', 'SELECT 1']), '1\n');
+  await active.writeFile(cfgloc, moved, 0o600);
+  await worksAgain(t, site, active);
+}
+
 const ofBoth = {
   'a wrong cfgloc stops nothing': wrongCfgloc,
   'without cfgloc the server runs on either node, and xcatd only after the repair': withoutCfgloc,
@@ -185,6 +197,7 @@ const ofMariadb = {
   "backup and restore name the file for root's password": rootWithPassword,
   'a server that starts on neither node moves the group once': startsNowhere,
 };
+const ofPostgresql = { 'a server on another port starts without cfgloc': otherPort };
 
 /** Runs all cases on a new pair, or those whose titles match CASES. */
 export function databaseFaultTests(engine: 'mariadb' | 'postgresql'): void {
@@ -192,7 +205,7 @@ export function databaseFaultTests(engine: 'mariadb' | 'postgresql'): void {
     const site = await freshSite(t, `db-faults-${engine}`, { engine, movedBy: 'setup' });
     for (const { name } of site.lab.nodes) await site.setUp(name);
     const backup = await backUp(await site.waitActive(), '/shared/backups');
-    const cases = Object.entries({ ...ofBoth, ...(engine === 'mariadb' && ofMariadb) });
+    const cases = Object.entries({ ...ofBoth, ...(engine === 'mariadb' ? ofMariadb : ofPostgresql) });
     for (const [title, run] of cases.filter(([title]) => title.match(process.env.CASES ?? '')))
       await t.test(title, (one) => run(one, { site, backup }));
   });

@@ -1,6 +1,6 @@
 import { test } from 'tap';
 import { retryableIds } from '../../../../lib/cluster/state/group';
-import { dueRetry, retryFailedResources } from '../../../../lib/commands/daemons/retry';
+import { dueRetry, retryFailedResources, untriedResource } from '../../../../lib/commands/daemons/retry';
 import { parseClusterState } from '../../../../lib/pacemaker/crm-mon';
 import { parseCrmTime } from '../../../../lib/pacemaker/time';
 import { machine } from '../../agents/machine';
@@ -90,21 +90,49 @@ test('a ban of another member is cleared too when the group needs that node', as
   t.same(await cleared(hung, 20), ['xcat-vip on mn1 by mn1', 'xcat-shareddata on mn2 by mn2']);
 });
 
-test("while DNS and DHCP run, retries are in place at growing intervals, and the second clears both nodes' fail counts", async (t) => {
+test("while DNS and DHCP run, retries are in place at growing intervals, and the second clears both nodes' fail counts, as do all from the fourth on", async (t) => {
   const after = (count: number, later: number) => cleared(servicesFail, later, { count, at: failedAt - 20 });
   const inPlace = ['xcat-services on mn2 by mn2'];
   t.same(await cleared(servicesFail, 20), inPlace);
+  const onBoth = [...inPlace, 'xcat-services on mn1 by mn2'];
   t.same(await after(1, 25), []);
-  t.same(await after(1, 35), [...inPlace, 'xcat-services on mn1 by mn2']);
+  t.same(await after(1, 35), onBoth);
+  t.same(await after(2, 65), inPlace);
   t.same(await after(3, 115), []);
-  t.same(await after(3, 125), inPlace);
-  t.same(await after(30, 605), inPlace, 'ten minutes at most');
+  t.same(await after(3, 125), onBoth);
+  t.same(await after(30, 605), onBoth, 'ten minutes at most');
   t.same(await cleared(servicesFail, 20, { count: 30, at: failedAt - 3600 }), inPlace, 'a new incident');
 });
 
 const withoutDatabase = ours.slice(0, 3);
 const withMn1 = (xml: string, attribute: string, value: boolean) =>
   edited(xml, new RegExp(`(<node name="mn1".*) ${attribute}="\\w+"`), `$1 ${attribute}="${value}"`);
+
+test('a database server that fails everywhere gets its next try on the other node after the fourth retry', async (t) => {
+  const xml = stateWith(withoutDatabase, { mn1: 'xcat-db [db-down]', mn2: 'xcat-db [fails-everywhere]' });
+  const after = (count: number) => cleared(xml, 605, { count, at: failedAt - 20 });
+  for (const count of [0, 1, 2]) t.same(await after(count), ['xcat-db on mn2 by mn2']);
+  for (const count of [3, 30]) t.same(await after(count), ['xcat-db on mn2 by mn2', 'xcat-db on mn1 by mn2']);
+});
+
+test('the last node tries at once what it has not tried since it took over', async (t) => {
+  const pair = stateWith(withoutDatabase, {});
+  const alone = withMn1(pair, 'online', false);
+  const ran = (resource: string, task: string, since: number, reason = '') => ({
+    ...{ node: 'mn2', resource, task, since, reason },
+    ...{ interval: 0, code: 0, ended: since },
+  });
+  const untried = async (xml: string, since: number, reason?: string) =>
+    untriedResource(await parseClusterState(xml), ours, 'mn2', 2000, [
+      ran('xcat-shareddata', 'start', 1000),
+      ran('xcat-db', 'monitor', since, reason),
+    ]);
+  t.equal(await untried(alone, 900), 'xcat-db');
+  t.equal(await untried(alone, 1001), undefined, 'only once');
+  t.equal(await untried(alone, 900, '[db-version]'), undefined, 'not after a permanent failure');
+  t.equal(await untried(pair, 900), undefined, 'not while another node is left');
+  t.equal(await untried(edited(alone, 'maintenance-mode="false"', 'maintenance-mode="true"'), 900), undefined);
+});
 
 test('a failure with code 6 is also cleared on a node in standby, because it bans the resource from all nodes', async (t) => {
   const isCleared = async (reason: string, code: number, mode: string) => {
@@ -131,6 +159,8 @@ test('xcat-network is retried while the whole group runs', async (t) => {
   const group = ours.filter((id) => id !== 'xcat-network');
   const xml = stateWith(group, { mn1: 'xcat-network [timeout]', mn2: 'xcat-network [timeout]' });
   t.same(await cleared(xml, 20), ['xcat-network on mn2 by mn2']);
+  const later = await cleared(xml, 605, { count: 30, at: failedAt - 20 });
+  t.same(later, ['xcat-network on mn2 by mn2'], 'a working xCAT is not moved again and again');
 });
 
 test('only resources that the set-up registered are retried, unless that is turned off', async (t) => {
