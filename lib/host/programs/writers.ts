@@ -48,7 +48,7 @@ export function isHiddenByMount({ pid, link, place }: Writer): boolean {
 }
 
 /** The link of a file descriptor has the mode in which the file was opened. */
-function isWritable(pid: number, fd: string): boolean {
+export function isWritable(pid: number, fd: string): boolean {
   return ((tryCall(() => lstatSync(`/proc/${pid}/fd/${fd}`).mode) ?? 0) & 0o200) !== 0;
 }
 

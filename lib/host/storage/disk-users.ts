@@ -32,7 +32,7 @@ function hostMountPoints(disk: Mount): string[] {
 }
 
 /** Whether a process belongs to an agent, to a unit that the cluster stops or pauses, or to one of xcatha's own. */
-function isClusterProcess(pid: number): boolean {
+export function isClusterProcess(pid: number): boolean {
   const unit = processUnit(pid);
   // That unit has the sessions of administrators.
   if (unit === undefined || unit.startsWith('xcatha-ssh@')) return false;

@@ -12,11 +12,12 @@ import { errorText, succeeds } from '../../../ocf/failure';
 import { publishRecord } from '../../../pacemaker/attribute-records';
 import { pacemakerRuns } from '../../../pacemaker/installation';
 import { nodeAttributes } from '../../../pacemaker/node-attributes';
-import { dataSetInUse } from '../../../xcat/attached-data';
+import { attachedPaths, dataSetInUse } from '../../../xcat/attached-data';
 import { savedStateDirectory } from '../../saved-state/saved-state';
 import { processesEndedByMove } from '../../shared-data/disk-users';
 import { nfsChangeSaver } from '../nfs/saved-clients';
-import { noRequests, publishRequests, runningRequests } from '../xcatd/requests';
+import { noRequests, publishRequests, runningRequests, withWriters } from '../xcatd/requests';
+import { fileWriterWatch } from './file-writers';
 
 // The program of xcatha-clients.service. A monitor would be too slow for this: in a boot storm, nearly every open connection is
 // younger than a monitor's interval.
@@ -42,7 +43,7 @@ export async function trackClients(stop: AbortSignal, say: LogLine): Promise<voi
     if (!stop.aborted) inherited = [];
   });
   // Inherited connections stay listed until they are reset, in case the management node moves again at once.
-  const others = [trackXcatdRequests(stop), trackDiskHolders(directory, stop), trackNfs(stop, say)];
+  const others = [trackXcatdRequests(directory, stop), trackDiskHolders(directory, stop), trackNfs(stop, say)];
   await Promise.all([reset, trackConnections(directory, () => inherited, stop, say), ...others]);
 }
 
@@ -87,8 +88,9 @@ async function trackConnections(
   }
 }
 
-/** Publishes each change of the running requests until `stop`. A publication that fails is repeated in the next round. */
-export async function trackXcatdRequests(stop: AbortSignal): Promise<void> {
+/** Publishes each change of the running requests and writers until `stop`. A publication that fails is repeated in the next round. */
+export async function trackXcatdRequests(directory: string, stop: AbortSignal): Promise<void> {
+  const findWriters = fileWriterWatch(() => [directory, ...attachedPaths().map(({ path }) => path)]);
   let published: string | undefined;
   let requests = noRequests;
   let seen: number[] = [];
@@ -96,8 +98,9 @@ export async function trackXcatdRequests(stop: AbortSignal): Promise<void> {
     // A request gets its title some time after its connection was accepted.
     seen = [...seen.slice(-10), acceptedConnectionCount()];
     if (published === undefined || requests.count > 0 || seen[0] !== seen.at(-1)) requests = runningRequests();
-    const key = [requests.count, ...requests.oldest.map(({ pid }) => pid)].join();
-    if (key !== published && pacemakerRuns()) published = (await publishRequests(requests)) ? key : undefined;
+    const all = withWriters(requests, findWriters());
+    const key = [all.count, ...all.oldest.map(({ pid }) => pid)].join();
+    if (key !== published && pacemakerRuns()) published = (await publishRequests(all)) ? key : undefined;
   } while (await sleep(requestsEveryMs, stop));
   if (published !== '0' && pacemakerRuns()) await publishRequests(noRequests);
 }

@@ -11,7 +11,15 @@ import { findXcatProcesses } from '../../../xcat/processes';
 export interface XcatdRequests {
   readonly count: number;
   /** The oldest ones, firmware updates first. A title reads `updatenode to cn1 for root@localhost`; `began` is in seconds since 1970. */
-  readonly oldest: readonly { readonly pid: number; readonly title: string; readonly began: number }[];
+  readonly oldest: readonly RunningRequest[];
+}
+
+export interface RunningRequest {
+  readonly pid: number;
+  readonly title: string;
+  readonly began: number;
+  /** It is no request, but a command that is writing to the shared data. */
+  readonly isWriter?: boolean;
 }
 
 export const noRequests: XcatdRequests = { count: 0, oldest: [] };
@@ -78,6 +86,10 @@ export function runningRequests(): XcatdRequests {
   return { count: requests.length, oldest: requests.slice(0, namedAtMost) };
 }
 
+export function withWriters({ count, oldest }: XcatdRequests, writers: readonly RunningRequest[]): XcatdRequests {
+  return { count: count + writers.length, oldest: [...oldest, ...writers.slice(0, namedAtMost)] };
+}
+
 /** Whether a firmware update runs on this node, which a restart of xcatd would cut off. */
 export function isFlashRunning(): boolean {
   return runningRequests().oldest.some(isFlash);
@@ -103,5 +115,6 @@ export function requestsText({ count, oldest }: XcatdRequests): string {
   const age = (began: number) => Math.max(0, Math.round(Date.now() / 1000 - began));
   const named = oldest.map(({ title, began }) => `${printable(title)} (running for ${age(began)} s)`);
   const more = count > oldest.length ? `, and ${count - oldest.length} more` : '';
-  return `${count} xCAT request${count === 1 ? '' : 's'}: ${named.join(', ')}${more}`;
+  const noun = oldest.some(({ isWriter }) => isWriter) ? 'command' : 'xCAT request';
+  return `${count} ${noun}${count === 1 ? '' : 's'}: ${named.join(', ')}${more}`;
 }

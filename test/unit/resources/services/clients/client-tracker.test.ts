@@ -19,8 +19,27 @@ test('publishing the running requests is retried after a failure', async (t) => 
       },
     },
   });
-  await trackXcatdRequests(stop.signal);
+  await trackXcatdRequests('/shared', stop.signal);
   t.equal(attempts, 3, 'retries stop after a success');
+});
+
+test('a writer is published with the requests, for as long as it writes', async (t) => {
+  const writer = { pid: 700, title: 'cp writing /install/a', began: 0, isWriter: true };
+  const rounds = [[], [writer], [writer], []];
+  const published: unknown[] = [];
+  const { trackXcatdRequests } = t.mockRequire(`${lib}/resources/services/clients/client-tracker`, {
+    [`${lib}/ocf/deadline`]: { ...deadlines, sleep: async () => rounds.length > 0 },
+    [`${lib}/host/programs/process-search`]: { findProcesses: () => [] },
+    [`${lib}/resources/services/clients/file-writers`]: { fileWriterWatch: () => () => rounds.shift() },
+    [`${lib}/pacemaker/installation`]: { pacemakerRuns: () => true },
+    [`${lib}/pacemaker/node-attributes`]: {
+      nodeAttributes: {},
+      setAttribute: async (_, value) => published.push(JSON.parse(Buffer.from(value, 'base64url').toString())),
+    },
+  });
+  await trackXcatdRequests('/shared', new AbortController().signal);
+  const none = { count: 0, oldest: [] };
+  t.strictSame(published, [none, { count: 1, oldest: [writer] }, none]);
 });
 
 test("the processes that block the disk's unmount are published when the list changes", async (t) => {
