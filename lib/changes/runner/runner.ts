@@ -70,6 +70,10 @@ export function hasWork(checked: readonly CheckedStep<unknown>[]): boolean {
   return checked.some(({ finding }) => finding.state === 'todo');
 }
 
+export function stopsXcatd({ finding }: CheckedStep<unknown>): boolean {
+  return finding.state === 'todo' && (finding.stopsXcatd ?? finding.stopsServices ?? false);
+}
+
 export function plannedWarnings(checked: readonly CheckedStep<unknown>[]): Message[] {
   return checked.flatMap(({ finding }) => finding.warnings ?? []);
 }

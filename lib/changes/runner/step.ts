@@ -26,6 +26,8 @@ export type StepPlan = StepState & {
   readonly warnings?: readonly Message[];
   /** The step stops or restarts resources of a running pair, so it never runs unconfirmed. */
   readonly stopsServices?: boolean;
+  /** The step would cut off xCAT's requests, so they are waited for. The default is `stopsServices`. */
+  readonly stopsXcatd?: boolean;
 };
 
 type StepState =

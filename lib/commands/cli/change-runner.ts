@@ -1,10 +1,13 @@
-import { Interrupted, Refusal } from '../../changes/runner/refusal';
+import { errorToRefusal, Interrupted, Refusal } from '../../changes/runner/refusal';
 import type { Reporter } from '../../changes/runner/reporter';
+import { type CheckedStep, stopsXcatd } from '../../changes/runner/runner';
+import type { StepIo } from '../../changes/runner/step';
 import { findingText, type Message, summaryOf, toObservation } from '../../findings/finding';
 import { staticHostname } from '../../host/names/static-hostname';
 import { hasTerminalOfSudo, isInBackground } from '../../host/programs/processes';
 import { maskKeys } from '../../ocf/secrets';
 import type { Options } from '../../options';
+import { awaitRequests } from '../failover/running-requests';
 import { withSetupLock } from '../setup/setup';
 import { type AffectedDir, callerCwdWarnings, callersToBeEnded } from './caller-directories';
 import { describeError, type ErrorReport } from './errors';
@@ -23,6 +26,8 @@ export interface PlannedChange {
   /** Those of the warnings that are acted on after the change. A run shows their remedies at its end. */
   readonly afterwards?: readonly Message[];
   readonly switches?: readonly AffectedDir[];
+  /** Before anything is changed, xCAT's running requests are waited for. */
+  readonly awaitsRequests?: boolean;
   /** Without a question, the change needs no confirmation. */
   readonly question?: string | undefined;
   /** Without a terminal, the change goes ahead unconfirmed. Any other change with a question then needs --yes. */
@@ -47,6 +52,15 @@ interface JsonResult {
 }
 
 type Flags = Pick<Options, 'dryRun' | 'yes' | 'json'>;
+
+/** Makes a step that stops xcatd wait for its requests once more, because an earlier step may have copied for hours. */
+export function withRequestWait<AStep extends { run?(work: StepIo): Promise<void> }>(
+  checked: CheckedStep<AStep>,
+): CheckedStep<AStep> {
+  const { step, finding } = checked;
+  const run = (work: StepIo) => awaitRequests(work).then(() => step.run?.(work));
+  return stopsXcatd(checked) ? { step: { ...step, run }, finding } : checked;
+}
 
 /** The one way in which a command changes a node: warnings, plan, confirmation, run and result, as text or JSON. */
 export class ChangeRunner {
@@ -121,12 +135,14 @@ export class ChangeRunner {
     if (flags.dryRun) {
       this.printLast((flags.json && change.planAsJson?.(warnings)) || change.plan);
     } else if (flags.json && result) {
+      await this.waitForRequests(change);
       await this.runForJson(change, result, warnings);
     } else if (nothingToDo !== undefined) {
       await change.run(new JsonReporter([], () => {}), session.catchInterruptions());
       this.printLast(nothingToDo);
     } else {
       await this.confirm(change, unsaid);
+      await this.waitForRequests(change);
       await this.runWithProgress(change, warnings);
     }
   }
@@ -162,6 +178,13 @@ export class ChangeRunner {
     const lines = unseen.map((one) => formatMessage(toObservation(one), 'warning: ', session.stderr));
     if (!(await session.confirm(lines.join('') + plan + question)))
       throw new Refusal(['not confirmed: nothing was changed']);
+  }
+
+  private async waitForRequests({ awaitsRequests }: PlannedChange): Promise<void> {
+    if (!awaitsRequests) return;
+    await awaitRequests({ say: this.session.say, stop: this.session.catchInterruptions() }).catch((error: unknown) => {
+      throw errorToRefusal(error);
+    });
   }
 
   private async runWithProgress(change: PlannedChange, warnings: readonly Message[]): Promise<void> {

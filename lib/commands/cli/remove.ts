@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import { checkPlan, performRemoval, plannedWarnings } from '../../changes/runner/runner';
+import { checkPlan, performRemoval, plannedWarnings, stopsXcatd } from '../../changes/runner/runner';
 import { attachmentPaths, type RemovalContext } from '../../changes/runner/step';
 import { Journal } from '../../journal/journal';
 import type { Options } from '../../options';
@@ -10,7 +10,7 @@ import { removalPlan } from '../setup/plan';
 import { dataLossLines, prepareRemoval } from '../setup/removal';
 import { closeFinishedRun, requireUndoable, rollBack, unfinishedSteps } from '../setup/setup';
 import { type AffectedDir, affectedDirs, dirsAffectedByStop } from './caller-directories';
-import { ChangeRunner, type PlannedChange } from './change-runner';
+import { ChangeRunner, type PlannedChange, withRequestWait } from './change-runner';
 import { addSubcommand } from './command';
 import { removalAsJson, removalPlanAsJson } from './json';
 import { confirmationPrompt, describePlan, type PlanLine, planLines } from './plan';
@@ -88,15 +88,19 @@ async function removal(context: RemovalContext): Promise<PlannedChange> {
   const replaced = takesData ? attachmentPaths(context) : [];
   const isLast = isElsewhere && others.length <= 1;
   const command = `xcatha-setup remove${withoutStorage ? ' --without-storage' : ''}`;
+  // On lost storage, a request would never end.
+  const awaitsRequests = !withoutStorage && checked.some(stopsXcatd);
+  const steps = awaitsRequests ? checked.map(withRequestWait) : checked;
   return {
     name: 'the removal',
     plan: describePlan(lines),
     warnings: [...(withoutStorage ? dataLossLines(context) : []), ...plannedWarnings(checked), ...manualCleanup],
     afterwards: manualCleanup,
     switches: dataSetInUse() ? dirsAffectedByStop('pacemaker') : affectedDirs('left-behind', replaced),
+    awaitsRequests,
     question: confirmationPrompt,
     opening: `removing the set-up from ${node}`,
-    run: (reporter, stop) => performRemoval(checked, context, reporter, stop),
+    run: (reporter, stop) => performRemoval(steps, context, reporter, stop),
     closing: isLast ? 'done' : `done; if the other node is still set up, run this there too:\n  ${command}`,
     ...removalJson(node, lines),
   };

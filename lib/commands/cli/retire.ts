@@ -1,6 +1,6 @@
 import { resolve } from 'node:path';
 import type { Command } from 'commander';
-import { hasWork, plannedWarnings } from '../../changes/runner/runner';
+import { hasWork, plannedWarnings, stopsXcatd } from '../../changes/runner/runner';
 import { type RetiredItems, retireCommand } from '../../cluster/state/retired';
 import type { RetireFacts } from '../../features/feature';
 import { retirableOptions } from '../../features/features';
@@ -10,7 +10,7 @@ import { configuredValues } from '../settings/settings-file';
 import { optionKey } from '../setup/read-options';
 import { performRetirement, prepareRetirement } from '../setup/retire/plan';
 import { affectedDirs } from './caller-directories';
-import { ChangeRunner } from './change-runner';
+import { ChangeRunner, withRequestWait } from './change-runner';
 import { addSubcommand } from './command';
 import { confirmationPrompt, describePlan, planLines } from './plan';
 import { removalJson } from './remove';
@@ -53,9 +53,11 @@ async function retire(driver: ChangeRunner, options: Options, configFile: string
     plan: describePlan(lines),
     warnings: [...plannedWarnings(checked), ...configWarnings(context.request, configFile)],
     switches: affectedDirs(registered.shares.length > 0 ? 'obstacle' : 'left-behind', paths),
+    awaitsRequests: checked.some(stopsXcatd),
     question: confirmationPrompt,
     nothingToDo: isNeeded ? undefined : `nothing to do: neither the cluster nor ${node} has anything to retire\n`,
-    run: async (reporter, stop) => isNeeded && performRetirement(prepared, reporter, stop),
+    run: async (reporter, stop) =>
+      isNeeded && performRetirement({ ...prepared, checked: checked.map(withRequestWait) }, reporter, stop),
     closing: closingText(context),
     ...removalJson(node, lines),
   });

@@ -5,7 +5,7 @@ import {
   outdatedNodesText,
 } from '../../changes/runner/membership';
 import { Refusal, XcatMissing } from '../../changes/runner/refusal';
-import { hasWork, performPlan } from '../../changes/runner/runner';
+import { hasWork, performPlan, stopsXcatd } from '../../changes/runner/runner';
 import { attachmentPaths, type PreparationStep, StepPlan } from '../../changes/runner/step';
 import { groupId } from '../../cluster/configuration/model';
 import { vip } from '../../cluster/configuration/resources';
@@ -19,7 +19,7 @@ import { installCommand } from '../../xcat/installation';
 import { setupOrRestorePlan } from '../backup/restore/plan';
 import { hasNoComputeNodes, installMissingXcat, installTitle, type PreparedSetup, prepareSetup } from '../setup/setup';
 import { type AffectedDir, affectedDirs, dirsAffectedByStop } from './caller-directories';
-import type { ChangeRunner, PlannedChange } from './change-runner';
+import { type ChangeRunner, type PlannedChange, withRequestWait } from './change-runner';
 import { firstStepAsJson, outcomeAsJson, planAsJson, runAsJson } from './json';
 import { confirmationPrompt, describePlan, planLines } from './plan';
 import { formatMessage, proseWidth } from './terminal';
@@ -105,6 +105,8 @@ async function runSteps(driver: ChangeRunner, prepared: PreparedSetup): Promise<
   const { checked, context } = prepared;
   const { stdout } = driver.session;
   const next = `\n${remedyLines(nextSteps(prepared), { label: 'Next: ', width: proseWidth(stdout) }).join('\n')}\n`;
+  const awaitsRequests = !context.options.restore && checked.some(stopsXcatd);
+  const steps = awaitsRequests ? checked.map(withRequestWait) : checked;
   await driver.carryOut({
     name: context.options.restore ? 'the restore' : 'the set-up',
     plan:
@@ -112,12 +114,13 @@ async function runSteps(driver: ChangeRunner, prepared: PreparedSetup): Promise<
       prepared.notes.map((note) => formatMessage(toObservation(note), '   note: ', stdout)).join(''),
     warnings: prepared.warnings,
     switches: switchedPaths(prepared),
+    awaitsRequests,
     question: questionOf(prepared),
     mayRunUnattended: !context.options.restore && !checked.some(({ finding }) => finding.stopsServices),
     nothingToDo: hasWork(checked) ? undefined : `nothing to do: ${context.node} is set up\n${next}`,
     opening: `${nodeRoleText(context)} of the management node ${context.hostname} (${context.address.ip})`,
     // With nothing to do, this still completes the journal of a run that was killed after its last step.
-    run: (reporter, stop) => performPlan(checked, context, reporter, stop),
+    run: (reporter, stop) => performPlan(steps, context, reporter, stop),
     planAsJson: (warnings) => planAsJson({ ...prepared, warnings }),
     result: {
       ids: checked.map(({ step }) => step.id),

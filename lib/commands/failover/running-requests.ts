@@ -1,18 +1,24 @@
+import type { StepIo } from '../../changes/runner/step';
+import { readClusterStatus } from '../../cluster/state/status';
 import { problem, toFailure } from '../../findings/finding';
 import { remedy } from '../../findings/remedy';
 import { listOf } from '../../host/files/json';
 import { textLine } from '../../host/files/text-validators';
+import { staticHostname } from '../../host/names/static-hostname';
+import { hasEnded } from '../../host/programs/processes';
 import { killedProcessesText } from '../../inspection/rules/data';
 import { Deadline, pollUntil } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
 import type { Options } from '../../options';
 import { readRecords } from '../../pacemaker/attribute-records';
+import { pacemakerRuns } from '../../pacemaker/installation';
 import { nodeAttributes } from '../../pacemaker/node-attributes';
 import {
   isFlash,
   publishedRequests,
   requestsText,
   runningRequests,
+  withWriters,
   type XcatdRequests,
 } from '../../resources/services/xcatd/requests';
 import { processesEndedByMove } from '../../resources/shared-data/disk-users';
@@ -22,12 +28,19 @@ import type { FailoverPlan } from './plan';
 /** The active node publishes its requests every second. */
 const everyMs = 1000;
 const defaultWaitMs = 600_000;
+const moveAdvice = 'nothing was moved: try again later, give --wait-for-requests a longer time, or add --force';
 
 type Stopping = NonNullable<FailoverPlan['stops']>;
 
-/** The xCAT requests that the move would cut off; undefined where the active node does not report them. */
+/** The xCAT requests and the writers that the move would cut off; undefined where the active node does not report them. */
 async function requestsOn({ node, isHere }: Stopping): Promise<XcatdRequests | undefined> {
-  return isHere ? runningRequests() : publishedRequests(node, Deadline.in(5000));
+  const published = pacemakerRuns() || !isHere ? await publishedRequests(node, Deadline.in(5000)) : undefined;
+  if (!isHere) return published;
+  // Only a watch over time can tell a writer.
+  return withWriters(
+    runningRequests(),
+    published?.oldest.filter(({ pid, isWriter }) => isWriter && !hasEnded(pid)) ?? [],
+  );
 }
 
 function flashRisk({ oldest }: XcatdRequests): string {
@@ -76,6 +89,7 @@ export class RequestWait {
     private readonly options: Pick<Options, 'waitForRequests' | 'force'>,
     private readonly say: (line: string) => void,
     private readonly stop?: AbortSignal,
+    private readonly advice = moveAdvice,
   ) {
     this.limitMs = options.waitForRequests ?? (options.force ? 0 : defaultWaitMs);
   }
@@ -113,7 +127,19 @@ export class RequestWait {
     }
     if (!requests?.count) return;
     const text = `after ${this.limitMs / 1000} s, ${node} is still running ${requestsText(requests)}${flashRisk(requests)}`;
-    const advice = 'try again later, give --wait-for-requests a longer time, or add --force';
-    throw new Failure('requests-running', `${text}; nothing was moved: ${advice}`);
+    throw new Failure('requests-running', `${text}; ${this.advice}`);
   }
+}
+
+/** The same wait, for a change by xcatha-setup that stops xcatd. @throws Failure `requests-running`; Error if it is interrupted. */
+export async function awaitRequests({ say, stop }: Pick<StepIo, 'say' | 'stop'>): Promise<void> {
+  const status = pacemakerRuns() ? await readClusterStatus().catch(() => undefined) : undefined;
+  const node = status?.activeNode;
+  const stops = {
+    node: node ?? staticHostname() ?? 'localhost',
+    isHere: node === undefined || dataSetInUse() !== undefined,
+  };
+  const advice = 'try again later, or end them: ps shows a request as "xcatd SSL: COMMAND"';
+  await new RequestWait({}, say, stop, advice).untilIdle({ stops });
+  if (stop.aborted) throw new Error('interrupted while waiting for running commands');
 }

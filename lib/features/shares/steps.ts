@@ -114,7 +114,8 @@ export const sharesStep: Step<SharesMemo> = {
       `set ${shareddata.name} shares=${context.shares.join(',')}`,
     );
     const warnings = await restartWarnings(await queryCib(), context.shares, node);
-    return { ...plan, warnings, stopsServices: paused !== '' || warnings.length > 0 };
+    const stopsXcatd = writingResources(paths, context.database).length + warnings.length > 0;
+    return { ...plan, warnings, stopsServices: paused !== '' || warnings.length > 0, stopsXcatd };
   },
 
   async run(work) {

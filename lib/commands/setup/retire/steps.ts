@@ -21,6 +21,7 @@ import { retirableOptions } from '../../../features/features';
 import { restartWarnings } from '../../../features/shares/restart';
 import { archiveCopiesPlan, archiveSharedCopies, deleteShares, remainingShares } from '../../../features/shares/retire';
 import { servicesToPause, stopServicesForCopy } from '../../../features/shares/steps';
+import { writingResources } from '../../../features/shares/writers';
 import { unitResources } from '../../../features/units/resources';
 import { historyWithoutUnits, remainingOrderConstraints, runningUnits } from '../../../features/units/retire';
 import { problem, toError } from '../../../findings/finding';
@@ -57,7 +58,10 @@ export const stopStep: Step<StopMemo, RetireFacts> = {
 
   async check(context) {
     const resources = await toStop(context);
-    return StepPlan.todo(resources.length > 0 ? `stop ${resources.join(', ')}` : 'check that no program writes there');
+    const plan = StepPlan.todo(
+      resources.length > 0 ? `stop ${resources.join(', ')}` : 'check that no program writes there',
+    );
+    return { ...plan, stopsXcatd: writingResources(context.paths, context.settings.database).length > 0 };
   },
 
   async run({ context, memo, note, progress }) {
@@ -112,7 +116,8 @@ export const unregisterStep: Step<never, RetireFacts> = {
     if (registered.shares.length === 0) return StepPlan.todo(...deletions);
     const staying = remainingShares(context, cluster.cib);
     const plan = StepPlan.todo(...deletions, `set ${shareddata.name} shares=${staying.join(',')}`);
-    return { ...plan, warnings: await restartWarnings(cluster.cib, staying, context.node) };
+    const warnings = await restartWarnings(cluster.cib, staying, context.node);
+    return { ...plan, warnings, stopsXcatd: warnings.length > 0 };
   },
 
   async run({ context, say }) {

@@ -184,7 +184,7 @@ export const copyDataStep: Step<DataUndo> = {
     const flags = [...rsyncCopyFlags(directory), '--delete'].map((flag) => (flag.includes(' ') ? `'${flag}'` : flag));
     const running = runningServices(context.database);
     const writing = servicesWritingTo(attachmentPaths(context), await localSiteTable()).flatMap(unitsOf);
-    return StepPlan.todo(
+    const plan = StepPlan.todo(
       ...wrap(`use the xCAT data of ${node}: ${inventoryText(context.inventory)}`, '', stepTextWidth),
       'stop xcatd, its database and the consoles for the last pass',
       ...writing
@@ -198,6 +198,7 @@ export const copyDataStep: Step<DataUndo> = {
       ...attachments.flatMap(({ path }) => mountPlanLines(path)),
       `write ${directory}/.xcatha/manifest.json`,
     );
+    return { ...plan, stopsXcatd: true };
   },
 
   async run(work) {

@@ -228,11 +228,12 @@ export const removeGroupStep: RemovalStep = {
       );
     const storage = takesData ? await storageRunningHere(cib, node) : [];
     const staying = storage.map(({ attributes }) => attributes.id).filter((id) => id !== diskId);
-    return StepPlan.todo(
+    const plan = StepPlan.todo(
       ...staying.map((id) => `keep ${id} on ${node} until the data is copied`),
       'stop g-xcat',
       ...wrap(`delete ${objects.map(({ attributes }) => attributes.id).join(', ')}`, '', stepTextWidth),
     );
+    return { ...plan, stopsXcatd: true };
   },
 
   async run({ context, say }) {
