@@ -361,14 +361,14 @@ export const optionTable = {
   waitForRequests: {
     flags: '--wait-for-requests <time>',
     failover:
-      'how long to wait for xCAT requests that change something (such as 90s; by default 10min), before the move is refused; also refuse it if the requests are unknown',
+      'how long to wait for xCAT requests that change something, and for copies to the shared data (such as 90s; by default 10min), before the move is refused; also refuse it if the requests are unknown',
     problem: (text) => (durationMs(text) === undefined ? 'must be a time such as 90s or 10min' : undefined),
     read: durationMs,
   },
   force: {
     flags: '--force',
     failover:
-      'move even if the target node lacks the package of a service, the shared disk is full, a degraded resource could not start again, the simulated move has no result or would be undone at once, the sources of a synclist differ, or xCAT requests are running, even an rflash; drill even if the passive node is not ready',
+      'move even if the target node lacks the package of a service, the shared disk is full, a degraded resource could not start again, the simulated move has no result or would be undone at once, templates or the sources of a synclist differ, or xCAT requests or copies are running, even an rflash; drill even if the passive node is not ready',
   },
   withoutStorage: {
     flags: '--without-storage',

@@ -4,8 +4,9 @@ import { commandsMatching } from '../lab/command-lines';
 import { waitUntil } from '../lab/processes';
 import { Site } from './support/site';
 import { statusOn } from './support/status-text';
+import { openShell } from './support/terminal-shell';
 
-// What holds up a change of a running pair: a missing confirmation, running requests, and sources of synclists that differ.
+// What holds up a change of a running pair: a missing confirmation, running requests and copies, and local files that differ.
 
 const limit = { timeoutMs: 600_000 };
 const copies = '.xcatha/synclist-sources';
@@ -32,8 +33,8 @@ test('a pair is set up', async (t) => {
 });
 
 test('remove needs a yes, whatever is redirected', async (t) => {
-  t.match(await shell(mn2, 'yes | xcatha-setup remove'), { code: 2, stdout: /no terminal.*--yes/s });
-  const asked = await mn2.exec(['script', '-qec', 'xcatha-setup remove | head -20', '/dev/null'], { input: 'n\n' });
+  t.match(await shell(mn1, 'yes | xcatha-setup remove'), { code: 2, stdout: /no terminal.*--yes/s });
+  const asked = await mn1.exec(['script', '-qec', 'xcatha-setup remove | head -20', '/dev/null'], { input: 'n\n' });
   t.match(asked.stdout, /\[to do\].*\[y\/N\].*not confirmed/s);
   t.match(await shell(mn2, 'xcatha-setup'), { code: 0, stdout: /nothing to do/ });
 });
@@ -55,6 +56,30 @@ test('a query does not hold a move up, and a change does', async (t) => {
   await site.waitActive('mn2');
 });
 
+/** Starts a command, and returns once it says that it waits. `ended` is its result. */
+async function startWaiting(node: LabNode, line: string, text: RegExp) {
+  let output = '';
+  const onOutput = (piece: string) => (output += piece);
+  const ended = node.exec(['bash', '-c', `exec 2>&1; exec ${line}`], { ...limit, onOutput });
+  await Promise.race([ended, waitUntil(async () => text.test(output), limit.timeoutMs, `${line} waits`)]);
+  return { output, ended };
+}
+
+test('a copy into /install holds a move up, and an editor, a log and an open file do not', async (t) => {
+  await shell(mn2, 'head -c 10M /dev/urandom >/srv/media');
+  await openShell(mn2, 'editor', '/install', 'vi notes');
+  await openShell(mn2, 'open-file', '/install', 'exec 3>open');
+  await openShell(mn2, 'log', '/install', 'while sleep 0.1; do head -c 20K /dev/zero; done >>log');
+  await openShell(mn2, 'copy', '/', 'rsync --bwlimit=300 /srv/media /install/');
+  const waitsForCopy = /is running 1 command: rsync writing \S*\/install\/\.media/;
+  const isSeen = async () => waitsForCopy.test((await shell(mn2, 'xcatha-failover -d --dry-run')).stdout);
+  await waitUntil(isSeen, 120_000, 'the active node names the copy');
+  t.match(await shell(mn1, 'xcatha-failover -a'), { code: 0, stdout: waitsForCopy });
+  t.equal(await mn1.run(['stat', '-c', '%s', '/install/media']), `${10 * 1024 * 1024}\n`);
+  await mn2.exec(['systemctl', 'kill', '--signal=KILL', 'editor', 'open-file', 'log', 'copy']);
+  await site.move('mn2');
+});
+
 if (process.env.LAB_XCAT) {
   test('a move waits for packimage', async (t) => {
     const image = '/install/netboot/image';
@@ -63,12 +88,25 @@ if (process.env.LAB_XCAT) {
     t.match(await shell(mn2, `${prepare}; mkdef -t osimage big ${attributes}`), { code: 0 });
     const packed = shell(mn2, 'packimage big -m tar -c gzip');
     await runs(mn2, 'packimage');
-    t.match(await shell(mn1, 'xcatha-failover -a'), { code: 0, stdout: /waiting up to 600 s: .*packimage/ });
+    t.match(await shell(mn1, 'xcatha-failover -a'), { code: 0, stdout: /waiting.*packimage/s });
     t.match(await packed, { code: 0 });
     t.match(await shell(mn1, `gzip -t ${image}/rootimg.tar.gz && rm -r ${image}`), { code: 0 });
     await site.move('mn2');
   });
 }
+
+test('a move is refused while a template outside the shared paths differs', async (t) => {
+  for (const node of [mn1, mn2]) await shell(node, 'echo old >/srv/own.tmpl');
+  await shell(
+    mn2,
+    'mkdef -t osimage own imagetype=linux provmethod=install template=/srv/own.tmpl; xcatha-setup check',
+  );
+  t.match(await shell(mn2, 'echo new >/srv/own.tmpl; xcatha-failover -d'), {
+    code: 2,
+    stdout: /nothing was moved.*\/srv\/own.tmpl\s+differs.*templates-differ/s,
+  });
+  t.match(await shell(mn2, 'echo old >/srv/own.tmpl; xcatha-failover -d --dry-run'), { code: 0 });
+});
 
 test('a move is refused right after a source of a synclist was edited, on either host', async (t) => {
   for (const node of [mn1, mn2]) await shell(node, 'mkdir /srv/sync; echo old >/srv/sync/key; chmod 600 /srv/sync/key');
@@ -107,7 +145,19 @@ test('after a takeover, status shows the sources of the dead host until its comm
   await mn1.boot();
   await site.lab.cluster.waitQuorate();
   await statusShows(mn1, 1, /mn2 would distribute other files/);
-  t.match(await paste(/mv -v/), { code: 0 });
+  t.match(await paste(/^ *mv /), { code: 0 });
   t.notMatch((await statusOn(mn2)).stdout, 'was active:');
   t.match((await shell(mn2, 'cat /root/xcat-before.*/*/etc/passwd')).stdout, /^alice:/m);
+});
+
+test('a removal waits for a running request', async (t) => {
+  const change = shell(mn2, 'rpower cn1 off');
+  await runs(mn2, 'rpower');
+  await mn2.run(['pkill', '-STOP', '-f', '^xcatd SSL: rpower']);
+  const waits = /waiting\s+up\s+to\s+600\s+s:.*rpower\s+to\s+cn1/s;
+  const { output, ended } = await startWaiting(mn2, 'xcatha-setup remove --yes', waits);
+  t.match(output, waits);
+  await mn2.run(['pkill', '-CONT', '-f', '^xcatd SSL: rpower']);
+  t.match((await change).stdout, /cn1: .*timeout/, 'the request ran to its end');
+  t.match(await ended, { code: 0 });
 });

@@ -3,9 +3,8 @@ import { addHeading, toFailure } from '../../findings/finding';
 import { trackWait } from '../../host/waiting';
 import { queryCluster } from '../../inspection/facts/cluster';
 import { Deadline } from '../../ocf/deadline';
-import { comparisons } from '../../readiness/comparison/comparisons';
 import { awaitListings, freshComparison, staleSeconds } from '../../readiness/comparison/facts';
-import { synclistFinding } from '../../readiness/comparison/file-findings';
+import { siteTemplates, synclistFinding, templateFinding } from '../../readiness/comparison/file-findings';
 import { makePair } from '../../readiness/comparison/pair';
 import { knownScope } from '../../readiness/comparison/refresh';
 import { readScope, readSources, type TableScope } from '../../readiness/comparison/scope';
@@ -15,6 +14,11 @@ import { dataSetInUse } from '../../xcat/attached-data';
 /** An xcatd that hangs must not hold up the move. */
 const tablesMs = 10_000;
 const clusterMs = 30_000;
+
+const refusals = [
+  { id: 'synclists-differ', judge: synclistFinding },
+  { id: 'templates-differ', judge: templateFinding },
+] as const;
 
 /** On the active node, the scope if a synclist has changed since the timer last read them. Never throws. */
 export async function changedScope(): Promise<TableScope | undefined> {
@@ -30,26 +34,26 @@ export async function changedScope(): Promise<TableScope | undefined> {
 }
 
 /**
- * Refuses a move after which xCAT would distribute other files. What could not be compared does not stop it, nor does a file that only the
- * target has. @throws Failure `synclists-differ`.
+ * Refuses a move after which xCAT would distribute other files, or use other templates. What could not be compared does not stop it, nor
+ * does a file that only the target has. @throws Failure `synclists-differ`, `templates-differ`.
  */
 export async function requireSameSources(changed: TableScope | undefined): Promise<void> {
-  if (!(changed ?? knownScope())?.sources.length) return;
+  const tables = changed ?? knownScope();
+  if (!tables?.sources.length && siteTemplates(tables).length === 0) return;
   const cluster = await queryCluster({ deadline: Deadline.in(clusterMs) });
   const { node, situation } = cluster;
   const { activeNode } = situation;
   if (activeNode === undefined) return;
-  const ofSynclists = comparisons.filter(({ judge }) => judge === synclistFinding);
-  const listings = await trackWait("the comparison of the synclists' sources", async () => {
+  const listings = await trackWait("the comparison of the templates and the synclists' sources", async () => {
     if (activeNode !== node) await awaitListings([activeNode]);
-    return freshComparison(cluster, changed, ofSynclists);
+    return freshComparison(cluster, changed, refusals);
   }).catch(() => undefined);
   const own = listings?.own && { ...listings.own, node };
   if (!own?.scope.tables) return;
   for (const peer of listings?.others ?? []) {
     if (!('listing' in peer) || Math.abs(Date.now() / 1000 - peer.at) >= staleSeconds) continue;
     const pair = makePair(own, { ...peer.listing, node: peer.node }, activeNode);
-    if (synclistFinding({ ...pair, isForTakeover: true }).severity !== 'warning') continue;
-    throw toFailure('synclists-differ', addHeading('nothing was moved', synclistFinding(pair)));
+    const refusal = refusals.find(({ judge }) => judge({ ...pair, isForTakeover: true }).severity === 'warning');
+    if (refusal) throw toFailure(refusal.id, addHeading('nothing was moved', refusal.judge(pair)));
   }
 }

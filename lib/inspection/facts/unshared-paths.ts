@@ -66,7 +66,7 @@ const webServerMs = 60_000;
 const searchMs = 15_000;
 
 /** Packages put the same files there on both nodes. */
-const packaged = ['/opt/xcat', '/usr/share'];
+export const packaged = ['/opt/xcat', '/usr/share'];
 /** A list may name these as well: programs, which packages install too, and root's keys, which the agents carry along. */
 const onEachHost = ['/usr/bin', '/usr/sbin', '/usr/lib', '/usr/lib64', '/usr/libexec', '/root/.ssh'];
 /** A setting may name these directories, but they belong to the host. */

@@ -48,7 +48,7 @@ export const comparisons: readonly HostComparison[] = [
 ];
 
 /** The findings of those comparisons that apply. */
-export function runComparisons(chosen: readonly HostComparison[], pair: Pair): DetailedFinding[] {
+export function runComparisons(chosen: readonly Pick<HostComparison, 'judge'>[], pair: Pair): DetailedFinding[] {
   return chosen.flatMap(({ judge }) => {
     try {
       return judge(pair);

@@ -70,7 +70,7 @@ export function comparisonFactQueries(site: FactQueries, deadline: Deadline) {
 export async function freshComparison(
   cluster: Cluster | undefined,
   tables: TableScope | undefined,
-  chosen = comparisons,
+  chosen: readonly Pick<HostComparison, 'judge'>[] = comparisons,
 ): Promise<NodeListings> {
   if (!cluster) throw new NotApplicable('the nodes report through the cluster, which does not answer');
   const limit = () => Deadline.in(30_000);
@@ -107,7 +107,7 @@ function isWorthAsking(
   { node, situation }: Cluster,
   own: Listing | undefined,
   peer: Peer,
-  chosen: readonly HostComparison[],
+  chosen: readonly Pick<HostComparison, 'judge'>[],
 ): boolean {
   if ('obstacle' in peer) return peer.obstacle === 'damaged';
   if (!own || Math.abs(Date.now() / 1000 - peer.at) >= staleSeconds) return false;

@@ -2,14 +2,16 @@ import { isDeepStrictEqual } from 'node:util';
 import { countedList, type Finding, mergeFindings, ok, shortListText, unknown, warning } from '../../findings/finding';
 import { backupPrefix, type Remedy, remedy, remedyText } from '../../findings/remedy';
 import { hashLimitMiB } from '../../host/files/fingerprint';
+import { isBelow } from '../../host/files/paths';
 import { NotApplicable } from '../../inspection/fact';
+import { packaged } from '../../inspection/facts/unshared-paths';
 import { versionFile } from '../../xcat/layout';
 import { groupBy } from '../../xcat/references/change';
 import { globMatcher, ignoreFile, isLoadedByService, xcatRoot } from './compared-paths';
 import { directoryRemedies, fileRemedies, nonCopyRemedy } from './file-remedies';
 import { type SectionName, sharedStorageMarker } from './listing';
 import { compareSection, type Difference, ignoreAdvice, isComplete, type Pair, type SectionDiff } from './pair';
-import { configuredScopePaths, type Scope } from './scope';
+import { configuredScopePaths, type Scope, type TableScope } from './scope';
 
 /** A finding that names only some of the differences has a line for each in `details`. */
 export interface DetailedFinding extends Finding {
@@ -54,6 +56,21 @@ export function synclistFinding(pair: Pair): DetailedFinding {
   return filesFinding(pair, [fromTables(pair, 'synclists', ({ tables }) => tables?.sources ?? [])], {
     afterFailover: "updatenode -F and packimage would distribute the other node's files",
     now: 'updatenode -F and packimage cannot distribute the files that it lacks',
+  });
+}
+
+/** The site's own templates, package lists and scripts among the files that tables name. An upgrade changes none of them. */
+export function siteTemplates(tables: TableScope | undefined): string[] {
+  return tables?.named.filter((name) => !isBelow(name, packaged)) ?? [];
+}
+
+/** The part of `takeoverFileFinding` that xCAT would use without an error: templates that both hosts have, in different versions. */
+export function templateFinding(pair: Pair): DetailedFinding {
+  const templates = siteTemplates(pair.scope.tables);
+  const isMeant = (name: string) =>
+    templates.includes(name) && [pair.own, pair.other].every(({ sections }) => name in sections.named.files);
+  return filesFinding(pair, [fromTables(pair, 'named', configuredScopePaths, isMeant)], {
+    afterFailover: "nodeset and genimage would use the other node's files",
   });
 }
 
