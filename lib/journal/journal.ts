@@ -44,6 +44,8 @@ export type StepId =
   | 'drbd-secret'
   | 'drbd-release'
   | 'register'
+  | 'finish-restart'
+  | 'not-stopped'
   | 'options'
   | 'former-nodes'
   | 'new-address'
@@ -188,7 +190,11 @@ export class Journal {
     const entries = this.text.entries.filter((entry) => entry.step !== step);
     const state = entries.length === 0 ? 'complete' : 'running';
     // A change of the address that is rolled back must not leave the new one in the options.
-    const options = { ...this.options, ...(entries.length === 0 && this.options.former) };
+    const { former } = this.options;
+    const options = {
+      ...this.options,
+      ...(entries.length === 0 && former && { ip: former.ip, hostname: former.hostname }),
+    };
     if (entries.length > 0 || this.text.past.length > 0) return this.write({ ...this.text, options, entries, state });
     this.text = { ...this.text, entries };
     this.remove();

@@ -1,13 +1,23 @@
 import type { NicAddress } from '../../host/network/addresses';
+import type { VirtualAddress } from '../../host/network/virtual-address';
 import { escapeXmlAttr } from '../../ocf/xml';
 import { type ClusterAccess, queryCib, runToolOk } from '../../pacemaker/access';
-import { constraints, findResource, primitives } from '../../pacemaker/cib';
+import { type Cib, constraints, findResource, nvpairValues, primitives } from '../../pacemaker/cib';
 import { readFencing } from '../../pacemaker/fencing/topology';
 import { addressResourceId } from '../configuration/colocated';
 import { groupId } from '../configuration/model';
-import { network, vip } from '../configuration/resources';
+import { network, shareddata, vip } from '../configuration/resources';
 import { registeredParameters } from '../state/group';
-import { changeCib, deleteElements, verifyDraft } from './draft';
+import {
+  applyPatch,
+  backUpCib,
+  changeCib,
+  type Draft,
+  deleteElements,
+  draftPatch,
+  mergeXml,
+  verifyDraft,
+} from './draft';
 import { repeatLostProbes } from './lost-probes';
 import { writeParameter } from './resource-settings';
 
@@ -45,14 +55,68 @@ export async function setMainAddress(
     const setParameter = (id: string, name: keyof MainAddress) => writeParameter(id, name, main[name], draft.access);
     await deleteElements(outdated, draft.access);
     for (const name of isSame ? [] : (['ip', 'hostname'] as const)) await setParameter(vip.name, name);
-    // An arbiter recognises the active node by this address.
-    for (const device of readFencing(cib).devices)
-      if (device.kind === 'arbiter' && device.params.ip === other.ip) await setParameter(device.id, 'ip');
+    for (const arbiter of arbitersAt(other.ip, cib)) await setParameter(arbiter, 'ip');
     if (isWanted && !findResource(cib, id))
       await runToolOk('cibadmin', ['--modify', '--allow-create', '--xml-text', besideXml(id, other)], draft.access);
     await verifyDraft(draft);
   });
 }
+
+/** An arbiter recognises the active node by the main address. */
+function arbitersAt(ip: string, cib: Cib): string[] {
+  return readFencing(cib).devices.flatMap(({ id, kind, params }) => (kind === 'arbiter' && params.ip === ip ? id : []));
+}
+
+/**
+ * Makes the further address `main` that of the group, and the group's a further one, in one atomic change, and calls `awaitRestart`. The
+ * resource of the further address is renamed, so that it keeps its operations and constraints. Does nothing twice.
+ * @throws Failure `cluster-*`, `cib-invalid`; as `awaitRestart`.
+ */
+export async function exchangeMainAddress(
+  main: MainAddress,
+  other: Pick<VirtualAddress, 'ip' | 'hostname'>,
+  awaitRestart: () => Promise<void>,
+): Promise<void> {
+  const cib = await queryCib();
+  const promoted = findResource(cib, addressResourceId(main.ip));
+  const id = addressResourceId(other.ip);
+  // A probe finds the address that xcat-vip has yet to stop. The services need it until they have stopped.
+  const orders = [
+    `<rsc_order id="${id}-after-vip" first="${vip.name}" then="${id}"/>`,
+    `<rsc_order id="${id}-before-data" first="${id}" then="${shareddata.name}" kind="Optional"/>`,
+  ];
+  if (promoted) {
+    const { cidr_netmask = '', nic = '' } = nvpairValues(promoted, 'instance_attributes');
+    const before = registeredParameters(cib)?.[vip.name] ?? {};
+    const parameters = {
+      [vip.name]: { ip: main.ip, hostname: main.hostname, cidr_netmask, nic },
+      [id]: { ip: other.ip, hosts_entry: other.hostname, cidr_netmask: before.cidr_netmask, nic: before.nic },
+      ...Object.fromEntries(arbitersAt(other.ip, cib).map((arbiter) => [arbiter, { ip: main.ip, nic }])),
+    };
+    const edit = async (draft: Draft) => {
+      for (const [resource, values] of Object.entries(parameters))
+        for (const [name, value = ''] of Object.entries(values))
+          await writeParameter(resource, name, value, draft.access);
+      await mergeXml(draft, `<constraints>${orders.join('')}</constraints>`);
+      await verifyDraft(draft);
+    };
+    await repeatLostProbes([vip.name], {});
+    const patch = await draftPatch(cib.text, {}, edit, withRenamedResource(cib, addressResourceId(main.ip), id));
+    backUpCib(cib.text);
+    await applyPatch(patch, {});
+  }
+  await awaitRestart();
+  for (const order of orders) await runToolOk('cibadmin', ['--delete', '--xml-text', order], {});
+}
+
+/** Returns the text of the CIB with another id for a resource, also in the ids that begin with it. Its history is left to the old id. */
+function withRenamedResource({ text }: Cib, from: string, to: string): string {
+  const renamed = (configuration: string) =>
+    configuration.replaceAll(`"${from}"`, `"${to}"`).replaceAll(`"${from}-`, `"${to}-`);
+  return text.replace(/<configuration>.*<\/configuration>/s, renamed);
+}
+
+export const restartPreferenceId = `${groupId}-restarts-here`;
 
 /**
  * Runs `restart` while the group prefers this node. A stopped group has no stickiness, so Pacemaker could start it on the other node if a
@@ -64,13 +128,18 @@ export async function withPreferredNode(
   restart: () => Promise<void>,
   access: ClusterAccess = {},
 ): Promise<void> {
-  const location = `<rsc_location id="${groupId}-restarts-here" rsc="${groupId}" node="${escapeXmlAttr(node)}" score="75"/>`;
+  const location = `<rsc_location id="${restartPreferenceId}" rsc="${groupId}" node="${escapeXmlAttr(node)}" score="75"/>`;
   await runToolOk('cibadmin', ['--modify', '--xml-text', `<constraints>${location}</constraints>`], access);
   try {
     await restart();
   } finally {
-    await runToolOk('cibadmin', ['--delete', '--xml-text', location], access);
+    await deleteRestartPreference(access);
   }
+}
+
+/** Also succeeds if there is none. @throws Failure `cluster-refused`. */
+export async function deleteRestartPreference(access: ClusterAccess = {}): Promise<void> {
+  await runToolOk('cibadmin', ['--delete', '--xml-text', `<rsc_location id="${restartPreferenceId}"/>`], access);
 }
 
 /** The parameters of the resource that holds the other address. */

@@ -16,7 +16,7 @@ import { interfaceNamesStep } from './steps/interfaces';
 import { joinDataSetStep, leaveDataSetStep } from './steps/join';
 import { keepServicesRunningStep } from './steps/keep-services';
 import { mergeLocalWritesStep } from './steps/merge-writes';
-import { withNetmaskRestart } from './steps/netmask';
+import { finishRestartStep, withNetmaskRestart } from './steps/netmask';
 import { hostReferencesStep } from './steps/new-host';
 import { policyStep } from './steps/policy';
 import { firstStartStep, refreshProbesStep, registerStep, removeGroupStep } from './steps/register';
@@ -26,6 +26,7 @@ import { restoreUnitsStep } from './steps/restore-units';
 import { serviceDataStep } from './steps/service-data';
 import { servicesStep } from './steps/services';
 import { removeSshKeysStep, sshKeysStep } from './steps/ssh';
+import { stoppedResourcesStep } from './steps/stopped-resources';
 
 /**
  * The steps that set up a node. The first node copies its data and changes only the copy. Its local xCAT is thus untouched until the step
@@ -56,6 +57,7 @@ export const setupPlan: readonly Step[] = [
   hideDrbdSecretStep,
   handOverDrbdStep,
   withNetmaskRestart(registerStep),
+  finishRestartStep,
   guardDiskStep,
   fencingWaiverStep,
   deleteOldOptionsStep,
@@ -64,6 +66,7 @@ export const setupPlan: readonly Step[] = [
   firstStartStep,
   mergeLocalWritesStep,
   hostReferencesStep,
+  stoppedResourcesStep,
 ];
 
 /**

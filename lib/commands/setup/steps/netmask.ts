@@ -1,10 +1,11 @@
 import { type SetupContext, type Step, StepPlan } from '../../../changes/runner/step';
-import { withPreferredNode } from '../../../cluster/change/main-address';
+import { deleteRestartPreference, restartPreferenceId, withPreferredNode } from '../../../cluster/change/main-address';
 import { groupId } from '../../../cluster/configuration/model';
 import { vip } from '../../../cluster/configuration/resources';
 import { readClusterStatus } from '../../../cluster/state/status';
 import { netmaskPage } from '../../../inspection/rules/netmask';
-import { waitForIdleCluster } from '../../../pacemaker/access';
+import { queryCib, waitForIdleCluster } from '../../../pacemaker/access';
+import { findConstraint } from '../../../pacemaker/cib';
 
 /** Longer than the stops and starts of all resources together, ms. */
 const restartMs = 1_800_000;
@@ -42,6 +43,24 @@ export function withNetmaskRestart<Memo>(step: Step<Memo>): Step<Memo> {
     },
   };
 }
+
+/** Finishes the restart of a run that was killed, on this node or the other. */
+export const finishRestartStep: Step = {
+  id: 'finish-restart',
+  name: `the restart of ${groupId}`,
+  title: () => `the interrupted restart of ${groupId} is finished`,
+  applies: ({ registered }) => registered,
+
+  async check() {
+    if (!findConstraint(await queryCib(), restartPreferenceId)) return StepPlan.unneeded('none was interrupted');
+    return StepPlan.todo(`wait for the cluster, and delete the constraint ${restartPreferenceId}`);
+  },
+
+  async run({ stop }) {
+    await waitForIdleCluster(restartMs, stop);
+    await deleteRestartPreference();
+  },
+};
 
 function restartsAddress(context: SetupContext): context is SetupContext & { readonly activeOn: string } {
   return context.activeOn !== undefined && context.newNetmasks.length > 0;
