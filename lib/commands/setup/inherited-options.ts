@@ -1,6 +1,7 @@
 import { existsSync } from 'node:fs';
 import { pingId } from '../../cluster/configuration/model';
 import { shareddata, vip } from '../../cluster/configuration/resources';
+import { registeredExtraVips } from '../../cluster/state/colocated';
 import { registeredParameters } from '../../cluster/state/group';
 import { isGroupBroken } from '../../cluster/state/missing';
 import { readDrbdRecord } from '../../features/drbd/record';
@@ -120,13 +121,16 @@ function ofInterruptedRun(options: Options): InheritedOptions {
 
 /** Returns the sources in order of priority. The cluster configuration precedes all records, since an administrator may have changed it. */
 function sourcesOf(
-  { directory }: OptionTexts,
+  { directory, changeAddress, ip }: OptionTexts,
   { last, cib, drbdDisk, records = [] }: OptionSources,
 ): InheritedOptions[] {
   const lastRun = "this node's last set-up";
   const disk = cib && readDrbdRecord(cib) && drbdDisk ? [{ source: resourceFile, texts: { drbd: drbdDisk } }] : [];
   if (cib && (registeredParameters(cib) || (last && isGroupBroken(cib)))) {
-    const registered = registeredTexts(cib);
+    // A further address that becomes the main one stays in its network.
+    const further = changeAddress ? registeredExtraVips(cib).find((one) => one.ip === ip) : undefined;
+    const placement = further && { nic: further.nic, netmask: further.prefix?.toString() };
+    const registered = only({ ...registeredTexts(cib), ...placement }, ...remembered);
     return [
       ...disk,
       { source: "the cluster's configuration", texts: registered },

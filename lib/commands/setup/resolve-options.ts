@@ -1,5 +1,6 @@
 import { Refusal } from '../../changes/runner/refusal';
 import { parseFileSystem, resolveDeviceTag } from '../../cluster/configuration/storage';
+import { registeredExtraVips } from '../../cluster/state/colocated';
 import { registeredParameters } from '../../cluster/state/group';
 import { type Finding, problem } from '../../findings/finding';
 import { shortNameOfAddress } from '../../host/names/name-service';
@@ -7,6 +8,7 @@ import { changeAddressAdvice, removeFirstAdvice } from '../../inspection/rules/n
 import { Journal } from '../../journal/journal';
 import type { OptionName, Options, ResolvedOptions, SetupOptions } from '../../options';
 import { queryCib } from '../../pacemaker/access';
+import { virtualAddressesHere } from '../../resources/vip/state';
 import { latestNodeList } from '../../xcat/records/management-hosts';
 import type { NodeRecord } from '../../xcat/records/node-record';
 import { optionKey, optionRowsHaving } from './read-options';
@@ -51,11 +53,16 @@ export async function addFormerAddress(options: SetupOptions): Promise<SetupOpti
   if (!options.changeAddress) return options;
   const journal = Journal.read();
   if (journal?.unfinished) return { ...options, former: journal.options.former };
-  const { ip, hostname = ip && shortNameOfAddress(ip) } = registeredParameters(await queryCib())?.['xcat-vip'] ?? {};
+  const cib = await queryCib();
+  const { ip, hostname = ip && shortNameOfAddress(ip) } = registeredParameters(cib)?.['xcat-vip'] ?? {};
   if (!ip || !hostname)
     throw new Refusal([`--change-address needs a registered management node: ${removeFirstAdvice}`]);
   const isSame = options.ip === ip && (options.hostname ?? hostname) === hostname;
-  return isSame ? options : { ...options, hostname: options.hostname ?? hostname, former: { ip, hostname } };
+  if (isSame) return options;
+  const further = registeredExtraVips(cib).find((one) => one.ip === options.ip);
+  const held = virtualAddressesHere().find((one) => one.ip === ip);
+  const kept = further && held && { nic: held.nic, prefix: held.prefix, nameOfNew: further.hostname };
+  return { ...options, hostname: options.hostname ?? hostname, former: { ip, hostname, ...(kept && { kept }) } };
 }
 
 function nameFromHosts(ip: string, hosts: string): string {

@@ -1,4 +1,5 @@
 import type { ExtraVip } from '../../changes/runner/step';
+import { addressResourceId } from '../../cluster/configuration/colocated';
 import { registeredExtraVips } from '../../cluster/state/colocated';
 import { registeredParameters } from '../../cluster/state/group';
 import { type Finding, isProblem, problem } from '../../findings/finding';
@@ -49,7 +50,12 @@ export async function examineExtraVips(
   const { extraVips: placed, findings } = await resolveExtraVips(options.extraVips ?? [], { ...facts, own });
   const atBoot = placed.map(({ ip }) => bootAddressFinding(ip, filesWithAddress(ip)));
   // During a change of the main address, the cluster has one of the two addresses as a further one.
-  const extraVips = placed.filter(({ ip }) => !options.former || ip !== options.ip);
+  const { former } = options;
+  const extraVips = placed.filter(({ ip }) => !former || ![options.ip, former.ip].includes(ip));
+  if (former?.kept) {
+    const { nic, prefix } = former.kept;
+    extraVips.push({ ip: former.ip, nic, prefix, label: undefined, registeredAs: addressResourceId(former.ip) });
+  }
   return {
     extraVips,
     addsResources: extraVips.some(({ registeredAs }) => registeredAs === undefined),

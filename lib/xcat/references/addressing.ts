@@ -113,6 +113,36 @@ export function mainAddressReplacements(
   return new Map(words(from).flatMap((word) => (words(to).includes(word) ? [] : [[word, to.ip]])));
 }
 
+/** The main virtual address and its name before a change. */
+export interface FormerAddress {
+  readonly ip: string;
+  readonly hostname: string;
+  /** Set if it stays as a further address, because the new one has been that so far, perhaps with a name of its own. */
+  readonly kept?:
+    | { readonly nic: string; readonly prefix: number; readonly nameOfNew?: string | undefined }
+    | undefined;
+}
+
+/** Whether the former main address stays in a network of its own. */
+export function keepsItsNodes({ ip, kept }: FormerAddress, to: VirtualAddress): boolean {
+  return kept !== undefined && !sameNetwork(ip, to.ip, kept.prefix);
+}
+
+/**
+ * What compute nodes are told after a change of the main address. Those in another network may not reach the new one, so they keep the
+ * former address, and get it in place of the name that moves.
+ */
+export function replacementsForNodes(
+  from: FormerAddress,
+  to: VirtualAddress,
+  domain: string | undefined,
+): ServerReplacements {
+  return new Map([
+    ...mainAddressReplacements(from, keepsItsNodes(from, to) ? { ip: from.ip } : to, domain),
+    ...mainAddressReplacements({ ip: to.ip, hostname: from.kept?.nameOfNew }, to, domain),
+  ]);
+}
+
 export function vipNames({ ip, hostname }: VirtualAddress, pair: PairNetwork): string[] {
   return spellings([...namesOfAddress(pair.hosts, ip), ...(hostname ? [hostname] : [])], pair);
 }

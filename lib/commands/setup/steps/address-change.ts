@@ -8,10 +8,14 @@ import {
 import { isActiveHere } from '../../../changes/runner/membership';
 import { type SetupContext, type Step, type StepIo, StepPlan } from '../../../changes/runner/step';
 import { runAgent } from '../../../cluster/change/agent-run';
-import { extraVipParameters, setMainAddress, withPreferredNode } from '../../../cluster/change/main-address';
+import {
+  exchangeMainAddress,
+  extraVipParameters,
+  setMainAddress,
+  withPreferredNode,
+} from '../../../cluster/change/main-address';
 import { addressResourceId } from '../../../cluster/configuration/colocated';
 import { groupId } from '../../../cluster/configuration/model';
-import { registeredExtraVips } from '../../../cluster/state/colocated';
 import { retireCommand } from '../../../cluster/state/retired';
 import { readClusterStatus } from '../../../cluster/state/status';
 import { extraVipDefinition } from '../../../features/extra-vips/resources';
@@ -34,12 +38,13 @@ import { readLatin1, revertBlock } from '../../../host/names/text-block';
 import { nicAddresses } from '../../../host/network/addresses';
 import { sameNetwork } from '../../../host/network/ip-address';
 import { findDuplicateHost } from '../../../host/network/neighbours';
+import { shellWord } from '../../../host/programs/shell-word';
 import { filesNamingHosts } from '../../../inspection/facts/unshared-paths';
 import { Journal } from '../../../journal/journal';
 import { Deadline } from '../../../ocf/deadline';
 import { errorText } from '../../../ocf/failure';
 import { noLog } from '../../../ocf/log';
-import { queryCib, waitForIdleCluster } from '../../../pacemaker/access';
+import { waitForIdleCluster } from '../../../pacemaker/access';
 import { provisionerFor } from '../../../resources/database/provisioners';
 import { hiddenLines, replaceHostsLines } from '../../../resources/saved-state/hosts-entries';
 import { readSavedSite, saveSite } from '../../../resources/saved-state/saved-site';
@@ -48,7 +53,7 @@ import { reloadConserverIfChanged } from '../../../resources/services/consoles';
 import { readdressedConserver } from '../../../resources/services/data/console-conf';
 import { findRecordsToHosts } from '../../../resources/services/dns/host-records';
 import { readNamedConf } from '../../../resources/services/dns/named-conf';
-import { firstLabel, moveVipRecords } from '../../../resources/services/dns/vip-records';
+import { firstLabel, moveVipRecords, removeVipRecords } from '../../../resources/services/dns/vip-records';
 import { installedSshFiles, installSsh, savedHostKeys, sshFiles } from '../../../resources/services/ssh';
 import { cacheSiteTable } from '../../../resources/services/started-services';
 import { virtualAddressesHere } from '../../../resources/vip/state';
@@ -56,8 +61,13 @@ import { dataSetInUse } from '../../../xcat/attached-data';
 import { cfglocFile, parseCfgloc, replaceCfglocHost } from '../../../xcat/cfgloc';
 import { readSite, readTable, type SiteTable } from '../../../xcat/client';
 import { readFileTables } from '../../../xcat/files/table-files';
-import type { NodeRecord } from '../../../xcat/records/node-record';
-import { mainAddressReplacements } from '../../../xcat/references/addressing';
+import type { NodeAddress, NodeRecord } from '../../../xcat/records/node-record';
+import {
+  type FormerAddress,
+  keepsItsNodes,
+  mainAddressReplacements,
+  replacementsForNodes,
+} from '../../../xcat/references/addressing';
 import { putNodeRecord } from '../node-records';
 import { attributesStep } from './attributes';
 import { putCfgloc, xcatAccountAccess } from './database';
@@ -65,7 +75,8 @@ import { policyStep } from './policy';
 import { registerStep } from './register';
 
 // Changes the main virtual address and its name on the active node (--change-address). Until the group restarts with the new address, the
-// cluster has both, so the pair serves and can fail over wherever the run is interrupted.
+// cluster has both, so the pair serves and can fail over wherever the run is interrupted. If the new address is a further one already, the
+// two change places, and the cluster keeps both.
 
 const reconfigureMs = 120_000;
 /** Longer than the stops and starts of all resources together, ms. */
@@ -73,8 +84,8 @@ const restartMs = 1_800_000;
 
 /** A change of the address, or its reverse in a rollback. */
 interface Change extends Pick<SetupContext, 'node' | 'directory' | 'database'> {
-  readonly from: { readonly ip: string; readonly hostname: string };
-  readonly to: { readonly ip: string; readonly hostname: string };
+  readonly from: FormerAddress;
+  readonly to: FormerAddress;
   readonly prefix: number;
 }
 
@@ -85,6 +96,10 @@ function changeOf({ options, address, hostname, node, directory, database }: Set
 
 function reversed(change: Change): Change {
   return { ...change, from: change.to, to: change.from };
+}
+
+function keepsBoth({ from, to }: Change): boolean {
+  return (from.kept ?? to.kept) !== undefined;
 }
 
 const newAddress: Step<Change> = {
@@ -109,12 +124,14 @@ const newAddress: Step<Change> = {
     const obstacle = journal.unfinished ? undefined : await obstacleTo(context);
     if (obstacle) return StepPlan.impossible(obstacle);
     const site = await readSite(Deadline.in(reconfigureMs));
-    const exchange = mainAddressReplacements(from, to, site.domain);
+    const exchange = replacementsForNodes(from, to, site.domain);
     const running = runningServiceConfigs(site);
     const problems = await readdressProblems(running, exchange);
     if (problems.length > 0) return StepPlan.impossible(...problems);
     const plan = StepPlan.todo(
-      ...(from.ip === to.ip ? [] : [`add the resource ${addressResourceId(to.ip)} until the group has that address`]),
+      ...(from.ip === to.ip || from.kept
+        ? []
+        : [`add the resource ${addressResourceId(to.ip)} until the group has that address`]),
       ...(from.ip === to.ip || database === 'sqlite'
         ? []
         : [`make ${database} listen on ${to.ip}, and grant xCAT access from there`]),
@@ -128,7 +145,7 @@ const newAddress: Step<Change> = {
     const change = changeOf(context);
     const { from, to, prefix, node, database } = change;
     await note(change);
-    if (from.ip !== to.ip) {
+    if (from.ip !== to.ip && !from.kept) {
       // An address that cannot start must fail this step, and not the cluster, which would move the management node.
       const id = addressResourceId(to.ip);
       await runAgent(extraVipDefinition(id), 'start', {
@@ -136,53 +153,44 @@ const newAddress: Step<Change> = {
         parameters: { [id]: extraVipParameters({ ip: to.ip, prefix }) },
       });
       await registerAddresses(change, true);
-      await provisionerFor(database)?.addAddress(xcatAccountAccess(to.ip), Deadline.in(reconfigureMs));
+    }
+    if (from.ip !== to.ip) {
+      const clients = from.kept ? hostsInNewNetwork(context).flatMap(({ ip }) => ip ?? []) : [];
+      await provisionerFor(database)?.addAddress(xcatAccountAccess(to.ip, clients), Deadline.in(reconfigureMs));
     }
     await readdressServices(change, warn);
   },
 
   async undo({ memo: change, warn }) {
-    const { to, node } = change;
+    const { from, to, node } = change;
     if (!dataSetInUse() || Journal.read()?.entry('attributes'))
       throw new Error(
         `${to.ip} stays until the rest is rolled back, for which the management node must run on ${node}`,
       );
     await readdressServices(reversed(change), warn);
     await adoptSiteTable(change);
-    await registerAddresses(change, false);
-    await stopExtraVips(node, [addressResourceId(to.ip)]);
+    if (!from.kept) {
+      await registerAddresses(change, false);
+      await stopExtraVips(node, [addressResourceId(to.ip)]);
+    }
     await dropOldAddress(reversed(change), warn);
   },
 };
 
 async function obstacleTo(context: SetupContext): Promise<Message | undefined> {
-  const { address, newShares } = context;
-  const { from, to, prefix } = changeOf(context);
-  const deadline = Deadline.in(reconfigureMs);
-  const held = await nicAddresses(deadline);
-  const now = held.find(({ ip }) => ip === from.ip);
-  if (now?.nic !== address.nic || now.prefix !== prefix || !sameNetwork(from.ip, to.ip, prefix))
-    return `${to.ip}/${prefix} on ${address.nic} is not in the network of ${from.ip}, whose nodes would lose their server: add it with --extra-vip instead`;
-  if (from.ip !== to.ip) {
-    if (registeredExtraVips(await queryCib()).some(({ ip }) => ip === to.ip))
-      return problem(`${to.ip} is a further virtual address`, [
-        'first run',
-        { command: retireCommand({ extraVips: [to.ip] }) },
-      ]);
-    const ofNodes = [...held, ...context.records.flatMap(({ addresses = [] }) => addresses)].map(({ ip }) => ip);
-    const isKnown = [...ofNodes, ...context.clusterAddresses].includes(to.ip);
-    if (isKnown || (await findDuplicateHost(to.ip, address.nic, deadline)))
-      return `${to.ip} is in use: choose another --vip`;
-    const owner = (await readTable('hosts', deadline)).find(({ ip }) => ip === to.ip)?.node;
-    if (owner !== undefined && owner !== to.hostname)
-      return `${to.ip} is the address of xCAT's node ${owner}: choose another --vip`;
-  }
+  const { address, extraVips, newShares } = context;
+  const { from } = changeOf(context);
+  const obstacle = await (from.kept ? furtherAddressProblem(context) : unusedAddressProblem(context));
+  if (obstacle) return obstacle;
   const stale = context.records.filter(({ former }) => former).map(({ node }) => node);
   if (stale.length > 0)
     return `the last change of the address is incomplete: first run xcatha-setup on ${listText(stale)}`;
   const others = await registerStep.check({
     ...context,
-    address: { ...address, ip: from.ip },
+    address: { ...address, ...from.kept, ip: from.ip },
+    extraVips: extraVips.map((one) =>
+      one.ip === from.ip ? { ...address, registeredAs: addressResourceId(address.ip) } : one,
+    ),
     hostname: from.hostname,
   });
   if (others.state === 'impossible')
@@ -192,6 +200,55 @@ async function obstacleTo(context: SetupContext): Promise<Message | undefined> {
   if (others.state === 'todo' || newShares.length > 0)
     return `the pair has other changes to make: first run xcatha-setup with --vip ${from.ip} --hostname ${from.hostname}`;
   return undefined;
+}
+
+async function unusedAddressProblem(context: SetupContext): Promise<Message | undefined> {
+  const { address } = context;
+  const { from, to, prefix } = changeOf(context);
+  const deadline = Deadline.in(reconfigureMs);
+  const held = await nicAddresses(deadline);
+  const now = held.find(({ ip }) => ip === from.ip);
+  if (now?.nic !== address.nic || now.prefix !== prefix || !sameNetwork(from.ip, to.ip, prefix)) {
+    const command = `xcatha-setup --extra-vip ${shellWord(`${to.ip},${address.nic}`)}`;
+    return problem(
+      `${to.ip}/${prefix} on ${address.nic} is not in the network of ${from.ip}, whose nodes would lose their server`,
+      ['first add it as a further address', { command }],
+    );
+  }
+  if (from.ip === to.ip) return undefined;
+  const ofNodes = [...held, ...context.records.flatMap(({ addresses = [] }) => addresses)].map(({ ip }) => ip);
+  const isKnown = [...ofNodes, ...context.clusterAddresses].includes(to.ip);
+  if (isKnown || (await findDuplicateHost(to.ip, address.nic, deadline)))
+    return `${to.ip} is in use: choose another --vip`;
+  const owner = (await readTable('hosts', deadline)).find(({ ip }) => ip === to.ip)?.node;
+  if (owner !== undefined && owner !== to.hostname)
+    return `${to.ip} is the address of xCAT's node ${owner}: choose another --vip`;
+  return undefined;
+}
+
+async function furtherAddressProblem(context: SetupContext): Promise<Message | undefined> {
+  const { address, database, node, newNetmasks } = context;
+  const id = addressResourceId(address.ip);
+  const resource = (await readClusterStatus()).resources.find((one) => one.id === id);
+  if (!resource) return `${address.ip} belongs to a resource of your own: delete that, and add it with --extra-vip`;
+  if (!resource.nodes.includes(node)) return `${id} does not run on ${node}: see xcatha-setup status`;
+  if (newNetmasks.length > 0) return `${address.ip} has another netmask: leave out --netmask`;
+  const unknown = hostsInNewNetwork(context).flatMap((host) => (host.ip ? [] : host.node));
+  if (database === 'sqlite' || unknown.length === 0) return undefined;
+  const evidence = `${database} must admit ${listText(unknown)} from its own address in the network of ${address.ip}`;
+  return `${evidence}, which is not recorded: add that address, and run xcatha-setup there`;
+}
+
+/** The address from which each host connects to the database at the new address, as far as it is known. */
+function hostsInNewNetwork({ records, node, ownAddresses, address }: SetupContext) {
+  return records.map((record) => {
+    const own = record.node === node ? ownAddresses : (record.addresses ?? []);
+    return { node: record.node, ip: addressBeside(address.ip, own)?.ip };
+  });
+}
+
+function addressBeside(ip: string, own: readonly NodeAddress[]): NodeAddress | undefined {
+  return own.find((one) => sameNetwork(one.ip, ip, one.prefix));
 }
 
 /** Describes what keeps the old address or name. */
@@ -236,21 +293,26 @@ const restart: Step<Change & { readonly records: readonly NodeRecord[] }> = {
     const plan = StepPlan.todo(
       ...(database === 'sqlite' ? [] : [`${cfglocFile}: host=${to.ip}`]),
       `xcat-vip: ip=${to.ip} hostname=${to.hostname}`,
+      ...(from.kept ? [`keep ${from.ip} as the further address ${addressResourceId(from.ip)}`] : []),
       `Pacemaker restarts ${groupId}: all services are down while it stops and starts, for longer than in a move`,
       `replace ${from.hostname} (${from.ip}) ${listText(places)}`,
     );
     const later = `afterwards, run xcatha-setup on ${listText(others)}, to correct its /etc/hosts and its ssh socket`;
-    return { ...plan, warnings: others.length > 0 ? [later] : [], stopsServices: true };
+    const retirement = warning(`${from.ip} stays`, [
+      'when no node needs it any more, run on the active node and then on the other',
+      { command: retireCommand({ extraVips: [from.ip] }) },
+    ]);
+    const warnings = [...(others.length > 0 ? [later] : []), ...(from.kept ? [retirement] : [])];
+    return { ...plan, warnings, stopsServices: true };
   },
 
   async run({ context, memo, note, warn }) {
     const change = changeOf(context);
-    const { from, to, node, directory } = change;
+    const { node, directory } = change;
     const { records } = memo ?? context;
     await note({ ...change, records });
     await adoptSiteTable(change);
-    for (const record of records)
-      await putNodeRecord(directory, record.node, { ...record, ...to, ...(record.node !== node && { former: from }) });
+    for (const record of records) await putNodeRecord(directory, record.node, changedRecord(record, context));
     await pointToDatabase(change);
     await withPreferredNode(node, () => registerAddresses(reversed(change), false));
     await dropOldAddress(change, warn);
@@ -259,7 +321,7 @@ const restart: Step<Change & { readonly records: readonly NodeRecord[] }> = {
   /** Needs no running management node, since the new address may be what keeps it from starting. */
   async undo({ memo: { records, ...change } }) {
     const { from, to, node, directory, database } = change;
-    if (dataSetInUse() && from.ip !== to.ip) {
+    if (dataSetInUse() && from.ip !== to.ip && !from.kept) {
       // The database may be down; then its old address has not been dropped either.
       await provisionerFor(database)
         ?.addAddress(xcatAccountAccess(from.ip), Deadline.in(reconfigureMs))
@@ -271,17 +333,35 @@ const restart: Step<Change & { readonly records: readonly NodeRecord[] }> = {
   },
 };
 
+function changedRecord(record: NodeRecord, context: SetupContext): NodeRecord {
+  const { from, to, node, prefix } = changeOf(context);
+  const former = { ip: from.ip, hostname: from.hostname };
+  const changed = { ...record, ...to, ...(record.node !== node && { former }) };
+  if (!from.kept) return changed;
+  const { extraVips = [], addresses = [] } = record;
+  const nic = addressBeside(to.ip, addresses)?.nic ?? context.address.nic;
+  const kept = { ip: from.ip, prefix: from.kept.prefix, nic: record.nic };
+  return { ...changed, nic, prefix, extraVips: [...extraVips.filter(({ ip }) => ip !== to.ip), kept] };
+}
+
 /** Gives the group the address `from`, with `to` beside it if that is kept, and waits until the management node runs here. */
-async function registerAddresses({ from, to, prefix, node }: Change, isKept: boolean): Promise<void> {
+async function registerAddresses(change: Change, isKept: boolean): Promise<void> {
+  const { from, to, prefix, node } = change;
+  const awaitRestart = async () => {
+    await waitForIdleCluster(restartMs);
+    if ((await readClusterStatus()).activeNode !== node)
+      throw new Error(`the management node does not run on ${node}: see xcatha-setup status`);
+  };
+  if (keepsBoth(change)) return exchangeMainAddress(from, { ip: to.ip, hostname: from.kept?.nameOfNew }, awaitRestart);
   await setMainAddress(from, { ip: to.ip, prefix }, isKept);
-  await waitForIdleCluster(restartMs);
-  if ((await readClusterStatus()).activeNode !== node)
-    throw new Error(`the management node does not run on ${node}: see xcatha-setup status`);
+  await awaitRestart();
 }
 
 async function readdressServices({ from, to, directory }: Change, warn: StepIo['warn']): Promise<void> {
   const site = await readSavedSite(savedStateIn(directory, Deadline.in(reconfigureMs)));
-  await readdressDnsAndDhcp(site, mainAddressReplacements(from, to, site.domain), warn);
+  // In a rollback, the nodes of the new address's network keep it too.
+  const exchange = keepsItsNodes(to, from) ? new Map() : replacementsForNodes(from, to, site.domain);
+  await readdressDnsAndDhcp(site, exchange, warn);
 }
 
 /** Tells the monitors, and the next start, of the new site.master: they test DNS and the web server at that address. */
@@ -307,7 +387,12 @@ async function dropOldAddress(change: Change, warn: StepIo['warn']): Promise<voi
     await readdressServices(change, warn);
     const site = await readSavedSite(savedState);
     if (!runningServiceConfigs(site).some(({ service }) => service.name === 'named')) return;
-    for (const failure of await moveVipRecords(site, from, to, deadline)) warn(`DNS was not updated: ${failure}`);
+    const hostname = from.kept?.nameOfNew === to.hostname ? undefined : from.kept?.nameOfNew;
+    const failures = [
+      ...(await moveVipRecords(site, from, to, deadline)),
+      ...(await removeVipRecords(site, [{ ip: to.ip, hostname }], deadline)),
+    ];
+    for (const failure of failures) warn(`DNS was not updated: ${failure}`);
   };
   const updateSsh = async () => {
     const keys = Object.keys(installedSshFiles()).length > 0 ? await savedHostKeys(savedState) : undefined;
@@ -321,7 +406,8 @@ async function dropOldAddress(change: Change, warn: StepIo['warn']): Promise<voi
     await writeConfigFiles(files);
     if (files.size > 0) reloadConserverIfChanged();
   };
-  const updateDatabase = async () => from.ip !== to.ip && provisionerFor(database)?.dropAddress(from.ip, deadline);
+  const updateDatabase = async () =>
+    from.ip !== to.ip && !keepsBoth(change) && provisionerFor(database)?.dropAddress(from.ip, deadline);
   const updates = { DNS: updateDns, conserver: updateConserver, ssh: updateSsh, [database]: updateDatabase };
   for (const [what, update] of Object.entries(updates))
     await update().catch((error: unknown) => warn(`${what} may still have ${from.ip}: ${errorText(error)}`));

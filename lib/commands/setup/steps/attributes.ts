@@ -35,7 +35,12 @@ import { forwardsPackets, readNodeNics } from '../../../resources/services/dhcp/
 import { dataSetInUse } from '../../../xcat/attached-data';
 import { cfglocFile } from '../../../xcat/cfgloc';
 import { readTable, siteOf } from '../../../xcat/client';
-import { type Addressing, mainAddressReplacements, singleHostAddressing } from '../../../xcat/references/addressing';
+import {
+  type Addressing,
+  mainAddressReplacements,
+  replacementsForNodes,
+  singleHostAddressing,
+} from '../../../xcat/references/addressing';
 import { bootFilePaths, findBootFiles } from '../../../xcat/references/boot-files';
 import {
   attributeFixes,
@@ -44,7 +49,7 @@ import {
   type TableReader,
 } from '../../../xcat/references/corrections';
 import { missingNetworks } from '../../../xcat/references/extra-networks';
-import { changedTables, interfaceHostFixes, type TableRows } from '../../../xcat/references/rows';
+import { attributesToReplace, changedTables, interfaceHostFixes, type TableRows } from '../../../xcat/references/rows';
 import { serviceNodeRange } from '../../../xcat/references/service-nodes';
 import { oneHostAdvice, oneHostWarnings } from '../../../xcat/references/single-host-settings';
 import type { AttributeChange } from '../../../xcat/tables';
@@ -103,7 +108,7 @@ export async function planAttributes(context: SetupContext, read: TableReader = 
   return { ...StepPlan.todoOr(plan, StepPlan.done(`all are set to ${ip}`)), warnings: warningsOf(found, context) };
 }
 
-function warningsOf(found: StaleReferences, { mode }: SetupContext): Message[] {
+function warningsOf(found: StaleReferences, { mode, options }: SetupContext): Message[] {
   const { addressing, tables, changes, oneHost = [] } = found;
   const left = manualFixLines(tables, addressing);
   const changesRunning = (name: string) => mode === 'join' && changes.some(({ attribute }) => attribute === name);
@@ -119,6 +124,7 @@ function warningsOf(found: StaleReferences, { mode }: SetupContext): Message[] {
     ),
     nodeUpdateCommands(found).length > 0 && runningNodesWarning,
     changes.some(({ attribute }) => attribute === 'master') &&
+      !options.former?.kept &&
       serviceNodeRange(tables, addressing) !== '' &&
       'service nodes lose the database at the old address, and cannot serve their nodes then: run the commands of the plan right afterwards, in their order',
   ].flatMap((text) => text || []);
@@ -151,28 +157,32 @@ async function hostReferences(context: SetupContext, read?: TableReader): Promis
   const virtual = plannedAddresses(context);
   const ofHosts = await readAddressing({ virtual, nodes, records, clusterAddresses }, tables, deadline);
   const { former } = context.options;
-  const replaced = former ? mainAddressReplacements(former, virtual[0], siteOf(tables.site ?? []).domain) : new Map();
-  const addressing = { ...ofHosts, exchange: new Map([...ofHosts.exchange, ...replaced]) };
+  const { site = [] } = tables;
+  const { domain } = siteOf(site);
+  const replaced = former ? mainAddressReplacements(former, virtual[0], domain) : new Map();
+  const forNodes = former ? replacementsForNodes(former, virtual[0], domain) : [];
+  const addressing = { ...ofHosts, exchange: new Map([...ofHosts.exchange, ...forNodes]) };
   const renamed = interfaceHostFixes(tables, replaced);
   const placement = await readNodeNics(context, virtual, deadline, context.mode === 'create' ? nodes : []);
-  const ofDhcp = [
+  const first = [
+    ...attributesToReplace({ site }, replaced),
     ...renamed,
     ...interfaceFixes(changedTables(tables, renamed), placement, addressing.resolved),
     ...gatewayFixes(tables, placement),
   ];
   const oneHost = oneHostWarnings(tables, placement, addressing.resolved);
-  return { ...(await referencesIn(tables, addressing, ofDhcp, context)), oneHost };
+  return { ...(await referencesIn(tables, addressing, first, context)), oneHost };
 }
 
 async function referencesIn(
   tables: TableRows,
   addressing: Addressing,
-  ofDhcp: AttributeChange[],
+  first: AttributeChange[],
   { attachments, manifest }: SetupContext | RemovalContext,
 ): Promise<StaleReferences> {
   const shared = [...new Set([...attachments.map(({ path }) => path), ...(manifest?.paths ?? [])])];
   const files = await findBootFiles(bootFilePaths(tables, shared), addressing.exchange, Deadline.in(searchMs));
-  return { addressing, tables, changes: attributeFixes(tables, addressing, ofDhcp), files, shared };
+  return { addressing, tables, changes: attributeFixes(tables, addressing, first), files, shared };
 }
 
 /** The directories in corrected NFS sources that do not move with the management node. */
