@@ -98,6 +98,7 @@ export const extended: readonly string[] = [
   'cluster/deleted-resources',
   'cluster/after-repair',
   'cluster/netmask',
+  'cluster/new-storage',
   'cluster/retire',
   // Further faults and maintenance on a pair, beside those of cluster/life-postgresql, cluster/comeback and the conformance tests.
   'cluster/busy-day',

@@ -70,6 +70,11 @@ export const nodeAttributes = {
   /** The result for crm_mon. Each change causes a transition, so it holds no time and no measured value. */
   ready: publicOne('xcatha-ready'),
 
+  /** The active node: the disk that is to become the shared one. */
+  newDisk: privateOne('xcatha-new-disk'),
+  /** A passive node: whether it could use that disk. */
+  newDiskAnswer: privateOne('xcatha-new-disk-answer'),
+
   /** When `xcatha-setup restore` last ran on this node, in ISO 8601. */
   lastRestore: privateOne('xcatha-last-restore'),
 

@@ -143,7 +143,7 @@ interface DiskFault {
   readonly isAbsence: boolean;
 }
 
-async function diskFault(
+export async function diskFault(
   path: string,
   active: ActiveDisk | undefined,
   activeNode: string,

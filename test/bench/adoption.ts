@@ -22,8 +22,8 @@ export interface Adopter {
   readonly files: number;
 }
 
-const small: Adopter = { keepsAddress: true, megabytes: 100, files: 1000 };
-const large: Adopter = { keepsAddress: true, megabytes: 5000, files: 20_000 };
+export const small: Adopter = { keepsAddress: true, megabytes: 100, files: 1000 };
+export const large: Adopter = { keepsAddress: true, megabytes: 5000, files: 20_000 };
 const manyFiles: Adopter = { keepsAddress: true, megabytes: 1000, files: 200_000 };
 export const adopters = [small, large, manyFiles, { ...small, keepsAddress: false }];
 
@@ -48,7 +48,7 @@ export interface Adoption {
 /** A busy server may answer a question or two too late. */
 const toleranceSeconds = 1;
 
-const fillInstall = `
+export const fillInstall = `
 import os, sys
 megabytes, files = map(int, sys.argv[1:])
 content = os.urandom(megabytes * 10**6 // files)

@@ -13,6 +13,7 @@ import { measureFlushing } from './flushing';
 import { measureForgottenShell } from './forgotten-shell';
 import { measureLargeHostsFile } from './hosts-file';
 import { measureMonitors, monitorReport } from './monitors';
+import { type DiskChange, diskChangeReport, measureDiskChanges } from './new-disk';
 import { devicePair, labPair, type Pair, quickStartPair, type Recipe } from './pairs';
 import { plot } from './plot';
 import { measureIncidents } from './quick-start';
@@ -46,6 +47,7 @@ async function bench(environment: NodeJS.ProcessEnv): Promise<number> {
           'tables',
           'backup',
           'adoption',
+          'disk',
         ]
       : ['monitors', 'tables', 'backup', 'adoption'];
   const parts = environment.PART ? environment.PART.split(',').map((part) => oneOf('PART', part, possible)) : possible;
@@ -179,6 +181,10 @@ async function bench(environment: NodeJS.ProcessEnv): Promise<number> {
           for (const adopter of adopters) adoptions.push(await measureAdoption(adopter, engine, say));
       },
     );
+  }
+  if (parts.includes('disk')) {
+    print(`Commit ${commit}, ${describeHardware()}. Rounds: ${extent.rounds}.`);
+    await collect<DiskChange>(diskChangeReport, (changes) => measureDiskChanges(changes, extent.rounds, say));
   }
   return reports.every(({ passed }) => passed) ? 0 : 1;
 }

@@ -249,7 +249,7 @@ export interface PreparationStep {
   readonly node: string;
   /** What the other steps wait for, unless that is the mount of the shared directory. */
   readonly awaits?: string | undefined;
-  /** The closing message for the administrator. Set only if the directory stays on another node, so that no step follows. */
+  /** The closing message for the administrator. Set only if no step follows, as when the directory stays on another node. */
   readonly conclusion?: string | undefined;
   /** @throws as performPlan. */
   perform(reporter: Reporter, stop: AbortSignal): Promise<void>;

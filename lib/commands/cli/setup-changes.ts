@@ -17,6 +17,7 @@ import type { SetupOptions } from '../../options';
 import { dataSetInUse } from '../../xcat/attached-data';
 import { installCommand } from '../../xcat/installation';
 import { setupOrRestorePlan } from '../backup/restore/plan';
+import { prepareDiskChange } from '../setup/new-disk/change';
 import { hasNoComputeNodes, installMissingXcat, installTitle, type PreparedSetup, prepareSetup } from '../setup/setup';
 import { type AffectedDir, affectedDirs, dirsAffectedByStop } from './caller-directories';
 import { type ChangeRunner, type PlannedChange, withRequestWait } from './change-runner';
@@ -25,9 +26,9 @@ import { confirmationPrompt, describePlan, planLines } from './plan';
 import { formatMessage, proseWidth } from './terminal';
 
 /** Plans and runs a set-up or a restore. The dry run of a restore that cannot begin yet shows its plan, and is then refused. */
-export async function performSetup(driver: ChangeRunner, options: SetupOptions): Promise<void> {
+export async function performSetup(driver: ChangeRunner, options: SetupOptions, mayChangeDisk = false): Promise<void> {
   const obstacle = options.restore?.obstacle;
-  if (!obstacle) return planAndRun(driver, options);
+  if (!obstacle) return planAndRun(driver, options, mayChangeDisk);
   await planAndRun(driver, options).catch((error: unknown) => {
     if (!(error instanceof Refusal)) throw error;
     throw new Refusal([...error.problems, reworded(obstacle, (text) => `once that is solved: ${text}`)]);
@@ -40,9 +41,11 @@ export async function performSetup(driver: ChangeRunner, options: SetupOptions):
  * The steps can only be planned once xCAT is installed and the shared directory is mounted, so each of those may come first as a change of
  * its own. A dry run then shows only that.
  */
-async function planAndRun(driver: ChangeRunner, options: SetupOptions): Promise<void> {
+async function planAndRun(driver: ChangeRunner, options: SetupOptions, mayChangeDisk = false): Promise<void> {
   const { session } = driver;
-  const makePlan = () => prepareSetup(options, setupOrRestorePlan, session.log, session.catchInterruptions());
+  const prepare = (one: SetupOptions) =>
+    prepareSetup(one, setupOrRestorePlan, session.log, session.catchInterruptions());
+  const makePlan = () => (mayChangeDisk ? prepareDiskChange(options, prepare) : prepare(options));
   const first = await makePlan().catch(async (error: unknown) => {
     if (!(error instanceof XcatMissing) || options.xcatInstall === undefined) throw error;
     await driver.carryOut(installation(installCommand(options.xcatInstall), options));
@@ -90,8 +93,9 @@ function preliminaryStep(step: PreparationStep, { directory, restore }: SetupOpt
     name: restore ? 'the restore' : 'the set-up',
     plan: `${describePlan([step])}${rest}\n`,
     warnings,
+    switches: finding.stopsServices ? dirsAffectedByStop('pacemaker') : [],
     question: finding.state === 'todo' ? 'Run this step?' : undefined,
-    mayRunUnattended: !restore,
+    mayRunUnattended: !restore && !finding.stopsServices,
     run: (reporter, stop) => step.perform(reporter, stop),
     planAsJson: () => firstStepAsJson(step, rest, node),
     result:

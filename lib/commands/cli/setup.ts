@@ -4,6 +4,7 @@ import { awaitJoin } from '../../cluster/state/joining';
 import { reworded, toObservation } from '../../findings/finding';
 import type { OptionTexts } from '../../options';
 import { completeOptions, inheritedOptionsText } from '../setup/inherited-options';
+import { registeredFileSystem } from '../setup/new-disk/change';
 import { lacksRequiredOption, readOptions } from '../setup/read-options';
 import { addFormerAddress } from '../setup/resolve-options';
 import { addBackupCommand } from './backup';
@@ -37,6 +38,8 @@ Examples:
     xcatha-setup -p /shared -i eth0 -v 10.0.0.100 -n xcatmn --after fs-shared --serve-at-once
   Give the management node another address and name, on the active node:
     xcatha-setup --change-address -v 10.0.0.101 -n xcat
+  Copy the data to another shared disk and switch to it, on the active node:
+    xcatha-setup --device /dev/mapper/new
   Roll back an interrupted run:
     xcatha-setup rollback
   Show the active node and check the pair (see status --help and check --help for their exit codes):
@@ -88,18 +91,24 @@ export function setupCommand(): Command {
   };
   return program.action(() => {
     const given = explicitOptions(program);
-    return ChangeRunner.run(program.name(), given, (driver) => setUp(driver, given).catch(withLocations));
+    // A file that still names the former disk must not take the pair back there.
+    const mayChangeDisk = program.getOptionValueSource('device') === 'cli';
+    return ChangeRunner.run(program.name(), given, (driver) =>
+      setUp(driver, given, mayChangeDisk).catch(withLocations),
+    );
   });
 }
 
 /** Runs the set-up with the given options, completed with those that the pair already has. @throws Refusal. */
-async function setUp(driver: ChangeRunner, given: OptionTexts): Promise<void> {
+async function setUp(driver: ChangeRunner, given: OptionTexts, mayChangeDisk: boolean): Promise<void> {
   const { say } = driver.session;
   await awaitJoin(say);
-  const { texts, taken } = await completeOptions(given);
+  const mounted = mayChangeDisk ? await registeredFileSystem() : undefined;
+  const ofDisk = mounted && { fstype: mounted.type, ...(mounted.options && { mountOptions: mounted.options }) };
+  const { texts, taken } = await completeOptions({ ...ofDisk, ...given });
   for (const one of taken) say(toObservation(inheritedOptionsText(one)));
   if (lacksRequiredOption(texts))
     say('found no earlier set-up; to take its options, run this as root on a node that has joined the cluster');
   const options = { ...readOptions(texts), given: Object.keys(given) };
-  await driver.exclusively(async () => performSetup(driver, await addFormerAddress(options)));
+  await driver.exclusively(async () => performSetup(driver, await addFormerAddress(options), mayChangeDisk));
 }

@@ -3,6 +3,7 @@ import { uptimeSeconds } from '../../host/clock';
 import { bootId } from '../../host/run-state';
 import { Deadline, waitUntil } from '../../ocf/deadline';
 import { errorText, succeeds, tryCall } from '../../ocf/failure';
+import { nodeAttributes, readAttribute } from '../../pacemaker/node-attributes';
 import type { AnsweredRequests } from '../../readiness/answer';
 import { loadCached, stateDirectory } from '../../readiness/cache';
 import { refreshReport } from '../../readiness/comparison/refresh';
@@ -32,10 +33,16 @@ const firstRequestSeconds = 30;
 export async function runCompareTimer(say: (line: string) => void): Promise<void> {
   const { maintainDiskGuard } = await import('./disk-guard.js');
   await maintainDiskGuard().catch((error: unknown) => say(`the shared disk is not guarded: ${errorText(error)}`));
+  await testNewDiskIfAsked(maintainDiskGuard).catch((error: unknown) => say(errorText(error)));
   const duty = doDutyOfRole(say).catch((error: unknown) => say(errorText(error)));
   await compareAndTest(say).finally(() => duty);
   if (pathsWithBaseline().some((side) => unmergedFilesText(side) === undefined))
     await (await import('./unmerged-files.js')).reportUnmergedFiles(say);
+}
+
+async function testNewDiskIfAsked(updateGuard: () => Promise<void>): Promise<void> {
+  if ((await readAttribute(nodeAttributes.newDisk, Deadline.in(comparisonMs))).size > 0)
+    await (await import('../../readiness/new-disk.js')).answerAboutNewDisk(updateGuard);
 }
 
 /** A passive node keeps its exports withdrawn. The active one does what the set-up of another node asks for. */

@@ -1,4 +1,5 @@
 import { readFileSync } from 'node:fs';
+import { errorText } from '../../ocf/failure';
 import { maskKeys } from '../../ocf/secrets';
 
 interface RoleIo {
@@ -73,6 +74,8 @@ const roles: Readonly<Record<string, Role>> = {
     await (await import('../backup/nightly.js')).backUpIfDue(stop.signal, say);
   },
   async retry({ say }) {
+    const { watchDiskChange } = await import('../setup/new-disk/abandoned.js');
+    await watchDiskChange(say).catch((error: unknown) => say(errorText(error)));
     await (await import('./retry.js')).retryFailedResources(say);
     await (await import('./resume-monitors.js')).resumeMonitors(say);
   },

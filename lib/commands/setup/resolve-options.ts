@@ -15,6 +15,8 @@ import { optionKey, optionRowsHaving } from './read-options';
 
 // The options in the nodes' records: what a node stores, what a later one inherits, and what must agree.
 
+const newDiskAdvice = 'to move the data to another disk, give --device on the command line of the active node';
+
 type Values = { readonly [Name in OptionName]?: unknown };
 
 /** Picks the `recorded` options from a record or a context. */
@@ -79,7 +81,10 @@ export function optionMismatches(resolved: ResolvedOptions, records: readonly No
     const other = records.find((record) => textIn(record) !== here);
     if (!other) return [];
     const both = `${here} here and was ${textIn(other)} on ${other.node}`;
-    const advice = name === 'ip' || name === 'hostname' ? changeAddressAdvice : removeFirstAdvice;
+    const isOtherDisk =
+      name === 'device' && other.filesystem && other.filesystem.device !== resolved.filesystem?.device;
+    const ofRest = isOtherDisk ? newDiskAdvice : removeFirstAdvice;
+    const advice = name === 'ip' || name === 'hostname' ? changeAddressAdvice : ofRest;
     return [problem(`--${optionKey(name)} is ${both}`, `give the same on all nodes; ${advice}`)];
   });
 }

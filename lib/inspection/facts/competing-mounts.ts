@@ -18,11 +18,12 @@ export interface CompetingMount extends BootMount {
 }
 
 type Reserved = Omit<ExclusiveMount, 'id'>;
+type StorageRequest = Pick<SetupOptions, 'directory' | 'drbd' | 'after' | 'device' | 'fstype' | 'mountOptions'>;
 
 /** With a `request`, also for the storage that this set-up would register. @throws NotApplicable; Failure as runOk; system errors. */
 export async function competingMounts(
   cib: Cib | undefined,
-  request: SetupOptions | undefined,
+  request: StorageRequest | undefined,
   deadline: Deadline,
 ): Promise<CompetingMount[]> {
   const reserved = [...(cib ? exclusiveMounts(cib) : []), ...(request ? requestedMounts(request, cib) : [])];
@@ -40,7 +41,7 @@ export async function competingMounts(
   return [...found.values()];
 }
 
-function requestedMounts(request: SetupOptions, cib: Cib | undefined): Reserved[] {
+function requestedMounts(request: StorageRequest, cib: Cib | undefined): Reserved[] {
   const { directory, drbd, after } = request;
   if (after !== undefined) return cib ? exclusiveMounts(cib, parseStorage(after).id) : [];
   if (drbd !== undefined) return [{ device: devicePathOfTag(drbd) ?? drbd, directory, isDisk: true }];

@@ -17,9 +17,9 @@ export class SanDisk {
     private readonly deviceOfNode: ReadonlyMap<string, string>,
   ) {}
 
-  static async attach(lab: Lab, path = SanDisk.path): Promise<SanDisk> {
+  static async attach(lab: Lab, path = SanDisk.path, size = '2G'): Promise<SanDisk> {
     const file = join(lab.sharedDirectory, basename(path));
-    await run('mkfs.ext4', ['-q', file, '2G']);
+    await run('mkfs.ext4', ['-q', file, size]);
     const deviceOfNode = new Map<string, string>();
     for (const node of lab.nodes) {
       const device = (await run('losetup', ['--find', '--show', file])).trim();

@@ -417,13 +417,27 @@ export const rows: Readonly<Record<string, Row>> = {
     alsoActs: ['on the other host', 'after a move'],
   },
   'the guide: copying to other storage': {
-    source: { 'docs/guide/storage.md': ['cp -a OLD/.'] },
-    print: () => inGuide('storage.md', 'cp -a'),
+    source: { 'docs/guide/storage.md': ['rsync -aHS -AX --numeric-ids --modify-window=-1 --delete'] },
+    print: () =>
+      inGuide('storage.md', 'rsync').map((line) =>
+        line.replaceAll('/shared/xcat', '/install').replaceAll('/mnt/new', '/var/new'),
+      ),
     on: 'mn1',
-    prepare: writing({ 'mn1/OLD/.xcatha/set': 'old', 'mn2/OLD/.xcatha/set': 'old', 'mn2/NEW/.xcatha/set': 'in use' }),
-    effect: { 'mn1/NEW/.xcatha/set': 'old' },
-    afterwards: writing({ 'mn1/NEW/.xcatha/set': 'changed since' }),
-    alsoActs: ['after a move'],
+    prepare(hosts) {
+      hosts.write({
+        'shared/.xcatha/set': 'old',
+        'mn2/own/a': 'own',
+        'mn1/mounted': '',
+        'mn1/var/new/.xcatha/set': 'old',
+      });
+      hosts.standIn('mountpoint', 'test -e "$TOP/$HOST/mounted"');
+      hosts.write({ 'shared/a': 'shared' });
+    },
+    effect: { 'mn1/var/new/a': 'shared' },
+    afterwards(hosts) {
+      rmSync(hosts.path('mn1/mounted'));
+      hosts.write({ 'shared/a': 'changed since' });
+    },
   },
   "the guide: lifting DRBD's ban of an outdated copy": {
     source: { 'docs/guide/drbd.md': ['crm configure delete drbd-fence', 'pcs constraint delete'] },

@@ -1,0 +1,98 @@
+import { existsSync, mkdirSync, readdirSync, renameSync, rmSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { type FileSystemRequest, mountArguments } from '../../cluster/configuration/storage';
+import { entryExists } from '../../host/files/paths';
+import { run, runOk } from '../../host/programs/run';
+import { mountAt, readMounts } from '../../host/storage/mounts';
+import { reserveDirectory } from '../../resources/shared-data/reserve';
+import type { SetupContext } from '../runner/step';
+import { dropStamps } from './changed-files';
+import { finishCopy, killOrphanCopies, preCopy } from './copy';
+import { flushStorage } from './file-operations';
+import { type CopyIo, type CopyJob, copyMs, copyOptions, requireCopied, treeArguments } from './rsync';
+
+// Copies the shared directory to another disk. The copy is staged there, so that no start can use it before it is complete.
+
+export const newDiskMount = '/run/xcatha-new-disk';
+const oldDiskMount = '/run/xcatha-old-disk';
+
+export const stagingName = (set: string): string => `.xcatha-incoming-${set}`;
+const stagedCopy = (set: string): string => join(newDiskMount, stagingName(set), 'data');
+
+export function hasDiskMounts(): boolean {
+  return [oldDiskMount, newDiskMount].some(isMounted);
+}
+
+function isMounted(mountPoint: string): boolean {
+  return mountAt(readMounts(), mountPoint) !== undefined;
+}
+
+/** `extra` are further mount options. @throws Failure as runOk. */
+export async function mountDisk(filesystem: FileSystemRequest, extra: string[] = [], at = newDiskMount): Promise<void> {
+  const options = [filesystem.options ?? 'defaults', ...extra].join();
+  mkdirSync(at, { recursive: true, mode: 0o700 });
+  await runOk('mount', mountArguments({ ...filesystem, options }, at), { timeoutMs: copyMs });
+}
+
+/** Also ends the copying of a killed run. @throws Failure as runOk, killOrphanCopies. */
+export async function unmountDisks(): Promise<void> {
+  await killOrphanCopies(newDiskMount);
+  for (const mountPoint of [oldDiskMount, newDiskMount].filter(isMounted))
+    await runOk('umount', [mountPoint], { timeoutMs: copyMs });
+}
+
+/**
+ * Copies the shared directory to the mounted new disk while it is in use. A copy that is there already is continued.
+ * @throws as preCopy, mountDisk.
+ */
+export async function preCopyDisk(wanted: FileSystemRequest, { directory, set }: SetupContext, io: CopyIo) {
+  const staged = stagedCopy(set);
+  const earlier = `${staged}.earlier`;
+  const found = entriesOf(directory).filter((name) => entryExists(join(newDiskMount, name)));
+  if (found.length > 0) moveEntries(found, newDiskMount, existsSync(staged) ? staged : earlier);
+  if (existsSync(earlier)) {
+    await keepDifferingFiles({ from: directory, to: earlier }, io);
+    renameSync(earlier, staged);
+  }
+  // A crash may have lost data that the stamps vouch for.
+  dropStamps(staged);
+  await preCopy([{ from: directory, to: staged }], io);
+  // An unmount takes the longer the more is cached. This one shortens the last, which is part of the outage.
+  await unmountDisks();
+  await mountDisk(wanted);
+  await preCopy([{ from: directory, to: staged }], io);
+}
+
+/** Somebody may have worked on an earlier copy, so what has to be replaced or deleted in it is kept. */
+async function keepDifferingFiles(copy: CopyJob, io: CopyIo): Promise<void> {
+  const kept = join(newDiskMount, `before-copy.${new Date().toISOString().replace(/[-:]|\.\d+/g, '')}`);
+  mkdirSync(kept, { recursive: true, mode: 0o700 });
+  const args = ['--existing', '--delete', '--backup', `--backup-dir=${kept}`, ...treeArguments(copy)];
+  requireCopied(await run('rsync', args, copyOptions(io)), false);
+}
+
+/** Completes the copy from the old disk, which no node may be using, and puts it in place. @throws as finishCopy, mountDisk. */
+export async function finishDiskCopy(old: FileSystemRequest, { set, options }: SetupContext, io: CopyIo) {
+  const staged = stagedCopy(set);
+  await mountDisk(old, ['ro'], oldDiskMount);
+  // Nothing writes to the original, so a second pass would find nothing.
+  await finishCopy({ from: oldDiskMount, to: staged }, io, { checksum: options.checksum, mayChange: true });
+  // The copy of the reserve is sparse. The next start makes a real one.
+  rmSync(reserveDirectory(staged), { recursive: true, force: true });
+  await runOk('rsync', ['--filter=exclude *', ...treeArguments({ from: staged, to: newDiskMount })], copyOptions(io));
+  moveEntries(entriesOf(staged).reverse(), staged, newDiskMount);
+  rmSync(dirname(staged), { recursive: true });
+  await flushStorage(newDiskMount);
+}
+
+/** The entries at the top of a disk. `.xcatha`, without which nothing starts on the others, sorts before them. */
+export function entriesOf(directory: string): string[] {
+  return readdirSync(directory)
+    .filter((name) => name !== 'lost+found')
+    .sort();
+}
+
+function moveEntries(names: readonly string[], from: string, to: string): void {
+  mkdirSync(to, { recursive: true, mode: 0o700 });
+  for (const name of names) renameSync(join(from, name), join(to, name));
+}

@@ -1,0 +1,147 @@
+import { errorToRefusal, Refusal } from '../../../changes/runner/refusal';
+import type { Reporter } from '../../../changes/runner/reporter';
+import { hasWork, performUnjournaled } from '../../../changes/runner/runner';
+import { type PreparationStep, StepPlan } from '../../../changes/runner/step';
+import { finishDiskCopy, mountDisk, preCopyDisk, unmountDisks } from '../../../changes/transfer/disk-copy';
+import type { CopyIo } from '../../../changes/transfer/rsync';
+import { outageEstimateText, sizeText } from '../../../changes/transfer/space';
+import { banDisk, deleteDiskConstraints, registerDisk } from '../../../cluster/change/new-disk';
+import { diskId, filesystemId } from '../../../cluster/configuration/model';
+import { type FileSystemRequest, parseFileSystem } from '../../../cluster/configuration/storage';
+import { deviceToGuard } from '../../../cluster/state/disk-guard';
+import { readClusterStatus } from '../../../cluster/state/status';
+import { Deadline, waitUntil } from '../../../ocf/deadline';
+import type { SetupOptions } from '../../../options';
+import { queryCib, thisNode, waitForIdleCluster } from '../../../pacemaker/access';
+import { findResource, nvpairValues } from '../../../pacemaker/cib';
+import { askAboutNewDisk } from '../../../readiness/new-disk';
+import { requestsText, runningRequests } from '../../../resources/services/xcatd/requests';
+import { updateGuard } from '../../../resources/shared-data/disk-guard';
+import { isSetUp } from '../../../xcat/records/local-data-set';
+import type { PreparedSetup } from '../setup';
+import { endAbandonedChange } from './abandoned';
+import { type DiskChange, examineNewDisk, refuse, requireNoOtherData, requireRestartable } from './preflight';
+
+// Moves a running pair to another shared disk (--device NEW). The old disk stays registered until the copy is complete, so a run that ends
+// early leaves the pair on that one, and has nothing to roll back.
+
+/** Longer than the stops or starts of all resources together, ms. */
+const settleMs = 900_000;
+const requestsMs = 600_000;
+const restartSeconds = 15;
+
+type Preparation = (options: SetupOptions) => Promise<PreparedSetup | PreparationStep>;
+
+/** What fs-xcat mounts, if this node is set up. */
+export async function registeredFileSystem(): Promise<FileSystemRequest | undefined> {
+  const cib = isSetUp() ? await queryCib().catch(() => undefined) : undefined;
+  const resource = cib && findResource(cib, filesystemId);
+  const { device, fstype, options } = resource ? nvpairValues(resource, 'instance_attributes') : {};
+  return parseFileSystem({ device, fstype, mountOptions: options });
+}
+
+/** Plans the change if the options name another device than the registered one. Otherwise it is the set-up's `prepare`. @throws Refusal. */
+export async function prepareDiskChange(options: SetupOptions, prepare: Preparation): ReturnType<Preparation> {
+  const [old, wanted] = [await registeredFileSystem(), parseFileSystem(options)];
+  if (!old || !wanted || old.device === wanted.device) return prepare(options);
+  try {
+    if (await endAbandonedChange()) await waitForIdleCluster(settleMs);
+    const guide = 'see "Moving to other storage" in the guide to storage';
+    if (!deviceToGuard(await queryCib())) refuse(`--device replaces only a disk that ${diskId} guards: ${guide}`);
+    const [holder] = await nodesRunning(filesystemId);
+    if (!holder) refuse(`${filesystemId} does not run: start it or, if ${old.device} is lost, restore a backup`);
+    if (holder !== (await thisNode()))
+      refuse(`the disk can only be changed where it is mounted: run this on ${holder}`);
+    const { device, fstype, mountOptions, ...rest } = options;
+    const others = await prepare(rest);
+    if ('perform' in others || hasWork(others.checked))
+      throw new Refusal(['the pair has other changes to make: first run xcatha-setup without --device']);
+    return stepOf(await examineNewDisk(others.context, old, wanted));
+  } catch (error) {
+    throw errorToRefusal(error);
+  }
+}
+
+async function nodesRunning(resource: string): Promise<readonly string[]> {
+  return (await readClusterStatus()).allResources.find(({ id }) => id === resource)?.nodes ?? [];
+}
+
+function stepOf(change: DiskChange): PreparationStep {
+  const { context, old, wanted, size } = change;
+  const title = `${context.directory} is on ${wanted.device}`;
+  const plan = StepPlan.todo(
+    ...(size ? [`copy ${sizeText(size)} to ${wanted.device} while xCAT runs`] : []),
+    `stop all services for ${outageEstimateText(restartSeconds, size, context.options.checksum)}`,
+    ...(size ? [`copy the last changes; ${old.device} is left as it is`] : []),
+    `${diskId} and ${filesystemId}: device=${wanted.device}`,
+  );
+  return {
+    id: 'new-disk',
+    title,
+    finding: { ...plan, stopsServices: true },
+    node: context.node,
+    conclusion: `afterwards, replace ${old.device} if /etc/xcatha.conf names it on either node, and make a new backup`,
+    perform: (reporter, stop) => performUnjournaled(title, reporter, stop, () => changeDisk(change, reporter, stop)),
+    abandon: async (refusal) => refusal,
+  };
+}
+
+async function changeDisk(change: DiskChange, reporter: Reporter, stop: AbortSignal): Promise<void> {
+  const { context, old, wanted, disk, others, size } = change;
+  const io: CopyIo = { progress: (text) => reporter.progress(text), stop };
+  try {
+    if (size) {
+      await mountDisk(wanted);
+      // The journal may have held more than the preflight saw.
+      await requireNoOtherData(context, wanted);
+      await preCopyDisk(wanted, context, io);
+    }
+    await awaitRequests(io);
+    await stopDisk(context.node, io);
+    if (size) await finishDiskCopy(old, context, io);
+    await unmountDisks();
+    stop.throwIfAborted();
+    await registerDisk(wanted);
+    io.progress(`starting the management node on ${wanted.device}`);
+    await waitForIdleCluster(settleMs);
+  } catch (error) {
+    reporter.warn(`the pair stays on ${old.device}; the same command continues the copy`);
+    // A refusal would say that nothing was changed.
+    throw error instanceof Refusal ? new Error(error.message) : error;
+  } finally {
+    await deleteDiskConstraints().finally(unmountDisks);
+  }
+  await updateGuard(wanted.device, Deadline.in(settleMs));
+  if (context.activeOn !== undefined && (await readClusterStatus()).activeNode !== context.node)
+    throw new Error(`the pair has the new disk, but does not run on ${context.node}: see xcatha-setup status`);
+  // A node updates its guard before it answers.
+  io.progress(`waiting until ${others.join(', ')} guards ${wanted.device}`);
+  for (const fault of await askAboutNewDisk(disk, others, stop)) reporter.warn(fault);
+}
+
+/** Like a move, the stop waits for the xCAT commands that change something. */
+async function awaitRequests({ progress, stop }: CopyIo): Promise<void> {
+  const isIdle = (): boolean => {
+    const requests = runningRequests();
+    if (requests.count > 0) progress(`waiting for ${requestsText(requests)}`);
+    return stop.aborted || requests.count === 0;
+  };
+  if (!(await waitUntil(isIdle, Deadline.in(requestsMs), 1000)))
+    throw new Error(`after ${requestsMs / 1000} s, this node is still running ${requestsText(runningRequests())}`);
+  stop.throwIfAborted();
+}
+
+/** Returns once no node has the old disk mounted. */
+async function stopDisk(node: string, { progress, stop }: CopyIo): Promise<void> {
+  await requireRestartable([]);
+  if (!(await nodesRunning(filesystemId)).includes(node)) throw new Error(`${filesystemId} has left ${node} meanwhile`);
+  progress('stopping the management node');
+  await banDisk(node);
+  const isStopped = async () => (await nodesRunning(diskId)).length === 0;
+  // Waiting for an idle cluster alone would add up to 2 s to the outage.
+  const idle = new AbortController();
+  void waitForIdleCluster(settleMs, idle.signal).finally(() => idle.abort());
+  await waitUntil(() => stop.aborted || idle.signal.aborted || isStopped(), Deadline.in(settleMs), 200);
+  idle.abort();
+  if (!(await isStopped())) throw new Error(`${diskId} has not stopped: see xcatha-setup status`);
+}

@@ -1,0 +1,111 @@
+import { Refusal, refuseProblems } from '../../../changes/runner/refusal';
+import type { SetupContext } from '../../../changes/runner/step';
+import { entriesOf, mountDisk, newDiskMount, stagingName, unmountDisks } from '../../../changes/transfer/disk-copy';
+import { spaceProblem, totalSize } from '../../../changes/transfer/space';
+import type { FileSystemRequest } from '../../../cluster/configuration/storage';
+import { readClusterStatus } from '../../../cluster/state/status';
+import { shortListText } from '../../../findings/finding';
+import { blockDevice, isMountOf } from '../../../host/storage/block-device';
+import { freeSpace, type TreeSize } from '../../../host/storage/directory';
+import { readFileSystemIdentity } from '../../../host/storage/file-system-identity';
+import { readMounts } from '../../../host/storage/mounts';
+import { isPseudo, mountsBelow, mountText } from '../../../host/storage/submounts';
+import { trackWait } from '../../../host/waiting';
+import { mountProblems } from '../../../inspection/rules/mounts';
+import { restartObstacles } from '../../../inspection/rules/takeover-obstacles';
+import { Deadline } from '../../../ocf/deadline';
+import { askAboutNewDisk, type NewDisk, newDiskFault } from '../../../readiness/new-disk';
+import { hostMountAt } from '../../../resources/shared-data/disk-record';
+import { readOwner } from '../../../resources/shared-data/owner';
+import { readManifest } from '../../../xcat/records/manifest';
+
+const queryMs = 60_000;
+
+export interface DiskChange {
+  readonly context: SetupContext;
+  readonly old: FileSystemRequest;
+  readonly wanted: FileSystemRequest;
+  readonly disk: NewDisk;
+  /** The other nodes that are set up. */
+  readonly others: readonly string[];
+  /** What has to be copied. Undefined if the new device is the mounted one: another name for it, or a disk that was mounted by hand. */
+  readonly size: TreeSize | undefined;
+}
+
+export function refuse(problem: string | undefined): void {
+  if (problem !== undefined) throw new Refusal([problem]);
+}
+
+/** Checks that all nodes can use the new disk, and that the data can be put there. Writes to neither disk. @throws Refusal; Failure. */
+export async function examineNewDisk(
+  context: SetupContext,
+  old: FileSystemRequest,
+  wanted: FileSystemRequest,
+): Promise<DiskChange> {
+  const { node, directory, records, stop } = context;
+  const others = records.map((record) => record.node).filter((name) => name !== node);
+  await requireRestartable(others);
+  const device = wanted.device.startsWith('/dev/') ? blockDevice(wanted.device) : undefined;
+  if (!device) throw new Refusal([`${wanted.device} is no block device on ${node}: correct --device, or connect it`]);
+  const { type, uuid } = await readFileSystemIdentity(device, Deadline.in(queryMs));
+  if (!uuid) throw new Refusal([`${wanted.device} has no file system: check that it is the new disk, and make one`]);
+  if (type !== wanted.type) refuse(`${wanted.device} holds ${type}, not ${wanted.type}: correct --device or --fstype`);
+  const disk = { directory, device: wanted.device, fstype: wanted.type, uuid, bytes: device.bytes };
+  const mounted = hostMountAt(directory);
+  const needsCopy = !(mounted && isMountOf(mounted, device));
+  if (needsCopy) await requireSeparateDisks(old, disk, node);
+  const faults = await trackWait(`the answer of ${others.join(', ')}`, () => askAboutNewDisk(disk, others, stop));
+  if (faults.length > 0) throw new Refusal(faults);
+  if (!needsCopy) return { context, old, wanted, disk, others, size: undefined };
+
+  // Even a read-only mount would replay the journal. Without one, ext4 rejects options such as data=.
+  await mountDisk({ ...wanted, options: undefined }, /^(ext[34]|xfs)$/.test(wanted.type) ? ['ro', 'norecovery'] : ['ro']);
+  try {
+    await requireNoOtherData(context, wanted);
+    const size = await totalSize([directory]);
+    const [free, there] = [await freeSpace(newDiskMount, Deadline.in(queryMs)), await totalSize([newDiskMount])];
+    const expectedSpace = { bytes: free.bytes + there.bytes, inodes: free.inodes && free.inodes + there.inodes };
+    refuse(await spaceProblem({ ...context, directory: wanted.device, expectedSpace }, size));
+    return { context, old, wanted, disk, others, size };
+  } finally {
+    await unmountDisks();
+  }
+}
+
+/** @throws Refusal unless the cluster could stop and start the management node now, and the other nodes are there. */
+export async function requireRestartable(others: readonly string[]): Promise<void> {
+  const situation = await readClusterStatus();
+  refuseProblems(...restartObstacles({ situation }));
+  const unmanaged = situation.allResources.find(({ managed }) => !managed);
+  refuse(unmanaged && `Pacemaker does not manage ${unmanaged.id} now, and may have to restart it: end the maintenance`);
+  const absent = others.find((node) => !situation.nodes.some(({ name, online }) => name === node && online));
+  refuse(absent && `${absent} is offline, so it cannot test the new disk: start the cluster there`);
+}
+
+async function requireSeparateDisks(old: FileSystemRequest, disk: NewDisk, node: string): Promise<void> {
+  const { directory } = disk;
+  refuseProblems(...mountProblems(old, directory, readMounts()));
+  const inner = mountsBelow(readMounts(), hostMountAt(directory)?.mountPoint ?? directory).find(
+    (one) => !isPseudo(one),
+  );
+  refuse(inner && `${mountText(inner)} is a mount, whose files would be copied to the new disk: unmount it`);
+  const oldDevice = blockDevice(old.device);
+  if (oldDevice && (await readFileSystemIdentity(oldDevice, Deadline.in(queryMs))).uuid === disk.uuid)
+    refuse(`${disk.device} has the UUID of ${old.device}, so it may be another path to that disk: give an empty one`);
+  refuse(await newDiskFault(disk, node));
+}
+
+/** @throws Refusal unless the mounted new disk is empty, or has a copy of this data set that is not newer. */
+export async function requireNoOtherData(
+  { directory, set }: SetupContext,
+  { device }: FileSystemRequest,
+): Promise<void> {
+  const deadline = Deadline.in(queryMs);
+  const names = entriesOf(newDiskMount);
+  if (names.length === 0 || names.includes(stagingName(set))) return;
+  if ((await readManifest(newDiskMount, deadline))?.set !== set)
+    refuse(`${device} holds other data (${shortListText(names)}): give an empty file system`);
+  const [there, here] = [await readOwner(newDiskMount, deadline), await readOwner(directory, deadline)];
+  if ((there?.generation ?? 0) > (here?.generation ?? 0))
+    refuse(`${device} holds newer data than ${directory}, which would replace it: give an empty file system`);
+}

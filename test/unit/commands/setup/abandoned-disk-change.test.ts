@@ -1,0 +1,35 @@
+import { type Test, test } from 'tap';
+import { withLock } from '../../../../lib/host/lock';
+import { lockFile } from '../../../../lib/journal/journal';
+import { parseCib } from '../../../../lib/pacemaker/cib';
+
+const lib = '../../../../lib';
+
+/** Runs the timer on mn1 while `changing` has its constraints in the cluster. Returns whether they are deleted. */
+async function isEnded(t: Test, changing: string, mn2: object = { online: true }): Promise<boolean> {
+  const constraints = `<rsc_location id="xcatha-new-disk-node" node="${changing}"/><rsc_location id="xcatha-new-disk-stop"/>`;
+  const deleted: string[] = [];
+  const { watchDiskChange } = t.mockRequire(`${lib}/commands/setup/new-disk/abandoned`, {
+    [`${lib}/pacemaker/access`]: {
+      queryCib: () =>
+        parseCib(`<cib><configuration><constraints>${constraints}</constraints></configuration><status/></cib>`),
+      runTool: async () => ({ code: 0 }),
+      runToolOk: async (_program, args) => deleted.push(args.at(-1)),
+      thisNode: async () => 'mn1',
+    },
+    [`${lib}/pacemaker/crm-mon`]: { clusterState: async () => ({ nodes: [{ name: 'mn2', ...mn2 }] }) },
+  });
+  await watchDiskChange(() => {});
+  return deleted.length === 2;
+}
+
+test('the timer ends a change whose command is gone, or whose node has left', async (t) => {
+  t.ok(await isEnded(t, 'mn1'));
+  t.ok(await isEnded(t, 'mn2', { online: false }));
+  t.ok(await isEnded(t, 'mn2', { online: true, unclean: true }));
+});
+
+test('it leaves a change alone that may still be running', async (t) => {
+  t.notOk(await isEnded(t, 'mn2'));
+  t.notOk(await withLock(lockFile, () => isEnded(t, 'mn1')));
+});
