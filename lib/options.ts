@@ -15,6 +15,7 @@ import { parseEngine } from './xcat/cfgloc';
 import { installProblem } from './xcat/installation';
 import { type DatabaseEngine, databaseEngines, standardPaths } from './xcat/layout';
 import type { NodeRecord } from './xcat/records/node-record';
+import type { FormerAddress } from './xcat/references/addressing';
 
 /** A command, as the option table names it. `setup` and `failover` are the programs without a subcommand. */
 export type CommandName =
@@ -448,7 +449,7 @@ export interface SetupOptions extends Options {
   /** Set by `xcatha-setup retire`, which shares the journal. */
   readonly retire?: RetiredItems;
   /** The previous main virtual address and its name, if this run changes either. */
-  readonly former?: NodeRecord['former'];
+  readonly former?: FormerAddress | undefined;
 }
 
 /** What the set-up needs to know of a restore. The journal stores it so that the run can be resumed. */

@@ -98,6 +98,8 @@ export const extended: readonly string[] = [
   'cluster/deleted-resources',
   'cluster/after-repair',
   'cluster/netmask',
+  'cluster/new-network',
+  'cluster/set-up-again',
   'cluster/new-storage',
   'cluster/retire',
   // Further faults and maintenance on a pair, beside those of cluster/life-postgresql, cluster/comeback and the conformance tests.

@@ -198,6 +198,7 @@ const table = {
   'requests-running': ofCommand,
   'requests-unknown': ofCommand,
   'synclists-differ': ofCommand,
+  'templates-differ': ofCommand,
   'no-quorum': ofCommand,
   'move-under-way': ofCommand,
   'already-there': ofCommand,

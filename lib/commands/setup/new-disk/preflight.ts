@@ -59,7 +59,10 @@ export async function examineNewDisk(
   if (!needsCopy) return { context, old, wanted, disk, others, size: undefined };
 
   // Even a read-only mount would replay the journal. Without one, ext4 rejects options such as data=.
-  await mountDisk({ ...wanted, options: undefined }, /^(ext[34]|xfs)$/.test(wanted.type) ? ['ro', 'norecovery'] : ['ro']);
+  await mountDisk(
+    { ...wanted, options: undefined },
+    /^(ext[34]|xfs)$/.test(wanted.type) ? ['ro', 'norecovery'] : ['ro'],
+  );
   try {
     await requireNoOtherData(context, wanted);
     const size = await totalSize([directory]);
