@@ -15,9 +15,9 @@ import type { SetupOptions } from '../../../options';
 import { queryCib, thisNode, waitForIdleCluster } from '../../../pacemaker/access';
 import { findResource, nvpairValues } from '../../../pacemaker/cib';
 import { askAboutNewDisk } from '../../../readiness/new-disk';
-import { requestsText, runningRequests } from '../../../resources/services/xcatd/requests';
 import { updateGuard } from '../../../resources/shared-data/disk-guard';
 import { isSetUp } from '../../../xcat/records/local-data-set';
+import { awaitRequests } from '../../failover/running-requests';
 import type { PreparedSetup } from '../setup';
 import { endAbandonedChange } from './abandoned';
 import { type DiskChange, examineNewDisk, refuse, requireNoOtherData, requireRestartable } from './preflight';
@@ -27,7 +27,6 @@ import { type DiskChange, examineNewDisk, refuse, requireNoOtherData, requireRes
 
 /** Longer than the stops or starts of all resources together, ms. */
 const settleMs = 900_000;
-const requestsMs = 600_000;
 const restartSeconds = 15;
 
 type Preparation = (options: SetupOptions) => Promise<PreparedSetup | PreparationStep>;
@@ -96,7 +95,7 @@ async function changeDisk(change: DiskChange, reporter: Reporter, stop: AbortSig
       await requireNoOtherData(context, wanted);
       await preCopyDisk(wanted, context, io);
     }
-    await awaitRequests(io);
+    await awaitRequests({ say: (line) => reporter.say(line), stop });
     await stopDisk(context.node, io);
     if (size) await finishDiskCopy(old, context, io);
     await unmountDisks();
@@ -117,18 +116,6 @@ async function changeDisk(change: DiskChange, reporter: Reporter, stop: AbortSig
   // A node updates its guard before it answers.
   io.progress(`waiting until ${others.join(', ')} guards ${wanted.device}`);
   for (const fault of await askAboutNewDisk(disk, others, stop)) reporter.warn(fault);
-}
-
-/** Like a move, the stop waits for the xCAT commands that change something. */
-async function awaitRequests({ progress, stop }: CopyIo): Promise<void> {
-  const isIdle = (): boolean => {
-    const requests = runningRequests();
-    if (requests.count > 0) progress(`waiting for ${requestsText(requests)}`);
-    return stop.aborted || requests.count === 0;
-  };
-  if (!(await waitUntil(isIdle, Deadline.in(requestsMs), 1000)))
-    throw new Error(`after ${requestsMs / 1000} s, this node is still running ${requestsText(runningRequests())}`);
-  stop.throwIfAborted();
 }
 
 /** Returns once no node has the old disk mounted. */
