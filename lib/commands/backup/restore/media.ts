@@ -80,7 +80,10 @@ export async function restoreMedia(
       if (!(await existsOnStorage(directory, staging + path))) continue;
       await makeParents(path, directory);
       if (partly.includes(path)) {
-        await runOk('rsync', ['-aHS', `${staging}${path}/`, directory + path], { timeoutMs: tarTimeoutMs, stop });
+        await runOk('rsync', ['-aHS', '--modify-window=-1', `${staging}${path}/`, directory + path], {
+          timeoutMs: tarTimeoutMs,
+          stop,
+        });
       } else {
         await removeTree(directory + path);
         await moveTree(staging + path, directory + path);

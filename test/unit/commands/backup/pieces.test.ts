@@ -63,7 +63,8 @@ function siteWithBackups(t: Test) {
       withInstall,
       withoutImages,
       stop,
-      say: t.fail,
+      // The directories above `top` are saved too, and other tests change them.
+      say: (text: string) => text.includes(top) && t.fail(text),
       warn: (text: string) => warnings.push(text),
     };
     if (withInstall) await saveInPieces('install.tar', directory, [listTrees(directory, [install], {}, stop)], job);
