@@ -13,6 +13,7 @@ import {
   renameSync,
   rmSync,
   statSync,
+  utimesSync,
   writeSync,
 } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
@@ -44,6 +45,7 @@ interface NewText {
   readonly directory?: string;
   readonly path: string;
   readonly text: string;
+  readonly keepsTime?: boolean;
 }
 
 /** The main function of the child: performs one JSON request and returns the JSON answer. Never throws. */
@@ -67,7 +69,7 @@ function thisNode(): string {
 }
 
 /** A request that hung on dead storage until its caller gave up must not be carried out when the storage comes back. */
-function write({ directory = '/', path, text }: NewText, expired: () => boolean): void {
+function write({ directory = '/', path, text, keepsTime }: NewText, expired: () => boolean): void {
   // A shared directory that is gone must not come back as one that only root may enter.
   statSync(directory);
   mkdirSync(dirname(path), { recursive: true, mode: 0o700 });
@@ -79,6 +81,7 @@ function write({ directory = '/', path, text }: NewText, expired: () => boolean)
   rmSync(temporary, { force: true });
   try {
     writeDurably(temporary, text, old?.mode ?? 0o600, old, flags);
+    if (keepsTime && old) utimesSync(temporary, old.atime, old.mtime);
     requireFresh(expired);
     renameSync(temporary, path);
   } catch (error) {
@@ -86,6 +89,7 @@ function write({ directory = '/', path, text }: NewText, expired: () => boolean)
     if (!old || !['ENOSPC', 'EDQUOT'].includes(errnoName(error) ?? '')) throw error;
     requireFresh(expired);
     overwrite(path, encodeLossless(text), error);
+    if (keepsTime) utimesSync(path, old.atime, old.mtime);
   }
   syncDirectory(dirname(path));
 }

@@ -78,8 +78,8 @@ export class SharedStorage {
   }
 
   /** Replaces a file atomically and durably. It keeps its owner and mode, and a missing subdirectory is made. */
-  async write(path: string, text: string): Promise<void> {
-    await this.perform({ op: 'write', directory: this.directory, path, text });
+  async write(path: string, text: string, { keepsTime = false } = {}): Promise<void> {
+    await this.perform({ op: 'write', directory: this.directory, path, text, keepsTime });
   }
 
   /** Overwrites the beginning of a file, and returns whether it exists. For frequent writes: not atomic, and durable only with `sync`. */

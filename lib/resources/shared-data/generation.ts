@@ -1,7 +1,7 @@
 import { installFile, removeFile } from '../../host/files/atomic-file';
 import { readLocalFile } from '../../host/files/local-file';
 import type { SharedPath } from '../../host/storage/shared-path';
-import { recordWriteLimitMs, sharedStorage } from '../../host/storage/storage';
+import { recordWriteLimitMs, type SharedStorage, sharedStorage } from '../../host/storage/storage';
 import type { ActionContext } from '../../ocf/agent';
 import { Deadline } from '../../ocf/deadline';
 import { Failure, succeeds, tryCall } from '../../ocf/failure';
@@ -106,8 +106,7 @@ export async function renewGeneration(directory: string, record: OwnerRecord, de
   const served = await lastServed(deadline);
   if (!served) return;
   refuseOlderCopy(record, served.own);
-  const renewed: OwnerRecord = { ...record, generation: nextGeneration(record, served), isRenewed: true };
-  await sharedStorage(directory, deadline).write(ownerRecordPath(directory), JSON.stringify(renewed));
+  await storeGeneration(sharedStorage(directory, deadline), record, nextGeneration(record, served));
   await noteGeneration(served.set, generationOf(record) ?? 0);
 }
 
@@ -124,8 +123,13 @@ export async function learnGeneration({ reports = false } = {}): Promise<void> {
 export async function acceptCopy(directory: string, deadline: Deadline): Promise<void> {
   const record = await readOwner(directory, deadline);
   if (record?.generation === undefined) return;
-  const text = JSON.stringify({ ...record, generation: undefined });
-  await sharedStorage(directory, deadline, recordWriteLimitMs()).write(ownerRecordPath(directory), text);
+  await storeGeneration(sharedStorage(directory, deadline, recordWriteLimitMs()), record, undefined);
+}
+
+/** The record's time stays that of the claim, since only a later fencing proves that the owner has stopped (takeover-proof.ts). */
+function storeGeneration(storage: SharedStorage, record: OwnerRecord, generation: number | undefined): Promise<void> {
+  const text = JSON.stringify({ ...record, generation });
+  return storage.write(ownerRecordPath(storage.directory), text, { keepsTime: true });
 }
 
 export function forgetGeneration(): void {

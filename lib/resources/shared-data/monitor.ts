@@ -35,7 +35,7 @@ export async function refillReserve(
   return { code: ReturnCode.degraded, id: 'storage-exhausted', reason };
 }
 
-/** A claim must be older than the clock skew that takeover-proof.ts allows for a renewed record, in seconds. */
+/** For this many seconds after a claim, the rest of the takeover has the disk and the processor to itself. */
 const renewableSeconds = 60;
 
 /** Raises the generation of the data. Storage that is full or slow is left to the other tests. @throws Failure `older-data`. */

@@ -30,8 +30,6 @@ export interface OwnerRecord {
   readonly bySetup?: true;
   /** Tells an older copy of the data from the current one (generation.ts). Earlier releases did not record it. */
   readonly generation?: number | undefined;
-  /** A monitor has written the record again, a minute or more after the claim. */
-  readonly isRenewed?: true;
 }
 
 export function ownerRecordPath(directory: string): string {

@@ -81,11 +81,7 @@ async function wasFencedByStart(directory: string, owner: OwnerRecord, deadline:
  * The last time at which the owner is known to have run, in seconds since 1970 by this node's clock. An earlier fencing proves nothing. A
  * file server sets timestamps by its own clock, so they are compared with one made now. Returns infinity if that fails.
  */
-async function lastKnownAlive(
-  directory: string,
-  { node, isRenewed }: OwnerRecord,
-  deadline: Deadline,
-): Promise<number> {
+async function lastKnownAlive(directory: string, { node }: OwnerRecord, deadline: Deadline): Promise<number> {
   const onFiles = (...words: string[]) => sharedStorage(directory, deadline).run(words);
   const paths = [recordsDirectory(directory), ownerRecordPath(directory), heartbeatPath(directory, node)];
   const touched = await onFiles('/usr/bin/touch', '--no-create', '--', recordsDirectory(directory));
@@ -93,7 +89,7 @@ async function lastKnownAlive(
   const { stdout } = await onFiles('/usr/bin/stat', '--format=%.3Y', '--', ...paths);
   const [stamp, claimed, sign = 0] = stdout.split('\n').filter(Boolean).map(Number);
   if (touched.code !== 0 || stamp === undefined || claimed === undefined) return Number.POSITIVE_INFINITY;
-  return now - stamp + Math.max(isRenewed ? claimed - clockSlackSeconds : claimed, sign - clockSlackSeconds);
+  return now - stamp + Math.max(claimed, sign - clockSlackSeconds);
 }
 
 /** One start's wait for proof that the owner has stopped. */

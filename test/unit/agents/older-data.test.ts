@@ -1,10 +1,10 @@
-import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, rmSync, statSync, utimesSync, writeFileSync } from 'node:fs';
 import { type Test, test } from 'tap';
 import { agent } from '../../../agents/xcat-shareddata';
 import { planAcceptance } from '../../../lib/commands/failover/accept-older-data';
 import { Deadline } from '../../../lib/ocf/deadline';
 import { takeOwnership } from '../../../lib/resources/shared-data/claim';
-import { learnGeneration } from '../../../lib/resources/shared-data/generation';
+import { acceptCopy, learnGeneration } from '../../../lib/resources/shared-data/generation';
 import { recordingLog } from '../support';
 import { machine, type Program } from './machine';
 import { runAsSetup } from './trial';
@@ -186,6 +186,19 @@ test('the command accepts an older copy without Pacemaker, and the one that was 
   rmSync('/shared', { recursive: true });
   mkdirSync('/shared');
   await t.rejects(planAcceptance(), { id: 'not-mounted-here' });
+});
+
+test('the owner record keeps the time of the claim, with which a fencing is compared', async (t) => {
+  const mn1 = host(t);
+  await mn1.run('start');
+  utimesSync(ownerFile, 5000, 5000);
+  const claimed = snapshot();
+  await mn1.serveMinute();
+  t.not(snapshot(), claimed);
+  t.equal(statSync(ownerFile).mtimeMs, 5000_000, 'in a monitor');
+  await acceptCopy('/shared', Deadline.in(60_000));
+  t.notMatch(snapshot(), 'generation');
+  t.equal(statSync(ownerFile).mtimeMs, 5000_000, 'when the copy is accepted');
 });
 
 test('the deep monitor is degraded on storage that the cluster would not mount', async (t) => {

@@ -64,7 +64,6 @@ const storageShape = fields<StorageFacts>({
       byCluster: optional(oneOf([true])),
       bySetup: optional(oneOf([true])),
       generation: optional(number),
-      isRenewed: optional(oneOf([true])),
     }),
   ),
   records: listOf(nodeRecordShape),
