@@ -18,7 +18,7 @@ const firstPause = 15;
 const longestPause = 600;
 /** A failure this many seconds after the last retry belongs to a new incident. */
 const incidentSeconds = 900;
-/** From this retry on, each one that fails is followed by a try on the other node, which may be the one that was repaired. */
+/** After this retry, and whenever their number has doubled, the other node gets a try, since it may be the one that was repaired. */
 const firstRetryOnBoth = 4;
 const toolMs = 30_000;
 
@@ -163,7 +163,8 @@ export function dueRetry(
   const elsewhere = transient.filter((ban) => !inPlace.includes(ban));
   const hasFailedAlike = inPlace.some(({ exitReason }) => idOfReason(exitReason) === 'fails-everywhere');
   const isXcatDown = resources.some(({ id, role }) => id === services.name && role === 'Stopped');
-  const mayMove = (count === 1 && !hasFailedAlike) || (count + 1 >= firstRetryOnBoth && isXcatDown);
+  const isTurnOfOther = count + 1 >= firstRetryOnBoth && Number.isInteger(Math.log2(count + 1));
+  const mayMove = (count === 1 && !hasFailedAlike) || (isTurnOfOther && isXcatDown);
   // This node is cleared first, so that it has its try before the group moves.
   return { bans: inPlace.length === 0 || mayMove ? [...inPlace, ...elsewhere] : inPlace, count: count + 1 };
 }

@@ -90,7 +90,7 @@ test('a ban of another member is cleared too when the group needs that node', as
   t.same(await cleared(hung, 20), ['xcat-vip on mn1 by mn1', 'xcat-shareddata on mn2 by mn2']);
 });
 
-test("while DNS and DHCP run, retries are in place at growing intervals, and the second clears both nodes' fail counts, as do all from the fourth on", async (t) => {
+test("while DNS and DHCP run, retries are in place at growing intervals, and the second clears both nodes' fail counts, as do the fourth, eighth and so on", async (t) => {
   const after = (count: number, later: number) => cleared(servicesFail, later, { count, at: failedAt - 20 });
   const inPlace = ['xcat-services on mn2 by mn2'];
   t.same(await cleared(servicesFail, 20), inPlace);
@@ -100,7 +100,8 @@ test("while DNS and DHCP run, retries are in place at growing intervals, and the
   t.same(await after(2, 65), inPlace);
   t.same(await after(3, 115), []);
   t.same(await after(3, 125), onBoth);
-  t.same(await after(30, 605), onBoth, 'ten minutes at most');
+  t.same(await after(30, 605), inPlace, 'ten minutes at most');
+  t.same(await after(31, 605), onBoth);
   t.same(await cleared(servicesFail, 20, { count: 30, at: failedAt - 3600 }), inPlace, 'a new incident');
 });
 
@@ -111,8 +112,8 @@ const withMn1 = (xml: string, attribute: string, value: boolean) =>
 test('a database server that fails everywhere gets its next try on the other node after the fourth retry', async (t) => {
   const xml = stateWith(withoutDatabase, { mn1: 'xcat-db [db-down]', mn2: 'xcat-db [fails-everywhere]' });
   const after = (count: number) => cleared(xml, 605, { count, at: failedAt - 20 });
-  for (const count of [0, 1, 2]) t.same(await after(count), ['xcat-db on mn2 by mn2']);
-  for (const count of [3, 30]) t.same(await after(count), ['xcat-db on mn2 by mn2', 'xcat-db on mn1 by mn2']);
+  for (const count of [0, 1, 2, 4, 30]) t.same(await after(count), ['xcat-db on mn2 by mn2']);
+  for (const count of [3, 7, 31]) t.same(await after(count), ['xcat-db on mn2 by mn2', 'xcat-db on mn1 by mn2']);
 });
 
 test('the last node tries at once what it has not tried since it took over', async (t) => {
@@ -159,7 +160,7 @@ test('xcat-network is retried while the whole group runs', async (t) => {
   const group = ours.filter((id) => id !== 'xcat-network');
   const xml = stateWith(group, { mn1: 'xcat-network [timeout]', mn2: 'xcat-network [timeout]' });
   t.same(await cleared(xml, 20), ['xcat-network on mn2 by mn2']);
-  const later = await cleared(xml, 605, { count: 30, at: failedAt - 20 });
+  const later = await cleared(xml, 605, { count: 31, at: failedAt - 20 });
   t.same(later, ['xcat-network on mn2 by mn2'], 'a working xCAT is not moved again and again');
 });
 
