@@ -35,10 +35,10 @@ export async function mountDisk(filesystem: FileSystemRequest, extra: string[] =
 }
 
 /** Also ends the copying of a killed run. @throws Failure as runOk, killOrphanCopies. */
-export async function unmountDisks(): Promise<void> {
+export async function unmountDisks(timeoutMs = copyMs): Promise<void> {
   await killOrphanCopies(newDiskMount);
   for (const mountPoint of [oldDiskMount, newDiskMount].filter(isMounted))
-    await runOk('umount', [mountPoint], { timeoutMs: copyMs });
+    await runOk('umount', [mountPoint], { timeoutMs });
 }
 
 /**

@@ -7,6 +7,9 @@ import { clusterState } from '../../../pacemaker/crm-mon';
 
 // A change of the shared disk whose command was killed, or whose node has left the cluster, must not keep the management node stopped.
 
+/** A new disk that hangs must not keep the retry timer from its other work. */
+const unmountMs = 20_000;
+
 /** For xcatha-retry.timer. Usually one query shows that there is nothing to do. @throws as endAbandonedChange. */
 export async function watchDiskChange(log: (line: string) => void): Promise<void> {
   const hasBegun =
@@ -20,7 +23,7 @@ export async function endAbandonedChange(): Promise<boolean> {
   const node = nodeChangingDisk(await queryCib());
   const isAbandoned = node !== undefined && (node === (await thisNode()) || !(await isOnline(node)));
   if (isAbandoned) await deleteDiskConstraints();
-  await unmountDisks();
+  await unmountDisks(unmountMs);
   return isAbandoned;
 }
 

@@ -18,6 +18,7 @@ import { askAboutNewDisk } from '../../../readiness/new-disk';
 import { updateGuard } from '../../../resources/shared-data/disk-guard';
 import { isSetUp } from '../../../xcat/records/local-data-set';
 import { awaitRequests } from '../../failover/running-requests';
+import { putNodeRecord } from '../node-records';
 import type { PreparedSetup } from '../setup';
 import { endAbandonedChange } from './abandoned';
 import { type DiskChange, examineNewDisk, refuse, requireNoOtherData, requireRestartable } from './preflight';
@@ -113,6 +114,10 @@ async function changeDisk(change: DiskChange, reporter: Reporter, stop: AbortSig
   await updateGuard(wanted.device, Deadline.in(settleMs));
   if (context.activeOn !== undefined && (await readClusterStatus()).activeNode !== context.node)
     throw new Error(`the pair has the new disk, but does not run on ${context.node}: see xcatha-setup status`);
+  if ((await nodesRunning(filesystemId)).includes(context.node)) {
+    for (const record of context.records)
+      await putNodeRecord(context.directory, record.node, { ...record, filesystem: wanted });
+  }
   // A node updates its guard before it answers.
   io.progress(`waiting until ${others.join(', ')} guards ${wanted.device}`);
   for (const fault of await askAboutNewDisk(disk, others, stop)) reporter.warn(fault);
