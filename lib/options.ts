@@ -444,6 +444,8 @@ export interface SetupOptions extends Options {
   readonly fencing: boolean;
   /** The options that the administrator gave; the others were filled in. Undefined for a restore, and in earlier releases' journals. */
   readonly given?: readonly string[];
+  /** Those of `given` that do not come from the configuration file, which may be older than the cluster's configuration. */
+  readonly onCommandLine?: readonly string[];
   /** Set by `xcatha-setup restore`: where the data comes from. */
   readonly restore?: RestoreRequest;
   /** Set by `xcatha-setup retire`, which shares the journal. */

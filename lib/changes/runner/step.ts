@@ -112,6 +112,8 @@ export interface SetupContext extends NodeContext, ResolvedOptions, SharesAndUni
   readonly activeOn: string | undefined;
   /** The cluster has diskless SBD turned on. */
   readonly hasWatchdog?: boolean;
+  /** The fencing devices that do not get the values of --fence. */
+  readonly keptDevices?: readonly string[];
   /** The registration would add xcat-network, the arbiter or a further address. */
   readonly addsLaterResources: boolean;
   /** Warnings from the preflight checks. */

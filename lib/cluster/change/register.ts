@@ -46,6 +46,8 @@ export interface RegistrationRequest
   readonly withOlderAgent?: readonly string[] | undefined;
   /** The parameters that stay as they are on a registered resource, set or not, because no option has asked for them. */
   readonly unasked?: readonly string[] | undefined;
+  /** The registered fencing devices that stay as they are, whatever `fences` says. */
+  readonly keptDevices?: readonly string[] | undefined;
   /** A site's own templates. */
   readonly templates?: string | undefined;
   /** The tool that creates a new group. Default: crm if installed, else pcs, else cibadmin. */
@@ -90,7 +92,9 @@ export async function planRegistration(
   if (problem) throw new Failure('bad-option', `${problem.option}: ${problem.problem}`);
   const live = await queryCib(access);
   const isRegrouping = request.regroups && isGroupBroken(live);
-  const edited = deviceChanges(live, request.fences ?? []).filter(({ names }) => names.length > 0);
+  const edited = deviceChanges(live, request.fences ?? [])
+    .filter(({ device }) => !request.keptDevices?.includes(device.id))
+    .filter(({ names }) => names.length > 0);
   const cib = await withDeviceChanges(isRegrouping ? await withWholeGroup(live) : live, edited, access);
   if (access.cibFile === undefined) requireNodeNames(readLocalFile(corosyncConf) ?? '');
   requireSymmetricCluster(cib);

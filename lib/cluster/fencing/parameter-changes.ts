@@ -1,4 +1,5 @@
 import { Failure } from '../../ocf/failure';
+import type { SetupOptions } from '../../options';
 import { type ClusterAccess, queryCib } from '../../pacemaker/access';
 import { type Cib, findResource, nvpairsOf } from '../../pacemaker/cib';
 import { type Device, fenceId, readDevices } from '../../pacemaker/fencing/devices';
@@ -19,6 +20,9 @@ export interface DeviceChange {
   readonly names: readonly string[];
 }
 
+/** The options that decide whether a registered device is changed. */
+export type ChangeOptions = Pick<SetupOptions, 'restore' | 'onCommandLine' | 'yes' | 'json' | 'dryRun'>;
+
 export function deviceChanges(cib: Cib, fences: readonly FenceDeviceSpec[]): DeviceChange[] {
   return fences.flatMap((fence) => {
     const device = readDevices(cib).find(({ id }) => id === fenceId(fence.node));
@@ -32,22 +36,55 @@ export function deviceChanges(cib: Cib, fences: readonly FenceDeviceSpec[]): Dev
  * Refuses a change that cannot be made, or would break a device that works, as an outdated password file would. If the device answers this
  * node with neither set of values, the change must be confirmed. @throws Failure `bad-option` (2).
  */
-export async function reviewDeviceChange({ fence, device, names }: DeviceChange, isConfirmed: boolean): Promise<void> {
+async function reviewDeviceChange({ fence, device, names }: DeviceChange, isConfirmed: boolean): Promise<void> {
   const { id, agent, params } = device;
   const refusal = (text: string) => new Failure('bad-option', `--fence ${fence.node}: ${text}`);
-  if (agent !== fence.agent)
-    throw refusal(`${id} uses ${agent}: delete that device first, or leave out the option, also in /etc/xcatha.conf`);
+  if (agent !== fence.agent) throw refusal(`${id} uses ${agent}: delete that device first, or leave out the option`);
   const secret = names.find((name) => params[name] === secretPlaceholder);
   if (secret) throw refusal(`cibsecret keeps another ${secret} for ${id}: change it there`);
-  const answers = async (one: Device) =>
-    (await runFenceAgent(one, one.params.pcmk_monitor_action ?? 'monitor', monitorMs)).code === 0;
-  const wanted = { ...device, params: { ...params, ...fence.params } };
-  const [willWork, works] = await Promise.all([answers(wanted), answers(device)]);
+  const { willWork, works } = await tryDevice(device, fence);
   if (willWork) return;
   const evidence = `${id} does not answer with the new ${names.join(', ')}`;
-  if (works)
-    throw refusal(`${evidence}, but does as it is: change the device first, or correct the option or /etc/xcatha.conf`);
+  if (works) throw refusal(`${evidence}, but does as it is: change the device first, or correct the option`);
   if (!isConfirmed) throw refusal(`${evidence}, nor as it is: if this node cannot reach it, confirm with --yes`);
+}
+
+/** Whether only the new values make the device answer. Then they cannot be older than what an administrator has set in the cluster. */
+async function isRepair({ fence, device, names }: DeviceChange): Promise<boolean> {
+  if (device.agent !== fence.agent || names.some((name) => device.params[name] === secretPlaceholder)) return false;
+  const { willWork, works } = await tryDevice(device, fence);
+  return willWork && !works;
+}
+
+async function tryDevice(device: Device, fence: FenceDeviceSpec): Promise<{ willWork: boolean; works: boolean }> {
+  const answers = async (one: Device) =>
+    (await runFenceAgent(one, one.params.pcmk_monitor_action ?? 'monitor', monitorMs)).code === 0;
+  const wanted = { ...device, params: { ...device.params, ...fence.params } };
+  const [willWork, works] = await Promise.all([answers(wanted), answers(device)]);
+  return { willWork, works };
+}
+
+/**
+ * Returns those of the changes that are not made. Only the set-up's command line asks for one: a configuration file or a backup may be
+ * older than the device. @throws as reviewDeviceChange.
+ */
+export async function declinedChanges(
+  changes: readonly DeviceChange[],
+  options: ChangeOptions,
+): Promise<DeviceChange[]> {
+  const { restore, onCommandLine = [], yes, json, dryRun } = options;
+  if (restore) return [...changes];
+  if (onCommandLine.includes('fences')) {
+    await Promise.all(changes.map((change) => reviewDeviceChange(change, Boolean(yes || json || dryRun))));
+    return [];
+  }
+  const repairs = await Promise.all(changes.map(isRepair));
+  return changes.filter((_change, index) => !repairs[index]);
+}
+
+export function declinedChangeWarning({ fence, device, names }: DeviceChange): string {
+  const other = device.agent === fence.agent ? names.join(', ') : 'agent';
+  return `${device.id} stays as it is, with another ${other}: to change it, give --fence on the command line of xcatha-setup`;
 }
 
 /** Returns a copy of the CIB with these changes. @throws Failure `cluster-refused`. */

@@ -14,7 +14,6 @@ import { render } from '../configuration/render';
 import type { GroupOptions } from '../configuration/resources';
 import { bannedNodes, registeredParameters } from '../state/group';
 import { fencingGap, unusedDevices } from './gaps';
-import { deviceChanges, reviewDeviceChange } from './parameter-changes';
 import { isArbitrated, plannedFencing } from './plan';
 import {
   exposedSecretWarnings,
@@ -37,12 +36,6 @@ export interface FencingRequest {
   readonly unlisted?: readonly string[] | undefined;
 }
 
-/** The options that decide whether a registered device may be changed. */
-interface Confirmation {
-  readonly yes?: boolean | undefined;
-  readonly restore?: unknown;
-}
-
 /**
  * Checks the fencing that the registration will lead to, and returns warnings.
  * @throws Failure `fence-unknown`, `no-fencing`, `value-altered`, `bad-option` (2).
@@ -50,22 +43,17 @@ interface Confirmation {
 export async function reviewFencing(
   cib: Cib,
   requested: readonly FenceDeviceSpec[],
-  options: GroupOptions & FenceOptions & Pick<FencingRequest, 'nodes' | 'unlisted'> & Confirmation,
+  options: GroupOptions & FenceOptions & Pick<FencingRequest, 'nodes' | 'unlisted'>,
   deadline: Deadline,
 ): Promise<Message[]> {
   const { ip, directory, fencing, nodes, unlisted } = options;
   const { existing, fences } = await examineFencing(cib, { fences: requested, noFencing: !fencing, nodes, unlisted });
   const added = fences.filter(({ node }) => !findResource(cib, fenceId(node)));
   await requireStorableDevices(added, { ip, directory }, { deadline });
-  const changes = deviceChanges(cib, fences);
-  // A restore does not register an existing group again.
-  const skipped = options.restore && registeredParameters(cib) ? changes : [];
-  if (skipped.length === 0) await Promise.all(changes.map((one) => reviewDeviceChange(one, options.yes === true)));
   const members = fencing ? clusterNodes(cib).filter((node) => !unlisted?.includes(node)) : [];
   return [
     ...(options.fences ?? []).flatMap(exposedSecretWarnings),
     ...(options.fences ?? []).flatMap(missingCommaWarnings),
-    ...skipped.map(({ device }) => `a restore does not change ${device.id}: afterwards, run xcatha-setup with --fence`),
     ...fencingWarnings(cib, fences),
     ...gapWarnings(plannedFencing(existing, fences), members, readLocalFile(corosyncConf) ?? ''),
   ];

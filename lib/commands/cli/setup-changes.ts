@@ -26,9 +26,9 @@ import { confirmationPrompt, describePlan, planLines } from './plan';
 import { formatMessage, proseWidth } from './terminal';
 
 /** Plans and runs a set-up or a restore. The dry run of a restore that cannot begin yet shows its plan, and is then refused. */
-export async function performSetup(driver: ChangeRunner, options: SetupOptions, mayChangeDisk = false): Promise<void> {
+export async function performSetup(driver: ChangeRunner, options: SetupOptions): Promise<void> {
   const obstacle = options.restore?.obstacle;
-  if (!obstacle) return planAndRun(driver, options, mayChangeDisk);
+  if (!obstacle) return planAndRun(driver, options);
   await planAndRun(driver, options).catch((error: unknown) => {
     if (!(error instanceof Refusal)) throw error;
     throw new Refusal([...error.problems, reworded(obstacle, (text) => `once that is solved: ${text}`)]);
@@ -41,10 +41,12 @@ export async function performSetup(driver: ChangeRunner, options: SetupOptions, 
  * The steps can only be planned once xCAT is installed and the shared directory is mounted, so each of those may come first as a change of
  * its own. A dry run then shows only that.
  */
-async function planAndRun(driver: ChangeRunner, options: SetupOptions, mayChangeDisk = false): Promise<void> {
+async function planAndRun(driver: ChangeRunner, options: SetupOptions): Promise<void> {
   const { session } = driver;
   const prepare = (one: SetupOptions) =>
     prepareSetup(one, setupOrRestorePlan, session.log, session.catchInterruptions());
+  // A file that still names the former disk must not take the pair back there.
+  const mayChangeDisk = options.onCommandLine?.includes('device');
   const makePlan = () => (mayChangeDisk ? prepareDiskChange(options, prepare) : prepare(options));
   const first = await makePlan().catch(async (error: unknown) => {
     if (!(error instanceof XcatMissing) || options.xcatInstall === undefined) throw error;

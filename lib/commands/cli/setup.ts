@@ -91,24 +91,23 @@ export function setupCommand(): Command {
   };
   return program.action(() => {
     const given = explicitOptions(program);
-    // A file that still names the former disk must not take the pair back there.
-    const mayChangeDisk = program.getOptionValueSource('device') === 'cli';
+    const onCommandLine = Object.keys(given).filter((name) => program.getOptionValueSource(name) === 'cli');
     return ChangeRunner.run(program.name(), given, (driver) =>
-      setUp(driver, given, mayChangeDisk).catch(withLocations),
+      setUp(driver, given, onCommandLine).catch(withLocations),
     );
   });
 }
 
 /** Runs the set-up with the given options, completed with those that the pair already has. @throws Refusal. */
-async function setUp(driver: ChangeRunner, given: OptionTexts, mayChangeDisk: boolean): Promise<void> {
+async function setUp(driver: ChangeRunner, given: OptionTexts, onCommandLine: readonly string[]): Promise<void> {
   const { say } = driver.session;
   await awaitJoin(say);
-  const mounted = mayChangeDisk ? await registeredFileSystem() : undefined;
+  const mounted = onCommandLine.includes('device') ? await registeredFileSystem() : undefined;
   const ofDisk = mounted && { fstype: mounted.type, ...(mounted.options && { mountOptions: mounted.options }) };
   const { texts, taken } = await completeOptions({ ...ofDisk, ...given });
   for (const one of taken) say(toObservation(inheritedOptionsText(one)));
   if (lacksRequiredOption(texts))
     say('found no earlier set-up; to take its options, run this as root on a node that has joined the cluster');
-  const options = { ...readOptions(texts), given: Object.keys(given) };
-  await driver.exclusively(async () => performSetup(driver, await addFormerAddress(options), mayChangeDisk));
+  const options = { ...readOptions(texts), given: Object.keys(given), onCommandLine };
+  await driver.exclusively(async () => performSetup(driver, await addFormerAddress(options)));
 }

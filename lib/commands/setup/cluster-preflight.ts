@@ -1,6 +1,7 @@
 import { refuseProblems } from '../../changes/runner/refusal';
 import type { SetupContext } from '../../changes/runner/step';
 import { network } from '../../cluster/configuration/resources';
+import { declinedChanges, declinedChangeWarning, deviceChanges } from '../../cluster/fencing/parameter-changes';
 import { requestedDevices } from '../../cluster/fencing/request';
 import { reviewFencing } from '../../cluster/fencing/review';
 import { bannedNodes, registeredParameters } from '../../cluster/state/group';
@@ -28,7 +29,14 @@ export interface ExaminedCluster {
   /** The part of the set-up's context that follows from the cluster alone. */
   readonly ofCluster: Pick<
     SetupContext,
-    'clusterAddresses' | 'unlisted' | 'registered' | 'banned' | 'registeredAttach' | 'findsOwnNic' | 'hasWatchdog'
+    | 'clusterAddresses'
+    | 'unlisted'
+    | 'registered'
+    | 'banned'
+    | 'registeredAttach'
+    | 'findsOwnNic'
+    | 'hasWatchdog'
+    | 'keptDevices'
   >;
   /** Findings that do not stop the set-up. */
   readonly findings: readonly (Finding | undefined)[];
@@ -74,6 +82,7 @@ export async function examineCluster(
   refuseProblems(nodeNamesProblem(options, fenced, cluster), unsafeRepairProblem(cib, nodeRunningGroup(cluster)));
   // Which of more than two members are management hosts is in the shared directory. The registration requires devices for those.
   const nodes = options.nodes ?? (parameters && cluster.clusterNodes.length > 2 ? [cluster.node] : undefined);
+  const declined = await declinedChanges(deviceChanges(cib, fences), options);
   return {
     cluster,
     ofCluster: {
@@ -84,9 +93,13 @@ export async function examineCluster(
       registeredAttach: parameters?.['xcat-shareddata']?.attach as AttachMode | undefined,
       findsOwnNic: parameters !== undefined && parameters['xcat-vip']?.nic === undefined,
       hasWatchdog: hasWatchdog(cib),
+      keptDevices: declined.map(({ device }) => device.id),
     },
     findings: [release, ...safety],
     addsLaterResources: [network.name, ...(fences.length > 0 ? [arbiterId] : [])].some((id) => !findResource(cib, id)),
-    fencingWarnings: await reviewFencing(cib, fences, { ...options, nodes, unlisted }, deadline),
+    fencingWarnings: [
+      ...declined.map(declinedChangeWarning),
+      ...(await reviewFencing(cib, fences, { ...options, nodes, unlisted }, deadline)),
+    ],
   };
 }

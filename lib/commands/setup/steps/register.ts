@@ -204,6 +204,7 @@ export function requestOf(context: SetupContext): RegistrationRequest {
     withOlderAgent: nodesWithoutDiskResource(context),
     unlisted: context.unlisted,
     fences: requestedDevices(options, context.hasWatchdog),
+    keptDevices: context.keptDevices,
     noFencing: !options.fencing,
   };
 }
