@@ -57,7 +57,7 @@ async function findings(): Promise<string[]> {
 /** Asserts that xCAT and its name are at `main`, that each of `further` answers too, and that no resource has failed. */
 async function serves(t: Test, main: string, ...further: string[]): Promise<void> {
   for (const ip of [main, ...further]) t.equal(await dig(ip, site.fullName), main, `DNS at ${ip}`);
-  t.match(await shell('lsxcatd -a; gettab key=master site.value'), new RegExp(`dbhost=${main}\n[^]*^${main}$`, 'm'));
+  t.match(await shell('lsxcatd -a; tabdump site'), new RegExp(`dbhost=${main}\n[^]*^"master","${main}"`, 'm'));
   t.notMatch(await shell('cibadmin --query --scope status'), 'fail-count-');
 }
 

@@ -425,18 +425,18 @@ export const rows: Readonly<Record<string, Row>> = {
     on: 'mn1',
     prepare(hosts) {
       hosts.write({
-        'shared/.xcatha/set': 'old',
+        'shared/install/.xcatha/set': 'old',
+        'shared/install/a': 'shared',
         'mn2/own/a': 'own',
         'mn1/mounted': '',
         'mn1/var/new/.xcatha/set': 'old',
       });
       hosts.standIn('mountpoint', 'test -e "$TOP/$HOST/mounted"');
-      hosts.write({ 'shared/a': 'shared' });
     },
     effect: { 'mn1/var/new/a': 'shared' },
     afterwards(hosts) {
       rmSync(hosts.path('mn1/mounted'));
-      hosts.write({ 'shared/a': 'changed since' });
+      hosts.write({ 'shared/install/a': 'changed since' });
     },
   },
   "the guide: lifting DRBD's ban of an outdated copy": {

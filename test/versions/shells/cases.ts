@@ -43,6 +43,9 @@ function stopAndStart(id: string): ShellCase[] {
 }
 
 const withAlert = replace('</configuration>', '<alerts><alert id="xcat-alert" path="/bin/true"/></alerts>$&');
+const filesystem = `<primitive id="fs-xcat" class="ocf" provider="heartbeat" type="Filesystem"><instance_attributes id="fs-values">
+  <nvpair id="fs-device" name="device" value="/dev/mapper/old"/><nvpair id="fs-directory" name="directory" value="/shared/xcat"/>
+  <nvpair id="fs-type" name="fstype" value="xfs"/></instance_attributes></primitive>`;
 const drbdBan = 'drbd-fence-by-handler-xcat-drbd-xcat-clone';
 
 export const cases: readonly ShellCase[] = [
@@ -64,6 +67,11 @@ export const cases: readonly ShellCase[] = [
     ...undoesMeta('g-xcat', 'target-role', 'Stopped'),
   },
   ...['xcat-disk', 'fs-xcat'].flatMap(stopAndStart),
+  {
+    manual: /resource (param|update) fs-xcat/,
+    given: replace('</resources>', `${filesystem}$&`),
+    adds: pairOf('fs-xcat', 'device', '/dev/mapper/new'),
+  },
   { action: { manage: 'g-xcat' }, ...undoesMeta('g-xcat', 'is-managed', 'false') },
   { action: { endMaintenance: 'g-xcat' }, ...undoesMeta('g-xcat', 'maintenance', 'true') },
   { action: { enableDevice: 'fence-mn1' }, ...undoesMeta('fence-mn1', 'target-role', 'Stopped') },

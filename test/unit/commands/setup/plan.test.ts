@@ -28,7 +28,7 @@ test('the data is copied first, the copy is changed, and DNS and DHCP are stoppe
         'service-data',
         'deactivate',
       ],
-      ...['admission', 'join', 'interfaces', 'drbd-secret', 'drbd-release', 'register'],
+      ...['admission', 'join', 'interfaces', 'drbd-secret', 'drbd-release', 'register', 'finish-restart'],
       ...[
         'disk-guard',
         'no-fencing',
@@ -38,6 +38,7 @@ test('the data is copied first, the copy is changed, and DNS and DHCP are stoppe
         'first-start',
         'late-files',
         'host-references',
+        'not-stopped',
       ],
     ],
   );
@@ -72,6 +73,7 @@ test('every step that changes something has an undo, changes only the copy, or c
     'admission',
     'drbd-secret',
     'register',
+    'finish-restart',
     'disk-guard',
     'no-fencing',
     'former-nodes',
@@ -79,6 +81,7 @@ test('every step that changes something has an undo, changes only the copy, or c
     'first-start',
     'late-files',
     'host-references',
+    'not-stopped',
   ]);
 });
 
