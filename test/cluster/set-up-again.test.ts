@@ -41,7 +41,7 @@ test("a BMC's password is changed by the guide's command, and never shown", asyn
   t.match(await attempt(`${change} --yes`, mn2), { code: 2, stdout: /does not answer with the new password/ });
   t.equal(await stored(), `${bmcPassword}\n`, 'a device that works is not broken');
   await bmcs.setPassword(mn1, password);
-  const output = await shell(change, mn2);
+  const output = (await shell(`${change} --dry-run`, mn2)) + (await shell(change, mn2));
   t.match(output, 'change password of fencing device fence-mn1');
   t.notMatch(output, 'n3w');
   t.equal(await stored(), `${password}\n`);

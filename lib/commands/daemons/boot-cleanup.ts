@@ -65,7 +65,7 @@ export async function cleanUpAfterCrash(
     ...[...attachments].reverse().map((attachment) => () => detachPath(attachment, deadline, log.warning)),
     undoNameEdits,
     () => cleanUpNfsAtBoot(places, deadline),
-    () => keepOnIsolate(siteUnits),
+    () => keepOnIsolate([...unitsOf('ntp'), ...siteUnits], deadline),
     // Do this now: during a takeover it is too late to reload systemd.
     async () => takeOverUnits([...unitsToManage(), ...expectedDatabaseUnits(database.engine, database.unit)], deadline),
     () => cancelStarts(deadline, log),

@@ -14,7 +14,7 @@ import {
   type SocketBinding,
   unbindSocket,
 } from '../../host/programs/bound-sockets';
-import { keepOnIsolate, reloadUnits } from '../../host/programs/owned-units';
+import { reloadUnits } from '../../host/programs/owned-units';
 import { findActivators, readLocalUnitGraph, type UnitActivators } from '../../host/programs/unit-activators';
 import { isTrigger, serviceName, unitName } from '../../host/programs/unit-files';
 import { restoreLinks, type Symlink } from '../../host/programs/unit-links';
@@ -92,7 +92,6 @@ export const unitsStep: Step<UnitsUndo> = {
     for (const { path } of links) rmSync(path, { force: true });
     const scripts = starters.filter(({ isEnabledScript }) => isEnabledScript).map(({ name }) => name);
     await disableUnits(scripts, Deadline.in(systemctlMs));
-    await keepOnIsolate(context.units.map(({ name }) => name));
     await reloadUnits(Deadline.in(systemctlMs));
     await requireNoStarters(context);
   },

@@ -59,7 +59,7 @@ export async function takeOverUnits(units: readonly OwnedUnit[], deadline: Deadl
   const toWrite = wanted.filter((one) => !isUpToDate(one));
   for (const { unit, text, obsolete } of toWrite) {
     if (hasPermanent(unit, obsolete)) removeFile(permanentFile(unit));
-    await keepOnIsolate(neededUnits[unit.replace(/@.*/, '@')] ?? []);
+    for (const needed of neededUnits[unit.replace(/@.*/, '@')] ?? []) await writeIsolateDropIn(needed);
     await installFile(dropInFile(unit), text);
   }
   const loadedTexts = ifValid<Readonly<Record<string, string>>>(tryParseJson(readLocalFile(loadedUnitsFile)), {}) ?? {};
@@ -71,13 +71,19 @@ export async function takeOverUnits(units: readonly OwnedUnit[], deadline: Deadl
   await replaceFile(loadedUnitsFile, JSON.stringify(read));
 }
 
-/**
- * Has `systemctl isolate` spare services that are not owned, from the next reload until the last owned unit is released. Throws system
- * errors.
- */
-export async function keepOnIsolate(units: readonly string[]): Promise<void> {
-  for (const unit of units)
-    await installFile(join(dropInDirectory(unit), isolateDropIn), `[Unit]\n${ignoreOnIsolate}\n`);
+/** Has `systemctl isolate` spare services that are not owned, until the last owned unit is released. @throws as takeOverUnits. */
+export async function keepOnIsolate(units: readonly string[], deadline: Deadline): Promise<void> {
+  const missing = units.filter((unit) => !isKeptOnIsolate(unit));
+  for (const unit of missing) await writeIsolateDropIn(unit);
+  if (missing.length > 0) await reloadUnits(deadline);
+}
+
+export function isKeptOnIsolate(unit: string): boolean {
+  return existsSync(join(dropInDirectory(unit), isolateDropIn));
+}
+
+async function writeIsolateDropIn(unit: string): Promise<void> {
+  await installFile(join(dropInDirectory(unit), isolateDropIn), `[Unit]\n${ignoreOnIsolate}\n`);
 }
 
 function isUpToDate({ unit, settings = [], obsolete }: OwnedUnit): boolean {

@@ -11,6 +11,8 @@ import {
 import {
   clusterManagedUnits,
   hasOutdatedDropIns,
+  isKeptOnIsolate,
+  keepOnIsolate,
   type OwnedUnit,
   releaseUnits,
   takeOverUnits,
@@ -25,7 +27,7 @@ import { readOnDiskCib } from '../../../pacemaker/access';
 import { expectedDatabaseUnits } from '../../../resources/database/expected-unit';
 import { readSavedSite } from '../../../resources/saved-state/saved-site';
 import { savedStateIn } from '../../../resources/saved-state/saved-state';
-import { generatedFiles } from '../../../resources/services/catalogue';
+import { generatedFiles, unitsOf } from '../../../resources/services/catalogue';
 import { outdatedClientTracker } from '../../../resources/services/clients/client-tracker-unit';
 import { hasOutdatedWatches, updateWatches } from '../../../resources/services/data/watched-files';
 import { runningDhcp } from '../../../resources/services/dhcp/configuration';
@@ -61,6 +63,7 @@ export const servicesStep: Step<ServicesMemo> = {
     const dhcp = await dhcpToRestart(context);
     const tracker = outdatedClientTracker();
     const exported = exportsToWithdraw(context);
+    const unspared = siteUnitsOf(context).filter((unit) => !isKeptOnIsolate(unit));
     const plan = [
       ...[...running].reverse().map((unit) => `systemctl stop ${unit}`),
       ...enabled.map((unit) => `systemctl disable ${unit}`),
@@ -68,6 +71,7 @@ export const servicesStep: Step<ServicesMemo> = {
       ...exported.map((line) => `leave this NFS export to the active node: ${line}`),
       ...(exported.length > 0 ? ['stop the NFS server, unless this node has exports of its own'] : []),
       ...(isOutdated ? ['update the systemd drop-ins of an earlier release'] : []),
+      ...unspared.map((unit) => `add a drop-in, so that systemctl isolate does not stop ${unit}`),
       ...(hasOutdatedWatches() ? ['update the path units that watch local files such as /etc/hosts'] : []),
       ...(tracker ? [`systemctl restart ${tracker}, which still runs the earlier release`] : []),
       ...(dhcp ? [`systemctl restart ${dhcp}, so that DHCP hands out the virtual addresses`] : []),
@@ -92,6 +96,7 @@ export const servicesStep: Step<ServicesMemo> = {
     if (!isActiveHere(context) && !mustRunXcatHere(context)) await stopServices(context.database);
     const ofDatabase = await passiveDatabaseUnits(context);
     // Do this now and at each boot, because reloading systemd would slow down a takeover.
+    await keepOnIsolate([...unitsOf('ntp'), ...siteUnitsOf(context)], Deadline.in(serviceOperationMs));
     await takeOverUnits([...unitsToManage(), ...ofDatabase], Deadline.in(serviceOperationMs));
     await updateDropIns(Deadline.in(serviceOperationMs));
     await updateWatches(Deadline.in(serviceOperationMs));
@@ -114,6 +119,10 @@ export const servicesStep: Step<ServicesMemo> = {
     for (const unit of running) await startUnit(unit, Deadline.in(serviceOperationMs));
   },
 };
+
+function siteUnitsOf({ units }: SetupContext): string[] {
+  return units.map(({ name }) => name);
+}
 
 /** Returns the state that an undo restores. What an interrupted run has recorded takes precedence over what it left behind. */
 async function servicesBefore(
