@@ -71,7 +71,7 @@ test('a copy that is mounted by hand is not healthy, and the next move refuses t
       stdout: /mounted\s+from\s+\/dev\/new,\s+but\s+the\s+next\s+move\s+mounts\s+\/dev\/old/,
     });
   }
-  await type(mn1, 'crm resource move g-xcat mn2 force');
+  await type(mn1, 'crm_resource --move --resource g-xcat --node mn2');
   await waitRefusedByBoth();
   await type(mn1, 'crm resource clear g-xcat && crm_resource --wait');
   const status = await statusOn(mn2);
