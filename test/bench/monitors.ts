@@ -17,7 +17,7 @@ const callsPerRound = 10;
 
 /** All monitors together as a share of the stock agents' time, and the memory of each. */
 const limits = { ratio: 0.45, peakMiB: 40 };
-const ratioAim = 0.35;
+const ratioAim = 0.25;
 
 interface Sample {
   readonly code: number;

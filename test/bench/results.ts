@@ -10,8 +10,8 @@ export type Event = 'planned move' | 'killed xcatd' | 'power cut' | (typeof cras
 export const crashes = ['host crash', 'host crash, slow BMC'] as const;
 export const slowBmcSeconds = 3;
 
-/** How soon DNS and DHCP should be back after a crash, with a BMC that acts at once: firmware stops asking then. */
-export const crashAimSeconds = 7;
+/** How soon DNS and DHCP should be back after a crash, with a BMC that acts at once: well before firmware stops asking. */
+export const crashAimSeconds = 5;
 
 export const bothSides: readonly Side[] = ['ours', 'stock'];
 
@@ -57,11 +57,11 @@ export const figureNames: Readonly<Record<Figure, string>> = {
 
 /** The highest ratio of our time to that of the stock agents, and the one that we aim at. */
 const limits: readonly (readonly [event: Event, figure: Figure, limit: number, aim?: number])[] = [
-  ['planned move', 'started', 0.7, 0.4],
-  ['planned move', 'dns', 0.3, 0.15],
-  ['planned move', 'xcat', 1.2, 0.9],
+  ['planned move', 'started', 0.7, 0.25],
+  ['planned move', 'dns', 0.3, 0.1],
+  ['planned move', 'xcat', 1.2, 0.5],
   ['power cut', 'dns', 0.5],
-  ['power cut', 'xcat', 1.2, 1],
+  ['power cut', 'xcat', 1.2, 0.5],
 ];
 
 /** The highest ratio of our time with many compute nodes to our time with the fewest, and the one that we aim at. */

@@ -28,7 +28,7 @@ test('a killed xcatd must answer again within twice the time of a planned move',
 
 test('the target time for a host crash is printed, and a slow BMC has its own row', async (t) => {
   const { text, passed } = quickStartReport(incidents());
-  t.match(text, 'Without DNS after a host crash: 10.0 s (10.0 to 10.0). The aim is 7 s.');
+  t.match(text, 'Without DNS after a host crash: 10.0 s (10.0 to 10.0). The aim is 5 s.');
   t.match(text, '| host crash, slow BMC | xcatha | 6.0 s');
   t.ok(passed);
 });

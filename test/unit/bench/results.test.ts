@@ -25,7 +25,7 @@ test('a limit that is exceeded by less than the spread is reported, and the run 
   );
   t.match(
     text,
-    '| planned move, without DNS | 20.0 s (20.0 to 20.0) | 7.0 s (5.0 to 9.0) | 0.35 | ± 0.10 | ≤ 0.3 (aim 0.15) | missed within the spread |',
+    '| planned move, without DNS | 20.0 s (20.0 to 20.0) | 7.0 s (5.0 to 9.0) | 0.35 | ± 0.10 | ≤ 0.3 (aim 0.1) | missed within the spread |',
   );
   t.ok(passed);
 });
@@ -35,7 +35,7 @@ test('a result that meets the limit but not the target is reported, and the run 
     run([1], () => [5, 5, 5]),
     [1],
   );
-  t.match(report, { passed: true, text: '| 0.25 | ± 0.00 | ≤ 0.3 (aim 0.15) | ok |' });
+  t.match(report, { passed: true, text: '| 0.25 | ± 0.00 | ≤ 0.3 (aim 0.1) | ok |' });
 });
 
 test('tuned and untuned series are judged separately', async (t) => {
@@ -44,7 +44,7 @@ test('tuned and untuned series are judged separately', async (t) => {
     [1],
   );
   t.notMatch(section(text, 'With `'), /missed/);
-  t.match(section(text, 'Without `'), '| 0.45 | ± 0.00 | ≤ 0.3 (aim 0.15) | **missed** |');
+  t.match(section(text, 'Without `'), '| 0.45 | ± 0.00 | ≤ 0.3 (aim 0.1) | **missed** |');
   t.notOk(passed);
 });
 
@@ -82,7 +82,7 @@ test('monitors are judged by their total time ratio and by memory, never by abso
     ]);
   t.match(report([400, 500]), {
     passed: true,
-    text: '| 5000.0 ms | 950.0 ms | 0.19 | ± 0.01 | ≤ 0.45 (aim 0.35) | ok |',
+    text: '| 5000.0 ms | 950.0 ms | 0.19 | ± 0.01 | ≤ 0.45 (aim 0.25) | ok |',
   });
   t.ok(report([1600, 2000]).passed, 'a miss within the spread');
   t.notOk(report([1900, 2000]).passed, 'a larger miss');

@@ -74,7 +74,7 @@ test("a site's timings are reported beside the best case, with the steps that fa
   t.match(text, '| power cut | xcatha | 0 of 4 |');
   t.match(text, '| host crash | stock agents | 0 of 1 |');
   t.match(text, `host crash | xcatha | 2 of 3 | 3.2 s | ${failures.join(' (1); ')} (1) | aim missed: 2 timed out`);
-  t.match(text, /host crash, without DHCP .* \(aim 7 s\) \| ok/);
+  t.match(text, /host crash, without DHCP .* \(aim 5 s\) \| ok/);
   t.match(text, '| host crash, slow BMC | xcatha | 2 of 3 |');
   t.match(text, '| host crash, until fenced | 11.6 s | 11.9 s |');
   t.notMatch(text, 'planned move, until fenced');
