@@ -5,7 +5,6 @@ import { selfPath } from '../../host/programs/self';
 import { errorText, Failure } from '../../ocf/failure';
 import { escapeXmlAttr } from '../../ocf/xml';
 import { powerOnAttribute } from '../../pacemaker/fencing/devices';
-import { upgradeTemplate } from './compat';
 import {
   buildModel,
   type ClusterModel,
@@ -71,19 +70,20 @@ function fillFile(model: ClusterModel, format: Format, templates: string | undef
   const problem = valueProblem(model, format);
   if (problem) throw new Failure('bad-option', problem);
   const file = join(templates || templateDirectory(), templateFiles[format]);
-  const current = (): string => readTemplate(join(templateDirectory(), templateFiles[format]));
   const inserted = new Set<string>();
   const quote = (value: string): string => {
     inserted.add(value);
     return quoteByFormat[format](value);
   };
-  const fill = (text: string): string => fillTemplate(text, templateScope(model, format), quote, file);
   const template = readTemplate(file);
-  // Fill the template before upgrading it, so that an error reports the file's real line number.
-  fill(template);
-  const unneeded: string[] = furtherLists.filter((name) => !model.further.some(({ list }) => list === name));
-  if (databaseOrders(model).length === 0) unneeded.push('databaseOrders');
-  const filled = fill(upgradeTemplate(template, current, format, file, unneeded));
+  const scope = templateScope(model, format);
+  const filled = fillTemplate(template, scope, quote, file);
+  const missing = missingBlock(template, scope, format);
+  if (missing)
+    throw new Failure(
+      'bad-template',
+      `${file} lacks {{#each ${missing}}}: copy it from the template shipped with xcatha`,
+    );
   const lacks = (meta: string) => !filled.includes(meta) && model.fences.some((fence) => hasMeta(fence, meta));
   if (lacks(powerOnAttribute))
     return fillFile({ ...model, fences: model.fences.map(withOwnPowerOn) }, format, templates);
@@ -93,6 +93,14 @@ function fillFile(model: ClusterModel, format: Format, templates: string | undef
     throw new Failure('bad-template', `${file} does not write meta provides=unfencing: ${advice}`);
   }
   return { text: format === 'crm' ? endContinuations(filled) : filled, file, inserted };
+}
+
+/** A list that the configuration needs, and that the template leaves out. One that does not list the members spells everything out. */
+function missingBlock(template: string, scope: Scope, format: Format): string | undefined {
+  const used = Array.from(template.matchAll(/\{\{#(?:each|if)\s+(\w+)\s*\}\}/g), ([, name]) => name);
+  if (!used.includes('members')) return undefined;
+  const lists = ['network', ...furtherLists, 'databaseOrders', 'levels', ...(format === 'pcs' ? ['secrets'] : [])];
+  return lists.find((name) => !used.includes(name) && Array.isArray(scope[name]) && scope[name].length > 0);
 }
 
 function hasMeta({ meta }: FenceDevice, name: string): boolean {

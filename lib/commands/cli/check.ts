@@ -5,7 +5,6 @@ import { localClusterShell } from '../../findings/remedy';
 import { render, wrap } from '../../findings/render';
 import { valueIfKnown } from '../../inspection/fact';
 import { maskKeys } from '../../ocf/secrets';
-import { aliasResults } from '../check/compat';
 import {
   type CheckFacts,
   type CheckResult,
@@ -129,9 +128,8 @@ function summary(results: readonly Row[], terminal: Terminal): string {
   return `${results.length} checks: ${counts.join(', ')}`;
 }
 
-/** Formats the results as a JSON array, with the aliases last. The keys and their order must not change. */
+/** Formats the results as a JSON array. The keys and their order must not change. */
 export function resultsAsJson(results: readonly CheckResult[], facts: CheckFacts): string {
-  const all: (Omit<CheckResult, 'title'> & { replacedBy?: readonly string[] })[] = [...results, ...aliasResults(facts)];
-  const keys = ['id', 'group', 'state', 'evidence', 'advice', 'replacedBy'];
-  return `${JSON.stringify(withAdvice(all, facts), keys, 2)}\n`;
+  const keys = ['id', 'group', 'state', 'evidence', 'advice'];
+  return `${JSON.stringify(withAdvice(results, facts), keys, 2)}\n`;
 }

@@ -7,7 +7,6 @@ import { joinContinuedLines } from '../../findings/command-layout';
 import { findingText, type Message } from '../../findings/finding';
 import { errorText } from '../../ocf/failure';
 import type { PreparedSetup } from '../setup/setup';
-import { stepsAndAliases } from './compat';
 import { type PlanLine, planLines } from './plan';
 
 /**
@@ -85,7 +84,7 @@ export function planAsJson({ context, checked, warnings, notes }: PreparedSetup)
     mode: context.mode,
     changes: hasWork(checked) || context.journal.unfinished,
     warnings: warnings.map(findingText),
-    steps: stepsAndAliases(planLines(checked, context).map(planLineAsJson)),
+    steps: planLines(checked, context).map(planLineAsJson),
     takes: context.inventory ?? null,
     notes: notes.map(findingText),
   });
@@ -118,7 +117,7 @@ export function outcomeAsJson(
     notTakenBack: leftoversOf(error),
     waitingFor: run.waitingFor,
     warnings: run.warnings.map(findingText),
-    steps: stepsAndAliases(reporter.steps),
+    steps: reporter.steps,
     remarks: reporter.remarks,
     takenBack: reporter.takenBack,
     takes: run.inventory ?? null,

@@ -1,10 +1,9 @@
-import { type Finding, mergeFindings, ok, problem, warning } from '../../findings/finding';
+import { mergeFindings, ok, problem, warning } from '../../findings/finding';
 import { commandAfterBackup, remedy } from '../../findings/remedy';
 import type { CertificateFacts } from '../../xcat/certificates';
 import { type Check, check } from '../check';
 import { NotApplicable, valueOrSkip } from '../fact';
 import { settingsOrSkip } from '../preconditions';
-import type { Facts } from '../queries';
 
 const dayMs = 24 * 3600 * 1000;
 const renewal = commandAfterBackup('/etc/xcat /root/.xcat', 'xcatconfig -c');
@@ -20,6 +19,8 @@ export const certificateChecks: readonly Check[] = [
     const missing = ['server-cert.pem', 'client-cred.pem'].filter(
       (name) => !all.some(({ file }) => file.endsWith(name)),
     );
+    const authority = all.find(({ file }) => file.endsWith('/ca.pem'))?.file ?? '/etc/xcat/cert/ca.pem';
+    const strange = all.filter(({ trusted }) => trusted === false).map(({ file }) => file);
     return mergeFindings(
       missing.length === 0
         ? ok(all.map(({ file }) => file).join(', '))
@@ -27,7 +28,11 @@ export const certificateChecks: readonly Check[] = [
             `not there: ${missing.join(' and ')}`,
             remedy`restore them from a backup, or regenerate them: ${regenerate}`,
           ),
-      all.some(({ trusted }) => trusted === false) && caSignatureFinding(facts),
+      strange.length > 0 &&
+        problem(
+          `not signed by ${authority}: ${strange.join(', ')}`,
+          '/etc/xcat and /root/.xcat belong together: restore both',
+        ),
     );
   }),
   check('certificates-expiry', 'no certificate expires soon', (facts) => {
@@ -57,16 +62,3 @@ export const certificateChecks: readonly Check[] = [
     );
   }),
 ];
-
-/** Whether all certificates are signed by xCAT's authority. */
-export function caSignatureFinding(facts: Facts): Finding {
-  const all = valueOrSkip(facts.certificates);
-  const authority = all.find(({ file }) => file.endsWith('/ca.pem'))?.file ?? '/etc/xcat/cert/ca.pem';
-  if (all.every(({ trusted }) => trusted === undefined)) throw new NotApplicable(`${authority} is not there`);
-  const strange = all.filter(({ trusted }) => trusted === false).map(({ file }) => file);
-  if (strange.length === 0) return ok(authority);
-  return problem(
-    `not signed by ${authority}: ${strange.join(', ')}`,
-    '/etc/xcat and /root/.xcat belong together: restore both',
-  );
-}

@@ -32,7 +32,6 @@ import type { Facts } from '../queries';
 import { deviceCheck, diskCheck } from './device';
 import { deletedAddressFindings, missingGroupFinding, missingResourcesFinding } from './missing-resources';
 import { netmaskFinding, networkRowFindings } from './netmask';
-import { singleNodeWarning } from './nodes';
 import { missingConstraints, operationProblems } from './registration';
 import { obstaclesForCheck } from './takeover-obstacles';
 import { awaitedNodesFinding } from './unfinished-setup';
@@ -176,9 +175,15 @@ function bansOf(facts: Facts) {
   return { joined, banned, left };
 }
 
-export function bannedNodesFinding(facts: Facts): Finding {
+function singleNodeWarning(joined: readonly string[]): Finding {
+  return warning(
+    `set up: ${listText(joined)}`,
+    'with one node there is nothing to fail over to: run xcatha-setup on another',
+  );
+}
+
+function bannedNodesFinding(facts: Facts): Finding {
   const { banned, left } = bansOf(facts);
-  if (banned.length === 0) return ok('no such constraint');
   const waiting = awaitedNodesFinding(registeredCluster(facts), facts);
   if (waiting) return waiting;
   const own = banned.filter(({ id }) => id.startsWith(locationPrefix)).map(({ node }) => node);

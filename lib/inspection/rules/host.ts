@@ -6,7 +6,6 @@ import { packageName } from '../../xcat/distribution';
 import { type Check, check } from '../check';
 import { NotApplicable, valueOrSkip } from '../fact';
 import { databaseTool, optionalTools, requiredTools, type Tool } from '../facts/tools';
-import { settingsOrSkip } from '../preconditions';
 import type { Facts } from '../queries';
 
 /** systemd refuses to reload with less space free in /run (RELOAD_DISK_SPACE_MIN), and every start needs a reload. */
@@ -49,10 +48,11 @@ export const hostChecks: readonly Check[] = [
   ),
   check('tools-installed', 'the programs that xcatha calls are installed', (facts) => {
     const installed = valueOrSkip(facts.tools);
+    const database = facts.settings?.database;
     return mergeFindings(
       toolFinding(installed, requiredTools, true),
       toolFinding(installed, optionalTools, false),
-      facts.settings && databaseToolFinding(facts),
+      database && toolFinding(installed, [databaseTool(database)], database !== 'sqlite'),
     );
   }),
   check('time-service', 'a time service runs', ({ time }) => {
@@ -107,11 +107,6 @@ export const hostChecks: readonly Check[] = [
     return state.isEnforcing && facts.role === 'passive' ? { ...finding, severity: 'problem' } : finding;
   }),
 ];
-
-export function databaseToolFinding(facts: Facts): Finding {
-  const { database } = settingsOrSkip(facts);
-  return toolFinding(valueOrSkip(facts.tools), [databaseTool(database)], database !== 'sqlite');
-}
 
 /** Reports missing tools: as a problem if they are `needed`, else as a warning. */
 export function toolFinding(

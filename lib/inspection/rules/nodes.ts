@@ -130,26 +130,8 @@ function setFinding(facts: Facts, { node, set }: NodeRecord): Finding {
   );
 }
 
-export function dataSetMatchFinding(facts: Facts): Finding {
-  const findings = recordsOf(facts).map((record) => setFinding(facts, record));
-  return mergeFindings(ok(storageOrSkip(facts).manifest?.set ?? ''), ...findings);
-}
-
-/** Whether at least two nodes are set up. */
-export function nodeCountFinding(facts: Facts): Finding {
-  const joined = clusterOrSkip(facts).clusterNodes.filter((name) => recordsOf(facts).some(({ node }) => node === name));
-  return joined.length > 1 ? ok(listText(joined)) : singleNodeWarning(joined);
-}
-
-export function singleNodeWarning(joined: readonly string[]): Finding {
-  return warning(
-    `set up: ${listText(joined)}`,
-    'with one node there is nothing to fail over to: run xcatha-setup on another',
-  );
-}
-
-/** Compares the versions of this node with those of the others: all of them, or `only` one. */
-export function versionFinding(facts: Facts, only?: keyof Versions): Finding {
+/** Compares the versions of this node with those of the others. */
+function versionFinding(facts: Facts): Finding {
   const node = valueIfKnown(facts.cluster)?.node;
   const records = recordsOf(facts);
   // The record of this node may be outdated.
@@ -157,13 +139,10 @@ export function versionFinding(facts: Facts, only?: keyof Versions): Finding {
   const here: Versions | undefined = own ? { ...own, ...valueIfKnown(facts.versions) } : valueIfKnown(facts.versions);
   if (!here) throw new NotApplicable('this node has not recorded its versions');
   const others = records.filter((record) => record.node !== node);
-  if (only && [here, ...others].every((one) => one[only] === undefined))
-    throw new NotApplicable('no node has recorded it');
-  const compared = (other: NodeRecord): Versions => (only ? { ...here, [only]: other[only] } : other);
   const wrong = others
-    .flatMap((other) => versionProblems(here, compared(other), other.node))
+    .flatMap((other) => versionProblems(here, other, other.node))
     .map((one) => problem(one.evidence, remedy`${one.remedy ?? ''}, then run xcatha-setup again on each`));
-  const versions = only ? [here[only]] : [here.xcatVersion, here.distribution, here.databaseVersion];
+  const versions = [here.xcatVersion, here.distribution, here.databaseVersion];
   return mergeFindings(ok(versions.filter(Boolean).join(', ')), ...wrong);
 }
 

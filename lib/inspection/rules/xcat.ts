@@ -108,13 +108,10 @@ export const xcatChecks: readonly Check[] = [
   }),
 ];
 
-/**
- * Checks the attributes that must name a virtual address. With `only`, it checks just those selected, and ignores unset ones in noderes.
- */
-export function attributesFinding(facts: Facts, only?: (wrong: AttributeChange) => boolean): Finding {
+/** Checks the attributes that must name a virtual address. */
+function attributesFinding(facts: Facts): Finding {
   const { ip } = settingsOrSkip(facts);
-  const all = attributeFixes(tablesOrSkip(facts), valueOrSkip(facts.addressing));
-  const wrong = only ? all.filter((one) => only(one) && (one.table !== 'noderes' || one.found !== '')) : all;
+  const wrong = attributeFixes(tablesOrSkip(facts), valueOrSkip(facts.addressing));
   if (wrong.length === 0) return ok(`${ip}, where xCAT needs it`);
   const isNeeded = ({ table, attribute }: AttributeChange) =>
     table === 'site' || (table === 'networks' && attribute === 'tftpserver');
@@ -165,13 +162,6 @@ function oneHostFinding(facts: Facts): Finding | undefined {
   if (!placement) return undefined;
   const found = oneHostWarnings(tablesOrSkip(facts), placement, valueOrSkip(facts.addressing).resolved);
   return found.length === 0 ? undefined : warning(countedList('settings name a single host', found), oneHostAdvice);
-}
-
-/** Like attributesFinding, for one attribute of the site table. If it is correct, the evidence is its value. */
-export function siteFinding(facts: Facts, name: string): Finding {
-  const finding = attributesFinding(facts, ({ table, attribute }) => table === 'site' && attribute === name);
-  if (finding.severity !== 'ok') return finding;
-  return ok(siteValue(tablesOrSkip(facts), name) || 'not set');
 }
 
 /** Returns xCAT's tables. @throws NotApplicable unless this node is active; Error if xcatd did not return them. */

@@ -10,11 +10,11 @@ export interface Finding {
   readonly advice: string;
 }
 
-/** Everything that `xcatha-setup check` finds on a node, without the aliases of earlier releases. */
+/** Everything that `xcatha-setup check` finds on a node. */
 export async function check(node: LabNode): Promise<Finding[]> {
   const { stdout, stderr } = await node.exec(['xcatha-setup', 'check', '--json'], { timeoutMs: 120_000 });
   if (stderr !== '') throw new Error(stderr);
-  return (JSON.parse(stdout) as Finding[]).filter((finding) => !('replacedBy' in finding));
+  return JSON.parse(stdout) as Finding[];
 }
 
 /** The findings whose state is problem or unknown. Repeats a check that only ran out of time waiting for xcatd, as on a slow guest. */

@@ -9,6 +9,11 @@ export const releases: readonly string[] = readdirSync(directory, { withFileType
   .filter((entry) => entry.isDirectory())
   .map(({ name }) => name);
 
+/** The newest of them. Only its public names are promised. */
+export const lastRecorded = releases
+  .filter((name) => name.includes('.'))
+  .reduce((last, name) => (name.localeCompare(last, 'en', { numeric: true }) > 0 ? name : last));
+
 export function recordOf(release: string, file: string): string {
   return readFileSync(join(directory, release, file), 'utf8');
 }

@@ -1,5 +1,5 @@
 import { test } from 'tap';
-import { recordOf, releases } from './recorded';
+import { lastRecorded, recordOf } from './recorded';
 import { publicSurface } from './surface';
 
 /** Failures that cannot happen any more. Their ids must not be given another meaning. */
@@ -8,19 +8,17 @@ const retired = [
   'exit-reason path-twice',
 ];
 
-test('every name that a release has published is still there', async (t) => {
+test("every name that the last release's documentation promises is still there", async (t) => {
   const surface = await publicSurface();
   // A key that was null in the recording may have any type.
   const today = new Set([...surface, ...surface.map((line) => line.replace(/^(json .*) \w+$/, '$1'))]);
-  t.ok(releases.length >= 3);
-  for (const release of releases) {
-    const published = recordOf(release, 'surface.txt').trimEnd().split('\n');
-    t.strictSame(
-      published.filter((line) => !today.has(line) && !retired.includes(line)),
-      [],
-      `missing from ${release}`,
-    );
-  }
+  const promised = recordOf(lastRecorded, 'surface.txt').trimEnd().split('\n');
+  t.ok(promised.length > 900);
+  t.strictSame(
+    promised.filter((line) => !today.has(line) && !retired.includes(line)),
+    [],
+    `missing from ${lastRecorded}`,
+  );
   t.strictSame(
     retired.filter((line) => today.has(line)),
     [],

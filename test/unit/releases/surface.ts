@@ -19,7 +19,7 @@ import { sampleContext } from '../commands/setup/samples';
 import { parseSituation } from '../crm-mon';
 import { sourceTree } from '../support';
 
-/** Every name that a site's scripts, configuration or templates can depend on, one per line, sorted. */
+/** Every name that the documentation offers to a site's scripts, configuration or templates, one per line, sorted. */
 export async function publicSurface(): Promise<string[]> {
   const lines = [
     ...[setupCommand(), failoverCommand()].flatMap((program) => flags(program, program.name())),
@@ -67,7 +67,9 @@ async function checkNames(): Promise<string[]> {
   const facts = await goodFacts();
   const json = resultsAsJson(runChecks(facts), facts);
   const rows: { readonly id: string; readonly group: string }[] = JSON.parse(json);
-  return [...rows.map(({ id, group }) => `check ${id} in ${group}`), ...jsonKeys('check', json)];
+  const page = readFileSync(join(sourceTree, 'docs', 'checks.md'), 'utf8');
+  const documented = rows.filter(({ id }) => page.includes(`| \`${id}\` |`));
+  return [...documented.map(({ id, group }) => `check ${id} in ${group}`), ...jsonKeys('check', json)];
 }
 
 /** After a fencing every part of the status has content. */

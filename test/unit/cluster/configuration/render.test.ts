@@ -1,4 +1,4 @@
-import { cpSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'tap';
 import { buildModel } from '../../../../lib/cluster/configuration/model';
@@ -57,4 +57,18 @@ test('checkTemplates reports a missing or invalid template of any format', async
   });
   rmSync(join(own, 'group.pcs'));
   t.throws(() => checkTemplates(own), { id: 'bad-template', message: /group\.pcs: there is no such file$/ });
+});
+
+test('a template that lacks a needed block is refused with the name of the block', async (t) => {
+  const fences = [{ node: 'mn1', agent: 'fence_x', params: { password: 'Secret1' }, secrets: ['password'] }];
+  const model = buildModel(usual, { fences, filesystem: { device: '/dev/sdb', type: 'xfs' } });
+  for (const format of formats) {
+    const name = `group.${extension[format]}`;
+    const text = readFileSync(join(templates, name), 'utf8');
+    for (const list of ['network', 'disks', 'levels', ...(format === 'pcs' ? ['secrets'] : [])]) {
+      const own = t.testdir({ [name]: text.replaceAll(` ${list}}}`, ' units}}') });
+      const message = `${name} lacks {{#each ${list}}}`;
+      t.throws(() => render(model, format, own), { id: 'bad-template', code: 2, message }, message);
+    }
+  }
 });

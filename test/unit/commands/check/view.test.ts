@@ -57,7 +57,7 @@ test('the output is coloured only if the terminal supports it', async (t) => {
 test('--json prints an array with one object per check', async (t) => {
   const facts = await goodFacts();
   const results = checked(facts);
-  const rows = (JSON.parse(resultsAsJson(results, facts)) as Record<string, string>[]).filter((row) => !row.replacedBy);
+  const rows = JSON.parse(resultsAsJson(results, facts)) as Record<string, string>[];
   t.equal(rows.length, results.length);
   for (const row of rows) t.same(Object.keys(row), ['id', 'group', 'state', 'evidence', 'advice']);
 });

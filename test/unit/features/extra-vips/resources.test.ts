@@ -55,30 +55,25 @@ test('each invalid --extra-vip value is reported with the reason', async (t) => 
   ]);
 });
 
-test("every format includes the extra addresses, also with a site's copy of older templates", async (t) => {
-  const old = join(sourceTree, 'test/unit/cluster/templates-3e3a6b7');
-  for (const directory of [templates, old]) {
-    for (const format of formats) {
-      const text = render(
-        buildModel(usual, { further: extraVipResources(addresses), notOn: ['mn3'] }),
-        format,
-        directory,
-      );
-      for (const id of ids)
-        for (const part of ['-with-vip', '-before-network', '-not-on-mn3']) t.match(text, `${id}${part}`, format);
-      t.match(text, /hosts_entry.*mn-bmc/, format);
-      if (format === 'pcs')
-        t.match(text, /create xcat-vip-fd00--100 .*create xcat-vip /s, 'before the group, as in crm');
-    }
+test('every format includes the extra addresses', async (t) => {
+  for (const format of formats) {
+    const text = render(
+      buildModel(usual, { further: extraVipResources(addresses), notOn: ['mn3'] }),
+      format,
+      templates,
+    );
+    for (const id of ids)
+      for (const part of ['-with-vip', '-before-network', '-not-on-mn3']) t.match(text, `${id}${part}`, format);
+    t.match(text, /hosts_entry.*mn-bmc/, format);
+    if (format === 'pcs') t.match(text, /create xcat-vip-fd00--100 .*create xcat-vip /s, 'before the group, as in crm');
   }
 });
 
-test('an additional address is ordered before the database only with PostgreSQL, also with older templates', async (t) => {
+test('an additional address is ordered before the database only with PostgreSQL', async (t) => {
   const modelFor = (engine: 'postgresql' | 'mariadb') =>
     buildModel(usual, { further: extraVipResources(addresses, engine) });
   for (const format of formats) {
-    for (const directory of [templates, join(sourceTree, 'test/unit/cluster/templates-3e3a6b7')])
-      t.match(render(modelFor('postgresql'), format, directory), /^(?=.*10\.1\.0\.100-before-db).*xcat-db\b/m, format);
+    t.match(render(modelFor('postgresql'), format, templates), /^(?=.*10\.1\.0\.100-before-db).*xcat-db\b/m, format);
     t.notMatch(render(modelFor('mariadb'), format, templates), '-before-db', format);
   }
   t.same(mergeModel(modelFor('postgresql'), await registered(modelFor('postgresql'))).changes, []);

@@ -66,12 +66,6 @@ test('generate writes the paths, and each unit after the group and after the uni
   t.strictSame(crm.match(/critical=\w+/g), ['critical=false', 'critical=true']);
   const ids = (text: string) => [...new Set(text.match(/xcat-unit-\w+-(after|with|not)-[\w-]+/g))].sort();
   for (const format of ['crm', 'pcs', 'cib']) {
-    for (const directory of [templates, resolve(sourceTree, 'test/unit/cluster/templates-3e3a6b7')]) {
-      t.strictSame(
-        ids(await generate({ ...given, format, templates: directory })),
-        ids(crm),
-        `${format} from ${directory}`,
-      );
-    }
+    t.strictSame(ids(await generate({ ...given, format, templates })), ids(crm), format);
   }
 });
