@@ -25,7 +25,7 @@ export const nodeAttributes = {
 
   /** Up to when the node has flushed its writes to a shared directory. */
   flushed: (directory: string) => privateOne(`xcatha-flushed${directory.replace(/[^\w.]/g, '-')}`),
-  /** Set while the storage hangs after a stop. Earlier releases read only this one. */
+  /** Set while the storage hangs after a stop. */
   pendingWrites: publicOne('xcatha-pending-writes'),
 
   /** The data set, and the highest generation of it that the node knows. */
@@ -52,11 +52,7 @@ export const nodeAttributes = {
   listingHead: privateOne('xcatha-listing'),
   /** Any node: a command wants new listings. */
   listingDemand: privateOne('xcatha-listing-demand'),
-  /** The report of releases up to 0.4.0. */
-  comparison: privateOne('xcatha-compare'),
 
-  /** Tells a node whose timer does not run from one whose release has no readiness test. */
-  testSupported: privateOne('xcatha-test-supported'),
   /** Any node: a command wants a test now. */
   testDemand: privateOne('xcatha-test-demand'),
   /** A passive node: it has begun a test, and waits for probes. */
@@ -77,9 +73,6 @@ export const nodeAttributes = {
 
   /** When `xcatha-setup restore` last ran on this node, in ISO 8601. */
   lastRestore: privateOne('xcatha-last-restore'),
-
-  /** The requests of earlier releases' set-ups to the active node. */
-  relay: publicOne('xcatha-relay'),
 } as const;
 
 /** Stands for "nothing", since an attribute cannot be empty. */

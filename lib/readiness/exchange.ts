@@ -3,7 +3,7 @@ import { isActive } from '../host/programs/units';
 import { type Cluster, passiveNodes } from '../inspection/facts/cluster';
 import { simulateNodeLoss } from '../inspection/placement/simulation';
 import { type Deadline, waitUntil } from '../ocf/deadline';
-import { nodeAttributes, readAttribute, setAttribute } from '../pacemaker/node-attributes';
+import { nodeAttributes, setAttribute } from '../pacemaker/node-attributes';
 import { compareTimer } from './comparison/refresh';
 import { needsRetest, readVerdicts } from './messages';
 import { judgeReadiness, notReportingFinding, type Readiness, type Verdicts } from './verdict';
@@ -25,16 +25,13 @@ export async function readReadiness(
 export async function retestReadiness(cluster: Cluster, deadline: Deadline): Promise<Readiness[]> {
   const demand = randomUUID().slice(0, 8);
   await setAttribute(nodeAttributes.testDemand, demand, { deadline });
-  const before = await readPublished(deadline);
   const isOnline = (node: string) => cluster.situation.nodes.some(({ name, online }) => name === node && online);
-  let awaited = passiveNodes(cluster).filter(
-    (node) => isOnline(node) && (before.testing.includes(node) || before.verdicts.has(node)),
-  );
+  let awaited = passiveNodes(cluster).filter(isOnline);
   const haveAllAnswered = async () => {
     const verdicts = await readVerdicts(deadline);
     awaited = awaited.filter((node) => !verdicts.get(node)?.demands.includes(demand));
-    // A node repeats an incomplete test at once, unless it runs an earlier release.
-    const isRepeated = [...verdicts.values()].some((one) => one.isCompared === false && needsRetest(one));
+    // A node repeats an incomplete test at once.
+    const isRepeated = [...verdicts.values()].some(needsRetest);
     return awaited.length === 0 && !isRepeated;
   };
   await waitUntil(haveAllAnswered, deadline.reserving(5000).within(freshMs), 2000);
@@ -46,10 +43,6 @@ export async function retestReadiness(cluster: Cluster, deadline: Deadline): Pro
 }
 
 async function readPublished(deadline: Deadline): Promise<Verdicts> {
-  const [verdicts, testing, isTimerActive] = await Promise.all([
-    readVerdicts(deadline),
-    readAttribute(nodeAttributes.testSupported, deadline),
-    isActive(compareTimer, deadline),
-  ]);
-  return { verdicts, testing: [...testing.keys()], isTimerActive };
+  const [verdicts, isTimerActive] = await Promise.all([readVerdicts(deadline), isActive(compareTimer, deadline)]);
+  return { verdicts, isTimerActive };
 }

@@ -1,6 +1,5 @@
 import { createHmac } from 'node:crypto';
 import { adviceText, type Finding, maxShownItems, mergeFindings, severities, shortList } from '../findings/finding';
-import { remedyText } from '../findings/remedy';
 import {
   anyText,
   fields,
@@ -17,7 +16,7 @@ import { stopRecordingProbes } from '../host/network/firewall-probe';
 import { isIPv4 } from '../host/network/ip-address';
 import type { Port } from '../host/network/sockets';
 import type { Deadline } from '../ocf/deadline';
-import { succeeds, tryCall } from '../ocf/failure';
+import { succeeds } from '../ocf/failure';
 import { publishRecord, readRecords } from '../pacemaker/attribute-records';
 import { deleteAttribute, nodeAttributes, noValue, readAttribute, setAttribute } from '../pacemaker/node-attributes';
 import { keyFromCorosync } from './comparison/key';
@@ -51,14 +50,14 @@ const verdictShape = fields({
   activeAt: optional(number),
   /** The uptime at the first of the consecutive tests that the active node has left unanswered. */
   unansweredSince: optional(number),
-  /** False while the comparison of the hosts waits for a report. Releases up to 0.4.0, which compared little, leave it out. */
-  isCompared: optional(flag),
+  /** False while the comparison of the hosts waits for a report. */
+  isCompared: flag,
   /** The uptime at the first of the consecutive tests in which it was false. */
   uncomparedSince: optional(number),
   /** The ids of the test demands that this verdict answers. */
   demands: listOf(textLine),
   reasons: listOf(reasonShape),
-  /** Of the reasons. Releases up to 0.5.0 leave it out, and so does a cluster without a key. */
+  /** Of the reasons. A cluster without a key leaves it out. */
   signature: optional(safeName),
   remarks: listOf(anyText),
   /** The ports that the firewall blocked when it could last be tested. */
@@ -92,7 +91,7 @@ function signatureOf(reasons: readonly Finding[]): string | undefined {
   return key ? createHmac('sha256', key).update(JSON.stringify(reasons)).digest('hex') : undefined;
 }
 
-/** Every release can read a remedy that is one line; the steps travel in the parts. Long lists are cut, to fit into a node attribute. */
+/** The remedy is one line, which a reader without the key can show; the steps are in the parts. Long lists are cut to fit. */
 function toSend(reason: Finding): Finding {
   const short = (one: Finding) => ({ ...one, ...(one.items && { items: shortList(one.items, maxShownItems - 1) }) });
   const { items, summary, count, ...rest } = reason;
@@ -109,10 +108,9 @@ function received({ signature, ...verdict }: Verdict): Verdict {
   };
 }
 
-/** Keeps only prose, of which no part gets a line of its own. Releases up to 0.5.0 send a remedy in pieces of sentences. */
+/** Keeps only prose, of which no part gets a line of its own. */
 function unverified({ id, severity, evidence, remedy = '' }: Finding): Finding {
-  const pieces = tryCall(() => [remedy].flat().map((piece) => (typeof piece === 'string' ? piece : remedyText(piece))));
-  const advice = oneLine(pieces?.join('') ?? '');
+  const advice = typeof remedy === 'string' ? oneLine(remedy) : '';
   return { ...(id && { id }), severity, evidence: oneLine(evidence), remedy: advice && `unverified advice: ${advice}` };
 }
 

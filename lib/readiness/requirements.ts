@@ -62,7 +62,6 @@ const needsShape = fields({
   interfaces: optional(interfacesShape),
   /** The owners of shared files, and the active node's names for them. */
   owners: optional(fields({ ...ownersFields, accounts: accountsShape })),
-  /** These three are also missing if the active node runs an earlier release. */
   web: optional(webRequirementsShape),
   gateways: optional(gatewaysShape),
   /** What the configurations of services name outside the shared data. */

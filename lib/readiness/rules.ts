@@ -62,7 +62,6 @@ export const readinessRules: Readonly<Record<string, (facts: ReadinessFacts) => 
   'standby-firewall': (facts) => {
     const { activeNode, blocked } = facts.exchanged;
     if (blocked.length === 0) return [];
-    // As text, which a node with an earlier release can show.
     const advice =
       valueIfKnown(facts.firewalld)?.commands.join('; ') ||
       `allow traffic from the compute nodes, and from ${activeNode}, which sends the test packets`;

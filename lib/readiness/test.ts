@@ -10,7 +10,7 @@ import { bootId } from '../host/run-state';
 import { fact, valueIfKnown } from '../inspection/fact';
 import { type Deadline, pollUntil, waitUntil } from '../ocf/deadline';
 import { errorText, succeeds } from '../ocf/failure';
-import { attributeOf, deleteAttribute, nodeAttributes, setAttribute } from '../pacemaker/node-attributes';
+import { deleteAttribute, nodeAttributes, setAttribute } from '../pacemaker/node-attributes';
 import { dataSetInUse } from '../xcat/attached-data';
 import { whyComparisonPending } from './comparison/checks';
 import { publishedComparison } from './comparison/facts';
@@ -51,9 +51,9 @@ export async function testReadiness<Known>(
   const activeNode = cluster?.situation.activeNode;
   if (!cluster || !settings || activeNode === undefined || activeNode === cluster.node) return;
   const own = hostIpInSubnet({ ...settings, nic: undefined }, valueIfKnown(await site.addresses()) ?? [])?.ip;
-  const parties = { activeNode, canAnswer: await hasTest(activeNode, deadline), own, virtual: settings.ip };
+  const parties = { activeNode, own, virtual: settings.ip };
   const { remarks, activeAt, closedPorts, ...found } = await exchange(parties, last, deadline);
-  const unansweredSince = parties.canAnswer && activeAt === undefined ? (last?.unansweredSince ?? uptime) : undefined;
+  const unansweredSince = activeAt === undefined ? (last?.unansweredSince ?? uptime) : undefined;
   const exchanged = { ...found, unansweredSeconds: uptime - (unansweredSince ?? uptime) };
   if (dataSetInUse() || (await site.atWork()) !== undefined) return;
   const at = Math.round(Date.now() / 1000);
@@ -112,16 +112,8 @@ async function awaitActiveNode(deadline: Deadline): Promise<void> {
   await waitUntil(hasSettled, deadline.within(moveMs), 3000);
 }
 
-/** Whether the node runs a release that has the readiness test. */
-async function hasTest(node: string, deadline: Deadline): Promise<boolean> {
-  const supported = await attributeOf(node, nodeAttributes.testSupported, deadline);
-  return (supported ?? (await readRequirements(node, deadline))) !== undefined;
-}
-
 interface Parties {
   readonly activeNode: string;
-  /** False if the active node runs an earlier release, in which case no answer is awaited. */
-  readonly canAnswer: boolean;
   /** This node's address in the network of the virtual one. */
   readonly own: string | undefined;
   readonly virtual: string;
@@ -132,7 +124,7 @@ type Exchanged = ExchangeResult & Pick<Verdict, 'activeAt' | 'remarks' | 'closed
 
 /** Asks the active node to publish its requirements and its time, and to send packets that test this node's firewall. */
 async function exchange(
-  { activeNode, canAnswer, own, virtual }: Parties,
+  { activeNode, own, virtual }: Parties,
   last: Verdict | undefined,
   deadline: Deadline,
 ): Promise<Exchanged> {
@@ -146,7 +138,7 @@ async function exchange(
       : lacking;
     const asked = Date.now() / 1000;
     await publishRequest({ id, address: obstacle ? undefined : address }, deadline);
-    const activeAt = canAnswer ? await awaitAnswer(activeNode, id, deadline) : undefined;
+    const activeAt = await awaitAnswer(activeNode, id, deadline);
     const needs = await readRequirements(activeNode, deadline);
     // Keep the last result, because an incomplete test must not clear a fault. Drop it if the firewall cannot be tested at all.
     let blocked = address ? (last?.blocked ?? []) : [];

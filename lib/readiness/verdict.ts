@@ -20,7 +20,7 @@ export interface Readiness {
   readonly state: 'ready' | 'not-ready' | 'stale' | 'untested';
   /** The age of the verdict, unless there is none or it is dated in the future. */
   readonly ageSeconds: number | undefined;
-  /** What needs an administrator. None for a node that is ready, whose first verdict is not due yet, or whose release lacks a test. */
+  /** What needs an administrator. None for a node that is ready, or whose first verdict is not due yet. */
   readonly reasons: readonly Finding[];
   /** What was not tested, and why. */
   readonly remarks: readonly string[];
@@ -29,8 +29,6 @@ export interface Readiness {
 /** What the nodes have published. */
 export interface Verdicts {
   readonly verdicts: ReadonlyMap<string, Verdict>;
-  /** The nodes that have a release with the test. */
-  readonly testing: readonly string[];
   /** Whether the timer is active on this node. That of another node cannot be seen. */
   readonly isTimerActive?: boolean | undefined;
 }
@@ -69,16 +67,13 @@ export function withoutFailedDrill(readiness: Readiness): Readiness {
 }
 
 function readinessByVerdict(cluster: Cluster, node: string, published: Verdicts, now: number): Readiness {
-  const { verdicts, testing, isTimerActive } = published;
+  const { verdicts, isTimerActive } = published;
   const verdict = verdicts.get(node);
   const isOwn = node === cluster.node;
   const { ageSeconds, aheadSeconds } = verdictAge(verdict, isOwn, now);
   if (verdict && ageSeconds !== undefined && ageSeconds < staleSeconds)
     return byCurrentVerdict(node, verdict, ageSeconds);
   const since = passiveSince(cluster, node);
-  // A node announces its support for the test when it is probed.
-  if (!verdict && since !== undefined && !testing.includes(node))
-    return untested(node, ['its release of xcatha has no readiness test: run xcatha-setup check there']);
   if (Math.abs(now - (since ?? now)) < firstVerdictSeconds)
     return untested(node, ['its first test has not finished yet']);
   const late = notReportingFinding(node, isOwn ? isTimerActive : undefined, aheadSeconds);
@@ -101,9 +96,8 @@ function verdictAge(verdict: Verdict | undefined, isOwn: boolean, now: number): 
 }
 
 function byCurrentVerdict(node: string, verdict: Verdict, ageSeconds: number): Readiness {
-  const { reasons, remarks, isCompared } = verdict;
-  const earlier = isCompared === undefined ? ['the hosts are not compared: it runs an earlier release of xcatha'] : [];
-  if (needsRetest(verdict)) return untested(node, [...earlier, ...remarks]);
+  const { reasons, remarks } = verdict;
+  if (needsRetest(verdict)) return untested(node, remarks);
   return { node, state: reasons.length > 0 ? 'not-ready' : 'ready', ageSeconds, reasons, remarks };
 }
 

@@ -29,7 +29,7 @@ const webPortFields = {
 
 export const webRequirementsShape = fields({
   ...webPortFields,
-  /** Its ports besides site.httpport, such as 443 for xCAT's REST API. Earlier releases do not report them. */
+  /** Its ports besides site.httpport, such as 443 for xCAT's REST API. Undefined if no web server runs. */
   otherPorts: optional(listOf(fields(webPortFields))),
   /** `place` is the file, directory or other server that provides the path; undefined if that is unknown. */
   urls: listOf(fields({ path: matching(/^\/\P{Cc}*$/u), place: optional(anyText) })),

@@ -86,11 +86,9 @@ test('adding xcat-disk to a running pair restarts nothing', async (t) => {
   t.equal(placeOf(settled(probed), everything), 'mn1');
 });
 
-test('it is not added while a node has an older release, but stays once it is there', async (t) => {
-  t.strictSame((await setUpAgain(earlierPair, { withOlderAgent: ['mn2'] })).diskWaitsFor, ['mn2']);
-  t.notMatch(current(), 'xcat-disk');
-  const { changes, diskWaitsFor } = await setUpAgain(pair, { withOlderAgent: ['mn2'] });
-  t.strictSame([...changes, ...diskWaitsFor], []);
+test('the plan tells whether it adds xcat-disk, which a node with an older release must be waited for', async (t) => {
+  t.equal((await setUpAgain(earlierPair)).addsAgents, true);
+  t.match(await setUpAgain(pair), { addsAgents: false, changes: { length: 0 } });
 });
 
 test("it is not added beside a site's own resource below fs-xcat", async (t) => {

@@ -1,7 +1,11 @@
+import { isReleaseBefore } from '../../pacemaker/release';
+import { release } from '../../release';
 import { managementHosts, recordedHosts } from '../../xcat/records/management-hosts';
 import type { RemovalContext, SetupContext } from './step';
 
 // Where this node and the others stand in the pair: which are set up, which is active, and where the group may therefore run.
+
+type PairRecords = Pick<SetupContext, 'records' | 'node' | 'clusterNodes'>;
 
 /** Whether this node is the management node now: its services belong to the cluster. */
 export function isActiveHere({ activeOn, node }: SetupContext): boolean {
@@ -80,24 +84,15 @@ export function isAwaitingNodes(context: SetupContext): boolean {
   return mayBeMoved && !options.serveAtOnce && isNoNodeAllowed(context) && nodesNotSetUp(context).length > 0;
 }
 
-/**
- * The other nodes that could not run what the registration would add. Release 3e3a6b7 knows neither xcat-network nor the arbiter, and
- * recorded no accounts. A node shows that it has been upgraded by running the set-up again.
- */
-export function outdatedNodes({ records, node, addsLaterResources }: SetupContext): string[] {
-  const others = addsLaterResources ? records.filter((record) => record.node !== node) : [];
-  return others.filter(({ accounts }) => accounts === undefined).map((record) => record.node);
-}
-
-/** The other nodes that may run the group, and have not shown by a set-up that their release knows xcat-disk. */
-export function nodesWithoutDiskResource(context: SetupContext): string[] {
-  const knowing = context.records.filter(({ knowsDiskResource }) => knowsDiskResource).map(({ node }) => node);
-  return allowedNodes(context).filter((name) => name !== context.node && !knowing.includes(name));
+/** The other hosts that were last set up with an older release, whose agents may ignore a new resource or shared path, or fail on it. */
+export function outdatedNodes({ records, node, clusterNodes }: PairRecords): string[] {
+  const others = records.filter((record) => record.node !== node && clusterNodes.includes(record.node));
+  return others.filter((record) => isReleaseBefore(record.release ?? '0.0.0', release)).map((record) => record.node);
 }
 
 /** Returns a message that names the outdated nodes, or undefined if there are none. */
-export function outdatedNodesText(context: SetupContext): string | undefined {
-  const names = outdatedNodes(context).join(', ');
+export function outdatedNodesText(pair: PairRecords): string | undefined {
+  const names = outdatedNodes(pair).join(', ');
   const advice = 'upgrade xcatha there, then run xcatha-setup there';
-  return names ? `registration waits for: ${names}, last set up with an older xcatha; ${advice}` : undefined;
+  return names ? `${names} was last set up with an older xcatha: ${advice}` : undefined;
 }

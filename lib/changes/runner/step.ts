@@ -114,8 +114,6 @@ export interface SetupContext extends NodeContext, ResolvedOptions, SharesAndUni
   readonly hasWatchdog?: boolean;
   /** The fencing devices that do not get the values of --fence. */
   readonly keptDevices?: readonly string[];
-  /** The registration would add xcat-network, the arbiter or a further address. */
-  readonly addsLaterResources: boolean;
   /** Warnings from the preflight checks. */
   readonly warnings: readonly Message[];
   /** The virtual address, with its interface and prefix on this node. */

@@ -9,7 +9,7 @@ import { addOrderCopies, removeOrderCopies } from './order-copies';
 
 // Pacemaker restarts a resource for a changed parameter only if it has the former value on record, with a start or with a probe that has
 // returned 0. The controller keeps such a probe as the resource's last failure, so a degraded result replaces it, and it leaves the CIB
-// when the next node joins. Agents before 0.8.0 could also answer the probe itself with 190.
+// when the next node joins.
 
 /** Longer than any probe, ms. */
 const probeMs = 120_000;
@@ -57,8 +57,7 @@ export async function repeatLostProbes(ids: readonly string[], access: ClusterAc
   await removeOrderCopies(probed, access);
 
   const [stillLost] = lostIn(probed);
-  if (stillLost)
-    throw ignoredChange(stillLost.resource, `upgrade xcatha on ${stillLost.node}, or repair what degrades it`);
+  if (stillLost) throw ignoredChange(stillLost.resource, `repair what degrades it on ${stillLost.node}`);
 }
 
 function ignoredChange(resource: string, advice: string): Failure {

@@ -12,10 +12,10 @@ import {
   groupId,
   pingId,
   type UngroupedResource,
+  ungroupedResources,
 } from '../configuration/model';
 import { render, valueProblem } from '../configuration/render';
-import { type GroupOptions, optionProblems } from '../configuration/resources';
-import { isOnDisk } from '../configuration/storage';
+import { agentDefinitions, type GroupOptions, optionProblems } from '../configuration/resources';
 import { type CibEdits, editFailureTimeouts } from '../fencing/edits';
 import { deviceChanges, withDeviceChanges } from '../fencing/parameter-changes';
 import { examineFencing, type FencingRequest, verifyStoredDevices } from '../fencing/review';
@@ -42,8 +42,6 @@ export interface RegistrationRequest
    * `unlisted` ones. If both are unset, the bans are left unchanged.
    */
   readonly allowed?: readonly string[] | undefined;
-  /** The nodes whose release may not know xcat-disk. It is not added while there is one. */
-  readonly withOlderAgent?: readonly string[] | undefined;
   /** The parameters that stay as they are on a registered resource, set or not, because no option has asked for them. */
   readonly unasked?: readonly string[] | undefined;
   /** The registered fencing devices that stay as they are, whatever `fences` says. */
@@ -66,8 +64,8 @@ export interface RegistrationPlan {
   readonly changes: readonly string[];
   /** The administrator's settings that differ from ours, and are kept. */
   readonly kept: readonly string[];
-  /** The nodes that must be upgraded and set up again before xcat-disk is added. */
-  readonly diskWaitsFor: readonly string[];
+  /** Whether it adds a resource of xcatha's own agents, other than to repair the group. */
+  readonly addsAgents: boolean;
   /** The resources that must restart for their new parameters. */
   readonly reconfigured: readonly string[];
   /** The tool that makes the change. Undefined if nothing changes. */
@@ -105,14 +103,17 @@ export async function planRegistration(
   const { allowed = request.nodes, unlisted = [] } = request;
   const notOn = allowed && allNodes(cib).filter((node) => ![...allowed, ...unlisted].includes(node));
   const further = request.further?.(cib) ?? [];
-  const { withoutDisk, diskWaitsFor } = planDisk(request, cib);
+  const withoutDisk = !hasDiskResource(cib) && othersBelowFilesystem(cib).length > 0;
   const model = buildModel(request.options, { ...request, storage, further, notOn, existing, fences, withoutDisk });
   const carried = mergeModel(model, cib, request.unasked);
   const regrouping = isRegrouping ? [`put ${missingMemberIds(live).join(', ')} into the group ${groupId}`] : [];
   const ofDevices = edited.map(({ device, names }) => `change ${names.join(', ')} of fencing device ${device.id}`);
   const changes = [...regrouping, ...ofDevices, ...carried.changes];
   const kept = carried.kept.filter((text) => !edited.some(({ device }) => text === `fencing device ${device.id}`));
-  const plan = { changes, kept, diskWaitsFor, before: live.text };
+  const isNewAgent = ({ resource: { id, type } }: UngroupedResource) =>
+    agentDefinitions.some(({ name }) => name === type) && !findResource(cib, id);
+  const addsAgents = !isRegrouping && ungroupedResources(model).some(isNewAgent);
+  const plan = { changes, kept, addsAgents, before: live.text };
   if (changes.length === 0) return { ...plan, reconfigured: [], shell: undefined, patch: '' };
   let shell: CibTool = 'cibadmin';
   let reconfigured: string[] = [];
@@ -136,14 +137,6 @@ export async function planRegistration(
   };
   const patch = await draftPatch(live.text, access, loadModel, cib.text);
   return { ...plan, reconfigured, shell, patch };
-}
-
-/** Decides whether xcat-disk may be added. Once registered, it stays. */
-function planDisk({ filesystem, withOlderAgent = [] }: RegistrationRequest, cib: Cib) {
-  if (hasDiskResource(cib)) return { withoutDisk: false, diskWaitsFor: [] };
-  const isWanted = filesystem !== undefined && isOnDisk(filesystem) && othersBelowFilesystem(cib).length === 0;
-  if (!isWanted) return { withoutDisk: true, diskWaitsFor: [] };
-  return { withoutDisk: withOlderAgent.length > 0, diskWaitsFor: withOlderAgent };
 }
 
 /**

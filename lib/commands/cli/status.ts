@@ -172,7 +172,7 @@ const differing: Readonly<Record<string, string>> = {
   'nodes-routes': 'route',
 };
 
-/** Gives the first reason that is no difference between the hosts, or else counts those. Earlier releases send no parts to count. */
+/** Gives the first reason that is no difference between the hosts, or else counts those. */
 function reasonsText(reasons: readonly Finding[]): string {
   const warningsIn = (reason: Finding) => partsOf(reason).filter(({ severity }) => severity === 'warning');
   const kindOf = (one: Finding) =>

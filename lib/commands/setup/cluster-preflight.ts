@@ -1,6 +1,5 @@
 import { refuseProblems } from '../../changes/runner/refusal';
 import type { SetupContext } from '../../changes/runner/step';
-import { network } from '../../cluster/configuration/resources';
 import { declinedChanges, declinedChangeWarning, deviceChanges } from '../../cluster/fencing/parameter-changes';
 import { requestedDevices } from '../../cluster/fencing/request';
 import { reviewFencing } from '../../cluster/fencing/review';
@@ -20,8 +19,7 @@ import { nodeNamesProblem, nodeRunningGroup } from '../../inspection/rules/prere
 import { startupFencingFinding } from '../../inspection/rules/takeover-obstacles';
 import type { Deadline } from '../../ocf/deadline';
 import type { SetupOptions } from '../../options';
-import { findResource } from '../../pacemaker/cib';
-import { arbiterId, hasWatchdog } from '../../pacemaker/fencing/devices';
+import { hasWatchdog } from '../../pacemaker/fencing/devices';
 
 /** What the preflight has learnt from the cluster. */
 export interface ExaminedCluster {
@@ -40,8 +38,6 @@ export interface ExaminedCluster {
   >;
   /** Findings that do not stop the set-up. */
   readonly findings: readonly (Finding | undefined)[];
-  /** The cluster lacks xcat-network, or the arbiter for the requested fencing devices. */
-  readonly addsLaterResources: boolean;
   readonly fencingWarnings: readonly Message[];
 }
 
@@ -96,7 +92,6 @@ export async function examineCluster(
       keptDevices: declined.map(({ device }) => device.id),
     },
     findings: [release, ...safety],
-    addsLaterResources: [network.name, ...(fences.length > 0 ? [arbiterId] : [])].some((id) => !findResource(cib, id)),
     fencingWarnings: [
       ...declined.map(declinedChangeWarning),
       ...(await reviewFencing(cib, fences, { ...options, nodes, unlisted }, deadline)),

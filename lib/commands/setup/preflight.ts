@@ -292,7 +292,6 @@ async function admit(host: Host, log: Log): Promise<SetupContext> {
     attachments: configuredSharedPaths(directory, standardPaths(database), manifest ? [] : extras.shares),
     node,
     clusterNodes,
-    addsLaterResources: host.addsLaterResources || further.addsResources,
     manifest,
     origin,
     owner: storage.owner,

@@ -58,7 +58,6 @@ export async function examineExtraVips(
   }
   return {
     extraVips,
-    addsResources: extraVips.some(({ registeredAs }) => registeredAs === undefined),
     problems: findings.filter(isProblem),
     warnings: [...findings, ...atBoot],
   };

@@ -1,3 +1,4 @@
+import { outdatedNodesText } from '../../changes/runner/membership';
 import { Refusal } from '../../changes/runner/refusal';
 import type { SharesAndUnits } from '../../changes/runner/step';
 import { shareddata } from '../../cluster/configuration/resources';
@@ -99,8 +100,6 @@ function shareObstacle({ cluster, manifest, records }: ShareFacts): string | und
   const active = nodeRunningGroup(cluster);
   if (active === undefined) return 'when the management node runs, run the same command on the active node';
   if (active !== cluster.node) return `run the same command on the active node, ${active}, and then here again`;
-  // An older agent would ignore the parameter, and the site's services would use local data on that node.
-  const outdated = records.filter(({ node, units }) => node !== cluster.node && units === undefined);
-  if (outdated.length === 0) return undefined;
-  return `upgrade xcatha on ${listText(outdated.map(({ node }) => node))} and run xcatha-setup there, then here again`;
+  const outdated = outdatedNodesText({ ...cluster, records });
+  return outdated && `${outdated}, then here again`;
 }

@@ -24,9 +24,6 @@ import { groupStartObstacles } from './unfinished-setup';
 
 const commandInReason = new RegExp(`${repairCommandPrefix}(.*?)(?=; |$)`, 'g');
 
-const uncertainHolderAdvice =
-  'MariaDB does not say which session has the lock: look at SHOW PROCESSLIST before you end any';
-
 export const wrongDeviceAdvice =
   'if this is the storage to keep, set the parameter device to it on the Filesystem resource and on xcat-disk, which restarts xCAT';
 
@@ -65,8 +62,6 @@ export function exitReasonFinding(reason: string, host = 'the active node', fact
     command: one.endsWith(ellipsis) ? 'xcatha-setup status' : one,
     host,
   }));
-  // The agents of 0.6.0 offer to end a session that is only a guess.
-  if (reason.includes(' may hold a lock ')) return warning(evidence, uncertainHolderAdvice);
   // By now, the id in such a command may be that of another session or process.
   if (commands.length > 0 && isOld) return warning(evidence, 'look again once monitoring has resumed');
   if (reasonId === 'wrong-device') return warning(evidence, wrongDeviceAdvice);

@@ -82,10 +82,7 @@ const ofOneHost = [
   `${xcatRoot}/xcatinfo`,
 ];
 
-/**
- * The copies that editors, package managers, xCAT and xcatha leave beside a file, and Python's compiled modules. They would only be a note,
- * but a host with release 0.5.0 does not list them, and would not be ready if the other one did.
- */
+/** The copies that editors, package managers, xCAT and xcatha leave beside a file, and Python's compiled modules. */
 const leftover =
   /(~|\.(bak|old|orig|save|sw[op]|pyc|rpm(new|save|orig)|(dpkg|ucf|xcatha)-[\w-]+|xcatbak|xcatsave|XCATORIG))$/;
 

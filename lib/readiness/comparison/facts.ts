@@ -16,7 +16,7 @@ import { comparisons, type HostComparison, runComparisons } from './comparisons'
 import type { Listing } from './listing';
 import { makePair } from './pair';
 import { compareTimer, type RefreshRequest, refreshReport, reportKey } from './refresh';
-import { nodesWithLegacyReports, type ReadError, readHeaders, readListing } from './report';
+import { type ReadError, readHeaders, readListing } from './report';
 import { readScope, type TableScope } from './scope';
 
 /** A node whose timer runs confirms its report more often than this, in seconds. */
@@ -144,11 +144,7 @@ export async function readPeers(
     return peers.every((peer) => !('obstacle' in peer) || peer.obstacle !== 'damaged');
   };
   await waitUntil(areWhole, deadline.within(readAgainMs), 1000);
-  const earlier = (await nodesWithLegacyReports(deadline)).filter(isOther);
-  return [
-    ...peers.filter(({ node }) => !earlier.includes(node)),
-    ...earlier.map((node): Peer => ({ node, obstacle: 'other-release' })),
-  ];
+  return peers;
 }
 
 /** Measures in a child process, because a file may be on hung storage. */

@@ -116,18 +116,12 @@ function withoutLargestSection(listing: Listing): Listing {
 
 /** @throws Failure as runOk. */
 export function publishHeader(head: Omit<Header, 'format'>, key: Buffer, deadline: Deadline): Promise<void> {
-  return replaceHead(seal({ ...head, format }, key), deadline);
+  return setAttribute(nodeAttributes.listingHead, seal({ ...head, format }, key), { deadline });
 }
 
 /** Tells the other nodes that this one has no key. @throws Failure as runOk. */
 export function publishNoKeyHeader(deadline: Deadline): Promise<void> {
-  return replaceHead('no-key', deadline);
-}
-
-/** The report that an earlier release has left on this node would go stale, and its digests allow guessing. */
-async function replaceHead(value: string, deadline: Deadline): Promise<void> {
-  await setAttribute(nodeAttributes.listingHead, value, { deadline });
-  await setAttribute(nodeAttributes.comparison, noValue, { deadline });
+  return setAttribute(nodeAttributes.listingHead, 'no-key', { deadline });
 }
 
 /** Frees the pages from `first` up to `end`. Never throws. */
@@ -136,15 +130,10 @@ export async function deleteReportPages(first: number, end: number, deadline: De
     await succeeds(setAttribute(nodeAttributes.listingPage(page), noValue, { deadline }));
 }
 
-/** The nodes that report as releases up to 0.4.0 did. */
-export async function nodesWithLegacyReports(deadline: Deadline): Promise<string[]> {
-  return [...(await readAttribute(nodeAttributes.comparison, deadline)).keys()];
-}
-
 /** For a node that leaves the pair. Never throws. */
 export async function withdrawReport(key: Buffer | undefined, deadline: Deadline): Promise<void> {
   const heads = await readHeaders(key, deadline);
-  await succeeds(replaceHead(noValue, deadline));
+  await succeeds(setAttribute(nodeAttributes.listingHead, noValue, { deadline }));
   for (const head of heads.values())
     if (typeof head === 'object' && head.boot === bootId()) await deleteReportPages(0, head.pages, deadline);
 }

@@ -44,7 +44,7 @@ export interface TableScope {
   readonly networks: readonly string[];
   /** Those that a virtual address is in, and which a takeover therefore connects. */
   readonly connected: readonly string[];
-  /** From the other tables. Undefined until they have been read, and with an earlier release. */
+  /** From the other tables. Undefined until they have been read. */
   readonly managed?: ManagedAddresses | undefined;
 }
 

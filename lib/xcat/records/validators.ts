@@ -58,13 +58,13 @@ export const nodeRecordShape = fields({
   ping: optional(listOf(textLine)),
   /** Whether its set-up was run with --tune-cluster. */
   tuneCluster: optional(flag),
-  /** The site's own units (--unit). Undefined where the node's xcatha knows neither them nor --share. */
+  /** The site's own units (--unit). */
   units: optional(listOf(fields({ name: textLine, critical: flag }))),
   /** The node's local accounts, which map UIDs and GIDs to names, and its own addresses. Earlier releases did not record them. */
   accounts: optional(accountsShape),
   addresses: optional(listOf(addressShape)),
-  /** Whether the node's agent can run xcat-disk. Recorded only with `filesystem`, and not by releases up to 0.6.0. */
-  knowsDiskResource: optional(flag),
+  /** The release of xcatha that has set it up. Releases up to 0.11.0 did not record it. */
+  release: optional(textLine),
   /** When it joined, in seconds since 1970 by its own clock. Earlier releases did not record it. */
   joined: optional(number),
 });
@@ -83,5 +83,4 @@ export const originShape = fields({
   /** How many nodes xCAT defined; undefined if that could not be read. */
   nodes: optional(number),
   owners: fields(ownersFields),
-  interfaces: interfacesShape,
 });

@@ -56,7 +56,7 @@ test('ldd is not run on a program that another user could have placed', async (t
 
 test('published readiness results with an invalid field are ignored', async (t) => {
   const publish = publisher(t);
-  const verdict = { boot: 'b', uptime: 1, at: 1, demands: [], reasons: [], remarks: [], blocked: [] };
+  const verdict = { boot: 'b', uptime: 1, at: 1, isCompared: true, demands: [], reasons: [], remarks: [], blocked: [] };
   t.equal((await readVerdicts(publish(verdict))).size, 1);
   t.equal((await readVerdicts(publish({ ...verdict, reasons: [null] }))).size, 0);
 });

@@ -8,12 +8,7 @@ import type { Verdict } from '../../../lib/readiness/messages';
 import { publicPorts, type Requirements, unknownRequirements } from '../../../lib/readiness/requirements';
 import { readinessRules } from '../../../lib/readiness/rules';
 import { minimumClockOffset } from '../../../lib/readiness/test';
-import {
-  isExemptFromReporting,
-  judgeReadiness,
-  type Verdicts,
-  withoutFailedDrill,
-} from '../../../lib/readiness/verdict';
+import { isExemptFromReporting, judgeReadiness, withoutFailedDrill } from '../../../lib/readiness/verdict';
 import { drbdFacts } from '../commands/check/drbd-samples';
 import { comparison } from '../commands/check/reports';
 import { clusterOf, lossForecast, passiveFacts } from '../commands/check/samples';
@@ -286,7 +281,7 @@ test('a readiness test is due after its interval, sooner after a fault, and at o
 });
 
 test('an incomplete comparison is repeated at once, and becomes a fault if it lasts', async (t) => {
-  for (const isCompared of [false, undefined]) t.ok(isReadinessTestDue({ ...good, isCompared }, ['a'], 1001));
+  t.ok(isReadinessTestDue({ ...good, isCompared: false }, ['a'], 1001));
   t.notOk(isReadinessTestDue({ ...good, isCompared: false, reasons: [fault] }, ['a'], 1001));
   const pending = ['mn2 has not listed its files'];
   const first = pendingComparisonResult(pending, 1000);
@@ -301,14 +296,9 @@ test('an incomplete comparison is repeated at once, and becomes a fault if it la
 test('a readiness result is valid until it expires, and a missing one is reported only if it was due', async (t) => {
   const recorded = await clusterOf();
   const start = Math.max(...endedOperations(recorded.cib).map(({ ended }) => ended));
-  const judged = (
-    seconds: number,
-    verdict?: Partial<Verdict>,
-    testing: Verdicts['testing'] = ['mn1'],
-    node = 'mn2',
-  ) => {
+  const judged = (seconds: number, verdict?: Partial<Verdict>, node = 'mn2') => {
     const verdicts = new Map(verdict && [['mn1', { ...good, at: start, activeAt: start, ...verdict }]]);
-    const all = judgeReadiness({ ...recorded, node }, lossForecast(recorded), { verdicts, testing }, start + seconds);
+    const all = judgeReadiness({ ...recorded, node }, lossForecast(recorded), { verdicts }, start + seconds);
     return all
       .map((one) => [one.node, one.state, one.ageSeconds, ...one.reasons.map(({ id }) => id)].join(' ').trim())
       .join();
@@ -316,17 +306,15 @@ test('a readiness result is valid until it expires, and a missing one is reporte
   t.equal(judged(40, {}), 'mn1 ready 40');
   t.equal(judged(40, { reasons: [fault] }), 'mn1 not-ready 40 room-here');
   t.equal(judged(40, { isCompared: false }), 'mn1 untested');
-  t.equal(judged(40, { isCompared: undefined }), 'mn1 untested', 'an earlier release has compared too little');
-  t.equal(judged(40, { isCompared: undefined, reasons: [fault] }), 'mn1 not-ready 40 room-here');
+  t.equal(judged(40, { isCompared: false, reasons: [fault] }), 'mn1 not-ready 40 room-here');
   t.equal(judged(500, {}), 'mn1 stale 500 nodes-reporting');
   t.equal(judged(-5000, {}), 'mn1 stale  nodes-reporting', 'the clock was set back');
   t.equal(judged(40, { at: start + 9000 }), 'mn1 ready 40', "the other node's clock does not count");
-  t.equal(judged(40, { activeAt: start + 9000 }, ['mn1'], 'mn1'), 'mn1 ready 40');
+  t.equal(judged(40, { activeAt: start + 9000 }, 'mn1'), 'mn1 ready 40');
   t.equal(judged(40), 'mn1 untested', 'just after a start');
   t.equal(judged(40, { activeAt: start - 9000 }), 'mn1 untested', 'a verdict from before it was the active node');
   t.equal(judged(500), 'mn1 untested  nodes-reporting', 'its timer does not run');
-  t.equal(judged(500, undefined, []), 'mn1 untested', 'an earlier release');
-  const old = { verdicts: new Map([['mn1', { ...good, activeAt: start - 9000 }]]), testing: [] };
+  const old = { verdicts: new Map([['mn1', { ...good, activeAt: start - 9000 }]]) };
   const excused = [40, 500].flatMap((seconds) =>
     judgeReadiness(recorded, lossForecast(recorded), old, start + seconds).map(isExemptFromReporting),
   );
@@ -338,7 +326,7 @@ test('a missing readiness result is explained only with facts that this node has
   const start = Math.max(...endedOperations(recorded.cib).map(({ ended }) => ended));
   const verdicts = new Map([['mn1', { ...good, at: start, activeAt: start }]]);
   const said = (node: string, seconds: number, isTimerActive: boolean) => {
-    const published = { verdicts, testing: ['mn1'], isTimerActive };
+    const published = { verdicts, isTimerActive };
     const [one] = judgeReadiness({ ...recorded, node }, lossForecast(recorded), published, start + seconds);
     return one.reasons.map((reason) => findingText(reason)).join();
   };
@@ -359,17 +347,17 @@ test('a cleanup just after a long start does not make the readiness result overd
   const probe = `<lrm_rsc_op operation="monitor" interval="0" rc-code="0" last-rc-change="${end}"/>`;
   const state = `<node_state uname="mn2"><lrm_resource id="xcat-services">${probe}</lrm_resource></node_state>`;
   const cluster = await clusterOf({ cib: (text) => text.replace('</status>', `${state}$&`) });
-  const published = { verdicts: new Map([['mn1', { ...good, activeAt: end - 900 }]]), testing: ['mn1'] };
+  const published = { verdicts: new Map([['mn1', { ...good, activeAt: end - 900 }]]) };
   const stateAfter = (seconds: number) =>
     judgeReadiness(cluster, lossForecast(cluster), published, end + seconds)[0].state;
   t.strictSame([stateAfter(40), stateAfter(400)], ['untested', 'stale']);
 });
 
-test('a node that has rebooted and is not probed yet is not taken for an earlier release', async (t) => {
+test('a node that has rebooted and is not probed yet is not reported as late', async (t) => {
   const cluster = await clusterOf({
     cib: (text) => text.replace(/(<node_state [^>]*uname="mn1"[^>]*>).*?(<\/node_state>)/s, '$1$2'),
   });
-  const [one] = judgeReadiness(cluster, lossForecast(cluster), { verdicts: new Map(), testing: [] }, Date.now() / 1000);
+  const [one] = judgeReadiness(cluster, lossForecast(cluster), { verdicts: new Map() }, Date.now() / 1000);
   t.match(one, { state: 'untested', remarks: [/first test has not finished/] });
 });
 
@@ -377,7 +365,7 @@ test('a node in standby is not ready, even if its readiness test has passed', as
   const cluster = await clusterOf({
     mon: (text) => text.replace(/(<node name="mn1"[^>]* standby=)"false"/, '$1"true"'),
   });
-  const [one] = judgeReadiness(cluster, lossForecast(cluster), { verdicts: new Map([['mn1', good]]), testing: [] }, 10);
+  const [one] = judgeReadiness(cluster, lossForecast(cluster), { verdicts: new Map([['mn1', good]]) }, 10);
   t.match(one, { state: 'not-ready', reasons: [{ id: 'cluster-nodes', evidence: 'mn1 is in standby' }] });
 });
 
@@ -409,12 +397,7 @@ test('a failed drill makes a node not ready, but does not prevent the next drill
   const cluster = await clusterOf({
     cib: (text) => text.replace(/<node id="1" uname="mn1"\/>/, `<node id="1" uname="mn1">${note}</node>`),
   });
-  const [found] = judgeReadiness(
-    cluster,
-    lossForecast(cluster),
-    { verdicts: new Map([['mn1', good]]), testing: ['mn1'] },
-    10,
-  );
+  const [found] = judgeReadiness(cluster, lossForecast(cluster), { verdicts: new Map([['mn1', good]]) }, 10);
   t.match(found, {
     state: 'not-ready',
     reasons: [{ id: 'standby-drill', evidence: /failed on mn1 at 04:00Z: http$/ }],

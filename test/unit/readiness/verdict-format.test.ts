@@ -15,9 +15,9 @@ function exchange(t, key = Buffer.alloc(32, 1)) {
   return { stored, publishVerdict, read: async () => (await readVerdicts()).get('mn2').reasons };
 }
 
-const verdict = { boot: 'b', uptime: 1, at: 1, demands: [], remarks: [], blocked: [] };
+const verdict = { boot: 'b', uptime: 1, at: 1, isCompared: true, demands: [], remarks: [], blocked: [] };
 
-test('a published readiness result keeps its advice as steps, and as one line for earlier releases', async (t) => {
+test('a published readiness result keeps its advice as steps, and as one line', async (t) => {
   const { stored, publishVerdict, read } = exchange(t);
   const files = warning(itemList('missing', ['/a', '/b']), { host: 'mn1', command: 'cp a b' });
   const reason = { ...mergeFindings(files, warning('x is off', 'start it')), id: 'nodes-files' };
@@ -37,13 +37,6 @@ test('a long list is cut before it is published', async (t) => {
   const names = Array.from({ length: 10_000 }, (_, at) => `cn${at}`);
   await publishVerdict({ ...verdict, reasons: [warning(itemList('down', names), 'start them')] });
   t.strictSame(render((await read())[0]).slice(-3), ['- cn8', '- 9991 more', '  to do: start them']);
-});
-
-test("an earlier release's remedy, in pieces of sentences, reads as it does there", async (t) => {
-  const { stored, read } = exchange(t);
-  const remedy = ['open ', 'them (', { command: 'open a' }, '), ', 'or wait'];
-  stored.set('mn2', { ...verdict, reasons: [{ severity: 'warning', evidence: 'blocked', remedy }] });
-  t.strictSame(render((await read())[0]), ['blocked', '  to do: unverified advice: open them (open a), or wait']);
 });
 
 test('a verdict that root has not written has no command to paste, and cannot make the reader fail', async (t) => {

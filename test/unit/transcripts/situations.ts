@@ -257,7 +257,7 @@ async function factsOf(situation: Situation): Promise<CheckFacts> {
     ...situation.facts?.(usual),
   };
   const verdict = { at: at('04:19:20'), isCompared: true, reasons: [...reasons, ...differences(facts)], remarks };
-  const published = { verdicts: new Map([['mn1', verdict]]), testing: ['mn1', 'mn2'] };
+  const published = { verdicts: new Map([['mn1', verdict]]) };
   return { ...facts, readiness: judgeReadiness(cluster, facts.forecast, published, now.getTime() / 1000) };
 }
 

@@ -2,10 +2,9 @@ import { deletePropertySet, putPropertySet } from '../../../cluster/property-set
 import { anyText, anything, fields, optional, requireValid } from '../../../host/files/json';
 import { run } from '../../../host/programs/run';
 import { Deadline } from '../../../ocf/deadline';
-import { errorText, succeeds, tryCall } from '../../../ocf/failure';
+import { errorText, tryCall } from '../../../ocf/failure';
 import { toolFailure } from '../../../pacemaker/access';
 import { corosyncNodes } from '../../../pacemaker/corosync';
-import { nodeAttributes, readAttribute, setAttribute } from '../../../pacemaker/node-attributes';
 import { decrypt, deflateJson, encrypterFor, inflateJson, messageText, newKeys, splitMessage } from './encryption';
 
 // A set-up writes its request to its own property set in the CIB, and the active node replaces it with the answer. Pacemaker enforces the
@@ -64,7 +63,6 @@ export async function serveRequests(handle: Handler): Promise<void> {
   const whole = Deadline.in(longestMs);
   const answered = new Set<string>();
   let linger = Deadline.in(0);
-  await succeeds(refuseEarlierReleases(whole));
   do {
     for (const node of corosyncNodes().flatMap(({ name }) => name ?? [])) {
       const received = await read(node).catch(() => '');
@@ -91,18 +89,6 @@ async function answerTo(message: string, work: (request: Buffer) => Promise<unkn
     return messageText('answer', encrypt({ value: await work(request) }));
   } catch (error) {
     return messageText('answer', encrypt({ error: errorText(error) }));
-  }
-}
-
-/**
- * Earlier releases send requests in a node attribute, and give wrong advice after a timeout. This answers them with an error, without
- * unpacking their requests.
- */
-async function refuseEarlierReleases(deadline: Deadline): Promise<void> {
-  for (const [node, message] of await readAttribute(nodeAttributes.relay, deadline)) {
-    const refusal = new Error(`its xcatha is newer: install the same release on ${node}, and run the command again`);
-    const answer = await answerTo(message, () => Promise.reject(refusal));
-    if (answer !== undefined) await succeeds(setAttribute(nodeAttributes.relay, answer, { node, deadline }));
   }
 }
 

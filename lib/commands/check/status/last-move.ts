@@ -39,7 +39,7 @@ export interface LastMove {
   readonly from?: string | undefined;
   readonly to: string;
   readonly why: string;
-  /** Whether `why` only says that the cause is unknown. Undefined in a move that release 0.7.0 or an earlier one has published. */
+  /** Whether `why` only says that the cause is unknown. */
   readonly isCauseUnknown?: boolean | undefined;
   /** The timeline of the move. */
   readonly course: readonly MoveEvent[];
@@ -103,9 +103,7 @@ export function recordedMove(cluster: Cluster, log: ClusterLog, node: string, mo
   if (!move || !published || Math.abs(published.at - move.at) >= logDelaySeconds) return move;
   // A node that was up at the time may know the cause that the active node has missed.
   const wasDown = log.notices.some(({ what, at }) => what === 'began' && at > move.at);
-  // Earlier releases say that only in the text.
-  const isCauseUnknown = published.isCauseUnknown ?? published.why.includes('cause unknown');
-  return wasDown || !isCauseUnknown ? { ...published, from: published.from, isCauseUnknown } : move;
+  return wasDown || !published.isCauseUnknown ? { ...published, from: published.from } : move;
 }
 
 /** A disk that was mounted twice matters more than any other cause. */

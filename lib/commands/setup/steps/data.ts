@@ -320,9 +320,7 @@ async function originOf({ context, stop }: StepRun<DataUndo>): Promise<DataSetOr
   const { node, inventory } = context;
   const [program = '', ...args] = findOwnersCommand([...standardPaths('sqlite'), ...context.shares]);
   const { stdout } = await run(program, args, { timeoutMs: walkTimeoutMs, stop });
-  // The step "policy" fills these in, once xCAT runs on the copy.
-  const interfaces = { dhcp: '', networks: [] };
-  return { node, ...(inventory && { nodes: inventory.nodes }), owners: parseOwners(stdout), interfaces };
+  return { node, ...(inventory && { nodes: inventory.nodes }), owners: parseOwners(stdout) };
 }
 
 /** Whether this node created the data in the shared directory. A concurrent set-up on another node may have been first. */

@@ -15,6 +15,7 @@ import { errorText } from '../../../ocf/failure';
 import { queryNodeGuarantee } from '../../../pacemaker/fencing/node-state';
 import { compareTimer, stopComparing } from '../../../readiness/comparison/refresh';
 import { clearFailedDrill } from '../../../readiness/failed-drill';
+import { release } from '../../../release';
 import {
   installCommandGuard,
   outdatedGuardFiles,
@@ -120,12 +121,12 @@ function recordOf(context: SetupContext): NodeRecord {
   return {
     node,
     set,
+    release,
     ...versions,
     ...recordedOptions(context),
     prefix: address.prefix,
     nic: address.nic,
     filesystem,
-    knowsDiskResource: filesystem && true,
     extraVips: extraVipsToRecord(context),
     tuneCluster,
     units: context.units,

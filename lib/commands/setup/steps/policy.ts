@@ -1,12 +1,10 @@
 import { hostNodes, isActiveHere } from '../../../changes/runner/membership';
 import { type SetupContext, type Step, StepPlan } from '../../../changes/runner/step';
 import { staticHostname } from '../../../host/names/static-hostname';
-import { tableInterfaces } from '../../../inspection/facts/node-differences';
 import { Deadline } from '../../../ocf/deadline';
 import { savedStateIn } from '../../../resources/saved-state/saved-state';
 import { savedFiles } from '../../../resources/services/data/saved-files';
 import { readSite, readTable } from '../../../xcat/client';
-import { dataSetOriginFile } from '../../../xcat/records/data-set-origin';
 import { addTrustRule, missingTrustRules, untrustedNames } from '../../../xcat/tables';
 
 const policyAccessMs = 120_000;
@@ -37,10 +35,6 @@ export const policyStep: Step<{ readonly directory: string }> = {
     await note({ directory });
     await addMissingTrustRules(namesOf(context));
     const deadline = Deadline.in(policyAccessMs);
-    const origin = await dataSetOriginFile(directory).read(deadline);
-    // Only earlier releases read the interfaces, when a node joins.
-    const interfaces = tableInterfaces(await readTable('site', deadline), await readTable('networks', deadline));
-    if (origin) await dataSetOriginFile(directory).write({ ...origin, interfaces }, deadline);
     // Save the saved state for the first start of the management node, which may be on another node.
     const savedState = savedStateIn(directory, deadline);
     const site = await readSite(deadline);

@@ -3,7 +3,6 @@ import {
   isAwaitingNodes,
   isNewHost,
   isNoNodeAllowed,
-  nodesWithoutDiskResource,
   outdatedNodesText,
   possibleHosts,
 } from '../../../changes/runner/membership';
@@ -61,10 +60,14 @@ export const registerStep: Step<{ readonly admitsNode: true }> = {
   title: (context) => `the group g-xcat is registered in the cluster${isAwaitingNodes(context) ? ', stopped' : ''}`,
 
   async check(context) {
-    const outdated = outdatedNodesText(context);
-    if (outdated !== undefined) return { ...StepPlan.unneeded(outdated), warnings: [outdated] };
     try {
       const plan = await planRegistration(requestOf(context), { deadline: Deadline.in(registrationMs) });
+      const outdated = context.registered && plan.addsAgents ? outdatedNodesText(context) : undefined;
+      if (outdated !== undefined) {
+        const why = `the registration waits, because ${outdated}`;
+        // A new address must not get into the tables without the cluster.
+        return context.former ? StepPlan.impossible(outdated) : { ...StepPlan.unneeded(why), warnings: [why] };
+      }
       drafts.set(context, plan);
       const changesRunningPair = context.activeOn !== undefined && plan.changes.length > 0;
       const stopsServices = changesRunningPair && changesParameters(context, await queryCib());
@@ -83,21 +86,13 @@ export const registerStep: Step<{ readonly admitsNode: true }> = {
   },
 };
 
-function toStepPlan({ changes, kept, diskWaitsFor }: RegistrationPlan, context: SetupContext): StepPlan {
+function toStepPlan({ changes, kept }: RegistrationPlan, context: SetupContext): StepPlan {
   const ofResolver = turnsNameserverOff(context)
     ? ['set xcat-vip set_nameserver=false, because site.externaldns is set']
     : [];
-  const plan =
-    changes.length === 0
-      ? StepPlan.done('the configuration needs no change')
-      : StepPlan.todo(...changes, ...ofResolver, ...kept.map((setting) => `left unchanged: ${setting}`));
-  if (diskWaitsFor.length === 0) return plan;
-  const advice = 'upgrade xcatha there, then run xcatha-setup there';
-  const nodes = diskWaitsFor.join(', ');
-  return {
-    ...plan,
-    warnings: [`the resource ${diskId} waits for ${nodes}, last set up with an older xcatha: ${advice}`],
-  };
+  return changes.length === 0
+    ? StepPlan.done('the configuration needs no change')
+    : StepPlan.todo(...changes, ...ofResolver, ...kept.map((setting) => `left unchanged: ${setting}`));
 }
 
 /** The cluster also pauses between two transitions, as before it promotes DRBD. After this many looks it has given up. */
@@ -108,8 +103,7 @@ export const firstStartStep: Step = {
   id: 'first-start',
   name: 'the first start',
   title: () => 'the cluster starts the management node',
-  applies: (context) =>
-    isNoNodeAllowed(context) && !isAwaitingNodes(context) && outdatedNodesText(context) === undefined,
+  applies: (context) => isNoNodeAllowed(context) && !isAwaitingNodes(context),
 
   check: async () => StepPlan.todo('wait until all resources are started'),
 
@@ -201,7 +195,6 @@ export function requestOf(context: SetupContext): RegistrationRequest {
     filesystem,
     nodes: possibleHosts(context),
     allowed: allowedNodes(context),
-    withOlderAgent: nodesWithoutDiskResource(context),
     unlisted: context.unlisted,
     fences: requestedDevices(options, context.hasWatchdog),
     keptDevices: context.keptDevices,

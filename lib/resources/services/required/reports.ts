@@ -43,7 +43,7 @@ export async function saveAndReportServices(
   }
 }
 
-/** For a probe: reports the installed services, those that the resource runs here, and support for the readiness test. Never throws. */
+/** For a probe: reports the installed services, and those that the resource runs here. Never throws. */
 export async function reportServices(
   known: StartedState | undefined,
   asked: RequestedServices,
@@ -52,7 +52,6 @@ export async function reportServices(
   await Promise.all([
     publish(nodeAttributes.installedServices, installedServices(), deadline),
     known && publish(nodeAttributes.runningServices(instance), servicesOf(known, asked).running, deadline),
-    pacemakerRuns() && succeeds(setAttribute(nodeAttributes.testSupported, 'yes')),
   ]);
 }
 

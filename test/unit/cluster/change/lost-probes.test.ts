@@ -70,8 +70,8 @@ test('only the lost probe of a reconfigured resource is repeated', async (t) => 
   t.strictSame(await repeat(t, ['xcat-db'], 0), []);
 });
 
-test('the change is refused if the agent of an earlier release answers the new probe with 190', async (t) => {
-  await t.rejects(repeat(t, ['xcat-vip'], 190), { message: /would not restart xcat-vip .*upgrade xcatha on mn1/ });
+test('the change is refused if the new probe is lost too', async (t) => {
+  await t.rejects(repeat(t, ['xcat-vip'], 190), { message: /would not restart xcat-vip .*degrades it on mn1/ });
 });
 
 test('nothing is refreshed on a node that is in maintenance', async (t) => {

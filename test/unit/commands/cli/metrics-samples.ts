@@ -17,7 +17,7 @@ async function inMaintenance() {
   const verdicts = new Map([
     ['mn1', { at: 960, isCompared: true, reasons: [], remarks: [], demands: [] } as unknown as Verdict],
   ]);
-  return judgeReadiness(cluster, lossForecast(cluster), { verdicts, testing: [] }, 1000);
+  return judgeReadiness(cluster, lossForecast(cluster), { verdicts }, 1000);
 }
 
 /** The metrics of a pair on DRBD in several states, collected at second 1000. */

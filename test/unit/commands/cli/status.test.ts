@@ -281,13 +281,6 @@ async function withDegradedDatabase(reason: string): Promise<StatusReport> {
   return { ...(await report()), degraded: [{ resource: 'xcat-db', node: 'mn1', text: `xcat-db on mn1: ${reason}` }] };
 }
 
-test('status does not repeat the offer of 0.6.0 to end a session that only may hold the lock', async (t) => {
-  const reason = "[db-locked] idle session of root may hold a lock (1 of 2); run: mariadb -e 'KILL 7'";
-  const text = describeStatus(await withDegradedDatabase(reason), plain, now);
-  t.match(text, /PROCESSLIST/);
-  t.notMatch(text, /KILL/);
-});
-
 test('status prints the command that releases a database lock on its own line', async (t) => {
   const textOf = async (reason: string) =>
     describeStatus(await withDegradedDatabase(`[db-locked] psql holds a lock; ${reason}`), plain, now);
@@ -313,7 +306,7 @@ test('a reason is shown once, and another one with the same id is shown too', as
   t.match(text, /b on mn2: \[db-locked\] as above\n.*c on mn2: \[db-locked\] vi\n/);
 });
 
-test('differences between the hosts are counted, unless another reason or an earlier release prevents that', async (t) => {
+test('differences between the hosts are counted, unless another reason or a missing count prevents that', async (t) => {
   const healthy = await report();
   const line = (...reasons: object[]) => {
     const readiness = [{ node: 'mn1', state: 'not-ready', reasons, remarks: [] }];

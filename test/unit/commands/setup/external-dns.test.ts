@@ -18,7 +18,7 @@ function replacing(module: string, members: object) {
 
 /** The plan of the step "register" of a set-up or a restore, and the set_nameserver that its run registers. */
 async function registration(t: Test, changes: object) {
-  const plan = { changes: ['add group g-xcat'], kept: [], diskWaitsFor: [] };
+  const plan = { changes: ['add group g-xcat'], kept: [] };
   let nameserver: string | undefined;
   const register = async (request) => {
     nameserver = parametersFor(request.options)['xcat-vip'].set_nameserver;

@@ -73,7 +73,6 @@ export function sampleContext(journalPath: string, changes: Partial<SetupContext
     ownFileSystem: undefined,
     registered: false,
     banned: [],
-    addsLaterResources: true,
     warnings: [],
     activeOn: undefined,
     versions: { xcatVersion: '2.17.0', distribution: 'debian 12' },

@@ -100,15 +100,6 @@ test('a report cannot be read with another key, and a modified one is rejected a
   t.same(await readPeers(cluster, key, minute()), [{ node: 'mn1', obstacle: 'damaged' }]);
 });
 
-test("an earlier release's report is recognised, and this node clears its own attribute in that format", async (t) => {
-  const { values, on } = attributeStore();
-  values.set('xcatha-compare', new Map(Object.entries({ mn1: 'digests', mn2: 'digests' })));
-  machine(t, { files: { ...setUp, ...authkey }, programs: { attrd_updater: on('mn2'), ip: () => '[]' } });
-  await refreshReport();
-  t.equal(values.get('xcatha-compare').get('mn2'), '-');
-  t.same(await readPeers(cluster, reportKey(), minute()), [{ node: 'mn1', obstacle: 'other-release' }]);
-});
-
 test('the timer publishes the listing only when it has changed, and at once on request', async (t) => {
   const { values, on } = attributeStore();
   machine(t, { files: { ...setUp, ...authkey }, programs: { attrd_updater: on('mn1'), ip: () => '[]' } });

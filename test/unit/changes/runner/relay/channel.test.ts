@@ -3,7 +3,6 @@ import { join } from 'node:path';
 import { inflateSync } from 'node:zlib';
 import { type Test, test } from 'tap';
 import {
-  decrypt,
   deflateJson,
   encrypterFor,
   messageText,
@@ -140,14 +139,12 @@ test("a failed query of one node's message does not keep the active node from an
   t.match(written, [/^answer\./]);
 });
 
-test('a request in the node attribute, which no ACL protects, is refused with the advice to upgrade', async (t) => {
-  const { serveRequests, attributes } = cluster(t);
-  const keys = newKeys();
-  attributes.set('mn2', messageText('request', [keys.getPublicKey(), deflateJson({ name: 'look', details: {} })]));
+test('a request in a node attribute, which no ACL protects, is ignored', async (t) => {
+  const { serveRequests, attributes, written } = cluster(t);
+  const request = messageText('request', [newKeys().getPublicKey(), deflateJson({ name: 'look', details: {} })]);
+  attributes.set('mn2', request);
   await serveRequests(async () => 'the host keys');
-  t.strictSame(decrypt(keys, splitMessage(attributes.get('mn2'), 'answer') ?? []), {
-    error: 'its xcatha is newer: install the same release on mn2, and run the command again',
-  });
+  t.strictSame([attributes.get('mn2'), written], [request, []]);
 });
 
 test('an answer in the node attribute is ignored', async (t) => {

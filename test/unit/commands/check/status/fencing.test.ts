@@ -12,7 +12,7 @@ async function status(edits: Edits): Promise<{ code: number; text: string }> {
   const report = buildStatusReport({
     ...(await goodFacts({ cluster: { known: cluster }, services: { known: [] } }, edits)),
     log: emptyLog,
-    readiness: judgeReadiness(cluster, lossForecast(cluster), { verdicts, testing: [] }, 10),
+    readiness: judgeReadiness(cluster, lossForecast(cluster), { verdicts }, 10),
     retrying: { known: undefined },
     actionWaits: { known: [] },
     isRetryTimerActive: { known: true },

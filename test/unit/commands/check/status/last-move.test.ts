@@ -496,8 +496,6 @@ test('a node that was up prefers its own account only to a published move whose 
     (await seenAfterRejoin(published, 'mn1', at - 5000)).why === published.why;
   t.equal(await isShown({ why: 'nothing is on record', isCauseUnknown: true }), false);
   t.equal(await isShown({ why: 'start failed: named says "cause unknown"', isCauseUnknown: false }), true);
-  t.equal(await isShown({ why: 'cause unknown: it was stopped', isCauseUnknown: undefined }), false, 'from 0.7.0');
-  t.equal(await isShown({ why: 'mn2 was put in standby', isCauseUnknown: undefined }), true, 'from 0.7.0');
 });
 
 test('a move says whether its cause is unknown', async (t) => {

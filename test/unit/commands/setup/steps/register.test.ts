@@ -1,36 +1,38 @@
 import { join } from 'node:path';
 import { test } from 'tap';
-import { nodesWithoutDiskResource, outdatedNodes } from '../../../../../lib/changes/runner/membership';
+import { outdatedNodes } from '../../../../../lib/changes/runner/membership';
 import { buildModel } from '../../../../../lib/cluster/configuration/model';
 import { render } from '../../../../../lib/cluster/configuration/render';
-import { registerStep } from '../../../../../lib/commands/setup/steps/register';
+import { release } from '../../../../../lib/release';
 import { cib, expected, sectionOf, templates, usual } from '../../../cluster/sources';
 import { parseSituation } from '../../../crm-mon';
 import { record, sampleContext } from '../samples';
 
-test('nothing is registered that a node with release 3e3a6b7 cannot run', async (t) => {
-  const old = { ...record, node: 'mn2' };
-  const context = sampleContext(join(t.testdir(), 'journal'), { records: [record, old], clusterNodes: ['mn1', 'mn2'] });
-  t.match(await registerStep.check(context), {
-    state: 'unneeded',
-    why: /^registration waits for: mn2, last set up with an older/,
-  });
-  t.same(
-    outdatedNodes({ ...context, records: [record, { ...old, accounts: context.accounts }] }),
-    [],
-    'a later release can',
-  );
-  t.same(outdatedNodes({ ...context, addsLaterResources: false }), [], 'other changes, such as repairs, do not wait');
+test('a host is outdated if it was last set up with an older release, or with one that recorded none', async (t) => {
+  const outdatedWith = (other: object, clusterNodes = ['mn1', 'mn2']) =>
+    outdatedNodes({ node: 'mn1', clusterNodes, records: [record, { ...record, node: 'mn2', ...other }] });
+  t.strictSame(outdatedWith({ release: undefined }), ['mn2']);
+  t.strictSame(outdatedWith({ release: '0.9.0' }), ['mn2']);
+  t.strictSame(outdatedWith({ release }), []);
+  t.strictSame(outdatedWith({ release: '100.0.0' }), []);
+  t.strictSame(outdatedWith({ release: undefined }, ['mn1', 'mn3']), [], 'a replaced node does not count');
 });
 
-test('xcat-disk waits for each other node that may run the group and was set up by an earlier release', async (t) => {
-  const old = { ...record, node: 'mn2' };
-  const context = sampleContext(join(t.testdir(), 'journal'), { records: [record, old], clusterNodes: ['mn1', 'mn2'] });
-  const waitsFor = (change: object) => nodesWithoutDiskResource({ ...context, ...change });
-  t.strictSame(waitsFor({}), ['mn2']);
-  t.strictSame(waitsFor({ records: [record, { ...old, knowsDiskResource: true }] }), []);
-  t.strictSame(waitsFor({ records: [record] }), [], 'a node that is not set up is banned');
-  t.strictSame(waitsFor({ clusterNodes: ['mn1', 'mn3'] }), [], 'a replaced node does not count');
+test('a registered pair gets no further resource of its agents while a host is outdated', async (t) => {
+  const records = [record, { ...record, node: 'mn2', release: undefined }];
+  const context = sampleContext(join(t.testdir(), 'journal'), { records, clusterNodes: ['mn1', 'mn2'] });
+  const planned = (addsAgents: boolean, more: object = {}) => {
+    const { registerStep } = t.mockRequire('../../../../../lib/commands/setup/steps/register', {
+      '../../../../../lib/cluster/change/register': {
+        planRegistration: async () => ({ changes: ['a change'], kept: [], addsAgents }),
+      },
+    });
+    return registerStep.check({ ...context, registered: true, ...more });
+  };
+  t.match(await planned(true), { state: 'unneeded', warnings: [/waits, because mn2 was last set up with an older/] });
+  t.match(await planned(true, { former: { ip: '10.0.0.9', hostname: 'old' } }), { state: 'impossible' });
+  t.match(await planned(false), { state: 'todo' }, 'other changes, such as repairs, do not wait');
+  t.match(await planned(true, { registered: false }), { state: 'todo' }, 'nor does the first registration');
 });
 
 test('the first start is reported as missing only if the status of the cluster says so', async (t) => {
