@@ -1,5 +1,5 @@
 import { networkInterfaces } from 'node:os';
-import { anyList, anyObject, flag, ifValid } from '../../host/files/json';
+import { anyList, anyObject, type FieldTypes, flag, ifValid } from '../../host/files/json';
 import { type Listener, listenersOfPids } from '../../host/network/ports';
 import { isAlive, type ProcessIdentity } from '../../host/programs/processes';
 import { unitProcesses } from '../../host/programs/unit-processes';
@@ -46,10 +46,10 @@ export interface StartedState {
    * node.
    */
   readonly idle?: readonly ServiceName[];
-  /** The service directories that are attached to the shared data. Undefined if an earlier release started the services. */
-  readonly attachedDirectories?: readonly SharedPath[];
-  /** Services that this resource has taken over while they ran without attached directories: see `unsharedServices`. */
-  readonly unshared?: readonly ServiceName[];
+  /** The service directories that are attached to the shared data. */
+  readonly attachedDirectories: readonly SharedPath[];
+  /** The services whose current data is on this host's disk, because they were started without attached directories. */
+  readonly unshared: readonly ServiceName[];
   /** Warnings about parts of the saved state that could not be restored, for example on a full disk. */
   readonly restoreWarnings?: readonly string[];
   /** Notices about configurations that an earlier release has regenerated at its start, with the path of each backup. */
@@ -75,11 +75,18 @@ function withKeys(state: StartedState, renamings: readonly (readonly string[])[]
   return Object.fromEntries(Object.entries(state).map(([key, value]) => [renamed(key), value])) as StartedState;
 }
 
+/** The snapshot 3e3a6b7 attached no service directories, and its state alone lacks that list. */
+function upgraded(stored: StartedState): StartedState {
+  const { attachedDirectories = [], unshared = [], services } = stored;
+  const names = services.map(({ name }) => name);
+  return { ...stored, attachedDirectories, unshared: 'attachedDirectories' in stored ? unshared : names };
+}
+
 class RunningMemory extends PerResourceState<StartedState> {
   override recall(resource: string): StartedState | undefined {
     const stored = super.recall(resource);
     const toFields = Object.entries(storedKeys).map(([field, key]) => [key, field]);
-    return stored && withKeys(stored, toFields);
+    return stored && upgraded(withKeys(stored, toFields));
   }
 
   override remember(resource: string, state: StartedState): void {
@@ -87,30 +94,18 @@ class RunningMemory extends PerResourceState<StartedState> {
   }
 }
 
-/** What each resource of the agent runs here, by its id in the cluster. */
+/** What each resource of the agent runs here, by its id in the cluster. `upgraded` supplies the other required fields. */
 export const startedState = new RunningMemory('services', 'xcat-services', {
   services: anyList,
   site: anyObject,
   nfsRanBefore: flag,
   tftp: flag,
   listeners: anyList,
-});
+} as FieldTypes<StartedState>);
 
 /** Whether a resource has the current NFS exports and clients. An earlier release recorded no stage. */
 export function servesNfs({ nfs, services }: StartedState): boolean {
   return nfs ? nfs === 'serving' : services.some(({ name }) => name === 'nfs');
-}
-
-/**
- * The services whose current data is on this host's disk, because the snapshot 3e3a6b7 has started them. It attached no service
- * directories, and its state alone lacks that list.
- */
-export function unsharedServices({
-  attachedDirectories,
-  services,
-  unshared = [],
-}: StartedState): readonly ServiceName[] {
-  return attachedDirectories ? unshared : services.map(({ name }) => name);
 }
 
 const siteMemory = 'xcat-site';
@@ -210,7 +205,7 @@ export function updateStartedState(
 /** Records directories that are about to be attached. Throws system errors. */
 export function recordServicePaths(resource: string, places: readonly SharedPath[]): void {
   const isOther = ({ path }: SharedPath) => !places.some((place) => place.path === path);
-  updateStartedState(resource, ({ attachedDirectories = [] }) => ({
+  updateStartedState(resource, ({ attachedDirectories }) => ({
     attachedDirectories: [...attachedDirectories.filter(isOther), ...places],
   }));
 }

@@ -9,7 +9,7 @@ import { keepHostFiles, serviceSharedPaths } from '../data/directories';
 import { hasFilesEditedHere } from '../data/record';
 import { stopLimitMs } from '../data/restore';
 import { toServiceNames } from '../selection';
-import { type StartedState, unsharedServices } from '../started-services';
+import type { StartedState } from '../started-services';
 
 // What a start does about a daemon that is already running. An administrator or an xCAT command may have started it while its resource was
 // stopped, and it then has this host's own files.
@@ -36,7 +36,7 @@ export async function adoptOrStopDaemons(
 
 /** A single file does not show whose it is, so only a service that a start has recorded counts as restored. */
 function runsOnRestoredData(name: ServiceName, states: readonly StartedState[], { directory }: SavedState): boolean {
-  if (states.flatMap(unsharedServices).includes(name)) return true;
+  if (states.some(({ unshared }) => unshared.includes(name))) return true;
   const isRecorded = states.some(({ services, idle = [] }) => [...toServiceNames(services), ...idle].includes(name));
   return isRecorded && detachedPaths(serviceSharedPaths([{ name, units: [] }], directory)).length === 0;
 }

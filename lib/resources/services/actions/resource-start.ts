@@ -44,7 +44,6 @@ import {
   recordStarted,
   type StartedState,
   startedState,
-  unsharedServices,
   updateStartedState,
 } from '../started-services';
 import { updateTftp } from '../tftp';
@@ -133,7 +132,7 @@ export async function prepareStart(
     databaseHost: earlierState?.databaseHost,
     pendingConfig: [],
     attachedDirectories: earlierState?.attachedDirectories ?? [],
-    unshared: adopted.filter((name) => states.flatMap(unsharedServices).includes(name)),
+    unshared: adopted.filter((name) => states.some(({ unshared }) => unshared.includes(name))),
     nfsRanBefore:
       earlierState?.nfsRanBefore ?? (services.some(({ name }) => name === 'nfs') && (await nfsRuns(deadline))),
     ...nfsState,

@@ -15,7 +15,7 @@ import { recordsDirectory, toSharedPaths } from '../../../xcat/layout';
 import type { SavedState } from '../../saved-state/saved-state';
 import { catalogue } from '../catalogue';
 import type { ServiceInstance } from '../selection';
-import { type StartedState, unsharedServices } from '../started-services';
+import type { StartedState } from '../started-services';
 import { existingPaths, markConfigured, serviceDataPaths } from './record';
 
 // The data of a service (zones, leases, hosts, its configuration) is on the shared directory while it runs, so that the next management
@@ -85,7 +85,7 @@ export async function filterBySourceType(
 
 /**
  * Deals with the directories that stopped services had on this host's disk. They become the shared ones only if the shared data has none
- * of them, or for `unsharedServices`. Otherwise a copy is kept. @throws Failure `storage-*`; system errors.
+ * of them, or if the service is `unshared`. Otherwise a copy is kept. @throws Failure `storage-*`; system errors.
  */
 export async function saveServiceDirectories(
   services: readonly ServiceInstance[],
@@ -94,12 +94,12 @@ export async function saveServiceDirectories(
   log: Log,
 ): Promise<void> {
   const { directory, deadline, storage } = savedState;
-  const attached = state.attachedDirectories?.filter((place) => sharedPathState(place) === 'attached');
+  const attached = state.attachedDirectories.filter((place) => sharedPathState(place) === 'attached');
   for (const service of services) {
     const left = detachedPaths(serviceSharedPaths([service], directory, attached));
     if (left.length === 0) continue;
     const absent = await filterBySourceType('absent', left, storage);
-    if (absent.length < left.length && !unsharedServices(state).includes(service.name)) {
+    if (absent.length < left.length && !state.unshared.includes(service.name)) {
       await keepHostFiles(service, left, savedState, log);
       continue;
     }

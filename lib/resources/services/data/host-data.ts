@@ -7,7 +7,7 @@ import type { Problem } from '../../../ocf/failure';
 import { dataSetInUse } from '../../../xcat/attached-data';
 import { toSharedPaths } from '../../../xcat/layout';
 import { catalogue, type ServiceName } from '../catalogue';
-import { type StartedState, startedState, unsharedServices } from '../started-services';
+import { type StartedState, startedState } from '../started-services';
 
 // Recognises a started service that runs on this host's own directories: a start of 0.9.0 or earlier has adopted a daemon that was started
 // by hand, or a bind mount was removed. What such a service has is not the management node's data.
@@ -21,10 +21,10 @@ export function hostDirectoriesInUse(
   states: readonly StartedState[] = startedState.all(),
 ): SharedPath[] {
   const directory = dataSetInUse()?.directory;
-  if (directory === undefined || states.flatMap(unsharedServices).includes(name)) return [];
+  if (directory === undefined || states.some(({ unshared }) => unshared.includes(name))) return [];
   const possible = toSharedPaths(directory, catalogue[name].data?.directories ?? []);
   const recorded = states
-    .flatMap(({ attachedDirectories = [] }) => attachedDirectories)
+    .flatMap(({ attachedDirectories }) => attachedDirectories)
     .filter(({ source }) => possible.some((place) => place.source === source));
   if (recorded.length > 0) return detachedPaths(recorded);
   const mounts = readMounts();

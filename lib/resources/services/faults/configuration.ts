@@ -79,7 +79,7 @@ export async function readConfiguration(
 
 /** Whether a lost mount or link has uncovered this node's own version of a file. */
 function isDetached({ files, mainFiles }: Configuration, directory: string): boolean {
-  const ofServices = startedState.all().flatMap(({ attachedDirectories = [] }) => attachedDirectories);
+  const ofServices = startedState.all().flatMap(({ attachedDirectories }) => attachedDirectories);
   // A directory that is a symbolic link is attached at its target, and its source has the link's name.
   const lost = detachedPaths([...ofServices, ...attachedPaths()]).flatMap(({ path, source }) => [
     path,

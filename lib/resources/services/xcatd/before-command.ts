@@ -57,7 +57,7 @@ function isNetworkComing(): boolean {
 
 /** Whether the start has got as far as attaching the files of DNS and DHCP. */
 function hasSharedFiles(state: StartedState): boolean {
-  const { attachedDirectories = [] } = state;
+  const { attachedDirectories } = state;
   if (!isPreparingServices(state)) return true;
   return attachedDirectories.length > 0 && attachedDirectories.every((one) => sharedPathState(one) === 'attached');
 }
