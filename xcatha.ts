@@ -5,7 +5,7 @@ import { setSelfCommand } from './lib/host/programs/self';
 import { hostLoadText } from './lib/host/stall';
 import type { Agent } from './lib/ocf/agent';
 import { Deadline } from './lib/ocf/deadline';
-import { type AgentProcess, actionBudgetMs, exitReasonText, readEnvironment, runAction } from './lib/ocf/dispatch';
+import { type AgentProcess, actionBudgetMs, problemsOf, readEnvironment, runAction } from './lib/ocf/dispatch';
 import { errorText, tryCall } from './lib/ocf/failure';
 import type { ParameterTable } from './lib/ocf/parameters';
 import { maskKeys } from './lib/ocf/secrets';
@@ -79,7 +79,7 @@ async function runAgent<T extends ParameterTable>(agent: Agent<T>, [action = '']
   // An administrator who runs an action by hand gets its code unchanged. Pacemaker gets 190 only when that does no harm.
   const { code } = outcome;
   if (resource === undefined || node === undefined) return code;
-  return codeForPacemaker({ action, resource, node, interval, code, reason: exitReasonText(outcome) }, reportDeadline);
+  return codeForPacemaker({ action, resource, node, interval, code, problems: problemsOf(outcome) }, reportDeadline);
 }
 
 /** A start of any agent gives way to a shutdown, and a monitor waits out the loss of DRBD's peer. */

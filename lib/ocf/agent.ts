@@ -1,5 +1,6 @@
 import type { Deadline } from './deadline';
 import type { ReasonId } from './exit-reasons';
+import type { Problem } from './failure';
 import type { Log } from './log';
 import type { ParameterTable, ParameterValues, StopParameters } from './parameters';
 import type { ReturnCode } from './return-codes';
@@ -29,6 +30,8 @@ export interface Outcome {
   readonly code: ReturnCode;
   readonly id?: ReasonId;
   readonly reason?: string;
+  /** The problems whose messages make up `reason`, if there may be several. */
+  readonly problems?: readonly Problem[];
   /** An earlier run of this monitor has logged the same reason. */
   readonly isLogged?: boolean;
 }

@@ -1,5 +1,5 @@
 import type { ReasonId } from './exit-reasons';
-import type { Problem } from './failure';
+import { type Problem, toProblem } from './failure';
 
 /** A row of a table that turns facts into an exit reason. */
 export interface Row<Facts> {
@@ -17,8 +17,8 @@ export function firstMatch<Facts, R extends Row<Facts>>(table: readonly R[], fac
   for (const row of table) {
     const reason = row.reason(facts);
     if (!reason) continue;
-    const { id, message } = typeof reason === 'string' ? { id: row.ids[0] ?? 'unexpected', message: reason } : reason;
-    return { row, id, message };
+    const problem = typeof reason === 'string' ? { id: row.ids[0] ?? 'unexpected', message: reason } : reason;
+    return { row, ...toProblem(problem) };
   }
   return undefined;
 }

@@ -1,7 +1,7 @@
 import type { ActionContext, AdvertisedAction, Agent, Outcome } from './agent';
 import { Deadline, raceTimeout } from './deadline';
 import { exitReasons } from './exit-reasons';
-import { errorText, Failure, truncateText } from './failure';
+import { errorText, Failure, type Problem, truncateText } from './failure';
 import { type Log, openLog } from './log';
 import {
   dropInvalidReloadable,
@@ -189,7 +189,10 @@ function outcomeOf(error: unknown, action: string, { isInitialProbe }: ActionCon
 function withIgnored(outcome: Outcome, problems: readonly string[], action: string, log: Log): Outcome {
   if (problems.length === 0) return outcome;
   const reason = `${problems.join('; ')}; ignored until it is corrected`;
-  if (outcome.reason) return { ...outcome, isLogged: false, reason: `${outcome.reason}; ${reason}` };
+  if (outcome.reason) {
+    const all: Problem[] = [...problemsOf(outcome), { id: 'parameter-ignored', message: reason }];
+    return { ...outcome, isLogged: false, reason: `${outcome.reason}; ${reason}`, problems: all };
+  }
   if (outcome.code !== ReturnCode.success) return outcome;
   if (action === 'monitor') return { code: ReturnCode.degraded, id: 'parameter-ignored', reason };
   log.warning(reason);
@@ -213,6 +216,10 @@ function logReason(outcome: Outcome, log: Log): void {
 /** The whole exit reason of an outcome, with keys masked. Empty if it has none. */
 export function exitReasonText(outcome: Outcome): string {
   return outcome.reason ? maskKeys(reasonLine(outcome)).trim() : '';
+}
+
+export function problemsOf({ id = 'unexpected', reason, problems }: Outcome): readonly Problem[] {
+  return problems ?? (reason ? [{ id, message: reason }] : []);
 }
 
 /** The id comes first, so that it survives when the reason is shortened. */

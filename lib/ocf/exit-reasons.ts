@@ -11,6 +11,8 @@ interface ExitReason {
   readonly isRetried: boolean;
   /** If a resource is degraded for this reason, xCAT could not start again, on any node. */
   readonly preventsStart?: true;
+  /** The numbers in its message, such as a time or the host's load, differ with each run of a monitor. */
+  readonly hasMeasurements?: true;
   /** For a service's problem: `shared data` is the same on every node, and `host or configuration` needs a look at the files. */
   readonly cause?: 'shared data' | 'host or configuration';
 }
@@ -28,11 +30,11 @@ const table = {
   'node-stopping': transient,
   'predecessor-missing': transient,
   'not-root': { ...permanent, code: ReturnCode.permission },
-  timeout: degraded,
+  timeout: { ...degraded, hasMeasurements: true },
   unexpected: transient,
   'missing-program': { ...permanent, code: ReturnCode.installed },
   'command-failed': transient,
-  'command-timeout': degraded,
+  'command-timeout': { ...degraded, hasMeasurements: true },
 
   // xcat-vip
   'vip-taken': transient,
@@ -53,7 +55,7 @@ const table = {
 
   // xcat-shareddata
   'storage-hung': transient,
-  'storage-waits': degraded,
+  'storage-waits': { ...degraded, hasMeasurements: true },
   'storage-suspended': degraded,
   'storage-delayed': degraded,
   'storage-error': transient,
@@ -96,13 +98,13 @@ const table = {
   'db-not-on-vip': permanent,
   'db-hung': transient,
   'db-silent': transient,
-  'db-waits': degraded,
-  'db-busy': degraded,
+  'db-waits': { ...degraded, hasMeasurements: true },
+  'db-busy': { ...degraded, hasMeasurements: true },
   'db-locked': degraded,
   // After a start with this code Pacemaker moves nothing, and the retry timer tries again in place.
   'db-config': { ...degraded, code: ReturnCode.configured, preventsStart: true },
-  'db-starting': transient,
-  'db-connections': transient,
+  'db-starting': { ...transient, hasMeasurements: true },
+  'db-connections': { ...transient, hasMeasurements: true },
   'db-access': { ...transient, preventsStart: true },
   'db-tables': { ...permanent, preventsStart: true },
   'db-stays': transient,
@@ -116,7 +118,7 @@ const table = {
   'services-failed': transient,
   'service-down': { ...transient, cause: 'host or configuration' },
   'service-hung': transient,
-  'service-waits': degraded,
+  'service-waits': { ...degraded, hasMeasurements: true },
   'service-degraded': degraded,
   'services-stay': transient,
   'unit-start': { ...transient, cause: 'host or configuration' },
@@ -125,9 +127,9 @@ const table = {
   'xcatd-child': transient,
   'xcatd-tftp': transient,
   'xcatd-hung': transient,
-  'xcatd-busy': degraded,
+  'xcatd-busy': { ...degraded, hasMeasurements: true },
   'xcatd-elsewhere': degraded,
-  'xcatd-waits': degraded,
+  'xcatd-waits': { ...degraded, hasMeasurements: true },
   'xcatd-denies': transient,
   'xcatd-certificates': permanent,
   'xcatd-silent': transient,
@@ -149,7 +151,7 @@ const table = {
   'site-changed': degraded,
   'service-stopped': degraded,
   'service-restarting': degraded,
-  'service-unchecked': degraded,
+  'service-unchecked': { ...degraded, hasMeasurements: true },
   'make-outdated': degraded,
   'not-visible': { ...transient, cause: 'host or configuration' },
   'dhcp-silent': transient,
@@ -220,5 +222,9 @@ export const exitReasons: Readonly<Record<ReasonId, ExitReason>> = table;
 /** The id of an exit reason as Pacemaker records it, "[id] text". Undefined if only another release knows it. */
 export function idOfReason(reason: string): ReasonId | undefined {
   const id = /^\[([a-z-]+)\]/.exec(reason)?.[1] ?? '';
-  return Object.hasOwn(table, id) ? (id as ReasonId) : undefined;
+  return isReasonId(id) ? id : undefined;
+}
+
+export function isReasonId(id: string): id is ReasonId {
+  return Object.hasOwn(table, id);
 }

@@ -6,6 +6,8 @@ import type { ReturnCode } from './return-codes';
  * may be thrown anywhere; the dispatcher reports it once.
  */
 export class Failure extends Error {
+  declare details?: ProblemDetails | undefined;
+
   constructor(
     readonly id: ReasonId,
     message: string,
@@ -14,9 +16,44 @@ export class Failure extends Error {
     super(message);
     this.name = 'Failure';
   }
+
+  withDetails(details: ProblemDetails | undefined): this {
+    if (details) this.details = details;
+    return this;
+  }
 }
 
-export type Problem = Pick<Failure, 'id' | 'message'>;
+export type Problem = Pick<Failure, 'id' | 'message' | 'details'>;
+
+/** `no-zone`: named lacks the zone of site.domain. `servfail`: it answers SERVFAIL for it. `no-progress`: a daemon hangs. */
+export const symptoms = ['no-zone', 'servfail', 'no-progress'] as const;
+
+/** What code needs to know of a problem besides its id. Messages may be reworded, so nothing decides by them. */
+export interface ProblemDetails {
+  /** The service or node that has the problem. */
+  readonly subject?: string | undefined;
+  readonly symptom?: (typeof symptoms)[number] | undefined;
+  /** The unit that has no process. */
+  readonly unit?: string | undefined;
+  /** The part of the message that says on which port or address the service does not listen. */
+  readonly notListening?: string | undefined;
+}
+
+/** Copies the fields of a problem, so that it can be stored as JSON. */
+export function toProblem({ id, message, details }: Problem): Problem {
+  return { id, message, ...(details && { details }) };
+}
+
+export const problemSeparator = '; ';
+
+export function messagesOf(problems: readonly Problem[]): string {
+  return problems.map(({ message }) => message).join(problemSeparator);
+}
+
+/** Whether the numbers in a problem's message differ with each run of a monitor. */
+export function hasMeasurements({ id, details }: Problem): boolean {
+  return exitReasons[id].hasMeasurements ?? details?.symptom === 'no-progress';
+}
 
 /** The one-line text of anything thrown: an Error's message, else the value itself. */
 export function errorText(error: unknown): string {

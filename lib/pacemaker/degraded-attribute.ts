@@ -2,7 +2,8 @@ import { uptimeSeconds } from '../host/clock';
 import { run } from '../host/programs/run';
 import { dropState, loadState, storeState } from '../host/run-state';
 import type { Deadline } from '../ocf/deadline';
-import { succeeds, tryCall } from '../ocf/failure';
+import { hasMeasurements, type Problem, succeeds, tryCall } from '../ocf/failure';
+import { maskKeys } from '../ocf/secrets';
 import { degradedPrefix, deleteAttribute, nodeAttributes, setAttribute } from './node-attributes';
 
 /*
@@ -28,15 +29,8 @@ const toolMs = 3000;
 /** CRM_EX_NOSUCH: the cluster has answered, and nothing matches. */
 const noMatch = 105;
 
-/** The parts of a reason that may change with every run. Other numbers, such as a line or a process to end, belong to the cause. */
-const measurements = [
-  /\b[\d.]+ (m?s|in I\/O wait)\b/g,
-  /\b(load|requests:) [\d.]+/g,
-  // The monitor's own child, which waits for the storage.
-  /\(process \d+;/g,
-  // The time and the process in a line that is quoted from a log.
-  /\d\d:\d\d:[\d.]+|\[\d+\]/g,
-];
+/** A duration, and the time and the process in a line that is quoted from a log. */
+const timesAndLogPrefixes = /\b[\d.]+ m?s\b|\d\d:\d\d:[\d.]+|\[\d+\]/g;
 
 /** The monitor that a node attribute reports as degraded; undefined for any other attribute. */
 export function parseDegradedAttribute(name: string): Omit<ResourceAction, 'node'> | undefined {
@@ -49,8 +43,12 @@ export function parseDegradedAttribute(name: string): Omit<ResourceAction, 'node
  * its entry is still pending. After any failure it returns false, and the monitor must exit with 190. So it does after the deadline: on a
  * starved host, even starting a program can take the rest of Pacemaker's timeout. Never throws.
  */
-export async function publishDegraded(monitor: ResourceAction, reason: string, deadline: Deadline): Promise<boolean> {
-  const mayExitWithZero = await publishReason(monitor, reason, deadline);
+export async function publishDegraded(
+  monitor: ResourceAction,
+  problems: readonly Problem[],
+  deadline: Deadline,
+): Promise<boolean> {
+  const mayExitWithZero = await publishReason(monitor, problems.map(publishable), deadline);
   const { resource, interval } = monitor;
   tryCall(() => {
     if (publishedIntervals(resource).includes(interval)) storeState(lastRunOf(resource, interval), uptimeSeconds());
@@ -67,7 +65,22 @@ export function isStillReporting({ resource, interval }: Omit<ResourceAction, 'n
   return typeof lastRun === 'number' && uptimeSeconds() - lastRun < interval / 1000 + latenessSeconds;
 }
 
-async function publishReason(monitor: ResourceAction, reason: string, deadline: Deadline): Promise<boolean> {
+/** Pacemaker's tools refuse an argument that is not ASCII in the C locale. The log has the message unchanged. */
+function publishable(problem: Problem): Problem {
+  const line = maskKeys(problem.message.replace(/[\r\n]+/g, ' | ')).trim();
+  return { ...problem, message: line.replace(/[^ -~]/gu, '?') };
+}
+
+/** A problem without what may change with every run. Other numbers, such as a line or a process to end, belong to the cause. */
+function causeOf(problem: Problem): string {
+  return `${problem.id} ${problem.message.replace(hasMeasurements(problem) ? /[\d.]+/g : timesAndLogPrefixes, '')}`;
+}
+
+async function publishReason(
+  monitor: ResourceAction,
+  problems: readonly Problem[],
+  deadline: Deadline,
+): Promise<boolean> {
   if (deadline.passed()) return false;
   const { resource, node, interval } = monitor;
   // The CIB is asked because a monitor is also scheduled anew without a start: after a cleanup, a reload or maintenance mode.
@@ -75,13 +88,12 @@ async function publishReason(monitor: ResourceAction, reason: string, deadline: 
   const query = ['--query', '--xpath', `//node_state[@uname='${node}']//lrm_rsc_op[${entry}]`];
   const { code } = await run('cibadmin', query, { timeoutMs: toolMs, deadline });
   // Each change of the attribute makes the scheduler run.
-  const cause = measurements.reduce((text, pattern) => text.replace(pattern, ''), reason);
+  const cause = problems.map(causeOf).join('; ');
   const isNew = code === noMatch && loadState(memoryOf(resource, interval)) !== cause;
   if (!(code === 0 || isNew) || deadline.passed()) return false;
   try {
     storeState(memoryOf(resource), [...new Set([...publishedIntervals(resource), interval])]);
-    // Pacemaker's tools refuse an argument that is not ASCII in the C locale. The log has the reason unchanged.
-    const text = reason.replace(/[^ -~]/gu, '?');
+    const text = (await import('../ocf/problem-list.js')).reasonWithIndex(problems);
     await setAttribute(nodeAttributes.degraded(resource, interval), text, { node, deadline: deadline.within(toolMs) });
     storeState(memoryOf(resource, interval), cause);
     return code === 0;

@@ -20,7 +20,7 @@ export const degradedPrefix = 'xcatha-degraded-';
 
 /** All attributes of xcatha. Nodes with other releases read them, so neither a name nor the format of a value may change. */
 export const nodeAttributes = {
-  /** The reason of a degraded monitor (degraded-attribute.ts). */
+  /** The problems of a degraded monitor (degraded-attribute.ts), in the format of ocf/problem-list.ts. */
   degraded: (resource: string, interval: number) => publicOne(`${degradedPrefix}${resource}-${interval}`),
 
   /** Up to when the node has flushed its writes to a shared directory. */

@@ -1,6 +1,6 @@
 import { PerResourceState } from '../host/run-state';
 import type { Deadline } from '../ocf/deadline';
-import { tryCall } from '../ocf/failure';
+import { type Problem, tryCall } from '../ocf/failure';
 import { ReturnCode } from '../ocf/return-codes';
 import { publishDegraded, type ResourceAction, unpublishDegraded } from './degraded-attribute';
 
@@ -18,7 +18,7 @@ import { publishDegraded, type ResourceAction, unpublishDegraded } from './degra
 export interface ActionResult extends ResourceAction {
   readonly action: string;
   readonly code: ReturnCode;
-  readonly reason: string;
+  readonly problems: readonly Problem[];
 }
 
 /** A failure that a recurring monitor has reported to Pacemaker, and not withdrawn. */
@@ -45,7 +45,7 @@ export async function codeForPacemaker(result: ActionResult, deadline: Deadline)
 }
 
 async function codeOfRecurringMonitor(result: ActionResult, deadline: Deadline): Promise<ReturnCode> {
-  const { resource, interval, code, reason } = result;
+  const { resource, interval, code, problems } = result;
   const { [interval]: ownFailure, ...otherFailures } = failedMonitors.recall(resource) ?? {};
 
   if (code !== ReturnCode.degraded) {
@@ -54,7 +54,7 @@ async function codeOfRecurringMonitor(result: ActionResult, deadline: Deadline):
     return code;
   }
 
-  const isPending = await publishDegraded(result, reason, deadline);
+  const isPending = await publishDegraded(result, problems, deadline);
   if (Object.values(otherFailures).every(({ isOver }) => isOver)) {
     storeFailures(resource, {});
     return isPending ? ReturnCode.success : code;

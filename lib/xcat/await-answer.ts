@@ -99,10 +99,8 @@ function storageFailure({ name }: Daemon, { measured }: Silence): Failure {
 }
 
 function hungFailure({ name, reasons }: Daemon, { standstill, measured }: Silence): Failure {
-  return new Failure(
-    reasons.hung,
-    `${name} hangs: no answer and no progress for ${standstill.seconds} s (${measured})`,
-  );
+  const message = `${name} hangs: no answer and no progress for ${standstill.seconds} s (${measured})`;
+  return new Failure(reasons.hung, message).withDetails({ symptom: 'no-progress' });
 }
 
 function waitsFailure({ name, reasons }: Daemon, { standstill, measured }: Silence, began: number): Failure {

@@ -1,21 +1,15 @@
-import type { ReasonId } from '../../ocf/exit-reasons';
-import { clausesOf, type ReasonClause } from './reason-clauses';
+import type { Problem } from '../../ocf/failure';
 
 /**
- * Corrects a monitor's reason for a resource that is unmanaged now: no service that is down will be started. The monitor cannot say so
- * itself, because its reason may be older than that, and in maintenance it does not run at all. `firstId` is as for clausesOf.
+ * Corrects a monitor's problem for a resource that is unmanaged now: no service that is down will be started. The monitor cannot say so
+ * itself, because its reason may be older than that, and in maintenance it does not run at all.
  */
-export function reasonWhileUnmanaged(reason: string, resource: string, firstId?: ReasonId): string {
+export function problemWhileUnmanaged(problem: Problem, resource: string): Problem {
+  const { id, message } = problem;
   const outlook = `and stays down until ${resource} is managed again`;
-  return clausesOf(reason, firstId)
-    .map((clause) => withOutlook(clause, outlook))
-    .join('; ');
-}
-
-function withOutlook({ id, text }: ReasonClause, outlook: string): string {
-  // The promise of a start follows the comma. It differs between releases, and may have been cut.
-  if (id === 'service-stopped') return text.replace(/, .*/, `, ${outlook}`);
+  // The promise of a start follows the comma, and may have been cut.
+  if (id === 'service-stopped') return { ...problem, message: message.replace(/, [^;]*/, `, ${outlook}`) };
   // The server's complaint follows the colon.
-  if (id === 'config-rejected') return text.replace(': ', `, ${outlook}: `);
-  return text;
+  if (id === 'config-rejected') return { ...problem, message: message.replace(': ', `, ${outlook}: `) };
+  return problem;
 }

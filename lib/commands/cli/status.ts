@@ -3,9 +3,9 @@ import { isInTransition } from '../../cluster/state/status';
 import { adviceText, ageText, type Finding, findingText, listText, partsOf, severities } from '../../findings/finding';
 import { render } from '../../findings/render';
 import {
-  containsReason,
   type DegradedReport,
   exitReasonFinding,
+  isReportedIn,
   type ReasonFacts,
 } from '../../inspection/rules/group-state';
 import { replicationText } from '../../inspection/rules/replication';
@@ -214,7 +214,7 @@ function serviceMessages({ state, services, members, degraded, activeNode, thisN
     return state === 'running' && activeNode !== thisNode ? [`run this command on ${activeNode} to see them`] : [];
   const isChanging = members.some((member) => member.node === thisNode && isInTransition(member));
   const unlessReported = (reason: string | undefined, facts?: ReasonFacts): Finding[] => {
-    if (!reason || degraded.some(({ text, isOld }) => !isOld && containsReason(text, reason))) return [];
+    if (!reason || isReportedIn(degraded, reason, facts)) return [];
     return [exitReasonFinding(reason, thisNode, facts)];
   };
   const unreported = services.flatMap(({ problem, reasonFacts, notice }) => [

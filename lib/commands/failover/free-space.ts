@@ -1,9 +1,8 @@
-import { groupFailures } from '../../cluster/state/failures';
+import { isDegradedBy } from '../../cluster/state/failures';
 import { problem, toFailure } from '../../findings/finding';
 import { remedy } from '../../findings/remedy';
 import { shellWord } from '../../host/programs/shell-word';
 import type { Deadline } from '../../ocf/deadline';
-import { idOfReason } from '../../ocf/exit-reasons';
 import { isTooFullToStart, measureSpace } from '../../resources/shared-data/reserve';
 import { toEngine } from '../../xcat/layout';
 import type { FailoverState } from './failover-state';
@@ -25,5 +24,5 @@ export async function requireFreeSpace(cluster: FailoverState, deadline: Deadlin
 
 /** Uses the monitor's result, for a disk that only the active node has mounted. */
 function isReportedExhausted(cluster: FailoverState): boolean {
-  return groupFailures(cluster).degraded.some(({ reason }) => idOfReason(reason) === 'storage-exhausted');
+  return isDegradedBy('storage-exhausted', cluster);
 }

@@ -1,7 +1,6 @@
-import { groupFailures } from '../../cluster/state/failures';
+import { groupFailures, isDegradedBy } from '../../cluster/state/failures';
 import type { Cluster } from '../../inspection/facts/cluster';
 import { failureCauses, type PossibleCause } from '../../inspection/placement/placement-causes';
-import { idOfReason } from '../../ocf/exit-reasons';
 import { runToolOk } from '../../pacemaker/access';
 
 // A fail count protects a management node that works elsewhere. If it works nowhere, the node that is asked for gets another try.
@@ -15,9 +14,8 @@ const cleanupMs = 30_000;
 
 /** The cleanups that let these nodes try again. After a failed stop, the resource may still be active, so that is left alone. */
 export function cleanupsFor(cluster: Cluster, nodes: readonly string[]): Cleanup[] {
-  const { failed, counts, degraded } = groupFailures(cluster);
-  const failsEverywhere = degraded.some(({ reason }) => idOfReason(reason) === 'fails-everywhere');
-  if (cluster.situation.activeNode !== undefined && !failsEverywhere) return [];
+  const { failed, counts } = groupFailures(cluster);
+  if (cluster.situation.activeNode !== undefined && !isDegradedBy('fails-everywhere', cluster)) return [];
   if (failed.some(({ task }) => task === 'stop')) return [];
   const own = [...failed, ...counts].map(({ resource }) => resource);
   return nodes.flatMap((node) =>

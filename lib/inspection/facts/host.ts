@@ -4,7 +4,7 @@ import { agentDefinitions } from '../../cluster/configuration/resources';
 import { registeredParameters } from '../../cluster/state/group';
 import { areMonitorsPaused } from '../../cluster/state/maintenance';
 import type { ClusterStatus } from '../../cluster/state/status';
-import { reasonWhileUnmanaged } from '../../cluster/state/unmanaged-reason';
+import { problemWhileUnmanaged } from '../../cluster/state/unmanaged-reason';
 import { configuredExports } from '../../host/exports';
 import { readLocalFile } from '../../host/files/local-file';
 import { isBelow } from '../../host/files/paths';
@@ -24,8 +24,7 @@ import { sharedStorage } from '../../host/storage/storage';
 import { isPseudo, outermostMounts } from '../../host/storage/submounts';
 import { bootUnits } from '../../local-services';
 import { Deadline } from '../../ocf/deadline';
-import type { ReasonId } from '../../ocf/exit-reasons';
-import { type Problem, tryCall } from '../../ocf/failure';
+import { messagesOf, type Problem, toProblem, tryCall } from '../../ocf/failure';
 import { corosyncConf, hasQuorumDevice } from '../../pacemaker/corosync';
 import { databaseFor } from '../../resources/database/engines';
 import { nextStartProblem } from '../../resources/services/actions/review-config';
@@ -245,8 +244,8 @@ export interface ServiceState {
   readonly units: readonly string[];
   /** What is wrong with it. Undefined if it works. */
   readonly problem: string | undefined;
-  /** The id of its first problem, and whether its resource is unmanaged. They decide the advice. */
-  readonly reasonFacts?: { readonly reasonId: ReasonId | undefined; readonly isUnmanaged?: boolean };
+  /** The parts of `problem`, and whether its resource is unmanaged. They decide the advice. */
+  readonly reasonFacts?: { readonly problems: readonly Problem[]; readonly isUnmanaged?: boolean | undefined };
   /** Says that it runs on its last accepted configuration, because it has rejected an edit. */
   readonly notice?: string;
 }
@@ -268,11 +267,14 @@ export async function serviceFacts(cluster?: Cluster): Promise<ServiceState[]> {
       const diagnosis = diagnosesOf(resource)[service.name] ?? {};
       // Only a monitor repeats the request that has failed, so nothing would withdraw that result after a repair.
       const current = isMonitored ? diagnosis : { ...diagnosis, unanswered: undefined };
-      const state = await serviceState(service, resource, current, started, listening, deadline);
-      if (!isUnmanaged || state.problem === undefined) return state;
-      const reasonId = state.reasonFacts?.reasonId;
-      const problem = reasonWhileUnmanaged(state.problem, resource, reasonId);
-      return { ...state, problem, reasonFacts: { reasonId, isUnmanaged } };
+      const { name, units } = service;
+      const problems = (await serviceProblems(service, resource, current, started, listening, deadline))
+        .filter((one) => one !== undefined)
+        .map((one) => ({ ...toProblem(one), details: { ...one.details, subject: name } }))
+        .map((one) => (isUnmanaged ? problemWhileUnmanaged(one, resource) : one));
+      const notice = diagnosis.replaced && { notice: diagnosis.replaced.message };
+      const problem = messagesOf(problems) || undefined;
+      return { name, units, problem, reasonFacts: { problems, isUnmanaged }, ...notice };
     });
   };
   const facts = await Promise.all(
@@ -286,38 +288,32 @@ export async function serviceFacts(cluster?: Cluster): Promise<ServiceState[]> {
 }
 
 /** Combines what /proc and the service's checker show now with what the monitors have found. */
-async function serviceState(
+async function serviceProblems(
   service: WatchedService,
   resource: string,
-  { down, unanswered, refusal, replaced }: CachedDiagnosis,
+  { down, unanswered, refusal }: CachedDiagnosis,
   started: StartedState,
   listening: ListeningPorts,
   deadline: Deadline,
-): Promise<ServiceState> {
-  const { name, units } = service;
+): Promise<(Problem | undefined)[]> {
+  const { name } = service;
   // xcatd may also run outside its unit.
   const stillStarting = name === 'xcatd' ? undefined : await unfinishedStartProblem(service, deadline);
   const loss = serviceProblem(service, started, listening) ?? stillStarting;
-  const withProblems = (...found: readonly (Problem | undefined)[]): ServiceState => {
-    const problems = found.filter((one) => one !== undefined);
-    const problem = problems.map(({ message }) => message).join('; ') || undefined;
-    const reasonFacts = { reasonId: problems[0]?.id };
-    return { name, units, problem, reasonFacts, ...(replaced && { notice: replaced.message }) };
-  };
-  if (loss && down) return withProblems(stillStarting ?? down);
+  if (loss && down) return [stillStarting ?? down];
 
   // A start that is under way has yet to attach the directories.
   const hostData = isAnyStartRunning() ? undefined : await hostDataProblem(name, resource, deadline);
-  if (hostData) return withProblems(hostData, loss);
+  if (hostData) return [hostData, loss];
 
   const rejection = await nextStartProblem(service, started.site, deadline, refusal);
   // Until a monitor has found the cause of a loss, both are shown.
-  if (loss) return withProblems(loss, rejection);
+  if (loss) return [loss, rejection];
 
   const unserved = unanswered ?? (await unreadableFiles(service, started.site, deadline));
   // A test that could not run is no problem of the service. The monitor reports it for the resource.
-  if (unserved?.id === 'service-unchecked') return withProblems(rejection);
-  return withProblems(rejection ?? unserved);
+  if (unserved?.id === 'service-unchecked') return [rejection];
+  return [rejection ?? unserved];
 }
 
 /** The exported paths of the shared data whose file handles would differ on the other node; undefined if none is exported. */

@@ -1,6 +1,7 @@
 import { type Finding, mergeFindings, ok, problem, unknown, warning } from '../../findings/finding';
 import { reasonsPage, remedy } from '../../findings/remedy';
 import { sameIp } from '../../host/network/ip-address';
+import type { ReasonId } from '../../ocf/exit-reasons';
 import { grantCommand } from '../../resources/database/postgresql/schema-privilege';
 import { locationsText } from '../../resources/database/unshared-files';
 import { cfglocProblem } from '../../xcat/cfgloc';
@@ -15,7 +16,7 @@ import {
   skipWithoutTables,
 } from '../preconditions';
 import type { Facts } from '../queries';
-import { containsReason, degradedFindings, exitReasonFinding } from './group-state';
+import { exitReasonFinding, isShownAsDegraded } from './group-state';
 import { exitReasonObstacle } from './takeover-obstacles';
 
 /** xCAT's database. */
@@ -105,7 +106,7 @@ export const databaseChecks: readonly Check[] = [
 ];
 
 /** The monitor of xcat-db makes the same query, and may have reported its failure already. */
-function failedQueryFinding(why: string, id: string | undefined, facts: Facts): Finding {
+function failedQueryFinding(why: string, id: ReasonId | undefined, facts: Facts): Finding {
   const explanation = `see ${id ?? 'xcat-db'} in ${reasonsPage}`;
   const advice =
     id === 'db-silent'
@@ -114,8 +115,7 @@ function failedQueryFinding(why: string, id: string | undefined, facts: Facts): 
   if (facts.role !== 'active') return warning(why, advice);
   const cluster = valueIfKnown(facts.cluster);
   const { evidence, remedy: repair = advice } = exitReasonFinding(why, cluster?.node);
-  const isReported =
-    cluster && degradedFindings(facts, { withOld: false }).some((one) => containsReason(one.evidence, evidence));
+  const isReported = isShownAsDegraded(facts, why, { problems: id ? [{ id, message: why }] : [] });
   return { ...problem(evidence, repair), ...(isReported && { sameAs: 'group-degraded' }) };
 }
 

@@ -1,12 +1,11 @@
 import { groupFailures } from '../../cluster/state/failures';
 import { areMonitorsPaused } from '../../cluster/state/maintenance';
-import { clausesOf } from '../../cluster/state/reason-clauses';
 import { failedActionText, isStarted, whyStateUnknown } from '../../cluster/state/status';
 import { distinct, type Finding, mergeFindings, ok, problem, warning } from '../../findings/finding';
 import { crmMonCommand, type Remedy, reasonsPage, remedy } from '../../findings/remedy';
 import { shellWord } from '../../host/programs/shell-word';
-import { idOfReason, type ReasonId } from '../../ocf/exit-reasons';
-import { ellipsis, repairCommandPrefix } from '../../ocf/failure';
+import type { ReasonId } from '../../ocf/exit-reasons';
+import { ellipsis, hasMeasurements, messagesOf, type Problem, repairCommandPrefix } from '../../ocf/failure';
 import type { LastBackup } from '../../xcat/records/last-backup';
 import { type Check, check } from '../check';
 import { NotApplicable, valueIfKnown } from '../fact';
@@ -29,8 +28,7 @@ export const wrongDeviceAdvice =
 
 /** What is known about a reason besides its text. */
 export interface ReasonFacts {
-  /** The id of its first problem. */
-  readonly reasonId?: ReasonId | undefined;
+  readonly problems?: readonly Problem[] | undefined;
   /** Its resource is unmanaged, so the cluster starts no service. */
   readonly isUnmanaged?: boolean | undefined;
   /** No monitor can renew or withdraw it. */
@@ -55,7 +53,7 @@ export interface DegradedReport extends ReasonFacts {
 
 /** Gives an agent's reason the next step, if it has one. Only the node that wrote the reason has the rest of a command that was cut. */
 export function exitReasonFinding(reason: string, host = 'the active node', facts: ReasonFacts = {}): Finding {
-  const { reasonId, isUnmanaged, isOld } = facts;
+  const { problems = [], isOld } = facts;
   const evidence = reason.replace(commandInReason, '');
   const given = Array.from(reason.matchAll(commandInReason), ([, command = '']) => command);
   const commands = distinct(given).map((one) => ({
@@ -64,36 +62,54 @@ export function exitReasonFinding(reason: string, host = 'the active node', fact
   }));
   // By now, the id in such a command may be that of another session or process.
   if (commands.length > 0 && isOld) return warning(evidence, 'look again once monitoring has resumed');
-  if (reasonId === 'wrong-device') return warning(evidence, wrongDeviceAdvice);
-  const ofTable = [restoreAdvice(host, facts), newDomainAdvice(reason, host)].filter((one) => one !== undefined);
-  if (commands.length > 0 || ofTable.length > 0) return warning(evidence, [...commands, ...ofTable]);
-  if (clausesOf(reason, reasonId).some(({ id }) => id === 'config-rejected')) {
-    const repair = `repair its configuration on ${host}`;
-    return warning(evidence, isUnmanaged ? repair : `${repair}; a managed service then starts within a minute`);
-  }
-  // The CIB has the unit's name only in this text, and the id service-degraded stands for other problems too.
-  const unit = /(\S+) has no process/.exec(reason)?.[1];
-  if (!unit) return { severity: 'warning', evidence };
-  return warning(evidence, [
-    'see why',
-    { command: `journalctl -u ${shellWord(unit)}`, host },
-    'then start that unit there',
-  ]);
+  const advice = problems.flatMap((one) => adviceFor(one, host, facts));
+  const steps = [...commands, ...distinct(advice, (one) => JSON.stringify(one))];
+  return steps.length > 0 ? warning(evidence, steps) : { severity: 'warning', evidence };
 }
 
-/** How to take back the table that a reason comes from. The restore shows its plan, and asks before it changes anything. */
-function restoreAdvice(host: string, { reasonId, lastBackup }: ReasonFacts): Remedy | undefined {
-  const table = reasonId && tablesByReason[reasonId];
-  if (!table || !lastBackup) return undefined;
-  const { path, node } = lastBackup;
+function adviceFor({ id, details }: Problem, host: string, { isUnmanaged, lastBackup }: ReasonFacts): Remedy[] {
+  if (id === 'wrong-device') return [wrongDeviceAdvice];
+  if (id === 'config-rejected') {
+    const repair = `repair its configuration on ${host}`;
+    return [isUnmanaged ? repair : `${repair}; a managed service then starts within a minute`];
+  }
+  if (details?.unit)
+    return [['see why', { command: `journalctl -u ${shellWord(details.unit)}`, host }, 'then start that unit there']];
+  const table = tablesByReason[id];
+  return [
+    ...(table && lastBackup ? [restoreAdvice(table, lastBackup, host)] : []),
+    ...(details?.symptom === 'no-zone' ? [newDomainAdvice(host)] : []),
+  ];
+}
+
+/** How to take back a mistake in a table. The restore shows its plan, and asks before it changes anything. */
+function restoreAdvice(table: string, { path, node }: LastBackup, host: string): Remedy {
   const command = `xcatha-setup restore ${shellWord(path)} --tables --only-tables ${shellWord(table)}`;
   const where = node === host ? '' : ` (made on ${node})`;
   return [`to take back a mistake in table ${table}, restore it from the last backup${where}`, { command, host }];
 }
 
-/** Whether a report contains a reason. The measurements of a wait are ignored, because they differ with each request. */
-export function containsReason(report: string, reason: string): boolean {
-  return report.includes(reason.replace(/(?<= has not answered) in \d+ s \(.*/, ''));
+/** Whether a current report has a reason already. The messages of a wait are not compared, because they differ with each request. */
+export function isReportedIn(
+  reports: readonly DegradedReport[],
+  reason: string,
+  { problems = [] }: ReasonFacts = {},
+): boolean {
+  const current = reports.filter(({ isOld }) => !isOld);
+  if (current.some(({ text }) => text.includes(reason))) return true;
+  const reported = current.flatMap((report) => report.problems ?? []);
+  const isWaitReported = (wait: Problem) =>
+    hasMeasurements(wait) &&
+    reported.some(({ id, details }) => id === wait.id && (!wait.details || details?.subject === wait.details.subject));
+  return problems.length > 0 && problems.every(isWaitReported);
+}
+
+/** Whether the check group-degraded shows a reason. */
+export function isShownAsDegraded(facts: Facts, reason: string, reasonFacts?: ReasonFacts): boolean {
+  if (!valueIfKnown(facts.cluster)) return false;
+  const obstacles = obstaclesForCheck('group-degraded', facts);
+  if (obstacles.length > 0) return obstacles.some(({ evidence }) => evidence.includes(reason));
+  return isReportedIn(reportsOf(facts), reason, reasonFacts);
 }
 
 /** Ends a degraded report that no monitor can renew or withdraw. */
@@ -105,14 +121,14 @@ export function degradedReports(
   services: readonly ServiceState[],
   lastBackup?: LastBackup,
 ): DegradedReport[] {
-  return groupFailures(cluster).degraded.map(({ resource, node, reason }) => {
+  return groupFailures(cluster).degraded.map(({ resource, node, reason, problems }) => {
     const text = `${resource} on ${node}: ${reason}`;
-    const isOld = areMonitorsPaused(cluster, resource) && !isConfirmed(reason, services);
+    const isOld = areMonitorsPaused(cluster, resource) && !isConfirmed(problems, services);
     return {
       resource,
       node,
       text: isOld ? `${text}; ${oldReportNote}` : text,
-      reasonId: idOfReason(reason),
+      problems,
       isUnmanaged: cluster.situation.resources.some(({ id, managed }) => id === resource && !managed),
       isOld,
       lastBackup,
@@ -120,28 +136,26 @@ export function degradedReports(
   });
 }
 
-/** Whether the services still have every problem that a reason names. */
-function isConfirmed(reason: string, services: readonly ServiceState[]): boolean {
-  const problems = services.flatMap(({ problem: text }) => text?.split('; ') ?? []);
-  const reported = reason.replace(/^\[[\w-]+\] /, '').split('; ');
-  return reported.every((text) => problems.includes(text));
+function reportsOf(facts: Facts): DegradedReport[] {
+  return degradedReports(clusterOrSkip(facts), valueIfKnown(facts.services) ?? [], valueIfKnown(facts.lastBackup));
+}
+
+/** Whether the services still have every problem of a report. */
+function isConfirmed(reported: readonly Problem[], services: readonly ServiceState[]): boolean {
+  const current = services.flatMap(({ problem: text }) => text?.split('; ') ?? []);
+  return messagesOf(reported)
+    .split('; ')
+    .every((text) => current.includes(text));
 }
 
 /** The monitors' reports as findings. A fault that would keep the next start from succeeding comes alone. */
-export function degradedFindings(facts: Facts, { withOld = true } = {}): Finding[] {
+function degradedFindings(facts: Facts): Finding[] {
   const obstacles = obstaclesForCheck('group-degraded', facts);
   if (obstacles.length > 0) return obstacles;
-  const reports = degradedReports(
-    clusterOrSkip(facts),
-    valueIfKnown(facts.services) ?? [],
-    valueIfKnown(facts.lastBackup),
-  );
-  return reports
-    .filter(({ isOld }) => withOld || !isOld)
-    .map((report) => ({
-      remedy: `${reasonsPage} explains the id in brackets`,
-      ...exitReasonFinding(report.text, report.node, report),
-    }));
+  return reportsOf(facts).map((report) => ({
+    remedy: `${reasonsPage} explains the id in brackets`,
+    ...exitReasonFinding(report.text, report.node, report),
+  }));
 }
 
 /** The cleanup after which the cluster tries again to start whatever has failed or is not started. */

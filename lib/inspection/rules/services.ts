@@ -11,7 +11,7 @@ import { seemsToServeWeb } from '../facts/services';
 import { isNodeActive, settingsOrSkip, storageOrSkip } from '../preconditions';
 import type { Facts } from '../queries';
 import { dhcpFinding, keaDdnsFinding } from './dhcp';
-import { containsReason, degradedFindings, exitReasonFinding } from './group-state';
+import { exitReasonFinding, isShownAsDegraded } from './group-state';
 import { managedActivatorFindings } from './unit-activators';
 
 /** Checks of the management node's services, which only the cluster may start and stop. */
@@ -50,11 +50,10 @@ export const serviceChecks: readonly Check[] = [
     const refusal = seemsToServeWeb(services) ? bootScriptFinding(facts) : undefined;
     if (wrong.length === 0) return refusal ?? ok(services.map(({ name }) => name).join(', '));
     const cluster = valueIfKnown(facts.cluster);
-    const reported = cluster ? degradedFindings(facts, { withOld: false }) : [];
     const findings = wrong.map(({ problem: reason = '', reasonFacts }) => {
       const found = exitReasonFinding(reason, cluster?.node, reasonFacts);
       const { evidence, remedy = `see xcat-services in ${reasonsPage}` } = found;
-      const isReported = reported.some((one) => containsReason(one.evidence, evidence));
+      const isReported = isShownAsDegraded(facts, reason, reasonFacts);
       return { ...problem(evidence, remedy), ...(isReported && { sameAs: 'group-degraded' }) };
     });
     return mergeFindings(...findings, refusal);

@@ -1,10 +1,9 @@
 import { groupId } from '../../cluster/configuration/model';
 import { groupFailures } from '../../cluster/state/failures';
-import { clausesOf } from '../../cluster/state/reason-clauses';
 import type { NodeStatus } from '../../cluster/state/status';
 import { addHeading, type Finding, listText, mergeFindings, problem, unknown, warning } from '../../findings/finding';
 import { onlyIfNodeGone, reasonsPage, remedy } from '../../findings/remedy';
-import { exitReasons, idOfReason, type ReasonId } from '../../ocf/exit-reasons';
+import { exitReasons, type ReasonId } from '../../ocf/exit-reasons';
 import { type Cib, clusterProperty, isFalse, isTrue } from '../../pacemaker/cib';
 import { isReleaseBefore, releaseNumber } from '../../pacemaker/release';
 import { type Fact, valueIfKnown } from '../fact';
@@ -39,8 +38,8 @@ export function takeoverObstacles(cluster: Cluster, forecast: Simulation, node: 
     ...reportedBy('cluster-nodes', [state]),
     ...reportedBy('group-nodes', [notSetUp]),
   ];
-  const unstartable = groupFailures(cluster).degraded.flatMap(
-    ({ reason }) => exitReasonObstacle(idOfReason(reason), reason) ?? [],
+  const unstartable = groupFailures(cluster).degraded.flatMap(({ reason, problems }) =>
+    problems.flatMap(({ id }) => exitReasonObstacle(id, reason) ?? []),
   );
   if (state || notSetUp) return general;
   // The scheduler assumes that fencing succeeds, and does not know the state of a copy. What it makes of these causes would only repeat them.
@@ -91,9 +90,9 @@ function reportedSiteObstacles(cluster: Cluster): Obstacle[] {
   const isUp = (node: string) => cluster.situation.nodes.some((one) => one.name === node && one.online && !one.unclean);
   return groupFailures(cluster)
     .degraded.filter(({ node }) => isUp(node))
-    .flatMap(({ reason }) => clausesOf(reason))
+    .flatMap(({ problems }) => problems)
     .filter(({ id }) => id === 'site-invalid')
-    .map(({ text }) => siteObstacle(text.replace('[site-invalid] ', '')));
+    .map(({ message }) => siteObstacle(message));
 }
 
 /** A host that joined the cluster without its packages has no copy either, but the repair begins with the packages. */

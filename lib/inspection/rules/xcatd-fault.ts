@@ -1,10 +1,9 @@
 import { services } from '../../cluster/configuration/resources';
 import { groupFailures } from '../../cluster/state/failures';
 import { areMonitorsPaused } from '../../cluster/state/maintenance';
-import { clausesOf } from '../../cluster/state/reason-clauses';
 import type { Finding } from '../../findings/finding';
-import { idOfReason, type ReasonId } from '../../ocf/exit-reasons';
-import { Failure } from '../../ocf/failure';
+import type { ReasonId } from '../../ocf/exit-reasons';
+import { Failure, type Problem } from '../../ocf/failure';
 import { type Fact, valueIfKnown } from '../fact';
 import type { Facts } from '../queries';
 
@@ -27,10 +26,8 @@ const faultKinds: Partial<Record<ReasonId, FaultKind>> = {
   'certificate-expired': 'refusing',
 };
 
-function kindOfReason(reason: string): FaultKind | undefined {
-  if (clausesOf(reason).some(({ id, subject }) => id === 'service-stopped' && subject === 'xcatd')) return 'down';
-  const id = idOfReason(reason);
-  return id && faultKinds[id];
+function kindOfProblem({ id, details }: Problem): FaultKind | undefined {
+  return id === 'service-stopped' && details?.subject === 'xcatd' ? 'down' : faultKinds[id];
 }
 
 /** Whether a monitor has already reported why a request failed. Its report may be a minute old, so one of another kind does not count. */
@@ -40,7 +37,8 @@ export function isXcatdFaultReported(facts: Pick<Facts, 'cluster'>, failure?: Fa
   const { degraded } = groupFailures(cluster);
   const reported = degraded
     .filter(({ resource }) => resource === services.name)
-    .flatMap(({ reason }) => kindOfReason(reason) ?? []);
+    .flatMap(({ problems }) => problems)
+    .flatMap((problem) => kindOfProblem(problem) ?? []);
   const kind = failure && faultKinds[failure.id];
   return kind ? reported.includes(kind) : reported.length > 0;
 }

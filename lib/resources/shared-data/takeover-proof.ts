@@ -191,6 +191,7 @@ async function requestFencingOfMember(
 
 /** `ending` continues the sentence, and so begins with its punctuation. */
 function refusal({ node }: OwnerRecord, ending: string): Failure {
+  // The message begins with the node, so that status can tell for which failure it was fenced.
   return new Failure('owned', `${node} may still write to the shared data${ending}`);
 }
 

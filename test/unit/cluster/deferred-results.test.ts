@@ -10,6 +10,6 @@ test('the degraded attribute of a monitor whose interval has changed is ignored'
       <nvpair name="xcatha-degraded-xcat-network-60000" value="current"/>
     </node_state></status></cib>`);
   t.strictSame(publishedDegradedResults(cib), [
-    { resource: 'xcat-network', interval: 60_000, node: 'mn1', reason: 'current' },
+    { resource: 'xcat-network', interval: 60_000, node: 'mn1', reason: 'current', problems: [] },
   ]);
 });

@@ -1,10 +1,12 @@
 import { type Test, test } from 'tap';
 import { Deadline } from '../../../lib/ocf/deadline';
+import { parseReason } from '../../../lib/ocf/problem-list';
 import type * as FirstResult from '../../../lib/pacemaker/degraded-attribute';
 
 const monitor = { resource: 'xcat-network', node: 'mn1', interval: 20_000 };
 const name = 'xcatha-degraded-xcat-network-20000';
 const deadline = Deadline.in(600_000);
+const problems = [{ id: 'storage-full', message: 'reason' }];
 
 /** The module on a simulated cluster: whether the monitor is pending, whether attrd answers, its attributes, and what was run. */
 function simulated(t: Test) {
@@ -36,17 +38,17 @@ function simulated(t: Test) {
 
 test('a degraded result is deferred only while the monitor is pending, and its reason is published', async (t) => {
   const { cluster, publishDegraded, parseDegradedAttribute } = simulated(t);
-  t.equal(await publishDegraded(monitor, '[storage-full] /srv/données', deadline), true);
+  t.equal(await publishDegraded(monitor, [{ id: 'storage-full', message: '/srv/données' }], deadline), true);
   t.same([...cluster.attributes], [[name, '[storage-full] /srv/donn?es']]);
   t.same(parseDegradedAttribute(name), { resource: 'xcat-network', interval: 20_000 });
   cluster.isPending = false;
-  t.equal(await publishDegraded(monitor, 'reason', deadline), false);
+  t.equal(await publishDegraded(monitor, problems, deadline), false);
 });
 
 test('a degraded result is not deferred if its reason cannot be published', async (t) => {
   const { cluster, publishDegraded } = simulated(t);
   cluster.answers = false;
-  t.equal(await publishDegraded(monitor, 'reason', deadline), false);
+  t.equal(await publishDegraded(monitor, problems, deadline), false);
 });
 
 test('no program is started for a healthy monitor', async (t) => {
@@ -58,7 +60,7 @@ test('no program is started for a healthy monitor', async (t) => {
 test('a monitor withdraws its own reason, a stop withdraws all, and a failed withdrawal is retried', async (t) => {
   const { cluster, publishDegraded, unpublishDegraded } = simulated(t);
   const deep = { ...monitor, interval: 60_000 };
-  for (const each of [monitor, deep]) await publishDegraded(each, 'reason', deadline);
+  for (const each of [monitor, deep]) await publishDegraded(each, problems, deadline);
   await unpublishDegraded(deep, deadline);
   t.same([...cluster.attributes.keys()], [name]);
   cluster.answers = false;
@@ -70,9 +72,9 @@ test('a monitor withdraws its own reason, a stop withdraws all, and a failed wit
 
 test('no program is started after the reporting deadline, and the next monitor updates the attribute', async (t) => {
   const { cluster, publishDegraded, unpublishDegraded } = simulated(t);
-  t.equal(await publishDegraded(monitor, 'reason', Deadline.in(0)), false);
+  t.equal(await publishDegraded(monitor, problems, Deadline.in(0)), false);
   t.strictSame(cluster.ran, []);
-  await publishDegraded(monitor, 'reason', deadline);
+  await publishDegraded(monitor, problems, deadline);
   cluster.ran.length = 0;
   await unpublishDegraded(monitor, Deadline.in(0));
   t.strictSame(cluster.ran, []);
@@ -83,16 +85,16 @@ test('no program is started after the reporting deadline, and the next monitor u
 test('a reason is not published if the deadline passes during the CIB query', async (t) => {
   const { cluster, publishDegraded } = simulated(t);
   const untilAsked = Object.assign(Deadline.in(600_000), { passed: () => cluster.ran.length > 0 });
-  t.equal(await publishDegraded(monitor, 'reason', untilAsked), false);
+  t.equal(await publishDegraded(monitor, problems, untilAsked), false);
   t.strictSame(cluster.ran, ['cibadmin']);
 });
 
 test('a monitor that is not pending publishes each new cause once, and again after a recovery', async (t) => {
   const { cluster, publishDegraded, unpublishDegraded } = simulated(t);
   cluster.isPending = false;
-  const published = async (reason: string) => {
-    t.equal(await publishDegraded(monitor, reason, deadline), false);
-    return cluster.attributes.get(name);
+  const published = async (message: string) => {
+    t.equal(await publishDegraded(monitor, [{ id: 'service-degraded', message }], deadline), false);
+    return cluster.attributes.get(name)?.replace('[service-degraded] ', '');
   };
   t.equal(await published('http waits for 5 s'), 'http waits for 5 s');
   t.equal(await published('http waits for 10 s'), 'http waits for 5 s', 'a new measurement causes no transition');
@@ -105,35 +107,40 @@ test('a monitor that is not pending publishes each new cause once, and again aft
   t.equal(await published('tftp is down'), 'tftp is down');
 });
 
-for (const [reason, isRewritten] of [
-  ['sqlite3 holds a lock on site.sqlite: kill #', true],
-  ['idle session of xcatadm holds a lock: SELECT pg_terminate_backend(#)', true],
-  ['dhcpd would not start: /etc/dhcp/dhcpd.conf:#: semicolon expected', true],
-  ['/etc/dhcp/dhcpd.conf line # says something else', true],
-  ['xcatd has not answered in # s (last progress # s ago; requests: #; load #.5, # in I/O wait)', false],
-  ['the storage under /shared has not answered for # s (process #; load 0.#, 1 in I/O wait)', false],
-  ['no answer within # ms', false],
-  ['2026-11-25 04:06:#.5# UTC [#] FATAL: the database system is starting up', false],
+for (const [id, reason, isRewritten, details] of [
+  ['db-locked', 'sqlite3 holds a lock on site.sqlite: kill #', true],
+  ['db-locked', 'idle session of xcatadm holds a lock: SELECT pg_terminate_backend(#)', true],
+  ['config-invalid', 'dhcpd would not start: /etc/dhcp/dhcpd.conf:#: semicolon expected', true],
+  ['config-invalid', '/etc/dhcp/dhcpd.conf line # says something else', true],
+  ['xcatd-busy', 'xcatd has not answered in # s (last progress # s ago; requests: #; load #.5, # in I/O wait)', false],
+  ['storage-waits', 'the storage under /shared has not answered for # s (process #; load 0.#, 1 in I/O wait)', false],
+  ['service-degraded', 'http hangs (load 0.#)', false, { symptom: 'no-progress' }],
+  ['service-degraded', 'no answer within # ms', false],
+  ['db-access', '2026-11-25 04:06:#.5# UTC [#] FATAL: the database system is starting up', false],
 ] as const) {
   test(`another number is ${isRewritten ? 'published' : 'ignored'} in "${reason.replaceAll('#', 'N')}"`, async (t) => {
     const { cluster, publishDegraded } = simulated(t);
     cluster.isPending = false;
-    for (const number of ['17', '42']) await publishDegraded(monitor, reason.replaceAll('#', number), deadline);
-    t.equal(cluster.attributes.get(name), reason.replaceAll('#', isRewritten ? '42' : '17'));
+    for (const number of ['17', '42'])
+      await publishDegraded(monitor, [{ id, message: reason.replaceAll('#', number), details }], deadline);
+    t.equal(
+      parseReason(cluster.attributes.get(name)).problems[0].message,
+      reason.replaceAll('#', isRewritten ? '42' : '17'),
+    );
   });
 }
 
 test('a degraded monitor counts as running until its next report is overdue, or it has recovered', async (t) => {
   const { clock, publishDegraded, unpublishDegraded, isStillReporting } = simulated(t);
   t.equal(isStillReporting(monitor), false);
-  await publishDegraded(monitor, 'reason', deadline);
+  await publishDegraded(monitor, problems, deadline);
   t.equal(isStillReporting({ ...monitor, interval: 60_000 }), false, 'that says nothing of the other monitor');
   clock.uptime += 139;
   t.equal(isStillReporting(monitor), true);
   clock.uptime += 2;
   t.equal(isStillReporting(monitor), false);
 
-  await publishDegraded(monitor, 'reason', Deadline.in(0));
+  await publishDegraded(monitor, problems, Deadline.in(0));
   t.equal(isStillReporting(monitor), true, 'a run that has no time to publish counts too');
   await unpublishDegraded(monitor, deadline);
   t.equal(isStillReporting(monitor), false);

@@ -15,7 +15,7 @@ function simulated(t: Test) {
     },
   });
   const report = (action: string, interval: number, code, resource = 'xcat-shareddata') =>
-    codeForPacemaker({ action, resource, node: 'mn1', interval, code, reason: 'why' }, Deadline.in(600_000));
+    codeForPacemaker({ action, resource, node: 'mn1', interval, code, problems: [] }, Deadline.in(600_000));
   const monitor = (interval: number, code: number, resource?: string) => report('monitor', interval, code, resource);
   return { report, monitor, published };
 }

@@ -6,6 +6,7 @@ import { exitReasonFinding } from '../../../lib/inspection/rules/group-state';
 import { selinuxFinding } from '../../../lib/inspection/rules/host';
 import { accessFindings } from '../../../lib/inspection/rules/storage';
 import { nodeFinding } from '../../../lib/inspection/rules/takeover-obstacles';
+import { parseReason, reasonWithIndex } from '../../../lib/ocf/problem-list';
 import { notReportingFinding } from '../../../lib/readiness/verdict';
 import { policyDenialCause } from '../../../lib/resources/services/xcatd/policy';
 import { checked, goodFacts, passiveFacts } from '../commands/check/samples';
@@ -31,7 +32,8 @@ test('the command for a service without a process shows the journal of its unit'
     ['http: unit apache2 has no process', 'apache2'],
     ['dhcpd: unit dhcpd@br\\x2d0 has no process', 'dhcpd@br\\x2d0'],
   ]) {
-    const finding = exitReasonFinding(`xcat-network on mn2: [service-degraded] ${message}`, 'mn2');
+    const published = parseReason(reasonWithIndex([{ id: 'service-degraded', message, details: { unit } }]));
+    const finding = exitReasonFinding(published.reason, 'mn2', published);
     t.strictSame(systemdCall(t, finding), ['journalctl', '-u', unit]);
   }
 });

@@ -337,7 +337,7 @@ export const rows: Readonly<Record<string, Row>> = {
   },
   'completing a change of the domain': {
     source: { 'lib/inspection/rules/new-domain.ts': ['makehosts && makedns -n && makedhcp -n && makedhcp -a'] },
-    print: () => remedyLines(newDomainAdvice('named runs, but does not serve new, which site.domain names', 'mn1')),
+    print: () => remedyLines(newDomainAdvice('mn1')),
     on: 'mn1',
     prepare(hosts) {
       const files = { makehosts: 'etc/hosts', makedns: 'var/named/db.old', makedhcp: 'etc/dhcp/dhcpd.conf' };

@@ -10,6 +10,8 @@ import { fields, flag, listOf, number, optional } from '../../../host/files/json
 import { safeName, textLine } from '../../../host/files/text-validators';
 import { type Cluster, queryCluster } from '../../../inspection/facts/cluster';
 import type { Deadline } from '../../../ocf/deadline';
+import type { Problem } from '../../../ocf/failure';
+import { parseReason } from '../../../ocf/problem-list';
 import { publishRecord, readRecords } from '../../../pacemaker/attribute-records';
 import { distinctEvents, isManualFence } from '../../../pacemaker/fencing/history';
 import { nodeAttributes } from '../../../pacemaker/node-attributes';
@@ -429,9 +431,9 @@ function wasUnseen(node: string, at: number, notices: readonly LogEvent[]): bool
 
 /** The failure for which a node was fenced at time `at`: a stop of any resource there, or a start that asked for the fencing. */
 function failureBehind(target: string, at: number, history: readonly OperationRecord[]): OperationRecord | undefined {
-  // The CIB has the former owner's name only in the text of the exit reason.
+  const asksForFencing = ({ id, details }: Problem) => id === 'owned' && details?.subject === target;
   const isCause = ({ node, task, reason }: OperationRecord) =>
-    (node === target && task === 'stop') || reason.startsWith(`[owned] ${target} may still write`);
+    (node === target && task === 'stop') || parseReason(reason).problems.some(asksForFencing);
   // The fencing history has whole seconds.
   return latestOperation(history.filter((one) => hasFailed(one) && isCause(one) && isShortlyBefore(one.ended, at + 1)));
 }

@@ -2,7 +2,7 @@ import { isUngroupedCoreId } from '../../../cluster/configuration/colocated';
 import { type FencingGap, fencingGap } from '../../../cluster/fencing/gaps';
 import { type FailedBackup, lastRunFailure, readLastBackup } from '../../../cluster/last-backup';
 import { storageIds } from '../../../cluster/state/dependencies';
-import { groupFailures } from '../../../cluster/state/failures';
+import { groupFailures, isDegradedBy } from '../../../cluster/state/failures';
 import { type MoveConstraint, movesInEffect, retryableIds } from '../../../cluster/state/group';
 import {
   endedOperations,
@@ -69,7 +69,6 @@ import {
 import { groupStartObstacles, unfinishedSetupFinding } from '../../../inspection/rules/unfinished-setup';
 import { isXcatdFaultReported } from '../../../inspection/rules/xcatd-fault';
 import { Deadline } from '../../../ocf/deadline';
-import { idOfReason } from '../../../ocf/exit-reasons';
 import { tryCall } from '../../../ocf/failure';
 import { ReturnCode } from '../../../ocf/return-codes';
 import { fencingSetting } from '../../../pacemaker/cib';
@@ -480,8 +479,7 @@ function statusNotes(found: StatusFacts): Note[] {
 /** The monitor of xcat-shareddata sees only the mount on which it has started. */
 function wrongDeviceNotes(cluster: Cluster, { settings }: StatusFacts): Note[] {
   const evidence = settings && wrongDeviceText(cluster.cib, settings.directory);
-  const isReported = groupFailures(cluster).degraded.some(({ reason }) => idOfReason(reason) === 'wrong-device');
-  return evidence && !isReported ? [{ evidence, remedy: wrongDeviceAdvice }] : [];
+  return evidence && !isDegradedBy('wrong-device', cluster) ? [{ evidence, remedy: wrongDeviceAdvice }] : [];
 }
 
 function clusterNotes(cluster: Cluster, found: StatusFacts): Note[] {

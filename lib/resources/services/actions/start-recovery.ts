@@ -2,7 +2,7 @@ import { endRestartLoop, stopAndResetUnits } from '../../../host/programs/units'
 import { bootId } from '../../../host/run-state';
 import type { ActionContext } from '../../../ocf/agent';
 import { exitReasons } from '../../../ocf/exit-reasons';
-import { errorText, Failure, succeeds } from '../../../ocf/failure';
+import { errorText, Failure, succeeds, toProblem } from '../../../ocf/failure';
 import type { SiteTable } from '../../../xcat/client';
 import { failedNodes, recordFailedStart } from '../../saved-state/failed-starts';
 import type { SavedState } from '../../saved-state/saved-state';
@@ -122,11 +122,10 @@ export async function tolerateFailedStart(
     fault = await failureOnAllNodes(service, error, savedState).catch(() => undefined);
   }
   if (!fault) return false;
-  const { id, message } = fault;
-  log.warning(`continuing, because a failover would not help: ${message}`);
+  log.warning(`continuing, because a failover would not help: ${fault.message}`);
   cacheDiagnosis(instance, service.name, { failedAtStart: true });
   if (service.name === 'xcatd') {
-    cacheDiagnosis(instance, service.name, { unanswered: { id, message } });
+    cacheDiagnosis(instance, service.name, { unanswered: toProblem(fault) });
     return true;
   }
   await endRestartLoop(service.units, deadline);
@@ -134,6 +133,6 @@ export async function tolerateFailedStart(
   const companions = catalogue[service.name].companionUnits?.() ?? [];
   const units = service.units.filter((unit, index) => index === 0 || companions.includes(unit));
   recordStarted(instance, service.name, { ...service, units });
-  cacheDiagnosis(instance, service.name, { down: { id, message } });
+  cacheDiagnosis(instance, service.name, { down: toProblem(fault) });
   return true;
 }

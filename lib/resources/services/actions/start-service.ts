@@ -205,7 +205,8 @@ async function requireServing(service: NonXcatdService, site: SiteTable, deadlin
     return problem && !exitReasons[problem.id].onlyDegrades ? problem : undefined;
   };
   const found = portProblem(service, site) ?? catalogue[service.name].problem?.() ?? (await answerProblem());
-  if (found) throw new Failure('not-visible', `${service.name} was started, but ${found.message}`);
+  if (found)
+    throw new Failure('not-visible', `${service.name} was started, but ${found.message}`).withDetails(found.details);
 }
 
 /** Returns the service with only its running units, which are monitored from now on. */

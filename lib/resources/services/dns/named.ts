@@ -88,14 +88,20 @@ async function answerProblem(site: SiteTable, deadline: Deadline): Promise<Failu
     found === 'served' || found === 'foreign' || found instanceof Error || (settling.passed() && !isLoading());
   const answer = await pollUntil(() => queryZoneSoa(master, domain, deadline.remaining()), isFinal, deadline, 20);
   if (answer instanceof Error) return uncheckedService('named', answer);
-  if (answer !== 'served' && answer !== 'foreign') {
-    if (answer === 'closed') return new Failure('dns-silent', `named does not listen on ${master}`);
-    const how = answer === 'SERVFAIL' ? 'answers SERVFAIL' : 'does not answer';
-    return new Failure('dns-silent', `the name server at ${master} ${how} for ${domain}`);
-  }
+  if (answer !== 'served' && answer !== 'foreign') return silenceProblem(answer, master, domain);
   if (answer === 'served') return undefined;
   if (site.domain === undefined) return new Failure('site-changed', 'named runs, but site.domain is not set');
   return forwardingProblem(master, domain, deadline);
+}
+
+function silenceProblem(answer: ZoneAnswer, master: string, domain: string): Failure {
+  if (answer === 'closed') {
+    const notListening = `does not listen on ${master}`;
+    return new Failure('dns-silent', `named ${notListening}`).withDetails({ notListening });
+  }
+  const server = `the name server at ${master}`;
+  if (answer !== 'SERVFAIL') return new Failure('dns-silent', `${server} does not answer for ${domain}`);
+  return new Failure('dns-silent', `${server} answers SERVFAIL for ${domain}`).withDetails({ symptom: 'servfail' });
 }
 
 /** named answers, but has no zone for the domain. That is right if the site has it forward the domain. */
@@ -106,7 +112,8 @@ async function forwardingProblem(master: string, domain: string, deadline: Deadl
     return new Failure(
       'service-waits',
       `named has no zone for ${domain}, and is waiting for another name server to answer for it; check its forwarders and site.domain`,
-    );
+    ).withDetails({ symptom: 'no-zone' });
   }
-  return new Failure('site-changed', `named runs, but does not serve ${domain}, which site.domain names`);
+  const message = `named runs, but does not serve ${domain}, which site.domain names`;
+  return new Failure('site-changed', message).withDetails({ symptom: 'no-zone' });
 }

@@ -104,8 +104,7 @@ async function zoneFault(
   if (service.name !== 'named') return undefined;
   // A bad zone explains only a unit that has refused to start because of it, or a server that answers SERVFAIL for that very zone.
   const isRefused = zoneCheck.test(`${problem.message}\n${await lastRunLog(service.units[0] ?? '', deadline)}`);
-  // A start passes on only the text of a failed request, and its id would not tell SERVFAIL from silence.
-  if (!isRefused && !problem.message.includes('SERVFAIL')) return undefined;
+  if (!isRefused && problem.details?.symptom !== 'servfail') return undefined;
   const error = await zoneError(current, deadline, isRefused ? undefined : (site.domain ?? 'localhost'));
   if (error === undefined) return undefined;
 
@@ -156,14 +155,14 @@ function wrongInterfaces(
   service: ServiceInstance,
   files: FileTexts,
   former: FileTexts,
-  { message }: Problem,
+  { message, details }: Problem,
 ): string | undefined {
-  // A start passes on only the text of a missing port, and its id would not tell that from a missing process.
+  // The daemon's own error may follow.
+  const notListening = details?.notListening && message.slice(message.indexOf(details.notListening));
   const sign =
     service.name === 'dhcpd' && isIsc(service.units)
       ? !unusableInterfaces(former, localInterfaces()) && unusableInterfaces(files, localInterfaces())
-      : listenSettings(former) !== listenSettings(files) &&
-        /(no process listens|does not listen) on .*/.exec(message)?.[0];
+      : listenSettings(former) !== listenSettings(files) && notListening;
   const advice = service.name === 'dhcpd' ? 'site.dhcpinterfaces' : 'its configuration';
   return sign && Object.keys(former).length > 0 ? `${sign}; check ${advice}` : undefined;
 }
@@ -195,7 +194,8 @@ export async function failureOnAllNodes(
   problem: Problem,
   savedState: SavedState,
 ): Promise<Failure | undefined> {
-  return mayFailOnBoth(service, problem) ? failsEverywhere(service.name, problem.message, savedState) : undefined;
+  if (!mayFailOnBoth(service, problem)) return undefined;
+  return (await failsEverywhere(service.name, problem.message, savedState))?.withDetails(problem.details);
 }
 
 /** Whether a failure counts towards `fails-everywhere`. An xcatd that does not run always fails: its resource has no use without it. */

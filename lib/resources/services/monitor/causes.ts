@@ -5,7 +5,7 @@ import { unitProcesses } from '../../../host/programs/unit-processes';
 import { unitStateSummary } from '../../../host/programs/units';
 import type { ActionContext } from '../../../ocf/agent';
 import type { Deadline } from '../../../ocf/deadline';
-import { type Problem, succeeds } from '../../../ocf/failure';
+import { type Problem, succeeds, toProblem } from '../../../ocf/failure';
 import { databaseInUse, readSite } from '../../../xcat/client';
 import { xcatdUnit } from '../../../xcat/layout';
 import { openSavedState } from '../../saved-state/saved-state';
@@ -152,7 +152,7 @@ async function withLoggedError(
   if (problem?.id !== 'service-down' && problem?.id !== 'fails-everywhere') return problem;
   const unit = catalogue[name].inKernel ? undefined : units.find((one) => unitProcesses(one).length === 0);
   const cause = unit && (await unitError(unit, Date.now() - recentLogMs, deadline));
-  return cause ? { id: problem.id, message: `${problem.message}: ${cause}` } : problem;
+  return cause ? { ...toProblem(problem), message: `${problem.message}: ${cause}` } : problem;
 }
 
 // Administrators, packages and xCAT's commands restart services. A monitor that meets a restart must not count it as a failure.

@@ -1,7 +1,7 @@
 import type { Outcome } from '../../../ocf/agent';
 import { type Diagnosis, firstMatch, type Row } from '../../../ocf/decision-table';
 import { exitReasons, type ReasonId } from '../../../ocf/exit-reasons';
-import type { Problem } from '../../../ocf/failure';
+import { messagesOf, type Problem, toProblem } from '../../../ocf/failure';
 import { ReturnCode } from '../../../ocf/return-codes';
 
 // What a monitor of xcat-services returns, and why. Nothing here reads or changes the system. docs/design.md shows the same tables.
@@ -109,7 +109,7 @@ export const serviceDiagnoses: readonly ServiceRow[] = [
     when: 'It has any other problem',
     result: 'degraded',
     ids: ['service-degraded'],
-    reason: ({ problem }) => problem?.message,
+    reason: ({ problem }) => problem && { ...toProblem(problem), id: 'service-degraded' },
   },
   {
     when: 'Its request was not sent: time ran out, the storage does not respond, or the monitor had an error',
@@ -175,7 +175,8 @@ export const resourceDiagnoses: readonly Row<ResourceFacts>[] = [
 
 /** Returns the diagnosis of a service, or undefined if it is healthy. */
 export function diagnoseService(facts: ServiceFacts): Diagnosis<ServiceRow> | undefined {
-  return firstMatch(serviceDiagnoses, { ...facts, problem: problemOf(facts) });
+  const diagnosis = firstMatch(serviceDiagnoses, { ...facts, problem: problemOf(facts) });
+  return diagnosis && { ...diagnosis, details: { ...diagnosis.details, subject: facts.name } };
 }
 
 export function problemOf({ loss, request }: ServiceFacts): Problem | undefined {
@@ -205,9 +206,5 @@ export function monitorOutcome(services: readonly ServiceFacts[], resource: Reso
 }
 
 function outcome(code: ReturnCode, id: ReasonId, problems: readonly Problem[]): Outcome {
-  return { code, id, reason: messagesOf(problems) };
-}
-
-function messagesOf(problems: readonly Problem[]): string {
-  return problems.map(({ message }) => message).join('; ');
+  return { code, id, reason: messagesOf(problems), problems: problems.map(toProblem) };
 }

@@ -3,7 +3,7 @@ import { type ListeningPorts, listeningPorts } from '../../../host/network/ports
 import type { ActionContext, Outcome } from '../../../ocf/agent';
 import { type Deadline, raceTimeout } from '../../../ocf/deadline';
 import { exitReasons } from '../../../ocf/exit-reasons';
-import { type Problem, tryCall } from '../../../ocf/failure';
+import { type Problem, toProblem, tryCall } from '../../../ocf/failure';
 import { hasStuckStorageRequest } from '../../../xcat/attached-data';
 import type { ServiceName } from '../catalogue';
 import { cacheDiagnosis, diagnosesOf, hasUnfinishedStart, isSameReasonAsBefore } from '../faults/diagnosis-cache';
@@ -201,7 +201,7 @@ function whyDown(observation: Observation, earlierReason: Problem | undefined): 
   if (!observation.loss) return undefined;
   const diagnosis = diagnoseService(observation);
   if (diagnosis?.row.result !== 'down') return earlierReason;
-  return { id: diagnosis.id, message: diagnosis.message };
+  return toProblem(diagnosis);
 }
 
 /** Why a service's last request has failed. The earlier reason holds until another request has been sent. */
@@ -211,7 +211,7 @@ function whyUnanswered(observation: Observation, earlierReason: Problem | undefi
   if (request === undefined || request === 'skipped' || request.id === 'service-unchecked') return earlierReason;
   if (exitReasons[request.id].onlyDegrades) return undefined;
   const diagnosis = diagnoseService(observation);
-  return diagnosis && { id: diagnosis.id, message: diagnosis.message };
+  return diagnosis && toProblem(diagnosis);
 }
 
 async function resourceFacts(

@@ -95,7 +95,10 @@ export function serviceProblem(
   if (processProblem) return processProblem(site, tftp, listening);
   const processes = units.map(unitProcesses);
   const idle = units.find((_unit, at) => processes[at]?.length === 0 && !(at === 0 && inKernel));
-  if (idle) return new Failure('service-down', `${name}${idle === name ? '' : `: unit ${idle}`} has no process`);
+  if (idle) {
+    const message = `${name}${idle === name ? '' : `: unit ${idle}`} has no process`;
+    return new Failure('service-down', message).withDetails({ unit: idle });
+  }
   const stopped = processes.flatMap((pids) => pids.slice(0, 1)).find(isSuspended);
   if (stopped !== undefined) {
     return new Failure('service-hung', `${name} hangs: its process ${stopped} is stopped (SIGSTOP)`);
@@ -124,7 +127,8 @@ export function portProblem(
     if (holder) return new Failure('port-taken', `${name}: ${text} is held by ${holder}; stop it`);
     if (portOf && listenersOfPids(pids).length > 0)
       return new Failure('site-changed', `${name} runs, but not on ${text}, which the site table tells nodes to use`);
-    return new Failure('service-down', `${name}: no process listens on ${text}`);
+    const notListening = `no process listens on ${text}`;
+    return new Failure('service-down', `${name}: ${notListening}`).withDetails({ notListening });
   }
   return undefined;
 }

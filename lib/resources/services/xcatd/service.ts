@@ -63,7 +63,8 @@ function problemAmong(
   tftp: boolean,
   ports: ListeningPorts,
 ): Failure | undefined {
-  if (pids.length === 0) return new Failure('service-down', `${xcatdUnit} has no process`);
+  if (pids.length === 0)
+    return new Failure('service-down', `${xcatdUnit} has no process`).withDetails({ unit: xcatdUnit });
   const processes = pids.map((pid) => ({ pid, title: commandLine(pid) }));
   const titledProcesses = xcatdPsTitles.map((title) => processes.find((process) => process.title.startsWith(title)));
   // The remaining processes are ending.

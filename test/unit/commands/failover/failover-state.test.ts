@@ -11,6 +11,7 @@ import {
 } from '../../../../lib/commands/failover/failover-state';
 import type { FailoverAction } from '../../../../lib/commands/failover/plan';
 import type { SimulationResult } from '../../../../lib/inspection/placement/simulation';
+import { reasonWithIndex } from '../../../../lib/ocf/problem-list';
 import { clusterNodes } from '../../../../lib/pacemaker/cib';
 import { localTimeText } from '../../../../lib/pacemaker/time';
 import { cib, expected, failureOf, sectionOf, templates, usual } from '../../cluster/sources';
@@ -175,7 +176,11 @@ const siteInvalid = degraded(`[site-invalid] ${noPort}`, 'xcat-services');
 
 test('a move is refused while the site table has a mistake, unless it is forced', async (t) => {
   const message = `xcatd would not work after a move: ${noPort}: correct or restore table site`;
-  for (const status of [siteInvalid, degraded(`[service-missing] no conserver; ${noPort}`, 'xcat-services')]) {
+  const asSecond = reasonWithIndex([
+    { id: 'service-missing', message: 'no conserver' },
+    { id: 'site-invalid', message: noPort },
+  ]);
+  for (const status of [siteInvalid, degraded(asSecond, 'xcat-services')]) {
     const [here, there] = [await situation({ status }), await situation({ status, node: 'mn2' })];
     t.match(await failureFrom(() => targets(here, 'deactivate')), { id: 'no-other-node', message });
     t.match(await failureFrom(() => targets(there, 'activate')), { id: 'node-unfit', message });

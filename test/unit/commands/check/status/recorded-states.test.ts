@@ -7,6 +7,7 @@ import { statusAsMetrics } from '../../../../../lib/commands/cli/metrics';
 import { statusAsJson } from '../../../../../lib/commands/cli/status';
 import { duplicateAddressStep } from '../../../../../lib/commands/setup/steps/activation';
 import { nodeRunningGroup } from '../../../../../lib/inspection/rules/prerequisites';
+import { reasonWithIndex } from '../../../../../lib/ocf/problem-list';
 import { parseCib } from '../../../../../lib/pacemaker/cib';
 import { checked, type Edits, goodFacts, recorded } from '../samples';
 
@@ -122,6 +123,16 @@ function asMonitor(interval: number, attributes: Record<number, string> = {}): R
     mon: (text) => text.replace('op_key="xcat-network_monitor_0"', `op_key="xcat-network_monitor_${interval}"`),
   };
 }
+
+test("the deep monitor's report is not hidden by one that has only its first problem", async (t) => {
+  const missing = { id: 'service-missing', message: 'no tftp' };
+  const both = reasonWithIndex([missing, { id: 'site-invalid', message: 'in other words' }]);
+  const edits = asMonitor(60_000, { 20000: reasonWithIndex([missing]), 60000: both });
+  t.strictSame(
+    groupFailures(await clusterFrom(t, probed, edits)).degraded.map(({ reason }) => reason),
+    ['[service-missing] no tftp; in other words'],
+  );
+});
 
 test("a probe's degraded result counts only until a monitor has run", async (t) => {
   t.strictSame(await degraded(t), []);

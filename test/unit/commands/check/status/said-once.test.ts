@@ -31,7 +31,8 @@ test('a check that is unknown for another reason is still reported', async (t) =
 });
 
 test('what the monitor has reported is not repeated with other measurements', async (t) => {
-  const services = { known: [{ name: 'xcatd', units: ['xcatd'], problem: slow(41) }] };
+  const problems = [{ id: 'xcatd-busy', message: slow(41), details: { subject: 'xcatd' } }];
+  const services = { known: [{ name: 'xcatd', units: ['xcatd'], problem: slow(41), reasonFacts: { problems } }] };
   const facts = await goodFacts({ ...withoutAnswers, services }, { cib: degradedMonitor(`[xcatd-busy] ${slow(40)}`) });
   t.equal(mentions(checkText(facts)), 1);
   t.equal(mentions(statusText(facts)), 1);

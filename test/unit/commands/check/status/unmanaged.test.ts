@@ -1,5 +1,6 @@
 import { test } from 'tap';
 import { isXcatdFaultReported } from '../../../../../lib/inspection/rules/xcatd-fault';
+import { reasonWithIndex } from '../../../../../lib/ocf/problem-list';
 import { checked, goodFacts } from '../samples';
 import { degradedMonitor, statusText } from './support';
 
@@ -107,9 +108,16 @@ test('words that a reason only quotes decide nothing', async (t) => {
   t.notMatch(text, 'repair its configuration');
 });
 
-test('a problem that follows another one in a reason has no id, and still gets its advice', async (t) => {
-  const reason =
-    '[service-missing] tftp is missing; dhcpd is down: line 85; xcatd was stopped outside the cluster, which starts it';
+test('a problem that follows another one in a reason keeps its id and subject', async (t) => {
+  const reason = reasonWithIndex([
+    { id: 'service-missing', message: 'tftp is missing' },
+    { id: 'config-rejected', message: 'dhcpd is down: line 85' },
+    {
+      id: 'service-stopped',
+      message: 'someone ended it outside the cluster, which starts it',
+      details: { subject: 'xcatd' },
+    },
+  ]);
   const text = await unmanagedStatus(reason);
   t.match(text, /dhcpd is down, and stays down .* outside the cluster, and stays down .*repair its configuration/);
   t.equal(isXcatdFaultReported(await goodFacts({}, { cib: degradedMonitor(reason) })), true);
