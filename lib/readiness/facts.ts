@@ -11,6 +11,7 @@ import type { LoadedModules } from '../host/programs/perl';
 import { procText, programName } from '../host/programs/processes';
 import { type CommandResult, failureCause, failureText, isInstalled, run } from '../host/programs/run';
 import { unitDefinition } from '../host/programs/unit-definition';
+import { escapeRegExp } from '../host/regexp';
 import { type Fact, fact, NotApplicable, once, type Results } from '../inspection/fact';
 import type { Cluster } from '../inspection/facts/cluster';
 import type { Settings } from '../inspection/facts/settings';
@@ -156,7 +157,7 @@ async function webServerError({ services }: Requirements, { attachments }: Setti
   const result = await ask(program, ['-t'], deadline);
   // It may refer to files that only the active node has.
   const isShared = attachments.some(({ path }) =>
-    new RegExp(`(^|[\\s'"])${path.replace(/\W/g, '\\$&')}\\b`).test(result.stderr),
+    new RegExp(`(^|[\\s'"])${escapeRegExp(path)}\\b`).test(result.stderr),
   );
   return result.code === 0 || isShared ? undefined : { command: result.command, error: failureCause(result) };
 }

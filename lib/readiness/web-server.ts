@@ -5,7 +5,7 @@ import { anyText, fields, listOf, number, optional, type TypeOf } from '../host/
 import { listDir } from '../host/files/local-file';
 import { isBelow, linkTarget } from '../host/files/paths';
 import { matching, textLine } from '../host/files/text-validators';
-import { readHosts } from '../host/names/hosts-file';
+import { readHosts, withoutDomain } from '../host/names/hosts-file';
 import { addressesOfName } from '../host/names/name-service';
 import { ipFamily, sameIp } from '../host/network/ip-address';
 import { acceptsConnections, probeSocket } from '../host/network/service-requests';
@@ -138,8 +138,8 @@ async function givenPaths(port: number, settings: Settings, deadline: Deadline):
   const directories = (await configuredPaths(async (table) => tables[table] ?? []))
     .filter(({ kind, namedBy }) => kind === 'data' && /^(linuximage\.|site\.(install|tftp)dir)/.test(namedBy))
     .map(({ path }) => `${path}/`);
-  const hosts = allVirtualAddresses(settings).flatMap(({ ip, hostname }) => [ip, hostname?.split('.')[0]]);
-  const isOurs = (host: string) => /^[$!<]/.test(host) || hosts.includes(host) || hosts.includes(host.split('.')[0]);
+  const hosts = allVirtualAddresses(settings).flatMap(({ ip, hostname }) => [ip, hostname && withoutDomain(hostname)]);
+  const isOurs = (host: string) => /^[$!<]/.test(host) || hosts.includes(host) || hosts.includes(withoutDomain(host));
   const urlPattern = /http:\/\/([^\s/:]+)(?::(\d+))?(\/[^\s,?#"']*)/g;
   const urls = enabledRows(tables, 'linuximage')
     .flatMap((row) => [...Object.values(row).join(' ').matchAll(urlPattern)])

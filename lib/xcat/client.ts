@@ -217,9 +217,14 @@ export async function readSite(deadline: Deadline): Promise<SiteTable> {
   return siteOf(await readTable('site', deadline));
 }
 
+/** The values of the site table's rows that xCAT does not ignore, by key. */
+export function siteMap(rows: readonly Row[]): Map<string, string> {
+  return new Map(rows.filter(isRowEnabled).map(({ key = '', value = '' }) => [key, value]));
+}
+
 /** The settings in the rows of the site table. */
 export function siteOf(rows: readonly Row[]): SiteTable {
-  const values = new Map(rows.filter(isRowEnabled).map((row) => [row.key ?? '', row.value ?? '']));
+  const values = siteMap(rows);
   const path = (key: string) => (values.get(key)?.startsWith('/') ? trimSlash(values.get(key) ?? '') : undefined);
   return {
     master: values.get('master') ?? '',

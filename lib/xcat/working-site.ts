@@ -1,6 +1,6 @@
 import type { Deadline } from '../ocf/deadline';
 import { Failure } from '../ocf/failure';
-import { ask, isPerlTrue, isRowEnabled, type Row, readTable, type SiteTable, siteOf } from './client';
+import { ask, isPerlTrue, type Row, readTable, type SiteTable, siteMap, siteOf } from './client';
 
 // The site table as the agents read it. One with which xcatd cannot work is a mistake, such as a tabrestore of a few rows. None of its
 // settings is adopted, so that DNS, DHCP and TFTP go on with the last good ones, also after a takeover.
@@ -17,14 +17,9 @@ export const siteKeys =
   `master domain dhcpbackend externaldns externaldhcpservers xcatdport xcatiport xcatlport httpport installdir tftpdir
   xcatconfdir bindconf binddir bindzones dnsinterfaces tftpflags nodestatus consoleservice`.split(/\s+/);
 
-/** The values of the rows that xCAT does not ignore, by key. */
-export function siteValues(rows: readonly Row[]): Map<string, string> {
-  return new Map(rows.filter(isRowEnabled).map(({ key = '', value = '' }) => [key, value]));
-}
-
 /** Describes the first of xcatd's ports that the rows of the site table lack, or give wrongly. */
 export function portMistake(rows: readonly Row[]): string | undefined {
-  const values = siteValues(rows);
+  const values = siteMap(rows);
   const keysByPort = new Map<number, string>();
   for (const { key, isRequired, effect } of ports) {
     const value = values.get(key);

@@ -3,6 +3,7 @@ import { addressResourceId } from '../../cluster/configuration/colocated';
 import { registeredExtraVips } from '../../cluster/state/colocated';
 import { registeredParameters } from '../../cluster/state/group';
 import { type Finding, isProblem, problem } from '../../findings/finding';
+import { firstLabel } from '../../host/names/hosts-file';
 import { conflictingAddress, namesOfAddress } from '../../host/names/name-service';
 import type { NicAddress } from '../../host/network/addresses';
 import { hostPartProblem, ipFamily, isIPv4 } from '../../host/network/ip-address';
@@ -132,7 +133,7 @@ export function addressInUseFinding(
   others: readonly VirtualAddress[],
   { clusterNodes, records, hosts }: Pick<ExtraVipFacts, 'clusterNodes' | 'records' | 'hosts'>,
 ): Finding | undefined {
-  const isSame = (one: string, other = '') => one.toLowerCase().split('.')[0] === other.toLowerCase().split('.')[0];
+  const isSame = (one: string, other = '') => firstLabel(one) === firstLabel(other);
   const node =
     records.find(({ addresses }) => addresses?.some((own) => own.ip === ip))?.node ??
     clusterNodes.find((name) => namesOfAddress(hosts, ip).some((alias) => isSame(alias, name)));

@@ -1,6 +1,7 @@
 import { readdirSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { tryCall } from '../../ocf/failure';
+import { escapeRegExp } from '../regexp';
 import { isBelow, linkTarget } from './paths';
 
 // Wildcards and symbolic links, resolved without touching the `skipped` directories, which may be on storage that hangs.
@@ -36,7 +37,7 @@ function wildcardOf(part: string): RegExp | undefined {
   if (!/[*?[]/.test(part)) return undefined;
   const source = part.replace(/\[([!^]?)([^\]]+)\]|./g, (text, negated?: string, members?: string) => {
     if (members !== undefined) return `[${negated ? '^' : ''}${members.replaceAll('\\', '\\\\')}]`;
-    return { '*': '.*', '?': '.' }[text] ?? text.replace(/\W/, '\\$&');
+    return { '*': '.*', '?': '.' }[text] ?? escapeRegExp(text);
   });
   return tryCall(() => new RegExp(`^${part.startsWith('.') ? '' : '(?!\\.)'}${source}$`, 's'));
 }

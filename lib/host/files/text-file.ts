@@ -47,12 +47,11 @@ export function readAtMost(path: string, limit: number): Buffer {
   }
 }
 
+const encodingsByMark: Readonly<Record<string, 'utf-16le' | 'utf-16be'>> = { fffe: 'utf-16le', feff: 'utf-16be' };
+
 /** Decodes UTF-8, or UTF-16 with a byte order mark (BOM). Bytes that are neither become U+FFFD: in a comment they do no harm. */
 export function decodeText(bytes: Buffer): string {
-  const mark = bytes.toString('hex', 0, 2);
-  if (mark !== 'fffe' && mark !== 'feff') return withoutBom(bytes.toString('utf8'));
-  const units = Buffer.from(bytes.subarray(2, bytes.length - (bytes.length % 2)));
-  return (mark === 'feff' ? units.swap16() : units).toString('utf16le');
+  return new TextDecoder(encodingsByMark[bytes.toString('hex', 0, 2)]).decode(bytes);
 }
 
 /** Whether a decoded text has bytes that were not UTF-8, or the NULs of UTF-16 without a BOM. */

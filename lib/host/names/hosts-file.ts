@@ -38,16 +38,32 @@ type Host = { readonly ip: string; readonly hostname: string };
 
 /** Gives the entries of a host another address and name. Its aliases, domains and comments stay. */
 export function renameHost(text: string, from: Host, to: Host): string {
-  const [oldName = ''] = from.hostname.split('.');
-  const [newName = ''] = to.hostname.split('.');
+  const oldName = withoutDomain(from.hostname);
+  const newName = withoutDomain(to.hostname);
   const renamed = (word: string) => {
     if (word === from.ip) return to.ip;
     if (word.toLowerCase() === from.hostname.toLowerCase()) return to.hostname;
-    return word.split('.')[0]?.toLowerCase() === oldName.toLowerCase() ? newName + word.slice(oldName.length) : word;
+    return firstLabel(word) === firstLabel(oldName) ? newName + word.slice(oldName.length) : word;
   };
   return text.replace(/^[^#\n]+/gm, (entry) =>
     parseHostsLine(entry)?.address === from.ip ? entry.replace(/\S+/g, renamed) : entry,
   );
+}
+
+/** A host name up to its first dot, as it is spelt. */
+export function withoutDomain(name: string): string {
+  return name.split('.')[0] ?? name;
+}
+
+/** The same in lower case, for comparing names in DNS. */
+export function firstLabel(name: string): string {
+  return withoutDomain(name).toLowerCase();
+}
+
+/** A host name as it is given, without its domain, and in the site's domain, all in lower case. */
+export function spellingsOf(name: string, domain: string | undefined): string[] {
+  const short = withoutDomain(name);
+  return [name, short, ...(domain ? [`${short}.${domain}`] : [])].map((spelling) => spelling.toLowerCase());
 }
 
 /** A host name in lower case and without its domain. An address stays whole. */

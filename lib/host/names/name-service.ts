@@ -1,7 +1,7 @@
 import { errorText, Failure, tryCall } from '../../ocf/failure';
 import { encodingProblem, lineWords, textLines } from '../files/text-file';
 import { ipFamily, sameIp } from '../network/ip-address';
-import { hostsFile, namesInLine, parseHosts, readHosts } from './hosts-file';
+import { hostsFile, namesInLine, parseHosts, readHosts, withoutDomain } from './hosts-file';
 import {
   isResolvedUpstream,
   parseNameservers,
@@ -46,7 +46,7 @@ export function nameSettings(ip: string, hostname: string | undefined, setNamese
 
 /** The address's entry in /etc/hosts. It goes at the top, because the first matching entry wins. */
 export function hostsSetting(ip: string, hostname: string, path = hostsFile): NameSetting {
-  const short = hostname.split('.')[0] ?? hostname;
+  const short = withoutDomain(hostname);
   const line = short === hostname ? `${ip} ${hostname}` : `${ip} ${hostname} ${short}`;
   const present = (text: string) => namesAddress(text, ip, hostname);
   return { where: path, what: `the entry of ${hostname}`, edited: addingLine(line, present), present };
@@ -161,7 +161,7 @@ export function requireHostname(ip: string, given: string | undefined): string {
 
 /** The first name that /etc/hosts gives an address, in its short form. */
 export function shortNameOfAddress(ip: string, hosts = readHosts()): string | undefined {
-  return namesOfAddress(hosts, ip)[0]?.split('.')[0];
+  return namesOfAddress(hosts, ip).map(withoutDomain)[0];
 }
 
 /** The names that a hosts file gives an address, in its order. */

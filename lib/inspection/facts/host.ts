@@ -16,6 +16,7 @@ import { type ListeningPorts, listeningPorts } from '../../host/network/ports';
 import { run } from '../../host/programs/run';
 import { unitProcesses } from '../../host/programs/unit-processes';
 import { isEnabledAtBoot } from '../../host/programs/units';
+import { escapeRegExp } from '../../host/regexp';
 import { strayMounts, strayMountTexts } from '../../host/storage/attach-detach';
 import { freeSpace } from '../../host/storage/directory';
 import { localSubmounts } from '../../host/storage/local-tree';
@@ -141,7 +142,7 @@ const networkPlaces = [
 
 /** Local files that give this address to an interface at boot: not those that only name it as a name server. Throws system errors. */
 export function filesWithAddress(ip: string): string[] {
-  const quoted = ip.replace(/[.]/g, '\\.');
+  const quoted = escapeRegExp(ip);
   const given = new RegExp(
     `^(?!\\s*#).*(?:(?<![\\d.])${quoted}/\\d|(?:IPADDR\\w*=|\\baddress\\s+)["']?${quoted}(?![\\d.]))`,
     'm',

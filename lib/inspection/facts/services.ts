@@ -21,7 +21,7 @@ import { isAnyStartRunning, startedState } from '../../resources/services/starte
 import { hasFlushHook } from '../../resources/services/xcatd/flush-hook';
 import { xcatdPsTitles } from '../../resources/services/xcatd/service';
 import { cachingFileSystems, flushUnit } from '../../resources/shared-data/flush';
-import { isRowEnabled, type SiteTable, siteOf } from '../../xcat/client';
+import { type SiteTable, siteMap, siteOf } from '../../xcat/client';
 import { unitNames } from '../../xcat/distribution';
 import { findXcatProcesses } from '../../xcat/processes';
 import { NotApplicable } from '../fact';
@@ -92,7 +92,7 @@ export async function missingKeaDdns(deadline: Deadline): Promise<string | undef
   if (others.some((unit) => candidates.includes(unit))) return undefined;
   const rows = await readLocalTable('site', deadline);
   const { dhcpBackend, externalDhcp } = siteOf(rows);
-  const usesDdns = rows.filter(isRowEnabled).some(({ key, value }) => key === 'dnshandler' && value?.includes('ddns'));
+  const usesDdns = siteMap(rows).get('dnshandler')?.includes('ddns');
   if (preferredDhcp(dhcpBackend) !== 'kea' || externalDhcp || !usesDdns)
     throw new NotApplicable('xCAT does not use Kea with DDNS');
   // From the same source as the server: the distribution's packages, or ISC's.

@@ -2,7 +2,7 @@ import { flowControlReplyIp } from '../../host/network/datagrams';
 import { isIPv4 } from '../../host/network/ip-address';
 import { unitProcesses } from '../../host/programs/unit-processes';
 import type { Deadline } from '../../ocf/deadline';
-import { isRowEnabled, type Row, readTable, siteOf } from '../../xcat/client';
+import { type Row, readTable, siteMap, siteOf } from '../../xcat/client';
 import { xcatdUnit } from '../../xcat/layout';
 import { readServerTables } from '../../xcat/references/corrections';
 import type { TableRows } from '../../xcat/references/rows';
@@ -39,8 +39,7 @@ const flowControlMs = 3000;
 
 /** The virtual IPv4 addresses at which xcatd answers flow control requests from another address. None unless site.useflowcontrol is on. */
 export async function badFlowControlAddresses(site: readonly Row[], virtual: readonly string[]): Promise<string[]> {
-  if (!site.some((row) => row.key === 'useflowcontrol' && isRowEnabled(row) && /^(1|yes)$/i.test(row.value ?? '')))
-    return [];
+  if (!/^(1|yes)$/i.test(siteMap(site).get('useflowcontrol') ?? '')) return [];
   const port = siteOf(site).xcatdPort;
   const addresses = virtual.filter(isIPv4);
   const sources = await Promise.all(addresses.map((address) => flowControlReplyIp({ address, port }, flowControlMs)));

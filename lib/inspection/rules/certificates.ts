@@ -1,5 +1,6 @@
 import { mergeFindings, ok, problem, warning } from '../../findings/finding';
 import { commandAfterBackup, remedy } from '../../findings/remedy';
+import { withoutDomain } from '../../host/names/hosts-file';
 import type { CertificateFacts } from '../../xcat/certificates';
 import { type Check, check } from '../check';
 import { NotApplicable, valueOrSkip } from '../fact';
@@ -54,8 +55,8 @@ export const certificateChecks: readonly Check[] = [
     const server = valueOrSkip(facts.certificates).find(({ file }) => file.endsWith('/server-cert.pem'));
     const { hostname } = settingsOrSkip(facts);
     if (!server || hostname === undefined) throw new NotApplicable('there is no such certificate, or no virtual name');
-    const short = hostname.split('.')[0] ?? hostname;
-    if (server.names.some((name) => name.split('.')[0] === short)) return ok(server.names.join(', '));
+    const short = withoutDomain(hostname);
+    if (server.names.some((name) => withoutDomain(name) === short)) return ok(server.names.join(', '));
     return ok(
       `${server.names.join(', ')}, not ${short}, which xCAT's commands and service nodes accept`,
       'if another client rejects the name, see docs/checks.md',

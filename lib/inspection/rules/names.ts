@@ -1,5 +1,6 @@
 import { type Finding, itemList, listText, mergeFindings, ok, problem, warning } from '../../findings/finding';
 import { onlyIf, onlyInRole, type Remedy, remedy } from '../../findings/remedy';
+import { firstLabel } from '../../host/names/hosts-file';
 import { addressesOfName, namesOfAddress } from '../../host/names/name-service';
 import { sameIp } from '../../host/network/ip-address';
 import type { HostsConflict } from '../../resources/saved-state/hosts-conflicts';
@@ -53,7 +54,7 @@ export const nameChecks: readonly Check[] = [
     const { hostname, isFixed } = valueOrSkip(facts.names);
     if (!setHostname || virtual === undefined) throw new NotApplicable('the host name is not managed');
     if (isFixed) throw new NotApplicable('the host name stays, since DRBD or LVM needs it');
-    const hasVirtualName = hostname.toLowerCase().split('.')[0] === virtual.toLowerCase().split('.')[0];
+    const hasVirtualName = firstLabel(hostname) === firstLabel(virtual);
     if (hasVirtualName === (facts.role === 'active')) return ok(hostname);
     const rename = onlyInRole(facts.role, `hostname ${hasVirtualName ? '"$(cat /etc/hostname)"' : virtual}`);
     return hasVirtualName

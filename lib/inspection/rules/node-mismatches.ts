@@ -1,5 +1,6 @@
 import { type Finding, listText, problem, warning } from '../../findings/finding';
 import { remedy } from '../../findings/remedy';
+import { firstLabel } from '../../host/names/hosts-file';
 import { conflictingAddress, namesOfAddress } from '../../host/names/name-service';
 import type { SetupOptions } from '../../options';
 import { standardPaths } from '../../xcat/layout';
@@ -51,8 +52,7 @@ export function hostnameProblem(
   clusterNodes: readonly string[],
   hosts: string,
 ): Finding | undefined {
-  const short = (name: string) => (name.split('.')[0] ?? name).toLowerCase();
-  const taken = ['localhost', ...clusterNodes].find((name) => short(name) === short(hostname));
+  const taken = ['localhost', ...clusterNodes].find((name) => firstLabel(name) === firstLabel(hostname));
   if (taken !== undefined) {
     const whose = taken === 'localhost' ? 'of the loopback address' : `of the cluster node ${taken}`;
     return problem(`--hostname ${hostname} is the name ${whose}`, 'give the virtual address a name of its own');
@@ -64,7 +64,9 @@ export function hostnameProblem(
       'correct that line, or give another name with --hostname',
     );
   }
-  const node = clusterNodes.find((name) => namesOfAddress(hosts, ip).some((alias) => short(alias) === short(name)));
+  const node = clusterNodes.find((name) =>
+    namesOfAddress(hosts, ip).some((alias) => firstLabel(alias) === firstLabel(name)),
+  );
   if (node === undefined) return undefined;
   return problem(
     `${ip} is the address of the cluster node ${node} in /etc/hosts`,

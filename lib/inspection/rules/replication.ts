@@ -3,6 +3,7 @@ import { groupBans } from '../../cluster/state/group';
 import type { ResourceStatus } from '../../cluster/state/status';
 import { type Finding, listText, mergeFindings, problem, unknown } from '../../findings/finding';
 import { crmMonCommand, onlyIf, type Remedy, remedy } from '../../findings/remedy';
+import { firstLabel } from '../../host/names/hosts-file';
 import { type DrbdPeer, isInSync } from '../../host/storage/drbd';
 import { isDisabled } from '../../pacemaker/cib';
 import { valueIfKnown } from '../fact';
@@ -252,8 +253,9 @@ function linkTo(cluster: Cluster, { state }: Replication, node: string): DrbdPee
   const peers = valueIfKnown(state)?.peers ?? [];
   const wanted = node === cluster.node ? replicaNodes(cluster) : [node];
   // DRBD has host names, which the cluster may have with or without their domain.
-  const short = (name: string): string | undefined => name.toLowerCase().split('.')[0];
-  const named = peers.find(({ name }) => name !== undefined && wanted.some((one) => short(one) === short(name)));
+  const named = peers.find(
+    ({ name }) => name !== undefined && wanted.some((one) => firstLabel(one) === firstLabel(name)),
+  );
   return named ?? (peers.length === 1 ? peers[0] : undefined);
 }
 

@@ -11,6 +11,7 @@ import {
   warning,
 } from '../../findings/finding';
 import { crmMonCommand, reasonsPage, remedy } from '../../findings/remedy';
+import { withoutDomain } from '../../host/names/hosts-file';
 import { isIPv4 } from '../../host/network/ip-address';
 import { redact } from '../../ocf/secrets';
 import { parseEngine } from '../../xcat/cfgloc';
@@ -97,7 +98,7 @@ export const xcatChecks: readonly Check[] = [
     const { hostname } = settingsOrSkip(facts);
     const names = [
       ...recordedHosts(valueIfKnown(facts.cluster)?.clusterNodes ?? [], valueIfKnown(facts.storage)?.records ?? []),
-      ...(hostname ? [hostname.split('.')[0] ?? hostname] : []),
+      ...(hostname ? [withoutDomain(hostname)] : []),
     ];
     const missing = untrustedNames(tablesOrSkip(facts).policy, names);
     if (missing.length === 0) return ok(names.join(', '));

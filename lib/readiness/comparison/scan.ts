@@ -12,6 +12,7 @@ import { installedPackages, packageDatabases } from '../../host/packages';
 import { processStartTime, procText } from '../../host/programs/processes';
 import { run } from '../../host/programs/run';
 import { unitProcesses } from '../../host/programs/unit-processes';
+import { escapeRegExp } from '../../host/regexp';
 import { isNetworkMount, readMounts } from '../../host/storage/mounts';
 import { pathsThatFailOver } from '../../inspection/facts/unshared-paths';
 import type { Deadline } from '../../ocf/deadline';
@@ -284,11 +285,7 @@ function hostWords(): { readonly words: RegExp; readonly isOfHost: (word: string
   const names = sortedUnique(nodes.flatMap((name) => name?.toLowerCase().replace(/^([a-z][^.]*)\..*/, '$1') ?? []));
   const virtual = virtualAddressesHere().map(({ ip }) => canonicalIp(ip));
   const own = [...names, ...localIps().filter((ip) => !virtual.includes(ip) && !ip.startsWith('127.'))];
-  const forms = [
-    '\\d+(?:\\.\\d+){3}',
-    '[\\da-f]{4}:[\\da-f]*:[\\da-f:]*[\\da-f]',
-    ...names.map((name) => name.replace(/\W/g, '\\$&')),
-  ];
+  const forms = ['\\d+(?:\\.\\d+){3}', '[\\da-f]{4}:[\\da-f]*:[\\da-f:]*[\\da-f]', ...names.map(escapeRegExp)];
   return {
     words: new RegExp(`(?<![a-z\\d])(?:${forms.join('|')})(?![a-z\\d])`, 'gi'),
     isOfHost: (word) => own.includes(word.includes(':') ? canonicalIp(word) : word.toLowerCase()),

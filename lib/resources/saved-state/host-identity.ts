@@ -1,6 +1,7 @@
 import { hostname } from 'node:os';
 import { sortedUnique } from '../../host/lists';
 import type { HostsLine } from '../../host/names/hosts-file';
+import { spellingsOf } from '../../host/names/hosts-file';
 import { staticHostname } from '../../host/names/static-hostname';
 import { canonicalIp } from '../../host/network/ip-address';
 import { localIps } from '../../host/network/local-ips';
@@ -34,12 +35,6 @@ export function hostIdentity(site: SiteTable, virtual = virtualAddresses(site)):
 /** site.master, and the further virtual addresses that are started on this node. */
 export function virtualAddresses({ master }: SiteTable): string[] {
   return [...new Set([master, ...vipState.all().map(({ address }) => canonicalIp(address.ip))])];
-}
-
-/** A host name as it is given, without its domain, and in the site's domain, all in lower case. */
-export function spellingsOf(name: string, domain: string | undefined): string[] {
-  const short = name.split('.')[0] ?? name;
-  return [name, short, ...(domain ? [`${short}.${domain}`] : [])].map((spelling) => spelling.toLowerCase());
 }
 
 /** Identifies this host in the saved state, also while it has the virtual host name. */

@@ -1,6 +1,6 @@
 import { anyList, anyObject, ifValid } from '../../host/files/json';
 import { textLines } from '../../host/files/text-file';
-import { isAcceptedByMakedns } from '../../host/names/hosts-file';
+import { isAcceptedByMakedns, spellingsOf } from '../../host/names/hosts-file';
 import { lineMatcher } from '../../host/names/line-edits';
 import { linesInSiteBlocks } from '../../host/names/site-blocks';
 import { nicAddresses } from '../../host/network/addresses';
@@ -8,7 +8,7 @@ import { canonicalIp } from '../../host/network/ip-address';
 import { hostIpInSubnet, type VirtualAddress } from '../../host/network/virtual-address';
 import type { SiteTable } from '../../xcat/client';
 import { vipState } from '../vip/state';
-import { hostIdentity, spellingsOf, thisHost, virtualAddresses } from './host-identity';
+import { hostIdentity, thisHost, virtualAddresses } from './host-identity';
 import { type Entry, entriesFor, filterNames, linesOf, namesOf } from './hosts-mappings';
 import { type HostsEdit, linesWithNames } from './line-joins';
 import type { SavedState } from './saved-state';

@@ -1,5 +1,5 @@
 import { textLines } from '../../host/files/text-file';
-import { parseHosts } from '../../host/names/hosts-file';
+import { parseHosts, spellingsOf } from '../../host/names/hosts-file';
 import { namesOfAddress } from '../../host/names/name-service';
 import { isIPv4, type Network, sameNetwork } from '../../host/network/ip-address';
 import { findVipInNetwork, type VirtualAddress } from '../../host/network/virtual-address';
@@ -151,10 +151,7 @@ export function vipNames({ ip, hostname }: VirtualAddress, pair: PairNetwork): s
 function spellings(names: readonly string[], { domain }: Pick<PairNetwork, 'domain'>): string[] {
   return names
     .filter((name) => /^\w[\w.-]*$/.test(name) && !/^localhost|^[\d.]+$/.test(name))
-    .flatMap((name) => {
-      const [short = name] = name.split('.');
-      return [name, short, ...(domain ? [`${short}.${domain}`] : [])].map((one) => one.toLowerCase());
-    });
+    .flatMap((name) => spellingsOf(name, domain));
 }
 
 /** `hosts`: the text of /etc/hosts. */

@@ -1,4 +1,4 @@
-import { isRowEnabled, type Row } from '../client';
+import { isRowEnabled, type Row, siteMap } from '../client';
 import type { AttributeChange } from '../tables';
 import { replaceServersInList, replaceServersInText, type ServerReplacements } from './replace-servers';
 import { keyColumnOf, type ServerColumns, serverColumns, siteColumns } from './schema';
@@ -35,7 +35,7 @@ export function enabledRows(tables: TableRows, table: string): Row[] {
 }
 
 export function siteValues(tables: TableRows): Row {
-  return Object.fromEntries(enabledRows(tables, 'site').map(({ key = '', value = '' }) => [key, value]));
+  return Object.fromEntries(siteMap(tables.site ?? []));
 }
 
 export function siteValue(tables: TableRows, key: string): string | undefined {

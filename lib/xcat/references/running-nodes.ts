@@ -3,6 +3,7 @@ import { continuedLines } from '../../findings/command-layout';
 import { makeBackupDirectory } from '../../findings/remedy';
 import { isBelow } from '../../host/files/paths';
 import { shellWord } from '../../host/programs/shell-word';
+import { escapeRegExp } from '../../host/regexp';
 import { tryCall } from '../../ocf/failure';
 import { bootFileDirs, databaseEngines, standardPaths } from '../layout';
 import { groupBy } from './change';
@@ -95,5 +96,5 @@ function isMountable(path: string): boolean {
 }
 
 function anyOf(words: readonly string[]): string {
-  return words.map((word) => word.replaceAll('.', '\\.')).join('|');
+  return words.map(escapeRegExp).join('|');
 }

@@ -1,6 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { listText, warning } from '../../../findings/finding';
 import { remedy } from '../../../findings/remedy';
+import { withoutDomain } from '../../../host/names/hosts-file';
 import type { SavedTable, SavedTables } from '../../../resources/database/tables/table-store';
 import { isRowEnabled, type Row } from '../../../xcat/client';
 import { mainAddressReplacements } from '../../../xcat/references/addressing';
@@ -95,7 +96,7 @@ function replaceSiteRow(restored: CorrectedTables, row: Row): void {
 
 /** Keeps the pair's own trusted rules, with their restrictions and in their place. Those of users go back like any other row. */
 async function keepTrustRules(restored: CorrectedTables, present: SavedTables, now: PairDescription): Promise<void> {
-  const names = [...now.records.map(({ node }) => node), now.options.hostname?.split('.')[0] ?? ''].filter(Boolean);
+  const names = [...now.records.map(({ node }) => node), withoutDomain(now.options.hostname ?? '')].filter(Boolean);
   const saved = await readRows(restored, 'policy');
   // A host's rule may have its host name instead of its name in the cluster. The set-up gives its rules a priority between 1 and 2.
   const isOwn = ({ name = '', priority = '' }: Row): boolean => names.includes(name) || priority.startsWith('1.');

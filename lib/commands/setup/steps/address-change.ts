@@ -33,7 +33,7 @@ import {
 } from '../../../findings/finding';
 import { writeConfigFiles } from '../../../host/files/config-files';
 import { readLocalFile } from '../../../host/files/local-file';
-import { hostsFile, renameHost } from '../../../host/names/hosts-file';
+import { firstLabel, hostsFile, renameHost } from '../../../host/names/hosts-file';
 import { readLatin1, revertBlock } from '../../../host/names/text-block';
 import { nicAddresses } from '../../../host/network/addresses';
 import { sameNetwork } from '../../../host/network/ip-address';
@@ -53,7 +53,7 @@ import { reloadConserverIfChanged } from '../../../resources/services/consoles';
 import { readdressedConserver } from '../../../resources/services/data/console-conf';
 import { findRecordsToHosts } from '../../../resources/services/dns/host-records';
 import { readNamedConf } from '../../../resources/services/dns/named-conf';
-import { firstLabel, moveVipRecords, removeVipRecords } from '../../../resources/services/dns/vip-records';
+import { moveVipRecords, removeVipRecords } from '../../../resources/services/dns/vip-records';
 import { installedSshFiles, installSsh, savedHostKeys, sshFiles } from '../../../resources/services/ssh';
 import { cacheSiteTable } from '../../../resources/services/started-services';
 import { virtualAddressesHere } from '../../../resources/vip/state';

@@ -1,5 +1,6 @@
 import { hostNodes, isActiveHere } from '../../../changes/runner/membership';
 import { type SetupContext, type Step, StepPlan } from '../../../changes/runner/step';
+import { withoutDomain } from '../../../host/names/hosts-file';
 import { staticHostname } from '../../../host/names/static-hostname';
 import { Deadline } from '../../../ocf/deadline';
 import { savedStateIn } from '../../../resources/saved-state/saved-state';
@@ -74,6 +75,6 @@ export async function addMissingTrustRules(names: readonly string[]): Promise<vo
 /** Returns the names to trust: the management hosts, this node's static host name, and the management node's. */
 function namesOf(context: SetupContext): string[] {
   const { hostname } = context;
-  const own = staticHostname()?.split('.')[0];
-  return [...new Set([...hostNodes(context), ...(own ? [own] : []), hostname.split('.')[0] ?? hostname])];
+  const own = withoutDomain(staticHostname() ?? '');
+  return [...new Set([...hostNodes(context), ...(own ? [own] : []), withoutDomain(hostname)])];
 }

@@ -1,3 +1,4 @@
+import { escapeRegExp } from '../../../host/regexp';
 import { databaseName } from '../provision';
 
 /** What `GRANT ALL` gives on a database in every supported release. An account can only grant what it has. */
@@ -41,6 +42,5 @@ export function missingPrivileges(showGrants: string): string[] {
 
 /** Converts a pattern of SQL's LIKE, as accounts and grants have them, to a regular expression. */
 export function likePattern(pattern: string): string {
-  const escaped = pattern.replace(/[.*+?^${}()|[\]\\]/g, '\\$&');
-  return `^${escaped.replaceAll('%', '.*').replaceAll('_', '.')}$`;
+  return `^${escapeRegExp(pattern).replaceAll('%', '.*').replaceAll('_', '.')}$`;
 }

@@ -7,6 +7,7 @@ import type { DatabaseConnection } from '../../../xcat/cfgloc';
 
 // Finds the SQLSTATE of a refused login. psql prints only the server's message, in the language of lc_messages, which no client can change
 // before it has logged in. The exchange is described in PostgreSQL's documentation, "Frontend/Backend Protocol". No query is ever sent.
+// The package pg would need more memory, and throws out of its socket's listener if the server asks for GSSAPI.
 
 /** How a login ended. It is `broken` if the connection failed, or if the server wants something other than a password. */
 export type LoginResult = { readonly sqlstate: string } | 'accepted' | 'late' | 'broken';

@@ -1,6 +1,7 @@
 import { type ConfigFiles, editedFiles } from '../../../host/files/config-files';
 import type { Edit, Token } from '../../../host/files/config-tokens';
 import { ipAsHex, isIPv4 } from '../../../host/network/ip-address';
+import { escapeRegExp } from '../../../host/regexp';
 import type { ServerReplacements } from '../../../xcat/references/replace-servers';
 
 // The reader of each format replaces hosts in the settings that it knows. Whatever else names a host is only reported.
@@ -32,7 +33,7 @@ export function replaceHosts(files: ConfigFiles, hosts: ServerReplacements, read
 function mayName(files: ConfigFiles, hosts: ServerReplacements): boolean {
   return [...hosts.keys()].some((host) => {
     const encoded = isIPv4(host) ? [hexPattern(host), `"${ipAsHex(host).replace(/../g, '\\x$&')}"`] : [];
-    const form = new RegExp([`\\b${host.replace(/\W/g, '\\$&')}\\b`, ...encoded].join('|'), 'i');
+    const form = new RegExp([`\\b${escapeRegExp(host)}\\b`, ...encoded].join('|'), 'i');
     return [...files.values()].some((text) => form.test(text));
   });
 }

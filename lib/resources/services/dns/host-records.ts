@@ -1,9 +1,10 @@
 import type { ConfigFiles } from '../../../host/files/config-files';
+import { firstLabel } from '../../../host/names/hosts-file';
 import { run } from '../../../host/programs/run';
 import type { Deadline } from '../../../ocf/deadline';
 import type { ServerReplacements } from '../../../xcat/references/replace-servers';
 import { parseZones, stockZones, workingDirectory, type Zone } from './named-conf';
-import { type DnsRecord, firstLabel, parseDnsRecords } from './vip-records';
+import { type DnsRecord, parseDnsRecords } from './vip-records';
 
 // The site's DNS records that point to a single host. They are reported, not changed: only the site knows what they stand for.
 

@@ -1,5 +1,5 @@
 import { hostname } from 'node:os';
-import { readHosts } from '../../../host/names/hosts-file';
+import { firstLabel, readHosts } from '../../../host/names/hosts-file';
 import { addressesOfName } from '../../../host/names/name-service';
 import { staticHostname } from '../../../host/names/static-hostname';
 import { isIPv4 } from '../../../host/network/ip-address';
@@ -233,8 +233,4 @@ function apexQuestions(zone: string): string[] {
 
 function addressType(ip: string): string {
   return isIPv4(ip) ? 'A' : 'AAAA';
-}
-
-export function firstLabel(name: string): string {
-  return name.toLowerCase().replace(/\..*/, '');
 }

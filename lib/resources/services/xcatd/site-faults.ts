@@ -3,9 +3,9 @@ import { runToEnd } from '../../../host/programs/run';
 import type { Deadline } from '../../../ocf/deadline';
 import { Failure } from '../../../ocf/failure';
 import { tlsFiles } from '../../../xcat/certificates';
-import { isPerlTrue, type Row, readTableIfReachable } from '../../../xcat/client';
+import { isPerlTrue, type Row, readTableIfReachable, siteMap } from '../../../xcat/client';
 import { configurationDirectory } from '../../../xcat/layout';
-import { portMistake, siteValues } from '../../../xcat/working-site';
+import { portMistake } from '../../../xcat/working-site';
 import type { SavedState } from '../../saved-state/saved-state';
 
 // Settings of the site table with which xcatd works on no node. The table is read without xcatd.
@@ -38,7 +38,7 @@ export async function siteMistake(
 }
 
 async function directoryMistake(rows: readonly Row[], { directory, storage }: SavedState): Promise<string | undefined> {
-  const value = siteValues(rows).get('xcatconfdir') ?? '';
+  const value = siteMap(rows).get('xcatconfdir') ?? '';
   // xcatd runs in the root directory.
   const given = resolve('/', value);
   if (!isPerlTrue(value) || given === configurationDirectory) return undefined;
@@ -49,7 +49,7 @@ async function directoryMistake(rows: readonly Row[], { directory, storage }: Sa
 }
 
 async function tlsMistake(rows: readonly Row[], deadline: Deadline): Promise<string | undefined> {
-  const values = siteValues(rows);
+  const values = siteMap(rows);
   for (const [key, option] of Object.entries(tlsSettings)) {
     const value = values.get(key)?.trim() ?? '';
     if (!isPerlTrue(value)) continue;
