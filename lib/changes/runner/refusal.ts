@@ -8,6 +8,11 @@ export class Refusal extends Error {
   }
 }
 
+/** @throws Refusal if there is a reason. */
+export function refuse(reason: Message | undefined): void {
+  if (reason !== undefined) throw new Refusal([reason]);
+}
+
 /** @throws Refusal with those findings that are problems. As in mergeFindings, a finding can follow its condition. */
 export function refuseProblems(...findings: readonly (Finding | undefined | false)[]): void {
   const problems = findings.flatMap((one) => (one && isProblem(one) ? [one] : []));

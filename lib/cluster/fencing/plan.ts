@@ -1,4 +1,5 @@
 import { definition as fenceAgent } from '../../../agents/fence_xcatha';
+import { sortedUnique } from '../../host/lists';
 import { durationMs } from '../../ocf/duration';
 import {
   actsOnTarget,
@@ -317,7 +318,7 @@ function arbitratedNodes(fencing: Fencing): string[] | undefined {
   if (levels.some(({ by, target }) => by === 'target-pattern' && target === anyNode)) return undefined;
   const named = levels.flatMap(({ by, target }) => (by === 'target' ? [target] : []));
   const matched = fencing.nodes.map(({ name }) => name).filter((node) => levelsFor(fencing, node).some(isArbitrated));
-  return [...new Set([...named, ...matched])].sort();
+  return sortedUnique([...named, ...matched]);
 }
 
 export function isArbitrated({ devices }: Level): boolean {

@@ -1,6 +1,6 @@
 import { type Finding, problem } from '../../findings/finding';
 import { onlyIf, remedy, rollbackCmd } from '../../findings/remedy';
-import { type Network, sameIp, sameNetwork } from '../../host/network/ip-address';
+import { findNetworkOf, type Network, sameIp } from '../../host/network/ip-address';
 import { shellWord } from '../../host/programs/shell-word';
 import { bootId } from '../../host/run-state';
 import { type BlockDevice, isSameDevice } from '../../host/storage/block-device';
@@ -133,7 +133,7 @@ export function replaceDrbdHost(
   const survivor = hosts.find((host) => host !== former);
   if (!former || !survivor) return hosts;
   const kept = held.some(({ ip }) => sameIp(ip, former.ip)) ? former.ip : undefined;
-  const beside = held.find(({ ip, prefix }) => sameNetwork(ip, survivor.ip, prefix))?.ip;
+  const beside = findNetworkOf(survivor.ip, held)?.ip;
   return hosts.map((host) => (host === former ? { node, ip: given ?? kept ?? beside ?? ofCorosync } : host));
 }
 

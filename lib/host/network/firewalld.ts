@@ -2,7 +2,7 @@ import type { Deadline } from '../../ocf/deadline';
 import { run, runOk } from '../programs/run';
 import { shellWord } from '../programs/shell-word';
 import type { NicAddress } from './addresses';
-import { ipFamily, prefixLength, sameNetwork } from './ip-address';
+import { coversNetwork, ipFamily, prefixLength, sameNetwork } from './ip-address';
 import type { Port } from './sockets';
 
 // Asks firewalld which ports it lets in. Unlike firewall-probe.ts this needs no second host and changes nothing, but it sees only the zones,
@@ -86,9 +86,9 @@ function mayMatch(source: string, { ip, prefix }: Network): boolean {
   return range.prefix < (ipFamily(ip) === 4 ? 32 : 128) && sameNetwork(range.ip, ip, Math.min(range.prefix, prefix));
 }
 
-function covers(source: string, { ip, prefix }: Network): boolean {
+function covers(source: string, network: Network): boolean {
   const range = rangeOf(source);
-  return range !== undefined && range.prefix <= prefix && sameNetwork(range.ip, ip, range.prefix);
+  return range !== undefined && coversNetwork(range, network);
 }
 
 function rangeOf(source: string): Omit<Network, 'nic'> | undefined {

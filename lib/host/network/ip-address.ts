@@ -85,6 +85,15 @@ export function sameNetwork(one: string, other: string, prefix: number): boolean
   return ipFamily(one) === ipFamily(other) && bits !== '' && bits.slice(0, prefix) === ipAsBits(other).slice(0, prefix);
 }
 
+/** The first of these networks, or of these addresses with their prefix lengths, in which an address lies. */
+export function findNetworkOf<T extends Network>(ip: string, networks: readonly T[]): T | undefined {
+  return networks.find((network) => sameNetwork(network.ip, ip, network.prefix));
+}
+
+export function coversNetwork(outer: Network, inner: Network): boolean {
+  return outer.prefix <= inner.prefix && sameNetwork(outer.ip, inner.ip, outer.prefix);
+}
+
 /** Returns why an address cannot be a host's in a network of this prefix length, such as being the broadcast address. */
 export function hostPartProblem(ip: string, prefix: number): string | undefined {
   const host = ipAsBits(ip).slice(prefix);

@@ -3,6 +3,7 @@ import { dirname, join, resolve } from 'node:path';
 import { filesystemIdChains } from '../../cluster/state/storage';
 import { realPath } from '../../host/files/path-lookup';
 import { isBelow } from '../../host/files/paths';
+import { sortedUnique } from '../../host/lists';
 import { unitProcesses } from '../../host/programs/unit-processes';
 import {
   isNetworkMount,
@@ -259,5 +260,5 @@ export function pathsThatFailOver(): string[] {
     ...attachments.map(({ path }) => path),
   ]);
   const ofServices = Object.values(catalogue).flatMap(({ data }) => data?.directories ?? []);
-  return [...new Set([...shared, ...ofServices, ...agentFiles])].sort();
+  return sortedUnique([...shared, ...ofServices, ...agentFiles]);
 }

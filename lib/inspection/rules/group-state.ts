@@ -63,7 +63,7 @@ export function exitReasonFinding(reason: string, host = 'the active node', fact
   // By now, the id in such a command may be that of another session or process.
   if (commands.length > 0 && isOld) return warning(evidence, 'look again once monitoring has resumed');
   const advice = problems.flatMap((one) => adviceFor(one, host, facts));
-  const steps = [...commands, ...distinct(advice, (one) => JSON.stringify(one))];
+  const steps = [...commands, ...distinct(advice)];
   return steps.length > 0 ? warning(evidence, steps) : { severity: 'warning', evidence };
 }
 

@@ -5,6 +5,7 @@ import { replaceFile } from '../../host/files/atomic-file';
 import { tryParseJson } from '../../host/files/json';
 import { readLocalFile } from '../../host/files/local-file';
 import { isBelow } from '../../host/files/paths';
+import { sortedUnique } from '../../host/lists';
 import { packageDatabases } from '../../host/packages';
 import { type FileTree, fileTreeAt, reachablePath, runWithLocalTree } from '../../host/storage/local-tree';
 import type { SharedPath } from '../../host/storage/shared-path';
@@ -119,7 +120,7 @@ async function continueSearch(former: Progress, search: Search, deadline: Deadli
     ? []
     : searchSome(tops.filter(isCurrent), { ...search, slice: deadline.within(topMs) }, 'shift').written;
   const { written, gap } = searchSome(queue, search, 'pop');
-  const candidates = [...new Set([...former.found.filter(isCurrent), ...nearTop, ...written])].sort();
+  const candidates = sortedUnique([...former.found.filter(isCurrent), ...nearTop, ...written]);
   const buildTimes = new Map(candidates.length > 0 ? await packageBuildTimes(deadline) : []);
   // A package's file keeps the time that it has in the package, until somebody edits it.
   const isSiteFile = (path: string) => {

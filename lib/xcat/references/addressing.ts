@@ -1,7 +1,7 @@
 import { textLines } from '../../host/files/text-file';
 import { parseHosts, spellingsOf } from '../../host/names/hosts-file';
 import { namesOfAddress } from '../../host/names/name-service';
-import { isIPv4, type Network, sameNetwork } from '../../host/network/ip-address';
+import { findNetworkOf, isIPv4, type Network, sameNetwork } from '../../host/network/ip-address';
 import { findVipInNetwork, type VirtualAddress } from '../../host/network/virtual-address';
 import type { ResolvedNames } from './host-naming';
 import type { ServerReplacements } from './replace-servers';
@@ -62,7 +62,7 @@ export function pairAddressing(
     .map(({ ip, prefix }) => ({ ip, prefix, server: findVipInNetwork({ ip, prefix }, virtual)?.ip }));
   const servers = new Map<string, string | undefined>();
   for (const address of [...networks.map(({ ip }) => ip), ...hostAddresses.filter(isOwn)]) {
-    const server = networks.find(({ ip, prefix }) => sameNetwork(ip, address, prefix))?.server;
+    const server = findNetworkOf(address, networks)?.server;
     for (const word of [address, ...spellings(namesOfAddress(hosts, address), pair)])
       servers.set(word, servers.get(word) ?? server);
   }
@@ -91,7 +91,7 @@ export function singleHostAddressing(pair: PairNetwork): Addressing | undefined 
   const { virtual, held } = pair;
   const own = held.filter(({ ip }) => isIPv4(ip) && !virtual.some((one) => one.ip === ip));
   const pairs = virtual.flatMap((address) => {
-    const server = own.find(({ ip, prefix }) => sameNetwork(ip, address.ip, prefix))?.ip;
+    const server = findNetworkOf(address.ip, own)?.ip;
     return server === undefined ? [] : [address.ip, ...vipNames(address, pair)].map((word) => [word, server] as const);
   });
   // If two addresses share a name, the first one wins.

@@ -1,4 +1,4 @@
-import { isIPv4, sameNetwork } from '../../host/network/ip-address';
+import { findNetworkOf, isIPv4 } from '../../host/network/ip-address';
 import { isRowEnabled } from '../client';
 import type { AttributeChange } from '../tables';
 import type { Addressing } from './addressing';
@@ -37,7 +37,7 @@ function networkOf({ ip, attribute }: XcatNode, { networks }: Addressing): Addre
   const serviceNodes = attribute('servicenode');
   if (serviceNodes && !networks.some(({ server }) => server === serviceNodes)) return undefined;
   if (ip === undefined) return networks.length === 1 ? networks[0] : undefined;
-  return networks.find((network) => sameNetwork(network.ip, ip, network.prefix));
+  return findNetworkOf(ip, networks);
 }
 
 /** The attributes for which xCAT would take the host's own address. Switches, BMCs and the like have no boot method, and need none. */

@@ -1,4 +1,4 @@
-import { sameNetwork } from '../../host/network/ip-address';
+import { findNetworkOf, sameNetwork } from '../../host/network/ip-address';
 import type { VirtualAddress } from '../../host/network/virtual-address';
 import type { AttributeChange } from '../tables';
 import { type Addressing, type PairNetwork, vipNames } from './addressing';
@@ -24,7 +24,7 @@ export function replacementsForRetired(retired: readonly VirtualAddress[], pair:
   const exchange = new Map<string, string>();
   const stranded: string[] = [];
   for (const address of retired) {
-    const own = held.find(({ ip, prefix }) => sameNetwork(ip, address.ip, prefix));
+    const own = findNetworkOf(address.ip, held);
     const other = own && virtual.find(({ ip }) => sameNetwork(ip, address.ip, own.prefix));
     const words = [address.ip, ...vipNames(address, pair).filter((name) => !inUse.includes(name))];
     for (const word of words) exchange.set(word, (other ?? own ?? virtual[0]).ip);

@@ -1,4 +1,4 @@
-import { errorToRefusal, Refusal } from '../../../changes/runner/refusal';
+import { errorToRefusal, Refusal, refuse } from '../../../changes/runner/refusal';
 import { type Message, problem } from '../../../findings/finding';
 import { Deadline } from '../../../ocf/deadline';
 import { tableStores } from '../../../resources/database/tables/stores';
@@ -116,10 +116,6 @@ export async function planTables(
   } catch (error) {
     throw stop.aborted ? new Refusal(['interrupted: nothing was changed']) : errorToRefusal(error);
   }
-}
-
-function refuse(reason: Message | undefined): void {
-  if (reason !== undefined) throw new Refusal([reason]);
 }
 
 function lostColumnWarnings(names: readonly string[], present: SavedTables, saved: SavedTables): string[] {

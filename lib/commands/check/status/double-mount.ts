@@ -1,5 +1,6 @@
 import { isProbe, type OperationRecord } from '../../../cluster/state/history';
 import { listText } from '../../../findings/finding';
+import { sortedUnique } from '../../../host/lists';
 
 /**
  * Explains a start of the group at time `at`, if it is Pacemaker's recovery from a disk that it has found mounted twice. `mounts` are the
@@ -13,7 +14,7 @@ export function doubleMountText(mounts: readonly OperationRecord[], since: numbe
     // Pacemaker stops a resource only where it is active, or where its probe has failed.
     const failed = before.filter((one) => isProbe(one) && ![0, 7].includes(one.code)).map(({ node }) => node);
     const stops = later.filter((one) => one.task === 'stop' && one.since <= restart && !failed.includes(one.node));
-    const nodes = [...new Set(stops.map(({ node }) => node))].sort();
+    const nodes = sortedUnique(stops.map(({ node }) => node));
     if (nodes.length < 2) continue;
     const advice = 'check the file system, as "A disk that was mounted twice" in the guide to storage describes';
     return `the disk of ${probe.resource} was mounted on both ${listText(nodes)}, which can damage it: ${advice}`;

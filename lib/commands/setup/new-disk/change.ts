@@ -1,4 +1,4 @@
-import { errorToRefusal, Refusal } from '../../../changes/runner/refusal';
+import { errorToRefusal, Refusal, refuse } from '../../../changes/runner/refusal';
 import type { Reporter } from '../../../changes/runner/reporter';
 import { hasWork, performUnjournaled } from '../../../changes/runner/runner';
 import { type PreparationStep, StepPlan } from '../../../changes/runner/step';
@@ -21,7 +21,7 @@ import { awaitRequests } from '../../failover/running-requests';
 import { putNodeRecord } from '../node-records';
 import type { PreparedSetup } from '../setup';
 import { endAbandonedChange } from './abandoned';
-import { type DiskChange, examineNewDisk, refuse, requireNoOtherData, requireRestartable } from './preflight';
+import { type DiskChange, examineNewDisk, requireNoOtherData, requireRestartable } from './preflight';
 
 // Moves a running pair to another shared disk (--device NEW). The old disk stays registered until the copy is complete, so a run that ends
 // early leaves the pair on that one, and has nothing to roll back.

@@ -1,4 +1,4 @@
-import { Refusal, refuseProblems } from '../../../changes/runner/refusal';
+import { Refusal, refuse, refuseProblems } from '../../../changes/runner/refusal';
 import type { SetupContext } from '../../../changes/runner/step';
 import { entriesOf, mountDisk, newDiskMount, stagingName, unmountDisks } from '../../../changes/transfer/disk-copy';
 import { spaceProblem, totalSize } from '../../../changes/transfer/space';
@@ -30,10 +30,6 @@ export interface DiskChange {
   readonly others: readonly string[];
   /** What has to be copied. Undefined if the new device is the mounted one: another name for it, or a disk that was mounted by hand. */
   readonly size: TreeSize | undefined;
-}
-
-export function refuse(problem: string | undefined): void {
-  if (problem !== undefined) throw new Refusal([problem]);
 }
 
 /** Checks that all nodes can use the new disk, and that the data can be put there. Writes to neither disk. @throws Refusal; Failure. */

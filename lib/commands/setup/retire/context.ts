@@ -13,6 +13,7 @@ import type { RetireFacts } from '../../../features/feature';
 import { retirableOptions } from '../../../features/features';
 import { problem } from '../../../findings/finding';
 import { remedy, rollbackCmd } from '../../../findings/remedy';
+import { sortedUnique } from '../../../host/lists';
 import { type Cluster, queryCluster } from '../../../inspection/facts/cluster';
 import { configuredSettings } from '../../../inspection/facts/settings';
 import { storageFacts } from '../../../inspection/facts/shared-directory';
@@ -78,7 +79,7 @@ async function requestOf(given: Options, journal: Journal, deadline: Deadline): 
   const request = {} as Record<keyof RetiredItems, string[]>;
   for (const { option, nameOf, resolve } of retirableOptions) {
     const names = (given[option] ?? []).map(nameOf);
-    request[option] = [...new Set(resolve ? await resolve(names, deadline) : names)].sort();
+    request[option] = sortedUnique(resolve ? await resolve(names, deadline) : names);
   }
   const isEmpty = Object.values(request).flat().length === 0;
   if (!journal.unfinished) {

@@ -36,7 +36,7 @@ import { readLocalFile } from '../../../host/files/local-file';
 import { firstLabel, hostsFile, renameHost } from '../../../host/names/hosts-file';
 import { readLatin1, revertBlock } from '../../../host/names/text-block';
 import { nicAddresses } from '../../../host/network/addresses';
-import { sameNetwork } from '../../../host/network/ip-address';
+import { findNetworkOf, sameNetwork } from '../../../host/network/ip-address';
 import { findDuplicateHost } from '../../../host/network/neighbours';
 import { shellWord } from '../../../host/programs/shell-word';
 import { filesNamingHosts } from '../../../inspection/facts/unshared-paths';
@@ -61,7 +61,7 @@ import { dataSetInUse } from '../../../xcat/attached-data';
 import { cfglocFile, parseCfgloc, replaceCfglocHost } from '../../../xcat/cfgloc';
 import { readSite, readTable, type SiteTable } from '../../../xcat/client';
 import { readFileTables } from '../../../xcat/files/table-files';
-import type { NodeAddress, NodeRecord } from '../../../xcat/records/node-record';
+import type { NodeRecord } from '../../../xcat/records/node-record';
 import {
   type FormerAddress,
   keepsItsNodes,
@@ -243,12 +243,8 @@ async function furtherAddressProblem(context: SetupContext): Promise<Message | u
 function hostsInNewNetwork({ records, node, ownAddresses, address }: SetupContext) {
   return records.map((record) => {
     const own = record.node === node ? ownAddresses : (record.addresses ?? []);
-    return { node: record.node, ip: addressBeside(address.ip, own)?.ip };
+    return { node: record.node, ip: findNetworkOf(address.ip, own)?.ip };
   });
-}
-
-function addressBeside(ip: string, own: readonly NodeAddress[]): NodeAddress | undefined {
-  return own.find((one) => sameNetwork(one.ip, ip, one.prefix));
 }
 
 /** Describes what keeps the old address or name. */
@@ -339,7 +335,7 @@ function changedRecord(record: NodeRecord, context: SetupContext): NodeRecord {
   const changed = { ...record, ...to, ...(record.node !== node && { former }) };
   if (!from.kept) return changed;
   const { extraVips = [], addresses = [] } = record;
-  const nic = addressBeside(to.ip, addresses)?.nic ?? context.address.nic;
+  const nic = findNetworkOf(to.ip, addresses)?.nic ?? context.address.nic;
   const kept = { ip: from.ip, prefix: from.kept.prefix, nic: record.nic };
   return { ...changed, nic, prefix, extraVips: [...extraVips.filter(({ ip }) => ip !== to.ip), kept] };
 }

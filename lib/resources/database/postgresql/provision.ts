@@ -21,9 +21,10 @@ import {
   type ServerProvisioner,
 } from '../provision';
 import type { Server } from '../server-kind';
+import { sqlString } from '../sql-quoting';
 import { fillTables } from '../sqlite-migration';
 import { pgdgProgram, pgdgVersionOf, pgdgVersions, psqlProgram } from './installed-servers';
-import { postgresql, programOf, sqlString, usesDebianClusters } from './server';
+import { postgresql, programOf, usesDebianClusters } from './server';
 
 const account = 'xcatadm';
 /** Marks our lines in pg_hba.conf: those of the set-up, and those that stay after its removal. */

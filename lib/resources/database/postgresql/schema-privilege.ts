@@ -2,6 +2,7 @@ import { failureCause } from '../../../host/programs/run';
 import { shellWord } from '../../../host/programs/shell-word';
 import { databaseServers } from '../../../xcat/database-servers';
 import type { DatabaseContext } from '../database';
+import { sqlName } from '../sql-quoting';
 import { runSql, xcatConnection } from './provision';
 import { postgresql } from './server';
 
@@ -42,8 +43,4 @@ export function grantCommand(closed: ClosedSchema): string {
 
 function grantStatement({ schema, user }: ClosedSchema): string {
   return `GRANT CREATE ON SCHEMA ${sqlName(schema)} TO ${sqlName(user)}`;
-}
-
-function sqlName(name: string): string {
-  return `"${name.replaceAll('"', '""')}"`;
 }

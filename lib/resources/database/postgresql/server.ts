@@ -16,6 +16,7 @@ import { databaseServers, dbServerPaths } from '../../../xcat/database-servers';
 import { sharedConfigError } from '../config-errors';
 import type { DatabaseContext } from '../database';
 import type { Server, ServerKind } from '../server-kind';
+import { sqlString } from '../sql-quoting';
 import { classifyError, errorBoilerplate } from './errors';
 import { chooseServer, pgdgProgram, pgdgVersionOf, psqlProgram, serverOfUnit, serverUnits } from './installed-servers';
 
@@ -233,9 +234,4 @@ export function programOf(unit: string): { program: string; version?: string | u
 function queryProgram(): string {
   const versions = listDir(debianPrograms).sort((one, other) => Number(other) - Number(one));
   return versions.map((version) => `${debianPrograms}/${version}/bin/psql`).find(existsSync) ?? psqlProgram();
-}
-
-/** Quotes a text for SQL. */
-export function sqlString(value: string): string {
-  return `'${value.replaceAll("'", "''")}'`;
 }

@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { pack } from '../../../host/files/archive';
 import { failureCause, run, runOk } from '../../../host/programs/run';
 import { configurationDirectory } from '../../../xcat/layout';
+import { sqlString } from '../sql-quoting';
 
 // xCAT keeps each table in a file of its own, and no transaction of SQLite can span them all.
 
@@ -51,7 +52,9 @@ export async function snapshotTables(
   if (!files.includes('site.sqlite')) throw new Error(`${from} has no site.sqlite`);
   const watched = files.filter((name) => !logFiles.includes(name));
   // Bytes 24 to 27 count the transactions (SQLite's "Database File Format").
-  const counters = watched.map((name) => `SELECT 'counter', hex(substr(readfile(${text(join(from, name))}), 25, 4));`);
+  const counters = watched.map(
+    (name) => `SELECT 'counter', hex(substr(readfile(${sqlString(join(from, name))}), 25, 4));`,
+  );
   const copy = (name: string) => [
     `.open ${quotePath(join(from, name))}`,
     `.timeout ${lockMs}`,
@@ -100,8 +103,4 @@ export async function runScript(lines: readonly string[], directory: string, sto
 /** Quotes an argument of a dot command. */
 export function quotePath(path: string): string {
   return `"${path.replace(/[\\"]/g, '\\$&').replaceAll('\n', '\\n')}"`;
-}
-
-function text(value: string): string {
-  return `'${value.replaceAll("'", "''")}'`;
 }

@@ -5,7 +5,7 @@ import { dumpName } from '../dump-files';
 import { postgresqlDumper } from '../postgresql/dumps';
 import { psqlProgram } from '../postgresql/installed-servers';
 import { runAsPostgres } from '../postgresql/provision';
-import { sqlString } from '../postgresql/server';
+import { sqlName, sqlString } from '../sql-quoting';
 import { findLines, readLines } from './dump-file';
 import {
   deleteStatements,
@@ -13,7 +13,6 @@ import {
   lockWaitSeconds,
   type SavedTable,
   type SavedTables,
-  sqlName,
   type TableStore,
   type Value,
 } from './table-store';

@@ -3,6 +3,7 @@ import { unpack } from '../../../host/files/archive';
 import { listDir } from '../../../host/files/local-file';
 import { run } from '../../../host/programs/run';
 import { configurationDirectory } from '../../../xcat/layout';
+import { sqlName } from '../sql-quoting';
 import { archiveName, archiveTables, logFiles, quotePath, runScript, scriptFlags } from '../sqlite/snapshot';
 import { readLines } from './dump-file';
 import {
@@ -10,7 +11,6 @@ import {
   formatRows,
   lockWaitSeconds,
   type SavedTable,
-  sqlName,
   type TableStore,
   type Value,
 } from './table-store';

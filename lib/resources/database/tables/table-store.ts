@@ -100,8 +100,3 @@ export async function* deleteStatements(
   for await (const list of formatRows(wanted, ([value]) => literal(value ?? ''), ','))
     yield `DELETE FROM ${table} WHERE ${operand(only.column)} IN (${list});\n`;
 }
-
-/** Quotes the name of a table or column as standard SQL does. */
-export function sqlName(name: string): string {
-  return `"${name.replaceAll('"', '""')}"`;
-}

@@ -10,7 +10,7 @@ import { type Edit, insertAfter, unquoted } from '../../../host/files/config-tok
 import { lineWords } from '../../../host/files/text-file';
 import { namesInLine, readHosts } from '../../../host/names/hosts-file';
 import { nicAddresses } from '../../../host/network/addresses';
-import { isIPv4, type Network, sameNetwork } from '../../../host/network/ip-address';
+import { coversNetwork, findNetworkOf, isIPv4, type Network } from '../../../host/network/ip-address';
 import { runOk } from '../../../host/programs/run';
 import { Deadline } from '../../../ocf/deadline';
 import type { SiteTable } from '../../../xcat/client';
@@ -52,7 +52,7 @@ export function namedConfigForVips(
   const ipv4 = virtual.filter(({ ip }) => isIPv4(ip));
   const statements = statementsOf(files);
   const [options] = findBlocks(statements, 'options');
-  const sourceOf = ({ via }: KernelRoute) => ipv4.find(({ ip, prefix }) => sameNetwork(ip, via, prefix))?.ip;
+  const sourceOf = ({ via }: KernelRoute) => findNetworkOf(via, ipv4)?.ip;
   /** The options that the site has not set itself, globally or in `server`. */
   const sources = (address: string, server: Statement | undefined) =>
     sourceOptions
@@ -71,7 +71,7 @@ export function namedConfigForVips(
   });
   const outsideViews = servers.filter(({ block }) => !block.parent);
   const newServers = routes
-    .filter((route) => routes.some((outer) => sourceOf(outer) && contains(outer, route)))
+    .filter((route) => routes.some((outer) => sourceOf(outer) && coversNetwork(outer, route)))
     .flatMap((route) => {
       const hidden = mostSpecific(outsideViews, route);
       const added = sources(sourceOf(route) ?? '*', hidden?.block);
@@ -120,11 +120,7 @@ export function makednsInterfaces(attribute: string, own: readonly string[], hos
 }
 
 function mostSpecific<T extends Network>(networks: readonly T[], inner: Network): T | undefined {
-  return networks.filter((outer) => contains(outer, inner)).sort((one, other) => other.prefix - one.prefix)[0];
-}
-
-function contains(outer: Network, inner: Network): boolean {
-  return outer.prefix <= inner.prefix && sameNetwork(outer.ip, inner.ip, outer.prefix);
+  return networks.filter((outer) => coversNetwork(outer, inner)).sort((one, other) => other.prefix - one.prefix)[0];
 }
 
 /** The routes in the output of `ip -json -4 route`, with the loopback network. Of several for one network the kernel lists the best first. */
