@@ -339,6 +339,10 @@ function mergeSettings(wanted: NvpairSet, live: XmlElement, setName: string, tit
   return { id, settings };
 }
 
+export function keptDeviceText(id: string): string {
+  return `fencing device ${id}`;
+}
+
 /**
  * Whether a device still has to be registered. An existing one belongs to the administrator, and is not loaded again. Parameters are not
  * shown, because they may be passwords.
@@ -347,7 +351,7 @@ function isNewFence({ device, node }: FenceDevice, cib: Cib, notes: Notes): bool
   const live = findResource(cib, device.id);
   if (live && live.attributes.class !== 'stonith') throw idTaken(device.id, `a ${live.name}`);
   const target = node === anyTarget ? 'every node' : node;
-  if (live) notes.kept.push(`fencing device ${device.id}`);
+  if (live) notes.kept.push(keptDeviceText(device.id));
   else notes.changes.push(`add fencing device ${device.id} (${device.type}) for ${target}`);
   return !live;
 }

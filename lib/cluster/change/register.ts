@@ -25,7 +25,7 @@ import { isGroupBroken, missingMemberIds } from '../state/missing';
 import { resolveStorage, usesMasterRole } from '../state/storage';
 import { applyPatch, backUpCib, type Draft, deleteElements, draftPatch, mergeXml, verifyDraft } from './draft';
 import { reconfiguredIds, repeatLostProbes } from './lost-probes';
-import { type MergedModel, mergeModel } from './reconcile';
+import { keptDeviceText, type MergedModel, mergeModel } from './reconcile';
 import { withWholeGroup } from './regroup';
 
 /** What is to be registered. */
@@ -109,7 +109,7 @@ export async function planRegistration(
   const regrouping = isRegrouping ? [`put ${missingMemberIds(live).join(', ')} into the group ${groupId}`] : [];
   const ofDevices = edited.map(({ device, names }) => `change ${names.join(', ')} of fencing device ${device.id}`);
   const changes = [...regrouping, ...ofDevices, ...carried.changes];
-  const kept = carried.kept.filter((text) => !edited.some(({ device }) => text === `fencing device ${device.id}`));
+  const kept = carried.kept.filter((text) => !edited.some(({ device }) => text === keptDeviceText(device.id)));
   const isNewAgent = ({ resource: { id, type } }: UngroupedResource) =>
     agentDefinitions.some(({ name }) => name === type) && !findResource(cib, id);
   const addsAgents = !isRegrouping && ungroupedResources(model).some(isNewAgent);

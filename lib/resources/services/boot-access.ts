@@ -27,13 +27,16 @@ interface Credentials {
   readonly groups: readonly string[];
 }
 
+/** Tells the errors of the following script from those of its command. */
+const cannot = 'cannot ';
+
 /** Runs a command with other ids. setpriv would ask the name service even about numbers, and so hang while an LDAP server does. */
 const switchUser = `
   my ($uid, $gid, $groups, @command) = @ARGV;
   ($(, $)) = ($gid, "$gid $gid $groups");
   ($<, $>) = ($uid, $uid);
-  die "cannot change to UID $uid and GID $gid" unless $> == $uid && $) == $gid;
-  exec @command or die "cannot run $command[0]: $!";`;
+  die "${cannot}change to UID $uid and GID $gid" unless $> == $uid && $) == $gid;
+  exec @command or die "${cannot}run $command[0]: $!";`;
 
 /**
  * Names the paths that the web or TFTP server may not read. It touches no file system but the shared storage, which would be blamed for a
@@ -63,7 +66,7 @@ export async function unreadableFiles(service: ServiceInstance, site: SiteTable,
   const found = await sharedStorage(configurationDirectory, deadline).run(words).catch(errorText);
   if (typeof found === 'string') return unchecked(name, found);
   // The exit code does not tell, because find also fails for a path that does not exist.
-  if (found.stderr.startsWith('cannot ')) return unchecked(name, found.stderr.trim());
+  if (found.stderr.startsWith(cannot)) return unchecked(name, found.stderr.trim());
   // in.tftpd enters its directory as root.
   const aboveRoot = name === 'tftp' ? parentDirs(resolveSymlinks(mounts, tftpDirectory)) : [];
   const closed = (found.stdout.match(/.+/g) ?? []).filter((path) => !aboveRoot.includes(path));
