@@ -25,6 +25,7 @@ for (const [title, resolve4, expected] of [
     machine(t, { simulatedTime: true });
     const problem = await named.ask({ ...unknownSite, master: '127.0.0.1', domain: 'xl.test' }, Deadline.in(60_000));
     t.equal(problem?.id, expected);
+    t.equal(problem?.details.symptom, expected && 'no-zone');
   });
 }
 
