@@ -2,20 +2,22 @@ import { type Test, test } from 'tap';
 import { Deadline } from '../../../lib/ocf/deadline';
 import type * as ReportedCode from '../../../lib/pacemaker/reported-code';
 
+const problems = [{ id: 'storage-full', message: 'why' }];
+
 const [quick, deep] = [10_000, 60_000];
 
 /** Functions that report an agent's result, and return what Pacemaker gets. No monitor is pending in this cluster. */
 function simulated(t: Test) {
   process.env.HA_RSCTMP = t.testdir({});
-  const published = new Map<number, string>();
+  const published = new Map();
   const { codeForPacemaker } = t.mockRequire<typeof ReportedCode>('../../../lib/pacemaker/reported-code.js', {
     '../../../lib/pacemaker/degraded-attribute.js': {
-      publishDegraded: async ({ interval }, reason) => !published.set(interval, reason),
+      publishDegraded: async ({ interval }, found) => !published.set(interval, found),
       unpublishDegraded: async ({ interval }) => published.delete(interval),
     },
   });
   const report = (action: string, interval: number, code, resource = 'xcat-shareddata') =>
-    codeForPacemaker({ action, resource, node: 'mn1', interval, code, problems: [] }, Deadline.in(600_000));
+    codeForPacemaker({ action, resource, node: 'mn1', interval, code, problems }, Deadline.in(600_000));
   const monitor = (interval: number, code: number, resource?: string) => report('monitor', interval, code, resource);
   return { report, monitor, published };
 }
@@ -41,7 +43,7 @@ for (const [failing, other] of [
       t.equal(await monitor(failing, code), code);
       t.strictSame([await monitor(other, 190), await monitor(other, 0), await monitor(other, 190)], [0, 0, 0]);
     }
-    t.strictSame([...published], [[other, 'why']]);
+    t.strictSame([...published], [[other, problems]]);
   });
 }
 

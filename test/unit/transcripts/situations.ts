@@ -6,6 +6,7 @@ import { describeStatus } from '../../../lib/commands/cli/status';
 import { type Finding, mergeFindings, problem, warning } from '../../../lib/findings/finding';
 import { remedy } from '../../../lib/findings/remedy';
 import { valueOrSkip } from '../../../lib/inspection/fact';
+import { reasonWithIndex } from '../../../lib/ocf/problem-list';
 import { takeoverChecks } from '../../../lib/readiness/comparison/checks';
 import { judgeReadiness } from '../../../lib/readiness/verdict';
 import { policyDenialCause } from '../../../lib/resources/services/xcatd/policy';
@@ -94,8 +95,15 @@ function failedStart(resource: string, on: string, time: string, reason: string)
   return (text) => text.replace('</status>', `${state}$&`);
 }
 
-function brokenService(name: string, service: string, resource: string, id: string, message: string): Situation {
-  return { name, ...degraded(`[${id}] ${message}`, resource), faults: { [service]: message } };
+function brokenService(
+  name: string,
+  service: string,
+  resource: string,
+  id: string,
+  message: string,
+  details = undefined,
+): Situation {
+  return { name, ...degraded(reasonWithIndex([{ id, message, details }]), resource), faults: { [service]: message } };
 }
 
 /** The facts of a node on which nothing runs, and whose data has this owner record. */
@@ -218,6 +226,7 @@ export const situations: readonly Situation[] = [
     'xcat-services',
     'service-degraded',
     'goconserver has no process',
+    { unit: 'goconserver' },
   ),
   {
     name: 'DRBD is synchronising the passive node',

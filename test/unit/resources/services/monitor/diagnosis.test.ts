@@ -189,13 +189,23 @@ test('docs/design.md shows the same decision tables as the code', async (t) => {
 test('unreadable boot files degrade the resource, and do not hide an xcatd on a passive node', async (t) => {
   const bootAccess = [{ id: 'files-unreadable', message: 'closed' }];
   const facts = { missing: [], hostData: [], elsewhere: [], bootAccess, replaced: [], outdated: [], notRestored: [] };
-  t.strictSame(monitorOutcome([], facts), { code: 190, id: 'files-unreadable', reason: 'closed' });
+  t.strictSame(monitorOutcome([], facts), {
+    code: 190,
+    id: 'files-unreadable',
+    reason: 'closed',
+    problems: bootAccess,
+  });
   t.equal(monitorOutcome([], { ...facts, elsewhere: ['open'] }).id, 'xcatd-elsewhere');
 });
 
 test('boot files that were not tested make the resource unchecked, and hide no known problem', async (t) => {
   const bootAccess = [{ id: 'service-unchecked', message: 'untested' }];
   const facts = { missing: [], hostData: [], elsewhere: [], bootAccess, replaced: [], outdated: [], notRestored: [] };
-  t.strictSame(monitorOutcome([], facts), { code: 190, id: 'service-unchecked', reason: 'untested' });
+  t.strictSame(monitorOutcome([], facts), {
+    code: 190,
+    id: 'service-unchecked',
+    reason: 'untested',
+    problems: bootAccess,
+  });
   t.equal(monitorOutcome([], { ...facts, replaced: ['reverted'] }).id, 'config-replaced');
 });
