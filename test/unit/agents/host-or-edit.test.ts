@@ -61,8 +61,10 @@ async function node(t: Test, files: Record<string, string>, programs: Record<str
     run: (action, depth: 0 | 10 = 0) => mn1.run(agent, action, {}, depth),
     accept: async (service) =>
       saveAcceptedConfig(service, await readConfiguration(service, site, savedState.deadline), savedState),
-    blamed: async (service, message = 'no process') =>
-      (await sharedFault(service, new Failure('service-down', message), site, savedState)) ? 'edit' : 'host',
+    blamed: async (service, details = undefined) =>
+      (await sharedFault(service, new Failure('service-down', 'not there').withDetails(details), site, savedState))
+        ? 'edit'
+        : 'host',
   };
 }
 
@@ -110,14 +112,14 @@ test('an error with a line number is attributed to the host if the accepted conf
   t.equal(await blamed(named), 'host');
 });
 
-const servfail = 'the name server at 10.0.0.1 answers SERVFAIL for lab';
-for (const [what, zone, file, message, logged, culprit] of [
-  ['named has ended after some SERVFAIL', 'other', '/var/named', 'no process', 'query failed (SERVFAIL)', 'host'],
+const servfail = { symptom: 'servfail' };
+for (const [what, zone, file, details, logged, culprit] of [
+  ['named has ended after some SERVFAIL', 'other', '/var/named', undefined, 'query failed (SERVFAIL)', 'host'],
   ['named fails for another zone', 'other', '/var/named', servfail, '', 'host'],
   ['named fails for a zone with a similar name', 'ab', '/var/named', servfail, '', 'host'],
   ['named fails for that zone', 'LAB', '/var/named', servfail, '', 'edit'],
   ['its file is on this host only', 'lab', '/srv', servfail, '', 'host'],
-  ['the unit refuses to start because of it', 'other', '/var/named', 'no process', '_default/other/IN: bad', 'edit'],
+  ['the unit refuses to start because of it', 'other', '/var/named', undefined, '_default/other/IN: bad', 'edit'],
 ]) {
   test(`a failure is ${culprit === 'host' ? 'not ' : ''}attributed to a bad zone if ${what}`, async (t) => {
     const failed = (name) =>
@@ -131,7 +133,7 @@ for (const [what, zone, file, message, logged, culprit] of [
         journalctl: () => JSON.stringify({ MESSAGE: logged }),
       },
     );
-    t.equal(await blamed({ name: 'named', units: ['named'] }, message), culprit);
+    t.equal(await blamed({ name: 'named', units: ['named'] }, details), culprit);
   });
 }
 
@@ -174,9 +176,9 @@ test('a failure to listen is attributed to an edit only if the edit changed the 
   const [named, dhcpd] = ['named', 'dhcpd'].map((name) => ({ name, units: [name] }));
   await accept(named);
   writeFileSync('/etc/named.conf', conf('any', '# listen-on { none; };\n'));
-  t.equal(await blamed(named, 'named does not listen on 10.0.0.1'), 'host');
+  t.equal(await blamed(named, { notListening: 'not there' }), 'host');
   writeFileSync('/etc/named.conf', conf('10.9.9.9'));
-  t.equal(await blamed(named, 'named does not listen on 10.0.0.1'), 'edit');
+  t.equal(await blamed(named, { notListening: 'not there' }), 'edit');
 
   t.intercept(require('../../../lib/resources/services/dhcp/interface-names'), 'localInterfaces', {
     value: () => ({ names: ['eth0'], addresses: [{ nic: 'eth0', ip: '10.0.0.1', prefix: 24 }] }),

@@ -314,7 +314,7 @@ test('a missing zone file is a fault of the shared data only if its directory is
   await node(t, { 'named-checkconf': ([option]) => (option === '-z' ? { code: 1, stdout } : undefined) });
   const faultWith = async (zoneFile: string) => {
     writeFileSync('/etc/named.conf', `zone "lab" { type master; file "${zoneFile}"; };`);
-    const problem = new Failure('dns-silent', 'SERVFAIL');
+    const problem = new Failure('dns-silent', 'why').withDetails({ symptom: 'servfail' });
     const site = siteOf([
       { key: 'master', value: '10.0.0.1' },
       { key: 'domain', value: 'lab' },

@@ -29,6 +29,19 @@ for (const [title, resolve4, expected] of [
   });
 }
 
+for (const [answer, details] of [
+  ['SERVFAIL', { symptom: 'servfail' }],
+  ['closed', { notListening: 'does not listen on 127.0.0.1' }],
+  ['silent', undefined],
+] as const) {
+  test(`the details of dns-silent tell the answer ${answer} from the others`, async (t) => {
+    t.capture(require(`${services}/dns/zone-query`), 'queryZoneSoa', async () => answer);
+    machine(t, { simulatedTime: true });
+    const problem = await named.ask({ ...unknownSite, master: '127.0.0.1', domain: 'xl.test' }, Deadline.in(60_000));
+    t.strictSame([problem.id, problem.details], ['dns-silent', details]);
+  });
+}
+
 test('a monitor notices a new site.domain while named waits for an answer for the former one', async (t) => {
   t.capture(require(`${services}/monitor/side-effects`), 'refreshSiteSettings', async () => true);
   machine(t, {});
