@@ -127,7 +127,7 @@ function asMonitor(interval: number, attributes: Record<number, string> = {}): R
 test("the deep monitor's report is not hidden by one that has only its first problem", async (t) => {
   const missing = { id: 'service-missing', message: 'no tftp' };
   const both = reasonWithIndex([missing, { id: 'site-invalid', message: 'in other words' }]);
-  const edits = asMonitor(60_000, { 20000: reasonWithIndex([missing]), 60000: both });
+  const edits = asMonitor(60_000, { 5000: reasonWithIndex([missing]), 60000: both });
   t.strictSame(
     groupFailures(await clusterFrom(t, probed, edits)).degraded.map(({ reason }) => reason),
     ['[service-missing] no tftp; in other words'],
