@@ -123,7 +123,7 @@ test('the command that status prints returns to the old disk', async (t) => {
   t.comment(stdout);
   t.match(stdout, RegExp(`on\\s+${host.name}:?\\s+${accept}`));
   t.match(await site.other(host).exec(accept.split(' ')), { code: 2, stderr: /not-mounted-here/ });
-  t.comment(await type(host, commandsMatching(stdout, /^xcatha-failover --accept/)[0] ?? 'false'));
+  t.comment(await type(host, commandsMatching(stdout, /^ +xcatha-failover --accept/)[0] ?? 'false'));
   const active = await site.waitActive();
   t.notOk((await nodesOn(active)).includes('newer'));
   await site.move(site.other(active).name);

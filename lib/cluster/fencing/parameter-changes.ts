@@ -1,5 +1,4 @@
 import { Failure } from '../../ocf/failure';
-import type { SetupOptions } from '../../options';
 import { type ClusterAccess, queryCib } from '../../pacemaker/access';
 import { type Cib, findResource, nvpairsOf } from '../../pacemaker/cib';
 import { type Device, fenceId, readDevices } from '../../pacemaker/fencing/devices';
@@ -21,7 +20,13 @@ export interface DeviceChange {
 }
 
 /** The options that decide whether a registered device is changed. */
-export type ChangeOptions = Pick<SetupOptions, 'restore' | 'onCommandLine' | 'yes' | 'json' | 'dryRun'>;
+interface ChangeOptions {
+  readonly restore?: unknown;
+  readonly onCommandLine?: readonly string[];
+  readonly yes?: boolean;
+  readonly json?: boolean;
+  readonly dryRun?: boolean;
+}
 
 export function deviceChanges(cib: Cib, fences: readonly FenceDeviceSpec[]): DeviceChange[] {
   return fences.flatMap((fence) => {

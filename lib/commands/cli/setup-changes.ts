@@ -17,6 +17,7 @@ import type { SetupOptions } from '../../options';
 import { dataSetInUse } from '../../xcat/attached-data';
 import { installCommand } from '../../xcat/installation';
 import { setupOrRestorePlan } from '../backup/restore/plan';
+import { awaitRequests } from '../failover/running-requests';
 import { prepareDiskChange } from '../setup/new-disk/change';
 import { hasNoComputeNodes, installMissingXcat, installTitle, type PreparedSetup, prepareSetup } from '../setup/setup';
 import { type AffectedDir, affectedDirs, dirsAffectedByStop } from './caller-directories';
@@ -47,7 +48,7 @@ async function planAndRun(driver: ChangeRunner, options: SetupOptions): Promise<
     prepareSetup(one, setupOrRestorePlan, session.log, session.catchInterruptions());
   // A file that still names the former disk must not take the pair back there.
   const mayChangeDisk = options.onCommandLine?.includes('device');
-  const makePlan = () => (mayChangeDisk ? prepareDiskChange(options, prepare) : prepare(options));
+  const makePlan = () => (mayChangeDisk ? prepareDiskChange(options, prepare, awaitRequests) : prepare(options));
   const first = await makePlan().catch(async (error: unknown) => {
     if (!(error instanceof XcatMissing) || options.xcatInstall === undefined) throw error;
     await driver.carryOut(installation(installCommand(options.xcatInstall), options));

@@ -1,7 +1,7 @@
 import { errorToRefusal, Refusal, refuse } from '../../../changes/runner/refusal';
 import type { Reporter } from '../../../changes/runner/reporter';
 import { hasWork, performUnjournaled } from '../../../changes/runner/runner';
-import { type PreparationStep, StepPlan } from '../../../changes/runner/step';
+import { type PreparationStep, type StepIo, StepPlan } from '../../../changes/runner/step';
 import { finishDiskCopy, mountDisk, preCopyDisk, unmountDisks } from '../../../changes/transfer/disk-copy';
 import type { CopyIo } from '../../../changes/transfer/rsync';
 import { outageEstimateText, sizeText } from '../../../changes/transfer/space';
@@ -17,7 +17,6 @@ import { findResource, nvpairValues } from '../../../pacemaker/cib';
 import { askAboutNewDisk } from '../../../readiness/new-disk';
 import { updateGuard } from '../../../resources/shared-data/disk-guard';
 import { isSetUp } from '../../../xcat/records/local-data-set';
-import { awaitRequests } from '../../failover/running-requests';
 import { putNodeRecord } from '../node-records';
 import type { PreparedSetup } from '../setup';
 import { endAbandonedChange } from './abandoned';
@@ -31,6 +30,8 @@ const settleMs = 900_000;
 const restartSeconds = 15;
 
 type Preparation = (options: SetupOptions) => Promise<PreparedSetup | PreparationStep>;
+/** Returns once xCAT runs no command that the restart would cut off. */
+type RequestWait = (io: Pick<StepIo, 'say' | 'stop'>) => Promise<void>;
 
 /** What fs-xcat mounts, if this node is set up. */
 export async function registeredFileSystem(): Promise<FileSystemRequest | undefined> {
@@ -41,7 +42,11 @@ export async function registeredFileSystem(): Promise<FileSystemRequest | undefi
 }
 
 /** Plans the change if the options name another device than the registered one. Otherwise it is the set-up's `prepare`. @throws Refusal. */
-export async function prepareDiskChange(options: SetupOptions, prepare: Preparation): ReturnType<Preparation> {
+export async function prepareDiskChange(
+  options: SetupOptions,
+  prepare: Preparation,
+  awaitRequests: RequestWait,
+): ReturnType<Preparation> {
   const [old, wanted] = [await registeredFileSystem(), parseFileSystem(options)];
   if (!old || !wanted || old.device === wanted.device) return prepare(options);
   try {
@@ -56,7 +61,7 @@ export async function prepareDiskChange(options: SetupOptions, prepare: Preparat
     const others = await prepare(rest);
     if ('perform' in others || hasWork(others.checked))
       throw new Refusal(['the pair has other changes to make: first run xcatha-setup without --device']);
-    return stepOf(await examineNewDisk(others.context, old, wanted));
+    return stepOf(await examineNewDisk(others.context, old, wanted), awaitRequests);
   } catch (error) {
     throw errorToRefusal(error);
   }
@@ -66,7 +71,7 @@ async function nodesRunning(resource: string): Promise<readonly string[]> {
   return (await readClusterStatus()).allResources.find(({ id }) => id === resource)?.nodes ?? [];
 }
 
-function stepOf(change: DiskChange): PreparationStep {
+function stepOf(change: DiskChange, awaitRequests: RequestWait): PreparationStep {
   const { context, old, wanted, size } = change;
   const title = `${context.directory} is on ${wanted.device}`;
   const plan = StepPlan.todo(
@@ -81,12 +86,18 @@ function stepOf(change: DiskChange): PreparationStep {
     finding: { ...plan, stopsServices: true },
     node: context.node,
     conclusion: `afterwards, replace ${old.device} if /etc/xcatha.conf names it on either node, and make a new backup`,
-    perform: (reporter, stop) => performUnjournaled(title, reporter, stop, () => changeDisk(change, reporter, stop)),
+    perform: (reporter, stop) =>
+      performUnjournaled(title, reporter, stop, () => changeDisk(change, awaitRequests, reporter, stop)),
     abandon: async (refusal) => refusal,
   };
 }
 
-async function changeDisk(change: DiskChange, reporter: Reporter, stop: AbortSignal): Promise<void> {
+async function changeDisk(
+  change: DiskChange,
+  awaitRequests: RequestWait,
+  reporter: Reporter,
+  stop: AbortSignal,
+): Promise<void> {
   const { context, old, wanted, disk, others, size } = change;
   const io: CopyIo = { progress: (text) => reporter.progress(text), stop };
   try {
