@@ -188,6 +188,12 @@ export function isStoppedByRole(resource: XmlElement | undefined): boolean {
   return /^stopped$/i.test(metaOf(resource)['target-role'] ?? '');
 }
 
+/** The parameters of the resource with this id; undefined if there is no such resource. */
+export function resourceParameters(cib: Cib, id: string): Record<string, string> | undefined {
+  const resource = findResource(cib, id);
+  return resource && nvpairValues(resource, 'instance_attributes');
+}
+
 export const metaOf = (resource: XmlElement | undefined) => (resource ? nvpairValues(resource, 'meta_attributes') : {});
 
 /** The nvpairs in an element's own sets of one kind (`instance_attributes`, `meta_attributes`, ...), those under a rule left out. */

@@ -1,4 +1,4 @@
-import { type Cib, filesystemResources, findConstraint, findResource, nvpairValues } from '../../pacemaker/cib';
+import { type Cib, filesystemResources, findConstraint, resourceParameters } from '../../pacemaker/cib';
 import type { NodeRecord } from '../../xcat/records/node-record';
 import { diskId, filesystemId, orderId } from '../configuration/model';
 import { shareddata } from '../configuration/resources';
@@ -9,7 +9,7 @@ import { isGroupBroken } from './missing';
 /** A node's record says what its last set-up was given. This replaces what an administrator has changed in the cluster since. */
 export function withClusterSettings(record: NodeRecord, cib: Cib | undefined): NodeRecord {
   if (!cib || !(registeredParameters(cib) || isGroupBroken(cib))) return record;
-  const data = parametersOf(cib, shareddata.name);
+  const data = resourceParameters(cib, shareddata.name);
   const attach = data && (data.attach === 'bind' ? 'bind' : 'symlink');
   return { ...record, attach: attach ?? record.attach, ...currentStorage(record, cib) };
 }
@@ -24,14 +24,9 @@ function currentStorage({ directory, after, filesystem }: NodeRecord, cib: Cib):
   // The group follows another resource now.
   if (!isNeeded && (ordered !== undefined || hasMount)) return { after: ordered, filesystem: undefined };
   if (!filesystem) return {};
-  const mounting = parametersOf(cib, filesystemId);
+  const mounting = resourceParameters(cib, filesystemId);
   if (!mounting)
-    return { filesystem: { ...filesystem, device: parametersOf(cib, diskId)?.device ?? filesystem.device } };
+    return { filesystem: { ...filesystem, device: resourceParameters(cib, diskId)?.device ?? filesystem.device } };
   const { device = filesystem.device, fstype = filesystem.type, options } = mounting;
   return { filesystem: { device, type: fstype, ...(options && { options }) } };
-}
-
-function parametersOf(cib: Cib, id: string): Record<string, string | undefined> | undefined {
-  const resource = findResource(cib, id);
-  return resource && nvpairValues(resource, 'instance_attributes');
 }

@@ -1,4 +1,4 @@
-import { type Cib, findResource, nvpairValues } from '../../pacemaker/cib';
+import { type Cib, resourceParameters } from '../../pacemaker/cib';
 import { diskId, filesystemId } from '../configuration/model';
 import { findMandatoryOrder, isColocated } from './constraints';
 import { hasDiskResource } from './disk';
@@ -9,10 +9,7 @@ import { isBannedEverywhere } from './group';
  * group is registered stopped: the administrator then mounts the disk for the set-up.
  */
 export function deviceToGuard(cib: Cib): string | undefined {
-  const [device, mounted] = [diskId, filesystemId].map((id) => {
-    const resource = findResource(cib, id);
-    return resource && nvpairValues(resource, 'instance_attributes').device;
-  });
+  const [device, mounted] = [diskId, filesystemId].map((id) => resourceParameters(cib, id)?.device);
   const isBelow = findMandatoryOrder(cib, filesystemId, diskId) && isColocated(cib, filesystemId, diskId);
   const isLifted = hasDiskResource(cib) && isBelow && device === mounted;
   return isLifted && device?.startsWith('/dev/') && !isBannedEverywhere(cib) ? device : undefined;

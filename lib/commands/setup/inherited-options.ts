@@ -19,7 +19,7 @@ import { Deadline } from '../../ocf/deadline';
 import { tryCall } from '../../ocf/failure';
 import type { OptionName, Options, OptionTexts } from '../../options';
 import { queryCib } from '../../pacemaker/access';
-import { type Cib, clusterNodes, fencingSetting, findResource, nvpairValues } from '../../pacemaker/cib';
+import { type Cib, clusterNodes, fencingSetting, findResource, resourceParameters } from '../../pacemaker/cib';
 import { anyTarget, arbiterId, fenceId } from '../../pacemaker/fencing/devices';
 import { cfglocFile, type DatabaseLocation, parseCfgloc, readCfgloc } from '../../xcat/cfgloc';
 import { isSetUp } from '../../xcat/records/local-data-set';
@@ -150,12 +150,8 @@ function sourcesOf(
 }
 
 function registeredTexts(cib: Cib): OptionTexts {
-  const parametersOf = (id: string) => {
-    const resource = findResource(cib, id);
-    return resource ? nvpairValues(resource, 'instance_attributes') : {};
-  };
-  const { ip, nic, hostname, cidr_netmask: netmask } = parametersOf(vip.name);
-  const { directory, database } = parametersOf(shareddata.name);
+  const { ip, nic, hostname, cidr_netmask: netmask } = resourceParameters(cib, vip.name) ?? {};
+  const { directory, database } = resourceParameters(cib, shareddata.name) ?? {};
   const drbd = readDrbdRecord(cib)?.device;
   // Passing on --no-fencing changes nothing in the cluster here, and the set-up warns about it.
   const fencing = fencingSetting(cib).enabled;
@@ -179,8 +175,7 @@ function stillNeeded({ nic, templates, fences = [], sbd }: Options, cib: Cib): O
     lacksArbiter && [anyTarget, ...clusterNodes(cib)].includes(node) && findResource(cib, fenceId(node)) !== undefined;
   const named = fences.map(deviceName).filter((text) => hasDevice(text.split('=')[0]));
   const fencing = { ...(named.length > 0 && { fences: named }), ...(sbd && hasDevice(anyTarget) && { sbd }) };
-  const pinging = Object.keys(fencing).length > 0 ? findResource(cib, pingId) : undefined;
-  const ping = pinging && nvpairValues(pinging, 'instance_attributes').host_list;
+  const ping = Object.keys(fencing).length > 0 ? resourceParameters(cib, pingId)?.host_list : undefined;
   const kept = templates !== undefined && existsSync(templates) ? templates : undefined;
   return only({ nic, templates: kept, ping, ...fencing }, 'ping', ...remembered);
 }

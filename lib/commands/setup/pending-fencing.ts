@@ -7,7 +7,7 @@ import { addressesToRegister, extraVipParameters } from '../../features/extra-vi
 import { addHeading, type Finding, mergeFindings } from '../../findings/finding';
 import { awaitingFencing, nodeFinding } from '../../inspection/rules/takeover-obstacles';
 import { queryCib } from '../../pacemaker/access';
-import { type Cib, findResource, nvpairValues } from '../../pacemaker/cib';
+import { type Cib, findResource, resourceParameters } from '../../pacemaker/cib';
 import { anyTarget, fenceId } from '../../pacemaker/fencing/devices';
 
 // While any node awaits fencing, Pacemaker starts nothing. So a run that stops services, and leaves their start to the cluster, is refused
@@ -65,8 +65,7 @@ export function changesParameters(context: SetupContext, cib: Cib): boolean {
     [shareddata.name]: options.attach ? { attach: options.attach } : {},
   };
   return Object.entries(wanted).some(([id, parameters]) => {
-    const resource = findResource(cib, id);
-    const registered = resource && nvpairValues(resource, 'instance_attributes');
+    const registered = resourceParameters(cib, id);
     return registered && Object.entries(parameters).some(([name, value]) => registered[name] !== value);
   });
 }

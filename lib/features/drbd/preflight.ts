@@ -25,7 +25,7 @@ import { drbdPackages } from '../../inspection/rules/drbd-packages';
 import { peerTimeoutFinding, promotionObstacles } from '../../inspection/rules/fence-peer';
 import type { Deadline } from '../../ocf/deadline';
 import type { SetupOptions } from '../../options';
-import { findResource, nvpairValues } from '../../pacemaker/cib';
+import { findResource, resourceParameters } from '../../pacemaker/cib';
 import { corosyncNodes } from '../../pacemaker/corosync';
 import { localSetId } from '../../xcat/records/local-data-set';
 import type { FenceHandlerReview, StorageInputs } from '../feature';
@@ -417,8 +417,7 @@ function disagreements({ fstype, mountOptions, drbdAddresses }: SetupOptions, re
 }
 
 function directoryProblem(directory: string, { cib }: Cluster): Finding | undefined {
-  const resource = findResource(cib, filesystemId);
-  const registered = resource && nvpairValues(resource, 'instance_attributes').directory;
+  const registered = resourceParameters(cib, filesystemId)?.directory;
   if (registered === undefined || registered === directory) return undefined;
   return problem(`${filesystemId} mounts ${registered}, not ${directory}`, `give -p ${registered}`);
 }

@@ -13,7 +13,7 @@ import { type Finding, listText, mergeFindings, ok, problem, unknown, warning } 
 import { type Remedy, remedy } from '../../findings/remedy';
 import { canonicalIp } from '../../host/network/ip-address';
 import { shellWord } from '../../host/programs/shell-word';
-import { type Cib, fencingSetting, findResource, nvpairValues } from '../../pacemaker/cib';
+import { type Cib, fencingSetting, resourceParameters } from '../../pacemaker/cib';
 import { hasQuorumDevice } from '../../pacemaker/corosync';
 import {
   arbiterId,
@@ -288,8 +288,7 @@ function levelAdvice(fencing: Fencing, node: string, device: Device): Remedy {
 
 /** The addresses of --ping, as the arbiter takes them. */
 function pingParameter(cib: Cib): Device['params'] {
-  const resource = findResource(cib, pingId);
-  const addresses = resource && nvpairValues(resource, 'instance_attributes').host_list;
+  const addresses = resourceParameters(cib, pingId)?.host_list;
   return addresses ? { ping: addresses.trim().split(/\s+/).join(',') } : {};
 }
 

@@ -10,7 +10,7 @@ import { findVipInNetwork } from '../../../host/network/virtual-address';
 import { Deadline } from '../../../ocf/deadline';
 import { errorText } from '../../../ocf/failure';
 import { queryCib, runToolOk, waitForIdleCluster } from '../../../pacemaker/access';
-import { type Cib, clusterProperty, findResource, isTrue, nvpairValues } from '../../../pacemaker/cib';
+import { type Cib, clusterProperty, isTrue, resourceParameters } from '../../../pacemaker/cib';
 
 const nicLookupMs = 15_000;
 const probeMs = 120_000;
@@ -81,8 +81,7 @@ function addressesOf({ address, extraVips }: SetupContext): { id: string; addres
 async function misnamedIn(cib: Cib, context: SetupContext): Promise<Misnamed[]> {
   const misnamed = [];
   for (const { id, address } of addressesOf(context)) {
-    const resource = findResource(cib, id);
-    const registered = resource && nvpairValues(resource, 'instance_attributes').nic;
+    const registered = resourceParameters(cib, id)?.nic;
     if (!registered) continue;
     const { nic } = splitAlias(await kernelNicName(registered, Deadline.in(nicLookupMs)));
     if (nic !== address.nic) misnamed.push({ id, registered, address });
