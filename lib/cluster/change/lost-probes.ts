@@ -2,6 +2,7 @@ import { Failure } from '../../ocf/failure';
 import { ReturnCode } from '../../ocf/return-codes';
 import { type ClusterAccess, queryCib, runToolOk, waitForIdleCluster } from '../../pacemaker/access';
 import { type Cib, findResource, nvpairValues, primitives, type XmlElement } from '../../pacemaker/cib';
+import { groupBy } from '../../xcat/references/change';
 import { agentDefinitions } from '../configuration/resources';
 import { allOperations, isProbe, type OperationRecord } from '../state/history';
 import { readClusterStatus } from '../state/status';
@@ -67,11 +68,7 @@ function ignoredChange(resource: string, advice: string): Failure {
 
 /** The resources whose history on a node has only recurring monitors and degraded probes. */
 export function lostProbes(cib: Cib): Pick<OperationRecord, 'resource' | 'node'>[] {
-  const histories = new Map<string, OperationRecord[]>();
-  for (const operation of allOperations(cib)) {
-    const key = `${operation.resource} ${operation.node}`;
-    histories.set(key, [...(histories.get(key) ?? []), operation]);
-  }
+  const histories = groupBy(allOperations(cib), ({ resource, node }) => `${resource} ${node}`);
   const recordsNoParameters = (operation: OperationRecord) =>
     operation.interval > 0 || (isProbe(operation) && operation.code === ReturnCode.degraded);
   return [...histories.values()]
