@@ -1,6 +1,6 @@
 import { existsSync, mkdirSync, readdirSync, realpathSync, renameSync, statSync } from 'node:fs';
 import { statfs } from 'node:fs/promises';
-import { basename, dirname, join, relative } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import { ensureDirSync, removeSync } from 'fs-extra';
 import { Refusal } from '../../changes/runner/refusal';
 import { flushStorage } from '../../changes/transfer/file-operations';
@@ -9,20 +9,12 @@ import { syncDirectory } from '../../host/files/atomic-file';
 import { isBelow } from '../../host/files/paths';
 import { fstabMountPoints } from '../../host/storage/boot-mounts';
 import { bytesText } from '../../host/storage/directory';
+import { locationIn } from '../../host/storage/file-locations';
 import { type Mount, mountAt, mountOf, readMounts } from '../../host/storage/mounts';
 import { errorText, tryCall } from '../../ocf/failure';
 import { type BackupIndex, hasImages, listBackups, listUnusableBackups, readIndex } from './format';
 
 // The directory that holds the backups. A backup is written under a hidden name and renamed when it is complete.
-
-/** Returns the device of a path and its location within that file system, independent of the mount point. */
-function fileSystemLocation(
-  path: string,
-  mounts: readonly Mount[],
-): { readonly device: string | undefined; readonly path: string } {
-  const { device, root = '/', mountPoint = '/' } = mountOf(mounts, path) ?? {};
-  return { device, path: join(root, relative(mountPoint, path)) };
-}
 
 /** Returns how a destination overlaps with the shared directory. Both paths must be free of symbolic links. */
 export function sharedDirOverlap(
@@ -30,9 +22,11 @@ export function sharedDirOverlap(
   directory: string,
   mounts: readonly Mount[],
 ): 'inside' | 'same-file-system' | undefined {
-  const own = fileSystemLocation(destination, mounts);
-  const shared = fileSystemLocation(directory, mounts);
-  if (own.device !== shared.device) return undefined;
+  const [own, shared] = [destination, directory].map((path) => {
+    const mount = mountOf(mounts, path);
+    return mount && locationIn(mount, path);
+  });
+  if (!shared || own?.device !== shared.device) return undefined;
   return shared.path === '/' || isBelow(own.path, [shared.path]) ? 'inside' : 'same-file-system';
 }
 

@@ -112,7 +112,7 @@ function visibleMount(mounts: readonly Mount[], path: string): Mount | undefined
   return mountOf(visible, path);
 }
 
-function locationIn({ device, root, mountPoint }: Mount, path: string): FileLocation {
+export function locationIn({ device, root, mountPoint }: Mount, path: string): FileLocation {
   return { device, path: join(root, relative(mountPoint, path)) };
 }
 
