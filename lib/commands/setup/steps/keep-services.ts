@@ -6,7 +6,7 @@ import { enableAtBoot } from '../../../host/programs/units';
 import { lastCopyProgress } from '../../../journal/removal-progress';
 import { Deadline } from '../../../ocf/deadline';
 import { errorText } from '../../../ocf/failure';
-import { type Log, noLog } from '../../../ocf/log';
+import { asWarning, type Log, noLog } from '../../../ocf/log';
 import { readSavedSite } from '../../../resources/saved-state/saved-site';
 import { savedStateIn } from '../../../resources/saved-state/saved-state';
 import { isNonXcatd, type NonXcatdService, startService } from '../../../resources/services/actions/start-service';
@@ -53,22 +53,21 @@ export const keepServicesRunningStep: RemovalStep = {
     const deadline = Deadline.in(renewMs);
     const savedState = savedStateIn(context.directory, deadline);
     const log: Log = { ...noLog, warning: warn };
-    const tryOrWarn = <T>(what: string, done: Promise<T>) =>
-      done.catch((error: unknown) => void warn(`${what}: ${errorText(error)}`));
     // In reverse, so that a slow makehosts cannot use up the time of the others.
     for (const { what, makePermanent } of [...savedFiles].reverse()) {
-      const notes = makePermanent && (await tryOrWarn(what, makePermanent(savedState, log, context.virtual)));
+      const notes = await makePermanent?.(savedState, log, context.virtual).catch(asWarning(log, what));
       for (const line of notes ?? []) say(line);
     }
     const exported = makeExportsPermanent(placesOf(context), savedState).then(restoreExports).then(applyExports);
-    await tryOrWarn('NFS exports', exported);
+    await exported.catch(asWarning(log, 'NFS exports'));
     const site = await readSite(deadline);
     const recordedServices = lastCopyProgress(context.set)?.services;
     const asked = { names: (recordedServices ?? serviceNames).filter(needsOwnPackage), areRequired: false };
     const chosen = await chooseServices(asked, savedState, deadline);
     for (const service of applyDhcpChoice(chosen, site, log).filter(isNonXcatd)) {
       if (recordedServices === undefined && !ranBefore(service, context)) continue;
-      await tryOrWarn(`${service.name} may not be fully configured`, startStandalone(service, site, work, deadline));
+      const warnOfService = asWarning(log, `${service.name} may not be fully configured`);
+      await startStandalone(service, site, work, deadline).catch(warnOfService);
     }
   },
 };
