@@ -78,10 +78,9 @@ function showCommand(name: string, first: Side, second: Side): string {
   return `${list(first)} && ${over(second, list(second))} && ${over(second, `cat ${file}`)} | diff -u ${file} -`;
 }
 
-/** Release 0.5.0 does not say which of its files name a host. */
 function mayBelongTo({ entry, namingHosts }: Side, name: string): boolean {
   if (!entry) return false;
-  return !namingHosts || namingHosts.includes(name) || isOnHostOnlyList(name) || isOnHostOnlyList(entry[2] ?? '');
+  return namingHosts.includes(name) || isOnHostOnlyList(name) || isOnHostOnlyList(entry[2] ?? '');
 }
 
 /**

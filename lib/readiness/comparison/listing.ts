@@ -10,10 +10,9 @@ import type { Scope } from './scope';
  * `synclists`, `credentials` and `named` come from xCAT's tables. `xcat` is /opt/xcat, `services` the configuration of what answers at the
  * virtual address, `other` the rest of /etc, and `local` root's own files and /usr/local.
  */
-export type SectionName = 'synclists' | 'credentials' | 'named' | 'xcat' | 'services' | 'other' | 'packages';
+export type SectionName = 'synclists' | 'credentials' | 'named' | 'xcat' | 'services' | 'other' | 'local' | 'packages';
 
-/** Release 0.5.0 has no `local`. */
-export type Sections = Readonly<Record<SectionName, Fingerprints> & { local?: Fingerprints }>;
+export type Sections = Readonly<Record<SectionName, Fingerprints>>;
 
 /** Stands for the digest of a path that leads to shared or network storage, which is not read. */
 export const sharedStorageMarker = 'other storage';
@@ -47,10 +46,10 @@ export interface Listing {
   readonly unmatched?: readonly string[];
   readonly xcatVersion?: string | undefined;
   readonly sections: Sections;
-  /** By path, the package that owns it. Release 0.5.0 does not say. */
+  /** By path, the package that owns it. */
   readonly owners?: Readonly<Record<string, string>> | undefined;
-  /** The files that have an address or the name of a host in them. Release 0.5.0 does not say. */
-  readonly namingHosts?: readonly string[];
+  /** The files that have an address or the name of a host in them. */
+  readonly namingHosts: readonly string[];
   readonly forwarding: Readonly<Record<string, string>>;
   /** Undefined if there are more than the limit. */
   readonly routes?: readonly Route[] | undefined;

@@ -56,8 +56,7 @@ export function compareSection(
   section: keyof Sections,
   isMeant: (name: string) => boolean = () => true,
 ): SectionDiff {
-  const unlisted: Fingerprints = { files: {}, gap: 'an earlier release of xcatha lists fewer files' };
-  const [mine, theirs] = [own.sections[section] ?? unlisted, other.sections[section] ?? unlisted];
+  const [mine, theirs] = [own.sections[section], other.sections[section]];
   const onlyThere = Object.keys(theirs.files).filter((name) => !entryOf(mine, name));
   const names = [...Object.keys(mine.files), ...onlyThere].filter((name) => isMeant(name) && !isExempt(name));
   const differences = names

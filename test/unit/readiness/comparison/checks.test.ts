@@ -102,25 +102,6 @@ test('a warning about a differing file names the host that changed it last', asy
   t.match((await changedAt(1)).evidence, '(changed last on mn1)');
 });
 
-test('with a host on release 0.5.0, only the files that it lists are compared, and no command copies or replaces them', async (t) => {
-  const earlier = (digests: object) => {
-    const { local, ...sections } = listing({}, digests).sections;
-    return comparison({ sections, namingHosts: undefined });
-  };
-  const own = listing({}, { local: { '/root/.bashrc': 'a' } });
-  t.same(
-    await alarms(earlier({ xcat: { '/opt/xcat/lib/perl/xCAT_plugin/site.pm': 'b', '/opt/xcat/probe/link': 'a' } })),
-    [],
-  );
-  t.match(
-    (await result('nodes-other-files', { known: { ...earlier({}).known, own } })).evidence,
-    /^not all were compared: on mn1, an earlier release/,
-  );
-  const advice = async (services: object) => (await result('nodes-files', earlier({ services }))).advice;
-  t.match(await advice({ '/etc/rsyslog.conf': 'x' }), /^(?!.*rsync).*diff -u/);
-  t.match(await advice({}), /rsync .* mn1:\//);
-});
-
 test('the comparison takes linear time, however many directories one host lacks', async (t) => {
   const names = Array.from({ length: 2000 }, (_, at) => `/srv/sync/${at}`);
   const files = Object.fromEntries(names.map((name) => [`${name}/a`, ['x', 0]]));
