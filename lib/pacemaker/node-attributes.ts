@@ -18,7 +18,7 @@ const publicOne = (name: string): Attribute => ({ name, isPrivate: false });
 
 export const degradedPrefix = 'xcatha-degraded-';
 
-/** All attributes of xcatha. Nodes with other releases read them, so neither a name nor the format of a value may change. */
+/** All attributes of xcatha. A node with the last release reads them too, so it must still understand each value. */
 export const nodeAttributes = {
   /** The problems of a degraded monitor (degraded-attribute.ts), in the format of ocf/problem-list.ts. */
   degraded: (resource: string, interval: number) => publicOne(`${degradedPrefix}${resource}-${interval}`),

@@ -132,7 +132,7 @@ test('the nodes, the fencing devices and corosync move, and the old address is r
   for (const node of [active, passive]) await follow(t, retire, node);
   const places = '/etc/hosts /etc/resolv.conf /etc/xcat/cfgloc /etc/dhcp/dhcpd.conf /etc/bind/named.conf /tftpboot';
   const listed = 'tabdump site; tabdump networks; tabdump noderes; cibadmin -Q -o configuration; ip -o address';
-  t.equal(await shell(`(grep -rs '' ${places}; ${listed}) | grep -wF ${oldIp} || true`), '');
+  t.equal(await shell(`(grep -rsI '' ${places}; ${listed}) | grep -wF ${oldIp} || true`), '');
   await move();
   await serves(t, newIp);
   t.strictSame(await findings(), []);

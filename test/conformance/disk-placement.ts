@@ -87,8 +87,9 @@ test('adding xcat-disk to a running pair restarts nothing', async (t) => {
 });
 
 test('the plan tells whether it adds xcat-disk, which a node with an older release must be waited for', async (t) => {
-  t.equal((await setUpAgain(earlierPair)).addsAgents, true);
-  t.match(await setUpAgain(pair), { addsAgents: false, changes: { length: 0 } });
+  t.strictSame((await setUpAgain(earlierPair)).addedAgents, ['xcat-disk']);
+  const { addedAgents, changes } = await setUpAgain(pair);
+  t.strictSame([...addedAgents, ...changes], []);
 });
 
 test("it is not added beside a site's own resource below fs-xcat", async (t) => {

@@ -1,3 +1,4 @@
+import { addressResourceId } from '../../cluster/configuration/colocated';
 import { isReleaseBefore } from '../../pacemaker/release';
 import { release } from '../../release';
 import { managementHosts, recordedHosts } from '../../xcat/records/management-hosts';
@@ -88,6 +89,17 @@ export function isAwaitingNodes(context: SetupContext): boolean {
 export function outdatedNodes({ records, node, clusterNodes }: PairRecords): string[] {
   const others = records.filter((record) => record.node !== node && clusterNodes.includes(record.node));
   return others.filter((record) => isReleaseBefore(record.release ?? '0.0.0', release)).map((record) => record.node);
+}
+
+/**
+ * Why a running pair cannot get these resources yet, if it cannot. An address that all hosts have recorded was deleted by mistake, and is
+ * known to them.
+ */
+export function newResourcesObstacle(ids: readonly string[], context: SetupContext): string | undefined {
+  const { activeOn, records } = context;
+  const isKnown = (id: string) =>
+    records.every(({ extraVips = [] }) => extraVips.some(({ ip }) => addressResourceId(ip) === id));
+  return activeOn === undefined || ids.every(isKnown) ? undefined : outdatedNodesText(context);
 }
 
 /** Returns a message that names the outdated nodes, or undefined if there are none. */

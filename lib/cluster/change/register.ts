@@ -21,7 +21,7 @@ import { deviceChanges, withDeviceChanges } from '../fencing/parameter-changes';
 import { examineFencing, type FencingRequest, verifyStoredDevices } from '../fencing/review';
 import { hasDiskResource, othersBelowFilesystem } from '../state/disk';
 import { optInProblem, registeredParameters } from '../state/group';
-import { isGroupBroken, missingMemberIds } from '../state/missing';
+import { isGroupBroken, missingMemberIds, missingResourceIds } from '../state/missing';
 import { resolveStorage, usesMasterRole } from '../state/storage';
 import { applyPatch, backUpCib, type Draft, deleteElements, draftPatch, mergeXml, verifyDraft } from './draft';
 import { reconfiguredIds, repeatLostProbes } from './lost-probes';
@@ -64,8 +64,8 @@ export interface RegistrationPlan {
   readonly changes: readonly string[];
   /** The administrator's settings that differ from ours, and are kept. */
   readonly kept: readonly string[];
-  /** Whether it adds a resource of xcatha's own agents, other than to repair the group. */
-  readonly addsAgents: boolean;
+  /** The resources of xcatha's own agents that it adds. None if it puts a deleted member or xcat-network back. */
+  readonly addedAgents: readonly string[];
   /** The resources that must restart for their new parameters. */
   readonly reconfigured: readonly string[];
   /** The tool that makes the change. Undefined if nothing changes. */
@@ -112,8 +112,9 @@ export async function planRegistration(
   const kept = carried.kept.filter((text) => !edited.some(({ device }) => text === keptDeviceText(device.id)));
   const isNewAgent = ({ resource: { id, type } }: UngroupedResource) =>
     agentDefinitions.some(({ name }) => name === type) && !findResource(cib, id);
-  const addsAgents = !isRegrouping && ungroupedResources(model).some(isNewAgent);
-  const plan = { changes, kept, addsAgents, before: live.text };
+  const isRepair = isRegrouping || missingResourceIds(live).length > 0;
+  const addedAgents = isRepair ? [] : ungroupedResources(model).filter(isNewAgent);
+  const plan = { changes, kept, addedAgents: addedAgents.map(({ resource }) => resource.id), before: live.text };
   if (changes.length === 0) return { ...plan, reconfigured: [], shell: undefined, patch: '' };
   let shell: CibTool = 'cibadmin';
   let reconfigured: string[] = [];

@@ -1,5 +1,5 @@
 import { readdressDnsAndDhcp } from '../../changes/readdressing/service-files';
-import { isActiveHere, mustRunXcatHere, outdatedNodesText } from '../../changes/runner/membership';
+import { isActiveHere, mustRunXcatHere, newResourcesObstacle } from '../../changes/runner/membership';
 import { type ExtraVip, type SetupContext, type Step, StepPlan } from '../../changes/runner/step';
 import { agentCommand, runAgent } from '../../cluster/change/agent-run';
 import { addressResourceId } from '../../cluster/configuration/colocated';
@@ -50,7 +50,10 @@ export const extraVipsStep: Step<Memo> = {
     if (conflicts.length > 0) return StepPlan.impossible(...conflicts);
     if (!mustRunXcatHere(context) && !isActiveHere(context)) return StepPlan.unneeded('the cluster starts them');
     // An address that is started but not registered would stay behind in a failover.
-    const obstacle = context.registered && added.length > 0 ? outdatedNodesText(context) : undefined;
+    const obstacle = newResourcesObstacle(
+      added.map(({ ip }) => addressResourceId(ip)),
+      context,
+    );
     if (obstacle) return StepPlan.impossible(`--extra-vip cannot be added yet: ${obstacle}`);
     // If this node's local xCAT does not answer, the one on the copy is asked when the step runs.
     const networks = await networksToAdd(context, Deadline.in(networkOperationMs)).catch(() => []);

@@ -3,7 +3,7 @@ import {
   isAwaitingNodes,
   isNewHost,
   isNoNodeAllowed,
-  outdatedNodesText,
+  newResourcesObstacle,
   possibleHosts,
 } from '../../../changes/runner/membership';
 import { type RemovalStep, type SetupContext, type Step, StepPlan, type StepRun } from '../../../changes/runner/step';
@@ -62,7 +62,7 @@ export const registerStep: Step<{ readonly admitsNode: true }> = {
   async check(context) {
     try {
       const plan = await planRegistration(requestOf(context), { deadline: Deadline.in(registrationMs) });
-      const outdated = context.registered && plan.addsAgents ? outdatedNodesText(context) : undefined;
+      const outdated = newResourcesObstacle(plan.addedAgents, context);
       if (outdated !== undefined) {
         const why = `the registration waits, because ${outdated}`;
         // A new address must not get into the tables without the cluster.

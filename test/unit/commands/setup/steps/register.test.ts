@@ -22,17 +22,21 @@ test('a registered pair gets no further resource of its agents while a host is o
   const records = [record, { ...record, node: 'mn2', release: undefined }];
   const context = sampleContext(join(t.testdir(), 'journal'), { records, clusterNodes: ['mn1', 'mn2'] });
   const planned = (addsAgents: boolean, more: object = {}) => {
+    const addedAgents = addsAgents ? ['xcat-vip-10.1.0.9'] : [];
     const { registerStep } = t.mockRequire('../../../../../lib/commands/setup/steps/register', {
+      '../../../../../lib/pacemaker/access': { queryCib: () => cib('') },
       '../../../../../lib/cluster/change/register': {
-        planRegistration: async () => ({ changes: ['a change'], kept: [], addsAgents }),
+        planRegistration: async () => ({ changes: ['a change'], kept: [], addedAgents }),
       },
     });
-    return registerStep.check({ ...context, registered: true, ...more });
+    return registerStep.check({ ...context, registered: true, activeOn: 'mn1', ...more });
   };
   t.match(await planned(true), { state: 'unneeded', warnings: [/waits, because mn2 was last set up with an older/] });
   t.match(await planned(true, { former: { ip: '10.0.0.9', hostname: 'old' } }), { state: 'impossible' });
   t.match(await planned(false), { state: 'todo' }, 'other changes, such as repairs, do not wait');
-  t.match(await planned(true, { registered: false }), { state: 'todo' }, 'nor does the first registration');
+  t.match(await planned(true, { activeOn: undefined }), { state: 'todo' }, 'nor does a pair that is stopped');
+  const knowing = records.map((one) => ({ ...one, extraVips: [{ ip: '10.1.0.9' }] }));
+  t.match(await planned(true, { records: knowing }), { state: 'todo' }, 'nor an address that was deleted');
 });
 
 test('the first start is reported as missing only if the status of the cluster says so', async (t) => {
