@@ -2,12 +2,13 @@ import { isDeepStrictEqual } from 'node:util';
 import { addHeading, toFailure } from '../../findings/finding';
 import { trackWait } from '../../host/waiting';
 import { queryCluster } from '../../inspection/facts/cluster';
-import { Deadline } from '../../ocf/deadline';
+import { Deadline, sleep } from '../../ocf/deadline';
 import { awaitListings, freshComparison, staleSeconds } from '../../readiness/comparison/facts';
 import { siteTemplates, synclistFinding, templateFinding } from '../../readiness/comparison/file-findings';
 import { makePair } from '../../readiness/comparison/pair';
 import { knownScope } from '../../readiness/comparison/refresh';
 import { readScope, readSources, type TableScope } from '../../readiness/comparison/scope';
+import { watchPeriodMs } from '../../readiness/comparison/source-watch';
 import { virtualAddressesHere } from '../../resources/vip/state';
 import { dataSetInUse } from '../../xcat/attached-data';
 
@@ -33,6 +34,13 @@ export async function changedScope(): Promise<TableScope | undefined> {
   }
 }
 
+/** The active node notices an edit at its next look, which follows any listing that it is making. */
+async function awaitLatestEdits(activeNode: string): Promise<void> {
+  await awaitListings([activeNode]);
+  await sleep(2 * watchPeriodMs);
+  await awaitListings([activeNode]);
+}
+
 /**
  * Refuses a move after which xCAT would distribute other files, or use other templates. What could not be compared does not stop it, nor
  * does a file that only the target has. @throws Failure `synclists-differ`, `templates-differ`.
@@ -45,7 +53,7 @@ export async function requireSameSources(changed: TableScope | undefined): Promi
   const { activeNode } = situation;
   if (activeNode === undefined) return;
   const listings = await trackWait("the comparison of the templates and the synclists' sources", async () => {
-    if (activeNode !== node) await awaitListings([activeNode]);
+    if (activeNode !== node) await awaitLatestEdits(activeNode);
     return freshComparison(cluster, changed, refusals);
   }).catch(() => undefined);
   const own = listings?.own && { ...listings.own, node };

@@ -10,7 +10,7 @@ import { loadCached } from '../cache';
 
 // The timer takes minutes to notice that a synclist's source was edited. A move or a power cut may follow the edit at once.
 
-const everyMs = 1000;
+export const watchPeriodMs = 1000;
 /** The pauses are this many times as long as the work, so that thousands of sources, or one that always changes, cost little. */
 const pauseFactor = { look: 200, listing: 4 };
 const listingMs = 60_000;
@@ -19,11 +19,11 @@ const listingMs = 60_000;
 export async function watchSources(stop: AbortSignal): Promise<void> {
   let listed = '';
   let nextListing = 0;
-  for (let pauseMs = everyMs; await sleep(pauseMs, stop); ) {
+  for (let pauseMs = watchPeriodMs; await sleep(pauseMs, stop); ) {
     const began = performance.now();
     const paths = loadCached<string[]>('sources') ?? [];
     const stamps = paths.map((path) => tryCall(() => changeStamp(statSync(path)))).join();
-    pauseMs = Math.max(everyMs, (performance.now() - began) * pauseFactor.look);
+    pauseMs = Math.max(watchPeriodMs, (performance.now() - began) * pauseFactor.look);
     if (stamps === listed || !(await import('./refresh.js')).isServing()) continue;
     listed = stamps;
     await succeeds(setAttribute(nodeAttributes.listingDemand, randomUUID().slice(0, 8)));
