@@ -59,11 +59,9 @@ function restartsResources(context: SetupContext, cib: Cib): boolean {
 
 /** Whether the options change the attach mode or an extra address, for which Pacemaker restarts the resource. */
 export function changesParameters(context: SetupContext, cib: Cib): boolean {
-  const { options } = context;
-  const wanted = {
-    ...extraVipParameters(addressesToRegister(context)),
-    [shareddata.name]: options.attach ? { attach: options.attach } : {},
-  };
+  const { options, registeredAttach = 'symlink' } = context;
+  if (options.attach && resourceParameters(cib, shareddata.name) && options.attach !== registeredAttach) return true;
+  const wanted = extraVipParameters(addressesToRegister(context));
   return Object.entries(wanted).some(([id, parameters]) => {
     const registered = resourceParameters(cib, id);
     return registered && Object.entries(parameters).some(([name, value]) => registered[name] !== value);
