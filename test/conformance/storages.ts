@@ -50,7 +50,11 @@ export const storages: readonly Storage[] = [
     },
     injectFault: async (node) => void (await node.exec(['dd', 'if=/dev/zero', `of=${mounted}/filler`, 'bs=4k'])),
     recover: async (node) => void (await node.run(['rm', '-f', `${mounted}/filler`])),
-    remove: (node) => unmount(node),
+    remove: async (node) => {
+      await unmount(node);
+      // With its owner record, the original would be refused as older than the copy.
+      await node.run(['rm', '-f', `${sharedDirectory}/.xcatha/owner.json`]);
+    },
     answers: { 'xcat-shareddata': { 'monitor 10': [190, 'storage-full'] } },
   },
   {

@@ -53,7 +53,9 @@ test('the packages for Node are for all architectures, and the same each time th
       `the deb has ${path}`,
     );
   const control = await run('dpkg-deb', ['--info', all]);
-  t.notMatch(control, /preinst|postinst|postrm/, 'nothing is started or stopped by it');
+  const afterRemoval = await run('dpkg-deb', ['--info', all, 'postrm']);
+  t.notMatch(control + afterRemoval, /preinst|postinst|systemctl/, 'nothing is started or stopped by it');
+  t.match(afterRemoval, 'blockdev --setrw', 'its removal makes the shared disk writable');
   t.equal((await run('dpkg-deb', ['--field', all, 'Homepage'])).trim(), '', 'the deb names no home page');
   const first = sum(all);
   t.equal(sum(await makePackage('deb', 'node')), first);

@@ -97,6 +97,8 @@ async function diskFull(t: Test, agents: AgentNode, server: ServerUnderTest): Pr
   succeeds(t, await call(agents, server, 'start'), 'with room');
   succeeds(t, await call(agents, server, 'stop'));
   await detach(t, agents, server);
+  // With its owner record, the original would be refused as older than the copy.
+  await node.run(['rm', `${sharedDirectory}/.xcatha/owner.json`]);
   await attach(t, agents, server);
 }
 

@@ -17,9 +17,9 @@ const daemons = ['xcatd', 'named', 'isc-dhcp-server', 'conserver-server'] as con
 async function startedBefore(t: Test, agents: AgentNode): Promise<void> {
   const { node } = agents;
   await stopBelow(t, agents);
-  await node.run(['systemctl', 'start', 'xcatd']);
-  await xcat(node, 'chtab', 'key=whose', 'site.value=of-the-passive-node');
-  await xcat(node, 'makedhcp', '-n');
+  // Only while the package manager has its lock may xCAT's commands run on a passive node.
+  const upgrade = 'systemctl start xcatd; chtab key=whose site.value=of-the-passive-node; makedhcp -n';
+  await xcat(node, 'sh', '-ec', 'exec 9>>/var/lib/dpkg/lock; sh -ec "$0" 9>&-; exit', upgrade);
   for (const unit of daemons.slice(1)) await node.exec(['systemctl', 'start', unit]);
   const before = await mainPids(agents);
   t.not(before.named, '0', 'named runs');
