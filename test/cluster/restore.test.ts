@@ -54,7 +54,7 @@ test('a pair is backed up, and restored after the loss of its storage', async (t
   await site.waitActive('mn1');
   const before: SiteData = await createSiteData(site, mn1);
   await mn1.writeFile('/srv/site/state', 'of the site\n');
-  await mn1.writeFile(bootFile, '#!gpxe\n#boot\nexit\n');
+  for (const file of [bootFile, `${bootFile}.uefi`]) await mn1.writeFile(file, '#!gpxe\n#boot\nexit\n');
   const listing = (node: LabNode) => type(node, `ls -A ${backups}`);
 
   await t.test('a backup is complete or absent', async (t) => {

@@ -53,6 +53,8 @@ export async function fullWithoutReserve(t: Test, { agents, node }: Scene): Prom
     t.match(JSON.parse(await node.readFile(`${records}/owner.json`)), { node: 'mn1', state: 'released' });
   }
   await node.run(['umount', directory]);
+  // With its owner record, the original would be refused as older than the copy.
+  await node.run(['rm', '-f', `${sharedDirectory}/.xcatha/owner.json`]);
 }
 
 async function fill(node: LabNode, directory: string): Promise<void> {
