@@ -139,6 +139,8 @@ test('the nodes, the fencing devices and corosync move, and the old address is r
 });
 
 test('within one network, the old address stays and the nodes are sent to the new one', async (t) => {
+  // An arbiter that was added by the commands of check names no interface.
+  await shell('crm_resource --resource fence-xcatha --delete-parameter nic');
   await follow(t, ['xcatha-setup --extra-vip 10.77.0.101,eth0', 'xcatha-setup --change-address -v 10.77.0.101 --yes']);
   await shell('xcatha-setup', passive);
   await serves(t, '10.77.0.101', newIp);

@@ -187,6 +187,7 @@ async function obstacleTo(context: SetupContext): Promise<Message | undefined> {
     return `the last change of the address is incomplete: first run xcatha-setup on ${listText(stale)}`;
   const others = await registerStep.check({
     ...context,
+    options: { ...context.options, former: undefined },
     address: { ...address, ...from.kept, ip: from.ip },
     extraVips: extraVips.map((one) =>
       one.ip === from.ip ? { ...address, registeredAs: addressResourceId(address.ip) } : one,
@@ -197,8 +198,9 @@ async function obstacleTo(context: SetupContext): Promise<Message | undefined> {
     return mergeFindings(
       ...others.problems.map((message): Finding => ({ severity: 'problem', ...toObservation(message) })),
     );
-  if (others.state === 'todo' || newShares.length > 0)
-    return `the pair has other changes to make: first run xcatha-setup with --vip ${from.ip} --hostname ${from.hostname}`;
+  const changes = [...(others.state === 'todo' ? others.plan : []), ...newShares.map((path) => `share ${path}`)];
+  if (changes.length > 0)
+    return `the pair has other changes to make (${shortListText(changes)}): first run xcatha-setup with --vip ${from.ip} --hostname ${from.hostname}`;
   return undefined;
 }
 
