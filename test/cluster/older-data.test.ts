@@ -115,6 +115,13 @@ test('a takeover after a power cut is not refused', async (t) => {
   );
 });
 
+test('--device returns to the disk that has the current data, and copies nothing onto it', async (t) => {
+  await setDevice(newDisk, oldDisk);
+  await waitRefusedByBoth();
+  t.comment(await type(await diskHost(), `xcatha-setup --device ${newDisk} --yes`));
+  t.ok((await nodesOn(await site.waitActive())).includes('newer'));
+});
+
 test('the command that status prints returns to the old disk', async (t) => {
   await setDevice(newDisk, oldDisk);
   await waitRefusedByBoth();

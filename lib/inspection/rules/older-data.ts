@@ -13,10 +13,13 @@ export function olderDataFinding(cluster: Cluster, directory = ''): Finding | un
   if (!refusal) return undefined;
   const mounting = filesystemResources(cluster.cib, directory).flatMap((one) => nodesRunning(one, cluster.situation));
   const host = mounting.includes(refusal.node) ? refusal.node : (mounting[0] ?? refusal.node);
-  return problem(`${directory} holds an older copy of the data than the pair last served`, [
-    'provide the storage with the current data, and then',
-    groupCleanupAdvice(cluster),
-    'or give up what has changed since, and serve this copy',
-    { command: acceptCommand, host },
-  ]);
+  return problem(
+    `${directory} holds an older copy of the data than the pair last served, as the last start has found`,
+    [
+      'if another shared disk has the current data, give it to xcatha-setup with --device; otherwise provide that data, and then',
+      groupCleanupAdvice(cluster),
+      'or give up what has changed since, and serve this copy',
+      { command: acceptCommand, host },
+    ],
+  );
 }

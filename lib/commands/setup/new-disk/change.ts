@@ -6,13 +6,13 @@ import { finishDiskCopy, mountDisk, preCopyDisk, unmountDisks } from '../../../c
 import type { CopyIo } from '../../../changes/transfer/rsync';
 import { outageEstimateText, sizeText } from '../../../changes/transfer/space';
 import { banDisk, deleteDiskConstraints, registerDisk } from '../../../cluster/change/new-disk';
-import { diskId, filesystemId } from '../../../cluster/configuration/model';
+import { diskId, filesystemId, groupId } from '../../../cluster/configuration/model';
 import { type FileSystemRequest, parseFileSystem } from '../../../cluster/configuration/storage';
 import { deviceToGuard } from '../../../cluster/state/disk-guard';
 import { readClusterStatus } from '../../../cluster/state/status';
 import { Deadline, waitUntil } from '../../../ocf/deadline';
 import type { SetupOptions } from '../../../options';
-import { queryCib, thisNode, waitForIdleCluster } from '../../../pacemaker/access';
+import { queryCib, runToolOk, thisNode, waitForIdleCluster } from '../../../pacemaker/access';
 import { findResource, nvpairValues } from '../../../pacemaker/cib';
 import { askAboutNewDisk } from '../../../readiness/new-disk';
 import { updateGuard } from '../../../resources/shared-data/disk-guard';
@@ -20,7 +20,7 @@ import { isSetUp } from '../../../xcat/records/local-data-set';
 import { putNodeRecord } from '../node-records';
 import type { PreparedSetup } from '../setup';
 import { endAbandonedChange } from './abandoned';
-import { type DiskChange, examineNewDisk, requireNoOtherData, requireRestartable } from './preflight';
+import { type DiskChange, examineNewDisk, hasNewerCopy, requireRestartable } from './preflight';
 
 // Moves a running pair to another shared disk (--device NEW). The old disk stays registered until the copy is complete, so a run that ends
 // early leaves the pair on that one, and has nothing to roll back.
@@ -60,7 +60,9 @@ export async function prepareDiskChange(
     const { device, fstype, mountOptions, ...rest } = options;
     const others = await prepare(rest);
     if ('perform' in others || hasWork(others.checked))
-      throw new Refusal(['the pair has other changes to make: first run xcatha-setup without --device']);
+      throw new Refusal([
+        'the pair has other changes to make: first run xcatha-setup without --device, which shows them',
+      ]);
     return stepOf(await examineNewDisk(others.context, old, wanted), awaitRequests);
   } catch (error) {
     throw errorToRefusal(error);
@@ -76,6 +78,7 @@ function stepOf(change: DiskChange, awaitRequests: RequestWait): PreparationStep
   const title = `${context.directory} is on ${wanted.device}`;
   const plan = StepPlan.todo(
     ...(size ? [`copy ${sizeText(size)} to ${wanted.device} while xCAT runs`] : []),
+    ...(change.isNewer ? [`copy nothing, since ${wanted.device} has newer data than ${old.device}`] : []),
     `stop all services for ${outageEstimateText(restartSeconds, size, context.options.checksum)}`,
     ...(size ? [`copy the last changes; ${old.device} is left as it is`] : []),
     `${diskId} and ${filesystemId}: device=${wanted.device}`,
@@ -104,7 +107,8 @@ async function changeDisk(
     if (size) {
       await mountDisk(wanted);
       // The journal may have held more than the preflight saw.
-      await requireNoOtherData(context, wanted);
+      if (await hasNewerCopy(context, wanted))
+        throw new Error(`${wanted.device} holds newer data: run the command again`);
       await preCopyDisk(wanted, context, io);
     }
     await awaitRequests({ say: (line) => reporter.say(line), stop });
@@ -113,6 +117,7 @@ async function changeDisk(
     await unmountDisks();
     stop.throwIfAborted();
     await registerDisk(wanted);
+    if (change.isNewer) await runToolOk('crm_resource', ['--cleanup', '--resource', groupId], {});
     io.progress(`starting the management node on ${wanted.device}`);
     await waitForIdleCluster(settleMs);
   } catch (error) {

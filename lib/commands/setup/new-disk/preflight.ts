@@ -28,8 +28,10 @@ export interface DiskChange {
   readonly disk: NewDisk;
   /** The other nodes that are set up. */
   readonly others: readonly string[];
-  /** What has to be copied. Undefined if the new device is the mounted one: another name for it, or a disk that was mounted by hand. */
+  /** What has to be copied. Undefined if the new device has the current data, or is the mounted one under another name. */
   readonly size: TreeSize | undefined;
+  /** The mounted disk has an older copy of the data on the new one, which a start has probably refused. */
+  readonly isNewer?: boolean;
 }
 
 /** Checks that all nodes can use the new disk, and that the data can be put there. Writes to neither disk. @throws Refusal; Failure. */
@@ -60,7 +62,8 @@ export async function examineNewDisk(
     /^(ext[34]|xfs)$/.test(wanted.type) ? ['ro', 'norecovery'] : ['ro'],
   );
   try {
-    await requireNoOtherData(context, wanted);
+    if (await hasNewerCopy(context, wanted))
+      return { context, old, wanted, disk, others, size: undefined, isNewer: true };
     const size = await totalSize([directory]);
     const [free, there] = [await freeSpace(newDiskMount, Deadline.in(queryMs)), await totalSize([newDiskMount])];
     const expectedSpace = { bytes: free.bytes + there.bytes, inodes: free.inodes && free.inodes + there.inodes };
@@ -94,17 +97,16 @@ async function requireSeparateDisks(old: FileSystemRequest, disk: NewDisk, node:
   refuse(await newDiskFault(disk, node));
 }
 
-/** @throws Refusal unless the mounted new disk is empty, or has a copy of this data set that is not newer. */
-export async function requireNoOtherData(
-  { directory, set }: SetupContext,
-  { device }: FileSystemRequest,
-): Promise<void> {
+/** Whether the mounted new disk has a newer copy of the data than the shared directory. @throws Refusal if it has any other data. */
+export async function hasNewerCopy({ directory, set }: SetupContext, { device }: FileSystemRequest): Promise<boolean> {
   const deadline = Deadline.in(queryMs);
   const names = entriesOf(newDiskMount);
-  if (names.length === 0 || names.includes(stagingName(set))) return;
+  if (names.length === 0 || names.includes(stagingName(set))) return false;
   if ((await readManifest(newDiskMount, deadline))?.set !== set)
     refuse(`${device} holds other data (${shortListText(names)}): give an empty file system`);
   const [there, here] = [await readOwner(newDiskMount, deadline), await readOwner(directory, deadline)];
-  if ((there?.generation ?? 0) > (here?.generation ?? 0))
-    refuse(`${device} holds newer data than ${directory}, which would replace it: give an empty file system`);
+  // A copy without a generation is being served by the last release, or has been accepted on purpose.
+  if (here?.generation === undefined && there?.generation !== undefined)
+    refuse(`${device} may hold newer data than ${directory}: start the management node before you change its disk`);
+  return (there?.generation ?? 0) > (here?.generation ?? 0);
 }
