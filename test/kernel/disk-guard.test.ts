@@ -95,8 +95,12 @@ test('after a power cut the other host takes over, and /etc/fstab does not mount
   await act(mn2, 'start');
   await mn2.run(mount, limit);
   t.equal(await sh(mn2, `ls ${directory} | grep -c file`), '21\n');
-  await mn1.boot();
+  // The boot ends only once the volume has appeared.
+  const booted = mn1.boot();
+  const isWaiting = () => sh(mn1, 'systemctl is-active multi-user.target').then(Boolean, () => false);
+  await waitUntil(isWaiting, limit.timeoutMs, 'all else has started');
   await sh(mn1, createVolume);
+  await booted;
   const state = () => sh(mn1, `systemctl show --property=ActiveState --value ${directory}`);
   await waitUntil(async () => /^(failed|active)/.test(await state()), limit.timeoutMs, 'systemd has tried the mount');
   t.equal(await state(), 'failed\n');
