@@ -59,8 +59,9 @@ function restartsResources(context: SetupContext, cib: Cib): boolean {
 
 /** Whether the options change the attach mode or an extra address, for which Pacemaker restarts the resource. */
 export function changesParameters(context: SetupContext, cib: Cib): boolean {
-  const { options, registeredAttach = 'symlink' } = context;
-  if (options.attach && resourceParameters(cib, shareddata.name) && options.attach !== registeredAttach) return true;
+  const { attach } = context.options;
+  const ofData = resourceParameters(cib, shareddata.name);
+  if (attach && ofData && attach !== (ofData.attach ?? 'symlink')) return true;
   const wanted = extraVipParameters(addressesToRegister(context));
   return Object.entries(wanted).some(([id, parameters]) => {
     const registered = resourceParameters(cib, id);
