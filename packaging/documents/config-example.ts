@@ -14,7 +14,7 @@ export const configRules = [
   'check and status take options from a file only if it is given with --config.',
   `The keys that begin with nightly- are no options. The timer reads them from ${configFile} on the active node, before each run.`,
   `The file must be UTF-8, or UTF-16 with a byte order mark, and at most ${sizeLimit.text}. Any line endings are accepted.`,
-  'It must be owned by root and not be writable by group or others. If it contains a password, only root should be able to read it.',
+  'It must be owned by root and not be writable by group or others.',
 ];
 
 /** Returns an example file with every key commented out, each with its help text. */

@@ -34,10 +34,7 @@ export interface FenceOptions {
 /** The syntax of --fence. */
 export const fenceOptionSyntax = 'NODE=AGENT:key=value,key=value';
 
-/** The keys of passwords, which must be given in a file. */
-const passwordKey = /^(passwd|password|pass|snmp_auth_passwd|snmp_priv_passwd|token|secret_?key)$/i;
-
-/** All parameters in which fence agents take a secret. Those that are not passwords may be given directly, for use in scripts. */
+/** The parameters in which fence agents take a secret. Their values must be given in a file. */
 const secretKey = /pass(wd|word)?$|token$|secret|api_?key$|^community$/i;
 
 /** Returns the problems with the fencing options, individually and in combination. */
@@ -75,22 +72,8 @@ export function parseFenceArg(text: string): FenceDeviceSpec {
     if (problem) throw new Failure('bad-option', `--fence ${parsed.node}: ${key} ${problem}: choose another value`);
     return [key, value];
   });
-  const secrets = Object.keys(parsed.params).filter(
-    (key) => secretKey.test(key) || parsed.params[key]?.startsWith('@/'),
-  );
+  const secrets = Object.keys(parsed.params).filter((key) => parsed.params[key]?.startsWith('@/'));
   return { ...parsed, params: Object.fromEntries(params), ...(secrets.length > 0 && { secrets }) };
-}
-
-/** Returns a warning for each secret that is written directly in a --fence value. */
-export function exposedSecretWarnings(text: string): string[] {
-  const parsed = parseFence(text);
-  if (!isDevice(parsed)) return [];
-  return Object.entries(parsed.params)
-    .filter(([key, value]) => secretKey.test(key) && !value.startsWith('@/'))
-    .map(
-      ([key]) =>
-        `--fence ${parsed.node}: other users may see ${key}: put it in a file that only root can read, and write ${key}=@/path/of/the/file`,
-    );
 }
 
 /** Returns a warning for each value of an accepted --fence that may have swallowed a parameter. It repeats no value. */
@@ -119,7 +102,7 @@ export function strippedValueWarnings({ node, params }: FenceDeviceSpec): string
 }
 
 /**
- * Returns the device with its values as given, or an error message. A literal password is rejected, because every user can see a command
+ * Returns the device with its values as given, or an error message. A literal secret is rejected, because every user can see a command
  * line.
  */
 function parseFence(text: string): FenceDeviceSpec | Message {
@@ -136,7 +119,7 @@ function parseFence(text: string): FenceDeviceSpec | Message {
     if (typeof parameter === 'string') return parameter;
     const { key, value } = parameter;
     if (Object.hasOwn(params, key)) return `has ${key} twice`;
-    if (passwordKey.test(key) && !value.startsWith('@/')) {
+    if (secretKey.test(key) && !value.startsWith('@/')) {
       return `has a secret in ${key}, where other users can see it: put it in a file that only root can read, and write ${key}=@/path/of/the/file`;
     }
     params[key] = value;

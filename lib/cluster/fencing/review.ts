@@ -15,13 +15,7 @@ import type { GroupOptions } from '../configuration/resources';
 import { bannedNodes, registeredParameters } from '../state/group';
 import { fencingGap, unusedDevices } from './gaps';
 import { isArbitrated, plannedFencing } from './plan';
-import {
-  exposedSecretWarnings,
-  type FenceDeviceSpec,
-  type FenceOptions,
-  missingCommaWarnings,
-  strippedValueWarnings,
-} from './request';
+import { type FenceDeviceSpec, type FenceOptions, missingCommaWarnings, strippedValueWarnings } from './request';
 import { inspectDevice, inspectDevices } from './traits';
 
 // Refuses fencing that would not work, and warns about devices that will not have the expected effect.
@@ -52,7 +46,6 @@ export async function reviewFencing(
   await requireStorableDevices(added, { ip, directory }, { deadline });
   const members = fencing ? clusterNodes(cib).filter((node) => !unlisted?.includes(node)) : [];
   return [
-    ...(options.fences ?? []).flatMap(exposedSecretWarnings),
     ...(options.fences ?? []).flatMap(missingCommaWarnings),
     ...fencingWarnings(cib, fences),
     ...gapWarnings(plannedFencing(existing, fences), members, readLocalFile(corosyncConf) ?? ''),

@@ -5,7 +5,6 @@ import { type GroupOptions, optionProblems } from '../../cluster/configuration/r
 import { fileSystemProblems, parseFileSystem, parseStorage, type Storage } from '../../cluster/configuration/storage';
 import { plannedFencing } from '../../cluster/fencing/plan';
 import {
-  exposedSecretWarnings,
   fenceProblems,
   missingCommaWarnings,
   parseFenceArg,
@@ -110,11 +109,7 @@ async function fencingToGenerate(texts: readonly string[]) {
     levels: [],
     devices: live.devices.filter(({ id }) => !printed.includes(id) && !isArbiterId(id)),
   };
-  const warnings = [
-    ...texts.flatMap(exposedSecretWarnings),
-    ...texts.flatMap(missingCommaWarnings),
-    ...fences.flatMap(strippedValueWarnings),
-  ];
+  const warnings = [...texts.flatMap(missingCommaWarnings), ...fences.flatMap(strippedValueWarnings)];
   if (live.levels.length > 0) {
     warnings.push(
       'the cluster has fencing levels, which loading this replaces or duplicates: xcatha-setup --fence keeps them',

@@ -3,7 +3,6 @@ import { chmodSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'tap';
 import {
-  exposedSecretWarnings,
   fenceProblems,
   missingCommaWarnings,
   parseFenceArg,
@@ -96,15 +95,13 @@ test('a password is read verbatim; it is refused if the CIB would alter it, and 
   t.same(strippedValueWarnings(read(' "Secret1\n')), []);
 });
 
-test('secrets that release 3e3a6b7 accepted on the command line are accepted, with a warning', async (t) => {
-  const text = 'mn1=fence_x:ip=1,community=private,api_key=abc';
-  t.match(parseFenceArg(text), {
-    params: { community: 'private', api_key: 'abc' },
-    secrets: ['community', 'api_key'],
-  });
-  t.match(exposedSecretWarnings(text), [/other users may see community:/, /other users may see api_key:/]);
-  t.notMatch(exposedSecretWarnings(text).join(), /private|abc/);
-  t.same(exposedSecretWarnings('mn1=fence_x:community=@/root/community,password_script=/root/get'), []);
+test('every kind of secret must be given in a file', async (t) => {
+  for (const key of ['community', 'api_key', 'apikey', 'secret', 'auth_token', 'snmp_priv_passwd']) {
+    const problems = problemsOf(`mn1=fence_x:ip=1,${key}=open`);
+    t.match(problems, `write ${key}=@/path/of/the/file`);
+    t.notMatch(problems, 'open', key);
+  }
+  t.equal(problemsOf('mn1=fence_x:password_script=/root/get,identity_file=/root/key,token_file=/root/token'), '');
 });
 
 test('parameters that are not separated by commas are refused with the correct form, without a secret', async (t) => {
@@ -282,7 +279,6 @@ test('the warning of a missing comma repeats no secret', async (t) => {
   for (const parameters of [
     'pcmk_host_map=mn1:1 apikey=open',
     'pcmk_host_map=mn1:1 secret=a open=b',
-    'community=-x open=1',
     'exec=/x --password open=',
   ])
     t.match(missingCommaWarnings(`mn1=fence_x:${parameters}`), [/^(?!.*open).*comma is missing/], parameters);

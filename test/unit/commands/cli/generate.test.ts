@@ -120,13 +120,14 @@ test('generate fails if its output cannot be written', async (t) => {
   t.match(stderr, /^xcatha-setup: cannot write the result: ENOSPC[^\n]*\n$/);
 });
 
-test('the pcs script passes no secret as an argument, and a secret on the command line gets a warning', async (t) => {
-  const file = join(t.testdir(), 'password');
+test('the pcs script passes no secret as an argument', async (t) => {
+  const directory = t.testdir();
+  const [community, file] = [join(directory, 'community'), join(directory, 'password')];
+  writeFileSync(community, 'private\n', { mode: 0o600 });
   writeFileSync(file, 'Grüße1\n', { mode: 0o600 });
-  const fence = ['--fence', `mn1=fence_x:community=private,password=@${file}`];
-  const { status, stdout, stderr } = run(...site, '--format', 'pcs', ...fence);
+  const fence = ['--fence', `mn1=fence_x:community=@${community},password=@${file}`];
+  const { status, stdout } = run(...site, '--format', 'pcs', ...fence);
   t.equal(status, 0);
-  t.match(stderr, /^xcatha-setup: warning: --fence mn1: other users may see community/);
   t.match(
     stdout.split('\n').filter((line) => /private|Grüße1/.test(line)),
     [/^printf .*"private"/, /^printf .*"Grüße1"/],
