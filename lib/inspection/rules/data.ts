@@ -19,7 +19,7 @@ import { baselinesDirectory } from '../../xcat/layout';
 import type { Manifest } from '../../xcat/records/manifest';
 import { groupBy } from '../../xcat/references/change';
 import { type Check, check } from '../check';
-import { type Fact, valueIfKnown, valueOrSkip } from '../fact';
+import { type Fact, NotApplicable, valueIfKnown, valueOrSkip } from '../fact';
 import { type HostOnlyFiles, mergeUnsharedPaths, type UnsharedPath } from '../facts/unshared-paths';
 import {
   clusterOrSkip,
@@ -75,6 +75,8 @@ export const dataChecks: readonly Check[] = [
       const wrong = paths.filter(({ state }) => (state === 'attached') !== active);
       if (wrong.length === 0) return ok(paths.map(({ path }) => path).join(', '));
       if (active) {
+        const data = valueIfKnown(facts.cluster)?.situation.resources.find(({ id }) => id === 'xcat-shareddata');
+        if (data?.role === 'Stopped') throw new NotApplicable('xcat-shareddata is stopped, see group-started');
         const where = { attached: '', foreign: 'leads elsewhere', detached: "is this node's own" };
         return problem(
           wrong.map(({ path, state }) => `${path} ${where[state]}`).join(', '),

@@ -184,4 +184,14 @@ export const groupDefects: readonly Defect[] = [
     evidence: /xcat-vip Stopped/,
     edits: inMon(/(id="xcat-vip"[^>]*role=)"Started"/, '$1"Stopped"'),
   },
+  // That the paths are not attached is then no fault of its own.
+  {
+    id: 'group-started',
+    state: 'problem',
+    evidence: /xcat-shareddata Stopped/,
+    edits: inMon(/(id="xcat-shareddata"[^>]*role=)"Started"/, '$1"Stopped"'),
+    look: ({ paths }) => ({
+      paths: { known: ('known' in paths ? paths.known : []).map((one) => ({ ...one, state: 'detached' as const })) },
+    }),
+  },
 ];
