@@ -296,7 +296,7 @@ const restart: Step<Change & { readonly records: readonly NodeRecord[] }> = {
       `replace ${from.hostname} (${from.ip}) ${listText(places)}`,
     );
     const later = `afterwards, run xcatha-setup on ${listText(others)}, to correct its /etc/hosts and its ssh socket`;
-    const retirement = warning(`${from.ip} stays`, [
+    const retirement = warning(`${from.ip} stays in use, as a further address`, [
       'when no node needs it any more, run on the active node and then on the other',
       { command: retireCommand({ extraVips: [from.ip] }) },
     ]);
