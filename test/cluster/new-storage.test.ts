@@ -84,6 +84,11 @@ test('a disk that cannot take the data is refused, and nothing changes', async (
   await refuses(/holds ext4, not xfs/, newPath, mn1, ['--yes', '--fstype', 'xfs']);
   await refuses(/small has .* free/, smallPath);
   await refuses(/must be confirmed/, newPath, mn1, []);
+  await refuses(/other changes to make \(.*10\.88\.0\.111/, newPath, mn1, [
+    '--yes',
+    '--extra-vip',
+    '10.88.0.111/24,eth0',
+  ]);
 
   await sh(mn1, disks[0].mknodCommand(mn2, '/dev/other-path'));
   await refuses(/may be another path to that disk/, '/dev/other-path');
@@ -157,6 +162,8 @@ test("the guide's command moves the pair to the new disk, with what was written 
   t.comment(stdout + stderr);
   t.equal(code, 0);
   t.notMatch(stdout + stderr, /warning: on mn2|not answered/);
+  const status = await mn1.exec(['xcatha-setup', 'status']);
+  t.match(status.stdout.replace(/\s+/g, ' '), 'restarted in place: mn1 stopped it to change the shared disk');
   t.equal(await mountedFrom(mn1), `${newPath}\n`);
   t.equal(await registered(mn1, 'xcat-disk'), `${newPath}\n`);
   t.strictSame([await isReadOnly(mn1, newPath), await isReadOnly(mn2, newPath)], [false, true]);

@@ -62,6 +62,7 @@ const relevantLines = [
   'Setting (shutdown|standby|pingd|xcat-ping)',
   '"standby"|-standby',
   'cli-(ban|prefer)-(g-)?xcat',
+  '<rsc_location id="xcatha-new-disk-node"',
   '<group id="g-xcat"',
   'g-xcat.*target-role',
   'lrm_rsc_op.*xcat-[a-z0-9.-]+_last_(failure_)?0',
@@ -126,6 +127,8 @@ const notices = [
   ['unreachable', /^Setting (?:pingd|xcat-ping)\[(\S+)\].*: .* -> 0\b/],
   // A move set a constraint.
   ['constraint', /^\+\+ .*<rsc_location id="(cli-(?:ban|prefer)-(?:g-)?xcat[^"]*)"/],
+  // The set-up on the node stops the group to change the shared disk.
+  ['new-disk', /^\+\+ .*<rsc_location id="xcatha-new-disk-node".* node="([^"]+)"/],
   // The group was added to the configuration.
   ['registered', /^\+\+ .*<group id="g-xcat"()/],
   // The group is no longer stopped by its target-role, or by that of its first resource.

@@ -62,6 +62,7 @@ const departures: Partial<Record<LogEvent['what'], string>> = {
   standby: 'was put in standby',
   leaving: 'was shut down cleanly, or Pacemaker was stopped there',
   unreachable: 'could not reach the network',
+  'new-disk': 'stopped it to change the shared disk',
 };
 
 /** Publishes how the group came to this node, for a node that was down meanwhile. @throws Failure as queryCluster and runOk. */

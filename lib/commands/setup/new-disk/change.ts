@@ -10,6 +10,7 @@ import { diskId, filesystemId, groupId } from '../../../cluster/configuration/mo
 import { type FileSystemRequest, parseFileSystem } from '../../../cluster/configuration/storage';
 import { deviceToGuard } from '../../../cluster/state/disk-guard';
 import { readClusterStatus } from '../../../cluster/state/status';
+import { shortListText } from '../../../findings/finding';
 import { Deadline, waitUntil } from '../../../ocf/deadline';
 import type { SetupOptions } from '../../../options';
 import { queryCib, runToolOk, thisNode, waitForIdleCluster } from '../../../pacemaker/access';
@@ -59,14 +60,19 @@ export async function prepareDiskChange(
       refuse(`the disk can only be changed where it is mounted: run this on ${holder}`);
     const { device, fstype, mountOptions, ...rest } = options;
     const others = await prepare(rest);
-    if ('perform' in others || hasWork(others.checked))
-      throw new Refusal([
-        'the pair has other changes to make: first run xcatha-setup without --device, which shows them',
-      ]);
+    if ('perform' in others) throw otherChangesRefusal([others]);
+    if (hasWork(others.checked)) throw otherChangesRefusal(others.checked);
     return stepOf(await examineNewDisk(others.context, old, wanted), awaitRequests);
   } catch (error) {
     throw errorToRefusal(error);
   }
+}
+
+function otherChangesRefusal(steps: readonly { readonly finding: StepPlan }[]): Refusal {
+  const changes = steps.flatMap(({ finding }) => (finding.state === 'todo' ? finding.plan : []));
+  return new Refusal([
+    `the pair has other changes to make (${shortListText(changes)}): first run xcatha-setup without --device`,
+  ]);
 }
 
 async function nodesRunning(resource: string): Promise<readonly string[]> {
