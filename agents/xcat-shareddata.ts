@@ -155,13 +155,13 @@ async function start(values: Values, context: ActionContext): Promise<void> {
   const directory = trimSlash(values.directory);
   const configured = configuredSharedPaths(directory, values.links ?? standardPaths(database), values.shares);
   logAssumedPlatform(log);
-  await refuseSecondMount(directory, context);
+  const [known] = await Promise.all([lastServed(deadline), refuseSecondMount(directory, context)]);
   const manifest = await steps.requireDataSet(directory, database, context);
   const selection = await steps.selectPaths(directory, manifest, configured, deadline);
   for (const attachment of selection.attachments) checkPathCanBeShared(attachment, values.attach);
   await withdrawFlushReport(directory, deadline);
   const me = { ...actionOwnerId(context.node), ...(context.isTrial && { bySetup: true as const }) };
-  const served = servesXcat(selection.attachments, context) ? await lastServed(deadline) : undefined;
+  const served = servesXcat(selection.attachments, context) ? known : undefined;
   // Some time is reserved for attaching.
   const space = await takeOwnership(
     directory,
@@ -172,7 +172,8 @@ async function start(values: Values, context: ActionContext): Promise<void> {
     database,
     served,
   );
-  if (served) await publishGeneration(directory, served, deadline);
+  // Clients wait for this start, so the hosts are told while the paths are being attached.
+  const published = served && publishGeneration(directory, served, deadline);
   const serverAccount = database === 'sqlite' ? undefined : serverKinds[database].account;
   await steps.prepareDiskSpace(directory, database, serverAccount, space, context);
   const stopLocalDaemons = async (by: Deadline): Promise<void> => {
@@ -181,6 +182,7 @@ async function start(values: Values, context: ActionContext): Promise<void> {
   };
   await steps.recordAddedPaths(directory, manifest, selection.attachments, context);
   await steps.attachPaths(directory, selection, values.attach, stopLocalDaemons, context);
+  await published;
 }
 
 /** Needs only the local disk and the mount table. If the storage is unreachable, the owner record is left unchanged. */

@@ -12,7 +12,7 @@ import { pacemakerRuns } from '../../pacemaker/installation';
 import { type AttachedData, dataSetOfResource, recordAttachedDataSet } from '../../xcat/attached-data';
 import type { DatabaseEngine } from '../../xcat/layout';
 import { hasPendingWrites, notePendingWrites, publishOwnerRelease } from './flush-report';
-import { isOlderCopy, lastServed, nextGeneration, publishGeneration, servesXcat } from './generation';
+import { isOlderCopy, lastServed, nextGeneration, publishGeneration, type ServedData, servesXcat } from './generation';
 import { actionOwnerId, releaseOwnership, requireOwnership } from './owner';
 import { releaseReserve } from './reserve';
 
@@ -118,10 +118,16 @@ export async function releaseStorage(
   let hangs = false;
   try {
     if (!(hasPendingWrites(directory) && isInCluster())) {
-      // The next node may have an earlier release, which does not know the reserve.
-      if (dataSet) await releaseReserve(directory, database, deadline, log);
-      const isReleased = await releaseWithGeneration(directory, dataSet, context);
-      if (isReleased && isInCluster()) await publishOwnerRelease(directory, log);
+      const [served] = await Promise.all([
+        dataSet && servesXcat(dataSet.attachments, context) ? lastServed(deadline) : undefined,
+        // The next node may have an earlier release, which does not know the reserve.
+        dataSet && releaseReserve(directory, database, deadline, log),
+      ]);
+      const isReleased = await releaseWithGeneration(directory, served, context);
+      await Promise.all([
+        isReleased && served && publishGeneration(directory, served, deadline),
+        isReleased && isInCluster() && publishOwnerRelease(directory, log),
+      ]);
       if (isReleased || !dataSet) return;
     }
   } catch (error) {
@@ -133,17 +139,13 @@ export async function releaseStorage(
 }
 
 /** Raises the generation with the release, so that a copy from before the stop is older. @throws as releaseOwnership. */
-async function releaseWithGeneration(
+function releaseWithGeneration(
   directory: string,
-  dataSet: AttachedData | undefined,
-  context: ActionContext,
+  served: ServedData | undefined,
+  { node, deadline }: ActionContext,
 ): Promise<boolean> {
-  const { node, deadline } = context;
-  const served = dataSet && servesXcat(dataSet.attachments, context) ? await lastServed(deadline) : undefined;
   // Storage that was rolled back under this node must stay older.
-  const isReleased = await releaseOwnership(directory, actionOwnerId(node), deadline, (record) =>
+  return releaseOwnership(directory, actionOwnerId(node), deadline, (record) =>
     served && !isOlderCopy(record, served.own) ? nextGeneration(record, served) : record.generation,
   );
-  if (isReleased && served) await publishGeneration(directory, served, deadline);
-  return isReleased;
 }
