@@ -8,15 +8,15 @@ export class Refusal extends Error {
   }
 }
 
-/** @throws Refusal if there is a reason. */
-export function refuse(reason: Message | undefined): void {
-  if (reason !== undefined) throw new Refusal([reason]);
+/** @throws Refusal if there is any reason. */
+export function refuse(...reasons: readonly (Message | undefined)[]): void {
+  const problems = reasons.filter((reason) => reason !== undefined);
+  if (problems.length > 0) throw new Refusal(problems);
 }
 
 /** @throws Refusal with those findings that are problems. As in mergeFindings, a finding can follow its condition. */
 export function refuseProblems(...findings: readonly (Finding | undefined | false)[]): void {
-  const problems = findings.flatMap((one) => (one && isProblem(one) ? [one] : []));
-  if (problems.length > 0) throw new Refusal(problems);
+  refuse(...findings.flatMap((one) => (one && isProblem(one) ? [one] : [])));
 }
 
 /** The refusal for an error that was thrown before anything was changed. */

@@ -2,7 +2,7 @@ import { appendRemedy, type Message, reworded, toError, toMessage, toObservation
 import { trackWait } from '../../host/waiting';
 import type { Journal } from '../../journal/journal';
 import { errorText } from '../../ocf/failure';
-import { errorToRefusal, FollowUpFailure, Interrupted, Refusal, SetupFailure } from './refusal';
+import { errorToRefusal, FollowUpFailure, Interrupted, refuse, SetupFailure } from './refusal';
 import type { Reporter } from './reporter';
 import { mayDataHaveChanged, rollbackProblem } from './rollback-safety';
 import {
@@ -60,8 +60,7 @@ export async function checkPlan<
   } catch (error) {
     throw errorToRefusal(error);
   }
-  const problems = checked.flatMap(({ finding }) => (finding.state === 'impossible' ? finding.problems : []));
-  if (problems.length > 0) throw new Refusal(problems);
+  refuse(...checked.flatMap(({ finding }) => (finding.state === 'impossible' ? finding.problems : [])));
   return checked;
 }
 

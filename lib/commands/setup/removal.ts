@@ -1,5 +1,5 @@
 import { OwnerLease } from '../../changes/runner/owner-lease';
-import { errorToRefusal, Refusal } from '../../changes/runner/refusal';
+import { errorToRefusal, Refusal, refuse } from '../../changes/runner/refusal';
 import type { RemovalContext } from '../../changes/runner/step';
 import { existsOnStorage } from '../../changes/transfer/file-operations';
 import { shareddata } from '../../cluster/configuration/resources';
@@ -104,8 +104,7 @@ interface Survey {
 
 /** The context for --without-storage, which never reads the shared directory. @throws Refusal. */
 async function contextWithoutStorage({ common, main, cluster, site }: Survey): Promise<RemovalContext> {
-  const obstacle = discardDataProblem(cluster.situation.activeNode);
-  if (obstacle) throw new Refusal([obstacle]);
+  refuse(discardDataProblem(cluster.situation.activeNode));
   const configured = (await site.settings())?.attachments ?? [];
   const attachments = [...configured, ...attachedPaths()].map(({ path }) => path);
   return {
@@ -129,8 +128,7 @@ async function contextWithStorage(survey: Survey): Promise<RemovalContext> {
   const storage = requiredValue(await site.storage());
   const { manifest, owner, records } = storage;
   const { state, paths, isElsewhere, hasBegunCopy } = await examineData(survey, storage);
-  const obstacle = removalProblem(state);
-  if (obstacle !== undefined) throw new Refusal([obstacle]);
+  refuse(removalProblem(state));
 
   const replacedBy = isDataSetSuperseded(state) ? manifest?.set : undefined;
   const ownManifest = replacedBy === undefined ? manifest : undefined;
@@ -203,9 +201,7 @@ async function examineData(
 function refuseStaleShares({ cib, node }: Cluster): void {
   const shares = staleSharesByNode(cib)[node];
   if (!shares) return;
-  throw new Refusal([
-    problem(`${node} still has its old content of ${shares.join(', ')}`, { command: retireCommand({ shares }) }),
-  ]);
+  refuse(problem(`${node} still has its old content of ${shares.join(', ')}`, { command: retireCommand({ shares }) }));
 }
 
 /** All paths whose data is on the shared directory, also those that an administrator has added to the parameter `links` by hand. */

@@ -1,5 +1,5 @@
 import { hostNodes } from '../../changes/runner/membership';
-import { Interrupted, Refusal, SetupFailure } from '../../changes/runner/refusal';
+import { Interrupted, Refusal, refuse, SetupFailure } from '../../changes/runner/refusal';
 import type { Reporter } from '../../changes/runner/reporter';
 import { isManagedByCluster, rollbackProblem } from '../../changes/runner/rollback-safety';
 import {
@@ -112,8 +112,10 @@ export async function prepareSetup(
   const found = await preflight(options, earlier, log);
   const isDown = !('perform' in found) && found.registered && found.activeOn === undefined;
   // A restore, a repair and the rest of an interrupted run go ahead, because the site may be down.
-  if (!options.restore && !isDown && !earlier?.unfinished)
-    refuseCopyingJobs(options, 'perform' in found ? [] : found.shares);
+  if (!options.restore && !isDown && !earlier?.unfinished) {
+    const shares = 'perform' in found ? [] : found.shares;
+    refuse(...copyingJobProblems(options.directory, [...standardPaths('sqlite'), ...shares]));
+  }
   if ('perform' in found) return found;
   const context = { ...found, stop };
   await refuseStopBeforeFencing(context);
@@ -130,12 +132,6 @@ export async function prepareSetup(
     warnings: [...(plan.warnings?.(context) ?? []), ...warningsOf(context), ...warnings, ...plannedWarnings(checked)],
     notes,
   };
-}
-
-/** @throws Refusal. */
-function refuseCopyingJobs({ directory }: SetupOptions, shares: readonly string[]): void {
-  const problems = copyingJobProblems(directory, [...standardPaths('sqlite'), ...shares]);
-  if (problems.length > 0) throw new Refusal(problems);
 }
 
 /** On a host that is set up, `check` says the same. */
@@ -247,8 +243,7 @@ export async function closeFinishedRun(planOf: PlanBuilder): Promise<void> {
 /** @throws Refusal where an interrupted run must not be rolled back. */
 export async function requireUndoable(planOf: PlanBuilder): Promise<void> {
   const journal = journalHere(planOf);
-  const problem = journal?.unfinished ? await rollbackProblem(journal) : undefined;
-  if (problem !== undefined) throw new Refusal([problem]);
+  if (journal?.unfinished) refuse(await rollbackProblem(journal));
 }
 
 /** Rolls back an interrupted run. Returns whether there was one. @throws Refusal; SetupFailure. */

@@ -52,8 +52,7 @@ export async function examineNewDisk(
   const mounted = hostMountAt(directory);
   const needsCopy = !(mounted && isMountOf(mounted, device));
   if (needsCopy) await requireSeparateDisks(old, disk, node);
-  const faults = await trackWait(`the answer of ${others.join(', ')}`, () => askAboutNewDisk(disk, others, stop));
-  if (faults.length > 0) throw new Refusal(faults);
+  refuse(...(await trackWait(`the answer of ${others.join(', ')}`, () => askAboutNewDisk(disk, others, stop))));
   if (!needsCopy) return { context, old, wanted, disk, others, size: undefined };
 
   // Even a read-only mount would replay the journal. Without one, ext4 rejects options such as data=.

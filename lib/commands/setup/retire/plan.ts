@@ -1,4 +1,4 @@
-import { errorToRefusal, Refusal } from '../../../changes/runner/refusal';
+import { errorToRefusal, refuse } from '../../../changes/runner/refusal';
 import type { Reporter } from '../../../changes/runner/reporter';
 import { type CheckedStep, checkPlan, performSteps } from '../../../changes/runner/runner';
 import type { Step } from '../../../changes/runner/step';
@@ -51,8 +51,7 @@ export async function prepareRetirement(given: Options, log: Log): Promise<Prepa
   const context = await retirementPreflight(given, log).catch((error: unknown) => {
     throw error instanceof Failure ? errorToRefusal(error) : error;
   });
-  const unknown = unknownValues(context);
-  if (unknown.length > 0) throw new Refusal(unknown);
+  refuse(...unknownValues(context));
   return { context, checked: await checkPlan(retirementPlan, context) };
 }
 
