@@ -4,7 +4,7 @@ import { findingText } from '../../findings/finding';
 import { errorText } from '../../ocf/failure';
 import { maskKeys } from '../../ocf/secrets';
 import { nightlyKeys } from '../settings/nightly-backup';
-import { type ConfigEntry, configFile, parseYesOrNo, readSettings } from '../settings/settings-file';
+import { configFile, parseYesOrNo, readSettings, type Setting } from '../settings/settings-file';
 import { allOptions, isRepeatable } from './arguments';
 import { printToStderr } from './terminal';
 
@@ -37,8 +37,8 @@ export function addConfigFile(program: Command): (problem: string) => string {
     const file = given ?? configFile;
     try {
       const settings = readSettings(file, given !== undefined);
-      requireKnownKeys(settings, program, file);
-      for (const { key, line } of applySettings(settings, action, file)) places.set(key, `${file} line ${line}`);
+      requireKnownKeys(settings, program);
+      for (const setting of settings) if (apply(setting, action)) places.set(setting.key, setting.place);
       // The file describes a set-up, so the other subcommands are expected to use little of it.
       if (action === program || action.name() === 'generate') warnOfUnused(settings, action, program, file);
     } catch (error) {
@@ -52,17 +52,6 @@ export function addConfigFile(program: Command): (problem: string) => string {
   };
 }
 
-/** Sets the options of the command that is about to run. Returns the settings that took effect. */
-function applySettings(settings: readonly ConfigEntry[], action: Command, file: string): ConfigEntry[] {
-  const applied: ConfigEntry[] = [];
-  for (const setting of settings) {
-    // The file says what the pair has, not what is to be retired.
-    if (action.name() === 'retire' && cumulativeKeys.includes(setting.key)) continue;
-    if (apply(setting, action, file)) applied.push(setting);
-  }
-  return applied;
-}
-
 /** Prints why the file cannot be used, and ends the command. */
 function refuseFile(error: unknown, action: Command, program: Command, file: string): never {
   const problems = error instanceof Refusal ? error.problems.map(findingText) : [errorText(error)];
@@ -73,7 +62,7 @@ function refuseFile(error: unknown, action: Command, program: Command, file: str
   action.error('the configuration file cannot be used');
 }
 
-function warnOfUnused(settings: readonly ConfigEntry[], action: Command, program: Command, file: string): void {
+function warnOfUnused(settings: readonly Setting[], action: Command, program: Command, file: string): void {
   const isForTimer = (key: string) => file === configFile && Object.hasOwn(nightlyKeys, key);
   const keys = new Set(settings.map(({ key }) => key).filter((key) => !isForTimer(key)));
   const unused = [...keys].filter((key) => !action.options.some((option) => option.name() === key));
@@ -90,24 +79,24 @@ export function settableOptions(program: Command): Option[] {
   ];
 }
 
-function requireKnownKeys(settings: readonly ConfigEntry[], program: Command, file: string): void {
+function requireKnownKeys(settings: readonly Setting[], program: Command): void {
   const options = settableOptions(program);
   const firstLines = new Map(settings.toReversed().map(({ key, line }) => [key, line]));
-  const problems = settings.flatMap(({ key, line }) => {
+  const problems = settings.flatMap(({ key, line, place }) => {
     const option = options.find((candidate) => candidate.name() === key);
-    if (!option && key.startsWith('-'))
-      return [`${file} line ${line}: write the key ${key} without its leading hyphens`];
-    if (!option)
-      return [`${file} line ${line}: unknown key ${key}: keys are the long options of ${program.name()} --help`];
+    if (!option && key.startsWith('-')) return [`${place}: write the key ${key} without its leading hyphens`];
+    if (!option) return [`${place}: unknown key ${key}: keys are the long options of ${program.name()} --help`];
     const first = firstLines.get(key);
     if (first === line || isRepeatable(option)) return [];
-    return [`${file} line ${line}: ${key} is already set in line ${first}`];
+    return [`${place}: ${key} is already set in line ${first}`];
   });
   if (problems.length > 0) throw new Refusal(problems);
 }
 
 /** Applies a setting to a command that has this option, unless the command line sets it. Returns whether it did. @throws Refusal. */
-function apply({ key, value, line }: ConfigEntry, command: Command, file: string): boolean {
+function apply({ key, value, place }: Setting, command: Command): boolean {
+  // The file says what the pair has, not what is to be retired.
+  if (command.name() === 'retire' && cumulativeKeys.includes(key)) return false;
   const option = command.options.find((candidate) => candidate.name() === key);
   if (!option) return false;
   const name = option.attributeName();
@@ -121,7 +110,7 @@ function apply({ key, value, line }: ConfigEntry, command: Command, file: string
     command.setOptionValueWithSource(name, optionValue(option, value, earlier), 'config');
     return true;
   } catch (error) {
-    throw new Refusal([`${file} line ${line}: ${key} "${value}": ${errorText(error)}`]);
+    throw new Refusal([`${place}: ${key} "${value}": ${errorText(error)}`]);
   }
 }
 

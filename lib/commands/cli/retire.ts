@@ -6,7 +6,7 @@ import type { RetireFacts } from '../../features/feature';
 import { retirableOptions } from '../../features/features';
 import { remedyLines } from '../../findings/render';
 import type { Options } from '../../options';
-import { configuredValues } from '../settings/settings-file';
+import { readSettings } from '../settings/settings-file';
 import { optionKey } from '../setup/read-options';
 import { performRetirement, prepareRetirement } from '../setup/retire/plan';
 import { affectedDirs } from './caller-directories';
@@ -67,7 +67,7 @@ async function retire(driver: ChangeRunner, options: Options, configFile: string
 function configWarnings(request: RetiredItems, file: string | undefined): string[] {
   const isRetired = (key: string, value: string) =>
     retirableOptions.some(({ option, nameOf }) => optionKey(option) === key && request[option].includes(nameOf(value)));
-  return configuredValues(file)
+  return readSettings(file)
     .filter(({ key, value }) => isRetired(key, value))
     .map(
       ({ key, value, place }) => `${place}: the next xcatha-setup would add ${key} ${value} again: delete that line`,

@@ -6,7 +6,7 @@ import { optionTable } from '../../options';
 import { findBackupJobs } from '../../readiness/comparison/jobs';
 import { mayHang } from '../../readiness/comparison/scan';
 import { TrackedFiles } from '../../readiness/comparison/tracked-files';
-import { configuredValues, parseYesOrNo } from './settings-file';
+import { parseYesOrNo, readSettings } from './settings-file';
 
 // Whether this host's timer makes the nightly backup, and where.
 
@@ -51,7 +51,7 @@ function valid(text: string, problemOf: (text: string) => string | undefined): s
 
 /** Reads the settings from the configuration file. @throws Refusal that names the line. */
 export function nightlySettings(): NightlySettings {
-  const entries = configuredValues().filter(({ key }) => key.startsWith('nightly'));
+  const entries = readSettings().filter(({ key }) => key.startsWith('nightly'));
   const settings = entries.map(({ key, value, line, place }) => {
     const known = nightlyKeys[key];
     const first = entries.find((entry) => entry.key === key)?.line;

@@ -7,26 +7,25 @@ import { decodeText, hasInvalidBytes, readSmallFile, textLines } from '../../hos
 export const configFile = '/etc/xcatha.conf';
 
 /** One `key = value` line of the file. */
-export interface ConfigEntry {
+interface ConfigEntry {
   readonly key: string;
   readonly value: string;
   readonly line: number;
 }
 
-/** The settings that a set-up would read from the default file, or from the given one. @throws Refusal. */
-export function configuredValues(file = configFile): (ConfigEntry & { readonly place: string })[] {
-  return readSettings(file, false).map((entry) => ({ ...entry, place: `${file} line ${entry.line}` }));
-}
+/** An entry with its file and line, as a message names them. */
+export type Setting = ConfigEntry & { readonly place: string };
 
 /** Reads the file. Root acts on its content, so it must not be writable by anyone else. @throws Refusal. */
-export function readSettings(file: string, isNeeded: boolean): ConfigEntry[] {
+export function readSettings(file = configFile, isNeeded = false): Setting[] {
   const stats = statSync(file, { throwIfNoEntry: false });
   if (!stats && !isNeeded) return [];
   if (!stats) throw new Refusal([`there is no file ${file}: correct --config`]);
   if (!stats.isFile()) throw new Refusal([`${file} is not a regular file`]);
   const problem = permissionProblem(stats, process.getuid?.() ?? 0);
   if (problem) throw new Refusal([`${file} ${problem}`]);
-  return parseSettings(decodeText(readSmallFile(file).bytes), file);
+  const entries = parseSettings(decodeText(readSmallFile(file).bytes), file);
+  return entries.map((entry) => ({ ...entry, place: `${file} line ${entry.line}` }));
 }
 
 /** Returns why `user` must not trust a file with this owner and mode, or undefined if it is safe. */

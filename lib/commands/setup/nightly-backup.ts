@@ -12,7 +12,7 @@ import { readTable } from '../../xcat/client';
 import { fingerprintOf, type RebuildablePath, rebuildablePaths } from '../../xcat/files/images';
 import { readFileTables } from '../../xcat/files/table-files';
 import { type NightlySettings, nightlySettings, ownBackupJobs } from '../settings/nightly-backup';
-import { configFile, configuredValues } from '../settings/settings-file';
+import { configFile, readSettings } from '../settings/settings-file';
 
 const tablesMs = 30_000;
 
@@ -36,7 +36,7 @@ export async function planNightlyBackup(
     return { plan: isNew ? [await describe(settings, context)] : [], problems: [] };
   } catch (error) {
     // With --config, the set-up does not depend on the default file as a whole. `status` reports that the timer cannot read it.
-    const isOwnFault = !context.options.restore && tryCall(() => configuredValues()) !== undefined;
+    const isOwnFault = !context.options.restore && tryCall(() => readSettings()) !== undefined;
     return { plan: [], problems: isOwnFault ? errorToRefusal(error).problems : [] };
   }
 }
