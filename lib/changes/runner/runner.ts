@@ -157,9 +157,10 @@ export function performUnjournaled(
   title: string,
   reporter: Reporter,
   stop: AbortSignal,
-  work: () => Promise<void>,
+  work: (io: StepIo) => Promise<void>,
 ): Promise<void> {
-  return runStage(reporter, { number: 1, total: 1, title, stop, showsError: true }, work).catch((error: unknown) => {
+  const stage = { number: 1, total: 1, title, stop, showsError: true };
+  return runStage(reporter, stage, () => work({ ...outputOf(reporter), stop })).catch((error: unknown) => {
     throw stop.aborted ? new Interrupted([]) : error;
   });
 }

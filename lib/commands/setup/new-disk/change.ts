@@ -1,9 +1,7 @@
 import { errorToRefusal, Refusal, refuse } from '../../../changes/runner/refusal';
-import type { Reporter } from '../../../changes/runner/reporter';
 import { hasWork, performUnjournaled } from '../../../changes/runner/runner';
 import { type PreparationStep, type StepIo, StepPlan } from '../../../changes/runner/step';
 import { finishDiskCopy, mountDisk, preCopyDisk, unmountDisks } from '../../../changes/transfer/disk-copy';
-import type { CopyIo } from '../../../changes/transfer/rsync';
 import { outageEstimateText, sizeText } from '../../../changes/transfer/space';
 import { banDisk, deleteDiskConstraints, registerDisk } from '../../../cluster/change/new-disk';
 import { diskId, filesystemId, groupId } from '../../../cluster/configuration/model';
@@ -96,19 +94,13 @@ function stepOf(change: DiskChange, awaitRequests: RequestWait): PreparationStep
     node: context.node,
     conclusion: `afterwards, replace ${old.device} if /etc/xcatha.conf names it on either node, and make a new backup`,
     perform: (reporter, stop) =>
-      performUnjournaled(title, reporter, stop, () => changeDisk(change, awaitRequests, reporter, stop)),
+      performUnjournaled(title, reporter, stop, (io) => changeDisk(change, awaitRequests, io)),
     abandon: async (refusal) => refusal,
   };
 }
 
-async function changeDisk(
-  change: DiskChange,
-  awaitRequests: RequestWait,
-  reporter: Reporter,
-  stop: AbortSignal,
-): Promise<void> {
+async function changeDisk(change: DiskChange, awaitRequests: RequestWait, io: StepIo): Promise<void> {
   const { context, old, wanted, disk, others, size } = change;
-  const io: CopyIo = { progress: (text) => reporter.progress(text), stop };
   try {
     if (size) {
       await mountDisk(wanted);
@@ -117,17 +109,17 @@ async function changeDisk(
         throw new Error(`${wanted.device} holds newer data: run the command again`);
       await preCopyDisk(wanted, context, io);
     }
-    await awaitRequests({ say: (line) => reporter.say(line), stop });
+    await awaitRequests(io);
     await stopDisk(context.node, io);
     if (size) await finishDiskCopy(old, context, io);
     await unmountDisks();
-    stop.throwIfAborted();
+    io.stop.throwIfAborted();
     await registerDisk(wanted);
     if (change.isNewer) await runToolOk('crm_resource', ['--cleanup', '--resource', groupId], {});
     io.progress(`starting the management node on ${wanted.device}`);
     await waitForIdleCluster(settleMs);
   } catch (error) {
-    reporter.warn(`the pair stays on ${old.device}; the same command continues the copy`);
+    io.warn(`the pair stays on ${old.device}; the same command continues the copy`);
     // A refusal would say that nothing was changed.
     throw error instanceof Refusal ? new Error(error.message) : error;
   } finally {
@@ -142,11 +134,11 @@ async function changeDisk(
   }
   // A node updates its guard before it answers.
   io.progress(`waiting until ${others.join(', ')} guards ${wanted.device}`);
-  for (const fault of await askAboutNewDisk(disk, others, stop)) reporter.warn(fault);
+  for (const fault of await askAboutNewDisk(disk, others, io.stop)) io.warn(fault);
 }
 
 /** Returns once no node has the old disk mounted. */
-async function stopDisk(node: string, { progress, stop }: CopyIo): Promise<void> {
+async function stopDisk(node: string, { progress, stop }: StepIo): Promise<void> {
   await requireRestartable([]);
   if (!(await nodesRunning(filesystemId)).includes(node)) throw new Error(`${filesystemId} has left ${node} meanwhile`);
   progress('stopping the management node');
