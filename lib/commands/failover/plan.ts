@@ -1,17 +1,12 @@
 import type { Reporter } from '../../changes/runner/reporter';
 import type { Message } from '../../findings/finding';
+import type { Options } from '../../options';
 
 /** Whether this node is to become the management node, or to give that up. */
 export type FailoverAction = 'activate' | 'deactivate';
 
 /** The command line options other than the direction. */
-export interface FailoverOptions {
-  /** Without Pacemaker: the node that the administrator confirms to be powered off. */
-  readonly ownerIsOff?: string | undefined;
-  /** Move also to a node that lacks the package of a service, or when the shared disk is full. */
-  readonly force?: boolean | undefined;
-  readonly dryRun?: boolean | undefined;
-}
+export type FailoverOptions = Pick<Options, 'ownerIsOff' | 'force' | 'dryRun'>;
 
 /** The progress output and abort signal of a running failover. */
 export interface FailoverIo {
