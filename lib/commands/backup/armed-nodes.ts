@@ -1,10 +1,10 @@
 import { type Finding, warning } from '../../findings/finding';
 import { remedy } from '../../findings/remedy';
 import { shellWord } from '../../host/programs/shell-word';
-import { isRowEnabled, type Row } from '../../xcat/client';
+import type { Row } from '../../xcat/client';
 import { nodeRange, splitNodeRanges } from '../../xcat/node-range';
 import { groupBy } from '../../xcat/references/change';
-import { listItems, readable } from './tables/rows';
+import { columnValues, listItems, readable } from './tables/rows';
 
 // A node is armed if its next network boot may erase it. It may have held data ever since the backup, so a restore disarms it
 // (docs/xcat.md, section 6).
@@ -38,12 +38,7 @@ export type RowSource = (table: string) => AsyncIterable<Row> | Promise<readonly
 
 /** Finds what is armed in a site's tables. Throws if one cannot be read. */
 export async function findArmedNodes(source: RowSource): Promise<ArmedNode[]> {
-  const read = async (table: string, column: string, key = 'node'): Promise<Map<string, string>> => {
-    const values = new Map<string, string>();
-    for await (const row of await source(table))
-      if (row[column] && isRowEnabled(row)) values.set(row[key] ?? '', row[column]);
-    return values;
-  };
+  const read = async (table: string, column: string, key?: string) => columnValues(await source(table), column, key);
   const methods = await read('osimage', 'provmethod', 'imagename');
   const isHarmless = (step: string): boolean =>
     isHarmlessState(step) || isHarmlessState(methods.get(/^osimage=([^:]*)/.exec(step)?.[1] ?? '') ?? '');

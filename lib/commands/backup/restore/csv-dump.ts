@@ -4,7 +4,8 @@ import { checkSizeLimit } from '../../../host/files/local-file';
 import { errorText } from '../../../ocf/failure';
 import { parseTable, type Row } from '../../../xcat/client';
 import { logTables, type TableSchema } from '../../../xcat/tables';
-import { decodeField, readCsvFile, restorableLines, unquoted } from './csv-file';
+import { readable } from '../tables/rows';
+import { readCsvFile, restorableLines, unquoted } from './csv-file';
 import { comparedValue, type DumpTarget, examineRow, type FirstFinding } from './csv-values';
 
 // The directory that dumpxCATdb writes, with a file for each table.
@@ -24,7 +25,7 @@ export function dumpedTables(directory: string): Map<string, string> {
 /** The rows of one of those files. @throws as readCsvFile. */
 export async function readDumpedTable(file: string, stop?: AbortSignal): Promise<Row[]> {
   let text = '';
-  for await (const line of restorableLines(file, decodeField, stop)) text += line;
+  for await (const line of restorableLines(file, readable, stop)) text += line;
   return parseTable(text);
 }
 
@@ -94,7 +95,7 @@ async function examineTable(
         problem: `this node's xCAT has no column ${unknown.join(', ')}: install the release that wrote the dump, or delete the column`,
       };
     }
-    const values = fields.map((field) => decodeField(unquoted(field)));
+    const values = fields.map((field) => readable(unquoted(field)));
     const findings = examineRow(columns, values, schema.keys, target);
     if (findings.problem) return { problem: `line ${line}: ${findings.problem}` };
     if (findings.warning) warning ??= `line ${line}: ${findings.warning}`;

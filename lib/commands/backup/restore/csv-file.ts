@@ -1,6 +1,7 @@
 import { isUtf8 } from 'node:buffer';
 import { createReadStream } from 'node:fs';
 import { checkSizeLimit } from '../../../host/files/local-file';
+import { readable } from '../tables/rows';
 
 // One table of a dumpxCATdb, read as a stream: parsing a table of 100,000 nodes at once would take twenty times its size in memory.
 // Its texts are latin1 here, one character for each byte, because a file can mix encodings (docs/xcat.md, section 3).
@@ -127,19 +128,12 @@ function splitFields(row: string): string[] | undefined {
 
 function characterProblem(field: string): string | undefined {
   // tabrestore sends the rows to xcatd as XML, which allows only these characters.
-  if (/[^\t\n\r -\ufffd]/.test(decodeField(field)))
+  if (/[^\t\n\r -\ufffd]/.test(readable(field)))
     return 'a value has a control character, which xCAT rejects: remove it';
   // These bytes are text in other encodings, such as that of Windows, and no printable characters in Latin-1.
   if (/[\x80-\x9f]/.test(field) && !isUtf8(Buffer.from(field, 'latin1')))
     return 'a value is neither UTF-8 nor Latin-1: save it as UTF-8';
   return undefined;
-}
-
-/** Returns the text that a field's bytes stand for: UTF-8 if they are valid as that, and otherwise Latin-1. */
-export function decodeField(field: string): string {
-  if (!/[\x80-\xff]/.test(field)) return field;
-  const bytes = Buffer.from(field, 'latin1');
-  return isUtf8(bytes) ? bytes.toString() : field;
 }
 
 export function unquoted(field: string): string {

@@ -20,8 +20,9 @@ import type { TableReader } from '../../../xcat/references/corrections';
 import { logTables, tableNames, tableSchemas } from '../../../xcat/tables';
 import { attachStep, trialAgentEnvironment } from '../../setup/steps/activation';
 import { clientAddresses, xcatAccountAccess } from '../../setup/steps/database';
+import { readable } from '../tables/rows';
 import { dumpedTables, examineTables, readDumpedTable, requiredTables } from './csv-dump';
-import { CsvSplitter, decodeField, restorableLines } from './csv-file';
+import { CsvSplitter, restorableLines } from './csv-file';
 import { restoreDetails } from './files';
 
 const serverRequestMs = 60_000;
@@ -167,9 +168,9 @@ export function dumpTableReader(context: SetupContext): TableReader {
 async function fieldDecoder(): Promise<(field: string) => string> {
   const deadline = Deadline.in(serverMs);
   // The pair's database does not tell: xCAT may still be on this node's SQLite, from which a later step migrates the tables.
-  if ((await databaseInUse(deadline)).engine !== 'Pg') return decodeField;
+  if ((await databaseInUse(deadline)).engine !== 'Pg') return readable;
   const encoding = await runSql('SHOW server_encoding', deadline, (await xcatConnection(deadline)).database);
-  return encoding === 'UTF8' ? decodeField : (field) => field;
+  return encoding === 'UTF8' ? readable : (field) => field;
 }
 
 /** Restores a table and verifies its row count, because tabrestore does not check its COMMIT (docs/xcat.md, section 2). */

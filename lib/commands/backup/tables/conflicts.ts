@@ -2,10 +2,10 @@ import { type Message, shortListText, warning } from '../../../findings/finding'
 import { ipFamily } from '../../../host/network/ip-address';
 import { Deadline } from '../../../ocf/deadline';
 import type { SavedTables } from '../../../resources/database/tables/table-store';
-import { isRowEnabled, runXcat } from '../../../xcat/client';
+import { runXcat } from '../../../xcat/client';
 import { isExpression } from '../../../xcat/references/rows';
 import type { Difference } from './difference';
-import { groupsByNode, readable, tableIn, toRow } from './rows';
+import { columnValues, groupsByNode, readable, streamRows } from './rows';
 
 // If only some rows go back, they may give a node an address or MAC that another node has got since the backup.
 
@@ -59,7 +59,7 @@ async function findHolders(tables: SavedTables, unevaluated: Set<string>): Promi
   const memberships = await groupsByNode(tables);
   const holders: Holders = new Map();
   for (const [table, column] of addressColumns) {
-    const values = await nodeValues(tables, table, column, memberships);
+    const values = nodeValues(await columnValues(streamRows(tables, table), column), memberships);
     const computed = await evaluate([...values].filter(([, value]) => isExpression(value)));
     if (!computed) unevaluated.add(`${table}.${column}`);
     for (const [node, value] of values) {
@@ -71,18 +71,10 @@ async function findHolders(tables: SavedTables, unevaluated: Set<string>): Promi
 }
 
 /** Each node's own value in a column, or else that of its first group which has one. */
-async function nodeValues(
-  tables: SavedTables,
-  table: string,
-  column: string,
+function nodeValues(
+  byObject: ReadonlyMap<string, string>,
   memberships: ReadonlyMap<string, readonly string[]>,
-): Promise<Map<string, string>> {
-  const { columns, rows } = tableIn(tables, table);
-  const byObject = new Map<string, string>();
-  for await (const values of rows()) {
-    const row = toRow(columns, values);
-    if (row.node && row[column] && isRowEnabled(row)) byObject.set(row.node, row[column]);
-  }
+): Map<string, string> {
   const byNode = new Map<string, string>();
   for (const [node, groups] of memberships) {
     const value = [node, ...groups].map((object) => byObject.get(object)).find(Boolean);

@@ -12,7 +12,7 @@ import { missingTrustRules, untrustedNames } from '../../../xcat/tables';
 import type { PairDescription } from '../running-pair';
 import { readdressOwnNodes, withholdTakenAddresses } from './node-addresses';
 import { extraVipsOnlyOf, mainAddress, retiredServers } from './pair-addresses';
-import { type CorrectedTables, readRows, tableIn, toRow, withRows } from './rows';
+import { type CorrectedTables, readRows, replaceRows, tableIn, toRow, withRows } from './rows';
 
 // The pair may have changed its address or a host since the backup. The rows are corrected while they are read, so that xCAT never sees
 // those that would not fit.
@@ -66,7 +66,7 @@ function virtualAddressesOf(pair: PairDescription): unknown {
 async function replaceInterfaceHosts(restored: CorrectedTables, exchange: ServerReplacements): Promise<void> {
   const site = await readRows(restored, 'site');
   for (const { attribute, wanted } of interfaceHostFixes({ site }, exchange)) {
-    replaceSiteRow(restored, { ...site.find(({ key }) => key === attribute), value: wanted });
+    replaceRows(restored, 'site', 'key', [{ ...site.find(({ key }) => key === attribute), value: wanted }]);
     restored.corrections.push(`set site.${attribute} to ${wanted}`);
   }
 }
@@ -78,7 +78,7 @@ async function keepInterfaces(restored: CorrectedTables, present: SavedTables): 
     const [saved] = await readRows(restored, 'site', isSet);
     const [kept] = await readRows(present, 'site', isSet);
     if (kept && kept.value !== saved?.value) {
-      replaceSiteRow(restored, kept);
+      replaceRows(restored, 'site', 'key', [kept]);
       restored.corrections.push(
         `keep site.${key}, because a host has changed; the backup has ${saved?.value ?? 'none'}`,
       );
@@ -87,11 +87,6 @@ async function keepInterfaces(restored: CorrectedTables, present: SavedTables): 
       restored.warnings.push(warning(evidence, remedy`afterwards, add them: ${{ command: 'xcatha-setup' }}`));
     }
   }
-}
-
-function replaceSiteRow(restored: CorrectedTables, row: Row): void {
-  const isReplaced = ({ key }: Row): boolean => key === row.key;
-  restored.byName.set('site', withRows(tableIn(restored, 'site'), [row], isReplaced));
 }
 
 /** Keeps the pair's own trusted rules, with their restrictions and in their place. Those of users go back like any other row. */

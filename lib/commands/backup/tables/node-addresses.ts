@@ -7,7 +7,7 @@ import type { Row } from '../../../xcat/client';
 import { isExpression } from '../../../xcat/references/rows';
 import type { PairDescription } from '../running-pair';
 import { mainAddress, newAddresses, type PairAddress, pairAddresses, pairNames } from './pair-addresses';
-import { type CorrectedTables, readable, readRows, tableIn, withRows } from './rows';
+import { type CorrectedTables, readable, readRows, replaceRows } from './rows';
 
 // xCAT may have nodes with the names or addresses of the pair. makehosts, makedns and makedhcp must not get old addresses from them.
 
@@ -36,7 +36,7 @@ export async function readdressOwnNodes(
   const keptNodes = new Set<string>();
   for (const name of names.filter((one) => restored.byName.get(one)?.columns.includes('node'))) {
     const kept = await readRows(present, name, isReaddressed);
-    replaceNodeRows(restored, name, kept);
+    replaceRows(restored, name, 'node', kept);
     for (const { node = '' } of kept) keptNodes.add(node);
   }
   for (const node of keptNodes) {
@@ -49,7 +49,7 @@ export async function readdressOwnNodes(
     const own = addressesOf(shortName(node), now);
     const address = inNetworkOf(ip, own) ?? inNetworkOf(mainAddress(now).ip, own) ?? own[0];
     if (!ip || !address || own.some((one) => sameIp(one.ip, ip))) continue;
-    replaceNodeRows(restored, 'hosts', [{ ...row, ip: address.ip }]);
+    replaceRows(restored, 'hosts', 'node', [{ ...row, ip: address.ip }]);
     restored.corrections.push(`give ${node} its present address ${address.ip} instead of ${ip}`);
   }
 }
@@ -79,7 +79,7 @@ export async function withholdTakenAddresses(
         restored.withheldNodes.add(node);
         if (holders.includes(node)) continue;
         const others = list.split(',').filter((item) => !hasAddress(item, ip));
-        replaceNodeRows(restored, table, [{ ...row, [column]: others.join(',') }]);
+        replaceRows(restored, table, 'node', [{ ...row, [column]: others.join(',') }]);
         const evidence = `${readable(node)} is restored without ${ip} in ${table}.${column}, because the pair has that address now`;
         restored.warnings.push(warning(evidence, 'afterwards, give that node another address, or remove it'));
       }
@@ -104,11 +104,6 @@ async function expressionWarnings(tables: SavedTables, address: PairAddress): Pr
   if (groups.length === 0) return [];
   const evidence = `hosts.ip of ${shortListText(groups)} is computed, and may give a node ${address.ip}, which the pair has now`;
   return [warning(evidence, 'afterwards, make sure that no restored node has that address, before you run makehosts')];
-}
-
-function replaceNodeRows(restored: CorrectedTables, name: string, rows: readonly Row[]): void {
-  const isReplaced = ({ node }: Row): boolean => rows.some((row) => row.node === node);
-  if (rows.length > 0) restored.byName.set(name, withRows(tableIn(restored, name), rows, isReplaced));
 }
 
 /** The nodes that have a name or an address of the pair. */

@@ -19,7 +19,7 @@ export function tableIn({ byName }: SavedTables, name: string): SavedTable {
 }
 
 /** A table with other columns, such as those of another release of xCAT. A new column has no values. */
-export function withColumns(table: SavedTable, columns: readonly string[]): SavedTable {
+function withColumns(table: SavedTable, columns: readonly string[]): SavedTable {
   const positions = columns.map((column) => table.columns.indexOf(column));
   return {
     columns,
@@ -40,8 +40,9 @@ export function toRow(columns: readonly string[], values: readonly Value[]): Row
   return Object.fromEntries(columns.map((column, at) => [column, values[at] ?? '']));
 }
 
-/** A value as text for the administrator. Bytes that are not UTF-8 are taken for Latin-1. */
+/** The text that a value's bytes stand for: UTF-8 if they are valid as that, and otherwise Latin-1. */
 export function readable(value: string): string {
+  if (!/[\x80-\uffff]/.test(value)) return value;
   const bytes = Buffer.from(value, 'latin1');
   return isUtf8(bytes) ? bytes.toString('utf8') : value;
 }
@@ -75,6 +76,23 @@ export async function readRows(
 export async function* streamRows(tables: SavedTables, name: string): AsyncGenerator<Row> {
   const table = tableIn(tables, name);
   for await (const values of table.rows()) yield toRow(table.columns, values);
+}
+
+/** The values that the enabled rows have in a column, by the rows' `key`. */
+export async function columnValues(
+  rows: AsyncIterable<Row> | Iterable<Row>,
+  column: string,
+  key = 'node',
+): Promise<Map<string, string>> {
+  const values = new Map<string, string>();
+  for await (const row of rows) if (row[column] && isRowEnabled(row)) values.set(row[key] ?? '', row[column]);
+  return values;
+}
+
+/** Puts rows into a table, in place of those that have the same value in the column `key`. */
+export function replaceRows(restored: CorrectedTables, name: string, key: string, rows: readonly Row[]): void {
+  const isReplaced = (old: Row): boolean => rows.some((row) => row[key] === old[key]);
+  if (rows.length > 0) restored.byName.set(name, withRows(tableIn(restored, name), rows, isReplaced));
 }
 
 /** A table with further rows, and without those that they replace. */

@@ -21,7 +21,7 @@ import { portMistake } from '../../../xcat/working-site';
 import { type BackupIndex, hasOnlyTables } from '../format';
 import type { PairDescription } from '../running-pair';
 import { extraVipsOnlyOf, mainAddress, retiredServers } from './pair-addresses';
-import { readRows, tableIn, toRow } from './rows';
+import { readRows, streamRows } from './rows';
 
 // Whether the tables of a backup fit the running pair. corrections.ts deals with the differences that are no obstacle.
 
@@ -120,9 +120,8 @@ async function tablesNaming(
 ): Promise<string[]> {
   const naming = new Set<string>();
   for (const name of serverTables.filter((one) => names.includes(one))) {
-    const table = tableIn(tables, name);
-    for await (const values of table.rows())
-      if (attributesToReplace({ [name]: [toRow(table.columns, values)] }, exchange).length > 0) naming.add(name);
+    for await (const row of streamRows(tables, name))
+      if (attributesToReplace({ [name]: [row] }, exchange).length > 0) naming.add(name);
   }
   return [...naming];
 }

@@ -51,7 +51,7 @@ export const mariadbTables: TableStore = {
     yield* deleteStatements(quoteName(table), only, exactly, literal);
     const insert = `INSERT INTO ${quoteName(table)} (${content.columns.map(quoteName).join(', ')}) VALUES`;
     const format = (row: readonly Value[]): string => `(${row.map(literal).join(',')})`;
-    for await (const rows of formatRows(content, format, ',\n')) yield `${insert}\n${rows};\n`;
+    for await (const rows of formatRows(content.rows(), format, ',\n')) yield `${insert}\n${rows};\n`;
   },
 };
 

@@ -48,7 +48,8 @@ export const postgresqlTables: TableStore = {
   async *replace(table, content, only) {
     yield* deleteStatements(sqlName(table), only, sqlName, (value) => `E${sqlString(value.replaceAll('\\', '\\\\'))}`);
     yield `COPY ${sqlName(table)} (${content.columns.map(sqlName).join(', ')}) FROM stdin;\n`;
-    for await (const lines of formatRows(content, (row) => row.map(copyField).join('\t'), '\n')) yield `${lines}\n`;
+    for await (const lines of formatRows(content.rows(), (row) => row.map(copyField).join('\t'), '\n'))
+      yield `${lines}\n`;
     yield `${endOfRows}\n`;
   },
 };

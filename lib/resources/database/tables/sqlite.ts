@@ -47,7 +47,7 @@ export const sqliteTables: TableStore = {
     yield* deleteStatements(sqlName(table), only, sqlName, literal);
     const insert = `INSERT INTO ${sqlName(table)} (${content.columns.map(sqlName).join(', ')}) VALUES`;
     const format = (row: readonly Value[]): string => `(${row.map(literal).join(',')})`;
-    for await (const rows of formatRows(content, format, ',')) yield `${insert} ${rows};\n`;
+    for await (const rows of formatRows(content.rows(), format, ',')) yield `${insert} ${rows};\n`;
   },
 };
 

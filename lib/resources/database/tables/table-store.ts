@@ -63,15 +63,15 @@ export const lockWaitSeconds = 10;
 /** A statement is ended after this many characters, far below the servers' limits. */
 const statementLength = 65_536;
 
-/** Formats the rows of a table, and joins them with `separator` into pieces of a moderate size. */
-export async function* formatRows(
-  table: SavedTable,
-  format: (row: readonly Value[]) => string,
+/** Formats rows or values, and joins them with `separator` into pieces of a moderate size. */
+export async function* formatRows<T>(
+  rows: AsyncIterable<T> | Iterable<T>,
+  format: (row: T) => string,
   separator: string,
 ): AsyncGenerator<string> {
   let texts: string[] = [];
   let length = 0;
-  for await (const row of table.rows()) {
+  for await (const row of rows) {
     const text = format(row);
     texts.push(text);
     length += text.length;
@@ -91,12 +91,6 @@ export async function* deleteStatements(
   literal: (value: string) => string,
 ): AsyncGenerator<string> {
   if (!only) return yield `DELETE FROM ${table};\n`;
-  const wanted: SavedTable = {
-    columns: [only.column],
-    async *rows() {
-      for (const value of only.values) yield [value];
-    },
-  };
-  for await (const list of formatRows(wanted, ([value]) => literal(value ?? ''), ','))
+  for await (const list of formatRows(only.values, literal, ','))
     yield `DELETE FROM ${table} WHERE ${operand(only.column)} IN (${list});\n`;
 }
