@@ -19,7 +19,7 @@ import { readFileTables } from '../../xcat/files/table-files';
 import { configurationDirectory, standardPaths } from '../../xcat/layout';
 import { type Manifest, manifestFile } from '../../xcat/records/manifest';
 import type { TableRows } from '../../xcat/references/rows';
-import type { BackupIndex, FileArchive, TreeArchive } from './format';
+import type { BackupIndex, TreeArchive } from './format';
 import type { BackupJob } from './job';
 import { saveInPieces } from './pieces';
 import { saveSiteFiles } from './site-files';
@@ -124,7 +124,7 @@ async function readTables({ warn, stop }: BackupJob): Promise<TableRows> {
 
 /** Writes one archive. Returns a description of what changed while it was being written, if anything did. */
 async function save(
-  name: TreeArchive | FileArchive,
+  name: TreeArchive | 'server.tar',
   paths: readonly string[],
   { directory, target, stop }: BackupJob,
   excluded: readonly string[] = [],

@@ -110,7 +110,13 @@ export function deleteOldBackups(newest: string, keep: number): void {
   const oldestKept = older.slice(0, keep - 1).at(-1) ?? newest;
   const unusable = othersOfKind(newest, listUnusableBackups).filter((path) => path < oldestKept);
   const withImages = [newest, ...older].find((path) => hasImages(readIndex(path)));
-  deleteBackups([...older.slice(keep - 1).filter((path) => path !== withImages), ...unusable]);
+  const surplus = older.slice(keep - 1).filter((path) => path !== withImages);
+  for (const path of [...surplus, ...unusable]) {
+    // Rename it first, so that a partly deleted backup never has a valid name.
+    const aside = join(dirname(path), `${partialPrefix(readIndex(path).set)}${basename(path)}`);
+    renameSync(path, aside);
+    removeSync(aside);
+  }
 }
 
 /** A kind is one data set's backups by the timer, or by the command with or without /install. So none displaces those of another job. */
@@ -119,13 +125,4 @@ function othersOfKind(backup: string, list: (directory: string) => string[]): st
     `${set} ${trees['install.tar'] !== undefined} ${isNightly}`;
   const kind = kindOf(readIndex(backup));
   return list(dirname(backup)).filter((path) => path !== backup && tryCall(() => kindOf(readIndex(path))) === kind);
-}
-
-function deleteBackups(paths: readonly string[]): void {
-  for (const path of paths) {
-    // Rename it first, so that a partly deleted backup never has a valid name.
-    const aside = join(dirname(path), `${partialPrefix(readIndex(path).set)}${basename(path)}`);
-    renameSync(path, aside);
-    removeSync(aside);
-  }
 }

@@ -27,8 +27,6 @@ const sizeLimitsMiB = { [indexName]: 32, [sumsName]: 32 } as const;
 
 /** The archives that hold whole trees. */
 export type TreeArchive = 'xcat.tar' | 'sqlite.tar' | 'dns.tar' | 'shares.tar' | 'install.tar';
-/** The archives whose files a restore extracts over those of the host. */
-export type FileArchive = 'boot.tar' | 'server.tar' | 'local.tar';
 
 /** A path that xCAT uses and that is not in the backup. */
 export interface ExcludedPath {

@@ -52,7 +52,7 @@ export function movingEntries(lines: readonly string[], own: HostIdentity): Entr
   return parseEntries(lines).filter((entry) => !isHostOnly(entry, own));
 }
 
-/** Adds what a hosts text lacks, and takes nothing out of it. */
+/** Adds what a hosts text lacks, and takes nothing out of it. A name that already has a local entry keeps it. */
 export function mergeByAdding(text: string, savedLines: readonly string[], own: HostIdentity): Merge {
   return {
     hidden: [],

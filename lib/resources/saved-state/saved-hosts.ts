@@ -95,7 +95,7 @@ export async function restoreHostsEntries(
     // What makehosts has written takes precedence. A saved line that it has replaced may have had further names.
     const written = removeLines(after, textLines(before));
     const replaced = textLines(removeLines(before, textLines(after))).filter(lineMatcher(saved));
-    const added = linesToAdd(written, merge.restored.concat(replaced), own);
+    const added = mergeByAdding(written, merge.restored.concat(replaced), own).restored;
     await install({ hidden: [], restored: aliases.restored.concat(added) });
   } else {
     await install(combinedEdit(aliases, merge));
@@ -227,9 +227,4 @@ function asLines(value: unknown): string[] | undefined {
 /** Returns the lines of a hosts text that move with the management node. */
 export function linesToSave(text: string, own: HostIdentity): string[] {
   return linesOf(movingEntries(textLines(text), own));
-}
-
-/** Returns the saved lines that are missing from a hosts text. A name that already has a local entry keeps it. */
-export function linesToAdd(text: string, saved: readonly string[], own: HostIdentity): readonly string[] {
-  return mergeByAdding(text, saved, own).restored;
 }

@@ -29,23 +29,16 @@ export interface ProtectedPaths {
 /** Compares the extracted files with the host's. Only files and links are replaced; a directory keeps its owner and mode. @throws Error. */
 export async function diffExtracted(staging: string, protectedPaths: ProtectedPaths): Promise<FileChanges> {
   const changes: FileChanges = { created: [], replaced: [], refused: [] };
-  await diffDirectory('/', staging, protectedPaths, changes);
+  const diffDirectory = async (directory: string): Promise<void> => {
+    for (const name of readdirSync(staging + directory)) {
+      const path = join(directory, name);
+      const outcome = await compareEntry(path, staging, protectedPaths);
+      if (outcome === 'directory') await diffDirectory(path);
+      else if (outcome !== 'same') changes[outcome].push(path);
+    }
+  };
+  await diffDirectory('/');
   return changes;
-}
-
-/** Adds the differences below a directory to `changes`. */
-async function diffDirectory(
-  directory: string,
-  staging: string,
-  protectedPaths: ProtectedPaths,
-  changes: FileChanges,
-): Promise<void> {
-  for (const name of readdirSync(staging + directory)) {
-    const path = join(directory, name);
-    const outcome = await compareEntry(path, staging, protectedPaths);
-    if (outcome === 'directory') await diffDirectory(path, staging, protectedPaths, changes);
-    else if (outcome !== 'same') changes[outcome].push(path);
-  }
 }
 
 /** Decides what happens to one path. `directory` means that both sides have a directory there, whose content is yet to be compared. */

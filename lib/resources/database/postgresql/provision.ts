@@ -107,7 +107,7 @@ export const postgresqlProvisioner: ServerProvisioner = {
   },
 
   async open({ address, clients }, { unit }, deadline) {
-    await grantAccess([address, ...clients], mark, deadline);
+    await editHbaRules([mark], await hbaRules([address, ...clients], mark, deadline), deadline);
     await restartUnit(unit, deadline);
   },
 
@@ -161,7 +161,7 @@ export const postgresqlProvisioner: ServerProvisioner = {
       await listenAt(original.some((one) => virtual.includes(one)) ? undefined : before.listens, deadline);
     await restoreLanguage(before, deadline);
     // Red Hat's default for localhost is ident authentication, which fails because xCAT runs as root, not as xcatadm.
-    await grantAccess(['127.0.0.1', '::1'], localMark, deadline);
+    await editHbaRules([mark, localMark], await hbaRules(['127.0.0.1', '::1'], localMark, deadline), deadline);
     await restartUnit(before.unit, deadline);
   },
 
@@ -241,10 +241,6 @@ async function editListeners(edit: (now: string[]) => string[], deadline: Deadli
   const now = await nextListeners(deadline);
   const wanted = [...new Set(edit(now))].join(',');
   if (wanted !== now.join(',')) await runSql(`ALTER SYSTEM SET listen_addresses = ${sqlString(wanted)}`, deadline);
-}
-
-async function grantAccess(addresses: readonly string[], ours: string, deadline: Deadline): Promise<void> {
-  await editHbaRules([mark, ours], await hbaRules(addresses, ours, deadline), deadline);
 }
 
 async function hbaRules(addresses: readonly string[], ours: string, deadline: Deadline): Promise<string[]> {

@@ -1,7 +1,11 @@
 import { test } from 'tap';
 import { parseHostsLine } from '../../../../lib/host/names/hosts-file';
 import type { HostIdentity } from '../../../../lib/resources/saved-state/host-identity';
-import { linesToAdd, linesToSave } from '../../../../lib/resources/saved-state/saved-hosts';
+import { mergeByAdding } from '../../../../lib/resources/saved-state/hosts-merge';
+import { linesToSave } from '../../../../lib/resources/saved-state/saved-hosts';
+
+const linesToAdd = (text: string, saved: readonly string[], own: HostIdentity) =>
+  mergeByAdding(text, saved, own).restored;
 
 const own: HostIdentity = {
   addresses: ['127.0.0.1', '10.0.0.1', '10.0.0.100'],
