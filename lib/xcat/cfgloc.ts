@@ -164,6 +164,6 @@ export function readCfgloc(deadline: Deadline, directory?: string): Promise<stri
 }
 
 /** Returns xCAT's connection settings from cfgloc. @throws Failure `storage-*`. */
-export async function readConnection(deadline: Deadline): Promise<DatabaseConnection> {
-  return parseConnection((await readCfgloc(deadline)) ?? '');
+export async function readConnection(deadline: Deadline, directory?: string): Promise<DatabaseConnection> {
+  return parseConnection((await readCfgloc(deadline, directory)) ?? '');
 }

@@ -58,8 +58,9 @@ export function databaseServer(kind: ServerKind): Database {
     start: (context) => start(kind, context),
     stop: (context) => stop(kind, context),
     check: (context) => monitor(kind, undefined, context),
-    whyWaiting: (context) => whyWaiting(kind, context),
-    whyUnusable: (context) => whyUnusable(kind, context),
+    // These two fail if the storage or the client program is missing, which says nothing about the server.
+    whyWaiting: (context) => whyWaiting(kind, context).catch(() => undefined),
+    whyUnusable: (context) => whyUnusable(kind, context).catch(() => undefined),
     checkDeeply: async (context) => monitor(kind, await readXcatConnection(kind.engine, context.deadline), context),
     version: kind.version,
     bootUnits: kind.bootUnits,
@@ -280,30 +281,20 @@ export async function nextStartConfigError(kind: ServerKind, connection: Databas
 }
 
 async function whyWaiting(kind: ServerKind, context: DatabaseContext): Promise<Problem | undefined> {
-  try {
-    const connection = await readXcatConnection(kind.engine, context.deadline);
-    if (connection.problem) return undefined;
-    const { problem, lock } = await queryAndFindLocks(kind, connection, context, true);
-    if (lock) return { id: 'db-locked', message: lock };
-    if (!problem || ['db-access', 'db-connections', 'db-tables'].includes(problem.id)) return undefined;
-    return { id: 'xcatd-waits', message: `xcatd waits for its database (see xcat-db): ${problem.message}` };
-  } catch {
-    // The storage or the client program is missing, which says nothing about the server.
-    return undefined;
-  }
+  const connection = await readXcatConnection(kind.engine, context.deadline);
+  if (connection.problem) return undefined;
+  const { problem, lock } = await queryAndFindLocks(kind, connection, context, true);
+  if (lock) return { id: 'db-locked', message: lock };
+  if (!problem || ['db-access', 'db-connections', 'db-tables'].includes(problem.id)) return undefined;
+  return { id: 'xcatd-waits', message: `xcatd waits for its database (see xcat-db): ${problem.message}` };
 }
 
 async function whyUnusable(kind: ServerKind, context: DatabaseContext): Promise<Problem | undefined> {
   const server = memory.recall(registered);
   if (!server) return undefined;
   const query = async (over: DatabaseConnection) => ({ problem: await querySiteTable(kind, over, context) });
-  try {
-    const connection = await readXcatConnection(kind.engine, context.deadline);
-    const problem = connection.problem ?? (await queryAsXcat(connection, server, query)).problem;
-    if (!problem || !isFaultOfXcat(problem)) return undefined;
-    return { id: 'xcatd-waits', message: `xcatd cannot use its database (see xcat-db): ${problem.message}` };
-  } catch {
-    // As above.
-    return undefined;
-  }
+  const connection = await readXcatConnection(kind.engine, context.deadline);
+  const problem = connection.problem ?? (await queryAsXcat(connection, server, query)).problem;
+  if (!problem || !isFaultOfXcat(problem)) return undefined;
+  return { id: 'xcatd-waits', message: `xcatd cannot use its database (see xcat-db): ${problem.message}` };
 }

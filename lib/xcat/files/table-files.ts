@@ -2,9 +2,9 @@ import { join, resolve } from 'node:path';
 import { isBelow } from '../../host/files/paths';
 import { isNetworkMount, type Mount, mountOf, readMounts, resolveSymlinks } from '../../host/storage/mounts';
 import { isPseudo } from '../../host/storage/submounts';
-import { type Row, siteOf } from '../client';
+import { isRowEnabled, type Row, siteOf } from '../client';
 import { pathsInValue } from '../data-paths';
-import { enabledRows, readSeveralTables, siteValues, type TableRows } from '../references/rows';
+import { readSeveralTables, siteValues, type TableRows } from '../references/rows';
 import { expandVariables } from './synclist';
 
 // The files and directories of the management node that xCAT's tables name.
@@ -141,10 +141,9 @@ interface DescribedRow {
 /** The site table counts as a single row, with its keys as the columns. */
 function describeRows(tables: TableRows, table: string): DescribedRow[] {
   if (table === 'site') return [{ row: siteValues(tables), isEnabled: true, ofRow: '' }];
-  const enabled = new Set(enabledRows(tables, table));
   return (tables[table] ?? []).map((row) => ({
     row,
-    isEnabled: enabled.has(row),
+    isEnabled: isRowEnabled(row),
     ofRow: ` of ${row.imagename ?? Object.values(row)[0]}`,
   }));
 }

@@ -1,7 +1,7 @@
 import { appendFileSync, closeSync, openSync } from 'node:fs';
 import { join } from 'node:path';
 import { plannedAddresses, type SetupContext, type Step, StepPlan } from '../../../changes/runner/step';
-import { type AgentEnvironment, runAgent } from '../../../cluster/change/agent-run';
+import { runAgent } from '../../../cluster/change/agent-run';
 import { shareddata } from '../../../cluster/configuration/resources';
 import { unpack, withScratchDirectory } from '../../../host/files/archive';
 import { failureCause } from '../../../host/programs/run';
@@ -15,7 +15,7 @@ import { allowCreatingTables } from '../../../resources/database/postgresql/sche
 import { provisionerFor } from '../../../resources/database/provisioners';
 import { dumpTools } from '../../../resources/database/server-dumps';
 import { databaseInUse, runXcat } from '../../../xcat/client';
-import { type DatabaseEngine, xcatdUnit } from '../../../xcat/layout';
+import { xcatdUnit } from '../../../xcat/layout';
 import type { TableReader } from '../../../xcat/references/corrections';
 import { logTables, tableNames, tableSchemas } from '../../../xcat/tables';
 import { attachStep, trialAgentEnvironment } from '../../setup/steps/activation';
@@ -38,7 +38,7 @@ export function matchesBackupVersions(context: SetupContext): boolean {
 }
 
 /** Loads a backup's dump into a server that runs on the copy of this node's data directory. xcatd does not start without it. */
-export const loadDumpStep: Step<{ readonly database: DatabaseEngine; readonly setting: AgentEnvironment }> = {
+export const loadDumpStep: typeof attachStep = {
   ...attachStep,
   id: 'restore-database',
   name: 'the database of the backup',

@@ -5,18 +5,12 @@ import type { SavedTables } from '../../../resources/database/tables/table-store
 import { runXcat } from '../../../xcat/client';
 import { isExpression } from '../../../xcat/references/rows';
 import type { Difference } from './difference';
+import { addressColumns } from './node-addresses';
 import { columnValues, groupsByNode, readable, streamRows } from './rows';
 
 // If only some rows go back, they may give a node an address or MAC that another node has got since the backup.
 
-const addressColumns = [
-  ['hosts', 'ip'],
-  ['hosts', 'otherinterfaces'],
-  ['nics', 'nicips'],
-  ['ipmi', 'bmc'],
-  ['openbmc', 'bmc'],
-  ['mac', 'mac'],
-] as const;
+const comparedColumns = [...addressColumns, ['ipmi', 'bmc'], ['openbmc', 'bmc'], ['mac', 'mac']] as const;
 
 const evaluationMs = 120_000;
 
@@ -30,7 +24,7 @@ export async function conflictWarnings(
   saved: SavedTables,
   result: SavedTables,
 ): Promise<Message[]> {
-  if (!tables.some(({ name }) => name === 'nodelist' || addressColumns.some(([table]) => table === name))) return [];
+  if (!tables.some(({ name }) => name === 'nodelist' || comparedColumns.some(([table]) => table === name))) return [];
   const unevaluated = new Set<string>();
   const shared = [...(await findHolders(result, unevaluated))].filter(([, nodes]) => nodes.size > 1);
   const now = shared.length > 0 ? await findHolders(present, new Set()) : undefined;
@@ -58,7 +52,7 @@ export async function conflictWarnings(
 async function findHolders(tables: SavedTables, unevaluated: Set<string>): Promise<Holders> {
   const memberships = await groupsByNode(tables);
   const holders: Holders = new Map();
-  for (const [table, column] of addressColumns) {
+  for (const [table, column] of comparedColumns) {
     const values = nodeValues(await columnValues(streamRows(tables, table), column), memberships);
     const computed = await evaluate([...values].filter(([, value]) => isExpression(value)));
     if (!computed) unevaluated.add(`${table}.${column}`);

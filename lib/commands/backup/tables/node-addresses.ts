@@ -12,7 +12,7 @@ import { type CorrectedTables, readable, readRows, replaceRows } from './rows';
 // xCAT may have nodes with the names or addresses of the pair. makehosts, makedns and makedhcp must not get old addresses from them.
 
 /** The columns that give a node its addresses, each as a list with commas. */
-const addressColumns = [
+export const addressColumns = [
   ['hosts', 'ip'],
   ['hosts', 'otherinterfaces'],
   ['nics', 'nicips'],

@@ -4,7 +4,7 @@ import { Readable } from 'node:stream';
 import { type CommandResult, failureCause, run } from '../../../host/programs/run';
 import { Deadline } from '../../../ocf/deadline';
 import { redact } from '../../../ocf/secrets';
-import { parseConnection, readCfgloc } from '../../../xcat/cfgloc';
+import { readConnection } from '../../../xcat/cfgloc';
 import { portableMariadbDump } from '../dump-compatibility';
 import { accountsName, type Dump, definitionsName, dumpMs, dumpsOf, scriptHeading } from '../dump-files';
 import { withRootLoginAdvice } from './errors';
@@ -40,8 +40,7 @@ export async function dumpMariadb(directory: string, stop: AbortSignal): Promise
   const databases = (await query('SHOW DATABASES;', stop)).filter(
     (name) => !systemDatabases.includes(name) && !name.startsWith('#mysql50#'),
   );
-  const cfgloc = await readCfgloc(Deadline.in(queryMs));
-  const dumps = dumpsOf(databases, parseConnection(cfgloc ?? '').database);
+  const dumps = dumpsOf(databases, (await readConnection(Deadline.in(queryMs))).database);
   const writeScript = (file: string, flags: readonly string[]) =>
     writeDump(
       join(directory, file),

@@ -11,7 +11,7 @@ import { sharedStorage, storageTimeoutMs } from '../../../host/storage/storage';
 import type { Deadline } from '../../../ocf/deadline';
 import { Failure } from '../../../ocf/failure';
 import { ReturnCode } from '../../../ocf/return-codes';
-import { cfglocFile, parseConnection } from '../../../xcat/cfgloc';
+import { readConnection } from '../../../xcat/cfgloc';
 import { databaseServers, dbServerPaths } from '../../../xcat/database-servers';
 import { sharedConfigError } from '../config-errors';
 import type { DatabaseContext } from '../database';
@@ -68,8 +68,8 @@ export const postgresql: ServerKind = {
 
   async dataBelow(directory, deadline) {
     if (!usesDebianClusters()) {
-      const cfgloc = await sharedStorage(directory, deadline).read(`${directory}${cfglocFile}`);
-      const { unit, data } = await chooseServer(parseConnection(cfgloc ?? '').port, deadline, directory);
+      const { port } = await readConnection(deadline, directory);
+      const { unit, data } = await chooseServer(port, deadline, directory);
       return [{ unit, data: `${directory}${data}` }];
     }
     const top = `${directory}${dbServerPaths('postgresql').shared[0]}`;
