@@ -14,7 +14,7 @@ import {
   servicesProblem,
 } from '../lib/resources/services/selection';
 import { readStartedState } from '../lib/resources/services/started-services';
-import type { DatabaseQuestions } from '../lib/resources/services/xcatd/database-questions';
+import type { DatabaseQuestions } from '../lib/resources/services/xcatd/service';
 import { abortOnHungStorage, requireSharedData } from '../lib/xcat/attached-data';
 import { type DatabaseEngine, databaseEngines } from '../lib/xcat/layout';
 
@@ -132,8 +132,7 @@ async function runStartSteps(values: Values, context: ActionContext): Promise<vo
   const steps = await import('../lib/resources/services/actions/resource-start.js');
   const startup = await steps.prepareStart(values, context, databaseQuestions(values.database, context));
   const isConfigPending = await steps.startServices(startup);
-  const { stopReplacedConsoleServer } = await import('../lib/resources/services/actions/replaced-consoles.js');
-  await stopReplacedConsoleServer(context, startup.retry);
+  await steps.stopReplacedConsoleServer(startup);
   await steps.generateMissingConfig(startup, isConfigPending);
   await steps.finishStart(startup);
 }

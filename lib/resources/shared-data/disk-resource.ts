@@ -27,14 +27,14 @@ export function withDiskResource<Values extends DiskValues & { directory: string
 
     async start(values, context) {
       if (values.device === undefined) return data.start(values, context);
-      const { startDisk } = await import('./disk-start.js');
+      const { startDisk } = await import('./disk-actions.js');
       await startDisk(values.device, trimSlash(values.directory), context);
     },
 
     async stop(values, context) {
       if (data.isStarted(context.instance)) return data.stop(values, context);
       const { describeDisk, diskRecords } = await import('./disk-record.js');
-      const { stopDisk } = await import('./disk-stop.js');
+      const { stopDisk } = await import('./disk-actions.js');
       const { device, directory } = values;
       const recorded = diskRecords.recall(context.instance);
       if (recorded) return stopDisk(recorded, context);

@@ -14,7 +14,7 @@ import { readSavedSite, saveSite } from '../../saved-state/saved-site';
 import { openSavedState, type SavedState } from '../../saved-state/saved-state';
 import { catalogue, groupUnits, type ServiceName, unitsOf } from '../catalogue';
 import { startClientTracking } from '../clients/client-tracker-unit';
-import { saveConsoleServer } from '../consoles';
+import { isConsoleServer, saveConsoleServer } from '../consoles';
 import { restoreServiceData } from '../data/restore';
 import { startWatching } from '../data/watched-files';
 import { storeNicsInTables } from '../dhcp/adopt-interfaces';
@@ -48,8 +48,7 @@ import {
 } from '../started-services';
 import { updateTftp } from '../tftp';
 import { ownedUnits } from '../unit-settings';
-import type { DatabaseQuestions } from '../xcatd/database-questions';
-import { isXcatdUp, xcatdRunsTftp, xcatdStopTimeoutMs } from '../xcatd/service';
+import { type DatabaseQuestions, isXcatdUp, xcatdRunsTftp, xcatdStopTimeoutMs } from '../xcatd/service';
 import { adoptOrStopDaemons } from './adoption';
 import { restoreNamesAndKeys } from './names-and-keys';
 import { cancelGeneration, generateConfigurations, markOutdated, switchDhcpBackend } from './pending-config';
@@ -57,6 +56,7 @@ import { saveSuccessfulStart } from './review-config';
 import { startOrFallBack, tolerateFailedStart } from './start-recovery';
 import { isNonXcatd, type NonXcatdService, startService, stopConflictingUnits } from './start-service';
 import { startXcatd } from './start-xcatd';
+import { stopService } from './stop-service';
 import { isUnfinishedStart, unfinishedStartProblem } from './unfinished-start';
 import { type RetryContext, retryContext } from './with-retries';
 
@@ -228,6 +228,23 @@ function startBootServers(services: readonly NonXcatdService[], startup: Startup
   const bootServersUp = startAll(services, [], { ...startup, retry: { ...startup.retry, onRetry } });
   const bootFiles = raceTimeout(Promise.race([bootServersUp, failedOnce]), otherServiceMs, undefined);
   return { bootServersUp, bootFiles };
+}
+
+/**
+ * Stops the console server if the site table turns out to select confluent. The server starts before xcatd has answered, on the saved
+ * settings, which may be older than that choice or come from a release that did not read it. A failure is only a warning.
+ */
+export async function stopReplacedConsoleServer({ context: { instance, log }, retry }: Startup): Promise<void> {
+  const site = cachedSite()?.site;
+  for (const service of startedState.recall(instance)?.services ?? []) {
+    const reason = site && isConsoleServer(service.name) && catalogue[service.name].externalReason?.(site);
+    if (!reason) continue;
+    log.info(`${service.name} is stopped again: ${reason}`);
+    await stopService(service, retry).then(
+      () => recordStarted(instance, service.name, undefined),
+      asWarning(log, `${service.name} was not stopped`),
+    );
+  }
 }
 
 /**

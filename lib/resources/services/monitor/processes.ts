@@ -8,8 +8,7 @@ import { isConsoleServer } from '../consoles';
 import type { ConfigReview } from '../faults/configuration';
 import { type RequestedServices, type ServiceInstance, toServiceNames } from '../selection';
 import { isAnyStartRunning, latestSite, type StartedState } from '../started-services';
-import type { DatabaseQuestions } from '../xcatd/database-questions';
-import { isXcatdUp, portOwnerText, xcatdRunsTftp } from '../xcatd/service';
+import { type DatabaseQuestions, isXcatdUp, portOwnerText, xcatdRunsTftp } from '../xcatd/service';
 import { diagnoseService, type ServiceFacts } from './diagnosis';
 
 // What a monitor expects, and what /proc shows of it.

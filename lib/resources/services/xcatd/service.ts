@@ -9,7 +9,7 @@ import {
   topLevelPids,
 } from '../../../host/programs/processes';
 import { unitProcesses } from '../../../host/programs/unit-processes';
-import { Failure } from '../../../ocf/failure';
+import { Failure, type Problem } from '../../../ocf/failure';
 import type { SiteTable } from '../../../xcat/client';
 import { xcatdUnit } from '../../../xcat/layout';
 import { findXcatProcesses } from '../../../xcat/processes';
@@ -27,6 +27,14 @@ export const xcatd: Service = {
   processProblem: xcatdProblem,
   isStarting: isXcatdStarting,
 };
+
+/** What xcat-services asks about xcatd's database. The agent passes that on to lib/resources/database. Neither question throws. */
+export interface DatabaseQuestions {
+  /** Why the database keeps its clients waiting, if it does. */
+  readonly whyWaiting: () => Promise<Problem | undefined>;
+  /** The fault in xCAT's files or tables with which xcatd must not be started, if there is one. */
+  readonly whyUnusable: () => Promise<Problem | undefined>;
+}
 
 /** The processes of a healthy xcatd, by the titles they give themselves (docs/xcat.md, section 1): the main one first. */
 export const xcatdPsTitles = [

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { run } from '../../host/programs/run';
 import { clearStall, recordStall, stallTimeoutMs } from '../../host/stall';
-import { type BlockDevice, stackedDevices } from '../../host/storage/block-device';
+import { type BlockDevice, hostUseText, isSameDevice, stackedDevices } from '../../host/storage/block-device';
 import { devicesAt, isDeviceFree } from '../../host/storage/device-use';
 import { removeDeviceHolders } from '../../host/storage/disk-release';
 import { sectorsWrittenTo } from '../../host/storage/stuck-child';
@@ -10,16 +10,27 @@ import type { Deadline } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
 import { asWarning } from '../../ocf/log';
 import { isBelowAnotherResource } from './disk';
-import { guardDisk } from './disk-guard';
-import { type DiskRecord, diskRecords, hostMountAt, recordedDevice } from './disk-record';
+import { guardDisk, guardedDevice, liftGuard } from './disk-guard';
+import { type DiskRecord, describeDisk, diskRecords, hostMountAt, recordDisk, recordedDevice } from './disk-record';
 
-// The stop of xcat-disk. It follows the Filesystem resource's unmount, and is the last action before another node may mount the disk.
+// The start and the stop of xcat-disk. The stop follows the Filesystem resource's unmount, and is the last action before another node may
+// mount the disk.
 
 /** The pauses between two attempts double from the first to the longest, ms. */
 const firstPauseMs = 100;
 const longestPauseMs = 2000;
 /** Reserved for a last look at the device, and again for reporting, ms. */
 const reserveMs = 2000;
+
+/** @throws Failure `disk-busy`, `command-failed`; system errors. */
+export async function startDisk(path: string, directory: string, context: ActionContext): Promise<void> {
+  const guarded = guardedDevice();
+  // The guard admits a read-only mount. That would be in the way of the cluster's, and its unmount writes nothing.
+  if (guarded && isSameDevice(path, guarded) && hostUseText(guarded))
+    await freeDisk(describeDisk(path, directory), context);
+  recordDisk(context.instance, path, directory);
+  await liftGuard(path, context.deadline);
+}
 
 /** Returns once the kernel says that nothing on this node has the disk. @throws Failure `disk-busy`. */
 export async function stopDisk(record: DiskRecord, context: ActionContext): Promise<void> {
@@ -41,7 +52,7 @@ async function isBeingDeleted({ directory }: DiskRecord, { instance, deadline }:
 }
 
 /** Ends all use of the disk on this node. @throws Failure `disk-busy`. */
-export async function freeDisk(record: DiskRecord, context: ActionContext): Promise<void> {
+async function freeDisk(record: DiskRecord, context: ActionContext): Promise<void> {
   const { instance, log } = context;
   const lookDeadline = context.deadline.reserving(reserveMs);
   const deadline = lookDeadline.reserving(reserveMs);
