@@ -12,7 +12,7 @@ import { printable } from '../../ocf/parameters';
 import { queryCib } from '../../pacemaker/access';
 import { nvpairValues, type XmlElement } from '../../pacemaker/cib';
 import { type PlannedStop, stopsBefore } from '../../pacemaker/planned-stops';
-import { mountersOf } from './disk';
+import { mountersOf, queryMounters } from './disk';
 
 // The Filesystem agent sends the users of its file system only SIGTERM for half of its stop timeout, and an interactive shell ignores that.
 // The services are down meanwhile. So the stop of xcat-shareddata ends those users first, if the scheduler plans that unmount.
@@ -112,12 +112,6 @@ function withoutThisCommand(pids: readonly number[]): number[] {
 /** Whether a Filesystem resource mounts the storage on the active node only. */
 export async function isUnmountedByMove(disk: Mount): Promise<boolean> {
   return (await queryMounters(disk, Deadline.in(cibQueryMs))).some((mounter) => !isCloned(mounter));
-}
-
-/** The Filesystem resources that mount the storage. None without a cluster, since nothing unmounts it then. */
-async function queryMounters(disk: Mount, deadline: Deadline): Promise<XmlElement[]> {
-  const cib = await queryCib({ deadline: deadline.within(cibQueryMs) }).catch(() => undefined);
-  return cib ? mountersOf(disk, cib) : [];
 }
 
 function isCloned({ parent }: XmlElement): boolean {

@@ -42,8 +42,7 @@ async function isSharedDisk(home: Mount, directory: string, { instance, deadline
   const attached = dataSetOfResource(instance);
   if (attached) return attached.attachments.some(({ device }) => device === home.device);
   if (home.mountPoint === resolveSymlinks(readMounts(), directory)) return true;
-  const cib = await queryCib({ deadline: deadline.within(5000) }).catch(() => undefined);
-  return cib !== undefined && mountersOf(home, cib).length > 0;
+  return (await queryMounters(home, deadline)).length > 0;
 }
 
 /** Records for xcat-disk what it cannot find out after the unmount. Returns false if this stop has to release the disk itself. */
@@ -76,6 +75,12 @@ function diskResourceOf(directory: string): string | undefined {
 export async function isBelowAnotherResource(resource: string, deadline: Deadline): Promise<boolean> {
   const cib = await queryCib({ deadline: deadline.within(deadline.remaining() / 2) });
   return constraints(cib).some(({ name, attributes }) => name === 'rsc_order' && attributes.first === resource);
+}
+
+/** The Filesystem resources that mount the storage. None without a cluster, since nothing unmounts it then. */
+export async function queryMounters(disk: Mount, deadline: Deadline): Promise<XmlElement[]> {
+  const cib = await queryCib({ deadline: deadline.within(5000) }).catch(() => undefined);
+  return cib ? mountersOf(disk, cib) : [];
 }
 
 /** The Filesystem resources whose stop unmounts the disk. */

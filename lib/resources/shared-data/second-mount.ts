@@ -86,9 +86,7 @@ function earliestStartTime(cib: Cib, directory: string, node: string): number {
   const mounters = primitives(cib).filter(
     (one) => one.attributes.type === 'Filesystem' && devices.includes(deviceOf(one)),
   );
-  const operations = nodeStates(cib)
-    .filter(({ attributes }) => attributes.uname === node)
-    .flatMap((state) => descendants(state, 'lrm_rsc_op'));
+  const operations = nodeStates(cib, node).flatMap((state) => descendants(state, 'lrm_rsc_op'));
   const times = mounters.map(({ attributes: { id } }) => {
     const last = operations.find(({ attributes }) => attributes.id === `${id}_last_0`)?.attributes;
     // Depending on its release, Pacemaker records the beginning or the end.

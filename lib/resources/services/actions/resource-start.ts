@@ -11,7 +11,7 @@ import type { SiteTable } from '../../../xcat/client';
 import { xcatdUnit } from '../../../xcat/layout';
 import { readWorkingSite } from '../../../xcat/working-site';
 import { readSavedSite, saveSite } from '../../saved-state/saved-site';
-import { openSavedState, type SavedState } from '../../saved-state/saved-state';
+import { openSavedState } from '../../saved-state/saved-state';
 import { catalogue, groupUnits, type ServiceName, unitsOf } from '../catalogue';
 import { startClientTracking } from '../clients/client-tracker-unit';
 import { isConsoleServer, saveConsoleServer } from '../consoles';
@@ -53,12 +53,12 @@ import { adoptOrStopDaemons } from './adoption';
 import { restoreNamesAndKeys } from './names-and-keys';
 import { cancelGeneration, generateConfigurations, markOutdated, switchDhcpBackend } from './pending-config';
 import { saveSuccessfulStart } from './review-config';
-import { startOrFallBack, tolerateFailedStart } from './start-recovery';
+import { type StartContext, startOrFallBack, tolerateFailedStart } from './start-recovery';
 import { isNonXcatd, type NonXcatdService, startService, stopConflictingUnits } from './start-service';
 import { startXcatd } from './start-xcatd';
 import { stopService } from './stop-service';
 import { isUnfinishedStart, unfinishedStartProblem } from './unfinished-start';
-import { type RetryContext, retryContext } from './with-retries';
+import { retryContext } from './with-retries';
 
 // The steps of a start of xcat-services. start-service.ts has the start of a single service.
 
@@ -66,23 +66,17 @@ import { type RetryContext, retryContext } from './with-retries';
 const otherServiceMs = 30_000;
 
 /** What the steps of one start have in common. */
-interface Startup {
+interface Startup extends StartContext {
   readonly options: ServiceOptions;
   readonly database: DatabaseQuestions;
   /** Why the start goes on without xcatd, if it does. */
   readonly databaseFault: Promise<Problem | undefined>;
-  readonly context: ActionContext;
-  readonly retry: RetryContext;
-  /** What the previous active node has left in the shared directory. */
-  readonly savedState: SavedState | undefined;
   /** The services that the parameters request. `state` has those that this node starts. */
   readonly asked: RequestedServices;
   /** The resource's state before any service was touched. */
   readonly state: StartedState;
   /** The services with data that were already running on it. */
   readonly adopted: readonly ServiceName[];
-  /** The latest site settings that were known when the start began. */
-  readonly site: SiteTable;
   /** Why critical services did not come up. */
   readonly failures: string[];
   /** The services that did not come up, critical or not. */

@@ -30,8 +30,9 @@ import type { RetryContext } from './with-retries';
 export interface StartContext {
   readonly context: ActionContext;
   readonly retry: RetryContext;
+  /** What the previous active node has left in the shared directory. */
   readonly savedState: SavedState | undefined;
-  /** The latest site settings that were known at the beginning. */
+  /** The latest site settings that were known when the start began. */
   readonly site: SiteTable;
 }
 

@@ -5,7 +5,7 @@ import { disableIfEnabled, endRestartLoop, restartUnit, startUnit } from '../../
 import { detachedPaths } from '../../../host/storage/shared-path';
 import type { ActionContext } from '../../../ocf/agent';
 import type { Deadline } from '../../../ocf/deadline';
-import { errorText, Failure, succeeds } from '../../../ocf/failure';
+import { errorText, Failure, succeeds, toProblem } from '../../../ocf/failure';
 import { asWarning, type Log } from '../../../ocf/log';
 import { requireSharedData } from '../../../xcat/attached-data';
 import { databaseInUse, type SiteTable } from '../../../xcat/client';
@@ -83,8 +83,7 @@ async function followSiteRepair(site: SiteTable, context: ActionContext): Promis
 
   const savedState = await openSavedState(node, deadline.within(deadline.remaining() / 2)).catch(() => undefined);
   const fault = savedState ? await siteFault(savedState).catch(() => 'unknown' as const) : 'unknown';
-  if (down && fault instanceof Failure)
-    cacheDiagnosis(instance, 'xcatd', { down: { id: fault.id, message: fault.message } });
+  if (down && fault instanceof Failure) cacheDiagnosis(instance, 'xcatd', { down: toProblem(fault) });
   if (fault) return 'postponed';
   if (xcatdProcesses().length === 0 || isXcatdStarting(Number.POSITIVE_INFINITY)) return 'tried';
 
