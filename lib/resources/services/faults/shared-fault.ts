@@ -76,21 +76,11 @@ async function configurationFault(
     return isMistake ? new RejectedConfig(service, checked.text) : undefined;
   }
 
-  const fault = former && (await interfaceFault(service, problem, current.files, former, savedState));
-  return fault ?? zoneFault(service, problem, current, site, deadline);
-}
+  // An edit that has named the wrong interfaces is a fault, unless another host has one of them.
+  const sign = former && wrongInterfaces(service, current.files, former, problem);
+  if (sign !== undefined && !(await namesPeerInterface(sign, savedState))) return new RejectedConfig(service, sign);
 
-/** Returns a fault if an edit has named the wrong interfaces, unless another host has one of them. */
-async function interfaceFault(
-  service: ServiceInstance,
-  problem: Problem,
-  files: FileTexts,
-  former: FileTexts,
-  savedState: SavedState,
-): Promise<Failure | undefined> {
-  const sign = wrongInterfaces(service, files, former, problem);
-  if (sign === undefined || (await namesPeerInterface(sign, savedState))) return undefined;
-  return new RejectedConfig(service, sign);
+  return zoneFault(service, problem, current, site, deadline);
 }
 
 /** Returns a fault if a zone file in the shared data explains a problem of named. */

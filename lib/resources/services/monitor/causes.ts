@@ -111,9 +111,11 @@ function observationAfter(restart: Restart, investigation: Investigation): Obser
   return investigation.symptoms;
 }
 
-/** Records that the service is being restarted, and adds to its symptoms for how long. */
+/** Records that the service is being restarted, and adds to its symptoms for how long. The first call starts the count at `since`. */
 function markRestarting({ symptoms, since, context }: Investigation): Observation {
-  return { ...symptoms, restartSeconds: restartSeconds(context.instance, symptoms.name, since) };
+  const { restartingSince = since } = diagnosesOf(context.instance)[symptoms.name] ?? {};
+  cacheDiagnosis(context.instance, symptoms.name, { restartingSince });
+  return { ...symptoms, restartSeconds: uptimeSeconds() - restartingSince };
 }
 
 /** Has the monitor observe the service again. If no time is left for that, the service counts as being restarted. */
@@ -224,13 +226,6 @@ async function reasonToStopWaiting(
   if (patience.passed()) return { restart: 'none' };
   const fault = await findSharedFault(investigation);
   return fault && { restart: 'none', fault };
-}
-
-/** Returns for how long a restart has been under way, in seconds. The first call starts the count at `since`. */
-function restartSeconds(resource: string, name: ServiceName, since: number): number {
-  const { restartingSince = since } = diagnosesOf(resource)[name] ?? {};
-  cacheDiagnosis(resource, name, { restartingSince });
-  return uptimeSeconds() - restartingSince;
 }
 
 /** Counts across monitors, because a service that comes up between its crashes passes some of them. */
