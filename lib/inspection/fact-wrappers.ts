@@ -1,17 +1,7 @@
 import type { DatabaseEngine } from '../xcat/layout';
-import { type Fact, fact, NotApplicable, valueIfKnown } from './fact';
-import type { Cluster } from './facts/cluster';
-import type { NodeSetupState, Settings } from './facts/settings';
-import type { StorageFacts } from './facts/shared-directory';
-import { settingsOrSkip, storageOrSkip, storageSilent } from './preconditions';
-
-/** The questions that decide whether another one applies. */
-interface BasicQueries {
-  readonly cluster: () => Promise<Fact<Cluster | undefined>>;
-  readonly role: () => Promise<NodeSetupState>;
-  readonly settings: () => Promise<Settings | undefined>;
-  readonly storage: () => Promise<Fact<StorageFacts>>;
-}
+import { fact, NotApplicable, type QueryTable, valueIfKnown } from './fact';
+import type { Settings } from './facts/settings';
+import { type StorageView, settingsOrSkip, storageOrSkip, storageSilent } from './preconditions';
 
 /**
  * A fact's wrapper says where its value comes from, and so when it does not apply and its checks are skipped:
@@ -21,7 +11,7 @@ interface BasicQueries {
  * - `ofXcat`: from xCAT's programs, or from paths such as /install, which lead to the shared directory on the active node
  * - `ofData`: from xCAT's data, which both nodes see on the shared directory
  */
-export function factWrappers({ cluster, role, settings, storage }: BasicQueries) {
+export function factWrappers({ cluster, role, settings, storage }: QueryTable<StorageView>) {
   const ofSetup = <T>(gather: (settings: Settings) => T | Promise<T>) =>
     fact(async () => gather(settingsOrSkip({ settings: await settings() })));
   /**

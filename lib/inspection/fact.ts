@@ -60,6 +60,9 @@ export type Results<Questions> = {
   readonly [Name in keyof Questions]: Questions[Name] extends () => Promise<infer Answer> ? Answer : never;
 };
 
+/** The questions that have these results. */
+export type QueryTable<Known> = { readonly [Name in keyof Known]: () => Promise<Known[Name]> };
+
 /** Asks all questions concurrently. */
 export async function runQueries<Questions extends Readonly<Record<string, () => Promise<unknown>>>>(
   questions: Questions,

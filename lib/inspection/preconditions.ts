@@ -22,7 +22,8 @@ interface BasicFacts {
   readonly copiedBack: Fact<string | undefined>;
 }
 
-type StorageView = Pick<BasicFacts, 'settings' | 'storage' | 'cluster' | 'role'>;
+/** Those that decide whether this node can see the shared directory. */
+export type StorageView = Pick<BasicFacts, 'settings' | 'storage' | 'cluster' | 'role'>;
 
 export const notActive = 'this node is not the management node';
 export const storageSilent = 'the shared directory does not answer, see storage-answers';

@@ -1,7 +1,7 @@
 import { ageText, type Finding, unknown } from '../findings/finding';
 import { remedy } from '../findings/remedy';
 import type { Check } from '../inspection/check';
-import { NotApplicable } from '../inspection/fact';
+import { NotApplicable, type QueryTable } from '../inspection/fact';
 import { errorText } from '../ocf/failure';
 import { takeoverChecks } from './comparison/checks';
 import type { ComparisonFacts } from './comparison/facts';
@@ -30,7 +30,6 @@ const checksForProblems = ['storage-shared', 'tools-installed', 'selinux', 'name
 
 /** Finds a check of `xcatha-setup check`. `Known` is the type of its facts, some of which come from the layers above this one. */
 export type CheckFinder<Known> = (id: string) => Check<Known>;
-export type QueryTable<Known> = { readonly [Name in keyof Known]: () => Promise<Known[Name]> };
 
 export type TestFacts = ComparisonFacts & ReadinessFacts;
 type Rule<Known> = readonly [id: string, evaluate: (facts: Known) => Finding[]];

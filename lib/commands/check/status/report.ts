@@ -26,7 +26,8 @@ import { addHeading, distinct, type Finding, mergeFindings } from '../../../find
 import { remedy } from '../../../findings/remedy';
 import { actionWaitTexts } from '../../../host/action-waits';
 import { isActive } from '../../../host/programs/units';
-import { type Fact, fact, NotApplicable, once, runQueries, valueIfKnown, valueOrSkip } from '../../../inspection/fact';
+import type { Fact, Results } from '../../../inspection/fact';
+import { fact, NotApplicable, once, runQueries, valueIfKnown, valueOrSkip } from '../../../inspection/fact';
 import type { Cluster } from '../../../inspection/facts/cluster';
 import { isGroupInTransition } from '../../../inspection/facts/cluster';
 import type { ServiceState } from '../../../inspection/facts/host';
@@ -35,7 +36,7 @@ import { requireXcatd } from '../../../inspection/facts/xcat';
 import { managedStorageFinding } from '../../../inspection/placement/managed-storage';
 import { probeFinding } from '../../../inspection/placement/placement-causes';
 import { isMountedElsewhere, settingsOrSkip } from '../../../inspection/preconditions';
-import { type Facts, factQueries } from '../../../inspection/queries';
+import { type FactQueries, factQueries } from '../../../inspection/queries';
 import { notInCorosyncFinding, unlistedNodes } from '../../../inspection/rules/cluster';
 import { failedDeviceFindings } from '../../../inspection/rules/failed-devices';
 import {
@@ -192,26 +193,28 @@ export interface StatusReport {
   readonly notes: readonly Note[];
 }
 
-/** The facts that `status` has in common with `check`. */
-type CommonFacts = Pick<
-  Facts,
-  | 'cluster'
-  | 'settings'
-  | 'storage'
-  | 'role'
-  | 'services'
-  | 'roleServices'
-  | 'atWork'
-  | 'unfinished'
-  | 'removing'
-  | 'corosync'
-  | 'fenceTraits'
-  | 'forecast'
-  | 'startForecast'
->;
+/** The questions that `status` has in common with `check`. */
+function commonQueries(site: FactQueries) {
+  return {
+    cluster: site.cluster,
+    settings: site.registered,
+    storage: site.storage,
+    role: site.role,
+    services: site.services,
+    roleServices: site.roleServices,
+    atWork: site.atWork,
+    unfinished: site.unfinished,
+    removing: site.removing,
+    corosync: site.corosync,
+    fenceTraits: site.fenceTraits,
+    forecast: site.forecast,
+    startForecast: site.startForecast,
+    localSet: site.localSet,
+  };
+}
 
 /** The facts from which the report is built. */
-export interface StatusFacts extends CommonFacts {
+export interface StatusFacts extends Results<ReturnType<typeof commonQueries>> {
   /** The last verdicts of the passive nodes. */
   readonly readiness: readonly Readiness[];
   /** What an agent on this node is retrying. */
@@ -224,8 +227,6 @@ export interface StatusFacts extends CommonFacts {
   readonly ownWrites: readonly Finding[] | undefined;
   /** Undefined if there was none, or its record cannot be read here. */
   readonly lastBackup: LastBackup | undefined;
-  /** The id of this node's data set. */
-  readonly localSet?: string | undefined;
   /** The sources of synclists that differ from those of an earlier active node. */
   readonly sources?: Fact<readonly Finding[]>;
   /** The cluster's log on this node. */
@@ -246,19 +247,7 @@ export async function statusFacts({ withBoots = false } = {}): Promise<StatusFac
     return here ? clusterLog(here.cib, new Date()) : emptyLog;
   });
   const facts = await runQueries({
-    cluster,
-    settings: registered,
-    storage,
-    role: site.role,
-    services: site.services,
-    roleServices: site.roleServices,
-    atWork: site.atWork,
-    unfinished: site.unfinished,
-    removing: site.removing,
-    corosync: site.corosync,
-    fenceTraits: site.fenceTraits,
-    forecast: site.forecast,
-    startForecast: site.startForecast,
+    ...commonQueries(site),
     ...verdictFactQueries(site, deadline),
     retrying: fact(currentRetryText),
     actionWaits: fact(actionWaitTexts),
@@ -272,7 +261,6 @@ export async function statusFacts({ withBoots = false } = {}): Promise<StatusFac
       const set = await site.localSet();
       return readLastBackup(valueIfKnown(await cluster())?.cib, directory, Deadline.in(backupRecordMs), set);
     }),
-    localSet: site.localSet,
     sources: fact(async () => {
       if (!dataSetInUse()) return valueIfKnown(await cluster()) ? unsettledSourcesElsewhere(reportKey(), deadline) : [];
       // Start no second child on storage that hangs.
