@@ -16,7 +16,7 @@ import {
   skipWithoutTables,
 } from '../preconditions';
 import type { Facts } from '../queries';
-import { exitReasonFinding, isShownAsDegraded } from './group-state';
+import { monitoredFault } from './group-state';
 import { exitReasonObstacle } from './takeover-obstacles';
 
 /** xCAT's database. */
@@ -113,10 +113,7 @@ function failedQueryFinding(why: string, id: ReasonId | undefined, facts: Facts)
       ? `let the server listen at the virtual address and accept both nodes; ${explanation}`
       : explanation;
   if (facts.role !== 'active') return warning(why, advice);
-  const cluster = valueIfKnown(facts.cluster);
-  const { evidence, remedy: repair = advice } = exitReasonFinding(why, cluster?.node);
-  const isReported = isShownAsDegraded(facts, why, { problems: id ? [{ id, message: why }] : [] });
-  return { ...problem(evidence, repair), ...(isReported && { sameAs: 'group-degraded' }) };
+  return monitoredFault(facts, why, advice, { problems: id ? [{ id, message: why }] : [] });
 }
 
 function refusedClientsFinding(clients: readonly DatabaseClient[]): Finding | undefined {

@@ -104,8 +104,15 @@ export function isReportedIn(
   return problems.length > 0 && problems.every(isWaitReported);
 }
 
+/** A fault that a check has found, and that a monitor may have reported too. `advice` applies unless the reason has its own. */
+export function monitoredFault(facts: Facts, reason: string, advice: Remedy, reasonFacts?: ReasonFacts): Finding {
+  const found = exitReasonFinding(reason, valueIfKnown(facts.cluster)?.node, reasonFacts);
+  const fault = problem(found.evidence, found.remedy ?? advice);
+  return isShownAsDegraded(facts, reason, reasonFacts) ? { ...fault, sameAs: 'group-degraded' } : fault;
+}
+
 /** Whether the check group-degraded shows a reason. */
-export function isShownAsDegraded(facts: Facts, reason: string, reasonFacts?: ReasonFacts): boolean {
+function isShownAsDegraded(facts: Facts, reason: string, reasonFacts?: ReasonFacts): boolean {
   if (!valueIfKnown(facts.cluster)) return false;
   const obstacles = obstaclesForCheck('group-degraded', facts);
   if (obstacles.length > 0) return obstacles.some(({ evidence }) => evidence.includes(reason));

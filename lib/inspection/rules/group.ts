@@ -28,7 +28,6 @@ import {
   storageOrSkip,
   wasCopiedBackElsewhere,
 } from '../preconditions';
-import type { Facts } from '../queries';
 import { deviceCheck, diskCheck } from './device';
 import { deletedAddressFindings, missingGroupFinding, missingResourcesFinding } from './missing-resources';
 import { netmaskFinding, networkRowFindings } from './netmask';
@@ -120,10 +119,13 @@ export const groupChecks: readonly Check[] = [
   deviceCheck,
   diskCheck,
   check('group-nodes', 'the group may run on the nodes that are set up, at least two, and on no other', (facts) => {
-    const { cib, clusterNodes } = registeredCluster(facts);
+    const cluster = registeredCluster(facts);
+    const { cib, clusterNodes } = cluster;
     const obstacles = obstaclesForCheck('group-nodes', facts);
     if (obstacles.length > 0) return mergeFindings(...obstacles);
-    const { joined, banned, left } = bansOf(facts);
+    const joined = storageOrSkip(facts).records.map(({ node }) => node);
+    const banned = groupBans(cib).filter(({ node }) => joined.includes(node));
+    const left = clusterNodes.filter((node) => joined.includes(node) && !banned.some((ban) => ban.node === node));
     const allowed = clusterNodes.filter((node) => !findConstraint(cib, `${locationPrefix}${node}`));
     const strange = allowed.filter((node) => !joined.includes(node));
     const listed = latestNodeList(storageOrSkip(facts).records);
@@ -140,7 +142,7 @@ export const groupChecks: readonly Check[] = [
             ? 'run xcatha-setup on this node again: it bans the group from the nodes outside --nodes'
             : 'run xcatha-setup there, or keep the group off with --nodes',
         ),
-      banned.length > 0 && bannedNodesFinding(facts),
+      banned.length > 0 && (awaitedNodesFinding(cluster, facts) ?? bannedNodesFinding(banned, left)),
     );
   }),
   check('group-constraints', 'no cli-ban or cli-prefer is left over', (facts) => {
@@ -166,15 +168,6 @@ function databaseFinding(cib: Cib): Finding {
   return problem(`database is: ${said.join(', ')}`, [{ setParameter }, { restart: 'RESOURCE' }]);
 }
 
-/** The nodes that are set up, the constraints that keep the group off one of them, and those that are left. */
-function bansOf(facts: Facts) {
-  const { cib, clusterNodes } = registeredCluster(facts);
-  const joined = storageOrSkip(facts).records.map(({ node }) => node);
-  const banned = groupBans(cib).filter(({ node }) => joined.includes(node));
-  const left = clusterNodes.filter((node) => joined.includes(node) && !banned.some((ban) => ban.node === node));
-  return { joined, banned, left };
-}
-
 function singleNodeWarning(joined: readonly string[]): Finding {
   return warning(
     `set up: ${listText(joined)}`,
@@ -182,10 +175,8 @@ function singleNodeWarning(joined: readonly string[]): Finding {
   );
 }
 
-function bannedNodesFinding(facts: Facts): Finding {
-  const { banned, left } = bansOf(facts);
-  const waiting = awaitedNodesFinding(registeredCluster(facts), facts);
-  if (waiting) return waiting;
+/** `banned`: the constraints that keep the group off a node that is set up. `left`: the other nodes that are set up. */
+function bannedNodesFinding(banned: readonly { id: string; node: string }[], left: readonly string[]): Finding {
   const own = banned.filter(({ id }) => id.startsWith(locationPrefix)).map(({ node }) => node);
   const remove = remedy`unless it is intended, ${{ deleteConstraint: banned.map(({ id }) => id).join(' ') }}`;
   const repair = own.length > 0 ? `run xcatha-setup on ${listText(own)} again` : remove;

@@ -11,7 +11,7 @@ import { seemsToServeWeb } from '../facts/services';
 import { isNodeActive, settingsOrSkip, storageOrSkip } from '../preconditions';
 import type { Facts } from '../queries';
 import { dhcpFinding, keaDdnsFinding } from './dhcp';
-import { exitReasonFinding, isShownAsDegraded } from './group-state';
+import { monitoredFault } from './group-state';
 import { managedActivatorFindings } from './unit-activators';
 
 /** Checks of the management node's services, which only the cluster may start and stop. */
@@ -49,13 +49,8 @@ export const serviceChecks: readonly Check[] = [
     const wrong = services.filter((service) => service.problem !== undefined);
     const refusal = seemsToServeWeb(services) ? bootScriptFinding(facts) : undefined;
     if (wrong.length === 0) return refusal ?? ok(services.map(({ name }) => name).join(', '));
-    const cluster = valueIfKnown(facts.cluster);
-    const findings = wrong.map(({ problem: reason = '', reasonFacts }) => {
-      const found = exitReasonFinding(reason, cluster?.node, reasonFacts);
-      const { evidence, remedy = `see xcat-services in ${reasonsPage}` } = found;
-      const isReported = isShownAsDegraded(facts, reason, reasonFacts);
-      return { ...problem(evidence, remedy), ...(isReported && { sameAs: 'group-degraded' }) };
-    });
+    const advice = `see xcat-services in ${reasonsPage}`;
+    const findings = wrong.map((one) => monitoredFault(facts, one.problem ?? '', advice, one.reasonFacts));
     return mergeFindings(...findings, refusal);
   }),
   check('services-installed', 'this node has the package of each service that the management node runs', (facts) => {

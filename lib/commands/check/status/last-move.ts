@@ -1,6 +1,7 @@
 import {
   endedOperations,
   groupStartRecords,
+  isProbe,
   latestOperation,
   type OperationRecord,
 } from '../../../cluster/state/history';
@@ -297,7 +298,7 @@ function explainStopOrFailure(arrival: Arrival, { failures, stop, failureHere }:
 }
 
 function explainFailure(failure: OperationRecord): Explanation {
-  return { why: failureText(failure), beginning: [failed(failure)] };
+  return { why: failureText(failure), beginning: [moveEventOf('failed', failure)] };
 }
 
 function asRestart(explanation: Explanation, node: string): Explanation {
@@ -321,9 +322,7 @@ function unloggedJoin(
   notices: readonly LogEvent[],
 ): number | undefined {
   // The log adds earlier probes of xcatha's own resources.
-  const probes = history.filter(
-    (one) => one.node === node && one.task === 'monitor' && one.interval === 0 && !one.resource.startsWith('xcat-'),
-  );
+  const probes = history.filter((one) => one.node === node && isProbe(one) && !one.resource.startsWith('xcat-'));
   const probed = Math.min(...probes.map(({ since }) => since));
   const isLogged = notices.some(
     (one) => one.what === 'joined' && one.subject === node && one.at <= probed + 1 && one.at >= probed - pauseSeconds,
@@ -354,8 +353,6 @@ function loggedFencing(notices: readonly LogEvent[]): FencingEvent[] {
 function hasFailed({ code, interval }: OperationRecord): boolean {
   return code !== 0 && code !== 190 && !(code === 7 && interval === 0);
 }
-
-const failed = (failure: OperationRecord) => moveEventOf('failed', failure);
 
 /** Pacemaker's own daemons. The fencer appears as the client of a request that it relays for the target, whoever made it. */
 const controller = /^(pacemaker-controld|crmd)$/;
@@ -453,7 +450,7 @@ function explainDeparture(stop: OperationRecord, arrival: Arrival, failures: rea
   const request = notices.findLast((one) => isCause(one.at) && requestText(one, stop.node, to) !== undefined);
   const stopped = moveEventOf('stopped', stop);
   if (failure && !(request && request.at > failure.ended))
-    return { from: stop.node, why: failureText(failure), beginning: [failed(failure), stopped] };
+    return { from: stop.node, why: failureText(failure), beginning: [moveEventOf('failed', failure), stopped] };
   const requested = request && requestText(request, stop.node, to);
   return {
     from: stop.node,
