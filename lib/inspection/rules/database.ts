@@ -61,10 +61,9 @@ export const databaseChecks: readonly Check[] = [
     skipIfPassive(facts);
     if (!valueIfKnown(facts.withoutAccess)) skipWithoutTables(facts);
     const clients = valueOrSkip(facts.withoutAccess);
-    if (clients.length === 0) return ok('all have access');
     const unresolved = clients.filter(({ addresses }) => addresses.length === 0);
     const refused = clients.filter(({ addresses }) => addresses.length > 0);
-    return mergeFindings(refusedClientsFinding(refused), unresolvedClientsFinding(unresolved));
+    return mergeFindings(ok('all have access'), refusedClientsFinding(refused), unresolvedClientsFinding(unresolved));
   }),
   check('database-schema', 'xCAT may create tables in PostgreSQL', (facts) => {
     if (settingsOrSkip(facts).database !== 'postgresql') throw new NotApplicable('xCAT does not use PostgreSQL');

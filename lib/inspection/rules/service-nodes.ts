@@ -14,22 +14,17 @@ export const serviceNodeCheck: Check = check(
   'service nodes use the database at a virtual address, and boot their own nodes',
   (facts) => {
     skipWithoutTables(facts);
-    return mergeFindings(...answerFindings(facts), ...tftpFindings(facts));
+    const answers = valueOrSkip(facts.serviceNodes);
+    const failed = answers.filter(({ fault, unanswered }) => fault !== undefined && !unanswered);
+    const untested = answers.filter(({ unanswered }) => unanswered);
+    return mergeFindings(
+      ok(answers.length === 0 ? 'none uses the database' : `xcatd answers on ${shortListText(namesOf(answers))}`),
+      failed.length > 0 && failureFinding(failed),
+      untested.length > 0 && unknown(faultsText(untested)),
+      ...tftpFindings(facts),
+    );
   },
 );
-
-function answerFindings(facts: Facts): Finding[] {
-  const answers = valueOrSkip(facts.serviceNodes);
-  if (answers.length === 0) return [ok('none uses the database')];
-  if (answers.every(({ fault }) => fault === undefined))
-    return [ok(`xcatd answers on ${shortListText(namesOf(answers))}`)];
-  const failed = answers.filter(({ fault, unanswered }) => fault !== undefined && !unanswered);
-  const untested = answers.filter(({ unanswered }) => unanswered);
-  return [
-    ...(failed.length > 0 ? [failureFinding(failed)] : []),
-    ...(untested.length > 0 ? [unknown(faultsText(untested))] : []),
-  ];
-}
 
 function failureFinding(failed: readonly ServiceNodeAnswer[]): Finding {
   const range = namesOf(failed).join(',');

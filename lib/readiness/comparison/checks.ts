@@ -21,9 +21,11 @@ const forTakeover = comparisons.filter(({ weight }) => weight === 'takeover');
 export const localStateChecks: readonly Check<ComparisonFacts>[] = [
   check(reportingId, reportingTitle, (facts) => {
     skipIfSetupUnfinished(facts);
-    const comparison = valueOrSkip(facts.comparison);
-    const obstacles = obstacleFindings(comparison.own !== undefined, comparison.others);
-    return mergeFindings(timerFinding(comparison.timerRuns), ...obstacles, ...outdatedScopeFindings(comparison));
+    const { own, others, timerRuns, tablesError } = valueOrSkip(facts.comparison);
+    const outdated =
+      tablesError !== undefined &&
+      unknown(`the list of the files to compare may be outdated: ${tablesError}`, 'run this command again');
+    return mergeFindings(timerFinding(timerRuns), ...obstacleFindings(own !== undefined, others), outdated);
   }),
   ...comparisons.map((one) => check<ComparisonFacts>(one.id, one.title, (facts) => compareWithEach(facts, one, false))),
 ];
@@ -33,11 +35,6 @@ function timerFinding(runs: boolean | undefined): Finding {
   return runs
     ? ok(`${compareTimer} runs`)
     : warning(`${compareTimer} does not run`, 'run xcatha-setup again on this node');
-}
-
-function outdatedScopeFindings({ tablesError }: NodeListings): Finding[] {
-  if (tablesError === undefined) return [];
-  return [unknown(`the list of the files to compare may be outdated: ${tablesError}`, 'run this command again')];
 }
 
 /** The comparisons for the readiness test of a passive node. */

@@ -471,7 +471,7 @@ function wrongDeviceNotes(cluster: Cluster, { settings }: StatusFacts): Note[] {
 }
 
 function clusterNotes(cluster: Cluster, found: StatusFacts): Note[] {
-  const { resources } = cluster.situation;
+  const { resources, nodes } = cluster.situation;
   const general = [
     ...groupStartObstacles(cluster, found),
     ...unlistedNodes(cluster, found.corosync ?? '').map(notInCorosyncFinding),
@@ -481,24 +481,21 @@ function clusterNotes(cluster: Cluster, found: StatusFacts): Note[] {
   const stuck = whyNoSuccessor(cluster, found, general);
   const stopped = whyNotRunning(cluster, found);
   const moves = movesInEffect(cluster.cib).filter(({ id }) => !stopped.some(({ evidence }) => evidence.includes(id)));
-  const lock = resources.length > 0 ? shutdownLockFinding(cluster.cib) : undefined;
-  const managedStorage = managedStorageFinding(cluster);
-  const incompleteStop = incompleteStopFinding(cluster);
   return [
     ...deletionNotes(cluster, found),
     ...general,
-    ...(incompleteStop ? [incompleteStop] : []),
-    ...(managedStorage ? [managedStorage] : []),
-    ...(lock ? [lock] : []),
+    incompleteStopFinding(cluster),
+    managedStorageFinding(cluster),
+    resources.length > 0 ? shutdownLockFinding(cluster.cib) : undefined,
     ...unitFindings(cluster),
     ...stopped,
     ...(isStorageGivenUp(cluster, found) ? [lostStorageFinding(found.lastBackup)] : []),
     ...moves.map((constraint) => moveNote(constraint, cluster)),
-    ...(stuck ? [stuck] : []),
+    stuck,
     ...storageNotes(cluster, stuck ? [stuck] : stopped),
     ...confirmationNotes(cluster),
-    ...cluster.situation.nodes.flatMap((node) => (node.unclean ? (nodeFinding(node.name, node) ?? []) : [])),
-  ];
+    ...nodes.filter(({ unclean }) => unclean).map((node) => nodeFinding(node.name, node)),
+  ].filter((note) => note !== undefined);
 }
 
 /** What an administrator has deleted from the cluster's configuration. */
