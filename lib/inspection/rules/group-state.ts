@@ -1,11 +1,14 @@
 import { groupFailures } from '../../cluster/state/failures';
 import { areMonitorsPaused } from '../../cluster/state/maintenance';
 import { failedActionText, isStarted, whyStateUnknown } from '../../cluster/state/status';
+import { nodesRunning } from '../../cluster/state/storage';
 import { distinct, type Finding, mergeFindings, ok, problem, warning } from '../../findings/finding';
 import { crmMonCommand, type Remedy, reasonsPage, remedy } from '../../findings/remedy';
 import { shellWord } from '../../host/programs/shell-word';
-import type { ReasonId } from '../../ocf/exit-reasons';
+import { idOfReason, type ReasonId } from '../../ocf/exit-reasons';
 import { ellipsis, hasMeasurements, messagesOf, type Problem, repairCommandPrefix } from '../../ocf/failure';
+import { filesystemResources } from '../../pacemaker/cib';
+import { acceptCommand } from '../../resources/shared-data/generation';
 import type { LastBackup } from '../../xcat/records/last-backup';
 import { type Check, check } from '../check';
 import { NotApplicable, valueIfKnown } from '../fact';
@@ -170,6 +173,23 @@ export function groupCleanupAdvice(cluster: Cluster): Remedy {
   const { failed, counts } = groupFailures(cluster);
   const missing = cluster.situation.resources.filter((resource) => !isStarted(resource)).map(({ id }) => id);
   return cleanupCommands(cluster.cib, [...missing, ...[...failed, ...counts].map(({ resource }) => resource)]);
+}
+
+/** For a management node that does not run: the two ways on, if a start has refused the data. */
+export function olderDataFinding(cluster: Cluster, directory = ''): Finding | undefined {
+  const refusal = groupFailures(cluster).failed.find(({ reason }) => idOfReason(reason) === 'older-data');
+  if (!refusal) return undefined;
+  const mounting = filesystemResources(cluster.cib, directory).flatMap((one) => nodesRunning(one, cluster.situation));
+  const host = mounting.includes(refusal.node) ? refusal.node : (mounting[0] ?? refusal.node);
+  return problem(
+    `${directory} holds an older copy of the data than the pair last served, as the last start has found`,
+    [
+      'if another shared disk has the current data, give it to xcatha-setup with --device; otherwise provide that data, and then',
+      groupCleanupAdvice(cluster),
+      'or give up what has changed since, and serve this copy',
+      { command: acceptCommand, host },
+    ],
+  );
 }
 
 /** Refers to the check that reports why the group is not started, if there is one. */

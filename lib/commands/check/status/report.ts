@@ -33,8 +33,8 @@ import { isGroupInTransition } from '../../../inspection/facts/cluster';
 import type { ServiceState } from '../../../inspection/facts/host';
 import { savedOrLocalSite } from '../../../inspection/facts/local-xcat';
 import { requireXcatd } from '../../../inspection/facts/xcat';
-import { managedStorageFinding } from '../../../inspection/placement/managed-storage';
 import { probeFinding } from '../../../inspection/placement/placement-causes';
+import { managedStorageFinding } from '../../../inspection/placement/unmanaged';
 import { isMountedElsewhere, settingsOrSkip } from '../../../inspection/preconditions';
 import { type FactQueries, factQueries } from '../../../inspection/queries';
 import { notInCorosyncFinding, unlistedNodes } from '../../../inspection/rules/cluster';
@@ -43,6 +43,7 @@ import {
   type DegradedReport,
   degradedReports,
   groupCleanupAdvice,
+  olderDataFinding,
   wrongDeviceAdvice,
 } from '../../../inspection/rules/group-state';
 import { type SetupRunFacts, setupRunFinding } from '../../../inspection/rules/host';
@@ -53,7 +54,6 @@ import {
   missingGroupFinding,
   missingResourcesFinding,
 } from '../../../inspection/rules/missing-resources';
-import { olderDataFinding } from '../../../inspection/rules/older-data';
 import {
   onlineReplicaFindings,
   outdatedReplicaFinding,
