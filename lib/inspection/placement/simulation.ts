@@ -14,8 +14,7 @@ import type { PropertiesById } from '../../pacemaker/fencing/devices';
 import { type Scenario, simulate } from '../../pacemaker/scheduler';
 import { queryVotes, type Votes } from '../../pacemaker/votequorum';
 import { type Fact, fact, valueIfKnown } from '../fact';
-import type { Cluster } from '../facts/cluster';
-import { canRunResources } from '../facts/cluster';
+import { type Cluster, canRunResources } from '../facts/cluster';
 import { notSetUpFinding, type PossibleCause, possibleCauses } from './placement-causes';
 
 /** What the scheduler would do with the management node, as far as it concerns one node. */

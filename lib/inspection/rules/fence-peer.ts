@@ -7,8 +7,7 @@ import {
 } from '../../host/storage/drbd-configuration';
 import { type Cib, fencingSetting, findResource, nodeStates } from '../../pacemaker/cib';
 import { isReleaseBefore } from '../../pacemaker/release';
-import type { Cluster } from '../facts/cluster';
-import { ignoresQuorum } from '../facts/cluster';
+import { type Cluster, ignoresQuorum } from '../facts/cluster';
 import type { Replication } from '../facts/replication';
 import { drbdPackages } from './drbd-packages';
 import { operationTimeoutMs } from './registration';

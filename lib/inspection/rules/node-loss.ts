@@ -9,8 +9,7 @@ import { corosyncConf, hasQuorumDevice, keepsQuorumAlone } from '../../pacemaker
 import { type Device, mayFence } from '../../pacemaker/fencing/devices';
 import { levelsFor, readFencing } from '../../pacemaker/fencing/topology';
 import { keepsQuorumWithout } from '../../pacemaker/votequorum';
-import type { Cluster } from '../facts/cluster';
-import { ignoresQuorum } from '../facts/cluster';
+import { type Cluster, ignoresQuorum } from '../facts/cluster';
 import { crmHandlers } from '../facts/replication';
 import type { NodeLoss } from '../placement/simulation';
 import { failedDeviceFinding } from './failed-devices';

@@ -7,8 +7,7 @@ import { firstLabel } from '../../host/names/hosts-file';
 import { type DrbdPeer, isInSync } from '../../host/storage/drbd';
 import { isDisabled } from '../../pacemaker/cib';
 import { valueIfKnown } from '../fact';
-import type { Cluster } from '../facts/cluster';
-import { canRunResources } from '../facts/cluster';
+import { type Cluster, canRunResources } from '../facts/cluster';
 import type { Replication } from '../facts/replication';
 import { manageRemedy } from '../placement/unmanaged';
 

@@ -26,10 +26,17 @@ import { addHeading, distinct, type Finding, mergeFindings } from '../../../find
 import { remedy } from '../../../findings/remedy';
 import { actionWaitTexts } from '../../../host/action-waits';
 import { isActive } from '../../../host/programs/units';
-import type { Fact, Results } from '../../../inspection/fact';
-import { fact, NotApplicable, once, runQueries, valueIfKnown, valueOrSkip } from '../../../inspection/fact';
-import type { Cluster } from '../../../inspection/facts/cluster';
-import { isGroupInTransition } from '../../../inspection/facts/cluster';
+import {
+  type Fact,
+  fact,
+  NotApplicable,
+  once,
+  type Results,
+  runQueries,
+  valueIfKnown,
+  valueOrSkip,
+} from '../../../inspection/fact';
+import { type Cluster, isGroupInTransition } from '../../../inspection/facts/cluster';
 import type { ServiceState } from '../../../inspection/facts/host';
 import { savedOrLocalSite } from '../../../inspection/facts/local-xcat';
 import { requireXcatd } from '../../../inspection/facts/xcat';
