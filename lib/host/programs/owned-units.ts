@@ -1,4 +1,4 @@
-import { existsSync, readdirSync, rmdirSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Deadline } from '../../ocf/deadline';
 import { installFile, removeDropIn, removeFile, replaceFile } from '../files/atomic-file';
@@ -116,10 +116,7 @@ function currentUnits(known: readonly OwnedUnit[]): OwnedUnit[] {
  */
 export async function releaseUnits(units: readonly string[], deadline: Deadline, reload = true): Promise<void> {
   const owned = units.filter((unit) => existsSync(dropInFile(unit)));
-  for (const unit of units.filter((each) => existsSync(dropInDirectory(each)))) {
-    removeFile(dropInFile(unit));
-    if (readdirSync(dropInDirectory(unit)).length === 0) rmdirSync(dropInDirectory(unit));
-  }
+  for (const unit of units.filter((each) => existsSync(dropInDirectory(each)))) removeDropIn(dropInFile(unit));
   if (clusterManagedUnits().length === 0) {
     const files = listDir(runtimeDirectory).map((name) => join(runtimeDirectory, name, isolateDropIn));
     for (const file of files.filter(existsSync)) removeDropIn(file);
