@@ -29,11 +29,8 @@ const fileSystemQueryLimitMs = 10_000;
  * `command-failed`.
  */
 export async function directoryFacts(path: string, deadline: Deadline): Promise<DirectoryFacts> {
-  const stat = answered(
-    path,
-    await run('stat', ['-L', '-c', '%F|%a', path], { deadline, timeoutMs: fileSystemQueryLimitMs }),
-  );
-  const led = answered(path, await run('readlink', ['-f', path], { deadline, timeoutMs: fileSystemQueryLimitMs }));
+  const stat = await queryPath('stat', ['-L', '-c', '%F|%a'], path, deadline);
+  const led = await queryPath('readlink', ['-f'], path, deadline);
   const real = led.stdout.trim() || path;
   const mounts = readMounts();
   const mount = mountOf(mounts, real);
@@ -47,7 +44,7 @@ export async function directoryFacts(path: string, deadline: Deadline): Promise<
   };
   if (stat.code !== 0) return { kind: 'absent', writable: false, mode: 0, ...place };
   const [type, mode = '0'] = stat.stdout.split('|');
-  const test = answered(path, await run('test', ['-w', path], { deadline, timeoutMs: fileSystemQueryLimitMs }));
+  const test = await queryPath('test', ['-w'], path, deadline);
   return {
     kind: type === 'directory' ? 'directory' : 'other',
     writable: test.code === 0,
@@ -95,8 +92,9 @@ export async function treeSize(path: string, deadline: Deadline): Promise<TreeSi
   return { bytes: await measure('-B1'), inodes: await measure('--inodes') };
 }
 
-/** Throws if the command timed out or was killed, so that this is not mistaken for a missing directory. */
-function answered(path: string, result: CommandResult): CommandResult {
+/** Runs a program on a path. Throws if it timed out or was killed, so that this is not mistaken for a missing directory. */
+async function queryPath(program: string, flags: string[], path: string, deadline: Deadline): Promise<CommandResult> {
+  const result = await run(program, [...flags, path], { deadline, timeoutMs: fileSystemQueryLimitMs });
   if (result.code !== undefined) return result;
   if (!result.timedOut) throw new Failure('command-failed', failureText(result));
   throw new Failure('storage-hung', `the storage under ${path} hangs; check it and its network`);

@@ -85,10 +85,8 @@ export function mountAt(mounts: readonly Mount[], path: string): Mount | undefin
 export function mountOf(mounts: readonly Mount[], path: string): Mount | undefined {
   return mounts
     .filter((mount) => mount.mountPoint === '/' || path === mount.mountPoint || path.startsWith(`${mount.mountPoint}/`))
-    .reduce<Mount | undefined>(
-      (best, mount) => (best && best.mountPoint.length > mount.mountPoint.length ? best : mount),
-      undefined,
-    );
+    .sort((one, other) => one.mountPoint.length - other.mountPoint.length)
+    .at(-1);
 }
 
 /** File systems that several nodes have mounted at once. */
