@@ -540,6 +540,6 @@ function pingProblem(text: string): string | undefined {
 }
 
 /** Splits a list and removes duplicates. */
-export function uniqueWords(text: string): readonly string[] {
+function uniqueWords(text: string): readonly string[] {
   return [...new Set(wordsOf(text))];
 }

@@ -1,4 +1,4 @@
-import type { Remedy, RemedyAction } from '../../findings/remedy';
+import type { Remedy } from '../../findings/remedy';
 import {
   anyTarget,
   arbiterId,
@@ -173,17 +173,10 @@ export const filesystemId = 'fs-xcat';
 export const diskId = 'xcat-disk';
 export const ocfProvider = 'xcat';
 
-/**
- * Returns a remedy that applies an action to each of these resources, using the group's id for its members. With no resources, it applies
- * to the group.
- */
-export function remedyForResources(action: (id: string) => RemedyAction, resources: readonly string[]): Remedy {
-  const named = new Set(resources.map((id) => (isUngroupedCoreId(id) ? id : groupId)));
-  return [...(named.size > 0 ? named : [groupId])].map(action);
-}
-
+/** Returns a remedy that cleans up these resources, using the group's id for its members. With no resources, it cleans up the group. */
 export function cleanupRemedy(resources: readonly string[]): Remedy {
-  return remedyForResources((cleanup) => ({ cleanup }), resources);
+  const named = new Set(resources.map((id) => (isUngroupedCoreId(id) ? id : groupId)));
+  return [...(named.size > 0 ? named : [groupId])].map((cleanup) => ({ cleanup }));
 }
 
 /**

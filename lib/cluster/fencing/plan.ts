@@ -132,7 +132,7 @@ export function arbiterTimingCorrections(fencing: Fencing, arbiter: Device): Rec
 }
 
 /** A device as the set-up registers it, before it is put behind the arbiter. */
-export function requestedDevice({ node, agent, params, traits }: FenceDeviceSpec): Device {
+function requestedDevice({ node, agent, params, traits }: FenceDeviceSpec): Device {
   const knowsNode = node === anyTarget || Object.keys(params).some((name) => /^pcmk_host_(list|map|check)$/.test(name));
   const device = newDevice(fenceId(node), agent, params, traits);
   const sbdMs = agent === 'fence_sbd' ? sbdTimeoutMs(device) : undefined;

@@ -139,24 +139,16 @@ export function fencingWarnings(cib: Cib, fences: readonly FenceDeviceSpec[]): M
   return [...fences.flatMap(strippedValueWarnings), ...unused];
 }
 
-/** The parameters of a requested device that the CIB has with another value, or not at all. */
-function differingParameters({ node, params }: FenceDeviceSpec, cib: Cib): string[] {
-  const stored = readDevices(cib).find(({ id }) => id === fenceId(node))?.params ?? {};
-  return Object.keys(params).filter((name) => stored[name] !== params[name]);
-}
-
 /**
  * Verifies that the CIB has these devices exactly as requested. Otherwise a password that was altered on its way there would be noticed only
  * when a fencing fails. The error contains no values. @throws Failure `value-altered`.
  */
 export function verifyStoredDevices(fences: readonly FenceDeviceSpec[], cib: Cib): void {
-  for (const fence of fences) {
-    const id = fenceId(fence.node);
-    const stored = readDevices(cib, { [id]: fence.traits }).find((device) => device.id === id);
-    const altered = [
-      ...differingParameters(fence, cib),
-      ...(stored && lacksUnfencing(stored) ? ['meta provides'] : []),
-    ];
+  for (const { node, params, traits } of fences) {
+    const id = fenceId(node);
+    const stored = readDevices(cib, { [id]: traits }).find((device) => device.id === id);
+    const altered = Object.keys(params).filter((name) => stored?.params[name] !== params[name]);
+    if (stored && lacksUnfencing(stored)) altered.push('meta provides');
     if (altered.length === 0) continue;
     const advice = 'use only ASCII characters in the value, and check the templates if you have your own';
     throw new Failure('value-altered', `${altered.join(', ')} of ${id} did not arrive in the CIB unchanged: ${advice}`);

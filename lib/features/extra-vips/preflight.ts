@@ -106,7 +106,7 @@ export async function resolveExtraVips(texts: readonly string[], surroundings: E
  * Why an address does not fit the networks of its interface. `own`: this node's addresses, without those that xcatha has started. An
  * interface needs no address of its own, as is common with IPv6; then the prefix length must be given.
  */
-export function networkFinding(address: VirtualAddress, own: readonly NicAddress[]): Finding | undefined {
+function networkFinding(address: VirtualAddress, own: readonly NicAddress[]): Finding | undefined {
   const { ip, nic, prefix } = address;
   const network = hostIpInSubnet(address, own);
   const there = own.find((other) => other.ip === ip);
@@ -128,7 +128,7 @@ export function networkFinding(address: VirtualAddress, own: readonly NicAddress
 }
 
 /** Why an address or its name belongs to a cluster node or to one of the `others`, the remaining virtual addresses. */
-export function addressInUseFinding(
+function addressInUseFinding(
   { ip, hostname }: VirtualAddress,
   others: readonly VirtualAddress[],
   { clusterNodes, records, hosts }: Pick<ExtraVipFacts, 'clusterNodes' | 'records' | 'hosts'>,

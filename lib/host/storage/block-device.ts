@@ -46,13 +46,9 @@ export function isMountOf(mount: Mount, device: BlockDevice): boolean {
 
 /** Finds a persistent name in /dev/disk/by-id, because kernel names depend on the order in which disks are detected. */
 function persistentLink(real: string): string | undefined {
-  const links = linksById(real);
+  const candidates = listPaths('/dev/disk/by-id', /^[\w.:@+=,#-]+$/);
+  const links = candidates.filter((link) => tryCall(() => realpathSync(link)) === real);
   return links.find((link) => /\/(wwn-|nvme-eui\.)/.test(link)) ?? links[0];
-}
-
-/** The links in /dev/disk/by-id that lead to a device node, sorted. */
-export function linksById(real: string): string[] {
-  return listPaths('/dev/disk/by-id', /^[\w.:@+=,#-]+$/).filter((link) => tryCall(() => realpathSync(link)) === real);
 }
 
 /** The devices that this one is built on, down to the disks: the paths of multipath, LVM's physical volumes, DRBD's disk. */
