@@ -101,6 +101,7 @@ function stepOf(change: DiskChange, awaitRequests: RequestWait): PreparationStep
 
 async function changeDisk(change: DiskChange, awaitRequests: RequestWait, io: StepIo): Promise<void> {
   const { context, old, wanted, disk, others, size } = change;
+  let isRegistered = false;
   try {
     if (size) {
       await mountDisk(wanted);
@@ -115,11 +116,13 @@ async function changeDisk(change: DiskChange, awaitRequests: RequestWait, io: St
     await unmountDisks();
     io.stop.throwIfAborted();
     await registerDisk(wanted);
+    isRegistered = true;
     if (change.isNewer) await runToolOk('crm_resource', ['--cleanup', '--resource', groupId], {});
     io.progress(`starting the management node on ${wanted.device}`);
     await waitForIdleCluster(settleMs);
   } catch (error) {
-    io.warn(`the pair stays on ${old.device}; the same command continues the copy`);
+    if (isRegistered) io.warn(`the pair has the new disk ${wanted.device}: see xcatha-setup status`);
+    else io.warn(`the pair stays on ${old.device}; the same command continues the copy`);
     // A refusal would say that nothing was changed.
     throw error instanceof Refusal ? new Error(error.message) : error;
   } finally {
