@@ -32,7 +32,8 @@ export function awaitedNodesFinding({ cib, clusterNodes, node }: Cluster, facts:
   const records = valueIfKnown(facts.storage)?.records ?? [];
   const expected = recordedHosts(clusterNodes, records);
   const others = expected.filter((name) => name !== node && !records.some((record) => record.node === name));
-  const missing = listText(facts.role === 'plain' ? [node] : others) || 'the second management host';
+  const awaited = facts.role === 'plain' ? [node] : others;
+  const missing = awaited.length > 0 ? listText(awaited) : 'the second management host';
   return problem(
     'the management node stays stopped until the last node is set up',
     remedy`move the storage to ${missing} and run xcatha-setup there; to start without it, run on a node that is set up and has the storage: ${{ command: 'xcatha-setup --serve-at-once' }}`,
