@@ -4,6 +4,7 @@ import { failureText, run } from '../../host/programs/run';
 import type { Deadline } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
 import { configurationDirectory } from '../../xcat/layout';
+import { scriptFlags } from './sqlite/snapshot';
 
 /**
  * One of xCAT's tables, for the migration from SQLite to a server. Each row has its values in the order of `columns`; an empty string means
@@ -36,7 +37,7 @@ export async function readTables(
     .filter(({ file }) => existsSync(file))
     .map(({ name, file }) => `.open "${file}"\n.print ${tableSeparator}${name}\nSELECT * FROM ${name};\n`);
   const options = { deadline, timeoutMs: readMs, input: questions.join(''), stop };
-  const result = await run('sqlite3', ['-batch', '-bail', '-header', '-ascii'], options);
+  const result = await run('sqlite3', [...scriptFlags, '-header', '-ascii'], options);
   if (result.code !== 0) throw new Failure('xcat-dump', failureText(result));
   // U+FFFD stands where the output was not valid UTF-8.
   const damaged = result.stdout.split(tableSeparator).find((text) => text.includes('\ufffd'));

@@ -1,5 +1,9 @@
+import { spawnSync } from 'node:child_process';
 import { test } from 'tap';
+import * as programs from '../../../../lib/host/programs/run';
+import { Deadline } from '../../../../lib/ocf/deadline';
 import { insertStatements, lostRows, rowCountQuery } from '../../../../lib/resources/database/sqlite-migration';
+import * as layout from '../../../../lib/xcat/layout';
 
 const spelling = { name: (name: string) => `"${name}"`, text: (text: string) => `'${text.replaceAll("'", "''")}'` };
 
@@ -44,5 +48,21 @@ test('tables that are missing or have fewer rows after the migration are reporte
   t.same(lostRows(tables, 'site|41\nnodelist|9999'), [
     'nodelist (10000 rows, 9999 arrived)',
     'hosts (3 rows, 0 arrived)',
+  ]);
+});
+
+test("root's .sqliterc does not change the rows that are read", async (t) => {
+  const directory = t.testdir({ sqliterc: '.nullvalue NULL\n' });
+  spawnSync('sqlite3', [`${directory}/site.sqlite`, "CREATE TABLE site (a, b); INSERT INTO site VALUES ('x', NULL)"]);
+  const { readTables } = t.mockRequire('../../../../lib/resources/database/sqlite-migration', {
+    '../../../../lib/xcat/layout': { ...layout, configurationDirectory: directory },
+    '../../../../lib/host/programs/run': {
+      ...programs,
+      // The last -init counts, as it does over the file in the home directory.
+      run: (program, args, options) => programs.run(program, ['-init', `${directory}/sqliterc`, ...args], options),
+    },
+  });
+  t.strictSame(await readTables(['site'], Deadline.in(60_000), new AbortController().signal), [
+    { name: 'site', columns: ['a', 'b'], rows: [['x', '']] },
   ]);
 });
