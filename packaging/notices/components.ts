@@ -27,15 +27,23 @@ export function embeddedComponents(top: string, runtime: Runtime): Component[] {
   const libraries = Object.entries(packages)
     .filter(([path, { dev }]) => path !== '' && !dev)
     .map(([path, { version, license }]): Component => {
-      const files = readdirSync(join(top, path)).filter((name) => /^(licen[cs]e|copying|notice)/i.test(name));
-      if (!license || files.length === 0) throw new Error(`${path} declares no licence, or has no licence file`);
-      const notice = files
-        .sort()
-        .map((file) => read(path, file))
-        .join('\n');
+      const notice = licenceText(join(top, path));
+      if (!license || !notice) throw new Error(`${path} declares no licence, or has no licence file`);
       return { name: path.replace(/.*node_modules\//, ''), version, licenses: [license], notice };
     });
   return runtime === 'node' ? libraries : [bunComponent(top), ...libraries];
+}
+
+/** A package's licence files or, without any, the section of its README that has the copyright notice. */
+function licenceText(directory: string): string | undefined {
+  const textOf = (pattern: RegExp) =>
+    readdirSync(directory)
+      .filter((name) => pattern.test(name))
+      .sort()
+      .map((name) => readFileSync(join(directory, name), 'utf8'))
+      .join('\n');
+  const section = /^#+ licen[cs]e\n([^#]*copyright[^#]*)/im;
+  return textOf(/^(licen[cs]e|copying|notice)/i) || section.exec(textOf(/^readme/i))?.[1];
 }
 
 /**

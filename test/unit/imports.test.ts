@@ -58,6 +58,7 @@ const packages: Readonly<Record<string, readonly string[]>> = {
     'lib/inspection',
     'lib/cluster',
   ],
+  pg: ['lib/resources/database'],
   xml2js: ['lib/pacemaker'],
 };
 

@@ -25,6 +25,11 @@ const roles: Readonly<Record<string, Role>> = {
   async 'read-config'({ args: [request = ''], write }) {
     write((await import('../../resources/services/faults/configuration.js')).configReaderMain(request));
   },
+  /** Logs in to PostgreSQL, and says how that has ended. */
+  async 'pg-login'({ write }) {
+    const { loginMain } = await import('../../resources/database/postgresql/login.js');
+    write(JSON.stringify(await loginMain(JSON.parse(readFileSync(0, 'utf8')))));
+  },
   /** Announces a virtual address after the start of xcat-vip has returned. */
   async announce({ args }) {
     await (await import('../../host/network/neighbours.js')).announcerMain(args);

@@ -101,7 +101,7 @@ export function machine(t: Test, { files = {}, programs = {}, units = {}, simula
     },
     xcatha: ([, role, request = ''], input) => {
       if (role === 'read-config') return configReaderMain(request);
-      return role === 'storage' ? serveStorageRequest(input) : undefined;
+      return role === 'storage' ? serveStorageRequest(input) : programs[role]?.([], input, {});
     },
     ...programs,
   };

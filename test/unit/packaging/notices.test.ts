@@ -17,6 +17,7 @@ test('the notices have the licence text of every library that the bundler includ
     [],
   );
   t.ok(text.includes(readFileSync(join(sourceTree, 'node_modules/commander/LICENSE'), 'utf8').trim()));
+  t.match(text, /^pg-types \S+\n=+\n\nThe MIT License.*\n\nCopyright .*\n\nPermission/m, 'a licence in a README');
   t.notMatch(text, /^(Bun|typescript|tap) \d/m);
 });
 

@@ -1,12 +1,14 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
+import { setSelfCommand } from '../../../lib/host/programs/self';
 import { Deadline, waitUntil } from '../../../lib/ocf/deadline';
 import { noLog } from '../../../lib/ocf/log';
 import { tryLogin } from '../../../lib/resources/database/postgresql/login';
 import { pendingConfigError, queryAndFindLocks } from '../../../lib/resources/database/server-facts';
 import type { Server, ServerKind } from '../../../lib/resources/database/server-kind';
 import type { DatabaseConnection } from '../../../lib/xcat/cfgloc';
+import { compiledProgram } from '../../unit/support';
 import { identify, type Recording, type Situation } from './recording';
 
 const statementTimeoutMs = 2000;
@@ -23,6 +25,7 @@ export class Observer {
     version: string,
   ) {
     this.recording = { version, commands: {}, situations: {} };
+    setSelfCommand(compiledProgram);
     // Unlike an import, this object can be changed.
     const programs = require('../../../lib/host/programs/run');
     const { run } = programs;

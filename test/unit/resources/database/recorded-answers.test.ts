@@ -15,7 +15,7 @@ import {
 } from '../../../versions/answers/recording';
 import { machine, type Program } from '../../agents/machine';
 import { sourceTree } from '../../support';
-import { mockServer, refusal } from './postgresql/mock-server';
+import { mockServer } from './postgresql/mock-server';
 
 // xcat-db runs against what real servers have answered. test/versions/answers/record.ts writes the recordings.
 
@@ -84,7 +84,7 @@ function installation({ engine, version }: Subject, port: number) {
 async function node(t: Test, subject: Subject, { commands, situations }: Recording) {
   const { engine, version } = subject;
   let situation = situations.healthy;
-  const port = await mockServer(t, (socket) => socket.end(refusal(situation.login.sqlstate)));
+  const port = await mockServer(t, (socket) => socket.end());
   const { files, unit, program } = installation(subject, port);
   const asked = {};
   const replay =
@@ -103,6 +103,7 @@ async function node(t: Test, subject: Subject, { commands, situations }: Recordi
       journalctl: () => JSON.stringify({ MESSAGE: situation.log }),
       grep: (args) => (/max.conections|work.mem|max.allowed.packet/.test(args.join()) ? '/etc/site.conf:2:' : ''),
       ls: () => '',
+      'pg-login': () => JSON.stringify(situation.login),
     },
   });
   const parameters = { database: engine, statement_timeout: '2s' };

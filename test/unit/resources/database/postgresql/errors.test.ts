@@ -1,9 +1,12 @@
 import { type Test, test } from 'tap';
+import { setSelfCommand } from '../../../../../lib/host/programs/self';
 import { Deadline } from '../../../../../lib/ocf/deadline';
 import { noLog } from '../../../../../lib/ocf/log';
 import { classifyError } from '../../../../../lib/resources/database/postgresql/errors';
-import { scramResponse } from '../../../../../lib/resources/database/postgresql/login';
+import { compiledProgram } from '../../../support';
 import { message, mockServer, refusal, welcome } from './mock-server';
+
+setSelfCommand(compiledProgram);
 
 const translated = 'psql: FATAL:  zu viele Verbindungen von Rolle »xcatadm«';
 
@@ -46,11 +49,3 @@ for (const [method, request, reply] of [
     t.equal(await classify(t, translated, answer), 'db-connections');
   });
 }
-
-test('the proof of SCRAM-SHA-256 is that of the example in RFC 7677', async (t) => {
-  const nonce = 'rOprNGfwEbeRWgbNEkqO%hvYDpWUa2RaTCAfuxFIlj)hNlF$k0';
-  t.equal(
-    scramResponse('pencil', 'n=user,r=rOprNGfwEbeRWgbNEkqO', `r=${nonce},s=W22ZaJ0SNY7soEsUEjb6gQ==,i=4096`),
-    `c=biws,r=${nonce},p=dHzbZapWIk4jUhN+Ute9ytag9zjfMHgsqmmiz7AndVQ=`,
-  );
-});
