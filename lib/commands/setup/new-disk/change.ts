@@ -103,13 +103,7 @@ async function changeDisk(change: DiskChange, awaitRequests: RequestWait, io: St
   const { context, old, wanted, disk, others, size } = change;
   let isRegistered = false;
   try {
-    if (size) {
-      await mountDisk(wanted);
-      // The journal may have held more than the preflight saw.
-      if (await hasNewerCopy(context, wanted))
-        throw new Error(`${wanted.device} holds newer data: run the command again`);
-      await preCopyDisk(wanted, context, io);
-    }
+    if (size) await copyWhileServing(change, io);
     await awaitRequests(io);
     await stopDisk(context.node, io);
     if (size) await finishDiskCopy(old, context, io);
@@ -138,6 +132,13 @@ async function changeDisk(change: DiskChange, awaitRequests: RequestWait, io: St
   // A node updates its guard before it answers.
   io.progress(`waiting until ${others.join(', ')} guards ${wanted.device}`);
   for (const fault of await askAboutNewDisk(disk, others, io.stop)) io.warn(fault);
+}
+
+async function copyWhileServing({ context, wanted }: DiskChange, io: StepIo): Promise<void> {
+  await mountDisk(wanted);
+  // The journal may have held more than the preflight saw.
+  if (await hasNewerCopy(context, wanted)) throw new Error(`${wanted.device} holds newer data: run the command again`);
+  await preCopyDisk(wanted, context, io);
 }
 
 /** Returns once no node has the old disk mounted. */
