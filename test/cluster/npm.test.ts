@@ -1,13 +1,13 @@
 import { copyFileSync, cpSync, mkdtempSync, realpathSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { teardown, test } from 'tap';
 import { release } from '../../lib/release';
 import type { LabNode } from '../lab';
 import { projectRoot } from '../lab/paths';
 import { build, run } from '../packaging/made';
 import { problemsOf } from './support/check-results';
-import { Site } from './support/site';
+import { backupDropIn, Site } from './support/site';
 
 // A pair that is installed with npm: mn1 from the tarball of `npm pack`, mn2 from a git URL, which gives the committed sources.
 
@@ -88,6 +88,9 @@ test('xcatha-install --remove is refused until the set-up is removed, and then l
   for (const node of [mn1, mn2]) {
     await node.run(['xcatha-install', '--remove']);
     await node.run([...npmGlobal, 'uninstall', 'xcatha'], limit);
+    // This one is the lab's own.
+    await node.run(['rm', backupDropIn]);
+    await node.run(['rmdir', dirname(backupDropIn)]);
     const ours = [
       '-iname',
       '*xcatha*',

@@ -21,7 +21,7 @@ export const members = ['xcat-vip', 'xcat-shareddata', 'xcat-network', 'xcat-db'
 const profile = '/etc/profile.d/xcat.sh';
 const passwordFile = '/root/database-password';
 /** The nightly backup would begin at no fixed moment of a test, so it waits for a file. */
-const backupDropIn = '/usr/lib/systemd/system/xcatha-nightly-backup.service.d/lab.conf';
+export const backupDropIn = '/usr/lib/systemd/system/xcatha-nightly-backup.service.d/lab.conf';
 const backupPermit = '/var/lib/lab-allows-nightly-backup';
 
 /** The options of a site. The defaults are Debian 12 and SQLite. */
