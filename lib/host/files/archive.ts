@@ -6,6 +6,7 @@ import { failureCause, run } from '../programs/run';
 import { signalProcesses } from '../programs/signals';
 import { lacksAclSupport, mountOf, readMounts } from '../storage/mounts';
 import { escapeGlob, pseudoMountSubpaths } from '../storage/submounts';
+import { bytesOf, describeFile } from './listing';
 
 // Archives of GNU tar, and their checksums.
 
@@ -68,9 +69,16 @@ export async function packFiles(
   });
   const result = await run('tar', args, { input, timeoutMs: tarTimeoutMs, stop });
   if (result.code === 0) return undefined;
-  if (result.code === filesChanged || result.stderr.split('\n').every((line) => vanished.test(line)))
-    return errorLine(result.stderr);
-  throw new Error(`cannot write ${file}: ${failureCause(result)}`);
+  const lines = result.stderr.split('\n');
+  if (result.code !== filesChanged && !lines.every((line) => vanished.test(line)))
+    throw new Error(`cannot write ${file}: ${failureCause(result)}`);
+  return errorLine(lines.filter((line) => !isAboutChangedDirectory(line, top)).join('\n')) || undefined;
+}
+
+/** tar also reports a directory in which a file came or went. That changes nothing of what is saved of the directory itself. */
+function isAboutChangedDirectory(line: string, top: string): boolean {
+  const path = /^tar: \.(\/.*): file changed as we read it$/.exec(line)?.[1];
+  return path !== undefined && describeFile(bytesOf(top), path)?.isDirectory === true;
 }
 
 /**

@@ -1,4 +1,13 @@
-import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
+import {
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  truncateSync,
+  writeFileSync,
+} from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'tap';
 import { pathsByArchive } from '../../../../lib/commands/backup/contents';
@@ -52,6 +61,17 @@ test('an archive omits only the files that match its exclude patterns', async (t
   t.notOk(existsSync(join(top, 'xcat')), 'an excluded tree is not extracted');
   await t.rejects(pack(file, { top, paths: ['/absent'] }, never), /cannot write .*absent/);
   t.match(await packFiles(file, top, ['/from', '/vanished'], never), /vanished/);
+});
+
+test('a change inside a directory that is saved without its content is not reported', async (t) => {
+  const top = t.testdir({ busy: {} });
+  const timer = setInterval(() => {
+    for (let count = 0; count < 100; count++) rmSync(mkdtempSync(join(top, 'busy/new')), { recursive: true });
+  }, 0);
+  const often = Array(20_000).fill('/busy');
+  t.equal(await packFiles('/dev/zero', top, often, never), undefined);
+  t.match(await packFiles('/dev/zero', top, [...often, '/vanished'], never), /^tar: \.\/vanished: [^;]*$/);
+  clearInterval(timer);
 });
 
 test('a destination on the shared storage is recognised through any mount', async (t) => {
