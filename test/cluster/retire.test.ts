@@ -101,7 +101,7 @@ test('a production site with a node in a second network is set up as a pair', as
 });
 
 test('paths, units and an address are added to the pair', async (t) => {
-  for (const node of [active, passive]) await node.run(['xcatha-setup', ...added], limit);
+  for (const node of [active, passive]) await node.run(['xcatha-setup', ...added, '--yes'], limit);
   await waitIdle(site);
   await sh(active, `rm ${spool}/old; echo new > ${spool}/new; echo new > ${key}`);
   t.match(await secondNetworkSnapshot(), new RegExp(`xcatmaster=${address}[^]*XCAT=${address}[^]*\n${address}\n1\n$`));
