@@ -62,9 +62,11 @@ export const readinessRules: Readonly<Record<string, (facts: ReadinessFacts) => 
   'standby-firewall': (facts) => {
     const { activeNode, blocked } = facts.exchanged;
     if (blocked.length === 0) return [];
+    const commands = valueIfKnown(facts.firewalld)?.commands.map((command) => ({ command })) ?? [];
     const advice =
-      valueIfKnown(facts.firewalld)?.commands.join('; ') ||
-      `allow traffic from the compute nodes, and from ${activeNode}, which sends the test packets`;
+      commands.length > 0
+        ? remedy`open them: ${commands}`
+        : `allow traffic from the compute nodes, and from ${activeNode}, which sends the test packets`;
     return [problem(`the firewall blocks ${portsText(blocked)}`, advice)];
   },
   'standby-link': (facts) => [interfaceFinding(settingsOrSkip(facts), valueOrSkip(facts.link)) ?? []].flat(),

@@ -36,7 +36,9 @@ test("while the database rejects xCAT's password, no node is ready and a move is
     state: 'problem',
     advice: /write the new one into \/etc\/xcat\/cfgloc .* after the second \|/,
   });
+  const [restart = 'false'] = /(?<=run there: )[^;]*/.exec((await finding())?.advice ?? '') ?? [];
   await active.run(['sed', '-i', 's/|[^|]*$/|another/', '/etc/xcat/cfgloc']);
+  await active.run(['sh', '-c', restart], { timeoutMs: limitMs });
   t.match(await finding(), { state: 'ok' });
   await waitUntil(async () => !(await status()).includes('db-access'), limitMs, 'the monitor has seen the repair');
 });

@@ -7,6 +7,7 @@ import { type Check, check } from '../../inspection/check';
 import { fact, NotApplicable, type Results, valueIfKnown, valueOrSkip } from '../../inspection/fact';
 import type { FactQueries, Facts } from '../../inspection/queries';
 import type { Deadline } from '../../ocf/deadline';
+import { tryCall } from '../../ocf/failure';
 import { localTimeText } from '../../pacemaker/time';
 import type { LastBackup } from '../../xcat/records/last-backup';
 import { setUpTime } from '../../xcat/records/local-data-set';
@@ -84,10 +85,13 @@ export function lastBackupText({ created, node, path }: LastBackup, now: Date): 
 }
 
 export function failedBackupFinding({ at, node, reason }: FailedBackup): Finding {
-  return warning(
-    `the last run failed on ${node} at ${localTimeText(Date.parse(at) / 1000)}: ${reason}`,
-    'repair that; the next good backup clears this warning',
-  );
+  const evidence = `the last run failed on ${node} at ${localTimeText(Date.parse(at) / 1000)}: ${reason}`;
+  const advice = 'repair that; the next good backup clears this warning';
+  const nightly = tryCall(nightlySettings);
+  // Where the site's own job puts its backups is not known.
+  if (!nightly?.isOn) return warning(evidence, advice);
+  const command = `xcatha-setup backup ${shellWord(nightly.directory)}`;
+  return warning(evidence, remedy`${advice}; to make one now, run on the active node: ${{ command }}`);
 }
 
 /** For shared storage that does not start. The hosts' own disks have the backups. */

@@ -26,6 +26,7 @@ export function readSmallFile(path: string): { readonly bytes: Buffer; readonly 
     if (bytes.length <= sizeLimit.bytes) return { bytes, stats };
     throw new Error(`${path} is larger than the limit of ${sizeLimit.text}: check that it is the right file`);
   } catch (error) {
+    if (errnoName(error) === 'ENOENT') throw new Error(`${path} does not exist`);
     throw errnoName(error) === undefined ? error : new Error(`${path} cannot be read: ${errorText(error)}`);
   }
 }

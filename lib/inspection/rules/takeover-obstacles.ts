@@ -2,7 +2,7 @@ import { groupId } from '../../cluster/configuration/model';
 import { groupFailures } from '../../cluster/state/failures';
 import type { NodeStatus } from '../../cluster/state/status';
 import { addHeading, type Finding, listText, mergeFindings, problem, unknown, warning } from '../../findings/finding';
-import { onlyIfNodeGone, reasonsPage, remedy } from '../../findings/remedy';
+import { onlyIfNodeGone, type Remedy, reasonsPage, remedy } from '../../findings/remedy';
 import { exitReasons, type ReasonId } from '../../ocf/exit-reasons';
 import { type Cib, clusterProperty, isFalse, isTrue } from '../../pacemaker/cib';
 import { isReleaseBefore, releaseNumber } from '../../pacemaker/release';
@@ -63,8 +63,8 @@ export function takeoverObstacles(cluster: Cluster, forecast: Simulation, node: 
   ];
 }
 
-const startRemedies: Partial<Record<ReasonId, string>> = {
-  'db-access': `if the password of xCAT's account was changed, write the new one into /etc/xcat/cfgloc on the management node, after the second |, and restart xcatd; if the database was dropped, create it empty and restore the tables, as db-access in ${reasonsPage} says; otherwise run xcatha-setup on that node again, which gives the nodes access`,
+const startRemedies: Partial<Record<ReasonId, Remedy>> = {
+  'db-access': remedy`if the password of xCAT's account was changed, write the new one into /etc/xcat/cfgloc on the management node, after the second |, and run there: ${{ command: 'systemctl restart xcatd' }}; if the database was dropped, create it empty and restore the tables, as db-access in ${reasonsPage} says; otherwise run xcatha-setup on that node again, which gives the nodes access`,
   'db-config': 'correct that line on the management node',
 };
 

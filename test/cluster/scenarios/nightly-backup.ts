@@ -3,6 +3,7 @@ import type { LabNode } from '../../lab';
 import { waitUntil } from '../../lab/processes';
 import { awaitNightlyBackup, backupStatus, backups, limit, type } from '../support/backup-steps';
 import type { Site } from '../support/site';
+import { printedCommands } from '../support/table-steps';
 
 // The timer on a pair with MariaDB. At the end, the active node has one backup of the timer, and no other.
 
@@ -85,6 +86,9 @@ export async function nightlyBackupTests(t: Test, site: Site, active: LabNode): 
     );
     await type(active, `systemctl start ${unit}.service; crm configure show >/dev/null`);
     t.strictSame(await listing(), before, 'it is not repeated at once');
+    const [advised = 'false'] = printedCommands(status.stdout, /^xcatha-setup backup/);
+    await type(active, `made=$(${advised} 2>/dev/null) && rm -r "$made"`);
+    t.equal(await failure(), undefined, 'the advised backup clears the warning');
 
     await configure('nightly-keep = none\n');
     await nextNight();

@@ -106,7 +106,7 @@ test('a secret is read only from a private regular file, and a FIFO does not blo
   t.throws(() => readSecretLine(at('pipe')), /pipe is not a regular file/);
   t.throws(() => readSecretLine(at('open')), /open can be read by others: chmod 600/);
   t.throws(() => readSecretLine(at('empty')), /empty has nothing in its first line/);
-  t.throws(() => readSecretLine(at('absent')), /absent cannot be read/);
+  t.throws(() => readSecretLine(at('absent')), /absent does not exist/);
 });
 
 test('editing a name service file preserves its bytes in any encoding', async (t) => {

@@ -12,6 +12,7 @@ import { isExemptFromReporting, judgeReadiness, withoutFailedDrill } from '../..
 import { drbdFacts } from '../commands/check/drbd-samples';
 import { comparison } from '../commands/check/reports';
 import { clusterOf, lossForecast, passiveFacts } from '../commands/check/samples';
+import { remedyLines } from '../printed';
 
 const service = { programs: [], users: [], groups: [] };
 const needs: Requirements = {
@@ -375,10 +376,8 @@ test("the advice for a blocked port has firewalld's commands, if it is firewalld
     const facts = { ...(await passiveFacts()), exchanged: { ...exchanged, blocked }, firewalld };
     return readinessRules['standby-firewall'](facts as TestFacts)[0].remedy;
   };
-  t.equal(
-    await advice({ known: { commands: ['firewall-cmd a', 'firewall-cmd b'] } }),
-    'firewall-cmd a; firewall-cmd b',
-  );
+  const remedy = await advice({ known: { commands: ['firewall-cmd a', 'firewall-cmd b'] } });
+  t.strictSame(remedyLines(remedy), ['open them:', '  firewall-cmd a', '  firewall-cmd b']);
   for (const other of [{ known: { commands: [] } }, { why: 'firewalld does not run', applies: false }])
     t.match(await advice(other), /^allow traffic from the compute nodes, and from mn2/);
 });

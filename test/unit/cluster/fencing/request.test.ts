@@ -62,7 +62,7 @@ test('a secret file must exist, be private and not be empty', async (t) => {
   const read = (name: string) => () => parseFenceArg(`mn1=fence_x:password=@${join(directory, name)}`);
   t.throws(read('open'), { message: /can be read by others: chmod 600/, code: 2 });
   t.throws(read('empty'), { message: /nothing in its first line/ });
-  t.throws(read('absent'), { message: /cannot be read/ });
+  t.throws(read('absent'), { message: /does not exist/ });
   writeFileSync(join(directory, 'absent'), 'x', { mode: 0o600 });
   t.equal(read('absent')().params.password, 'x');
 });

@@ -45,7 +45,7 @@ test('a FIFO, a device, a directory and a missing file are refused', async (t) =
   for (const path of [fifo, '/dev/zero', directory]) {
     t.throws(() => readSmallFile(path), { message: `${path} is not a regular file` });
   }
-  t.throws(() => readSmallFile('/nonexistent'), { message: /^\/nonexistent cannot be read: ENOENT/ });
+  t.throws(() => readSmallFile('/nonexistent'), { message: /^\/nonexistent does not exist$/ });
 });
 
 test('reading a secret strips only the BOM and the line ending', async (t) => {

@@ -95,7 +95,7 @@ test('a missing, exposed or invalid database password is refused without being e
   refused(undefined, {}, /needs a password .* --database-password-file FILE, or in the variable XCATPGPW/);
   refused(fileWith(t, '\n'), { XCATPGPW: 'Other2' }, /has nothing in its first line/);
   refused(fileWith(t, 'Secret1', 0o644), {}, /can be read by others: chmod 600/);
-  refused('/nonexistent/file', {}, /cannot be read: .*ENOENT/);
+  refused('/nonexistent/file', {}, /does not exist/);
   refused(undefined, { XCATPGPW: "it's" }, /^(?!.*it's).*letters and digits only/);
   t.end();
 });
