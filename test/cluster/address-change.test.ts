@@ -91,7 +91,7 @@ test('a run that is killed after the restart is rolled back', async (t) => {
 test('an interrupted run is resumed, and nothing keeps the old address', async (t) => {
   await killWhen(t, `grep -rqwF ${newIp} /tftpboot/xcat/xnba/nodes`);
   t.same([await dig(oldIp, site.fullName), await dig(newIp, site.fullName)], [oldIp, oldIp], 'both addresses serve');
-  t.comment(await node.run(['xcatha-setup'], limit));
+  t.comment(await node.run(['xcatha-setup', '--yes'], limit));
   t.equal(await naming(oldIp), '');
   t.equal(await dig(newIp, site.fullName), '');
   await serves(t, newIp, 'head');
