@@ -156,7 +156,7 @@ function rowsIn(answer: CommandResult, table: string): Row[] {
 }
 
 /** The columns that hold names of xCAT's objects, and never a secret. */
-const nameColumn = /^(node|groups|bmc|switch|provmethod|(group|image|net|route|zone)name)$/;
+export const nameColumn = /^(node|groups|bmc|switch|provmethod|(group|image|net|route|zone)name)$/;
 
 /**
  * The rows of `tabdump` output: a header `#key,value,...`, then comma-separated values, quoted where they are not empty, a

@@ -1,9 +1,8 @@
-import { existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Refusal } from '../../changes/runner/refusal';
 import type { StepIo } from '../../changes/runner/step';
 import { recordBackupInCluster, recordBackupRun } from '../../cluster/last-backup';
-import { toObservation } from '../../findings/finding';
 import { lockHolder, withLock } from '../../host/lock';
 import { useSeparateProcessGroups } from '../../host/programs/run';
 import { type Fact, valueIfKnown } from '../../inspection/fact';
@@ -12,15 +11,13 @@ import { type FactQueries, factQueries } from '../../inspection/queries';
 import { Deadline, sleep } from '../../ocf/deadline';
 import { errorText, succeeds } from '../../ocf/failure';
 import { thisNode } from '../../pacemaker/access';
-import { tableStores } from '../../resources/database/tables/stores';
-import type { LiveDatabase } from '../../resources/database/tables/table-store';
 import { saveBeforeBackup } from '../../resources/services/data/save-state';
 import { dataSetInUse } from '../../xcat/attached-data';
 import { cfglocProblem, parseCfgloc, parseConnection, readCfgloc } from '../../xcat/cfgloc';
 import { lastBackupFile } from '../../xcat/records/last-backup';
 import { isSetUp, localSetId } from '../../xcat/records/local-data-set';
 import { unfinishedRestoreFile } from '../../xcat/records/unfinished-restore';
-import { saveContents } from './contents';
+import { type SavedContents, saveContents } from './contents';
 import {
   beginBackup,
   checkDestination,
@@ -29,11 +26,10 @@ import {
   finishBackup,
   requireMounted,
 } from './destination';
-import { type BackupIndex, backupName, type ExcludedPath, unusableSuffix, writeIndexAndChecksums } from './format';
+import { backupName, type ExcludedPath, unusableSuffix, writeIndexAndChecksums } from './format';
 import type { BackupJob } from './job';
 import { writeWhatFits } from './room';
-import { describePair, heldClaim, otherActiveNode, type PairDescription } from './running-pair';
-import { contentProblem } from './tables/rules';
+import { describePair, heldClaim, otherActiveNode } from './running-pair';
 
 const queryMs = 60_000;
 const watchMs = 500;
@@ -144,10 +140,20 @@ async function backUpHere(
   const path = join(destination, backupName(now));
   const created = now.toISOString();
   const target = beginBackup(destination, manifest.set);
-  let contents: Pick<BackupIndex, 'trees' | 'dumps' | 'siteFiles'>;
+  const connection = parseConnection(cfgloc ?? '');
+  let contents: SavedContents;
   try {
-    contents = await saveWhileActive({ ...running, directory, manifest, target, withInstall, withoutImages });
-    flaw ??= await tablesFlaw(target, pair, { directory, connection: parseConnection(cfgloc ?? '') }, running.stop);
+    contents = await saveWhileActive({
+      ...running,
+      directory,
+      manifest,
+      pair,
+      connection,
+      target,
+      withInstall,
+      withoutImages,
+    });
+    flaw ??= contents.flaw;
     if (cib) writeFileSync(join(target, 'cib.xml'), cib.text);
     await writeIndexAndChecksums(
       target,
@@ -182,7 +188,7 @@ async function backUpHere(
  * Saves the contents, and aborts as soon as the data is detached, so as not to delay a move. The owner record is compared before and
  * after, to detect a takeover that this node has not noticed.
  */
-async function saveWhileActive(saving: BackupJob) {
+async function saveWhileActive(saving: BackupJob): Promise<SavedContents> {
   const moved = new Error('the management node was stopped or moved meanwhile');
   const claim = await heldClaim(saving.directory);
   const detached = new AbortController();
@@ -195,27 +201,5 @@ async function saveWhileActive(saving: BackupJob) {
     throw detached.signal.aborted ? moved : error;
   } finally {
     clearInterval(timer);
-  }
-}
-
-/** Returns why `restore --tables` would refuse the tables that were saved in `target`. */
-async function tablesFlaw(
-  target: string,
-  pair: PairDescription,
-  database: LiveDatabase,
-  stop: AbortSignal,
-): Promise<string | undefined> {
-  // In the backup's own directory, so that it takes no room elsewhere, and a killed run's is deleted with the rest.
-  const scratch = join(target, 'scratch');
-  mkdirSync(scratch);
-  try {
-    const tables = await tableStores[pair.database].open(target, database, scratch, stop);
-    const problem = await contentProblem(['site', 'policy'], tables, pair, pair);
-    return problem && toObservation(problem).evidence;
-  } catch (error) {
-    stop.throwIfAborted();
-    return `its tables cannot be read: ${errorText(error)}`;
-  } finally {
-    rmSync(scratch, { recursive: true });
   }
 }

@@ -6,7 +6,6 @@ import { outermostPaths } from '../../host/files/paths';
 import { run } from '../../host/programs/run';
 import { trackWait } from '../../host/waiting';
 import { Deadline } from '../../ocf/deadline';
-import { errorText } from '../../ocf/failure';
 import type { Dump } from '../../resources/database/dump-files';
 import { dumpTools } from '../../resources/database/server-dumps';
 import { archiveTables } from '../../resources/database/sqlite/snapshot';
@@ -14,14 +13,13 @@ import { readSavedSite } from '../../resources/saved-state/saved-site';
 import { savedStateDirectory, savedStateIn } from '../../resources/saved-state/saved-state';
 import { sharedServiceDirectories } from '../../resources/services/data/directories';
 import { named } from '../../resources/services/dns/named';
-import { readTable, readTableFile, type SiteTable } from '../../xcat/client';
-import { readFileTables } from '../../xcat/files/table-files';
+import type { SiteTable } from '../../xcat/client';
 import { configurationDirectory, standardPaths } from '../../xcat/layout';
 import { type Manifest, manifestFile } from '../../xcat/records/manifest';
-import type { TableRows } from '../../xcat/references/rows';
 import type { BackupIndex, TreeArchive } from './format';
 import type { BackupJob } from './job';
 import { saveInPieces } from './pieces';
+import { examineSavedTables } from './saved-tables';
 import { saveSiteFiles } from './site-files';
 
 // What goes into a backup, and how each part is saved while it is in use.
@@ -30,7 +28,6 @@ import { saveSiteFiles } from './site-files';
 // changed meanwhile.
 
 const queryMs = 60_000;
-const tableMs = 300_000;
 /** A wait for the database is reported after this time. */
 const longWaitMs = 30_000;
 const filePasses = 3;
@@ -57,8 +54,10 @@ export function pathsByArchive(
   };
 }
 
+export type SavedContents = Pick<BackupIndex, 'trees' | 'dumps' | 'siteFiles' | 'flaw'>;
+
 /** Writes the archives and the database dump. Returns their entries for the index. @throws Error; Failure `storage-*`. */
-export async function saveContents(saving: BackupJob): Promise<Pick<BackupIndex, 'trees' | 'dumps' | 'siteFiles'>> {
+export async function saveContents(saving: BackupJob): Promise<SavedContents> {
   const { directory, manifest, withInstall } = saving;
   const deadline = Deadline.in(queryMs);
   const site = await readSavedSite(savedStateIn(directory, deadline));
@@ -69,7 +68,7 @@ export async function saveContents(saving: BackupJob): Promise<Pick<BackupIndex,
   const xcatPaths = [...sorted['xcat.tar'], ...(hasRoleState ? [savedState] : [])];
   const isSqlite = manifest.database === 'sqlite';
 
-  const dumps = await waitForDatabase('the copy of the database', saving, () => saveDatabase(saving));
+  const dumps = await waitForDatabase(saving, () => saveDatabase(saving));
   const tables = isSqlite ? ['', '-*'].map((end) => `${configurationDirectory}/*.sqlite${end}`) : [];
   const excluded = [...tables, `${savedState}/*connections*`];
   // makedhcp and dhcpd replace their files, so retry if something changed. Leases may be appended at any time, so the last pass is accepted
@@ -80,7 +79,7 @@ export async function saveContents(saving: BackupJob): Promise<Pick<BackupIndex,
   await saveLargeTrees('shares.tar', shares, saving);
   if (withInstall) await saveLargeTrees('install.tar', install, saving);
   const layout = { shared: [...manifest.paths, ...services], install };
-  const rows = await waitForDatabase("the file names in xCAT's tables", saving, () => readTables(saving));
+  const { rows, flaw } = await examineSavedTables(saving);
   const siteFiles = await saveSiteFiles(rows, layout, saving);
   return {
     trees: {
@@ -92,33 +91,19 @@ export async function saveContents(saving: BackupJob): Promise<Pick<BackupIndex,
     },
     dumps,
     siteFiles,
+    flaw,
   };
 }
 
 /** Runs `work`, and says what the backup waits for if that takes long. It is no warning, which cron would mail for every large database. */
-async function waitForDatabase<T>(what: string, { say }: BackupJob, work: () => Promise<T>): Promise<T> {
+async function waitForDatabase<T>({ say }: BackupJob, work: () => Promise<T>): Promise<T> {
+  const what = 'the copy of the database';
   const notice = `the backup is still waiting for ${what}; if a table is locked, it waits for that lock`;
   const timer = setTimeout(() => say(notice), longWaitMs);
   try {
     return await trackWait(what, work);
   } finally {
     clearTimeout(timer);
-  }
-}
-
-/** Reads the tables, bypassing xcatd if it fails: that is when a backup is needed most. */
-async function readTables({ warn, stop }: BackupJob): Promise<TableRows> {
-  const readWith = (read: typeof readTable) =>
-    readFileTables((table) => {
-      stop.throwIfAborted();
-      return read(table, Deadline.in(tableMs));
-    });
-  try {
-    return await readWith(readTable).catch(() => readWith(readTableFile));
-  } catch (error) {
-    stop.throwIfAborted();
-    warn(`media and images are saved too, but no files outside the shared data: ${errorText(error)}`);
-    return {};
   }
 }
 

@@ -186,7 +186,7 @@ test('DNS journals that cannot be listed do not count as unchanged', async (t) =
       '../../../../lib/resources/saved-state/saved-site': { readSavedSite: () => ({}) },
       '../../../../lib/resources/services/data/directories': { sharedServiceDirectories: () => ['/var/named'] },
       '../../../../lib/changes/transfer/file-operations': { existsOnStorage: () => false },
-      '../../../../lib/xcat/files/table-files': { readFileTables: async () => ({}) },
+      '../../../../lib/commands/backup/saved-tables': { examineSavedTables: async () => ({}) },
       '../../../../lib/commands/backup/site-files': { saveSiteFiles() {} },
     });
     const warnings: string[] = [];

@@ -3,13 +3,12 @@ import { type Test, test } from 'tap';
 
 const lib = '../../../../lib';
 
-/** What a backup says if the dump and the reading of the tables take these simulated times. */
-async function saidDuring(t: Test, dumpMs: number, readMs: number): Promise<string[]> {
-  const taking = (ms: number) => async () => mock.timers.tick(ms);
-  const postgresql = { dump: taking(dumpMs), configuration: async () => [] };
+/** What a backup says if the dump takes this simulated time. */
+async function saidDuring(t: Test, dumpMs: number): Promise<string[]> {
+  const postgresql = { dump: async () => mock.timers.tick(dumpMs), configuration: async () => [] };
   const { saveContents } = t.mockRequire(`${lib}/commands/backup/contents`, {
     [`${lib}/resources/database/server-dumps`]: { dumpTools: { postgresql } },
-    [`${lib}/xcat/files/table-files`]: { readFileTables: taking(readMs) },
+    [`${lib}/commands/backup/saved-tables`]: { examineSavedTables: async () => ({}) },
     [`${lib}/resources/saved-state/saved-site`]: { readSavedSite: async () => ({}) },
     [`${lib}/resources/services/data/directories`]: { sharedServiceDirectories: async () => [] },
     [`${lib}/changes/transfer/file-operations`]: { existsOnStorage: async () => false },
@@ -29,10 +28,9 @@ async function saidDuring(t: Test, dumpMs: number, readMs: number): Promise<stri
 }
 
 test('a backup says once what it has long been waiting for, and still succeeds', async (t) => {
-  t.match(await saidDuring(t, 3600_000, 0), { length: 1, 0: /waiting for the copy of the database.*lock/ });
-  t.match(await saidDuring(t, 0, 60_000), { length: 1, 0: /waiting for the file names in xCAT's tables/ });
+  t.match(await saidDuring(t, 3600_000), { length: 1, 0: /waiting for the copy of the database.*lock/ });
 });
 
 test('a backup says nothing of short waits', async (t) => {
-  t.strictSame(await saidDuring(t, 29_000, 29_000), []);
+  t.strictSame(await saidDuring(t, 29_000), []);
 });

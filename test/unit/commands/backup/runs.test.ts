@@ -37,8 +37,6 @@ function activeNode(t: Test, { room = 100, quota = 100, flaw = '', hasImages = t
       describePair: async () => ({ manifest: pair, pair }),
       heldClaim: async () => 'claim',
     },
-    [`${lib}/commands/backup/tables/rules`]: { contentProblem: async () => undefined },
-    [`${lib}/resources/database/tables/stores`]: { tableStores: { sqlite: { open() {} } } },
     [`${lib}/resources/services/data/save-state`]: { saveBeforeBackup: async () => {} },
     [`${lib}/cluster/last-backup`]: {
       recordBackupInCluster: async () => {},
