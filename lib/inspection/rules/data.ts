@@ -267,8 +267,9 @@ export function unsharedPathsFinding(
 ): Finding | undefined {
   if (places.length === 0) return undefined;
   const local = places.filter(({ isRemote }) => !isRemote);
+  // A question mark may stand for text outside ASCII, which xcatd does not pass on.
   const described = ({ namedBy, path, found }: UnsharedPath) =>
-    `${namedBy} leads to ${path}${found === 'absent' ? ', which does not exist on this node' : ''}`;
+    `${namedBy} leads to ${path}${found === 'absent' && !path.includes('?') ? ', which does not exist on this node' : ''}`;
   const evidence = `not in the shared data: ${(local.length > 0 ? local : places).map(described).join('; ')}`;
   if (local.length === 0) return ok(evidence, 'mount the same storage there on the other node');
   const shareable = local.filter(

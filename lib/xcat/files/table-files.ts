@@ -122,7 +122,8 @@ export function tableFiles(tables: TableRows): UsedFile[] {
           namedBy: `${table}.${name}${ofRow}`,
           kind,
           environment,
-          isRequired: !isOptional && isEnabled && !path.includes('$'),
+          // xcatd answers with question marks for text outside ASCII, so the real name is unknown.
+          isRequired: !isOptional && isEnabled && !/[$?]/.test(path),
         }));
         files.set(key, usedFiles);
       }

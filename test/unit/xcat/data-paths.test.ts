@@ -102,6 +102,7 @@ test('running the set-up again is advised only for paths that it can share', asy
   };
   t.match(text('/srv/tftp', 'data'), /run xcatha-setup again on the active node/);
   t.match(text('/srv/tftp', 'absent'), /which does not exist on this node.*--share/);
+  t.notMatch(text('/srv/J??rg', 'absent'), /does not exist/, 'xcatd has garbled that name');
   t.notMatch(text('/var/lib', 'data'), /again/);
 });
 

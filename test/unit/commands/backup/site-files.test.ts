@@ -154,6 +154,16 @@ test('missing files are listed with the attribute or file that refers to them', 
   t.equal((await missing()).length, 9);
 });
 
+test('a file whose name xcatd has garbled is not called missing', async (t) => {
+  const { directory, tables } = livedInFiles(t);
+  const notification = [{ filename: '/root/J??rg.pm' }, { filename: '/root/absent.pm' }];
+  const missing = await missingFiles({ ...tables, notification }, directory, Deadline.in(60_000));
+  t.strictSame(
+    missing.map(({ path }) => path),
+    ['/root/absent.pm'],
+  );
+});
+
 test('an image whose packimage was cut off is listed as unfinished', async (t) => {
   const { install, directory, tables } = livedInFiles(t);
   const image = join(install, 'images/g[p]u');
