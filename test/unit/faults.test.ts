@@ -57,6 +57,20 @@ test('an exit reason that docs/exit-reasons.md lacks is an error', (t) => {
   t.end();
 });
 
+test('after some of the tests, each result is looked up under its situation and action', async (t) => {
+  const page = faultsTable(
+    [fault, { ...fault, action: 'start' }, { ...fault, situation: 'it snows', code: 7 }],
+    reasons,
+  );
+  const problemWith = (record: Fault) => {
+    const files = { docs: { 'exit-reasons.md': reasons }, test: { faults: { 'faults.md': page } } };
+    const tree = t.testdir({ ...files, records: { db: JSON.stringify(record) } });
+    return checkFaults(tree, join(tree, 'records'), 'some');
+  };
+  t.equal(problemWith(fault), undefined, 'another file may have tested the start');
+  t.match(problemWith({ ...fault, code: 7 }), /It rains: xcat-db: monitor: 7/);
+});
+
 test('an outdated test/faults/faults.md is reported and left unchanged, and the correct page is written to build/', async (t) => {
   const page = faultsTable([fault, { ...fault, situation: 'it snows' }], reasons);
   const tree = t.testdir({
