@@ -13,8 +13,9 @@ const notAuthorized = '28000';
 
 export async function tryLogin(connection: DatabaseConnection, timeoutMs: number): Promise<LoginResult> {
   const [program = '', ...args] = selfCommand(['pg-login']);
-  const { code, stdout, timedOut } = await run(program, args, { input: JSON.stringify(connection), timeoutMs });
-  if (timedOut) return 'late';
+  const { code, stdout } = await run(program, args, { input: JSON.stringify(connection), timeoutMs });
+  // A child that was killed or could not be started has learnt as little about the server as one that timed out.
+  if (code === undefined) return 'late';
   return code === 0 ? JSON.parse(stdout) : 'broken';
 }
 
