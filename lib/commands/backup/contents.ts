@@ -80,6 +80,8 @@ export async function saveContents(saving: BackupJob): Promise<SavedContents> {
   if (withInstall) await saveLargeTrees('install.tar', install, saving);
   const layout = { shared: [...manifest.paths, ...services], install };
   const { rows, flaw } = await examineSavedTables(saving);
+  if (!rows.site?.length)
+    saving.warn('the saved tables name no files: media and images are saved too, but nothing outside the shared data');
   const siteFiles = await saveSiteFiles(rows, layout, saving);
   return {
     trees: {

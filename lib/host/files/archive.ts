@@ -1,5 +1,6 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { Readable } from 'node:stream';
+import { tryCall } from '../../ocf/failure';
 import { errorLine } from '../programs/error-line';
 import { findProcesses } from '../programs/process-search';
 import { failureCause, run } from '../programs/run';
@@ -78,7 +79,8 @@ export async function packFiles(
 /** tar also reports a directory in which a file came or went. That changes nothing of what is saved of the directory itself. */
 function isAboutChangedDirectory(line: string, top: string): boolean {
   const path = /^tar: \.(\/.*): file changed as we read it$/.exec(line)?.[1];
-  return path !== undefined && describeFile(bytesOf(top), path)?.isDirectory === true;
+  // tar escapes unusual characters. Such a name is not found, and its message stays.
+  return path !== undefined && tryCall(() => describeFile(bytesOf(top), path))?.isDirectory === true;
 }
 
 /**

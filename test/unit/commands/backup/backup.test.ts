@@ -174,9 +174,9 @@ test('a pair that has changed its address is one management node, and one that t
   await t.rejects(openSource(directory, never), { message: `give ${other} for 10.0.0.100, or ${own} for 10.0.0.101` });
 });
 
-test('DNS journals that cannot be listed do not count as unchanged', async (t) => {
+test('a backup warns of DNS journals that cannot be listed, and of tables that name no files', async (t) => {
   const directory = t.testdir({});
-  const warningsWith = async (codes: number[]) => {
+  const warningsWith = async (codes: number[], site = [{}]) => {
     const { saveContents } = t.mockRequire('../../../../lib/commands/backup/contents', {
       '../../../../lib/host/programs/run': { run: async () => ({ code: codes.shift() ?? 1, stdout: '' }) },
       '../../../../lib/host/files/archive': { pack: async () => undefined },
@@ -186,7 +186,7 @@ test('DNS journals that cannot be listed do not count as unchanged', async (t) =
       '../../../../lib/resources/saved-state/saved-site': { readSavedSite: () => ({}) },
       '../../../../lib/resources/services/data/directories': { sharedServiceDirectories: () => ['/var/named'] },
       '../../../../lib/changes/transfer/file-operations': { existsOnStorage: () => false },
-      '../../../../lib/commands/backup/saved-tables': { examineSavedTables: async () => ({}) },
+      '../../../../lib/commands/backup/saved-tables': { examineSavedTables: async () => ({ rows: { site } }) },
       '../../../../lib/commands/backup/site-files': { saveSiteFiles() {} },
     });
     const warnings: string[] = [];
@@ -197,4 +197,5 @@ test('DNS journals that cannot be listed do not count as unchanged', async (t) =
   t.equal(await warningsWith([0, 0]), '');
   t.equal(await warningsWith([1, 1, 0, 0]), '', 'a later pass succeeds');
   t.match(await warningsWith([]), /^the DNS zones .*could not be listed/);
+  t.match(await warningsWith([0, 0], []), /nothing outside the shared data/);
 });

@@ -8,7 +8,7 @@ async function saidDuring(t: Test, dumpMs: number): Promise<string[]> {
   const postgresql = { dump: async () => mock.timers.tick(dumpMs), configuration: async () => [] };
   const { saveContents } = t.mockRequire(`${lib}/commands/backup/contents`, {
     [`${lib}/resources/database/server-dumps`]: { dumpTools: { postgresql } },
-    [`${lib}/commands/backup/saved-tables`]: { examineSavedTables: async () => ({}) },
+    [`${lib}/commands/backup/saved-tables`]: { examineSavedTables: async () => ({ rows: { site: [{}] } }) },
     [`${lib}/resources/saved-state/saved-site`]: { readSavedSite: async () => ({}) },
     [`${lib}/resources/services/data/directories`]: { sharedServiceDirectories: async () => [] },
     [`${lib}/changes/transfer/file-operations`]: { existsOnStorage: async () => false },
