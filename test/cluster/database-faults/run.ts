@@ -63,7 +63,7 @@ async function wrongCfgloc(t: Test, { site, backup }: Pair): Promise<void> {
     ['SQLite:/etc/xcat\n', /\[database-mismatch\]/],
     [good.replace(site.lab.vip, '10.88.0.250'), /\[bad-cfgloc\] \S+ names a host that does not answer/],
     [good.replace('|', ';port=3999|'), /\[bad-cfgloc\] \S+ names port 3999/],
-    [good.replace(';', ','), /\[bad-cfgloc\] \S+ has a dbname|\[db-access\] .* 'xcatdb,host=/],
+    [good.replace(';', ','), /\[bad-cfgloc\] \S+ has a wrong separator/],
   ] as const) {
     await (text === undefined ? active.run(['rm', cfgloc]) : active.writeFile(cfgloc, text, 0o600));
     t.strictSame(await monitor(site, active), [], 'no failure is counted');
@@ -71,7 +71,7 @@ async function wrongCfgloc(t: Test, { site, backup }: Pair): Promise<void> {
     if (text !== undefined) continue;
     t.notMatch(JSON.stringify(await check(active)), /NaN|says SQLite/);
     const saved = await active.exec(['xcatha-setup', 'backup', dirname(backup), '--keep', '1'], limit);
-    t.match(saved, { code: 0, stderr: /no usable \/etc\/xcat\/cfgloc/ });
+    t.match(saved, { code: 1, stderr: /unusable does not count as a backup: \S+cfgloc is missing/ });
     t.equal((await active.exec(['test', '-d', backup])).code, 0, '--keep leaves the backup that has the file');
   }
   await active.writeFile(cfgloc, good, 0o600);
