@@ -64,11 +64,14 @@ export function siteTemplates(tables: TableScope | undefined): string[] {
   return tables?.named.filter((name) => !isBelow(name, packaged)) ?? [];
 }
 
-/** The part of `takeoverFileFinding` that xCAT would use without an error: templates that both hosts have, in different versions. */
+/**
+ * The part of `takeoverFileFinding` that xCAT would use without an error: the active node's templates, where the other has another version
+ * or none. xCAT takes a missing exclude list or partition file for an empty one.
+ */
 export function templateFinding(pair: Pair): DetailedFinding {
   const templates = siteTemplates(pair.scope.tables);
-  const isMeant = (name: string) =>
-    templates.includes(name) && [pair.own, pair.other].every(({ sections }) => name in sections.named.files);
+  const active = pair.activeNode === pair.own.node ? pair.own : pair.other;
+  const isMeant = (name: string) => templates.includes(name) && name in active.sections.named.files;
   return filesFinding(pair, [fromTables(pair, 'named', configuredScopePaths, isMeant)], {
     afterFailover: "nodeset and genimage would use the other node's files",
   });
