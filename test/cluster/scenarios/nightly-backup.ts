@@ -72,7 +72,7 @@ export async function nightlyBackupTests(t: Test, site: Site, active: LabNode): 
   });
 
   await t.test('a run that fails is shown on the other node, and leaves nothing', async (t) => {
-    const before = await listing();
+    let before = await listing();
     await active.writeFile('/root/.my.cnf', '[mysqldump]\nsocket=/nonexistent\n', 0o600);
     await nextNight();
     await type(active, 'rm /root/.my.cnf');
@@ -86,9 +86,12 @@ export async function nightlyBackupTests(t: Test, site: Site, active: LabNode): 
     );
     await type(active, `systemctl start ${unit}.service; crm configure show >/dev/null`);
     t.strictSame(await listing(), before, 'it is not repeated at once');
-    const [advised = 'false'] = printedCommands(status.stdout, /^xcatha-setup backup/);
-    await type(active, `made=$(${advised} 2>/dev/null) && rm -r "$made"`);
+    await type(active, printedCommands(status.stdout, /^xcatha-setup backup/)[0] ?? 'false');
     t.equal(await failure(), undefined, 'the advised backup clears the warning');
+    // The tests below begin with a manual backup and a newer one of the timer.
+    await type(active, `rm -r ${backups}/${before[0]}`);
+    await nextNight();
+    before = await listing();
 
     await configure('nightly-keep = none\n');
     await nextNight();
