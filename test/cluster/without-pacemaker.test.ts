@@ -34,7 +34,7 @@ test('without Pacemaker, a host takes over from one that is off, and hands back 
   await waitUntil(async () => disk.users().length === 0, limit.timeoutMs, 'mn1 has lost the disk');
 
   const [mounting = [], takeover = []] = guideBlocks('administration.md', 'Taking over without Pacemaker');
-  const inLab = (line: string) => line.replace('/dev/mapper/xcat', SanDisk.path).replace('/shared/xcat', directory);
+  const inLab = (line: string) => line.replaceAll('/dev/mapper/xcat', SanDisk.path).replace('/shared/xcat', directory);
   await follow(mn2, mounting.map(inLab));
   const unconfirmed = await mn2.exec(['xcatha-failover', '--activate'], limit);
   t.match(unconfirmed.stdout + unconfirmed.stderr, '[owner-held]');

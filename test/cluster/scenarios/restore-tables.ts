@@ -100,6 +100,7 @@ const tablesScenarios: Scenarios = {
   async 'a run that is killed is completed on the other node'(t, site) {
     const first = await site.waitActive();
     const { backup, saved, mistaken } = await makeMistake(site, first, '/shared/backups');
+    const another = await backUp(first, '/shared/backups');
     const record = `${site.directory}/.xcatha/unfinished-restore.json`;
     const restore = `xcatha-setup restore ${backup} --tables`;
     await type(first, `${restore} & while kill -0 $! && ! test -e ${record}; do sleep 0.01; done; kill -9 $!`);
@@ -108,8 +109,11 @@ const tablesScenarios: Scenarios = {
     const { state, advice } = await finding(second);
     t.equal(state, site.engine.name === 'sqlite' ? 'problem' : 'warning');
     t.match(advice, restore);
-    await backUp(second, '/shared/backups');
-    t.match(await restoreTables(second, '/shared/backups'), { code: 2, stderr: 'has not finished' });
+    await t.rejects(
+      backUp(second, '/shared/backups'),
+      /does not count as a backup: a restore of the tables has not finished/,
+    );
+    t.match(await restoreTables(second, another), { code: 2, stderr: 'has not finished' });
 
     const output = await type(second, restore);
     t.same(await tableContents(site, second), saved);
