@@ -100,7 +100,8 @@ const tablesScenarios: Scenarios = {
   async 'a run that is killed is completed on the other node'(t, site) {
     const first = await site.waitActive();
     const { backup, saved, mistaken } = await makeMistake(site, first, '/shared/backups');
-    const another = await backUp(first, '/shared/backups');
+    // The directory now stands for another backup than the one that is being restored.
+    await backUp(first, '/shared/backups');
     const record = `${site.directory}/.xcatha/unfinished-restore.json`;
     const restore = `xcatha-setup restore ${backup} --tables`;
     await type(first, `${restore} & while kill -0 $! && ! test -e ${record}; do sleep 0.01; done; kill -9 $!`);
@@ -113,7 +114,7 @@ const tablesScenarios: Scenarios = {
       backUp(second, '/shared/backups'),
       /does not count as a backup: a restore of the tables has not finished/,
     );
-    t.match(await restoreTables(second, another), { code: 2, stderr: 'has not finished' });
+    t.match(await restoreTables(second, '/shared/backups'), { code: 2, stderr: 'has not finished' });
 
     const output = await type(second, restore);
     t.same(await tableContents(site, second), saved);
