@@ -232,7 +232,10 @@ function cluesIn(period: Period, arrival: Arrival): Clues {
     return ends.length === 0 || ends.some((one) => one.task === 'stop' && period.isRecent(one.since));
   };
   // After a longer pause the group may have run on a node whose history is gone.
-  const mayCount = ({ node, ended }: OperationRecord) => node !== active || ended >= at - pauseSeconds;
+  // A change of the disk keeps it stopped on all nodes, for as long as the last copy takes.
+  const isChangingDisk = arrival.notices.some((one) => one.what === 'new-disk' && period.includes(one.at));
+  const mayCount = ({ node, ended }: OperationRecord) =>
+    node !== active || isChangingDisk || ended >= at - pauseSeconds;
 
   const stops = groupOperations(arrival, 'stop').filter((one) => period.includes(one.since));
   const stop = latestOperation(stops.filter(wasOnActiveNode).filter(mayCount));

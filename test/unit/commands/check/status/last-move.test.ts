@@ -328,6 +328,14 @@ test('only a constraint that leads away from the node explains a move', async (t
   t.match(why('cli-prefer-g-xcat', 'mn1'), /^restarted in place: cause unknown/);
 });
 
+test('a change of the disk explains the restart, also after a long copy', async (t) => {
+  const history = [operation('mn1', 'stop', at - 300), operation('mn1', 'start', at)];
+  const why = (changedAt: number) =>
+    lastMove(history, [], 'mn1', [{ what: 'new-disk', subject: 'mn1', at: changedAt, exact: true }])?.why;
+  t.equal(why(at - 301), 'restarted in place: mn1 stopped it to change the shared disk');
+  t.match(why(at - 3000), /^cause unknown/, 'an earlier change does not');
+});
+
 test('after the fencing history is cleaned up, the log still has the fencing', async (t) => {
   t.match(lastMoveAt('12:56:00', 'mn1'), {
     from: 'mn2',
