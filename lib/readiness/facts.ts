@@ -22,6 +22,7 @@ import { filesystemResources, nvpairValues } from '../pacemaker/cib';
 import { type Device, mayFence, readDevices } from '../pacemaker/fencing/devices';
 import { isConsoleServer } from '../resources/services/consoles';
 import { installedServices } from '../resources/services/required/required-services';
+import { isAheadOf } from '../resources/shared-data/generation';
 import { loadXcatdModules } from '../xcat/perl-modules';
 import { cached } from './cache';
 import type { FirewallFacts } from './firewall';
@@ -91,6 +92,7 @@ export function readinessFactQueries(
     linksDown: once(() => interfaceNames().filter((nic) => linkState(nic) !== 'up')),
     mountNeeds: fact(() => mountNeeds(cluster, settings, deadline)),
     disks: fact(() => testDisks(cluster, exchanged.needs?.disks, exchanged.activeNode, deadline)),
+    knowsNewerData: once(() => isAheadOf(exchanged.activeNode, deadline)),
     /** Pacemaker tests a fencing device only on the node where its resource runs, but any node may have to use it. */
     devicesWithoutAgent: once(() =>
       readDevices(cluster.cib).filter(

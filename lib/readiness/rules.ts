@@ -83,6 +83,15 @@ export const readinessRules: Readonly<Record<string, (facts: ReadinessFacts) => 
       ),
     ];
   },
+  'standby-data': ({ knowsNewerData, exchanged: { activeNode } }) => {
+    if (!knowsNewerData) return [];
+    const evidence = `this node knows of newer data than ${activeNode} serves, so it would refuse a takeover`;
+    const advice = [
+      `check that ${activeNode} has the current data, and not an old disk, snapshot or replica`,
+      `if it can write there, ${activeNode} marks its copy as the newest within two minutes`,
+    ];
+    return [problem(evidence, advice)];
+  },
   'standby-clock': ({ exchanged: { activeNode, clockAhead } }) => {
     if (Math.abs(clockAhead) <= clockToleranceSeconds) return [];
     const how = `${Math.round(Math.abs(clockAhead))} s ${clockAhead > 0 ? 'ahead of' : 'behind'}`;

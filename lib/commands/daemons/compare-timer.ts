@@ -58,19 +58,19 @@ async function compareAndTest(say: (line: string) => void): Promise<void> {
   const deadline = Deadline.in(timerRunMs);
   const forTest = deadline.reserving(comparisonMs);
   const attached = dataSetInUse();
-  if (!attached) await learnGeneration();
+  const knewNewerData = !attached && (await learnGeneration());
   try {
     if (attached) await answerPassiveNodes(attached.since ?? 0, forTest);
-    else await testIfDue(say, forTest);
+    else await testIfDue(knewNewerData, say, forTest);
   } finally {
     await refreshReport(undefined, deadline);
   }
 }
 
-async function testIfDue(say: (line: string) => void, deadline: Deadline): Promise<void> {
+async function testIfDue(isUrgent: boolean, say: (line: string) => void, deadline: Deadline): Promise<void> {
   const last = [...(await readVerdicts(deadline)).values()].find(({ boot }) => boot === bootId());
   const demands = await readTestDemands(deadline);
-  if (!isReadinessTestDue(last, demands, uptimeSeconds())) return;
+  if (!isUrgent && !isReadinessTestDue(last, demands, uptimeSeconds())) return;
   // The test waits for the active node, and a check that has asked for a new listing must not wait for both.
   await succeeds(refreshReport(undefined, deadline));
   const checks = await import('../check/inspect.js');

@@ -41,7 +41,7 @@ export async function planAcceptance(): Promise<FailoverPlan> {
     ],
     currentState: isServing ? 'the data is in use' : `the data on ${directory} is not refused`,
     async execute() {
-      if (isOlder) await acceptCopy(directory, Deadline.in(accessMs));
+      if (isOlder) await acceptCopy(directory, Deadline.in(accessMs), served.generation);
       if (retries) await runToolOk('crm_resource', ['--cleanup', '--resource', shareddata.name], {});
       return `${isManaged ? 'the cluster' : 'xcatha-failover --activate'} may start xCAT on the data of ${directory}`;
     },

@@ -6,10 +6,10 @@ import { findNfs4Mount, sharedStorage } from '../../host/storage/storage';
 import type { Deadline } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
 import { type OwnerRecord, readOwner } from '../../resources/shared-data/owner';
-import { recordsDirectory, standardPaths } from '../../xcat/layout';
+import { standardPaths } from '../../xcat/layout';
 import { type DataSetOrigin, dataSetOriginFile, type FileOwners } from '../../xcat/records/data-set-origin';
 import { type Manifest, manifestFile } from '../../xcat/records/manifest';
-import { type NodeRecord, nodeRecordFile } from '../../xcat/records/node-record';
+import { type NodeRecord, readNodeRecords } from '../../xcat/records/node-record';
 import { NotApplicable } from '../fact';
 import { findOwnersCommand, parseOwners } from './node-differences';
 
@@ -49,7 +49,7 @@ export async function storageFacts(directory: string, deadline: Deadline): Promi
     ...(unfinishedOn !== undefined && { unfinishedOn }),
     origin: manifest && (await dataSetOriginFile(directory).read(deadline)),
     owner: await readOwner(directory, deadline),
-    records: manifest ? await nodeRecords(directory, deadline) : [],
+    records: manifest ? await readNodeRecords(directory, deadline) : [],
   };
 }
 
@@ -69,19 +69,6 @@ export async function emptyStorageFacts(directory: string, deadline: Deadline): 
     owner: undefined,
     records: [],
   };
-}
-
-/** The records of all nodes that have ever joined, including those since removed from the cluster. @throws Failure `storage-*`. */
-async function nodeRecords(directory: string, deadline: Deadline): Promise<readonly NodeRecord[]> {
-  const place = join(recordsDirectory(directory), 'nodes');
-  const listing = await sharedStorage(directory, deadline).run(['/bin/ls', '-1', '--', place]);
-  const names = listing.stdout.split('\n').flatMap((file) => /^([^.].*)\.json$/.exec(file)?.[1] ?? []);
-  const records: NodeRecord[] = [];
-  for (const name of names) {
-    const record = await nodeRecordFile(directory, name).read(deadline);
-    if (record) records.push(record);
-  }
-  return records;
 }
 
 /** The depth and duration of the scan for file owners that appeared after the data was copied. */

@@ -8,7 +8,7 @@ import { Failure } from '../../ocf/failure';
 import type { Log } from '../../ocf/log';
 import { queryNodeGuarantee, tryClusterState } from '../../pacemaker/fencing/node-state';
 import { type DatabaseEngine, recordsDirectory } from '../../xcat/layout';
-import { nextGeneration, refuseOlderCopy, type ServedData } from './generation';
+import { ageAtClaim, refuseOlderCopy, type ServedData } from './generation';
 import { heartbeatPath, nextHeartbeat, type OwnerId, type OwnerRecord, ownerRecordPath, readOwner } from './owner';
 import { type DiskSpace, measureSpace, releaseReserve } from './reserve';
 import { awaitOwnerStopped, proofOwnerStopped, requireOwnerStopped, type Takeover } from './takeover-proof';
@@ -76,8 +76,8 @@ async function tryClaim(claim: Claim, writeMs: number): Promise<DiskSpace | unde
   if (former && former.node !== me.node) {
     await soon().remove(heartbeatPath(directory, former.node));
   }
-  const generation = served ? nextGeneration(former, served) : former?.generation;
-  const record: OwnerRecord = { ...me, claim: crypto.randomUUID(), since: uptimeSeconds(), state: 'held', generation };
+  const age = ageAtClaim(former, served);
+  const record: OwnerRecord = { ...me, claim: crypto.randomUUID(), since: uptimeSeconds(), state: 'held', ...age };
   await write(ownerRecordPath(directory), JSON.stringify(record));
   const written = await readOwner(directory, deadline);
   if (written?.claim !== record.claim) {

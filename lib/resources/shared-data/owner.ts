@@ -30,6 +30,8 @@ export interface OwnerRecord {
   readonly bySetup?: true;
   /** Tells an older copy of the data from the current one (generation.ts). Earlier releases did not record it. */
   readonly generation?: number | undefined;
+  /** In the place of a generation: the copy was accepted on purpose, although the pair had served up to this one. */
+  readonly acceptedUpTo?: number | undefined;
 }
 
 export function ownerRecordPath(directory: string): string {
@@ -109,12 +111,12 @@ export async function releaseOwnership(
   directory: string,
   me: OwnerId,
   deadline: Deadline,
-  lastGeneration = (record: OwnerRecord) => record.generation,
+  lastUpdate = async (record: OwnerRecord): Promise<OwnerRecord> => record,
 ): Promise<boolean> {
   const record = await readOwner(directory, deadline);
   if (record?.node !== me.node || record.state === 'released') return false;
   const path = ownerRecordPath(directory);
-  const text = JSON.stringify({ ...record, state: 'released', generation: lastGeneration(record) });
+  const text = JSON.stringify({ ...(await lastUpdate(record)), state: 'released' });
   const storage = sharedStorage(directory, deadline);
   try {
     await storage.write(path, text);

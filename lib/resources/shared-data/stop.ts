@@ -12,7 +12,14 @@ import { pacemakerRuns } from '../../pacemaker/installation';
 import { type AttachedData, dataSetOfResource, recordAttachedDataSet } from '../../xcat/attached-data';
 import type { DatabaseEngine } from '../../xcat/layout';
 import { hasPendingWrites, notePendingWrites, publishOwnerRelease } from './flush-report';
-import { isOlderCopy, lastServed, nextGeneration, publishGeneration, type ServedData, servesXcat } from './generation';
+import {
+  isOlderCopy,
+  lastServed,
+  publishGeneration,
+  type ServedData,
+  servesXcat,
+  withNextGeneration,
+} from './generation';
 import { actionOwnerId, releaseOwnership, requireOwnership } from './owner';
 import { releaseReserve } from './reserve';
 
@@ -145,7 +152,7 @@ function releaseWithGeneration(
   { node, deadline }: ActionContext,
 ): Promise<boolean> {
   // Storage that was rolled back under this node must stay older.
-  return releaseOwnership(directory, actionOwnerId(node), deadline, (record) =>
-    served && !isOlderCopy(record, served.own) ? nextGeneration(record, served) : record.generation,
+  return releaseOwnership(directory, actionOwnerId(node), deadline, async (record) =>
+    served && !isOlderCopy(record, served.own) ? withNextGeneration(directory, record, served, deadline) : record,
   );
 }

@@ -1,4 +1,8 @@
+import { join } from 'node:path';
 import type { TypeOf } from '../../host/files/json';
+import { sharedStorage } from '../../host/storage/storage';
+import type { Deadline } from '../../ocf/deadline';
+import { recordsDirectory } from '../layout';
 import { type JsonRecord, jsonRecord } from './json-record';
 import type { addressShape, nodeRecordShape } from './validators';
 
@@ -12,4 +16,17 @@ export function nodeRecordFile(directory: string, node: string): JsonRecord<Node
     const record = value as NodeRecord | undefined;
     return record?.node === node ? record : undefined;
   });
+}
+
+/** The records of all nodes that have ever joined, including those since removed from the cluster. @throws Failure `storage-*`. */
+export async function readNodeRecords(directory: string, deadline: Deadline): Promise<readonly NodeRecord[]> {
+  const place = join(recordsDirectory(directory), 'nodes');
+  const listing = await sharedStorage(directory, deadline).run(['/bin/ls', '-1', '--', place]);
+  const names = listing.stdout.split('\n').flatMap((file) => /^([^.].*)\.json$/.exec(file)?.[1] ?? []);
+  const records: NodeRecord[] = [];
+  for (const name of names) {
+    const record = await nodeRecordFile(directory, name).read(deadline);
+    if (record) records.push(record);
+  }
+  return records;
 }

@@ -65,6 +65,8 @@ export const nodeRecordShape = fields({
   addresses: optional(listOf(addressShape)),
   /** The release of xcatha that has set it up. Releases up to 0.11.0 did not record it. */
   release: optional(textLine),
+  /** Its release marks a copy of the data that it accepts (generation.ts). Releases up to 0.12.0 do not. */
+  marksAcceptance: optional(flag),
   /** When it joined, in seconds since 1970 by its own clock. Earlier releases did not record it. */
   joined: optional(number),
 });

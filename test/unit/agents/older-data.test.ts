@@ -1,10 +1,10 @@
-import { mkdirSync, readFileSync, rmSync, statSync, utimesSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, utimesSync, writeFileSync } from 'node:fs';
 import { type Test, test } from 'tap';
 import { agent } from '../../../agents/xcat-shareddata';
 import { planAcceptance } from '../../../lib/commands/failover/accept-older-data';
 import { Deadline } from '../../../lib/ocf/deadline';
 import { takeOwnership } from '../../../lib/resources/shared-data/claim';
-import { acceptCopy, learnGeneration } from '../../../lib/resources/shared-data/generation';
+import { acceptCopy, isAheadOf, learnGeneration } from '../../../lib/resources/shared-data/generation';
 import { recordingLog } from '../support';
 import { machine, type Program } from './machine';
 import { runAsSetup } from './trial';
@@ -34,6 +34,17 @@ const snapshot = () => readFileSync(ownerFile, 'utf8');
 const rollBack = (text: string) => writeFileSync(ownerFile, text);
 const leftBy = (node: string, more: object) => rollBack(JSON.stringify({ node, state: 'released', ...more }));
 
+const stripGeneration = (text: string) => JSON.stringify({ ...JSON.parse(text), generation: undefined });
+
+/** Writes the node records as the set-up of this release leaves them, or that of an earlier one on the `outdated` nodes. */
+function setUpPair(...outdated: string[]): void {
+  mkdirSync('/shared/.xcatha/nodes', { recursive: true });
+  for (const node of ['mn1', 'mn2']) {
+    const record = { node, ...(!outdated.includes(node) && { marksAcceptance: true }) };
+    writeFileSync(`/shared/.xcatha/nodes/${node}.json`, JSON.stringify(record));
+  }
+}
+
 /** mn1, in a cluster if the nodes' attributes are given. */
 function host(t: Test, attributes?: Record<string, string>) {
   const attrd_updater: Program = (args) => {
@@ -44,7 +55,8 @@ function host(t: Test, attributes?: Record<string, string>) {
       .map(([node, text]) => `name="xcatha-generation" host="${node}" value="${text}"\n`)
       .join('');
   };
-  const node = machine(t, { files, programs: { attrd_updater } });
+  const ls: Program = ([, , directory]) => (existsSync(directory) ? readdirSync(directory).join('\n') : '');
+  const node = machine(t, { files, programs: { attrd_updater, ls } });
   if (attributes) node.systemd.begin('/usr/sbin/pacemakerd', 4_900_000);
   const run = (action, depth: 0 | 10 = 0, more = {}) =>
     node.run(agent, action, { directory: '/shared', ...more }, depth);
@@ -186,6 +198,114 @@ test('the command accepts an older copy without Pacemaker, and the one that was 
   rmSync('/shared', { recursive: true });
   mkdirSync('/shared');
   await t.rejects(planAcceptance(), { id: 'not-mounted-here' });
+});
+
+test('a copy from before the upgrade is refused once both hosts are upgraded, until it is accepted', async (t) => {
+  const mn1 = host(t);
+  leftBy('mn2', {});
+  const old = snapshot();
+  setUpPair();
+  t.strictSame([await mn1.run('start'), await mn1.run('stop')], [success, success], 'the upgrade is not refused');
+  const current = snapshot();
+  for (const copy of [old, stripGeneration(current)]) {
+    rollBack(copy);
+    t.match(await mn1.run('start'), refused);
+    await mn1.run('stop');
+    t.equal(snapshot(), copy);
+  }
+  await takeOwnership('/shared', { node: 'mn1', boot: 'b' }, 30_000, Deadline.in(60_000), recordingLog());
+  t.match(await mn1.run('start'), refused, "a set-up's claim does not accept it");
+  await (await planAcceptance()).execute(undefined);
+  t.notMatch(snapshot(), 'generation', 'a host with 0.12.0 would accept it too');
+  t.strictSame([await mn1.run('start'), await mn1.run('stop')], [success, success]);
+  t.notMatch(snapshot(), 'accepted');
+  rollBack(current);
+  t.match(await mn1.run('start'), refused, 'the copy that was given up');
+});
+
+test('a pair that is upgraded while it serves needs no stop to refuse such a copy', async (t) => {
+  const mn1 = host(t);
+  setUpPair('mn1', 'mn2');
+  await mn1.run('start');
+  const old = stripGeneration(snapshot());
+  rollBack(old);
+  setUpPair();
+  t.strictSame([await mn1.serveMinute(), await mn1.serveMinute()], [success, success]);
+  rollBack(old);
+  t.match(await mn1.serveMinute(), refused);
+  await mn1.run('stop');
+  t.match(await mn1.run('start'), refused);
+});
+
+test('while one host has an earlier release, its claims and its acceptance are not refused', async (t) => {
+  const mn1 = host(t);
+  setUpPair('mn2');
+  await mn1.run('start');
+  const old = snapshot();
+  await mn1.serveMinute();
+  await mn1.run('stop');
+  leftBy('mn2', {});
+  t.strictSame([await mn1.run('start'), await mn1.run('stop')], [success, success], 'claimed by 0.11.0');
+  rollBack(stripGeneration(old));
+  setUpPair();
+  t.strictSame(await mn1.run('start'), success, 'accepted by 0.12.0, which was upgraded before the next start');
+});
+
+test('an acceptance ends when another copy is served instead', async (t) => {
+  const mn1 = host(t);
+  setUpPair();
+  await mn1.run('start');
+  const old = snapshot();
+  await mn1.run('stop');
+  const current = snapshot();
+  rollBack(old);
+  await (await planAcceptance()).execute(undefined);
+  const accepted = snapshot();
+  rollBack(current);
+  t.strictSame([await mn1.run('start'), await mn1.run('stop')], [success, success]);
+  rollBack(accepted);
+  t.match(await mn1.run('start'), refused);
+});
+
+test('restored data is not refused after the claims of the set-up, whatever the other host knows', async (t) => {
+  const attributes = { mn2: 'our-set/0' };
+  const mn1 = host(t, attributes);
+  setUpPair();
+  const claim = () => takeOwnership('/shared', { node: 'mn1', boot: 'b' }, 30_000, Deadline.in(60_000), recordingLog());
+  const restores = {
+    'onto an empty disk': async () => [rmSync(ownerFile, { force: true }), await claim()],
+    'beside an old owner record': async () => [await claim(), await acceptCopy('/shared', Deadline.in(60_000))],
+  };
+  for (const [name, restore] of Object.entries(restores)) {
+    await restore();
+    for (const action of ['start', 'stop'] as const) await runAsSetup(agent, action, { directory: '/shared' });
+    attributes.mn2 = `our-set/${5e12}`;
+    t.strictSame([await mn1.run('start'), await mn1.run('stop')], [success, success], name);
+  }
+});
+
+test('a passive host that is ahead of the active one reports that, and is ahead until it is overtaken', async (t) => {
+  const attributes: Record<string, string> = { mn1: 'our-set/8', mn2: 'our-set/8' };
+  host(t, attributes);
+  const isAhead = () => isAheadOf('mn2', Deadline.in(60_000));
+  writeFileSync(localFile, 'our-set/8\n');
+  t.strictSame([await learnGeneration(), await isAhead()], [false, false]);
+  writeFileSync(localFile, 'our-set/900\n');
+  t.strictSame([await learnGeneration(), attributes.mn1, await isAhead()], [true, 'our-set/900', true]);
+  t.strictSame([await learnGeneration(), await isAhead()], [false, true]);
+  attributes.mn2 = 'our-set/900';
+  t.notOk(await isAhead());
+  delete attributes.mn2;
+  t.notOk(await isAhead(), 'an active node that reports nothing proves nothing');
+});
+
+test('the active host reports at once that it has overtaken the passive one', async (t) => {
+  const attributes: Record<string, string> = { mn2: 'our-set/0' };
+  const mn1 = host(t, attributes);
+  await mn1.run('start');
+  attributes.mn2 = 'our-set/900';
+  await mn1.serveMinute();
+  t.strictSame([JSON.parse(snapshot()).generation, attributes.mn1], [901, 'our-set/900']);
 });
 
 test('the owner record keeps the time of the claim, with which a fencing is compared', async (t) => {

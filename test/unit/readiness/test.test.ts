@@ -76,6 +76,7 @@ async function tested(changes: Partial<TestFacts> = {}) {
     mountNeeds: { known: { agents: [], types: [] } },
     disks: { known: { faults: [], remarks: [] } },
     devicesWithoutAgent: [],
+    knowsNewerData: false,
     ...changes,
   };
   const asked: string[] = [];
@@ -174,6 +175,7 @@ test('each fault gives one reason', async (t) => {
     [{ accounts: { known: { users: { www: 34 }, groups: {} } } }, /^nodes-accounts: user 33/],
     [{ portHolders: { known: [holder] } }, /^standby-ports: udp port 53 of named is held by process 7 \(dnsmasq/],
     [{ portHolders: { known: [{ ...holder, protocol: 'tcp', port: 3001, address: '127.0.0.1' }] } }, /tcp port 3001/],
+    [{ knowsNewerData: true }, /^standby-data: this node knows of newer data than mn2 serves/],
     [{ link: { known: 'absent' } }, /^standby-link: this node has no interface eth0/],
     [{ linksDown: ['eth0'] }, /^nodes-interfaces: .*eth0, which has no address on mn1/],
     [{ disks: { known: { faults: [problem('/dev/sdb is missing', 'connect it')] } } }, /^standby-mount: .*\/dev\/sdb/],

@@ -64,6 +64,7 @@ const storageShape = fields<StorageFacts>({
       byCluster: optional(oneOf([true])),
       bySetup: optional(oneOf([true])),
       generation: optional(number),
+      acceptedUpTo: optional(number),
     }),
   ),
   records: listOf(nodeRecordShape),

@@ -122,6 +122,7 @@ function recordOf(context: SetupContext): NodeRecord {
     node,
     set,
     release,
+    marksAcceptance: true,
     ...versions,
     ...recordedOptions(context),
     prefix: address.prefix,
