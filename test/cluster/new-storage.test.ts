@@ -188,7 +188,7 @@ test('the pair stays on the new disk through a move, further runs and an outdate
   t.match(await site.xcat(mn2, 'nodels'), 'cn4');
 });
 
-test('an older copy is brought up to date, and what differed is kept', async (t) => {
+test('an older copy is set aside whole', async (t) => {
   await withMounted(oldPath, 'grep new install/edited; echo only here >install/mine');
   t.match(await change(mn2, oldPath, '--yes', '--json'), { code: 0, stdout: /"new-disk"/ });
   t.equal(await mountedFrom(mn2), `${oldPath}\n`);

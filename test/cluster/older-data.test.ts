@@ -136,15 +136,55 @@ test('the command that status prints returns to the old disk', async (t) => {
   await site.move(site.other(active).name);
 });
 
+test('--device keeps the data whole that a mistaken acceptance has given up', async (t) => {
+  const host = await site.waitActive();
+  const output = await type(host, `xcatha-setup --device ${newDisk} --yes`);
+  t.comment(output);
+  t.match(output.replace(/\s+/g, ' '), /set aside the data on \/dev\/new \(last served by mn\d at \d{4}-/);
+  t.notOk((await nodesOn(host)).includes('newer'));
+  const kept = `cd ${directory}/before-copy.* && test ! -e .xcatha/owner.reserve && test -e .xcatha/manifest.json`;
+  t.match(await type(host, `${kept} && grep -l newer etc/xcat/nodelist.*`), 'nodelist');
+});
+
+test('a copy from before the upgrade is refused, and --device returns to the current data', async (t) => {
+  const host = await site.waitActive();
+  await site.defineComputeNode(host, 'latest', 22);
+  const strip = `sed -Ei 's/,"generation":[0-9]+//' /mnt/.xcatha/owner.json`;
+  await type(host, `blockdev --setrw ${oldDisk} && mount ${oldDisk} /mnt && ${strip} && umount /mnt`);
+  await setDevice(newDisk, oldDisk);
+  await waitRefusedByBoth();
+  const check = await (await diskHost()).exec(['xcatha-setup', 'check'], limit);
+  t.comment(check.stdout);
+  t.notMatch(check.stdout, /xcatconfig/, 'check gives no unrelated advice');
+  t.comment(await type(await diskHost(), `xcatha-setup --device ${newDisk} --yes`));
+  const active = await site.waitActive();
+  t.ok((await nodesOn(active)).includes('latest'));
+  const { stdout } = await statusOn(active);
+  t.comment(stdout);
+  t.notMatch(stdout, /cause\s+unknown/);
+});
+
+test('the active host overtakes a passive one whose counter is ahead, which then takes over', async (t) => {
+  const active = await site.waitActive();
+  const passive = site.other(active);
+  const ahead = 5_000_000_000_000;
+  await type(passive, `sed -i 's,/.*,/${ahead},' /var/lib/xcatha/generation`);
+  const isOvertaken = async () =>
+    JSON.parse(await type(active, `cat ${directory}/.xcatha/owner.json`)).generation > ahead;
+  await waitUntil(isOvertaken, 240_000, 'the data has a higher generation');
+  await site.move(passive.name);
+  t.ok((await nodesOn(passive)).includes('latest'));
+});
+
 test('a restore onto a renamed disk starts, and a set-up keeps that disk', async (t) => {
   await stopGroup();
-  await type(mn1, `blockdev --setrw ${newDisk} && mkfs.ext4 -qF ${newDisk} && sync`);
-  await setDevice(oldDisk, newDisk);
+  await type(mn1, `blockdev --setrw ${oldDisk} && mkfs.ext4 -qF ${oldDisk} && sync`);
+  await setDevice(newDisk, oldDisk);
   const host = await diskHost();
   await type(mn1, `cp -a ${backups} /shared/saved`);
   t.comment(await type(host, 'xcatha-setup restore /shared/saved'));
   const active = await site.waitActive();
   for (const node of [active, site.other(active)]) await type(node, 'xcatha-setup --yes');
-  t.notMatch(await type(mn1, 'cibadmin --query --scope resources'), oldDisk);
+  t.notMatch(await type(mn1, 'cibadmin --query --scope resources'), newDisk);
   await site.move(site.other(active).name);
 });

@@ -1,15 +1,16 @@
-import { existsSync, mkdirSync, readdirSync, renameSync, rmSync } from 'node:fs';
+import { mkdirSync, readdirSync, renameSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { type FileSystemRequest, mountArguments } from '../../cluster/configuration/storage';
 import { entryExists } from '../../host/files/paths';
-import { run, runOk } from '../../host/programs/run';
+import { runOk } from '../../host/programs/run';
 import { mountAt, readMounts } from '../../host/storage/mounts';
 import { reserveDirectory } from '../../resources/shared-data/reserve';
+import { recordsDirectory } from '../../xcat/layout';
 import type { SetupContext } from '../runner/step';
 import { dropStamps } from './changed-files';
 import { finishCopy, killOrphanCopies, preCopy } from './copy';
 import { flushStorage } from './file-operations';
-import { type CopyIo, type CopyJob, copyMs, copyOptions, requireCopied, treeArguments } from './rsync';
+import { type CopyIo, copyMs, copyOptions, treeArguments } from './rsync';
 
 // Copies the shared directory to another disk. The copy is staged there, so that no start can use it before it is complete.
 
@@ -18,6 +19,8 @@ const oldDiskMount = '/run/xcatha-old-disk';
 
 export const stagingName = (set: string): string => `.xcatha-incoming-${set}`;
 const stagedCopy = (set: string): string => join(newDiskMount, stagingName(set), 'data');
+/** Where a data set that was on the new disk is collected before it gets its final name. */
+const earlierData = (set: string): string => `${stagedCopy(set)}.earlier`;
 
 export function hasDiskMounts(): boolean {
   return [oldDiskMount, newDiskMount].some(isMounted);
@@ -42,18 +45,14 @@ export async function unmountDisks(timeoutMs = copyMs): Promise<void> {
 }
 
 /**
- * Copies the shared directory to the mounted new disk while it is in use. A copy that is there already is continued.
- * @throws as preCopy, mountDisk.
+ * Copies the shared directory to the mounted new disk while it is in use. An unfinished copy is continued, and a data set that
+ * is there is set aside. @throws as preCopy, mountDisk.
  */
 export async function preCopyDisk(wanted: FileSystemRequest, { directory, set }: SetupContext, io: CopyIo) {
   const staged = stagedCopy(set);
-  const earlier = `${staged}.earlier`;
-  const found = entriesOf(directory).filter((name) => entryExists(join(newDiskMount, name)));
-  if (found.length > 0) moveEntries(found, newDiskMount, existsSync(staged) ? staged : earlier);
-  if (existsSync(earlier)) {
-    await keepDifferingFiles({ from: directory, to: earlier }, io);
-    renameSync(earlier, staged);
-  }
+  if (dataSetOnNewDisk(set) !== undefined) await setDataAside(set);
+  const placed = placedEntries(directory);
+  if (placed.length > 0) moveEntries(placed, newDiskMount, staged);
   // A crash may have lost data that the stamps vouch for.
   dropStamps(staged);
   await preCopy([{ from: directory, to: staged }], io);
@@ -63,12 +62,33 @@ export async function preCopyDisk(wanted: FileSystemRequest, { directory, set }:
   await preCopy([{ from: directory, to: staged }], io);
 }
 
-/** Somebody may have worked on an earlier copy, so what has to be replaced or deleted in it is kept. */
-async function keepDifferingFiles(copy: CopyJob, io: CopyIo): Promise<void> {
-  const kept = join(newDiskMount, `before-copy.${new Date().toISOString().replace(/[-:]|\.\d+/g, '')}`);
-  mkdirSync(kept, { recursive: true, mode: 0o700 });
-  const args = ['--existing', '--delete', '--backup', `--backup-dir=${kept}`, ...treeArguments(copy)];
-  requireCopied(await run('rsync', args, copyOptions(io)), false);
+/** The directory with the records of a data set on the mounted new disk, also of one that a killed run has begun to set aside. */
+export function dataSetOnNewDisk(set: string): string | undefined {
+  return [newDiskMount, earlierData(set)].find((place) => entryExists(recordsDirectory(place)));
+}
+
+/** What takes room on the mounted new disk now, and will be reused or freed by the copy. */
+export function reclaimablePaths({ directory, set }: SetupContext): string[] {
+  const dataSet = dataSetOnNewDisk(set);
+  const others = dataSet
+    ? [reserveDirectory(dataSet)]
+    : placedEntries(directory).map((name) => join(newDiskMount, name));
+  return [stagedCopy(set), ...others];
+}
+
+/** What a run that was killed at the end of its copy has already moved to the top of the new disk. */
+function placedEntries(directory: string): string[] {
+  return entriesOf(directory).filter((name) => entryExists(join(newDiskMount, name)));
+}
+
+/** No counter can prove that nobody needs a data set, so it is kept whole. */
+async function setDataAside(set: string): Promise<void> {
+  const earlier = earlierData(set);
+  const names = entriesOf(newDiskMount).filter((name) => name !== stagingName(set));
+  moveEntries(names, newDiskMount, earlier);
+  rmSync(reserveDirectory(earlier), { recursive: true, force: true });
+  renameSync(earlier, join(newDiskMount, `before-copy.${new Date().toISOString().replace(/[-:]|\.\d+/g, '')}`));
+  await flushStorage(newDiskMount);
 }
 
 /** Completes the copy from the old disk, which no node may be using, and puts it in place. @throws as finishCopy, mountDisk. */

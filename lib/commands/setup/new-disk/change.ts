@@ -78,11 +78,14 @@ async function nodesRunning(resource: string): Promise<readonly string[]> {
 }
 
 function stepOf(change: DiskChange, awaitRequests: RequestWait): PreparationStep {
-  const { context, old, wanted, size } = change;
+  const { context, old, wanted, size, lastUse } = change;
   const title = `${context.directory} is on ${wanted.device}`;
   const plan = StepPlan.todo(
+    ...(size && lastUse
+      ? [`set aside the data on ${wanted.device} (${lastUse}): it is kept whole in before-copy.TIME, and is not served`]
+      : []),
     ...(size ? [`copy ${sizeText(size)} to ${wanted.device} while xCAT runs`] : []),
-    ...(change.isNewer ? [`copy nothing, since ${wanted.device} has newer data than ${old.device}`] : []),
+    ...(change.isNewer ? [`copy nothing, since ${wanted.device} has newer data (${lastUse}) than ${old.device}`] : []),
     `stop all services for ${outageEstimateText(restartSeconds, size, context.options.checksum)}`,
     ...(size ? [`copy the last changes; ${old.device} is left as it is`] : []),
     `${diskId} and ${filesystemId}: device=${wanted.device}`,

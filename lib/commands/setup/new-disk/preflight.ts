@@ -1,6 +1,15 @@
+import { statSync } from 'node:fs';
 import { Refusal, refuse, refuseProblems } from '../../../changes/runner/refusal';
 import type { SetupContext } from '../../../changes/runner/step';
-import { entriesOf, mountDisk, newDiskMount, stagingName, unmountDisks } from '../../../changes/transfer/disk-copy';
+import {
+  dataSetOnNewDisk,
+  entriesOf,
+  mountDisk,
+  newDiskMount,
+  reclaimablePaths,
+  stagingName,
+  unmountDisks,
+} from '../../../changes/transfer/disk-copy';
 import { spaceProblem, totalSize } from '../../../changes/transfer/space';
 import type { FileSystemRequest } from '../../../cluster/configuration/storage';
 import { readClusterStatus } from '../../../cluster/state/status';
@@ -14,9 +23,11 @@ import { trackWait } from '../../../host/waiting';
 import { mountProblems } from '../../../inspection/rules/mounts';
 import { restartObstacles } from '../../../inspection/rules/takeover-obstacles';
 import { Deadline } from '../../../ocf/deadline';
+import { localTimeText } from '../../../pacemaker/time';
 import { askAboutNewDisk, type NewDisk, newDiskFault } from '../../../readiness/new-disk';
 import { hostMountAt } from '../../../resources/shared-data/disk-record';
-import { readOwner } from '../../../resources/shared-data/owner';
+import { isOlderCopy, lastServed } from '../../../resources/shared-data/generation';
+import { heartbeatPath, ownerRecordPath, readOwner } from '../../../resources/shared-data/owner';
 import { readManifest } from '../../../xcat/records/manifest';
 
 const queryMs = 60_000;
@@ -32,6 +43,8 @@ export interface DiskChange {
   readonly size: TreeSize | undefined;
   /** The mounted disk has an older copy of the data on the new one, which a start has probably refused. */
   readonly isNewer?: boolean;
+  /** If the new disk has a copy of the data: when that was last served, in words. */
+  readonly lastUse?: string | undefined;
 }
 
 /** Checks that all nodes can use the new disk, and that the data can be put there. Writes to neither disk. @throws Refusal; Failure. */
@@ -61,16 +74,39 @@ export async function examineNewDisk(
     /^(ext[34]|xfs)$/.test(wanted.type) ? ['ro', 'norecovery'] : ['ro'],
   );
   try {
-    if (await hasNewerCopy(context, wanted))
-      return { context, old, wanted, disk, others, size: undefined, isNewer: true };
-    const size = await totalSize([directory]);
-    const [free, there] = [await freeSpace(newDiskMount, Deadline.in(queryMs)), await totalSize([newDiskMount])];
-    const expectedSpace = { bytes: free.bytes + there.bytes, inodes: free.inodes && free.inodes + there.inodes };
-    refuse(await spaceProblem({ ...context, directory: wanted.device, expectedSpace }, size));
-    return { context, old, wanted, disk, others, size };
+    return { context, old, wanted, disk, others, ...(await examineContent(context, wanted)) };
   } finally {
     await unmountDisks();
   }
+}
+
+/** Decides what becomes of the content of the mounted new disk. @throws Refusal. */
+export async function examineContent(
+  context: SetupContext,
+  wanted: FileSystemRequest,
+): Promise<Pick<DiskChange, 'size' | 'isNewer' | 'lastUse'>> {
+  const isNewer = await hasNewerCopy(context, wanted);
+  const dataSet = dataSetOnNewDisk(context.set);
+  const lastUse = dataSet && (await lastUseText(dataSet));
+  if (isNewer) return { size: undefined, isNewer, lastUse };
+  const size = await totalSize([context.directory]);
+  const free = await freeSpace(newDiskMount, Deadline.in(queryMs));
+  const reused = await totalSize(reclaimablePaths(context));
+  const expectedSpace = { bytes: free.bytes + reused.bytes, inodes: free.inodes && free.inodes + reused.inodes };
+  const lack = await spaceProblem({ ...context, directory: wanted.device, expectedSpace }, size);
+  if (lack && lastUse)
+    refuse(`${wanted.device} holds a copy of the data (${lastUse}), which is never overwritten`, lack);
+  refuse(lack);
+  return { size, lastUse };
+}
+
+/** An owner writes its heartbeat while it serves, and the record when it stops. */
+async function lastUseText(directory: string): Promise<string> {
+  const owner = await readOwner(directory, Deadline.in(queryMs));
+  if (!owner) return 'last served at an unknown time';
+  const files = [ownerRecordPath(directory), heartbeatPath(directory, owner.node)];
+  const times = files.map((file) => statSync(file, { throwIfNoEntry: false })?.mtimeMs ?? 0);
+  return `last served by ${owner.node} at ${localTimeText(Math.max(...times) / 1000)}`;
 }
 
 /** @throws Refusal unless the cluster could stop and start the management node now, and the other nodes are there. */
@@ -100,12 +136,14 @@ async function requireSeparateDisks(old: FileSystemRequest, disk: NewDisk, node:
 export async function hasNewerCopy({ directory, set }: SetupContext, { device }: FileSystemRequest): Promise<boolean> {
   const deadline = Deadline.in(queryMs);
   const names = entriesOf(newDiskMount);
-  if (names.length === 0 || names.includes(stagingName(set))) return false;
+  const isUnfinished = names.includes(stagingName(set)) && dataSetOnNewDisk(set) !== newDiskMount;
+  if (names.length === 0 || isUnfinished) return false;
   if ((await readManifest(newDiskMount, deadline))?.set !== set)
     refuse(`${device} holds other data (${shortListText(names)}): give an empty file system`);
   const [there, here] = [await readOwner(newDiskMount, deadline), await readOwner(directory, deadline)];
-  // A copy without a generation is being served by the last release, or has been accepted on purpose.
-  if (here?.generation === undefined && there?.generation !== undefined)
+  const isRefused = isOlderCopy(here, (await lastServed(deadline))?.generation ?? 0);
+  // Unless it is refused, a copy without a generation is being served by an earlier release, or has been accepted on purpose.
+  if (here?.generation === undefined && !isRefused && there?.generation !== undefined)
     refuse(`${device} may hold newer data than ${directory}: start the management node before you change its disk`);
   return (there?.generation ?? 0) > (here?.generation ?? 0);
 }

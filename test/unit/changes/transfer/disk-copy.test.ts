@@ -49,23 +49,36 @@ test('a copy that is continued is compared by content, and keeps nothing', async
   t.equal(files(newDisk), './.xcatha/manifest:a\n./install/a:1\n./install/b:1\n');
 });
 
-test('what is replaced or deleted in an earlier copy is kept', async (t) => {
-  const { begin, finish } = disks(t);
-  sh(`cp -a ${oldDisk}/. ${newDisk}; cd ${newDisk}; echo edited >install/a; echo mine >install/c; echo top >notes`);
-  await begin();
-  await finish();
-  t.strictSame(
-    files(newDisk)
-      .replace(/\d{8}T\d{6}Z/g, 'TIME')
-      .trim()
-      .split('\n'),
-    [
-      './.xcatha/manifest:a',
-      './before-copy.TIME/install/a:edited',
-      './before-copy.TIME/install/c:mine',
-      './install/a:1',
-      './install/b:1',
-      './notes:top',
-    ],
-  );
-});
+const earlierCopy = `cp -a ${oldDisk}/. ${newDisk}; cd ${newDisk}; echo edited >install/a; echo mine >install/c; echo top >notes`;
+const killedRuns = {
+  'a data set': '',
+  'a data set beside the staging directory of a killed run': 'mkdir -p .xcatha-incoming-a/data',
+  'a data set that a killed run has moved in part': `mkdir -p .xcatha-incoming-a/data.earlier
+    mv .xcatha .xcatha-incoming-a/data.earlier`,
+};
+
+for (const [name, leftover] of Object.entries(killedRuns)) {
+  test(`${name} is set aside whole, without its reserve`, async (t) => {
+    const { begin, finish } = disks(t);
+    sh(`${earlierCopy}; ${leftover || true}`);
+    await begin();
+    await begin();
+    await finish();
+    t.strictSame(
+      files(newDisk)
+        .replace(/\d{8}T\d{6}Z/g, 'TIME')
+        .trim()
+        .split('\n'),
+      [
+        './.xcatha/manifest:a',
+        './before-copy.TIME/.xcatha/manifest:a',
+        './before-copy.TIME/install/a:edited',
+        './before-copy.TIME/install/b:1',
+        './before-copy.TIME/install/c:mine',
+        './before-copy.TIME/notes:top',
+        './install/a:1',
+        './install/b:1',
+      ],
+    );
+  });
+}
