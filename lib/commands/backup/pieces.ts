@@ -1,8 +1,8 @@
-import { createHash } from 'node:crypto';
-import { existsSync, linkSync, statSync } from 'node:fs';
+import { createHash, randomBytes } from 'node:crypto';
+import { existsSync, linkSync, renameSync, statSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { packFiles, sha256 } from '../../host/files/archive';
-import type { ListedFile } from '../../host/files/listing';
+import { bytesOf, describeFile, type ListedFile, stateText } from '../../host/files/listing';
 import { tryCall } from '../../ocf/failure';
 import { listBackups, listUnusableBackups, pieceKey, pieceName, readChecksums, recordChecksum } from './format';
 import type { BackupJob } from './job';
@@ -90,24 +90,29 @@ class PieceWriter {
     if (directories.length > 0) await this.savePiece('tree', directories);
   }
 
-  async write(name: string, paths: readonly string[]): Promise<void> {
+  /** Returns whether tar has read all files without complaint. */
+  async write(name: string, paths: readonly string[]): Promise<boolean> {
     const change = await packFiles(join(this.job.target, name), this.top, paths, this.job.stop);
     if (change !== undefined) this.job.say(`saved while it was being written: ${change}`);
+    return change === undefined;
   }
 
-  /** Any change of a file's content, owner, mode or attributes sets its ctime, and no program can set that back. */
   private async savePiece(kind: 'files' | 'tree', files: readonly ListedFile[]): Promise<void> {
-    const hash = createHash('sha256');
-    for (const { path, ino, size, mtimeMs, ctimeMs } of files)
-      hash.update(`${ino} ${size} ${mtimeMs} ${ctimeMs} ${path}\0`);
-    const key = hash.digest('hex').slice(0, 32);
+    const { target } = this.job;
+    const key = keyOf(files);
     const name = pieceName(this.archive, kind, key);
     // A file that xCAT reads in the media is listed twice.
-    if (existsSync(join(this.job.target, name)) || (await this.linkEarlier(key, name))) return;
-    await this.write(
-      name,
-      files.map(({ path }) => path),
-    );
+    if (existsSync(join(target, name)) || (await this.linkEarlier(key, name))) return;
+    const paths = files.map(({ path }) => path);
+    if ((await this.write(name, paths)) && files.every((file) => this.isUnchanged(file))) return;
+    // The files may return to the listed state, as when their directory is renamed back. No later backup asks for a random key.
+    renameSync(join(target, name), join(target, pieceName(this.archive, kind, randomBytes(16).toString('hex'))));
+  }
+
+  /** tar does not notice if another directory has taken the place of the listed one. */
+  private isUnchanged(file: ListedFile): boolean {
+    const now = tryCall(() => describeFile(bytesOf(this.top), file.path));
+    return now !== undefined && stateText(now) === stateText(file);
   }
 
   /** Returns false if there is no sound piece to link, or if the file system refuses. */
@@ -133,6 +138,13 @@ class PieceWriter {
     recordChecksum(target, name, piece.checksum);
     return true;
   }
+}
+
+/** The key of a piece with these files. Release 0.12.0 used the other half of the hash, even if tar had missed some of them. */
+function keyOf(files: readonly ListedFile[]): string {
+  const hash = createHash('sha256');
+  for (const file of files) hash.update(stateText(file));
+  return hash.digest('hex').slice(32);
 }
 
 /** Each piece has its own day of the week. It is due if that day has begun since the last backup. */

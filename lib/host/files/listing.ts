@@ -35,6 +35,11 @@ export function describeFile(top: string, path: string): ListedFile | undefined 
   return { path, isDirectory: stats.isDirectory(), size, ino, mtimeMs, ctimeMs };
 }
 
+/** Any change of a file's content, owner, mode or attributes changes this text: it sets the ctime, and no program can set that back. */
+export function stateText({ path, ino, size, mtimeMs, ctimeMs }: ListedFile): string {
+  return `${ino} ${size} ${mtimeMs} ${ctimeMs} ${path}\0`;
+}
+
 /** Each directory is followed by its content. Links are not followed, and files may vanish meanwhile. Throws system errors. */
 export async function* listTrees(
   top: string,

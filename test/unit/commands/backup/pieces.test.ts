@@ -176,6 +176,39 @@ test('a damaged piece is not inherited, and a restore can do without it', async 
   );
 });
 
+/** Backups of /tree, which has a directory with one large file. `meanwhile` runs between the listing and tar. */
+function treeWithBackups(t: Test) {
+  const top = t.testdir({ tree: { mirror: { 'a.rpm': 'a'.repeat(MiB) } }, other: { 'a.rpm': 'b'.repeat(MiB) } });
+  let nights = 0;
+  const backUp = async (meanwhile = '') => {
+    const target = join(top, 'backups', backupName(new Date(Date.UTC(2027, 0, ++nights))));
+    mkdirSync(target, { recursive: true });
+    async function* listing() {
+      yield* listTrees(top, ['/tree'], {}, stop);
+      shell(meanwhile, top);
+    }
+    await saveInPieces('boot.tar', top, [listing()], { target, stop, say() {}, warn: t.fail });
+    await writeIndexAndChecksums(target, {}, stop);
+    return target;
+  };
+  const savedIn = (backup: string) => shell('cat boot*.tar | tar -xiO | head -c 1', backup);
+  return { top, backUp, savedIn };
+}
+
+for (const [change, meanwhile, back] of [
+  ['renamed', 'mv tree/mirror aside', 'mv aside tree/mirror'],
+  ['exchanged', 'mv tree/mirror aside; mv other tree/mirror', 'mv tree/mirror other; mv aside tree/mirror'],
+]) {
+  test(`a directory that was ${change} during one backup is in the later ones`, async (t) => {
+    const { top, backUp, savedIn } = treeWithBackups(t);
+    t.not(savedIn(await backUp(meanwhile)), 'a');
+    shell(back, top);
+    const later = [await backUp(), await backUp()];
+    t.strictSame(later.map(savedIn), ['a', 'a']);
+    t.strictSame(later.flatMap(ownPieces), [], 'the complete piece is linked');
+  });
+}
+
 test('a backup without images says what it lacks, and never displaces the last that has them', async (t) => {
   const { root, media, backUp } = siteWithBackups(t);
   rmSync(`${media}/.fingerprint`);
