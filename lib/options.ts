@@ -340,6 +340,13 @@ export const optionTable = {
       'then delete all but this many backups; those with --with-install are counted separately (default: keep all)',
     problem: (text: string) => (/^[1-9]\d*$/.test(text) ? undefined : 'must be a whole number, 1 or more'),
   },
+  exclude: {
+    flags: '--exclude <path>',
+    backup:
+      'leave out a directory or file, such as a package mirror in /install; in xcatha.conf, also for the timer (repeatable)',
+    repeats: true,
+    problem: (text: string) => (/^\/+[^/]/.test(text) ? undefined : 'must be an absolute path other than /'),
+  },
   tables: {
     flags: '--tables',
     restore: "on the active node of a running pair: replace only xCAT's tables, after saving the present ones",

@@ -13,12 +13,16 @@ export const lastBackupId = 'xcatha-backup';
 /** What the hosts share about the runs. It has a property set of its own, because a run may fail before there is any backup. */
 export const backupRunsId = 'xcatha-backup-runs';
 const reasonBytes = 400;
+/** Stands for the directory of the timer, which may have changed when the record is read. */
+const ofTimer = 'nightly';
 
 export interface FailedBackup {
   /** In ISO 8601. */
   readonly at: string;
   readonly node: string;
   readonly reason: string;
+  /** Where the run was to write, unless it was the timer's. */
+  readonly directory?: string | undefined;
 }
 
 interface BackupRuns {
@@ -29,21 +33,30 @@ interface BackupRuns {
 
 /** Updates the parts that are given. @throws Failure `cluster-refused`. */
 export function recordBackupRun({ nightly, failure }: BackupRuns, set: string): Promise<void> {
-  const reason = encodeURIComponent(truncateText(maskKeys(failure?.reason ?? ''), reasonBytes)).replaceAll("'", '%27');
+  const encode = (text: string) => encodeURIComponent(text).replaceAll("'", '%27');
+  const reason = encode(truncateText(maskKeys(failure?.reason ?? ''), reasonBytes));
+  const directory = encode(failure?.directory ?? ofTimer);
   return putPropertySet(backupRunsId, {
     set,
     ...(nightly && { nightly }),
-    ...(failure && { failed: failure.at, node: failure.node, reason }),
+    ...(failure && { failed: failure.at, node: failure.node, reason, directory }),
   });
 }
 
 export function readBackupRuns(cib: Cib | undefined, dataSet: string | undefined): BackupRuns {
-  const { set, nightly, failed, node = '', reason = '' } = (cib && readPropertySet(cib, backupRunsId)) ?? {};
-  if (set !== dataSet) return {};
-  return {
+  const {
+    set,
     nightly,
-    failure: failed ? { at: failed, node, reason: tryCall(() => decodeURIComponent(reason)) ?? reason } : undefined,
-  };
+    failed,
+    node = '',
+    reason = '',
+    directory = ofTimer,
+  } = (cib && readPropertySet(cib, backupRunsId)) ?? {};
+  if (set !== dataSet) return {};
+  if (!failed) return { nightly };
+  const decode = (text: string) => tryCall(() => decodeURIComponent(text)) ?? text;
+  const failure = { at: failed, node, reason: decode(reason) };
+  return { nightly, failure: directory === ofTimer ? failure : { ...failure, directory: decode(directory) } };
 }
 
 /** The failure of the last run, unless a good backup has followed it. */

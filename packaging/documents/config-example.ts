@@ -10,9 +10,9 @@ export const configRules = [
   'Each line is "key = value"; keys are the long options without their hyphens, and options without a value take yes or no.',
   'A # or ; after a blank starts a comment; quote a value that contains one. Keys and the values yes and no are case-insensitive.',
   'In a fence line, begin a comment with #: a ; stays in the value where a list of nodes or a command may continue after it.',
-  'The command line takes precedence, but adds to the keys extra-vip, share and unit.',
+  'The command line takes precedence, but adds to the keys extra-vip, share, unit and exclude.',
   'check and status take options from a file only if it is given with --config.',
-  `The keys that begin with nightly- are no options. The timer reads them from ${configFile} on the active node, before each run.`,
+  `The keys that begin with nightly- are no options. The timer reads them and exclude from ${configFile} on the active node, before each run.`,
   `The file must be UTF-8, or UTF-16 with a byte order mark, and at most ${sizeLimit.text}. Any line endings are accepted.`,
   'It must be owned by root and not be writable by group or others.',
 ];

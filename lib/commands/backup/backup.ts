@@ -21,6 +21,7 @@ import { type SavedContents, saveContents } from './contents';
 import {
   beginBackup,
   checkDestination,
+  checkPersistence,
   deleteOldBackups,
   discardPartialBackup,
   finishBackup,
@@ -28,7 +29,8 @@ import {
 } from './destination';
 import { backupName, type ExcludedPath, unusableSuffix, writeIndexAndChecksums } from './format';
 import type { BackupJob } from './job';
-import { writeWhatFits } from './room';
+import { savedName } from './omissions';
+import { lackOfRoom, roomAdvice, shortageText } from './room';
 import { describePair, heldClaim, otherActiveNode } from './running-pair';
 
 const queryMs = 60_000;
@@ -43,6 +45,8 @@ export interface BackupRequest {
   readonly withInstall: boolean;
   /** How many backups to keep; undefined keeps all. */
   readonly keep: number | undefined;
+  /** Paths that are left out on purpose. */
+  readonly exclude: readonly string[];
   /** Set by the timer. */
   readonly isNightly?: true;
 }
@@ -66,11 +70,22 @@ export async function backUp(request: BackupRequest, running: BackupIo): Promise
   if (directory === undefined) return { activeOn: requireActiveNode(await site.cluster()) };
   requireMounted(request.destination);
   checkDestination(request.destination, directory, running.warn);
+  checkPersistence(request.destination, request.isNightly ?? false, running.warn);
   // The tools that write the files inherit the umask.
   process.umask(0o077);
   useSeparateProcessGroups();
   const refusal = (error: unknown) => new Refusal([`another backup may be running: ${errorText(error)}`]);
-  return withLock(backupLockFile, () => backUpWhatFits(request, directory, site, running), refusal);
+  return withLock(backupLockFile, () => backUpHere(request, directory, site, withoutRepeats(running)), refusal);
+}
+
+/** The files are saved again if they do not fit. */
+function withoutRepeats(running: BackupIo): BackupIo {
+  const warned = new Set<string>();
+  const warn = (text: string) => {
+    if (!warned.has(text)) running.warn(text);
+    warned.add(text);
+  };
+  return { ...running, warn };
 }
 
 /** A site's script must not be refused because it happens to meet the timer. */
@@ -79,11 +94,14 @@ async function awaitTimer({ say, stop }: BackupIo): Promise<void> {
   while (lockHolder(nightlyLockFile) !== undefined && !stop.aborted) await sleep(watchMs);
 }
 
-/** Records a failed run for `status` on both nodes, unless the management node has left this node. Never throws. */
-export async function recordFailure(error: unknown): Promise<void> {
+/**
+ * Records a failed run for `status` on both nodes, unless the management node has left this node. The timer gives no `directory`.
+ * Never throws.
+ */
+export async function recordFailure(error: unknown, directory?: string): Promise<void> {
   const set = localSetId();
   if (set === undefined || !dataSetInUse()) return;
-  const failure = { at: new Date().toISOString(), reason: errorText(error) };
+  const failure = { at: new Date().toISOString(), reason: errorText(error), directory };
   await succeeds(thisNode().then((node) => recordBackupRun({ failure: { ...failure, node } }, set)));
 }
 
@@ -96,32 +114,13 @@ function requireActiveNode(cluster: Fact<Cluster | undefined>): string {
   throw new Error(`no backup was made: ${why}; see xcatha-setup status`);
 }
 
-/** If images or media had to be left out, `status` shows that as a failed run. */
-async function backUpWhatFits(
+async function backUpHere(
   request: BackupRequest,
   directory: string,
   site: FactQueries,
   running: BackupIo,
 ): Promise<Written> {
-  if (request.withInstall) return backUpHere(request, directory, site, running);
-  const { written, lack } = await writeWhatFits(request, running.stop, (stop, withoutImages) =>
-    backUpHere({ ...request, withoutImages }, directory, site, { ...running, stop }),
-  );
-  if (lack !== undefined && written.leftOut.some(({ isReproducible }) => isReproducible)) {
-    const reason = `the backup lacks the images and media: ${lack}`;
-    running.warn(reason);
-    await recordFailure(new Error(reason));
-  }
-  return written;
-}
-
-async function backUpHere(
-  request: BackupRequest & Pick<BackupJob, 'withoutImages'>,
-  directory: string,
-  site: FactQueries,
-  running: BackupIo,
-): Promise<Written> {
-  const { destination, withInstall, withoutImages, keep, isNightly } = request;
+  const { destination, withInstall, exclude, keep, isNightly } = request;
   const { manifest, pair, cib } = await describePair(directory, site).catch((error: unknown) => {
     throw error instanceof Refusal ? error : new Error(`no backup was made: ${errorText(error)}`);
   });
@@ -151,21 +150,19 @@ async function backUpHere(
       connection,
       target,
       withInstall,
-      withoutImages,
+      isNightly,
+      excluded: exclude.map((one) => savedName(one, directory)),
     });
     flaw ??= contents.flaw;
     if (cib) writeFileSync(join(target, 'cib.xml'), cib.text);
-    await writeIndexAndChecksums(
-      target,
-      { created, ...pair, ...contents, isNightly, withoutImages, flaw },
-      running.stop,
-    );
+    await writeIndexAndChecksums(target, { created, ...pair, ...contents, isNightly, flaw }, running.stop);
     await finishBackup(target, flaw ? path + unusableSuffix : path);
   } catch (error) {
+    const cause = running.stop.aborted ? 'interrupted' : await causeOf(error, target, isNightly);
     discardPartialBackup(target);
-    throw new Error(`no backup was made: ${running.stop.aborted ? 'interrupted' : errorText(error)}`);
+    throw new Error(`no backup was made: ${cause}`);
   }
-  // Repeated every hour, an unusable backup would fill the disk, and one without images would displace those of earlier nights.
+  // Repeated every hour, an unusable backup would fill the disk, and a partial one would displace those of earlier nights.
   if (isNightly)
     await recordBackupRun({ nightly: created }, manifest.set).catch((error: unknown) =>
       running.warn(`the cluster has no record of this night's run: ${errorText(error)}`),
@@ -181,7 +178,21 @@ async function backUpHere(
   } catch (error) {
     running.warn(`the backup is complete, but: ${errorText(error)}`);
   }
-  return { path, leftOut: contents.siteFiles?.leftOut ?? [] };
+  const { leftOut = [] } = contents.siteFiles ?? {};
+  if (contents.lack) await reportShortage(shortageText(leftOut, contents.lack, isNightly), request, running);
+  return { path, leftOut };
+}
+
+async function causeOf(error: unknown, target: string, isNightly: true | undefined): Promise<string> {
+  const lack = await lackOfRoom(error, target);
+  return lack === undefined ? errorText(error) : `${lack}; ${roomAdvice(isNightly)}`;
+}
+
+/** `status` shows a backup that had no room for everything as a failed run. */
+async function reportShortage(text: string | undefined, request: BackupRequest, { warn }: BackupIo): Promise<void> {
+  if (text === undefined) return;
+  warn(text);
+  await recordFailure(new Error(text), request.isNightly ? undefined : request.destination);
 }
 
 /**

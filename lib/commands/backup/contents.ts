@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { existsOnStorage } from '../../changes/transfer/file-operations';
 import { pack } from '../../host/files/archive';
 import { listTrees } from '../../host/files/listing';
-import { outermostPaths } from '../../host/files/paths';
+import { isBelow, outermostPaths } from '../../host/files/paths';
 import { run } from '../../host/programs/run';
 import { trackWait } from '../../host/waiting';
 import { Deadline } from '../../ocf/deadline';
@@ -19,7 +19,9 @@ import { type Manifest, manifestFile } from '../../xcat/records/manifest';
 import type { BackupIndex, TreeArchive } from './format';
 import type { BackupJob } from './job';
 import { saveInPieces } from './pieces';
+import { keepingReserve, saveWhatFits } from './room';
 import { examineSavedTables } from './saved-tables';
+import { saveShares } from './shares';
 import { saveSiteFiles } from './site-files';
 
 // What goes into a backup, and how each part is saved while it is in use.
@@ -54,7 +56,10 @@ export function pathsByArchive(
   };
 }
 
-export type SavedContents = Pick<BackupIndex, 'trees' | 'dumps' | 'siteFiles' | 'flaw'>;
+export type SavedContents = Pick<
+  BackupIndex,
+  'trees' | 'tornShares' | 'dumps' | 'siteFiles' | 'withoutImages' | 'lack' | 'flaw'
+>;
 
 /** Writes the archives and the database dump. Returns their entries for the index. @throws Error; Failure `storage-*`. */
 export async function saveContents(saving: BackupJob): Promise<SavedContents> {
@@ -68,33 +73,58 @@ export async function saveContents(saving: BackupJob): Promise<SavedContents> {
   const xcatPaths = [...sorted['xcat.tar'], ...(hasRoleState ? [savedState] : [])];
   const isSqlite = manifest.database === 'sqlite';
 
-  const dumps = await waitForDatabase(saving, () => saveDatabase(saving));
-  const tables = isSqlite ? ['', '-*'].map((end) => `${configurationDirectory}/*.sqlite${end}`) : [];
-  const excluded = [...tables, `${savedState}/*connections*`];
-  // makedhcp and dhcpd replace their files, so retry if something changed. Leases may be appended at any time, so the last pass is accepted
-  // anyway.
-  for (let count = 0; count < filePasses; count++)
-    if ((await save('xcat.tar', [...xcatPaths, manifestFile('/').path], saving, excluded)) === undefined) break;
-  await saveZones(dns, saving);
-  await saveLargeTrees('shares.tar', shares, saving);
-  if (withInstall) await saveLargeTrees('install.tar', install, saving);
-  const layout = { shared: [...manifest.paths, ...services], install };
+  const dumps = await keepingReserve(saving, saving.isNightly ?? false, async (job) => {
+    const written = await waitForDatabase(job, () => saveDatabase(job));
+    await saveConfiguration(xcatPaths, job);
+    await saveZones(dns, job);
+    return written;
+  });
   const { rows, flaw } = await examineSavedTables(saving);
   if (!rows.site?.length)
     saving.warn('the saved tables name no files: media and images are saved too, but nothing outside the shared data');
-  const siteFiles = await saveSiteFiles(rows, layout, saving);
+
+  const layout = { shared: [...manifest.paths, ...services], install };
+  const required = [...install, join(site.installDirectory ?? '/install', 'postscripts')];
+  const { saved, omitted, withoutImages, lack } = await saveWhatFits(saving, required, async (job) => {
+    const tornShares = await saveShares(shares, job);
+    if (withInstall) await saveInPieces('install.tar', directory, [listTrees(directory, install, {}, job.stop)], job);
+    return { tornShares, siteFiles: await saveSiteFiles(rows, layout, job) };
+  });
+  const omittedPaths = omitted.map(({ path }) => path);
+  const isSaved = (path: string) => !isBelow(path, omittedPaths);
+  const tornShares = saved.tornShares.filter(isSaved);
+  for (const share of tornShares) saving.say(`${share} was being written, so its copy may be inconsistent`);
+  for (const path of saving.excluded)
+    if (!omittedPaths.some((one) => isBelow(one, [path])))
+      saving.warn(`excluding ${path} has no effect: the backup has no such files, or needs them`);
+  const leftOut = saved.siteFiles.leftOut.map((one) =>
+    isSaved(one.path) ? one : { ...one, isPartlySaved: undefined },
+  );
   return {
     trees: {
       'xcat.tar': xcatPaths,
       ...(isSqlite && { 'sqlite.tar': [configurationDirectory] }),
       ...(dns.length > 0 && { 'dns.tar': dns }),
-      ...(shares.length > 0 && { 'shares.tar': shares }),
-      ...(withInstall && { 'install.tar': install }),
+      ...(shares.some(isSaved) && { 'shares.tar': shares.filter(isSaved) }),
+      ...(withInstall && { 'install.tar': install.filter(isSaved) }),
     },
+    tornShares,
     dumps,
-    siteFiles,
+    siteFiles: { ...saved.siteFiles, leftOut: [...leftOut, ...omitted] },
+    withoutImages,
     flaw,
+    lack,
   };
+}
+
+async function saveConfiguration(paths: readonly string[], saving: BackupJob): Promise<void> {
+  const isSqlite = saving.manifest.database === 'sqlite';
+  const tables = isSqlite ? ['', '-*'].map((end) => `${configurationDirectory}/*.sqlite${end}`) : [];
+  const excluded = [...tables, `${savedState}/*connections*`];
+  // makedhcp and dhcpd replace their files, so retry if something changed. Leases may be appended at any time, so the last pass is accepted
+  // anyway.
+  for (let count = 0; count < filePasses; count++)
+    if ((await save('xcat.tar', [...paths, manifestFile('/').path], saving, excluded)) === undefined) break;
 }
 
 /** Runs `work`, and says what the backup waits for if that takes long. It is no warning, which cron would mail for every large database. */
@@ -118,11 +148,6 @@ async function save(
 ): Promise<string | undefined> {
   if (paths.length === 0) return undefined;
   return pack(join(target, name), { top: directory, paths, excluded }, stop);
-}
-
-async function saveLargeTrees(name: TreeArchive, paths: readonly string[], saving: BackupJob): Promise<void> {
-  const { directory, stop } = saving;
-  if (paths.length > 0) await saveInPieces(name, directory, [listTrees(directory, paths, {}, stop)], saving);
 }
 
 async function saveDatabase(saving: BackupJob): Promise<Dump[]> {

@@ -8,11 +8,19 @@ import { minFreeBytes } from '../../changes/transfer/space';
 import { syncDirectory } from '../../host/files/atomic-file';
 import { isBelow } from '../../host/files/paths';
 import { fstabMountPoints } from '../../host/storage/boot-mounts';
-import { bytesText } from '../../host/storage/directory';
 import { locationIn } from '../../host/storage/file-locations';
 import { type Mount, mountAt, mountOf, readMounts } from '../../host/storage/mounts';
 import { errorText, tryCall } from '../../ocf/failure';
-import { type BackupIndex, hasImages, listBackups, listUnusableBackups, readIndex } from './format';
+import { inMemoryProblem } from '../settings/nightly-backup';
+import {
+  type BackupIndex,
+  covers,
+  hasImages,
+  listBackups,
+  listUnusableBackups,
+  omittedPaths,
+  readIndex,
+} from './format';
 
 // The directory that holds the backups. A backup is written under a hidden name and renamed when it is complete.
 
@@ -44,6 +52,13 @@ export function checkDestination(destination: string, directory: string, warn: (
   if (overlap) warn(`${destination} is on the same file system as ${directory}, and may be lost with it: ${advice}`);
 }
 
+/** A backup by hand may be on its way to another machine. @throws Refusal for the timer. */
+export function checkPersistence(destination: string, isNightly: boolean, warn: (text: string) => void): void {
+  const problem = inMemoryProblem(realPath(destination));
+  if (problem && isNightly) throw new Refusal([problem]);
+  if (problem) warn(`${problem.evidence}: copy this backup elsewhere`);
+}
+
 /** @throws Error if fstab has a file system for the destination that is not mounted: the backup would fill the disk below it. */
 export function requireMounted(destination: string): void {
   const mounts = readMounts();
@@ -58,14 +73,14 @@ export function requireMounted(destination: string): void {
 /** A backup leaves a tenth of a file system free, but needs no more than this on a large one. */
 const largestReserve = 5 * 2 ** 30;
 
-/** Says so if the destination's file system is down to its reserve. Throws system errors. */
-export async function lackOfRoom(destination: string): Promise<string | undefined> {
-  if (!existsSync(destination)) return lackOfRoom(dirname(destination));
-  const { bavail, blocks, bsize } = await statfs(destination);
-  const reserve = Math.max(minFreeBytes, Math.min((blocks * bsize) / 10, largestReserve));
-  // Some network file systems report no size.
-  if (blocks === 0 || bavail * bsize >= reserve) return undefined;
-  return `it would leave less than ${bytesText(reserve)} free in ${destination}`;
+/** The free bytes in a directory, and how many of them are its file system's reserve. Throws system errors. */
+export async function roomIn(directory: string): Promise<{ free: number; reserve: number }> {
+  const { bavail, blocks, bsize } = await statfs(directory);
+  return {
+    // Some network file systems report no size.
+    free: blocks === 0 ? Number.POSITIVE_INFINITY : bavail * bsize,
+    reserve: Math.max(minFreeBytes, Math.min((blocks * bsize) / 10, largestReserve)),
+  };
 }
 
 /** The prefix of an incomplete backup. It includes the data set's id, because other pairs may use the same destination. */
@@ -103,20 +118,31 @@ export async function finishBackup(partial: string, path: string): Promise<void>
 
 /**
  * Deletes all but `keep` good backups of the same kind as `newest`, which is a good one, and the unusable ones that are older than all
- * that stay. The newest backup that has the images always stays. Throws system errors.
+ * that stay. What `newest` had no room for is not lost by that: see `lastCopies`. Throws system errors.
  */
 export function deleteOldBackups(newest: string, keep: number): void {
   const older = othersOfKind(newest, listBackups);
   const oldestKept = older.slice(0, keep - 1).at(-1) ?? newest;
   const unusable = othersOfKind(newest, listUnusableBackups).filter((path) => path < oldestKept);
-  const withImages = [newest, ...older].find((path) => hasImages(readIndex(path)));
-  const surplus = older.slice(keep - 1).filter((path) => path !== withImages);
+  const needed = lastCopies(newest, older);
+  const surplus = older.slice(keep - 1).filter((path) => !needed.includes(path));
   for (const path of [...surplus, ...unusable]) {
     // Rename it first, so that a partly deleted backup never has a valid name.
     const aside = join(dirname(path), `${partialPrefix(readIndex(path).set)}${basename(path)}`);
     renameSync(path, aside);
     removeSync(aside);
   }
+}
+
+/** The newest complete backup, the newest with images, and for each path that `newest` had no room for, the newest that has it. */
+function lastCopies(newest: string, older: readonly string[]): (string | undefined)[] {
+  const newestThat = (test: (index: BackupIndex) => boolean) =>
+    [newest, ...older].find((path) => test(readIndex(path)));
+  return [
+    newestThat((index) => hasImages(index) && omittedPaths(index, 'too-large').length === 0),
+    newestThat(hasImages),
+    ...omittedPaths(readIndex(newest), 'too-large').map((path) => newestThat((index) => covers(index, path))),
+  ];
 }
 
 /** A kind is one data set's backups by the timer, or by the command with or without /install. So none displaces those of another job. */

@@ -4,6 +4,7 @@ import { writeJsonSync } from 'fs-extra';
 import { sha256 } from '../../host/files/archive';
 import { anyList, anyObject, anyText, ifValid, number, tryParseJson } from '../../host/files/json';
 import { checkSizeLimit, listPaths } from '../../host/files/local-file';
+import { isBelow } from '../../host/files/paths';
 import { textLines } from '../../host/files/text-file';
 import { bytesText } from '../../host/storage/directory';
 import type { Versions } from '../../inspection/facts/versions';
@@ -38,9 +39,16 @@ export interface ExcludedPath {
   /** For a packed image whose root is in the backup: the image's name. */
   readonly packedImage?: string;
   /** True for media of which the backup has the changed part. */
-  readonly isPartlySaved?: true;
+  readonly isPartlySaved?: true | undefined;
+  /** Set for a path that a backup would normally have. */
+  readonly omitted?: 'excluded' | 'too-large';
   /** Undefined where it was not measured. */
   readonly bytes?: number;
+}
+
+/** Whether a restore uses what the host's own disk has at such a path, unless another backup has it. */
+export function isSparedOnHost({ isReproducible, omitted }: ExcludedPath): boolean {
+  return isReproducible ?? omitted !== undefined;
 }
 
 /** Which of the site's own files a backup has. */
@@ -74,6 +82,8 @@ export interface BackupIndex {
   readonly shares: readonly string[];
   /** The paths in each archive of trees. */
   readonly trees: Readonly<Partial<Record<TreeArchive, readonly string[]>>>;
+  /** The paths in shares.tar that were being written while they were copied. Earlier releases did not record them. */
+  readonly tornShares?: readonly string[];
   /** What a restore loads into the database server, in that order. */
   readonly dumps?: readonly Dump[];
   /** Undefined in a backup of an earlier release, whose boot.tar has only the postscripts and boot files. */
@@ -84,6 +94,8 @@ export interface BackupIndex {
   readonly isNightly?: true | undefined;
   /** Set if there was no room for the roots of images and for the media. */
   readonly withoutImages?: true | undefined;
+  /** Set if there was no room for everything: how that showed. */
+  readonly lack?: string | undefined;
   /** Why its tables could not be restored. The name of such a backup ends with `unusableSuffix`. */
   readonly flaw?: string | undefined;
   /** All other files of the backup. */
@@ -123,6 +135,19 @@ export function hasOnlyTables({ files }: BackupIndex): boolean {
 /** Whether it has the roots of images and the changes of media. */
 export function hasImages(index: BackupIndex): boolean {
   return index.format > 1 && !index.withoutImages;
+}
+
+/** The paths that a backup would normally have, and lacks for this `cause`, or for any. */
+export function omittedPaths(index: BackupIndex | undefined, cause?: ExcludedPath['omitted']): string[] {
+  const { leftOut = [] } = index?.siteFiles ?? {};
+  return leftOut.filter(({ omitted }) => omitted && omitted === (cause ?? omitted)).map(({ path }) => path);
+}
+
+/** Whether a backup has saved all that it normally would in and below a path. */
+export function covers(index: BackupIndex, path: string): boolean {
+  const { leftOut = [] } = index.siteFiles ?? {};
+  const isLacking = ({ omitted, isReproducible }: ExcludedPath) => omitted || (isReproducible && !hasImages(index));
+  return !leftOut.some((one) => isLacking(one) && (isBelow(path, [one.path]) || isBelow(one.path, [path])));
 }
 
 /** The name of a piece of `archive` (see pieces.ts). In sorted order, directories follow their files. */

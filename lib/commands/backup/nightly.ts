@@ -120,7 +120,7 @@ export function startOfNight(now: Date): Date {
 
 /** Makes a backup, and ends it as soon as it has to yield. @throws as backUp. */
 async function backUpUnlessYielding(
-  { directory, keep }: NightlySettings,
+  { directory, keep, exclude }: NightlySettings,
   mustYield: () => boolean,
   say: (line: string) => void,
 ): Promise<void> {
@@ -128,7 +128,7 @@ async function backUpUnlessYielding(
   const timer = setInterval(() => mustYield() && abort.abort(), watchMs);
   try {
     const io = { stop: abort.signal, say, warn: (text: string) => say(`warning: ${text}`) };
-    const result = await backUp({ destination: directory, withInstall: false, keep, isNightly: true }, io);
+    const result = await backUp({ destination: directory, withInstall: false, exclude, keep, isNightly: true }, io);
     if ('activeOn' in result) return;
     for (const line of excludedPathLines(result.leftOut)) say(line);
     say(`backup complete: ${result.path}`);

@@ -2,7 +2,7 @@ import { createHash, randomBytes } from 'node:crypto';
 import { existsSync, linkSync, renameSync, statSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { packFiles, sha256 } from '../../host/files/archive';
-import { bytesOf, describeFile, type ListedFile, stateText } from '../../host/files/listing';
+import { bytesOf, describeFile, type ListedFile, stateText, textOf } from '../../host/files/listing';
 import { tryCall } from '../../ocf/failure';
 import { listBackups, listUnusableBackups, pieceKey, pieceName, readChecksums, recordChecksum } from './format';
 import type { BackupJob } from './job';
@@ -36,23 +36,31 @@ export async function saveInPieces(
   const large: ListedFile[] = [];
   let ofTree: ListedFile[] = [];
   let currentTree: string | undefined;
-  for (const source of sources) {
-    for await (const file of source) {
-      // xCAT gives this name to the root of every image.
-      const tree = file.tree ?? /^.*?\/rootimg(?=\/|$)/s.exec(file.path)?.[0];
-      if (tree !== currentTree) {
-        await writer.savePieces(ofTree);
-        ofTree = [];
-        currentTree = tree;
-      }
-      if (tree !== undefined) ofTree.push(file);
-      else if (file.size >= largeBytes && !file.isDirectory) large.push(file);
-      else small.push(file.path);
+  for await (const file of filesToSave(sources, job)) {
+    const tree = treeOf(file);
+    if (tree !== currentTree) {
+      await writer.savePieces(ofTree);
+      ofTree = [];
+      currentTree = tree;
     }
+    if (tree !== undefined) ofTree.push(file);
+    else if (file.size >= largeBytes && !file.isDirectory) large.push(file);
+    else if (job.usage) job.usage.add(file);
+    else small.push(file.path);
   }
   await writer.savePieces(ofTree);
   await writer.savePieces(large);
-  await writer.write(name, small);
+  if (!job.usage) await writer.write(name, small);
+}
+
+async function* filesToSave(sources: readonly Files[], { omissions }: BackupJob): AsyncGenerator<FileToSave> {
+  for (const source of sources) for await (const file of source) if (!omissions?.omits(file)) yield file;
+}
+
+function treeOf(file: FileToSave): string | undefined {
+  // xCAT gives this name to the root of every image.
+  const root = /^.*?\/rootimg(?=\/|$)/s.exec(file.path)?.[0];
+  return file.tree ?? (root && textOf(root));
 }
 
 /** A piece of an earlier backup. */
@@ -98,11 +106,15 @@ class PieceWriter {
   }
 
   private async savePiece(kind: 'files' | 'tree', files: readonly ListedFile[]): Promise<void> {
-    const { target } = this.job;
+    const { target, usage } = this.job;
     const key = keyOf(files);
     const name = pieceName(this.archive, kind, key);
     // A file that xCAT reads in the media is listed twice.
     if (existsSync(join(target, name)) || (await this.linkEarlier(key, name))) return;
+    if (usage) {
+      for (const file of files) usage.add(file, treeOf(file));
+      return;
+    }
     const paths = files.map(({ path }) => path);
     if ((await this.write(name, paths)) && files.every((file) => this.isUnchanged(file))) return;
     // The files may return to the listed state, as when their directory is renamed back. No later backup asks for a random key.

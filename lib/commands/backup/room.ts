@@ -1,54 +1,137 @@
+import { readdirSync, rmSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { shortListText } from '../../findings/finding';
+import { bytesText } from '../../host/storage/directory';
 import { errorText } from '../../ocf/failure';
 import { configFile } from '../settings/settings-file';
-import { lackOfRoom } from './destination';
+import { roomIn } from './destination';
+import type { ExcludedPath } from './format';
+import type { BackupJob } from './job';
+import { Omissions } from './omissions';
+import { SpaceUsage } from './space-usage';
 
-// Images and media that do not fit must neither fill the disk, nor cost the site its tables and keys too.
+// Files that do not fit must neither fill the disk, nor cost the site its tables and keys too.
+//
+// The timer always leaves the disk's reserve alone. A backup that the site has asked for may use it, though not for images and media.
 
 const watchMs = 100;
-const noSpace = /No space left on device|Disk quota exceeded/i;
+/** Sizes are estimates, and the index needs room too. */
+const plannedShare = 0.9;
+/** If a write succeeds in part, tar names no cause. */
+const noSpace = /No space left on device|Disk quota exceeded|Wrote only \d+ of/i;
+const fullBelowBytes = 1024 * 1024;
 
-type Write<T> = (stop: AbortSignal, withoutImages?: true) => Promise<T>;
+class ReserveReached extends Error {}
 
-/**
- * Writes a backup within the disk's reserve, or else one without images. For the latter, `lack` says why. Only the timer keeps the reserve
- * even then: a backup that the site has asked for may use all the room.
- * @throws as `write`; Error if the timer has no room at all.
- */
-export async function writeWhatFits<T>(
-  { destination, isNightly }: { readonly destination: string; readonly isNightly?: true },
-  stop: AbortSignal,
-  write: Write<T>,
-): Promise<{ written: T; lack?: string }> {
-  const whole = await withinReserve(destination, stop, write);
-  if ('written' in whole) return whole;
-  const otherPlace = isNightly ? `set nightly-directory in ${configFile}` : 'give another directory';
-  const lack = `${whole.lack}; free some space, or ${otherPlace}`;
-  if (!isNightly) return { written: await write(stop, true), lack };
-  const small = await withinReserve(destination, stop, (signal) => write(signal, true));
-  if ('written' in small) return { ...small, lack };
-  throw new Error(`no backup was made: ${lack}`);
+/** The result of `saveWhatFits`. */
+export interface Fitted<T> {
+  readonly saved: T;
+  readonly omitted: readonly ExcludedPath[];
+  readonly withoutImages: true | undefined;
+  /** Why not everything was saved. */
+  readonly lack?: string | undefined;
 }
 
-/** Ends `write` as soon as the disk is down to its reserve. @throws its errors that have other causes. */
-async function withinReserve<T>(
-  destination: string,
-  stop: AbortSignal,
-  write: Write<T>,
-): Promise<{ written: T } | { lack: string }> {
-  const full = new AbortController();
+/**
+ * Runs `save`, which writes archives in pieces, until they fit: with everything, then without images and media, and then without the
+ * largest directories. The `required` directories are never left out as a whole. With --with-install it is all or nothing.
+ * @throws as `save`, also if the rest does not fit either.
+ */
+export async function saveWhatFits<T>(
+  job: BackupJob,
+  required: readonly string[],
+  save: (job: BackupJob) => Promise<T>,
+): Promise<Fitted<T>> {
+  const { target, isNightly = false } = job;
+  const before = new Set(readdirSync(target));
+  const attempt = async (keepsReserve: boolean, tooLarge: readonly string[], changes: Partial<BackupJob> = {}) => {
+    const omissions = new Omissions(job.excluded, tooLarge);
+    const saved = await keepingReserve({ ...job, ...changes, omissions }, keepsReserve, save);
+    return { saved, omitted: omissions.found(), withoutImages: changes.withoutImages };
+  };
+  const clear = () => {
+    for (const name of readdirSync(target)) if (!before.has(name)) rmSync(join(target, name), { recursive: true });
+  };
+  let failure: unknown;
   let lack: string | undefined;
-  const timer = setInterval(async () => {
-    lack ??= await lackOfRoom(destination).catch(() => undefined);
-    if (lack !== undefined) full.abort();
-  }, watchMs);
+  const unlessFull = async (error: unknown): Promise<undefined> => {
+    failure = error;
+    lack = await lackOfRoom(error, target);
+    if (lack === undefined || job.stop.aborted || job.withInstall) throw error;
+    clear();
+  };
+
+  const whole = await attempt(!job.withInstall, []).catch(unlessFull);
+  if (whole) return whole;
+
+  const usage = new SpaceUsage(required);
+  await attempt(false, [], { usage });
+  clear();
+  const { free, reserve } = await roomIn(target);
+  if (usage.bytes - usage.imageBytes <= (isNightly ? free - reserve : free)) {
+    const small = await attempt(isNightly, [], { withoutImages: true }).catch(unlessFull);
+    if (small) return { ...small, lack };
+  }
+
+  const room = isNightly ? free - reserve : Math.max(free - reserve, free / 2);
+  const tooLarge: string[] = [];
+  // A quota does not show in the free space, so the limit is halved after each failure.
+  for (let limit = Math.min(room, usage.bytes) * plannedShare; ; limit = usage.bytes / 2) {
+    const largest = usage.removeLargest(limit);
+    if (largest.length === 0) throw failure;
+    tooLarge.push(...largest);
+    const partial = await attempt(isNightly, tooLarge).catch(unlessFull);
+    if (partial) return { ...partial, lack };
+  }
+}
+
+/** If `keepsReserve`, ends `write` as soon as the disk is down to its reserve. @throws as `write`; Error that `lackOfRoom` knows. */
+export async function keepingReserve<T>(
+  job: BackupJob,
+  keepsReserve: boolean,
+  write: (job: BackupJob) => Promise<T>,
+): Promise<T> {
+  if (!keepsReserve) return write(job);
+  const full = new AbortController();
+  const watch = async () => {
+    const room = await roomIn(job.target).catch(() => undefined);
+    if (!room || room.free >= room.reserve) return;
+    full.abort(
+      new ReserveReached(`it would leave less than ${bytesText(room.reserve)} free in ${dirname(job.target)}`),
+    );
+  };
+  const timer = setInterval(watch, watchMs);
   try {
-    return { written: await write(AbortSignal.any([stop, full.signal])) };
+    const written = await write({ ...job, stop: AbortSignal.any([job.stop, full.signal]) });
+    await watch();
+    full.signal.throwIfAborted();
+    return written;
   } catch (error) {
-    // A quota does not show in the free space.
-    if (noSpace.test(errorText(error))) lack ??= `no space is left in ${destination}`;
-    if (lack === undefined || stop.aborted) throw error;
-    return { lack };
+    throw full.signal.reason ?? error;
   } finally {
     clearInterval(timer);
   }
+}
+
+/** Says so if the error comes from a lack of room. Call it before the files in `target` are deleted. */
+export async function lackOfRoom(error: unknown, target: string): Promise<string | undefined> {
+  if (error instanceof ReserveReached) return error.message;
+  // Each program has its own words for it.
+  const room = await roomIn(target).catch(() => undefined);
+  const isFull = noSpace.test(errorText(error)) || (room !== undefined && room.free < fullBelowBytes);
+  return isFull ? `${dirname(target)} is full` : undefined;
+}
+
+export function roomAdvice(isNightly: true | undefined): string {
+  return `free some space, or ${isNightly ? `set nightly-directory in ${configFile}` : 'give another directory'}`;
+}
+
+/** Says what a backup lacks for want of room, if anything, and what to do about it. */
+export function shortageText(leftOut: readonly ExcludedPath[], lack: string, isNightly?: true): string | undefined {
+  const tooLarge = leftOut.filter(({ omitted }) => omitted === 'too-large').map(({ path }) => path);
+  const cause = `${lack}; ${roomAdvice(isNightly)}`;
+  if (tooLarge.length > 0)
+    return `the backup lacks ${shortListText(tooLarge, 3)}: ${cause}; to do without a path, add "exclude = PATH" to ${configFile} on both hosts`;
+  const hasImages = leftOut.some(({ isReproducible }) => isReproducible);
+  return hasImages ? `the backup lacks the images and media: ${cause}` : undefined;
 }

@@ -11,7 +11,7 @@ import { tryCall } from '../../ocf/failure';
 import { localTimeText } from '../../pacemaker/time';
 import type { LastBackup } from '../../xcat/records/last-backup';
 import { setUpTime } from '../../xcat/records/local-data-set';
-import { nightlySettings, nightlyTimer, ownBackupJobs } from '../settings/nightly-backup';
+import { inMemoryProblem, nightlySettings, nightlyTimer, ownBackupJobs } from '../settings/nightly-backup';
 import { configFile } from '../settings/settings-file';
 
 // What `check` and `status` say about the backups.
@@ -84,13 +84,13 @@ export function lastBackupText({ created, node, path }: LastBackup, now: Date): 
   return `${path} on ${node}, ${ageText(Math.max(0, now.getTime() - Date.parse(created)) / 1000)} old`;
 }
 
-export function failedBackupFinding({ at, node, reason }: FailedBackup): Finding {
+export function failedBackupFinding({ at, node, reason, directory }: FailedBackup): Finding {
   const evidence = `the last run failed on ${node} at ${localTimeText(Date.parse(at) / 1000)}: ${reason}`;
   const advice = 'repair that; the next good backup clears this warning';
   const nightly = tryCall(nightlySettings);
-  // Where the site's own job puts its backups is not known.
-  if (!nightly?.isOn) return warning(evidence, advice);
-  const command = `xcatha-setup backup ${shellWord(nightly.directory)}`;
+  const destination = directory ?? (nightly?.isOn ? nightly.directory : undefined);
+  if (destination === undefined || inMemoryProblem(destination)) return warning(evidence, advice);
+  const command = `xcatha-setup backup ${shellWord(destination)}`;
   return warning(evidence, remedy`${advice}; to make one now, run on the active node: ${{ command }}`);
 }
 

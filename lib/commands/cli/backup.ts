@@ -5,6 +5,7 @@ import { Refusal } from '../../changes/runner/refusal';
 import { lockHolder } from '../../host/lock';
 import { openSyslog } from '../../host/syslog';
 import { errorText } from '../../ocf/failure';
+import { printable } from '../../ocf/parameters';
 import { type OptionTexts, optionTable } from '../../options';
 import { backUp, backupLockFile, recordFailure } from '../backup/backup';
 import { excludedPathLines } from '../backup/format';
@@ -22,7 +23,7 @@ Examples:
 
 Each backup is a new directory in the given one, and its path is printed. What it leaves out, such as installation media and packed
 images, is listed with its size on standard error, unless the output goes to /dev/null. On the passive node the command does nothing.
-If the roots of images and the changes of media would leave too little room, it saves the rest, and warns.
+If there is too little room, it leaves out images and media, or else the largest directories, and warns.
 
 Exit codes: 0 the backup is complete, or another node is active; 1 no backup was made, also because no node is active, or its
 tables could not be restored; 2 refused.`;
@@ -35,9 +36,13 @@ export function addBackupCommand(program: Command): void {
     .action((directory: string, texts: OptionTexts) => run(directory, texts).catch(reportError));
 }
 
-async function run(directory: string, { withInstall = false, keep }: OptionTexts): Promise<void> {
+async function run(directory: string, { withInstall = false, keep, exclude = [] }: OptionTexts): Promise<void> {
   const problem = keep === undefined ? undefined : optionTable.keep.problem(keep);
   if (problem !== undefined) throw new Refusal([`--keep "${keep}" ${problem}`]);
+  for (const path of exclude) {
+    const mistake = optionTable.exclude.problem(path);
+    if (mistake !== undefined) throw new Refusal([`--exclude "${printable(path)}" ${mistake}`]);
+  }
   if (directory === '') throw new Refusal(['the directory for the backups must not be empty']);
   if (process.getuid?.() !== 0) throw new Refusal(["a backup has xCAT's keys and passwords: run this as root"]);
   const log = openSyslog('xcatha-setup');
@@ -53,10 +58,15 @@ async function run(directory: string, { withInstall = false, keep }: OptionTexts
       printToStderr(`warning: ${text}`);
     },
   };
-  const request = { destination: resolve(directory), withInstall, keep: keep === undefined ? undefined : Number(keep) };
+  const request = {
+    destination: resolve(directory),
+    withInstall,
+    exclude,
+    keep: keep === undefined ? undefined : Number(keep),
+  };
   const result = await backUp(request, running).catch(async (error: unknown) => {
     log(`backup failed: ${errorText(error)}`);
-    if (isFailedRun(error) && !running.stop.aborted) await recordFailure(error);
+    if (isFailedRun(error) && !running.stop.aborted) await recordFailure(error, request.destination);
     throw error;
   });
   if ('activeOn' in result) return running.say(`no backup on this node: ${result.activeOn} is active`);

@@ -15,7 +15,7 @@ import { printToStderr } from './terminal';
 const monitoringCommands = ['status', 'check'];
 
 /** The values of these keys are added to those of the command line: a unit must not lose its directory to a further --share. */
-const cumulativeKeys = ['extra-vip', 'share', 'unit'];
+const cumulativeKeys = ['extra-vip', 'share', 'unit', 'exclude'];
 
 /** Limits the errors shown, because a file of the wrong kind has one in every line. */
 const shownProblems = 20;
@@ -63,7 +63,7 @@ function refuseFile(error: unknown, action: Command, program: Command, file: str
 }
 
 function warnOfUnused(settings: readonly Setting[], action: Command, program: Command, file: string): void {
-  const isForTimer = (key: string) => file === configFile && Object.hasOwn(nightlyKeys, key);
+  const isForTimer = (key: string) => file === configFile && (Object.hasOwn(nightlyKeys, key) || key === 'exclude');
   const keys = new Set(settings.map(({ key }) => key).filter((key) => !isForTimer(key)));
   const unused = [...keys].filter((key) => !action.options.some((option) => option.name() === key));
   const user = action === program ? 'the set-up' : action.name();

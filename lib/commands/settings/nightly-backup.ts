@@ -1,18 +1,20 @@
 import { Refusal } from '../../changes/runner/refusal';
+import { type Finding, problem } from '../../findings/finding';
 import { absolutePathProblem, trimSlash } from '../../host/files/paths';
-import { errorText } from '../../ocf/failure';
+import { readMounts, resolveMount } from '../../host/storage/mounts';
+import { errorText, tryCall } from '../../ocf/failure';
 import { printable } from '../../ocf/parameters';
 import { optionTable } from '../../options';
 import { findBackupJobs } from '../../readiness/comparison/jobs';
 import { mayHang } from '../../readiness/comparison/scan';
 import { TrackedFiles } from '../../readiness/comparison/tracked-files';
-import { parseYesOrNo, readSettings } from './settings-file';
+import { configFile, parseYesOrNo, readSettings } from './settings-file';
 
 // Whether this host's timer makes the nightly backup, and where.
 
 export const nightlyTimer = 'xcatha-nightly-backup.timer';
 
-const defaults = { isOn: true, directory: '/var/backups/xcat', keep: 14 };
+const defaults = { isOn: true, directory: '/var/backups/xcat', keep: 14, exclude: [] as readonly string[] };
 
 export type NightlySettings = Readonly<typeof defaults>;
 
@@ -44,26 +46,40 @@ export const nightlyKeys: Readonly<Record<string, NightlyKey>> = {
 };
 
 function valid(text: string, problemOf: (text: string) => string | undefined): string {
-  const problem = problemOf(text);
-  if (problem !== undefined) throw new Error(problem);
+  const mistake = problemOf(text);
+  if (mistake !== undefined) throw new Error(mistake);
   return text;
 }
 
 /** Reads the settings from the configuration file. @throws Refusal that names the line. */
 export function nightlySettings(): NightlySettings {
-  const entries = readSettings().filter(({ key }) => key.startsWith('nightly'));
-  const settings = entries.map(({ key, value, line, place }) => {
+  const entries = readSettings().filter(({ key }) => key.startsWith('nightly') || key === 'exclude');
+  let settings = defaults;
+  for (const { key, value, line, place } of entries) {
     const known = nightlyKeys[key];
     const first = entries.find((entry) => entry.key === key)?.line;
-    if (!known) throw new Refusal([`${place}: unknown key ${key}`]);
-    if (first !== line) throw new Refusal([`${place}: ${key} is already set in line ${first}`]);
+    if (!known && key !== 'exclude') throw new Refusal([`${place}: unknown key ${key}`]);
+    if (known && first !== line) throw new Refusal([`${place}: ${key} is already set in line ${first}`]);
     try {
-      return known.read(value);
+      const change = known?.read(value) ?? {
+        exclude: [...settings.exclude, valid(value, optionTable.exclude.problem)],
+      };
+      settings = { ...settings, ...change };
     } catch (error) {
       throw new Refusal([`${place}: ${key} "${printable(value)}" ${errorText(error)}`]);
     }
-  });
-  return Object.assign({ ...defaults }, ...settings);
+  }
+  return settings;
+}
+
+/** Says so if a directory of backups is in memory. It accesses no other file system than the root. */
+export function inMemoryProblem(directory: string): Finding | undefined {
+  const { type = '', source = '' } = tryCall(() => resolveMount(readMounts(), directory)) ?? {};
+  if (!['tmpfs', 'ramfs', 'devtmpfs'].includes(type) && !/^\/dev\/z?ram\d/.test(source)) return undefined;
+  return problem(
+    `${directory} is in memory, so its backups are lost when this host stops`,
+    `set nightly-directory in ${configFile} to a directory on a disk`,
+  );
 }
 
 /**

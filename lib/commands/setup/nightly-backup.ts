@@ -11,7 +11,7 @@ import { dataSetInUse } from '../../xcat/attached-data';
 import { readTable } from '../../xcat/client';
 import { fingerprintOf, type RebuildablePath, rebuildablePaths } from '../../xcat/files/images';
 import { readFileTables } from '../../xcat/files/table-files';
-import { type NightlySettings, nightlySettings, ownBackupJobs } from '../settings/nightly-backup';
+import { inMemoryProblem, type NightlySettings, nightlySettings, ownBackupJobs } from '../settings/nightly-backup';
 import { configFile, readSettings } from '../settings/settings-file';
 
 const tablesMs = 30_000;
@@ -27,18 +27,21 @@ export async function planNightlyBackup(
   try {
     const settings = nightlySettings();
     const { directory } = settings;
-    if (settings.isOn && isBelow(directory, [context.directory, ...attachmentPaths(context), ...context.shares])) {
-      const evidence = `the nightly backups in ${directory} would be on the shared storage, and be lost with it`;
-      // On a pair that exists, `status` reports it. Nothing may hold up its upgrade.
-      const problems = [problem(evidence, `set nightly-directory in ${configFile}`)];
-      if (context.isNew && !context.options.restore) return { plan: [], problems };
-    }
+    const unsafe = settings.isOn && (onSharedStorageProblem(directory, context) ?? inMemoryProblem(directory));
+    // On a pair that exists, `status` reports it. Nothing may hold up its upgrade.
+    if (unsafe && context.isNew && !context.options.restore) return { plan: [], problems: [unsafe] };
     return { plan: isNew ? [await describe(settings, context)] : [], problems: [] };
   } catch (error) {
     // With --config, the set-up does not depend on the default file as a whole. `status` reports that the timer cannot read it.
     const isOwnFault = !context.options.restore && tryCall(() => readSettings()) !== undefined;
     return { plan: [], problems: isOwnFault ? errorToRefusal(error).problems : [] };
   }
+}
+
+function onSharedStorageProblem(directory: string, context: SetupContext): Message | undefined {
+  if (!isBelow(directory, [context.directory, ...attachmentPaths(context), ...context.shares])) return undefined;
+  const evidence = `the nightly backups in ${directory} would be on the shared storage, and be lost with it`;
+  return problem(evidence, `set nightly-directory in ${configFile}`);
 }
 
 async function describe({ isOn, directory, keep }: NightlySettings, context: SetupContext): Promise<string> {

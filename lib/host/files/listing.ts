@@ -10,6 +10,8 @@ export interface ListedFile {
   readonly path: string;
   readonly isDirectory: boolean;
   readonly size: number;
+  /** The size without the holes of a sparse file. */
+  readonly diskBytes: number;
   readonly ino: number;
   readonly mtimeMs: number;
   readonly ctimeMs: number;
@@ -27,12 +29,25 @@ export function bytesOf(path: string): string {
   return Buffer.from(path).toString('latin1');
 }
 
+/** The reverse of `bytesOf`. */
+export function textOf(bytes: string): string {
+  return Buffer.from(bytes, 'latin1').toString();
+}
+
 /** Describes one file, unless it has vanished. Both arguments are bytes. Throws system errors. */
 export function describeFile(top: string, path: string): ListedFile | undefined {
   const stats = lstatSync(Buffer.from(top + path, 'latin1'), { throwIfNoEntry: false });
   if (!stats) return undefined;
-  const { size, ino, mtimeMs, ctimeMs } = stats;
-  return { path, isDirectory: stats.isDirectory(), size, ino, mtimeMs, ctimeMs };
+  const { size, blocks, ino, mtimeMs, ctimeMs } = stats;
+  return {
+    path,
+    isDirectory: stats.isDirectory(),
+    size,
+    diskBytes: Math.min(size, blocks * 512),
+    ino,
+    mtimeMs,
+    ctimeMs,
+  };
 }
 
 /** Any change of a file's content, owner, mode or attributes changes this text: it sets the ctime, and no program can set that back. */

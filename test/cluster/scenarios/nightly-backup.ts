@@ -98,17 +98,22 @@ export async function nightlyBackupTests(t: Test, site: Site, active: LabNode): 
     t.equal(await failure(), '/etc/xcatha.conf line 1: nightly-keep "none" must be a whole number, 1 or more');
     t.match(await active.exec(['xcatha-setup', '--dry-run'], limit), { code: 2, stderr: 'nightly-keep "none"' });
 
+    await configure('nightly-directory = /run/backups\n');
+    await nextNight();
+    t.match(await failure(), '/run/backups is in memory');
+
     await configure('nightly-directory = /mnt/small/xcat\n');
-    await type(active, "mkdir /mnt/small; echo 'tmpfs /mnt/small tmpfs size=65m,noauto' >>/etc/fstab");
+    await type(active, 'mkdir /mnt/small; mkfs.ext4 -q /root/small 64M');
+    await type(active, "echo '/root/small /mnt/small ext4 loop,noauto' >>/etc/fstab");
     await nextNight();
     t.match(await failure(), '/mnt/small is in /etc/fstab, but is not mounted');
     t.match(await backUp('/mnt/small/own'), { code: 1, stderr: 'not mounted' });
     t.strictSame(await listing('/mnt/small'), []);
-    await type(active, 'mount /mnt/small; mkdir /mnt/small/xcat; head -c 4M /dev/urandom >/etc/xcat/large');
+    await type(active, 'mount /mnt/small; mkdir /mnt/small/xcat');
     await nextNight();
     t.match(await failure(), 'less than 64.0 MiB free');
     t.strictSame(await listing('/mnt/small/xcat'), []);
-    await type(active, 'rm /etc/xcat/large');
+    await type(active, 'umount /mnt/small');
 
     await configure('nightly-backup = no\n');
     await runTimer();

@@ -10,6 +10,7 @@ import { readSavedSite } from '../../../resources/saved-state/saved-site';
 import { savedStateDirectory, savedStateIn } from '../../../resources/saved-state/saved-state';
 import { type SiteTable, siteOf } from '../../../xcat/client';
 import { rearmWarnings } from '../armed-nodes';
+import { isSparedOnHost } from '../format';
 import { readDumpedTable } from './csv-dump';
 import { disarmBootFiles, disarmDhcpHosts, findArmedFiles } from './disarm-files';
 import { type RestoreDetails, type RestoreSource, unpackArchive } from './source';
@@ -35,7 +36,7 @@ export async function renewBootFiles(
   const { tftpDirectory = '/tftpboot', installDirectory = '/install' } = await siteIn(directory, { path, backup });
   const { trees = [], leftOut = [] } = backup?.siteFiles ?? {};
   const spared = [
-    ...leftOut.filter(({ isReproducible }) => isReproducible).map((excluded) => excluded.path),
+    ...leftOut.filter(isSparedOnHost).map((excluded) => excluded.path),
     // Another release of xCAT has files there that the backup lacks.
     ...(backup?.versions.xcatVersion === xcatVersion ? [] : [tftpDirectory, `${installDirectory}/postscripts`]),
   ].map((path) => directory + path);

@@ -101,9 +101,10 @@ export const restoreFilesStep: Step<FilesMemo> = {
     const { directory, journal, node } = context;
     const restore = restoreDetails(context);
     if (journal.isDone('restore-files')) return StepPlan.done('done by an earlier run');
-    const plan = Object.entries(restore.backup?.trees ?? {}).map(
-      ([name, paths]) => `extract ${name}: ${paths.join(', ')}`,
-    );
+    const plan = Object.entries(restore.backup?.trees ?? {}).flatMap(([name, paths]) => {
+      const restored = paths.filter((path) => !restore.kept.includes(path));
+      return restored.length > 0 ? `extract ${name}: ${restored.join(', ')}` : [];
+    });
     const problems = journal.entry('restore-files') ? [] : await problemsOf(context);
     if (problems.length > 0) return StepPlan.impossible(...problems);
     const records = restore.records.filter((record) => record.node !== node);
@@ -198,6 +199,7 @@ async function problemsOf(context: SetupContext): Promise<string[]> {
   const sizes = needed.filter((name) => !pieceKey(name)).map((name) => archiveSize(restore, name));
   if (restore.media) sizes.push(archiveSize(restore.media, 'install.tar'));
   if (restore.images) sizes.push(archiveSize(restore.images, 'boot.tar'));
+  for (const { source, archive } of restore.supplements ?? []) sizes.push(archiveSize(source, archive));
   const shortage = await spaceProblem(context, { ...own, bytes: sizes.reduce((sum, size) => sum + size, own.bytes) });
   return shortage === undefined ? problems : [...problems, shortage];
 }

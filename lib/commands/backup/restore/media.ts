@@ -7,11 +7,21 @@ import { isBelow } from '../../../host/files/paths';
 import { runOk } from '../../../host/programs/run';
 import { shellWord } from '../../../host/programs/shell-word';
 import { errorText, tryCall } from '../../../ocf/failure';
-import { type BackupIndex, type ExcludedPath, hasImages, listBackups, readIndex, verifyBackup } from '../format';
-import { type RestoreDetails, type RestoreSource, unpackArchive } from './source';
+import {
+  type BackupIndex,
+  covers,
+  type ExcludedPath,
+  hasImages,
+  listBackups,
+  omittedPaths,
+  readIndex,
+  verifyBackup,
+} from '../format';
+import { type RestoreDetails, type RestoreSource, type Supplement, unpackArchive } from './source';
 
 // The media and packed images that a backup has left out come from one that was made with --with-install, or are made again. If it had
-// no room for the roots of images and the changes of media, those come from the newest backup that has them.
+// no room for the roots of images and the changes of media, those come from the newest backup that has them. So does any other
+// path that it has omitted.
 
 /** What the backup lacks in the trees that it restores. */
 function lackingPaths({ backup, kept }: Pick<RestoreDetails, 'backup' | 'kept'>): ExcludedPath[] {
@@ -33,6 +43,14 @@ export async function withMediaSource(
   kept: readonly string[],
   stop: AbortSignal,
 ): Promise<RestoreSource> {
+  return withSupplements(await withMediaAndImages(source, kept, stop), kept, stop);
+}
+
+async function withMediaAndImages(
+  source: RestoreSource,
+  kept: readonly string[],
+  stop: AbortSignal,
+): Promise<RestoreSource> {
   const { backup } = source;
   if (!backup || lackingPaths({ backup, kept }).length === 0) return source;
   const warnings = [...(source.warnings ?? [])];
@@ -50,6 +68,34 @@ export async function withMediaSource(
     }
   }
   return { ...source, warnings, images };
+}
+
+/** Looks for the shared paths that the source has omitted. */
+async function withSupplements(
+  source: RestoreSource,
+  kept: readonly string[],
+  stop: AbortSignal,
+): Promise<RestoreSource> {
+  const { backup } = source;
+  let wanted = omittedPaths(backup).filter((path) => !isBelow(path, kept));
+  if (!backup || wanted.length === 0) return source;
+  const warnings = [...(source.warnings ?? [])];
+  const supplements: Supplement[] = [];
+  for (const { path, index } of backupsOfPair(dirname(source.path), backup)) {
+    const available = wanted.filter((one) => covers(index, one));
+    for (const [archive, trees = []] of Object.entries({ ...index.trees, 'boot.tar': index.siteFiles?.trees })) {
+      const paths = available.filter((one) => isBelow(one, trees));
+      if (paths.length === 0) continue;
+      try {
+        supplements.push({ source: { path, backup: await verifyBackup(path, stop) }, archive, paths });
+        wanted = wanted.filter((one) => !paths.includes(one));
+      } catch (error) {
+        stop.throwIfAborted();
+        warnings.push(`${paths.join(', ')} cannot be taken from ${path}: ${errorText(error)}`);
+      }
+    }
+  }
+  return { ...source, warnings, supplements };
 }
 
 /** Of the paths that the backup lacks, those that `images` has in full, and the media of which it has the changed part. */
@@ -94,6 +140,13 @@ export async function restoreMedia(
   const { whole, partly } = pathsFromImages(restore);
   if (restore.media) await take(restore.media, 'install.tar', lacking, []);
   if (restore.images) await take(restore.images, 'boot.tar', whole, partly);
+  for (const { source, archive, paths } of restore.supplements ?? []) {
+    // Media and packed images that the other backup has left out stay in place.
+    const gaps = lackingPaths({ backup: source.backup, kept: [] });
+    const hasGaps = (path: string) => gaps.some((gap) => isBelow(gap.path, [path]));
+    const complete = paths.filter((path) => !hasGaps(path));
+    await take(source, archive, complete, paths.filter(hasGaps));
+  }
 }
 
 export async function removeTree(place: string): Promise<void> {

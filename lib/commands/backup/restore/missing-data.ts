@@ -15,10 +15,10 @@ import {
   neededFiles,
 } from '../../../xcat/files/missing';
 import { readFileTables } from '../../../xcat/files/table-files';
-import { excludedPathTexts, missingPieces } from '../format';
+import { excludedPathTexts, isSparedOnHost, missingPieces } from '../format';
 import { restoreDetails } from './files';
 import { editWarnings, pathsFromImages } from './media';
-import { type RestoreDetails, restoredPaths } from './source';
+import { doubtfulCopies, type RestoreDetails, restoredPaths } from './source';
 import { dumpTableReader } from './tables';
 
 // What a restore cannot bring back.
@@ -27,7 +27,7 @@ const searchMs = 600_000;
 
 /** Returns the plan's warnings about what the backup lacks. `copied` are the paths that come from the disk of `node`. */
 export function missingDataWarnings(
-  { path, backup, kept, media, images }: RestoreDetails,
+  { path, backup, kept, media, images, supplements = [] }: RestoreDetails,
   copied: readonly string[],
   node: string,
 ): string[] {
@@ -36,7 +36,9 @@ export function missingDataWarnings(
     paths.length === 0 ? [] : [`${text}: ${paths.join(', ')}`];
   const absent = copied.filter((tree) => !trees.includes(tree));
   const incomplete = copied.filter((tree) => trees.includes(tree));
-  const removedPieces = [{ path, backup }, media, images].flatMap((one) =>
+  const doubts = doubtfulCopies({ backup });
+  const unchecked = backup?.tornShares ? [] : (backup?.trees['shares.tar'] ?? []);
+  const removedPieces = [{ path, backup }, media, images, ...supplements.map(({ source }) => source)].flatMap((one) =>
     one ? missingPieces(one.path, one.backup?.files ?? []) : [],
   );
   return [
@@ -48,13 +50,30 @@ export function missingDataWarnings(
         : `these are restored without what the backup has left out, except for what is on the disk of ${node}`,
     ),
     ...(images ? [`the roots of images and the changes of media are taken from ${images.path}`] : []),
+    ...supplements.flatMap(({ source, paths }) =>
+      about(paths, `left out of the backup, and taken from ${source.path}`),
+    ),
+    ...supplements.flatMap(({ source, paths }) =>
+      about(
+        paths.filter((one) => isBelow(one, source.backup?.tornShares ?? [])),
+        `these are torn in ${source.path}; check them before you rely on them`,
+      ),
+    ),
+    ...about(unchecked, 'the backup does not record whether these were being written while it copied them'),
+    ...[...doubts].map(([tree, doubt]) =>
+      kept.includes(tree)
+        ? `used as it is on the storage: ${tree}; the backup's copy ${doubt}; to restore that anyway, also move ${tree} aside in the shared directory`
+        : `the backup's copy of ${tree} ${doubt}; check it before you rely on it`,
+    ),
     ...about(removedPieces, 'these parts of the backup are missing, and their files are not restored'),
     ...excludedPathTexts(leftOut).map((text) => `the backup has left out ${text}`),
-    ...kept.map((tree) =>
-      trees.includes(tree)
-        ? `used as it is on the storage: ${tree}; the backup's files of it, such as postscripts, templates or boot files, are not restored, and stay in ${join(path, 'boot.tar')}`
-        : `not in the backup, and used as it is on the storage: ${tree}`,
-    ),
+    ...kept
+      .filter((tree) => !doubts.has(tree))
+      .map((tree) =>
+        trees.includes(tree)
+          ? `used as it is on the storage: ${tree}; the backup's files of it, such as postscripts, templates or boot files, are not restored, and stay in ${join(path, 'boot.tar')}`
+          : `not in the backup, and used as it is on the storage: ${tree}`,
+      ),
   ];
 }
 
@@ -100,12 +119,12 @@ async function neededBy(context: SetupContext): Promise<readonly NeededFile[] | 
 function willExistAfter(context: SetupContext): (path: string) => boolean {
   const restore = restoreDetails(context);
   const { trees = [], leftOut = [] } = restore.backup?.siteFiles ?? {};
-  const spared = leftOut.flatMap(({ path, isReproducible }) => (isReproducible ? path : []));
+  const spared = leftOut.filter(isSparedOnHost).map(({ path }) => path);
   const replaced = [...restoredPaths(restore), ...trees];
-  const fromImages = pathsFromImages(restore).whole;
+  const fromOthers = [...pathsFromImages(restore).whole, ...(restore.supplements ?? []).flatMap(({ paths }) => paths)];
   return (path) => {
     if (isBelow(path, restore.kept)) return existsSync(context.directory + path);
-    if (isBelow(path, fromImages)) return true;
+    if (isBelow(path, fromOthers)) return true;
     if (restore.media && isBelow(path, spared) && isBelow(path, trees)) return true;
     return (isBelow(path, spared) || !isBelow(path, replaced)) && existsSync(path);
   };
@@ -115,7 +134,7 @@ function remakeWarnings(context: SetupContext, exists: (path: string) => boolean
   const restore = restoreDetails(context);
   // The nodeset that copies a kernel may install its nodes again. The copies that boot files need are listed as missing files.
   const absent = (restore.backup?.siteFiles?.leftOut ?? []).filter(
-    ({ path, isReproducible }) => isReproducible && !exists(path) && !path.includes('/xcat/osimage/'),
+    (one) => isSparedOnHost(one) && !exists(one.path) && !one.path.includes('/xcat/osimage/'),
   );
   return [
     ...excludedPathTexts(absent).map((text) => `make this again: ${text}`),

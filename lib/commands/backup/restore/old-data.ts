@@ -10,7 +10,7 @@ import { sharedServiceDirectories } from '../../../resources/services/data/direc
 import { recordsDirectory } from '../../../xcat/layout';
 import { manifestFile } from '../../../xcat/records/manifest';
 import { groupBy } from '../../../xcat/references/change';
-import { type RestoreSource, restoredPaths } from './source';
+import { doubtfulCopies, type RestoreSource, restoredPaths } from './source';
 
 // A restore overwrites nothing. What it would replace is first renamed into a new directory on the same storage, which takes no time and
 // no space. Everything else stays in place.
@@ -51,8 +51,11 @@ export async function findOldData(
   deadline: Deadline,
 ): Promise<OldData> {
   const storage = sharedStorage(directory, deadline);
-  const restored = restoredPaths(source).filter((path) => !isBelow(path, [records]));
   const reusable = ['/install', '/tftpboot', ...shares];
+  const spared: string[] = [];
+  for (const path of await existingPaths(storage, reusable))
+    if (doubtfulCopies(source).has(path) && !(await isEmpty(storage, path))) spared.push(path);
+  const restored = restoredPaths({ ...source, kept: spared }).filter((path) => !isBelow(path, [records]));
   const replaced = await existingPaths(storage, [
     ...restored,
     ...standard.filter((path) => !reusable.includes(path)),
@@ -78,6 +81,11 @@ async function identityOf(storage: SharedStorage, path: string): Promise<Identit
 async function existingPaths(storage: SharedStorage, paths: readonly string[]): Promise<string[]> {
   const kinds = await storage.kinds(paths.map((path) => storage.directory + path));
   return paths.filter((_path, index) => kinds[index] !== 'absent');
+}
+
+async function isEmpty(storage: SharedStorage, path: string): Promise<boolean> {
+  const { code, stdout } = await storage.run(['/bin/ls', '-A', '--', storage.directory + path]);
+  return code === 0 && stdout === '';
 }
 
 /** Puts a directory in place of its entries if all of them are among `paths`. That usually leaves /etc, /root and /var. */

@@ -4,6 +4,7 @@ import { Refusal } from '../../../changes/runner/refusal';
 import { problem } from '../../../findings/finding';
 import { remedy } from '../../../findings/remedy';
 import { unpack } from '../../../host/files/archive';
+import { isBelow } from '../../../host/files/paths';
 import { shellWord } from '../../../host/programs/shell-word';
 import { errorText, tryCall } from '../../../ocf/failure';
 import type { RestoreRequest } from '../../../options';
@@ -14,6 +15,7 @@ import {
   isBackup,
   listBackups,
   MissingPieces,
+  omittedPaths,
   readIndex,
   verifyBackup,
 } from '../format';
@@ -28,16 +30,35 @@ export interface RestoreSource {
   readonly media?: RestoreSource;
   /** If this one has no images: a backup whose boot.tar has their roots and the changes of media, and that is newer than `media`. */
   readonly images?: RestoreSource | undefined;
+  /** For the paths that this one has omitted: the backups that they are taken from. */
+  readonly supplements?: readonly Supplement[];
   /** What the plan says about the choice of this backup. */
   readonly warnings?: readonly string[];
+}
+
+/** The paths that are taken from an archive of another backup. */
+export interface Supplement {
+  readonly source: RestoreSource;
+  readonly archive: string;
+  readonly paths: readonly string[];
 }
 
 /** A source, plus what the restore determined before it began. */
 export type RestoreDetails = RestoreSource & Omit<RestoreRequest, 'backup'>;
 
 /** The paths that come out of the backup. */
-export function restoredPaths({ backup }: RestoreSource): string[] {
-  return [...new Set(Object.values(backup?.trees ?? {}).flat())];
+export function restoredPaths({ backup, kept = [] }: RestoreSource & { readonly kept?: readonly string[] }): string[] {
+  return [...new Set(Object.values(backup?.trees ?? {}).flat())].filter((path) => !kept.includes(path));
+}
+
+/** The paths of which the backup has a copy that must not replace the data on the storage unasked, each with what is wrong with it. */
+export function doubtfulCopies({ backup }: Pick<RestoreSource, 'backup'>): Map<string, string> {
+  const { 'shares.tar': shares = [], 'install.tar': install = [] } = backup?.trees ?? {};
+  const doubts = new Map<string, string>();
+  for (const tree of [...shares, ...install])
+    if (omittedPaths(backup).some((path) => isBelow(path, [tree]))) doubts.set(tree, 'is incomplete');
+  for (const share of backup?.tornShares ?? []) doubts.set(share, 'is torn, because it was being written');
+  return doubts;
 }
 
 /** The bytes of an archive with its pieces. */

@@ -187,11 +187,18 @@ test('a backup warns of DNS journals that cannot be listed, and of tables that n
       '../../../../lib/resources/services/data/directories': { sharedServiceDirectories: () => ['/var/named'] },
       '../../../../lib/changes/transfer/file-operations': { existsOnStorage: () => false },
       '../../../../lib/commands/backup/saved-tables': { examineSavedTables: async () => ({ rows: { site } }) },
-      '../../../../lib/commands/backup/site-files': { saveSiteFiles() {} },
+      '../../../../lib/commands/backup/site-files': { saveSiteFiles: () => ({ leftOut: [] }) },
     });
     const warnings: string[] = [];
     const manifest = { database: 'mariadb', paths: [] };
-    await saveContents({ directory, target: directory, manifest, stop: never, warn: (text) => warnings.push(text) });
+    await saveContents({
+      directory,
+      target: directory,
+      manifest,
+      excluded: [],
+      stop: never,
+      warn: (text) => warnings.push(text),
+    });
     return warnings.join('\n');
   };
   t.equal(await warningsWith([0, 0]), '');

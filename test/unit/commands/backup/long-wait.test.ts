@@ -13,13 +13,14 @@ async function saidDuring(t: Test, dumpMs: number): Promise<string[]> {
     [`${lib}/resources/services/data/directories`]: { sharedServiceDirectories: async () => [] },
     [`${lib}/changes/transfer/file-operations`]: { existsOnStorage: async () => false },
     [`${lib}/host/files/archive`]: { pack: async () => undefined },
-    [`${lib}/commands/backup/site-files`]: { saveSiteFiles: async () => ({}) },
+    [`${lib}/commands/backup/site-files`]: { saveSiteFiles: async () => ({ leftOut: [] }) },
   });
   const said: string[] = [];
   const manifest = { database: 'postgresql', paths: [] };
+  const job = { directory: '/shared', target: t.testdir(), excluded: [], stop: new AbortController().signal };
   mock.timers.enable({ apis: ['setTimeout'] });
   try {
-    await saveContents({ directory: '/shared', target: '/backup', manifest, say: (text) => said.push(text) });
+    await saveContents({ ...job, manifest, say: (text) => said.push(text) });
     mock.timers.runAll();
   } finally {
     mock.timers.reset();

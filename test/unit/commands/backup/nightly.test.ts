@@ -6,7 +6,9 @@ import { propertySetXml } from '../../../../lib/cluster/property-set';
 import { deleteOldBackups, requireMounted } from '../../../../lib/commands/backup/destination';
 import { writeIndexAndChecksums } from '../../../../lib/commands/backup/format';
 import { isLeftToOwnJob, startOfNight } from '../../../../lib/commands/backup/nightly';
+import { failedBackupFinding } from '../../../../lib/commands/check/backups';
 import { nightlySettings, ownBackupJobs } from '../../../../lib/commands/settings/nightly-backup';
+import { printedCommands } from '../../printed';
 import { clusterOf } from '../check/samples';
 
 /** The runner gives this file a private /etc and /var. */
@@ -57,17 +59,19 @@ test('a backup becomes due at 03:00 local time', async (t) => {
 });
 
 test('the settings come from xcatha.conf, and a bad one is named with its line', async (t) => {
-  t.strictSame(nightlySettings(), { isOn: true, directory: '/var/backups/xcat', keep: 14 });
+  t.strictSame(nightlySettings(), { isOn: true, directory: '/var/backups/xcat', keep: 14, exclude: [] });
   const read = (text: string) => {
     write(t, '/etc/xcatha.conf', text, 0o600);
     return nightlySettings();
   };
   const edited = '\ufeffkeep = 2\r\nNightly_Backup = Off\r\nnightly-directory = "/srv/b/" # NAS\r\nnightly-keep=30';
-  t.strictSame(read(edited), { isOn: false, directory: '/srv/b', keep: 30 });
+  t.strictSame(read(edited), { isOn: false, directory: '/srv/b', keep: 30, exclude: [] });
+  t.strictSame(read('exclude = /install/repos\nEXCLUDE = "/srv/my data"').exclude, ['/install/repos', '/srv/my data']);
   const mistakes = {
     'nightly-backup = never': /line 1: nightly-backup "never" must be yes or no/,
     'nightly-keep = 0': /line 1: nightly-keep "0" must be a whole number/,
     'nightly-directory = backups': /line 1: nightly-directory "backups" must be an absolute path/,
+    'exclude = repos': /line 1: exclude "repos" must be an absolute path/,
     'nightly-dir = /b': /line 1: unknown key nightly-dir/,
     'nightly-keep = 1\nnightly-keep = 9': /line 2: nightly-keep is already set in line 1/,
   };
@@ -120,4 +124,24 @@ test('a failed run is shown until a good backup follows, and only for its own da
   t.ok(lastRunFailure(cib, 's', backupOf(1)));
   t.equal(lastRunFailure(cib, 's', backupOf(3)), undefined);
   t.equal(lastRunFailure(cib, 'other', undefined), undefined);
+});
+
+test('the advice after a failed run names the directory of that run', async (t) => {
+  const advice = async (directory?: string) => {
+    let xml = '';
+    const { recordBackupRun } = t.mockRequire('../../../../lib/cluster/last-backup', {
+      '../../../../lib/cluster/property-set': {
+        async putPropertySet(id, values) {
+          xml = propertySetXml(id, values);
+        },
+      },
+    });
+    await recordBackupRun({ failure: { at: '2027-01-02T03:00:00.000Z', node: 'mn2', reason: 'full', directory } }, 's');
+    const { cib } = await clusterOf({ cib: (text) => text.replace('</crm_config>', `${xml}$&`) });
+    return printedCommands(failedBackupFinding(lastRunFailure(cib, 's', undefined)));
+  };
+  t.strictSame(await advice('/mnt/my nas'), ["xcatha-setup backup '/mnt/my nas'"]);
+  t.strictSame(await advice(), ['xcatha-setup backup /var/backups/xcat']);
+  write(t, '/etc/xcatha.conf', 'nightly-directory = /dev/shm/xcat', 0o600);
+  t.strictSame(await advice(), [], 'a backup in memory would hide the problem');
 });

@@ -186,6 +186,7 @@ test('a restore names the units, paths and addresses of the backup that the pair
     extraVips: [{ ...address, ip: '10.1.0.100' }],
   });
   t.strictSame(restoreWarnings(context).map(findingText), [
+    'the backup does not record whether these were being written while it copied them: /srv/a',
     'not restored: --unit slurmctld:critical; install it on both nodes, then add it with xcatha-setup',
     'the pair no longer shares /srv/b: its saved data goes to /shared/srv/b, unused',
     'the backup names 10.2.0.100, which the pair no longer has: afterwards run xcatha-setup retire --extra-vip 10.2.0.100',
