@@ -13,7 +13,7 @@ import { type AffectedDir, callerCwdWarnings, callersToBeEnded } from './caller-
 import { describeError, type ErrorReport } from './errors';
 import { JsonReporter } from './json';
 import { ProgressReporter } from './progress';
-import { Session } from './session';
+import { answerMinutes, Session } from './session';
 import { formatMessage, print } from './terminal';
 
 /** A change of this node that has been planned. A command carries out several if one can only be planned after another. */
@@ -176,8 +176,10 @@ export class ChangeRunner {
     }
     const unseen = process.stderr.isTTY ? [] : warnings;
     const lines = unseen.map((one) => formatMessage(toObservation(one), 'warning: ', session.stderr));
-    if (!(await session.confirm(lines.join('') + plan + question)))
-      throw new Refusal(['not confirmed: nothing was changed']);
+    const answer = await session.confirm(lines.join('') + plan + question);
+    if (answer === 'no') throw new Refusal(['not confirmed: nothing was changed']);
+    if (answer === 'unanswered')
+      throw new Refusal([`no answer in ${answerMinutes} minutes: nothing was changed; to run unattended, add --yes`]);
   }
 
   private async waitForRequests({ awaitsRequests }: PlannedChange): Promise<void> {

@@ -5,7 +5,7 @@ import type { Message } from '../../findings/finding';
 import { hasEnded, isInBackground } from '../../host/programs/processes';
 import { useSeparateProcessGroups } from '../../host/programs/run';
 import { openSyslog } from '../../host/syslog';
-import { sleep } from '../../ocf/deadline';
+import { raceTimeout, sleep } from '../../ocf/deadline';
 import { errnoName, tryCall } from '../../ocf/failure';
 import { type Log, noLog } from '../../ocf/log';
 import { maskKeys } from '../../ocf/secrets';
@@ -14,6 +14,8 @@ import { formatMessage, standardTerminal, type Terminal, waitingLine } from './t
 const interruptions = ['SIGINT', 'SIGTERM'] as const;
 /** The delay before retrying a write to a full pipe. */
 const pauseMs = 50;
+/** Ansible and `ssh -t` give a command a terminal on which nobody may ever answer. */
+export const answerMinutes = 5;
 
 /**
  * The administrator's session, for a command that has to outlive it. Stopping the management node cuts off ssh sessions to the virtual
@@ -76,11 +78,11 @@ export class Session {
   }
 
   /** Asks a question on the controlling terminal. A hangup or an interruption, even an earlier one, counts as no. */
-  async confirm(question: string): Promise<boolean> {
+  async confirm(question: string): Promise<'yes' | 'no' | 'unanswered'> {
     const { createInterface } = await import('node:readline');
     const signal = AbortSignal.any([this.hangup.signal, this.catchInterruptions()]);
     const keyboard = signal.aborted ? undefined : openControllingTerminal();
-    if (this.terminal === undefined || keyboard === undefined) return false;
+    if (this.terminal === undefined || keyboard === undefined) return 'no';
     const prompt = `${question} [y/N] `;
     waitingLine.beforeOutput(prompt);
     this.enqueue(this.terminal, maskKeys(prompt));
@@ -89,16 +91,21 @@ export class Session {
     if (isInBackground(process.pid)) input.setRawMode(true).setRawMode(false);
     // Terminal mode is off, so that Ctrl-C still raises SIGINT.
     const lines = createInterface({ input, terminal: false });
-    const answer = await new Promise<string>((resolve) => {
+    const typed = new Promise<string>((resolve) => {
       const unanswered = () => resolve('');
       lines.once('line', resolve).once('close', unanswered).on('error', unanswered);
       input.on('error', unanswered);
       signal.addEventListener('abort', unanswered);
     });
+    const answer = await raceTimeout(typed, answerMinutes * 60_000, undefined);
     lines.close();
     input.destroy();
-    waitingLine.beforeOutput(`${answer}\n`);
-    return !signal.aborted && /^y(es)?$/i.test(answer.trim());
+    waitingLine.beforeOutput('\n');
+    if (answer === undefined) {
+      this.enqueue(this.terminal, '\n');
+      return 'unanswered';
+    }
+    return !signal.aborted && /^y(es)?$/i.test(answer.trim()) ? 'yes' : 'no';
   }
 
   /** Waits for a slow reader to take the rest of the output. The work is over, so Ctrl-C and kill end the program again. */

@@ -129,6 +129,13 @@ for (const [answer, code, stdout] of [
   });
 }
 
+test('a question that nobody answers in five minutes is a no, and the message names --yes', async (t) => {
+  const command = start(t, onTerminal('hurried'));
+  await command.waitFor('exit');
+  t.match(command.events(), /^planning.*\nexit 2\n$/);
+  t.match((await command.finish()).stdout, /\[y\/N\] \r\n.*no answer in 5 minutes: nothing was changed.*add --yes/s);
+});
+
 /** Runs a shell line on a terminal. */
 const lineOnTerminal = (line: string) =>
   `exec script --quiet --return --command "${line.replace('driven', '$RUN')}" /dev/null`;

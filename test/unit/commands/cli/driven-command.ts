@@ -18,6 +18,12 @@ const effect = (['ended', 'obstacle'] as const).find((one) => words.includes(one
 const switches: AffectedDir[] = affectedDirs(effect, [join(directory, 'install')]);
 const limitMs = 120_000;
 
+// With the word "hurried", five minutes pass in a moment.
+if (words.includes('hurried')) {
+  const usual = setTimeout;
+  globalThis.setTimeout = ((work, ms) => usual(work, ms === 5 * 60_000 ? 100 : ms)) as typeof setTimeout;
+}
+
 function note(event: string): void {
   appendFileSync(events, `${event}\n`);
 }
