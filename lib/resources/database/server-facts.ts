@@ -94,6 +94,8 @@ async function lockHolder(kind: ServerKind, connection: DatabaseConnection, cont
 
 /** ENOSPC in a server's log. MariaDB often gives only its number. */
 const noSpace = /No space left on device|disk (is )?full|\b(error( number)?|errno|errcode):? 28\b/i;
+/** A file in one of the host's directories for temporary files. */
+const temporaryFile = /(?<![\w./-])(\/var)?\/tmp(?=\/)/;
 
 async function whyDown({ kind, server, deadline }: ServerContext, start?: StartAttempt): Promise<DatabaseFacts> {
   const { name, engine } = kind;
@@ -116,6 +118,12 @@ async function whyDown({ kind, server, deadline }: ServerContext, start?: StartA
   const down = `${name} (unit ${unit}) ${start ? 'exited after it started' : 'does not run'}`;
   // A unit that is masked or unknown logs nothing.
   const downMessage = error ? `${down}: ${error}` : (start?.error ?? down);
+  const temporary =
+    /Read-only file system/.test(error) || noSpace.test(error) ? temporaryFile.exec(error)?.[0] : undefined;
+  if (temporary) {
+    const message = `${name} cannot write to ${temporary} on this node; ${downMessage}`;
+    return { name, problem: { id: 'db-down', message }, mistake };
+  }
   if (noSpace.test(error)) {
     const message = `${name} has no space left on the shared directory (${error}); free some space`;
     return { name, problem: { id: 'db-disk-full', message }, mistake };

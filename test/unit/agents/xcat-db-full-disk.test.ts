@@ -54,3 +54,15 @@ test('a full disk does not turn a mistake in the configuration into a failure', 
   t.match(await monitor("[ERROR] mariadbd: unknown variable 'max_conections=5'"), mistake);
   t.match(await monitor(''), mistake, 'nor when the mistake is only remembered');
 });
+
+test('a /tmp that is read-only or full is named, and the shared directory is not blamed', async (t) => {
+  const monitor = await afterExit(t, full);
+  const cannotCreate = (file: string, errno: string) =>
+    `[ERROR] mariadbd: Can't create/write to file '${file}' (Errcode: ${errno})`;
+  const noSpace = '28 "No space left on device"';
+  for (const errno of ['30 "Read-only file system"', noSpace]) {
+    const reason = /^\[db-down\] MariaDB cannot write to \/tmp on this node/;
+    t.match(await monitor(cannotCreate('/tmp/ibV3bjvL', errno)), { code: 1, reason }, errno);
+  }
+  t.match(await monitor(cannotCreate('/var/lib/mysql/tmp/ibV3bjvL', noSpace)), { reason: /^\[db-disk-full\]/ });
+});
