@@ -37,3 +37,7 @@ export async function loadPerlModules(
   const failure = name === undefined ? undefined : { name, error };
   return { loaded: marked('loaded'), failure, files: [...new Set(marked('file'))] };
 }
+
+export function perlString(text: string): string {
+  return `'${text.replace(/['\\]/g, '\\$&')}'`;
+}

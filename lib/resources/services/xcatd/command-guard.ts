@@ -2,11 +2,12 @@ import { existsSync } from 'node:fs';
 import { basename, dirname } from 'node:path';
 import { removeFile, replaceFile } from '../../../host/files/atomic-file';
 import { readLocalFile } from '../../../host/files/local-file';
+import { perlString } from '../../../host/programs/perl';
 import { callerVariable } from '../../../host/programs/run';
 import { selfCommand } from '../../../host/programs/self';
 import { runStateDirectory } from '../../../host/run-state';
 import { catalogue, type ServiceName, serviceNames } from '../catalogue';
-import { flushHookFile, perlString, refusalCode } from './flush-hook';
+import { flushHookFile, refusalCode } from './flush-hook';
 
 // Perl that makes xCAT's programs ask xcatha before they do work that would be lost (docs/xcat.md, section 4). It is on a host from the
 // set-up until the removal, so no start, stop or boot has to change it.
@@ -34,6 +35,7 @@ no warnings;
 our %tabspec = ();
 my @ask = (${ask.map(perlString).join(', ')});
 my %configures_service = map { $_ => 1 } qw(${serviceNames.flatMap(commandsConfiguring).join(' ')});
+my %loads_client_late = map { $_ => 1 } qw(xdsh xdcp genimage);
 
 # Returns why a command must not run, or nothing. On the active node, a client leaves that to xcatd.
 sub refusal {
@@ -48,6 +50,21 @@ sub refusal {
     my $cause = join(' ', split(' ', <$child>));
     close($child);
     return $? >> 8 == ${refusalCode} ? "xcatha: $command was not run, because $cause" : ();
+}
+
+sub exit_if_refused {
+    my $refusal = refusal(@_) or return;
+    print STDERR "Error: $refusal\\n";
+    exit 1;
+}
+
+# For a client of another host's xcatd. With options such as -B and -c, xdsh uses this host's tables all the same.
+sub guard_tables {
+    my ($command, $open_table) = (shift, \\&xCAT::Table::new);
+    *xCAT::Table::new = sub {
+        exit_if_refused($command);
+        &$open_table;
+    };
 }
 
 # For an xcatd that the cluster has not started, such as the one that an upgrade of xCAT leaves running.
@@ -69,10 +86,8 @@ INIT {
     my $command = $is_xcatd ? 'xcatd' : $0 =~ s{.*/}{}r;
     # The request may be for the active node.
     return if $asks_xcatd && $ENV{XCATHOST};
-    if (my $refusal = refusal($command, $asks_xcatd)) {
-        print STDERR "Error: $refusal\\n";
-        exit 1;
-    }
+    return guard_tables($command) if $loads_client_late{$command} && $ENV{XCATHOST} && !$ENV{XCATBYPASS};
+    exit_if_refused($command, $asks_xcatd);
     guard_requests() if $is_xcatd && !$INC{${perlString(flushHookFile)}};
 }
 

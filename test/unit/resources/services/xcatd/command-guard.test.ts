@@ -64,6 +64,22 @@ test("xcatha's own commands and a request to another host run, but XCATHOST open
   t.match(perl('chtab', tableProgram, remote), /^1 Error/);
 });
 
+test("xdsh, xdcp and genimage reach another host, although they load the client late, but not this host's tables", async (t) => {
+  await install(t);
+  const late = (work: string) =>
+    `BEGIN { require '${guardModule}' } sub xCAT::Table::new { print 'opened' } require xCAT::Client; ${work}`;
+  const remote = { XCATHOST: 'xcatmn:3001' };
+  for (const command of ['xdsh', 'xdcp', 'genimage']) {
+    const refusal = `1 Error: xcatha: ${command} was not run, because guard ${command}`;
+    t.match(perl(command, late('xCAT::Client::submit()'), remote), /^0 ran/, command);
+    t.equal(perl(command, late("xCAT::Table->new('site')"), remote), refusal);
+    t.equal(perl(command, late('xCAT::Client::submit()')), refusal);
+    t.equal(perl(command, late('xCAT::Client::submit()'), { ...remote, XCATBYPASS: '1' }), refusal);
+  }
+  storeState('shareddata', {});
+  t.equal(perl('xdsh', late("xCAT::Table->new('site')"), remote), '0 opened', 'the active node has the right tables');
+});
+
 test("on the active node, xcatha is asked only where a service's configuration is written without xcatd", async (t) => {
   await install(t);
   storeState('shareddata', {});
