@@ -41,6 +41,8 @@ export const nodeAttributes = {
   runningServices: (resource: string) => privateOne(`xcatha-running-${resource}`),
   /** The requests that xcatd is processing, which a move would cut off. */
   xcatdRequests: privateOne('xcatha-requests'),
+  /** The active node: a move that is run on another node wants new requests held back. Each new value renews that. */
+  requestHold: privateOne('xcatha-request-hold'),
   /** The processes that a move may end to free the shared disk. */
   diskHolders: privateOne('xcatha-disk-holders'),
   /** A passive node: where it had the shared disk mounted at the last probe. */

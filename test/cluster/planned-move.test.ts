@@ -80,6 +80,33 @@ test('a copy into /install holds a move up, and an editor, a log and an open fil
   await site.move('mn2');
 });
 
+test('a move waits for dpkg in an image, while the script of a package is silent', async (t) => {
+  await mn2.writeFile('/srv/deb/DEBIAN/control', 'Package: slow\nVersion: 1\nArchitecture: all\n');
+  await mn2.writeFile('/srv/deb/DEBIAN/postinst', '#!/bin/sh\nuntil [ -e /run/go-on ]; do sleep 1; done\n', 0o755);
+  await shell(mn2, 'dpkg-deb -b /srv/deb; mkdir -p /install/root/var/lib/dpkg');
+  await openShell(mn2, 'dpkg', '/', 'dpkg --root /install/root --force-script-chrootless -i /srv/deb.deb');
+  const isSeen = async () => /dpkg writing/.test((await shell(mn1, 'xcatha-failover -a --dry-run')).stdout);
+  await waitUntil(isSeen, 120_000, 'the active node names dpkg');
+  t.match(await shell(mn2, 'xcatha-failover -d --wait-for-requests 15s'), { code: 2, stdout: /still.*dpkg writing/ });
+  await mn2.writeFile('/run/go-on', '');
+  t.match(await shell(mn2, 'xcatha-failover -d'), { code: 0 });
+  t.match((await shell(mn1, 'dpkg --root /install/root -l slow')).stdout, /^ii +slow/m);
+  await mn2.exec(['systemctl', 'kill', '--signal=KILL', 'dpkg']);
+});
+
+test('a move gets through loops of chdef, and loses none that has succeeded', async (t) => {
+  const names = ['loop1', 'loop2', 'loop3'];
+  const loop = (name: string) =>
+    `n=0; while chdef -t node ${name} groups=all usercomment=$((n + 1)) >/dev/null; do n=$((n + 1)); done; echo "last $n"`;
+  const loops = Promise.all(names.map((name) => shell(mn1, loop(name))));
+  await runs(mn1, 'chdef');
+  t.match(await shell(mn2, 'xcatha-failover -a --wait-for-requests 120s'), { code: 0 });
+  for (const [index, { stdout }] of (await loops).entries()) {
+    const last = /last (\d+)/.exec(stdout)?.[1];
+    t.match((await shell(mn2, `lsdef ${names[index]} -i usercomment`)).stdout, `usercomment=${last}\n`, stdout);
+  }
+});
+
 if (process.env.LAB_XCAT) {
   test('a move waits for packimage', async (t) => {
     const image = '/install/netboot/image';

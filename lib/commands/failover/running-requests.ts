@@ -23,11 +23,14 @@ import {
 } from '../../resources/services/xcatd/requests';
 import { processesEndedByMove } from '../../resources/shared-data/disk-users';
 import { dataSetInUse } from '../../xcat/attached-data';
+import { holdNewRequests } from './hold-requests';
 import type { FailoverPlan } from './plan';
 
 /** The active node publishes its requests every second. */
 const everyMs = 1000;
 const defaultWaitMs = 600_000;
+/** New requests are held back only for those that have run for less than this. */
+const shortSeconds = 10;
 const moveAdvice = 'nothing was moved: try again later, give --wait-for-requests a longer time, or add --force';
 
 type Stopping = NonNullable<FailoverPlan['stops']>;
@@ -41,6 +44,11 @@ async function requestsOn({ node, isHere }: Stopping): Promise<XcatdRequests | u
     runningRequests(),
     published?.oldest.filter(({ pid, isWriter }) => isWriter && !hasEnded(pid)) ?? [],
   );
+}
+
+/** Whether a request is running that may go on for long. Holding back new requests would not shorten the wait for a writer either. */
+function hasLongOne({ oldest }: XcatdRequests): boolean {
+  return oldest.some((one) => one.isWriter || isFlash(one) || Date.now() / 1000 - one.began >= shortSeconds);
 }
 
 function flashRisk({ oldest }: XcatdRequests): string {
@@ -95,17 +103,32 @@ export class RequestWait {
   }
 
   /**
-   * Returns whether requests have ended meanwhile. The caller then plans anew, and calls this again. With --force, the move goes ahead after
-   * the limit. @throws Failure `requests-running`, `requests-unknown`.
+   * Returns whether it has waited. The caller then plans anew, and calls this again. If new requests have come by then, further ones are
+   * held back. With --force, the move goes ahead after the limit. @throws Failure `requests-running`, `requests-unknown`.
    */
   async untilIdle({ stops }: Pick<FailoverPlan, 'stops'>): Promise<boolean> {
     if (!stops || (this.options.force && (this.limitMs === 0 || this.deadline?.passed()))) return false;
-    const first = await requestsOn(stops);
+    let first = await requestsOn(stops);
+    if (first?.count && !hasLongOne(first) && this.deadline?.passed() === false)
+      first = await this.drain(stops, this.deadline);
     const last = first?.count ? await this.watch(stops, first) : first;
-    if (!this.options.force && !this.stop?.aborted) this.requireIdle(stops.node, last);
+    const isFinal = !last || this.deadline?.passed();
+    if (isFinal && !this.options.force && !this.stop?.aborted) this.requireIdle(stops.node, last);
     return Boolean(first?.count) && !this.stop?.aborted;
   }
 
+  /** Lets short requests end while new ones are held back. If they all do, the hold stays for the stop of xcatd. */
+  private async drain(stops: Stopping, deadline: Deadline): Promise<XcatdRequests | undefined> {
+    this.say(`requests keep coming on ${stops.node}: holding back new ones for a few seconds`);
+    const limit = deadline.within(shortSeconds * 1000);
+    const release = await holdNewRequests(stops);
+    const isOver = (now: XcatdRequests | undefined) => !now?.count || hasLongOne(now) || this.stop?.aborted === true;
+    const last = await pollUntil(() => requestsOn(stops), isOver, limit, everyMs / 4);
+    if (last?.count !== 0 || this.stop?.aborted) release();
+    return last;
+  }
+
+  /** Waits for these requests, and for any long one. */
   private watch(stops: Stopping, first: XcatdRequests): Promise<XcatdRequests | undefined> {
     this.deadline ??= Deadline.in(this.limitMs);
     const seconds = Math.round(this.deadline.remaining() / 1000);
@@ -117,7 +140,9 @@ export class RequestWait {
       oldest = now?.oldest[0]?.pid;
       return now;
     };
-    return pollUntil(look, (now) => !now?.count || this.stop?.aborted === true, this.deadline, everyMs);
+    const awaited = first.oldest.map(({ pid }) => pid);
+    const mustWait = (now: XcatdRequests) => hasLongOne(now) || now.oldest.some(({ pid }) => awaited.includes(pid));
+    return pollUntil(look, (now) => !now || !mustWait(now) || this.stop?.aborted === true, this.deadline, everyMs);
   }
 
   private requireIdle(node: string, requests: XcatdRequests | undefined): void {
@@ -140,6 +165,7 @@ export async function awaitRequests({ say, stop }: Pick<StepIo, 'say' | 'stop'>)
     isHere: node === undefined || dataSetInUse() !== undefined,
   };
   const advice = 'try again later, or end them: ps shows a request as "xcatd SSL: COMMAND"';
-  await new RequestWait({}, say, stop, advice).untilIdle({ stops });
+  const requests = new RequestWait({}, say, stop, advice);
+  while (await requests.untilIdle({ stops }));
   if (stop.aborted) throw new Error('interrupted while waiting for running commands');
 }

@@ -16,6 +16,8 @@ import { titles } from './titles';
 const ENDING = 1200;
 /** How many requests may be under way, unless site.xcatmaxconnections says it. */
 const CONNECTIONS = 64;
+/** The real UDP listener deletes it as soon as the daemon is told to stop. */
+const UDP_PID_FILE = '/run/xcat/udpservice.pid';
 
 /** `xcatd: SSL listener`: starts the workers, serves clients on site.xcatdport and ends in order on TERM. */
 export async function runMainProcess(): Promise<void> {
@@ -40,6 +42,7 @@ export async function runMainProcess(): Promise<void> {
   const server = createServer({ allowHalfOpen: true }, (socket) => requests.accept(socket));
   await takePort(server, Number(site.get('xcatdport')));
   writeFileSync(pidFile, `${process.pid}\n`);
+  writeFileSync(UDP_PID_FILE, `${workers[1].pid}\n`);
   const hurry = new AbortController();
   let signals = 0;
   process.on('SIGTERM', () => {
@@ -59,6 +62,7 @@ async function endInOrder(
   hurry: AbortSignal,
 ): Promise<void> {
   server.close();
+  rmSync(UDP_PID_FILE, { force: true });
   // The ports for compute nodes close at once, however long the requests take.
   for (const worker of workers) if (worker.spawnargs[0] === titles.installMonitor) void end(worker);
   await requests.allDone();

@@ -1,4 +1,5 @@
 import { existsSync, readdirSync } from 'node:fs';
+import { withTitleOf } from './borrowed-title';
 
 const directory = '/opt/xcat/lib/perl/xCAT_schema';
 
@@ -55,7 +56,7 @@ export async function withModules<T>(
     perl.stdin.write(`${message}\n`);
     void perl.stdin.flush();
   };
-  const isAdmitted = (await perl.stdout.text()) !== '';
+  const isAdmitted = (await withTitleOf(perl.pid, perl.stdout.text())) !== '';
   const result = isAdmitted ? await work(tell).finally(() => perl.stdin.end()) : undefined;
   const error = (await perl.stderr.text()).replace(/^Error: /, '').trim();
   return (await perl.exited) === 0 ? { result } : { result, error };

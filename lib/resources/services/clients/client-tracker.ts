@@ -9,13 +9,15 @@ import {
 import { sharedStorage, storageTimeoutMs } from '../../../host/storage/storage';
 import { Deadline, sleep } from '../../../ocf/deadline';
 import { errorText, succeeds } from '../../../ocf/failure';
+import { thisNode } from '../../../pacemaker/access';
 import { publishRecord } from '../../../pacemaker/attribute-records';
 import { pacemakerRuns } from '../../../pacemaker/installation';
-import { nodeAttributes } from '../../../pacemaker/node-attributes';
+import { attributeOf, nodeAttributes } from '../../../pacemaker/node-attributes';
 import { attachedPaths, dataSetInUse } from '../../../xcat/attached-data';
 import { savedStateDirectory } from '../../saved-state/saved-state';
 import { processesEndedByMove } from '../../shared-data/disk-users';
 import { nfsChangeSaver } from '../nfs/saved-clients';
+import { renewHold } from '../xcatd/request-hold';
 import { noRequests, publishRequests, runningRequests, withWriters } from '../xcatd/requests';
 import { fileWriterWatch } from './file-writers';
 
@@ -27,6 +29,8 @@ import { fileWriterWatch } from './file-writers';
 
 const connectionsEveryMs = 200;
 const requestsEveryMs = 1000;
+/** For how many rounds after a request a move may still ask for a hold. */
+const holdRounds = 15;
 const nfsEveryMs = 500;
 const holdersEveryMs = 10_000;
 /** The pause after each round of tickles. A peer may miss one, or still send its answer to the previous node. */
@@ -94,7 +98,9 @@ export async function trackXcatdRequests(directory: string, stop: AbortSignal): 
   let published: string | undefined;
   let requests = noRequests;
   let seen: number[] = [];
+  const relayHold = holdRelay();
   do {
+    await relayHold(requests.count > 0);
     // A request gets its title some time after its connection was accepted.
     seen = [...seen.slice(-10), acceptedConnectionCount()];
     if (published === undefined || requests.count > 0 || seen[0] !== seen.at(-1)) requests = runningRequests();
@@ -103,6 +109,27 @@ export async function trackXcatdRequests(directory: string, stop: AbortSignal): 
     if (key !== published && pacemakerRuns()) published = (await publishRequests(all)) ? key : undefined;
   } while (await sleep(requestsEveryMs, stop));
   if (published !== '0' && pacemakerRuns()) await publishRequests(noRequests);
+}
+
+/** Returns a function that renews the hold on new requests for a move on another node. An idle node does not ask the cluster. */
+function holdRelay(): (isBusy: boolean) => Promise<void> {
+  let node: string | undefined;
+  let former: string | undefined;
+  let roundsLeft = 0;
+  const readDemand = async () => {
+    node ??= await thisNode();
+    return (await attributeOf(node, nodeAttributes.requestHold, Deadline.in(5000))) ?? '';
+  };
+  return async (isBusy) => {
+    roundsLeft = isBusy ? holdRounds : roundsLeft - 1;
+    const demand = roundsLeft > 0 && pacemakerRuns() ? await readDemand().catch(() => undefined) : undefined;
+    // The first value may be that of an earlier move.
+    if (demand && former !== undefined && demand !== former) {
+      renewHold();
+      roundsLeft = holdRounds;
+    }
+    former = demand;
+  };
 }
 
 /** Publishes the processes that a move may end, for a move that is planned on the other node. */

@@ -2,12 +2,14 @@ import { rmSync, statSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { removeFile, replaceFile } from '../../../host/files/atomic-file';
 import { readLocalFile } from '../../../host/files/local-file';
+import { perlString } from '../../../host/programs/perl';
 import { openFiles } from '../../../host/programs/processes';
 import { runOk } from '../../../host/programs/run';
 import { selfCommand } from '../../../host/programs/self';
 import type { Deadline } from '../../../ocf/deadline';
 import { configurationDirectory } from '../../../xcat/layout';
 import { makednsMark } from '../dns/main-files';
+import { holdHookText } from './request-hold';
 import { tftpHookText } from './tftp-hook';
 
 // A Perl module that makes xCAT flush a command's result before it reports success (docs/xcat.md, section 11). A plugin could not do
@@ -136,6 +138,7 @@ sub with_mark {
     &$plugin_command;
 }
 
+${holdHookText()}
 # In xcatd, the client exits when it receives "serverdone".
 INIT {
     return unless defined &main::plugin_command && defined &main::send_response;
@@ -143,7 +146,7 @@ INIT {
     *main::plugin_command = sub {
         my ($command, $connection, $callback) = ($_[0]{command}[0], @_[ 1, 2 ]);
         # A plugin's own requests belong to a command that has been admitted.
-        my $refusal = !$request && refusal($_[0]);
+        my $refusal = !$request && (refusal($_[0]) || await_hold($_[0]));
         $refusal ||= update_hosts($command) if $reads_hosts{$command};
         if ($refusal) {
             my %error = (error => [$refusal], errorcode => [1]);
@@ -176,10 +179,6 @@ END {
 ${tftpHookText}
 1;
 `;
-}
-
-export function perlString(text: string): string {
-  return `'${text.replace(/['\\]/g, '\\$&')}'`;
 }
 
 /** An xcatd that starts afterwards loads it. @throws as runOk; system errors. */

@@ -6,6 +6,7 @@ import { succeeds } from '../../../ocf/failure';
 import { printable } from '../../../ocf/parameters';
 import { attributeOf, nodeAttributes, setAttribute } from '../../../pacemaker/node-attributes';
 import { findXcatProcesses } from '../../../xcat/processes';
+import { harmlessCommand } from './harmless-commands';
 
 /** The requests that xcatd is processing, and that a move must not cut off. */
 export interface XcatdRequests {
@@ -28,19 +29,6 @@ const namedAtMost = 5;
 const titleLength = 100;
 const prefix = 'xcatd SSL: ';
 
-/** The commands that a move may cut off. Any other is taken to change something, including a site's own. */
-const harmlessCommands = [
-  // A connection that has sent no request yet.
-  'Instance',
-  // Queries of the tables, and of the nodes.
-  'ls(xcatd|def|tree|vm|slp)|tab(dump|grep)|gettab|nodels|get(AllEntries|Attribs|NodesAttribs|Tables\\w+Attribs)',
-  'nodestat|nodestat_internal|rinv|rvitals|mon(ls|show)|nodediscover(ls|status)',
-  // Consoles.
-  'get[a-z]*cons|getrvidparms',
-  // Booting nodes, whose service node may pass a request on with its own certificate.
-  'get(adapter|bmcconfig|credentials|destiny|postscript)|nextdestiny|lite(file|tree)|syncfiles',
-];
-const harmlessCommand = new RegExp(`^(${harmlessCommands.join('|')})( |:|$)`);
 /** A user's request ends in `for USER@HOST`. A node has no certificate, and so no user. */
 const fromNode = /^\S+( to \S+)? for [^@\s]+( |$)/;
 /** The title of an rpower request has its node range, but only the client's command line has the action. */

@@ -2,6 +2,7 @@ import { Command } from 'commander';
 import { type Test, test } from 'tap';
 import * as deadlines from '../../../../lib/ocf/deadline';
 import * as requests from '../../../../lib/resources/services/xcatd/requests';
+import { fakeClock } from '../../fake-clock';
 
 // That a run of xcatha-setup which stops xcatd waits for its requests. failover/running-requests.test.ts has the wait itself.
 
@@ -14,6 +15,7 @@ const changed = (path: string, exports: object) => ({
 
 /** Runs commands on mn2 while mn1 is active. A wait ends at once. `events` has the steps that have run, and the messages. */
 function pair(t: Test, stopping: object, options: object = {}) {
+  fakeClock(t);
   const site = { events: [] as string[], isBusy: true, afterCopy: () => {}, stop: new AbortController() };
   const step = (id: string, more: object, effect = () => {}) => ({
     id,
@@ -44,7 +46,7 @@ function pair(t: Test, stopping: object, options: object = {}) {
   }
   const mocks = {
     [`${lib}/commands/cli/session`]: { Session },
-    [`${lib}/ocf/deadline`]: { ...deadlines, pollUntil: (look) => look() },
+    [`${lib}/ocf/deadline`]: deadlines,
     [`${lib}/resources/services/xcatd/requests`]: {
       ...requests,
       publishedRequests: async () => (site.isBusy ? flash : requests.noRequests),

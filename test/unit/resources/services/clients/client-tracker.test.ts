@@ -42,6 +42,38 @@ test('a writer is published with the requests, for as long as it writes', async 
   t.strictSame(published, [none, { count: 1, oldest: [writer] }, none]);
 });
 
+/** Returns the rounds in which the hold is renewed, and how often the cluster is asked. `demands` has the attribute in each round. */
+async function relayOf(t, demands: string, count: number) {
+  const seen = { renewed: [] as number[], queries: 0 };
+  let round = 0;
+  const { trackXcatdRequests } = t.mockRequire(`${lib}/resources/services/clients/client-tracker`, {
+    [`${lib}/ocf/deadline`]: { ...deadlines, sleep: async () => ++round < demands.length },
+    [`${lib}/resources/services/clients/file-writers`]: { fileWriterWatch: () => () => [] },
+    [`${lib}/resources/services/xcatd/requests`]: {
+      ...require(`${lib}/resources/services/xcatd/requests`),
+      runningRequests: () => ({ count, oldest: [] }),
+      publishRequests: async () => true,
+    },
+    [`${lib}/resources/services/xcatd/request-hold`]: { renewHold: () => seen.renewed.push(round) },
+    [`${lib}/pacemaker/installation`]: { pacemakerRuns: () => true },
+    [`${lib}/pacemaker/access`]: { thisNode: async () => 'mn1' },
+    [`${lib}/pacemaker/node-attributes`]: {
+      nodeAttributes: {},
+      attributeOf: async () => {
+        seen.queries++;
+        return demands[round];
+      },
+    },
+  });
+  await trackXcatdRequests('/shared', new AbortController().signal);
+  return seen;
+}
+
+test('a move on another node holds requests back only while it renews its demand', async (t) => {
+  t.strictSame((await relayOf(t, 'aaabcddd', 1)).renewed, [3, 4, 5]);
+  t.strictSame(await relayOf(t, 'aaabcddd', 0), { renewed: [], queries: 0 }, 'an idle node does not ask');
+});
+
 test("the processes that block the disk's unmount are published when the list changes", async (t) => {
   const rounds = [[], [], ['sleep (700)'], ['sleep (700)'], []];
   const published: unknown[] = [];
