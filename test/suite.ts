@@ -116,6 +116,7 @@ export const extended: readonly string[] = [
   'cluster/neighbours',
   'cluster/network',
   'cluster/outages',
+  'cluster/packages',
   'cluster/shared-storage',
   'cluster/standby',
   ...['sqlite', 'postgresql', 'mariadb'].map((name) => `cluster/table-mistakes-${name}`),

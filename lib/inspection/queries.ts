@@ -26,6 +26,7 @@ import { savedStateIn } from '../resources/saved-state/saved-state';
 import { assumedPlatformText } from '../resources/services/assumed-platform';
 import { runningDhcp } from '../resources/services/dhcp/configuration';
 import { activeNodeNics } from '../resources/services/dhcp/node-interfaces';
+import { isUpdateDue, updateProblem } from '../resources/services/packaged-files/schedule';
 import { sshState } from '../resources/services/ssh';
 import { diskUserNames } from '../resources/shared-data/disk-users';
 import { dataSetInUse } from '../xcat/attached-data';
@@ -53,7 +54,6 @@ import { dependentNames, ownResolver } from './facts/name-sources';
 import { neededNames } from './facts/needed-names';
 import { networkdLinks, resolvConfConflict } from './facts/network-managers';
 import { obsoleteAddresses } from './facts/obsolete-addresses';
-import { packagedFileFacts } from './facts/packaged-files';
 import { dnsQueryFacts } from './facts/resolving';
 import { askServiceNode, locateServiceNodes } from './facts/service-nodes';
 import {
@@ -363,7 +363,8 @@ export function factQueries(deadline: Deadline, request?: SetupOptions) {
     }),
     packagedFiles: ofXcat(async (_, directory) => {
       if (directory === undefined || !(await isActiveHere())) throw new NotApplicable(notActive);
-      return packagedFileFacts(directory, deadline);
+      const problem = await updateProblem(valueIfKnown(await cluster())?.node, deadline);
+      return { isDue: await isUpdateDue(savedStateIn(directory, deadline)), problem };
     }),
     /** Packages of the cluster and the database that may be upgraded at any time. */
     unattended: fact(async () => autoUpgradedPackages(['corosync', 'pacemaker', ...(await serverNames())], deadline)),

@@ -37,6 +37,9 @@ export const nodeAttributes = {
   /** The active node: how the management node came to it. */
   lastMove: privateOne('xcatha-last-move'),
 
+  /** The active node: why the shared files are older than its xCAT packages. */
+  packagedFiles: privateOne('xcatha-packaged-files'),
+
   installedServices: privateOne('xcatha-installed-services'),
   runningServices: (resource: string) => privateOne(`xcatha-running-${resource}`),
   /** The requests that xcatd is processing, which a move would cut off. */
@@ -54,6 +57,11 @@ export const nodeAttributes = {
   listingHead: privateOne('xcatha-listing'),
   /** Any node: a command wants new listings. */
   listingDemand: privateOne('xcatha-listing-demand'),
+
+  /** Any node: the encrypted digests of files that were written to its own copy of the shared paths. */
+  ownDigests: privateOne('xcatha-own-digests'),
+  /** The active node: those of the shared files with these names. */
+  sharedDigests: privateOne('xcatha-shared-digests'),
 
   /** Any node: a command wants a test now. */
   testDemand: privateOne('xcatha-test-demand'),

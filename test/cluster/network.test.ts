@@ -154,13 +154,9 @@ test('after a power cut, DNS and DHCP answer while the database recovers', async
   t.match(states, /^(inactive\s+disabled\s+){2}$/, 'Kea has not started, and is disabled again');
 });
 
-test("the upgraded node reports xCAT's old files until its package is reinstalled", async (t) => {
+test("the upgraded node has brought its package's files to the shared directory", async (t) => {
   await waitIdle(site);
-  t.equal(
-    await finding(active, 'upgrade-files'),
-    'warning: older than the installed xcat-sample: /install/postscripts/sample',
-  );
-  await installPostscript(active, 2021);
+  t.equal(await active.readFile('/install/postscripts/sample'), '2021\n');
   t.match(await finding(active, 'upgrade-files'), /^ok/);
 });
 

@@ -25,7 +25,8 @@ const base: readonly Package[] = [
   {
     checkedIn: 'coreutils 8.30',
     programs: {
-      'base64 cat chmod dd md5sum realpath rmdir sha256sum': '',
+      'base64 cat chmod dd md5sum realpath rmdir': '',
+      sha256sum: '--zero',
       chcon: '--reference',
       chown: '--from --no-dereference --recursive --reference',
       comm: '-z -13 -23',
@@ -87,7 +88,8 @@ const base: readonly Package[] = [
       },
       'systemd-run': {
         ...launcher('--collect --description --property --service-type=forking --unit'),
-        properties: 'IgnoreOnIsolate Restart RestartSec StartLimitBurst StartLimitIntervalSec SyslogIdentifier',
+        properties:
+          'IgnoreOnIsolate Nice PartOf Restart RestartSec StartLimitBurst StartLimitIntervalSec SyslogIdentifier',
       },
       timedatectl: { options: '--property --value', commands: 'show', properties: 'NTPSynchronized' },
     },
@@ -96,7 +98,7 @@ const base: readonly Package[] = [
     checkedIn: 'findutils 4.6.0',
     programs: {
       find: `-H -L -empty -exec -executable -gid -ignore_readdir_race -lname -maxdepth -mindepth -name -newerct -newermt -o -path -print0 -printf -prune
-        -print -quit -readable -regex -regextype -type -uid`,
+        -print -quit -readable -regex -regextype -size -type -uid`,
       xargs: launcher('--arg-file --max-lines --no-run-if-empty --null'),
     },
   },
@@ -134,7 +136,7 @@ const base: readonly Package[] = [
   { checkedIn: 'e2fsprogs 1.45.6', programs: { chattr: '', dumpe2fs: '-h', 'mkfs.ext4': '-E -F -L -q' } },
   {
     checkedIn: 'rpm 4.14.3',
-    programs: { rpm: '--all --file --nodigest --nosignature --query --queryformat' },
+    programs: { rpm: '--all --file --nodigest --nosignature --eval --query --queryformat' },
   },
 ];
 
@@ -210,7 +212,7 @@ const services: readonly Package[] = [
       lsdef: '-i -o -t',
       'go-xcat': '--yes',
       lsxcatd: '-d -v',
-      'makeconservercf makegocons makehosts nodels tabrestore': '',
+      'makeconservercf makegocons makehosts mknb nodels tabrestore': '',
       makedhcp: '-a -n',
       makedns: '-n',
       tabdump: '-w',
@@ -281,6 +283,7 @@ const unchecked: Package = {
     'apt-config': '',
     'apt-get': '--yes',
     'dnf yum': '--assumeyes',
+    dpkg: '--compare-versions',
     'dpkg-query': '--show --showformat',
     pg_lsclusters: '',
     zypper: '--non-interactive',

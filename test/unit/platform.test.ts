@@ -36,6 +36,7 @@ const notUsed: Readonly<Record<string, string>> = {
   'lib/inspection/facts/needed-names.ts': '--fence',
   'lib/readiness/comparison/facts.ts': 'compare --now',
   'lib/readiness/comparison/source-watch.ts': 'compare --now',
+  'lib/resources/services/packaged-files/schedule.ts': 'packages without-images',
   'lib/resources/services/xcatd/flush-hook.ts': '--once',
   // Text for the administrator.
   'lib/host/network/firewalld.ts': '--add-port= --add-service=',

@@ -6,7 +6,7 @@ import { errorText, succeeds, tryCall } from '../../ocf/failure';
 import { nodeAttributes, readAttribute } from '../../pacemaker/node-attributes';
 import type { AnsweredRequests } from '../../readiness/answer';
 import { loadCached, stateDirectory } from '../../readiness/cache';
-import { refreshReport } from '../../readiness/comparison/refresh';
+import { isServing, refreshReport } from '../../readiness/comparison/refresh';
 import {
   needsRetest,
   readRequests,
@@ -15,6 +15,7 @@ import {
   staleSeconds,
   type Verdict,
 } from '../../readiness/messages';
+import { updateInBackground } from '../../resources/services/packaged-files/schedule';
 import { learnGeneration } from '../../resources/shared-data/generation';
 import { dataSetInUse } from '../../xcat/attached-data';
 import { pathsWithBaseline, unmergedFilesText } from '../../xcat/records/baselines';
@@ -45,9 +46,11 @@ async function testNewDiskIfAsked(updateGuard: () => Promise<void>): Promise<voi
     await (await import('../../readiness/new-disk.js')).answerAboutNewDisk(updateGuard);
 }
 
-/** A passive node keeps its exports withdrawn. The active one does what the set-up of another node asks for. */
+/** A passive node keeps its exports withdrawn. The active one updates the packages' files, and serves another node's set-up. */
 async function doDutyOfRole(say: (line: string) => void): Promise<void> {
   if (dataSetInUse() === undefined) return (await import('./passive-exports.js')).withdrawStaleExports(say);
+  // xcat-shareddata reports storage that fails.
+  if (isServing()) await succeeds(updateInBackground());
   const { serveRequests: serve } = await import('../../changes/runner/relay/channel.js');
   await serve(async (node, request) => (await import('../setup/relay/requests.js')).handleRequest(node, request));
 }

@@ -38,6 +38,11 @@ const roles: Readonly<Record<string, Role>> = {
   async written({ args: [directory = '', node = ''] }) {
     await (await import('../../resources/shared-data/flush-report.js')).flushPendingWrites(directory, node);
   },
+  /** Brings the shared files up to date with xCAT's packages. The unit xcatha-packages runs it too. */
+  async packages({ args, say }) {
+    const { updateMain } = await import('../../resources/services/packaged-files/schedule.js');
+    await updateMain(args[0] !== 'without-images', say);
+  },
   /** Powers a fenced node on, after the arbiter has returned. */
   async 'power-on'({ args: [target = ''] }) {
     const log = (await import('../../ocf/log.js')).openLog(`fence_xcatha[${process.pid}]`, process.env);

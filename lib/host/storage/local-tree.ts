@@ -99,6 +99,23 @@ export function reachablePath({ path, namespace }: FileTree): string {
   return namespace === undefined ? path : `/proc/${namespace}/root${path}`;
 }
 
+/** Like runWithLocalTree, for several paths. `work` gets the trees by path. */
+export function runWithLocalTrees<T>(
+  [first, ...rest]: readonly SharedPath[],
+  work: (trees: ReadonlyMap<string, FileTree>) => Promise<T>,
+): Promise<T> {
+  if (!first) return work(new Map());
+  return runWithLocalTree(first, (tree) =>
+    runWithLocalTrees(rest, (trees) => work(new Map([...trees, [first.path, tree]]))),
+  );
+}
+
+/** The path by which this process reaches this node's own file. */
+export function localFile(path: string, trees: ReadonlyMap<string, FileTree>): string {
+  const [top, tree] = [...trees].find(([one]) => isBelow(path, [one])) ?? [];
+  return top && tree ? reachablePath(tree) + path.slice(top.length) : path;
+}
+
 /** Runs a program for which `tree.path` leads to the tree. */
 export function runInTree(
   { namespace }: FileTree,

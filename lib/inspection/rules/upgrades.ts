@@ -1,29 +1,17 @@
-import { distinct, type Finding, itemList, listText, mergeFindings, ok, warning } from '../../findings/finding';
-import { commandAfterBackup, remedy } from '../../findings/remedy';
+import { distinct, type Finding, listText, mergeFindings, ok, warning } from '../../findings/finding';
+import { remedy } from '../../findings/remedy';
 import { type Check, check } from '../check';
 import { NotApplicable, valueOrSkip } from '../fact';
 import { settingsOrSkip, skipIfPassive } from '../preconditions';
-
-const reinstallCommands = {
-  debian: 'apt-get install --reinstall',
-  redHat: 'dnf reinstall',
-  suse: 'zypper install --force',
-  unknown: 'reinstall',
-} as const;
 
 /** What an upgrade of xCAT or of the database server leaves to do. */
 export const upgradeChecks: readonly Check[] = [
   check('upgrade-files', "the files in /install and /tftpboot are not older than xCAT's packages", (facts) => {
     skipIfPassive(facts);
-    const { family, total, outdated } = valueOrSkip(facts.packagedFiles);
-    if (outdated.length === 0) return ok(`${total} files are current, or were edited later`);
-    const packages = [...new Set(outdated.map((file) => file.package))];
-    const paths = outdated.map(({ path }) => path);
-    const reinstall = commandAfterBackup('/install/postscripts', `${reinstallCommands[family]} ${packages.join(' ')}`);
-    return warning(
-      itemList(`older than the installed ${listText(packages)}`, paths),
-      remedy`save any that you have edited outside /install/postscripts, then run on this node: ${reinstall}; if you use discovery, also ${{ command: 'mknb ARCH' }}`,
-    );
+    const { isDue, problem } = valueOrSkip(facts.packagedFiles);
+    if (!isDue) return ok('they are current, or were edited later');
+    if (problem) return problem;
+    throw new NotApplicable('this node is still bringing them up to date');
   }),
   check('upgrade-database', "MariaDB's system tables have the version of the server", (facts) => {
     if (settingsOrSkip(facts).database !== 'mariadb') throw new NotApplicable('the database is not MariaDB');

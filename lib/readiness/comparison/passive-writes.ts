@@ -7,16 +7,16 @@ import { readLocalFile } from '../../host/files/local-file';
 import { isBelow } from '../../host/files/paths';
 import { sortedUnique } from '../../host/lists';
 import { packageDatabases } from '../../host/packages';
-import { type FileTree, fileTreeAt, reachablePath, runWithLocalTree } from '../../host/storage/local-tree';
-import type { SharedPath } from '../../host/storage/shared-path';
-import { xcatPackageFiles } from '../../inspection/facts/packaged-files';
+import { type FileTree, fileTreeAt, localFile, runWithLocalTrees } from '../../host/storage/local-tree';
 import type { Deadline } from '../../ocf/deadline';
 import { errnoName, tryCall } from '../../ocf/failure';
 import { dataSetInUse } from '../../xcat/attached-data';
 import { bootFileDirs } from '../../xcat/layout';
+import { xcatPackageFiles } from '../../xcat/packaged-files';
 import { loadCached, saveCached, stateDirectory } from '../cache';
 import { globMatcher } from './compared-paths';
 import type { PassiveWrites } from './listing';
+import { answerAboutSharedFiles, type SharedAccess, withoutEqualFiles } from './passive-writes-equal';
 import { type CachedResult, cacheResult } from './tracked-files';
 
 // On a passive node, /install and the other shared paths are its own directories, which the shared data covers at a takeover. They may hold
@@ -56,6 +56,7 @@ export interface PassiveWritesSearch {
   readonly isIgnored: (path: string) => boolean;
   /** When to leave the rest to the next run. */
   readonly slice: Deadline;
+  readonly shared: SharedAccess;
 }
 
 /** A search, with this node's own content of each shared path. */
@@ -71,16 +72,17 @@ export async function findPassiveWrites(
   const attached = dataSetInUse();
   const coveredAt = attached?.since;
   if (attached && coveredAt === undefined) return undefined;
+  await answerAboutSharedFiles(given.shared, deadline);
   const kept = (tryParseJson(readLocalFile(sinceFile)) ?? {}) as PassiveWritesSearch['since'];
   const since = Object.fromEntries(Object.entries(given.since).map(([path, time]) => [path, kept[path] ?? time]));
   const saved = loadCached<Progress>('own-copy') ?? { queue: [], found: [], isSearched: false };
   const former = saved.coveredAt === coveredAt ? saved : { ...saved, queue: [], isSearched: false, coveredAt };
   // Nothing can write to a covered copy.
-  const isFinal = attached && former.isSearched && !former.found.some(given.isIgnored);
+  const isFinal = attached && former.isSearched && former.found.length === 0;
   const covers = attached?.attachments.filter(({ path }) => path in since) ?? [];
   const searched = isFinal
     ? former
-    : await withOwnTrees(covers, (trees) => continueSearch(former, { ...given, since, trees }, deadline));
+    : await runWithLocalTrees(covers, (trees) => continueSearch(former, { ...given, since, trees }, deadline));
   // A start or stop has begun, and the search may have seen the shared data.
   if (!isDeepStrictEqual(dataSetInUse(), attached)) return undefined;
   const progress = withinLimit({ ...searched, coveredAt });
@@ -92,22 +94,6 @@ export async function findPassiveWrites(
   if (found.length === 0 && isKept && isSearched && !attached) resetPassiveWrites();
   const hasBootFiles = found.some((path) => isBelow(path, bootFileDirs));
   return { files: found.slice(0, namedLimit), count: found.length, hasBootFiles, isSearched, gap };
-}
-
-function withOwnTrees<T>(
-  [first, ...rest]: readonly SharedPath[],
-  work: (trees: Search['trees']) => Promise<T>,
-): Promise<T> {
-  if (!first) return work(new Map());
-  return runWithLocalTree(first, (tree) =>
-    withOwnTrees(rest, (trees) => work(new Map([...trees, [first.path, tree]]))),
-  );
-}
-
-/** The path by which this process reaches this node's own file. */
-function ownFile(path: string, { trees }: Search): string {
-  const [top, tree] = [...trees].find(([one]) => isBelow(path, [one])) ?? [];
-  return top && tree ? reachablePath(tree) + path.slice(top.length) : path;
 }
 
 /** Searches for this run's slice of time, and drops the earlier findings that are gone or no longer count. */
@@ -122,14 +108,15 @@ async function continueSearch(former: Progress, search: Search, deadline: Deadli
   const { written, gap } = searchSome(queue, search, 'pop');
   const candidates = sortedUnique([...former.found.filter(isCurrent), ...nearTop, ...written]);
   const buildTimes = new Map(candidates.length > 0 ? await packageBuildTimes(deadline) : []);
+  const own = (path: string) => localFile(path, search.trees);
   // A package's file keeps the time that it has in the package, until somebody edits it.
   const isSiteFile = (path: string) => {
-    const stats = tryCall(() => lstatSync(ownFile(path, search)));
+    const stats = tryCall(() => lstatSync(own(path)));
     return stats !== undefined && Math.floor(stats.mtimeMs / 1000) > (buildTimes.get(path) ?? -Infinity);
   };
   return {
     queue,
-    found: candidates.filter(isSiteFile),
+    found: await withoutEqualFiles(candidates.filter(isSiteFile), own, search.shared, deadline),
     isSearched: tops.length > 0 && (former.isSearched || queue.length === 0),
     gap: gap ?? (isNewPass ? undefined : former.gap),
   };
@@ -151,7 +138,8 @@ async function packageBuildTimes(deadline: Deadline): Promise<[string, number][]
   const former = loadCached<CachedResult<[string, number][]>>('package-times');
   const current = await cacheResult(former, [], async (inputs) => {
     for (const path of packageDatabases) inputs.watch(path);
-    return (await xcatPackageFiles(deadline)).map(({ path, built }): [string, number] => [path, built]);
+    const files = (await xcatPackageFiles(deadline)).filter(({ path }) => isBelow(path, bootFileDirs));
+    return files.map(({ path, built }): [string, number] => [path, built]);
   });
   if (current !== former) await saveCached('package-times', current);
   return current.value;
@@ -170,7 +158,7 @@ function searchSome(queue: string[], search: Search, take: 'pop' | 'shift') {
   let gap: string | undefined;
   const visit = (place: string): void => {
     const after = since[tops.find((top) => isBelow(place, [top])) ?? ''] ?? 0;
-    for (const [path, stats] of directoriesAndWrites(place, ownFile(place, search), after, foreign)) {
+    for (const [path, stats] of directoriesAndWrites(place, localFile(place, trees), after, foreign)) {
       if (isIgnored(path) || hasGeneratedName(path) || networkBootFile.test(path)) continue;
       if (stats.isDirectory()) queue.push(path);
       else written.push(path);

@@ -107,7 +107,12 @@ async function refresh(demand: RefreshRequest | undefined, deadline: Deadline): 
   const slice = deadline.within(sliceMs[demand?.isFromCheck ? 'check' : 'timer']);
   const search = (ignored: readonly string[]) =>
     findPassiveWrites(
-      { since: watchedPaths(state.scope), isIgnored: globMatcher([...ignored, ...ignoredByOthers]), slice },
+      {
+        since: watchedPaths(state.scope),
+        isIgnored: globMatcher([...ignored, ...ignoredByOthers]),
+        slice,
+        shared: { key, directory: state.scope.directory },
+      },
       deadline,
     );
   const searched = await search(former.ignored);

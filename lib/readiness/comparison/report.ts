@@ -43,7 +43,7 @@ export function keyedDigest(value: object, key: Buffer): string {
   return createHmac('sha256', key).update(JSON.stringify(value)).digest('base64url').slice(0, 16);
 }
 
-function seal(value: object, key: Buffer): string {
+export function seal(value: object, key: Buffer): string {
   const nonce = randomBytes(nonceBytes);
   const stream = createCipheriv(cipher, key, nonce);
   const text = Buffer.concat([stream.update(deflateSync(JSON.stringify(value))), stream.final()]);
@@ -51,7 +51,7 @@ function seal(value: object, key: Buffer): string {
 }
 
 /** Undefined unless the text was sealed with this key, and is whole. */
-function unseal<T>(text: string, key: Buffer): T | undefined {
+export function unseal<T>(text: string, key: Buffer): T | undefined {
   return tryCall(() => {
     const bytes = Buffer.from(text, 'base64url');
     const stream = createDecipheriv(cipher, key, bytes.subarray(0, nonceBytes), { authTagLength: tagBytes });

@@ -233,6 +233,7 @@ function filesBelow(root: string, isRefused: (change: string) => boolean): Recor
       note(to, isTemporary(from) ? `write ${to}` : `move ${from} to ${to}`);
       real.renameSync(at(from), at(to));
     },
+    cpSync: (from: string, to: string) => real.copyFileSync(at(from), at(to)),
     linkSync: (from: string, to: string) => real.linkSync(at(from), at(to)),
     symlinkSync: (target: string, path: string) => {
       note(named(path), `link ${path} to ${target}`);

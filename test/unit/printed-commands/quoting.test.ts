@@ -37,7 +37,7 @@ const exceptions: Readonly<Record<string, Readonly<Record<string, readonly strin
     'lib/inspection/rules/netmask.ts': ['present', 'networkAddress', 'dottedMask'],
     'lib/inspection/rules/services.ts': ['enabled.join', 'running.join', 'units.join'],
     'lib/inspection/rules/storage.ts': ['change'],
-    'lib/inspection/rules/upgrades.ts': ['reinstallCommands[family]', 'packages.join', 'prefixes.join'],
+    'lib/inspection/rules/upgrades.ts': ['packages.join', 'prefixes.join'],
     'lib/inspection/rules/vip.ts': ['setting'],
     'lib/readiness/comparison/file-remedies.ts': ['digits'],
     'lib/resources/database/mariadb/server.ts': ['mariadbProgram', 'statement'],

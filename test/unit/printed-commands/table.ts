@@ -272,27 +272,6 @@ export const rows: Readonly<Record<string, Row>> = {
     keeps: { 'xcat/ca.pem': 'the CA', '.xcat/cred': 'key' },
     alsoActs: ['twice'],
   },
-  "reinstalling xCAT's packages": {
-    source: {
-      'lib/inspection/rules/upgrades.ts': ['--reinstall', 'dnf reinstall', '--force'],
-    },
-    async print() {
-      const known = { family: 'redHat', total: 9, outdated: [{ path: '/install/postscripts/a', package: 'xCAT' }] };
-      return adviceOf(await goodFacts({ packagedFiles: { known } }), 'upgrade-files').slice(0, 2);
-    },
-    on: 'mn1',
-    prepare(hosts) {
-      hosts.write({
-        'shared/install/postscripts/a': 'edited',
-        'mn1/own/postscripts/a': 'old',
-        'mn2/own/postscripts/a': 'own',
-      });
-      hosts.standIn('dnf', 'echo "$*" >"$TOP/$HOST/install/postscripts/a"');
-    },
-    effect: { 'shared/install/postscripts/a': 'reinstall xCAT\n' },
-    keeps: { 'postscripts/a': 'edited' },
-    alsoActs: ['twice'],
-  },
   'regenerating the zones': {
     source: { 'lib/inspection/rules/services.ts': ['makedns -n'] },
     print: async () =>

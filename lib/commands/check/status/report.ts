@@ -90,6 +90,7 @@ import { readHeaders } from '../../../readiness/comparison/report';
 import { unsettledSources, unsettledSourcesElsewhere } from '../../../readiness/comparison/saved-sources';
 import type { Readiness } from '../../../readiness/verdict';
 import { currentRetryText } from '../../../resources/services/actions/with-retries';
+import { updateProblem } from '../../../resources/services/packaged-files/schedule';
 import { packagesText } from '../../../resources/services/required/required-services';
 import type { OwnerRecord } from '../../../resources/shared-data/owner';
 import { wrongDeviceText } from '../../../resources/shared-data/wrong-device';
@@ -236,6 +237,8 @@ export interface StatusFacts extends Results<ReturnType<typeof commonQueries>> {
   readonly lastBackup: LastBackup | undefined;
   /** The sources of synclists that differ from those of an earlier active node. */
   readonly sources?: Fact<readonly Finding[]>;
+  /** Why the shared files are older than the active node's packages. */
+  readonly outdatedFiles?: Fact<Finding | undefined>;
   /** The cluster's log on this node. */
   readonly log: ClusterLog;
   /** How the group last came to each node, as that node has published it. */
@@ -274,6 +277,7 @@ export async function statusFacts({ withBoots = false } = {}): Promise<StatusFac
       valueOrSkip(await storage());
       return unsettledSources(reportKey(), deadline);
     }),
+    outdatedFiles: fact(async () => updateProblem(valueIfKnown(await cluster())?.situation.activeNode, deadline)),
     log,
     moves: once(async () => valueIfKnown(await cluster()) && publishedMoves(deadline)),
     stuckBoots: fact(async () => {
@@ -468,6 +472,7 @@ function statusNotes(found: StatusFacts): Note[] {
     ...(cluster ? clusterNotes(cluster, found) : []),
     ...((found.sources && valueIfKnown(found.sources)) ?? []),
     ...(found.ownWrites ?? []),
+    ...[(found.outdatedFiles && valueIfKnown(found.outdatedFiles)) ?? []].flat(),
   ];
 }
 

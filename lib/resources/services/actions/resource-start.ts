@@ -25,6 +25,7 @@ import { sharedFault } from '../faults/shared-fault';
 import { nfsRuns } from '../nfs/service';
 import { prepareNfs, startWithoutNfs, takeOverNfs } from '../nfs/start';
 import { restoreTimeConfig, skipTimeConfig } from '../ntp/time-config';
+import { updateBeforeXcatd } from '../packaged-files/schedule';
 import { saveAndReportServices } from '../required/reports';
 import { missingAtStart, missingServicesText, readServiceRecord } from '../required/required-services';
 import {
@@ -423,10 +424,11 @@ async function goOnWithoutXcatd(fault: Problem, { context, failed, site }: Start
 async function startXcatdAndConsoles(pending: Promise<readonly ServiceName[]>, startup: Startup): Promise<void> {
   const { options, context, retry, savedState, state } = startup;
   const { deadline, log, instance } = context;
+  const packagedFiles = savedState && updateBeforeXcatd(savedState, context);
   const fault = await startup.databaseFault;
   // Without cfgloc, makehosts would read the SQLite tables that a migration has left.
   const makehosts = fault ? 'never' : options.regenerate;
-  const firstTry = await restoreNamesAndKeys(startup.site, makehosts, savedState, context);
+  const firstTry = await restoreNamesAndKeys(startup.site, makehosts, savedState, context).finally(() => packagedFiles);
   // The console server only needs a running xcatd, so it does not wait for the queries that follow, which take a second.
   let consoles: Promise<unknown> | undefined;
   const startConsoles = () => {

@@ -299,7 +299,7 @@ export async function goodFacts(changes: Partial<CheckFacts> = {}, edits: Edits 
     firewalld: { known: { nic: 'eth0', zone: 'public', blocked: [], commands: [] } },
     externalDns: { known: false },
     missingKeaDdns: { known: undefined },
-    packagedFiles: { known: { family: 'debian', total: 120, outdated: [] } },
+    packagedFiles: { known: { isDue: false, problem: undefined } },
     mariadbUpgrade: { known: undefined },
     unattended: { known: [] },
     autoRestarted: { known: [] },

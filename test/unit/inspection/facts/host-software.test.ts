@@ -1,9 +1,7 @@
 import { createHash } from 'node:crypto';
-import { existsSync, readFileSync, statSync, utimesSync } from 'node:fs';
 import { test } from 'tap';
 import { autoUpgradedPackages, rpmFiles } from '../../../../lib/host/packages';
 import { selinuxState } from '../../../../lib/host/selinux';
-import { packagedFileFacts } from '../../../../lib/inspection/facts/packaged-files';
 import { missingKeaDdns } from '../../../../lib/inspection/facts/services';
 import { Deadline } from '../../../../lib/ocf/deadline';
 import { noLog } from '../../../../lib/ocf/log';
@@ -42,62 +40,6 @@ test('the SELinux mode is determined for now and for the next boot', async (t) =
 
 const built = 1_700_000_000;
 const digest = (kind: string, data: string | Buffer) => createHash(kind).update(data).digest('hex');
-const perFile =
-  (word: (path: string) => string): Program =>
-  (args) => {
-    const paths = args.filter((path) => path.startsWith('/') && existsSync(path));
-    return paths.map((path) => `${word(path)} ${path}\n`).join('');
-  };
-const fileTools = {
-  stat: perFile((path) => String(statSync(path).mtimeMs / 1000)),
-  md5sum: perFile((path) => digest('md5', readFileSync(path))),
-  sha256sum: perFile((path) => digest('sha256', readFileSync(path))),
-};
-/** Every file has the text "new" in its package. */
-const packaged = [
-  { path: '/install/postscripts/current', package: 'xcat', text: 'new', modified: built - 9 },
-  { path: '/install/postscripts/edited', package: 'xcat', text: 'own', modified: built + 9 },
-  { path: '/install/postscripts/old one', package: 'xcat', text: 'old', modified: built - 9 },
-  { path: '/install/postscripts/added', package: 'xcat' },
-  { path: '/opt/xcat/not-shared', package: 'xcat', text: 'old', modified: built - 9 },
-  { path: '/tftpboot/deleted', package: 'xnba-undi' },
-];
-const onDisk = Object.fromEntries(packaged.flatMap(({ path, text }) => (text ? [[path, text]] : [])));
-
-async function outdatedFiles(family: 'debian' | 'redHat'): Promise<string[]> {
-  for (const { path, modified } of packaged) if (modified) utimesSync(path, modified, modified);
-  return (await packagedFileFacts('/shared', soon(), family)).outdated.map((file) => `${file.package} ${file.path}`);
-}
-
-const outdated = ['xcat /install/postscripts/old one', 'xcat /install/postscripts/added'];
-
-test("files older than their deb package are found, and the site's own changes are not", async (t) => {
-  const list = (name: string) =>
-    packaged
-      .flatMap((file) => (file.package === name ? `${digest('md5', 'new')}  ${file.path.slice(1)}\n` : []))
-      .join('');
-  const lists = {
-    '/var/lib/dpkg/info/xcat:amd64.md5sums': list('xcat'),
-    '/var/lib/dpkg/info/xnba-undi.md5sums': list('xnba-undi'),
-    '/var/lib/dpkg/info/other.md5sums': list('xcat'),
-  };
-  machine(t, { files: { ...onDisk, ...lists }, programs: fileTools });
-  for (const path of Object.keys(lists)) utimesSync(path, built, built);
-  t.strictSame(await outdatedFiles('debian'), outdated);
-});
-
-test("files older than their rpm package are found, and the site's own changes are not", async (t) => {
-  const lines = packaged.map(
-    (file) => `${file.package} ${built} ${built - 9} ${digest('sha256', 'new')} ${file.path}\n`,
-  );
-  const rpm: Program = (args) =>
-    args.includes('--all')
-      ? 'bash\nxcat\nxnba-undi\n'
-      : `xcat ${built} ${built}  /install/postscripts\n${lines.join('')}`;
-  const files = { ...onDisk, '/usr/bin/rpm': '' };
-  machine(t, { files, programs: { ...fileTools, rpm } });
-  t.strictSame(await outdatedFiles('redHat'), outdated);
-});
 
 test("a file that was made after an rpm's build had begun counts as the package's", async (t) => {
   const line = `xnba-undi ${built} ${built + 40} ${digest('sha256', 'new')} /tftpboot/xcat/xnba.efi\n`;

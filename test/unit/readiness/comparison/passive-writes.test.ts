@@ -1,5 +1,6 @@
 import {
   chmodSync,
+  existsSync,
   mkdirSync,
   readFileSync,
   renameSync,
@@ -13,22 +14,37 @@ import { dirname } from 'node:path';
 import { type Test, test } from 'tap';
 import { Deadline } from '../../../../lib/ocf/deadline';
 import { findPassiveWrites, passiveWritesFile } from '../../../../lib/readiness/comparison/passive-writes';
-import { recordAttachedDataSet } from '../../../../lib/xcat/attached-data';
+import { answerAboutSharedFiles } from '../../../../lib/readiness/comparison/passive-writes-equal';
+import { clearAttachedDataSet, recordAttachedDataSet } from '../../../../lib/xcat/attached-data';
 import { machine } from '../../agents/machine';
 import { minute } from './hosts';
 
 /** When xCAT's package was built, in seconds since 1970. */
 const built = 1_700_000_000;
 
+const key = Buffer.alloc(32);
+
 /** A passive node whose files are older than the returned search. */
 function passiveNode(t: Test, paths = ['/install']) {
+  const attributes = new Map<string, string>();
+  const programs = {
+    attrd_updater([, name, action]: string[]) {
+      if (action !== '--query') attributes.set(name, action.replace('--update=', ''));
+      return `name="${name}" host="mn1" value="${attributes.get(name) ?? ''}"`;
+    },
+    find: (args: string[]) =>
+      args
+        .filter((path) => path.startsWith('/') && existsSync(path))
+        .map((path) => `text:${readFileSync(path, 'hex')}  ${path}\0`)
+        .join(''),
+  };
   const files = {
     ...{ '/install/a/old': '', '/install/b/old': '', '/install/postscripts/_ssh/old': '' },
     '/var/lib/dpkg/info/xcat.md5sums': `${'0'.repeat(32)}  install/postscripts/syslog\n`,
     '/run/xcatha-compare/clock': '',
     '/var/lib/xcatha/set.json': '',
   };
-  machine(t, { files });
+  machine(t, { files, programs });
   utimesSync('/var/lib/dpkg/info/xcat.md5sums', built, built);
   const tick = () => {
     writeFileSync('/run/xcatha-compare/clock', 'x');
@@ -36,9 +52,14 @@ function passiveNode(t: Test, paths = ['/install']) {
   };
   const since = tick();
   while (tick() === since);
-  return (slice = minute()) =>
+  return (slice = minute(), directory = '/shared') =>
     findPassiveWrites(
-      { since: Object.fromEntries(paths.map((path) => [path, since])), isIgnored: () => false, slice },
+      {
+        since: Object.fromEntries(paths.map((path) => [path, since])),
+        isIgnored: () => false,
+        slice,
+        shared: { key, directory },
+      },
       minute(),
     );
 }
@@ -130,6 +151,41 @@ test('a file that was found is still reported after a later set-up and a reboot'
   writeFileSync('/install/a/new', '');
   await search();
   rmSync('/run/xcatha-compare/own-copy.json');
-  const later = { since: { '/install': Date.now() + 60_000 }, isIgnored: () => false, slice: minute() };
+  const later = {
+    since: { '/install': Date.now() + 60_000 },
+    isIgnored: () => false,
+    slice: minute(),
+    shared: { key, directory: '/shared' },
+  };
   t.same((await findPassiveWrites(later, minute())).files, ['/install/a/new']);
+});
+
+function writeOnBoth(): void {
+  mkdirSync('/shared/install', { recursive: true });
+  for (const top of ['/install', '/shared/install']) {
+    writeFileSync(`${top}/same`, 'same');
+    writeFileSync(`${top}/differs`, top);
+  }
+}
+
+test('a file that equals the shared one is not reported, until it is written again', async (t) => {
+  const search = passiveNode(t);
+  writeOnBoth();
+  t.same((await search()).files, ['/install/differs']);
+  writeFileSync('/shared/install/same', 'edited on the active node');
+  t.same((await search()).files, ['/install/differs']);
+  writeFileSync('/install/same', 'edited here');
+  t.same((await search()).files, ['/install/differs', '/install/same']);
+});
+
+test('a node that cannot read the shared disk asks the active one', async (t) => {
+  const search = passiveNode(t);
+  writeOnBoth();
+  t.equal((await search(minute(), '/not-mounted')).count, 2);
+  const attachments = [{ path: '/install', source: '/shared/install' }];
+  recordAttachedDataSet('xcat-shareddata', { directory: '/shared', attachments });
+  await answerAboutSharedFiles({ key, directory: '/shared' }, minute());
+  clearAttachedDataSet('xcat-shareddata');
+  rmSync('/run/xcatha-compare/xcatha-shared-digests.json');
+  t.same((await search(minute(), '/not-mounted')).files, ['/install/differs']);
 });

@@ -32,8 +32,10 @@ export const hostSoftwareDefects: readonly Defect[] = [
     firewalld: { known: { nic: 'eth0', zone: 'public', blocked: [dns], commands: ['firewall-cmd --reload'] } },
   })),
   warning('dhcp-ddns', /makedhcp -n fails/, () => ({ missingKeaDdns: { known: 'kea-dhcp-ddns-server' } })),
-  warning('upgrade-files', /installed xCAT: \/install\/a$/, () => ({
-    packagedFiles: { known: { family: 'redHat', total: 9, outdated: [{ path: '/install/a', package: 'xCAT' }] } },
+  warning('upgrade-files', /^no space$/, () => ({
+    packagedFiles: {
+      known: { isDue: true, problem: { severity: 'warning', evidence: 'no space', remedy: 'free some' } },
+    },
   })),
   warning(
     'upgrade-database',
