@@ -58,7 +58,7 @@ export async function rebuildImage(
     const result = await run('unshare', words, { env, deadline, timeoutMs: deadline.remaining() });
     const [image] = imageFiles(made, architecture);
     // mknb ignores the failures of cpio and gzip.
-    if (result.code !== 0 || !image || /No space left|not found/.test(result.stderr))
+    if (result.code !== 0 || !image || /No space left|(cpio|gzip):.* not found/.test(result.stderr))
       throw new Error(failureCause(result));
     if (!dataSetInUse()) throw new Error('this node is no longer active');
 

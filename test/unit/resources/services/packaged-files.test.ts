@@ -195,7 +195,8 @@ test("mknb's results arrive later, except scripts that are the site's or name th
   t.strictSame(await update(false), []);
   t.match(await update(), [/^mknb x86_64: .*No space left/]);
   t.strictSame([...read(image), await isDue()], ['genesis 1', true]);
-  stderr = '';
+  // As mknb prints it where sh is dash.
+  stderr = 'sh: 1: shopt: not found';
   t.strictSame(await update(), []);
   t.strictSame(read(image, ...paths), ['2', scripts.main, 'genesis 1', 'genesis quiet', 'localboot']);
   t.notOk(await isDue());
