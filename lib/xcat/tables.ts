@@ -33,7 +33,7 @@ export function meansDhcpServer(tftpserver: string): boolean {
 }
 
 /**
- * Returns the site attributes that should name the virtual address but do not. Other name servers listed beside it are kept. With
+ * Returns the site attributes that should name the virtual address but do not. Other name servers are kept. With
  * site.externaldns, or with service nodes that serve DNS, only `ownAddresses` are replaced. dhcpinterfaces must name the interface and not
  * the virtual address's alias (eth0:0), on which makedhcp finds no network.
  */
@@ -44,18 +44,24 @@ export function siteAttributeFixes(
   ownAddresses: readonly string[] = [],
 ): AttributeChange[] {
   const present: Row = Object.fromEntries(site.map(({ key = '', value = '' }) => [key, value]));
-  const { nameservers = '', ntpservers = '', logservers = '', dhcpinterfaces = '', externaldns } = present;
+  const { master = '', nameservers = '', ntpservers = '', logservers = '', dhcpinterfaces = '', externaldns } = present;
   const hasServiceNodes = noderes.some(({ servicenode }) => servicenode);
   const namesMn = nameservers.split(',').some((each) => [vip, ...ownAddresses].includes(each.trim()));
   const isOwnChoice =
     namesMn || isPerlTrue(externaldns) || (hasServiceNodes && nameservers.includes(xcatmasterKeyword));
   return differences('site', '', present, {
     master: vip,
-    nameservers: isOwnChoice ? exchanged(nameservers, ownAddresses, vip) : vip,
+    nameservers: isOwnChoice ? exchanged(nameservers, ownAddresses, vip) : withFirstServer(vip, nameservers, master),
     ntpservers: exchanged(ntpservers, ownAddresses, vip),
     logservers: exchanged(logservers, ownAddresses, vip),
     dhcpinterfaces: dhcpinterfaces.replace(/:\d+\b/g, ''),
   });
+}
+
+/** Puts `vip` before the other servers of a list. It replaces what has stood for the management node, such as one whose dump was restored. */
+function withFirstServer(vip: string, servers: string, formerMaster: string): string {
+  const all = servers.split(',').map((each) => each.trim());
+  return [vip, ...all.filter((each) => !['', formerMaster, xcatmasterKeyword].includes(each))].join(',');
 }
 
 /** Replaces this node's own addresses and names (given in lower case) by `other` in a list of servers. An empty `other` removes them. */

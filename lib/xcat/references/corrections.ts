@@ -1,3 +1,4 @@
+import { isIPv4 } from '../../host/network/ip-address';
 import type { Deadline } from '../../ocf/deadline';
 import { isRowEnabled, type Row, readTable } from '../client';
 import { nodeRange } from '../node-range';
@@ -42,8 +43,9 @@ export function attributeFixes(
     () => first,
     (now) => attributesToReplace(now, exchange),
     (now) => consoleServerChanges(now, addressing),
-    ({ site = [], noderes = [], networks = [] }) => [
-      ...siteAttributeFixes(site, noderes, master, single),
+    ({ site = [], noderes = [], networks = [] }) =>
+      withFollowingNetworks(siteAttributeFixes(site, noderes, master, single), networks),
+    ({ networks = [] }) => [
       ...tftpServerFixes(networks, master, single, ofServiceNodes),
       ...networkServerFixes(networks, master, single),
     ],
@@ -67,6 +69,18 @@ export function attributeFixes(
     })
     .filter(({ found, wanted }) => found !== wanted)
     .sort((one, other) => serverTables.indexOf(one.table) - serverTables.indexOf(other.table));
+}
+
+/**
+ * makedns leaves out a network whose name server is another machine, unless site.nameservers has the same value. So when that changes,
+ * such a network inherits it.
+ */
+function withFollowingNetworks(siteChanges: readonly AttributeChange[], networks: readonly Row[]): AttributeChange[] {
+  const change = siteChanges.find(({ attribute, found }) => attribute === 'nameservers' && isIPv4(found));
+  const following = networks.flatMap(({ netname: object = '', nameservers }) =>
+    change && nameservers === change.found ? { ...change, table: 'networks', object, wanted: '' } : [],
+  );
+  return [...siteChanges, ...following];
 }
 
 function masterOfAll(tables: TableRows, addressing: Addressing): AttributeChange[] {

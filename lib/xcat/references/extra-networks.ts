@@ -45,7 +45,7 @@ export function extraNetworkFixes(
     if (retired.includes(tftpserver)) return change('tftpserver', xcatmasterKeyword);
     const ip = isInNetwork(row, master) ? undefined : extraVips.find((one) => isInNetwork(row, one));
     if (ip === undefined) return [];
-    const servers = inherited.map((server) => (server === master ? ip : server)).join(',');
+    const servers = [...new Set(inherited.map((server) => (server === master ? ip : server)))].join(',');
     return [
       ...(meansDhcpServer(tftpserver) && !ofServiceNodes.includes(object) ? change('tftpserver', ip) : []),
       ...(!nameservers && isIPv4(ip) && inherited.includes(master) ? change('nameservers', servers) : []),

@@ -158,8 +158,20 @@ test("with external DNS, site.nameservers is kept except for this node's address
     );
   t.same(wanted('10.0.9.9,10.0.9.8', '1'), []);
   t.same(wanted('10.0.9.9, 10.0.0.1', '1'), [`10.0.9.9,${vip}`]);
-  for (const own of ['', '0']) t.same(wanted('10.0.9.9', own), [vip]);
+  for (const own of ['', '0']) t.same(wanted('10.0.9.9', own), [`${vip},10.0.9.9`]);
   t.same(wanted('<xcatmaster>', ''), [vip], 'it would be the address of one host');
   t.same(wanted('<xcatmaster>', '', 'sn1'), [], 'service nodes answer for their nodes');
   t.same(wanted('<xcatmaster>,10.0.0.1', '', 'sn1'), [`<xcatmaster>,${vip}`]);
+});
+
+test('site.nameservers gets the virtual address first, and keeps the other servers', async (t) => {
+  const wanted = (nameservers: string, master = '10.0.0.1') => {
+    const site = Object.entries({ master, nameservers }).map(([key, value]) => ({ key, value }));
+    return siteAttributeFixes(site, [], vip, ['10.0.0.1']).find(({ attribute }) => attribute === 'nameservers')?.wanted;
+  };
+  t.equal(wanted('10.0.9.9, 10.0.9.8,'), `${vip},10.0.9.9,10.0.9.8`);
+  t.equal(wanted('10.0.9.9,<xcatmaster>'), `${vip},10.0.9.9`);
+  t.equal(wanted('10.5.0.1,10.0.9.9', '10.5.0.1'), `${vip},10.0.9.9`, 'the master of a restored dump is not kept');
+  t.equal(wanted('10.0.9.9,10.0.0.1'), `10.0.9.9,${vip}`, "the site's order stays");
+  t.equal(wanted(`10.0.9.9,${vip}`), undefined);
 });

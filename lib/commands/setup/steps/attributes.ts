@@ -100,7 +100,7 @@ export async function planAttributes(context: SetupContext, read: TableReader = 
     const why = `xCAT's tables cannot be read now: ${found}`;
     if (mode === 'join') return { ...StepPlan.unneeded(why), warnings: [`${why}; run this again when xcatd answers`] };
     // The xCAT on the copy is asked when the step runs.
-    const blind = `if needed: chdef -t site master=${ip} nameservers=${ip}, and the same for other tables and boot files`;
+    const blind = `if needed: chdef -t site master=${ip}, and the same address for site.nameservers, other tables and boot files`;
     return { ...StepPlan.todo(blind), warnings: [`${why}; for a complete plan, start xCAT first`] };
   }
   const changes = [...changesIn(context), ...found.changes];

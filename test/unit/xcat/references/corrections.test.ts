@@ -222,3 +222,15 @@ test('a disabled row is not changed, and no node is made to depend on one', asyn
   };
   t.same(corrected(tables), [`noderes cn1 xcatmaster=${vip}`]);
 });
+
+test("a network that repeats the site's name server follows it, so that makedns still serves it", async (t) => {
+  const server = '10.1.1.1';
+  const changed = [site[0], { key: 'nameservers', value: server }];
+  const repeating = networks.map((network) => ({ ...network, nameservers: server }));
+  t.strictSame(corrected({ site: changed, networks: repeating }), [
+    `site  nameservers=${vip},${server}`,
+    'networks main nameservers=',
+    `networks b nameservers=${secondVip},${server}`,
+  ]);
+  t.strictSame(corrected({ networks: repeating }), [], 'a server that only the network names stays');
+});
