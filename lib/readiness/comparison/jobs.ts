@@ -2,6 +2,7 @@ import { basename, join, resolve } from 'node:path';
 import { isBelow } from '../../host/files/paths';
 import { textLines } from '../../host/files/text-file';
 import { xcatRoot } from './compared-paths';
+import { findPull } from './pulls';
 import {
   guardingBesideSetup,
   isActiveFlag,
@@ -24,6 +25,8 @@ export interface Job extends Pick<ScheduleEntry, 'file' | 'place' | 'line'> {
   readonly does?: string | undefined;
   /** The shared path that it would also copy on a passive node, to or from anywhere. */
   readonly copies?: string | undefined;
+  /** The host of the pair from which it copies into that path. The test does not make such a job safe. */
+  readonly pullsFrom?: string | undefined;
   /** Undefined if it runs on the active node only, or is meant to run on every node. */
   readonly guarding?: ScheduleEdit | undefined;
 }
@@ -65,7 +68,8 @@ export function findJobs({ inputs, shared, digestOf }: JobSearch): Job[] {
     const tests = codes.map((code) => wordsOf(code).includes(isActiveFlag));
     const end = commands.findIndex((command, at) => tests[at] && endsList.test(command));
     const unguarded = codes.filter((_, at) => !tests[at] && (end < 0 || at < end)).join('\n');
-    const copies = copiedPath(unguarded, shared);
+    const pull = findPull(codes.join('\n'), shared, inputs);
+    const copies = pull?.path ?? copiedPath(unguarded, shared);
     const does = copies ? `copies ${copies}` : effectOf(unguarded);
     const hasTest = tests.includes(true);
     const runsSetup = codes.some((code) => wordsOf(code).some((word) => basename(word) === 'xcatha-setup'));
@@ -74,7 +78,8 @@ export function findJobs({ inputs, shared, digestOf }: JobSearch): Job[] {
     return {
       ...{ file, place, line, does, copies, id: digestOf('job', name), digest: digestOf(name, codes.join('\n')) },
       isForXcat: hasTest || does !== undefined,
-      guarding: isFine ? undefined : guarding,
+      pullsFrom: pull?.host,
+      guarding: isFine || pull ? undefined : guarding,
     };
   });
 }

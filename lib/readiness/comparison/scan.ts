@@ -18,6 +18,7 @@ import { pathsThatFailOver } from '../../inspection/facts/unshared-paths';
 import type { Deadline } from '../../ocf/deadline';
 import { errorText, tryCall } from '../../ocf/failure';
 import { corosyncNodes } from '../../pacemaker/corosync';
+import { release } from '../../release';
 import { ntp } from '../../resources/services/ntp/service';
 import { isFromMakentp, timeConfigFiles } from '../../resources/services/ntp/time-config';
 import { virtualAddressesHere } from '../../resources/vip/state';
@@ -98,7 +99,9 @@ export async function scanHost(given: ScanRequest, key: Buffer, kept: ScanCache,
   const limits = { files: fileLimit, reading, skipped, words: hosts.words };
   const printer = new Fingerprinter(key, former.digests ?? {}, limits);
   const search = { shared: scope.shared, digestOf: (name: string, text: string) => printer.digestOf(name, text) };
-  const jobs = await cacheResult(former.jobs, unsafe, (inputs) => findJobs({ ...search, inputs }), scope.shared.join());
+  // Another release may judge the same jobs differently.
+  const jobsKey = [release, ...scope.shared].join();
+  const jobs = await cacheResult(former.jobs, unsafe, (inputs) => findJobs({ ...search, inputs }), jobsKey);
   const isMatch = globMatcher(patterns);
   const leftOut = new Set<string>();
   const isIgnored = (path: string) => isMatch(path) && Boolean(leftOut.add(path));

@@ -150,7 +150,13 @@ export function timeFinding(pair: Pair): Finding {
 
 /** The jobs that would run on a passive node. `where` precedes each place, such as `on mn1, `. */
 export function passiveJobFindings(jobs: readonly Job[], where = ''): Finding[] {
-  return jobs.flatMap(({ place, does, copies, guarding }) => {
+  return jobs.flatMap(({ place, does, copies, pullsFrom, guarding }) => {
+    if (pullsFrom) {
+      return problem(
+        `${where}${place} ${does} from ${pullsFrom}, whose files are outdated while it is passive`,
+        'delete that copy from the job: the two hosts share these files',
+      );
+    }
     if (!does || !guarding) return [];
     const evidence = `${where}${place} ${does}, also on a passive node`;
     if (!copies) return warning(evidence, editRemedy(guarding));
@@ -174,7 +180,9 @@ interface JobDifference {
 }
 
 function jobDifference(job: Job, host: HostListing, second: HostListing): JobDifference | undefined {
-  const { file, place, line, guarding, isForXcat } = job;
+  const { file, place, line, guarding, isForXcat, pullsFrom } = job;
+  // It must be deleted, as passiveJobFindings says.
+  if (pullsFrom) return undefined;
   const same = second.jobs.filter(({ id }) => id === job.id);
   if (same.length > 0) {
     if (!isForXcat || same.some(({ digest }) => digest === job.digest)) return undefined;

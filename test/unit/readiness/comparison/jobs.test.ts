@@ -225,3 +225,69 @@ test('a guarded copy, a copy of other files, and another use of a shared path ar
   ];
   t.strictSame(await copyingJobs(t, harmless), []);
 });
+
+const pairFiles = {
+  '/etc/corosync/corosync.conf': `nodelist {\n${[1, 2].map((n) => `node {\nname: mn${n}\nring0_addr: 10.0.0.${n}\n}\n`).join('')}}\n`,
+  '/etc/hosts': '10.0.0.2 mn2.site mn2 standby\n10.1.0.2 mn2-ib0\n10.0.0.9 mn2-backup mirror\n',
+  '/root/pull.sh': `${guard} || exit 0\nPEER="mn2"\nfor path in /etc/hosts /install; do\n  rsync -a \\\n "$PEER:$path/" "\${path}/"\ndone\n`,
+};
+
+function jobProblemsOnPair(t: Test, commands: readonly string[]) {
+  const files = { ...pairFiles, '/etc/cron.d/site': crontab(commands) };
+  return onHost(t, 'mn1', { files }, async () => copyingJobProblems('/shared/xcat', ['/install', '/root/.xcat']));
+}
+
+test('a copy from the other host into a shared path is a problem, and the test is no remedy', async (t) => {
+  const pulls = [
+    'rsync -a --delete mn2:/install/ /install/',
+    '/usr/bin/rsync -e "ssh -p 22" -a root@10.0.0.2:/install / --exclude tmp >/dev/null 2>&1',
+    'rsync -aR STANDBY:/install/post /',
+    'rsync -a mn2.site::install /install',
+    'rsync -a rsync://10.1.0.2/install/ /install/',
+    'scp -rp mn2-ib0:.xcat ~',
+    'cd /install && rsync -a mn2:/install/ .',
+    'unison /install ssh://mn2//install',
+    'ssh root@mn2 tar -C / -cf - install | tar -C / -xf -',
+    'ssh mn2 "rsync -a /install mn1:/"',
+    'sh /root/pull.sh',
+  ];
+  const commands = pulls.flatMap((command) => [command, `${guard} && ${command}`]);
+  const found = await jobProblemsOnPair(t, commands);
+  t.strictSame(
+    found.map(({ severity, evidence, remedy }) => [
+      severity,
+      /line (\d+) copies \S+ from/.exec(evidence)?.[1],
+      remedyText(remedy),
+    ]),
+    commands.map((_, at) => ['problem', `${at + 1}`, 'delete that copy from the job: the two hosts share these files']),
+  );
+});
+
+test('a guarded copy from another server, to the other host, or into another path is no problem', async (t) => {
+  const harmless = [
+    'rsync -a mirror:/install/ /install/',
+    'rsync -a mn2-backup:/install /',
+    'rsync -a /install mn2:/ >/install/log',
+    'rsync -a mn2:/install /srv/copy --exclude /install/tmp',
+    'rsync -a mn2:/etc/hosts /etc/ && du /install',
+    'rsync -a mn2:/etc/hosts /etc/ | tee /install/log',
+    'ssh mn2 rsync -a /install mirror:/',
+    'ssh mn2 tar -cf - /install | tar -C /srv/copy -xf -',
+    'ssh mn2 ls /install | wc',
+  ];
+  t.strictSame(
+    await jobProblemsOnPair(
+      t,
+      harmless.map((command) => `${guard} && ${command}`),
+    ),
+    [],
+  );
+});
+
+test('such a copy is reported on a running pair, and never advised for the host that lacks it', async (t) => {
+  const job = { '/etc/crontab': crontab([`${guard} && rsync -a mn2:/install /`]) };
+  const pair = makePair(await hostWith(t, 'mn1', { ...pairFiles, ...job }), await hostWith(t, 'mn2', pairFiles), 'mn1');
+  const { severity, remedy } = jobFinding(pair);
+  t.equal(severity, 'problem');
+  t.equal(remedyText(remedy), 'delete that copy from the job: the two hosts share these files');
+});
