@@ -137,6 +137,7 @@ const table = {
   'xcat-table': transient,
   'make-failed': transient,
   'luggage-lost': degraded,
+  'root-key-unlisted': degraded,
   'config-invalid': degraded,
   'files-unreadable': degraded,
   'config-rejected': { ...degraded, cause: 'shared data' },

@@ -47,6 +47,7 @@ interface KeyPair {
 
 type KeyName = (typeof keyNames)[number];
 type KeyPairs = Readonly<Partial<Record<KeyName, KeyPair>>>;
+type KeyMatcher = (pair: KeyPair | undefined) => boolean;
 
 /**
  * Compute nodes accept only the root key of the node on which xCAT was first configured (docs/xcat.md, section 6), so that key moves with
@@ -62,9 +63,14 @@ export async function restoreRootKeys(savedState: SavedState, log: Log): Promise
 /** Returns the files in the way, if they leave this node without any key that compute nodes accept. */
 async function installAcceptedKeys(savedState: SavedState, log: Log): Promise<string[]> {
   if (keysAreShared()) return [];
-  const admits = await authorizedKeyMatcher(savedState);
-  const saved = await Promise.all([savedName, pendingName].map((name) => readSaved(savedState, name)));
-  const admitted = (name: KeyName) => saved.map((pairs) => pairs[name]).find(admits);
+  const isListed = await authorizedKeyMatcher(savedState);
+  const saved = await readSaved(savedState, savedName);
+  const pending = await readSaved(savedState, pendingName);
+  const savedKeys = Object.values(saved);
+  // A file that has lost all of the management node's keys has been overwritten, which changes nothing on the compute nodes.
+  const isOverwritten = savedKeys.length > 0 && ![...savedKeys, ...Object.values(pending)].some(isListed);
+  const admits = isOverwritten ? keyMatcher(savedKeys.map((pair) => pair.public)) : isListed;
+  const admitted = (name: KeyName) => [saved[name], pending[name]].find(admits);
   const standIns = keyNames.filter((name) => admitted(name) !== undefined && !admits(localKeyPair(name)));
   const files = standIns.flatMap((name) => filesOf(name, admitted(name)));
   const obstacles = files.length > 0 ? await overrideFiles(overrideName, [...files, offeringOwnKeys()]) : [];
@@ -77,6 +83,20 @@ async function installAcceptedKeys(savedState: SavedState, log: Log): Promise<st
     `none of root's ssh keys is in ${authorizedKeys} of site.installdir: this node cannot log in to compute nodes`,
   );
   return obstacles;
+}
+
+/**
+ * For the deep monitor: says so if the keys that nodes get when they are installed have lost the management node's. A site whose file has
+ * never had one of root's keys lets root in by other means. @throws Failure `storage-*`.
+ */
+export async function unlistedKeyNotice(savedState: SavedState): Promise<string | undefined> {
+  if (keysAreShared()) return undefined;
+  const isListed = await authorizedKeyMatcher(savedState);
+  if (keyNames.map(localKeyPair).some(isListed)) return undefined;
+  const saved = await readSaved(savedState, savedName);
+  const name = keyNames.find((one) => saved[one] !== undefined);
+  if (name === undefined || Object.values(saved).some(isListed)) return undefined;
+  return `${authorizedKeys} has lost ${join(directory, name)}.pub, so newly installed nodes may refuse root`;
 }
 
 /** Saves the keys of this node that compute nodes accept, for the other nodes. @throws Failure `storage-*`. */
@@ -119,16 +139,22 @@ export async function makeRootKeysPermanent(savedState: SavedState, log: Log): P
 }
 
 /** Returns a test for whether compute nodes accept a key. */
-async function authorizedKeyMatcher(savedState: SavedState): Promise<(pair: KeyPair | undefined) => boolean> {
+async function authorizedKeyMatcher(savedState: SavedState): Promise<KeyMatcher> {
   const { installDirectory = '/install' } = await readSavedSite(savedState);
-  const words = new Set<string>();
+  const texts: string[] = [];
   // xcatconfig writes below /install unless told otherwise, whatever the site table says.
   for (const top of new Set(['/install', installDirectory])) {
     const text = await sharedStorage(dataSetInUse()?.directory ?? top, savedState.deadline).read(
       join(top, authorizedKeys),
     );
-    for (const word of text?.split(/\s+/) ?? []) words.add(word);
+    texts.push(text ?? '');
   }
+  return keyMatcher(texts);
+}
+
+/** Returns a test for whether one of the texts has a public key. */
+function keyMatcher(texts: readonly string[]): KeyMatcher {
+  const words = new Set(texts.flatMap((text) => text.split(/\s+/)));
   // Compare only the key data: the options, type and comment around it may differ.
   const keyOf = (pair: KeyPair) => pair.public.trim().split(/\s+/)[1] ?? '';
   return (pair) => pair !== undefined && keyOf(pair) !== '' && words.has(keyOf(pair));

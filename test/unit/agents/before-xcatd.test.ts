@@ -308,3 +308,22 @@ test('makedns and makedhcp do not wait if one resource runs all services', async
   updateStartedState('xcat-services', () => ({ starter: undefined }));
   t.notOk(await beginCommand(t)());
 });
+
+const authorizedKeys = '/install/postscripts/_ssh/authorized_keys';
+const deepMonitor = (mn1: Machine) => mn1.run(agent, 'monitor', { services: 'xcatd' }, 10);
+
+test("overwritten authorized keys degrade the resource until root's key is listed again, and refuse no command", async (t) => {
+  const { mn1, run } = await node(t, { ...takeover, [authorizedKeys]: 'ssh-rsa FOREIGN root@other\n' });
+  t.strictSame(await run('start'), success);
+  t.notOk(refusesCommands());
+  t.match(await deepMonitor(mn1), { code: 190, reason: /^\[root-key-unlisted\] .*id_rsa\.pub/ });
+  appendFileSync(authorizedKeys, savedKey.public);
+  t.strictSame(await deepMonitor(mn1), success);
+});
+
+test("a site whose authorized keys have never had one of root's is not degraded", async (t) => {
+  const files = { ...takeover, [authorizedKeys]: '', '/shared/.xcatha/luggage/root-keys.json': '{}' };
+  const { mn1, run } = await node(t, files);
+  t.strictSame(await run('start'), success);
+  t.strictSame(await deepMonitor(mn1), success);
+});

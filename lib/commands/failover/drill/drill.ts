@@ -1,6 +1,7 @@
 import { runStage } from '../../../changes/runner/runner';
 import { unitIdPrefix } from '../../../cluster/configuration/colocated';
 import { groupId } from '../../../cluster/configuration/model';
+import { groupFailures } from '../../../cluster/state/failures';
 import { type ClusterStatus, isStarted, readClusterStatus } from '../../../cluster/state/status';
 import { type Finding, listText, type Message, mergeFindings, toError, toMessage } from '../../../findings/finding';
 import { queryCluster } from '../../../inspection/facts/cluster';
@@ -204,7 +205,7 @@ export class Drill {
     const caused = failing.filter(({ service }) => ![...this.failedBefore, ...wereDown].includes(service));
     if (caused.length === 0) await clearFailedDrill(node);
     else await this.noteFailure(node, caused.map(({ service, detail }) => `${service}: ${detail}`).join(', '));
-    if (failing.length === 0) return;
+    if (failing.length === 0) return requireListedRootKey();
     const since = caused.length === 0 ? ', as before the drill: see xcatha-setup check' : '';
     throw new Error(`${listText(failing.map(({ service }) => service))} failed${since}`);
   }
@@ -231,6 +232,13 @@ export class Drill {
     if (this.site.master !== '') return;
     this.site = await savedOrLocalSite(this.plan.directory, Deadline.in(queryMs)).catch(() => unknownSite);
   }
+}
+
+/** The fault is in the shared data, so it fails the drill but says nothing about a node's readiness. */
+async function requireListedRootKey(): Promise<void> {
+  const { degraded } = groupFailures(await queryCluster({ deadline: Deadline.in(queryMs) }));
+  const fault = degraded.flatMap(({ problems }) => problems).find(({ id }) => id === 'root-key-unlisted');
+  if (fault) throw new Error(`${fault.message}: see xcatha-setup status`);
 }
 
 function moveTo(node: string): RequestedMove {

@@ -126,6 +126,7 @@ export const serviceDiagnoses: readonly ServiceRow[] = [
 export interface ResourceFacts {
   readonly missing: readonly string[];
   readonly hostData: readonly Problem[];
+  readonly unlistedKey?: string | undefined;
   readonly elsewhere: readonly string[];
   readonly bootAccess: readonly Problem[];
   readonly replaced: readonly string[];
@@ -139,6 +140,11 @@ export const resourceDiagnoses: readonly Row<ResourceFacts>[] = [
     when: "A service runs on the host's own directories",
     ids: ['host-data'],
     reason: ({ hostData }) => messagesOf(hostData),
+  },
+  {
+    when: "The keys that nodes get when they are installed have lost root's",
+    ids: ['root-key-unlisted'],
+    reason: ({ unlistedKey }) => unlistedKey,
   },
   {
     when: "xcatd's port is open on a passive node",

@@ -4,7 +4,7 @@ import type { ActionContext, Outcome } from '../../../ocf/agent';
 import { type Deadline, raceTimeout } from '../../../ocf/deadline';
 import { exitReasons } from '../../../ocf/exit-reasons';
 import { type Problem, toProblem, tryCall } from '../../../ocf/failure';
-import { hasStuckStorageRequest } from '../../../xcat/attached-data';
+import { dataSetInUse, hasStuckStorageRequest } from '../../../xcat/attached-data';
 import type { ServiceName } from '../catalogue';
 import { cacheDiagnosis, diagnosesOf, hasUnfinishedStart, isSameReasonAsBefore } from '../faults/diagnosis-cache';
 import type { ServiceInstance } from '../selection';
@@ -239,7 +239,22 @@ async function resourceFacts(
   const bootAccess = await bootAccessProblems(expectedState, context);
   const { hostDataProblem } = await import('../data/host-data.js');
   const hostData = await Promise.all(services.map(({ name }) => hostDataProblem(name, instance, deadline)));
-  return { ...facts, hostData: hostData.filter((problem) => problem !== undefined), elsewhere, bootAccess };
+  return {
+    ...facts,
+    hostData: hostData.filter((problem) => problem !== undefined),
+    unlistedKey: await rootKeyNotice(expectedState, context),
+    elsewhere,
+    bootAccess,
+  };
+}
+
+/** A fault of the storage is left to xcat-shareddata. */
+async function rootKeyNotice({ services }: MonitoredState, { deadline }: ActionContext): Promise<string | undefined> {
+  const directory = dataSetInUse()?.directory;
+  if (directory === undefined || !services.some(({ name }) => name === 'xcatd')) return undefined;
+  const { unlistedKeyNotice } = await import('../../saved-state/root-keys.js');
+  const { savedStateIn } = await import('../../saved-state/saved-state.js');
+  return unlistedKeyNotice(savedStateIn(directory, deadline.reserving(evaluationMs))).catch(() => undefined);
 }
 
 /** Names the services that the start has found missing, if the resource is still asked to run them. */

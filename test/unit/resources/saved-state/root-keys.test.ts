@@ -79,3 +79,28 @@ test("a removal makes the accepted key permanent, keeps the node's own, and dele
     [`${key}.pub.xcatha-before`]: own[`${key}.pub`],
   });
 });
+
+const authorizedKeys = '/install/postscripts/_ssh/authorized_keys';
+
+for (const [what, text] of [
+  ["another site's", 'ssh-rsa FOREIGN root@other\n'],
+  ["this host's own", own[`${key}.pub`]],
+  ['an empty file', ''],
+]) {
+  test(`if the authorized keys are overwritten with ${what}, the working key is installed and stays saved`, async (t) => {
+    const { mn1, savedState, log, sshFiles } = node(t, { [authorizedKeys]: text });
+    await restoreRootKeys(savedState, log);
+    t.equal(sshFiles()[key], accepted.private);
+    t.strictSame(JSON.parse(mn1.files()['/shared/.xcatha/luggage/root-keys.json']), { id_rsa: accepted });
+  });
+}
+
+test('a new key that has been authorized replaces the saved one', async (t) => {
+  const renewed = { private: 'renewed', public: 'ssh-rsa RENEWED root@mn2\n' };
+  const { savedState, log, sshFiles } = node(t, {
+    [authorizedKeys]: renewed.public,
+    '/shared/.xcatha/luggage/root-keys-coming.json': JSON.stringify({ id_rsa: renewed }),
+  });
+  await restoreRootKeys(savedState, log);
+  t.equal(sshFiles()[key], renewed.private);
+});
