@@ -155,6 +155,7 @@ async function start(values: Values, context: ActionContext): Promise<void> {
   const { suppressPortRefusals, fixUdpReplySource } = await import('../lib/resources/vip/packet-rules.js');
   const { blockUntilExported } = await import('../lib/resources/services/nfs/block-clients.js');
   const { stopStrayXcatd } = await import('../lib/resources/services/actions/stop-service.js');
+  const { rerouteSsh } = await import('../lib/resources/vip/ssh-source.js');
   const ip = canonicalIp(values.ip);
   const earlier = vipState.recall(context.instance);
   if (earlier && earlier.address.ip !== ip) await stop(values, context);
@@ -166,6 +167,7 @@ async function start(values: Values, context: ActionContext): Promise<void> {
     fixUdpReplySource(ip, context),
   ]);
   await bringUpAddress(plan, values, context);
+  await rerouteSsh(context);
   await applyVipNames(plan.state, context);
 }
 
@@ -177,6 +179,7 @@ async function stop(values: StopParameters<typeof parameters>, context: ActionCo
   const { revertVipNames, resetConnections, takeDownAddress } = await import('../lib/resources/vip/stop.js');
   const { removeRules } = await import('../lib/resources/vip/packet-rules.js');
   const { releaseNfsClients } = await import('../lib/resources/services/nfs/block-clients.js');
+  const { rerouteSsh } = await import('../lib/resources/vip/ssh-source.js');
   const state = vipState.recall(context.instance);
   // The parameter may have changed since the start.
   const ip = state?.address.ip ?? (values.ip === undefined ? undefined : canonicalIp(values.ip));
@@ -189,6 +192,7 @@ async function stop(values: StopParameters<typeof parameters>, context: ActionCo
   // The last seconds are reserved for the address.
   const early = { ...context, deadline: context.deadline.reserving(5000) };
   vipState.leave(context.instance);
+  await rerouteSsh(early);
   await revertVipNames(ip, hostname, early);
   if (values.cut_connections) await resetConnections(ip, early);
   await takeDownAddress(ip, context);

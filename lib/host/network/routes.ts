@@ -32,7 +32,7 @@ export async function readRoutes(deadline: Deadline): Promise<Route[]> {
 }
 
 /** Returns a destination as ADDRESS/PREFIX. `ip` prints no prefix for the default route, or for a route to a single host. */
-function destinationNetwork(printed: string, family: '-4' | '-6'): string {
+export function destinationNetwork(printed: string, family: '-4' | '-6'): string {
   if (printed === 'default') return family === '-4' ? '0.0.0.0/0' : '::/0';
   if (printed.includes('/')) return printed;
   return family === '-4' ? `${printed}/32` : `${printed}/128`;

@@ -13,6 +13,7 @@ import { tryCall } from '../../ocf/failure';
 import { queryCib } from '../../pacemaker/access';
 import { nodeAttributes, readAttribute } from '../../pacemaker/node-attributes';
 import { startedState } from '../../resources/services/started-services';
+import { noteNodeNetworks } from '../../resources/vip/ssh-source';
 import { virtualAddressesHere } from '../../resources/vip/state';
 import { attachedPaths, dataSetInUse, isStorageResponsive } from '../../xcat/attached-data';
 import { readTable } from '../../xcat/client';
@@ -103,6 +104,7 @@ async function refresh(demand: RefreshRequest | undefined, deadline: Deadline): 
   const state = isActive
     ? await withOwnScope(former, demand, deadline)
     : { ...former, scope: (await adoptedScope(former.scope, others, key, deadline)) ?? former.scope };
+  if (state.scope.tables) noteNodeNetworks(state.scope.tables.networks);
   const ignoredByOthers = [...others.values()].flatMap(({ ignored = [] }) => ignored);
   const slice = deadline.within(sliceMs[demand?.isFromCheck ? 'check' : 'timer']);
   const search = (ignored: readonly string[]) =>

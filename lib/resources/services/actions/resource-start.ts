@@ -12,6 +12,7 @@ import { xcatdUnit } from '../../../xcat/layout';
 import { readWorkingSite } from '../../../xcat/working-site';
 import { readSavedSite, saveSite } from '../../saved-state/saved-site';
 import { openSavedState } from '../../saved-state/saved-state';
+import { updateSshSource } from '../../vip/ssh-source';
 import { catalogue, groupUnits, type ServiceName, unitsOf } from '../catalogue';
 import { startClientTracking } from '../clients/client-tracker-unit';
 import { isConsoleServer, saveConsoleServer } from '../consoles';
@@ -428,7 +429,10 @@ async function startXcatdAndConsoles(pending: Promise<readonly ServiceName[]>, s
   const fault = await startup.databaseFault;
   // Without cfgloc, makehosts would read the SQLite tables that a migration has left.
   const makehosts = fault ? 'never' : options.regenerate;
-  const firstTry = await restoreNamesAndKeys(startup.site, makehosts, savedState, context).finally(() => packagedFiles);
+  const [firstTry] = await Promise.all([
+    restoreNamesAndKeys(startup.site, makehosts, savedState, context),
+    updateSshSource(context),
+  ]).finally(() => packagedFiles);
   // The console server only needs a running xcatd, so it does not wait for the queries that follow, which take a second.
   let consoles: Promise<unknown> | undefined;
   const startConsoles = () => {

@@ -14,6 +14,7 @@ import { readWorkingSite } from '../../../xcat/working-site';
 import { clearFailedStarts } from '../../saved-state/failed-starts';
 import { differsFromSaved, lastSavedSite } from '../../saved-state/saved-site';
 import { openSavedState } from '../../saved-state/saved-state';
+import { updateSshSource } from '../../vip/ssh-source';
 import { nextStartProblem } from '../actions/review-config';
 import { catalogue } from '../catalogue';
 import { serviceSharedPaths } from '../data/directories';
@@ -139,6 +140,7 @@ export async function remediate(
   const diagnoses = observations.flatMap((observation) => diagnoseService(observation) ?? []);
   if (diagnoses.length === 0) await maintainUnits(services, state.site, context);
   if (!diagnoses.some(({ row }) => row.result === 'failed')) await saveAndReportServices(state, target.asked, context);
+  if (services.some(({ name }) => name === 'xcatd')) await updateSshSource(context);
 }
 
 /** Keeps the units of healthy services disabled at boot and up to date. Failures are only logged. */
