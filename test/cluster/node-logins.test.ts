@@ -59,6 +59,7 @@ test("ssh to a node comes from the virtual address, and the hosts' own connectio
   await site.lab.outside.run(['sh', '-ec', prepare], { input: await mn1.readFile(authorizedKeys) });
   await mn1.writeFile('/install/postscripts/greet', '#!/bin/sh\necho here\n', 0o755);
   await site.xcat(mn1, 'mkdef', 'outside', 'groups=all', 'ip=10.88.0.250', 'os=debian12', 'arch=x86_64');
+  await site.xcat(mn1, 'makehosts', 'outside');
   t.strictSame(await failedLogins(mn1), []);
   t.equal(await sourceOf(mn1, '10.88.0.2'), '10.88.0.1', 'ssh to the other host');
   t.equal(await sourceOf(mn1, '10.88.0.250', 2049), '10.88.0.1', 'a mount');
@@ -71,7 +72,6 @@ test('further addresses are the source in their networks', async (t) => {
     await node.run(['ip', 'address', 'add', `fd00::${at + 1}/64`, 'dev', 'eth0', 'nodad']);
   await mn1.run(['xcatha-setup', '--yes', ...extra], limit);
   t.equal(await sourceOf(mn1, '10.89.0.11'), '10.89.0.100');
-  t.equal(await sourceOf(mn1, '10.89.0.2'), '10.89.0.1');
   t.equal(await sourceOf(mn1, 'fd00::11'), 'fd00::100');
   await mn2.run(['xcatha-setup', '--yes'], limit);
 });
@@ -86,6 +86,8 @@ test("the monitor makes routes that are missing, as after an upgrade, also to xC
   await shell(mn1, 'xcatha-setup check');
   await waitUntil(async () => (await sourceOf(mn1, '10.91.0.11')) === site.lab.vip, 300_000, 'the routes are back');
   t.equal(await sourceOf(mn1, '10.88.0.250'), site.lab.vip);
+  t.equal(await sourceOf(mn1, '10.89.0.2'), '10.89.0.1', 'an address of the other host that only its record has');
+  t.equal(await sourceOf(mn1, 'fd00::2'), 'fd00::1');
   t.equal(await sourceOf(mn1, '10.90.0.11'), '10.88.0.1', "a network that is not xCAT's");
   t.comment(await sshRouting(mn1));
 });
@@ -108,7 +110,7 @@ test("overwritten authorized keys fail the drill and degrade the resource, but r
 
 test("a removal leaves no routes, and keeps root's key and the other name servers", async (t) => {
   const key = await mn2.readFile('/root/.ssh/id_rsa');
-  for (const node of [mn1, mn2]) await node.run(['xcatha-setup', 'remove', '--yes'], limit);
+  for (const node of [mn2, mn1]) await node.run(['xcatha-setup', 'remove', '--yes'], limit);
   t.equal(await sshRouting(mn2), '');
   t.equal(await mn2.readFile('/root/.ssh/id_rsa'), key);
   t.match(await site.xcat(mn2, 'tabdump', 'site'), '"nameservers","10.88.0.2,10.88.0.53"');
