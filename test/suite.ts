@@ -115,6 +115,7 @@ export const extended: readonly string[] = [
   'cluster/host-files-symlink',
   'cluster/neighbours',
   'cluster/network',
+  'cluster/node-logins',
   'cluster/outages',
   'cluster/packages',
   'cluster/shared-storage',
