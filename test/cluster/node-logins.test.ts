@@ -74,6 +74,7 @@ test('further addresses are the source in their networks', async (t) => {
   t.equal(await sourceOf(mn1, '10.89.0.11'), '10.89.0.100');
   t.equal(await sourceOf(mn1, 'fd00::11'), 'fd00::100');
   await mn2.run(['xcatha-setup', '--yes'], limit);
+  await mn1.run(['sh', '-c', 'echo fd00::2 mn2-eth0 >>/etc/hosts']);
 });
 
 test("the monitor makes routes that are missing, as after an upgrade, also to xCAT's networks behind a router", async (t) => {

@@ -1,7 +1,8 @@
 import { basename, join, resolve } from 'node:path';
 import { isBelow } from '../../host/files/paths';
 import { textLines } from '../../host/files/text-file';
-import { hostsFile, parseHosts, shortName } from '../../host/names/hosts-file';
+import { hostOfName } from '../../host/names/host-of-name';
+import { hostsFile, parseHosts } from '../../host/names/hosts-file';
 import { corosyncConf, corosyncNodes, ringAddresses } from '../../pacemaker/corosync';
 import type { TrackedFiles } from './tracked-files';
 
@@ -25,8 +26,6 @@ const remotePlace = /^(?:\w+:\/\/)?(?:[^@/]+@)?(?:\[([\da-f:]+)\]|([\w.-]+))(?::
 /** Redirections, and the options whose paths are not copied. */
 const notOperands = /\d?>+&?\s*\S+|--(exclude|include|log-file|files-from)[\w-]*[= ]\S+/g;
 const variable = /\$\{?(\w+)\}?/;
-/** What xCAT adds to a host's name for its further interfaces, as in mn2-ib0. */
-const interfaceSuffix = /-(eth|en|ib|bond|br|vlan)\w*\d\w*$/;
 
 /** Never throws. */
 export function findPull(code: string, shared: readonly string[], inputs: TrackedFiles): Pull | undefined {
@@ -122,9 +121,8 @@ function landingPlaces(source: string, target: string): string[] {
 /** Goes by corosync.conf, and by the names and addresses that /etc/hosts has for its nodes. */
 function isHostOfPair(host: string, inputs: TrackedFiles): boolean {
   const corosync = inputs.text(corosyncConf) ?? '';
-  const plain = (word: string) => (/^[\d.]+$/.test(word) ? word : shortName(word).replace(interfaceSuffix, ''));
   const ofCluster = [...corosyncNodes(corosync).flatMap(({ name }) => name ?? []), ...ringAddresses(corosync)];
   const lines = parseHosts(textLines(inputs.text(hostsFile) ?? '')).map(({ address, names }) => [address, ...names]);
-  const spellings = [host, ...lines.filter((line) => line.map(plain).includes(plain(host))).flat()];
-  return spellings.some((word) => ofCluster.map(plain).includes(plain(word)));
+  const spellings = [host, ...lines.filter((line) => line.map(hostOfName).includes(hostOfName(host))).flat()];
+  return spellings.some((word) => ofCluster.map(hostOfName).includes(hostOfName(word)));
 }

@@ -1,5 +1,6 @@
 import { readLocalFile } from '../../host/files/local-file';
 import { textLines } from '../../host/files/text-file';
+import { hostOfName } from '../../host/names/host-of-name';
 import { parseHosts, readHosts } from '../../host/names/hosts-file';
 import { ipFamily } from '../../host/network/ip-address';
 import { readMounts } from '../../host/storage/mounts';
@@ -18,7 +19,10 @@ export async function clusterSshTargets(deadline: Deadline): Promise<string[]> {
   const corosync = readLocalFile(corosyncConf) ?? '';
   const nodes = corosyncNodes(corosync).flatMap(({ name }) => name ?? []);
   const hosts = [...nodes, ...ringAddresses(corosync), ...(await fenceDevices()), ...sshfsServers()];
-  const lines = parseHosts(textLines(readHosts())).filter(({ names }) => names.some((name) => hosts.includes(name)));
+  const wanted = new Set(hosts.map(hostOfName));
+  const lines = parseHosts(textLines(readHosts())).filter(({ names }) =>
+    names.some((name) => wanted.has(hostOfName(name))),
+  );
   return [
     ...hosts.filter((host) => ipFamily(host)),
     ...lines.map(({ address }) => address),

@@ -51,9 +51,16 @@ test('the nodes, fencing devices and sshfs servers are exempt, and an NFS server
   const files = {
     '/etc/corosync/corosync.conf': 'nodelist {\nnode {\nname: mn2\nring0_addr: 10.9.0.2\n}\n}\n',
     '/var/lib/pacemaker/cib/cib.xml': `<cib><configuration><crm_config/><nodes/>${resources}<constraints/></configuration></cib>`,
-    '/etc/hosts': '10.0.0.2 mn2\n10.0.0.7 kvm1\n10.0.0.9 nas\n10.0.0.11 cn1\n',
+    '/etc/hosts':
+      '10.0.0.2 mn2\n10.0.0.7 kvm1\n10.0.0.9 nas\n10.0.0.11 cn1\nfd00::2 MN2-eth0.site\n10.0.0.12 mn2-001\n',
     '/etc/fstab': 'me@10.0.0.8:/a /a fuse.sshfs ro\n#10.0.0.6:/a /b fuse.sshfs ro\nnas:/home /home nfs ro\n',
   };
   machine(t, { files });
-  t.strictSame(await clusterSshTargets(Deadline.in(60_000)), ['10.9.0.2', '10.0.0.8', '10.0.0.2', '10.0.0.7']);
+  t.strictSame(await clusterSshTargets(Deadline.in(60_000)), [
+    '10.9.0.2',
+    '10.0.0.8',
+    '10.0.0.2',
+    '10.0.0.7',
+    'fd00::2',
+  ]);
 });
