@@ -144,7 +144,8 @@ const network: readonly Package[] = [
   {
     checkedIn: 'iproute2 4.18.0',
     programs: {
-      ip: { options: '-4 -6 -batch -force -j -json -o', commands: 'address link neighbour route rule' },
+      // After -batch, the hyphen stands for the commands on stdin.
+      ip: { options: '-4 -6 -batch -force -j -json -o', commands: '- address link neighbour route rule' },
       ss: '-H -K -n -t --listening --numeric --processes --tcp --udp',
     },
   },
