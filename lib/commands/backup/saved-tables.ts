@@ -1,3 +1,4 @@
+import { isUtf8 } from 'node:buffer';
 import { mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { toObservation } from '../../findings/finding';
@@ -29,7 +30,10 @@ export async function examineSavedTables(saving: BackupJob): Promise<ExaminedTab
   try {
     const tables = await tableStores[pair.database].open(target, { directory, connection }, scratch, stop);
     const problem = await contentProblem(['site', 'policy'], tables, pair, pair);
-    const rows = await readFileTables((name) => readTextRows(tables, name));
+    const rows = await readFileTables(async (name) => {
+      const stored = await readTextRows(tables, name);
+      return pair.database === 'mariadb' ? stored.flatMap(withDecodedText) : stored;
+    });
     return { rows, flaw: problem && toObservation(problem).evidence };
   } catch (error) {
     stop.throwIfAborted();
@@ -52,4 +56,27 @@ async function readTextRows(tables: SavedTables, name: string): Promise<Row[]> {
     rows.push(row);
   }
   return rows;
+}
+
+/**
+ * Over a latin1 connection, xCAT stores text in MariaDB encoded twice (docs/xcat.md, section 3). A file may really have such a name, so
+ * the stored row stays as a disabled one, whose files are saved if they exist.
+ */
+function withDecodedText(row: Row): Row[] {
+  const decoded = Object.entries(row).map(([column, text = '']) => [column, decodeOnce(text)] as const);
+  if (decoded.every(([column, text]) => text === row[column])) return [row];
+  return [{ ...row, disable: '1' }, Object.fromEntries(decoded)];
+}
+
+/** The characters of the bytes from 0x80 to 0x9f in MariaDB's latin1, which is Windows-1252. */
+const windowsCharacters = '€\x81‚ƒ„…†‡ˆ‰Š‹Œ\x8dŽ\x8f\x90‘’“”•–—˜™š›œ\x9džŸ';
+
+/** Returns a text unchanged unless its bytes in latin1 are valid UTF-8. */
+function decodeOnce(text: string): string {
+  if (!/[\xc2-\xf4]/.test(text)) return text;
+  const codes = Array.from(text, (character) =>
+    windowsCharacters.includes(character) ? 0x80 + windowsCharacters.indexOf(character) : character.charCodeAt(0),
+  );
+  const bytes = Buffer.from(codes);
+  return codes.every((code) => code <= 0xff) && isUtf8(bytes) ? bytes.toString('utf8') : text;
 }

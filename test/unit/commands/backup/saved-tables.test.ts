@@ -2,6 +2,7 @@ import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'tap';
 import { examineSavedTables } from '../../../../lib/commands/backup/saved-tables';
+import { tableFiles } from '../../../../lib/xcat/files/table-files';
 import { description, never, sqlitePair } from './tables/pair';
 
 const examine = (target: string) => examineSavedTables({ target, pair: description, stop: never } as never);
@@ -19,6 +20,25 @@ test('the names of files come from the saved tables, with their text outside ASC
   t.strictSame(rows.winimage, [], 'a table that xCAT has not created is empty');
   t.equal(flaw, undefined);
   t.notOk(existsSync(join(path, 'scratch')));
+});
+
+test('a name that looks encoded twice in MariaDB is decoded, and both forms are saved', async (t) => {
+  const [name, twice] = ['/root/größe', '/root/grÃ¶ÃŸe'];
+  const others = ['/root/Jörg', '/root/É…x€', '/root/Ãж'];
+  const values = [twice, ...others].map((path) => `('${path}')`).join(',');
+  const target = t.testdir({
+    'database.sql': `CREATE TABLE \`firmware\` (\n  \`cfgfile\` text\n) ENGINE=InnoDB;\nINSERT INTO \`firmware\` VALUES ${values};\n`,
+  });
+  const job = {
+    target,
+    pair: { ...description, database: 'mariadb' },
+    connection: { database: 'xcatdb' },
+    stop: never,
+  };
+  t.strictSame(
+    tableFiles((await examineSavedTables(job as never)).rows).map(({ path, isRequired }) => [path, isRequired]),
+    [[twice, false], ...[name, ...others].map((path) => [path, true])],
+  );
 });
 
 test('tables that could not be restored are a flaw', async (t) => {
