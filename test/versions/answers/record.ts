@@ -1,11 +1,11 @@
-import { mkdirSync, mkdtempSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fetchedPackage } from '../../lab/extra-packages';
 import { run } from '../../lab/host';
 import { ensureImage } from '../../lab/image';
-import { mountOverlay, removeTree, unmountBelow } from '../../lab/mounts';
-import { cacheDirectory, projectRoot } from '../../lab/paths';
+import { projectRoot } from '../../lab/paths';
 import { profiles } from '../../lab/profiles';
+import { runScriptIn, withThrowawayRoot } from '../../lab/throwaway-root';
 import { ensureServerLayers } from '../server-layer';
 import { nameOf, recordingsDirectory, type Subject, subjects } from './recording';
 
@@ -17,17 +17,10 @@ async function record(subject: Subject): Promise<string> {
   const options = { log: console.log };
   const image = await ensureImage(profiles[subject.profile], options);
   const layers = [...(await ensureServerLayers(subject, options)), image];
-  const scratch = mkdtempSync(join(cacheDirectory(), 'answers-'));
-  const [root, upper, work] = ['root', 'upper', 'work'].map((name) => join(scratch, name));
-  for (const directory of [root, upper, work]) mkdirSync(directory, { mode: 0o755 });
-  try {
-    await mountOverlay(root, { name: 'lab-answers', layers, upper, work });
+  return withThrowawayRoot(layers, async (root) => {
     if (subject.engine === 'postgresql' && subject.locale) await addTranslations(root, subject);
-    return await recordIn(root, subject);
-  } finally {
-    await unmountBelow(scratch);
-    await removeTree(scratch);
-  }
+    return runScriptIn(root, 'test/versions/answers/inside.js', nameOf(subject));
+  });
 }
 
 /** The images have neither translations nor locales. */
@@ -36,23 +29,6 @@ async function addTranslations(root: string, { version, profile, from, locale }:
   await run('dpkg-deb', ['--extract', await fetchedPackage(from ?? suite, `postgresql-${version}`), root]);
   await run('dpkg-deb', ['--extract', await fetchedPackage(suite, 'locales'), root]);
   await run('chroot', [root, 'localedef', `--inputfile=${locale}`, '--charmap=UTF-8', `${locale}.UTF-8`]);
-}
-
-/** The mounts and all processes end with the namespaces. */
-function recordIn(root: string, subject: Subject): Promise<string> {
-  const script = `
-    touch "$1/node"
-    mount --bind --read-only "$2" "$1/node"
-    mount --bind --read-only "$3" "$1/mnt"
-    mount --rbind /dev "$1/dev"
-    mount -t tmpfs tmpfs "$1/dev/shm"
-    mount -t proc proc "$1/proc"
-    ip link set lo up
-    env -i PATH=/usr/sbin:/usr/bin chroot "$1" /node /mnt/build/js/test/versions/answers/inside.js "$4"
-    exit`;
-  const namespaces = ['--mount', '--net', '--ipc', '--pid', '--fork', '--kill-child'];
-  const args = [root, process.execPath, projectRoot(), nameOf(subject)];
-  return run('unshare', [...namespaces, 'bash', '-ec', script, 'bash', ...args]);
 }
 
 async function main(names: readonly string[]): Promise<void> {

@@ -8,12 +8,14 @@ import { readConnection } from '../../../xcat/cfgloc';
 import { portableMariadbDump } from '../dump-compatibility';
 import { accountsName, type Dump, definitionsName, dumpMs, dumpsOf, scriptHeading } from '../dump-files';
 import { withRootLoginAdvice } from './errors';
+import { isYes } from './grants';
 import { mariadbProgram, optionalTls, runMariadb } from './server';
 
 const queryMs = 60_000;
 const triggersName = 'triggers.sql';
-/** The client's default depends on the locale. */
-const clientFlags = ['--batch', '--protocol=socket', '--default-character-set=utf8mb4'];
+/** The default depends on the locale and the option files, and the server writes a question mark for each character that it lacks. */
+const allCharacters = '--default-character-set=utf8mb4';
+const clientFlags = ['--batch', '--protocol=socket', allCharacters];
 
 /** These belong to the installation: another version cannot use them, and root has to keep its access while it loads the dump. */
 const systemDatabases = ['information_schema', 'performance_schema', 'mysql', 'sys'];
@@ -76,15 +78,18 @@ async function writeDump(
   const onlyTables = ['--skip-databases', '--skip-routines', '--skip-triggers', '--skip-events'];
   const program = mariadbProgram('dump');
   const options = { outputFile, outputHeading, timeoutMs: dumpMs, stop };
-  requireSuccess(`${program} failed`, await run(program, [...usual, ...onlyTables, ...args], options));
+  requireSuccess(
+    `${program} failed`,
+    await run(program, [...usual, allCharacters, '--set-charset', ...onlyTables, ...args], options),
+  );
 }
 
 /** The statements that create the site's roles and accounts, with their password hashes and privileges. */
 async function accounts(stop: AbortSignal): Promise<string> {
-  const roles = await query(`SELECT QUOTE(user) FROM mysql.user WHERE is_role = 'Y' AND user <> 'PUBLIC';`, stop);
+  const roles = await query(`SELECT QUOTE(user) FROM mysql.user WHERE ${isYes('is_role')} AND user <> 'PUBLIC';`, stop);
   const users = await query(
     `SELECT CONCAT(QUOTE(user), '@', QUOTE(host)) FROM mysql.user
-    WHERE is_role = 'N' AND user NOT IN (${systemAccounts}, SUBSTRING_INDEX(CURRENT_USER(), '@', 1));`,
+    WHERE NOT (${isYes('is_role')}) AND user NOT IN (${systemAccounts}, SUBSTRING_INDEX(CURRENT_USER(), '@', 1));`,
     stop,
   );
   const requests = [

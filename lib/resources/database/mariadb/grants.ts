@@ -40,6 +40,14 @@ export function missingPrivileges(showGrants: string): string[] {
   return needs.filter(([, isMet]) => !isMet).map(([text]) => text);
 }
 
+/**
+ * The SQL condition that a Y/N column of the account tables is set. mysql.user is a view whose letters have the collation of the session
+ * that created it, and the server refuses to compare them with a literal of another collation.
+ */
+export function isYes(column: string): string {
+  return `CONVERT(${column} USING ascii) = 'Y'`;
+}
+
 /** Converts a pattern of SQL's LIKE, as accounts and grants have them, to a regular expression. */
 export function likePattern(pattern: string): string {
   return `^${escapeRegExp(pattern).replaceAll('%', '.*').replaceAll('_', '.')}$`;

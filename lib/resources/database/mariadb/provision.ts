@@ -20,7 +20,7 @@ import { addedListenIps, listensOn, virtualListenAddresses } from '../listeners'
 import { type DatabaseSpec, databaseName, runStatements, type ServerProvisioner } from '../provision';
 import { fillTables } from '../sqlite-migration';
 import { rootPasswordAdvice } from './errors';
-import { likePattern, missingPrivileges } from './grants';
+import { isYes, likePattern, missingPrivileges } from './grants';
 import { configuredLocations, locationsQuery, parseVariablePaths } from './locations';
 import { mariadbUnit, mariadbUnits, refuseMysql, runMariadb, sqlString } from './server';
 
@@ -244,7 +244,7 @@ async function accountHosts(deadline: Deadline): Promise<string[]> {
 }
 
 async function accounts(deadline: Deadline): Promise<Account[]> {
-  const rights = ['select', 'insert', 'update', 'delete', 'create', 'alter'].map((right) => `${right}_priv = 'Y'`);
+  const rights = ['select', 'insert', 'update', 'delete', 'create', 'alter'].map((right) => isYes(`${right}_priv`));
   const grant = `SELECT 1 FROM mysql.db d WHERE d.user = u.user AND d.host = u.host AND '${databaseName}' LIKE d.db AND ${rights.join(' AND ')}`;
   const everywhere = `SELECT 1 FROM mysql.user e WHERE e.user = u.user AND e.host = u.host AND ${rights.join(' AND ')}`;
   const found = await runSql(
