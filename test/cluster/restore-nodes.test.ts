@@ -44,13 +44,15 @@ test('a restore erases no compute node', async (t) => {
     await site.defineComputeNode(active, name, 21 + at);
     await xcat(`chtab node=${name} noderes.netboot=${loader} chain.chain=${definition}`);
   }
+  await xcat(`chtab node=new1 nodelist.groups=waiting; chtab node=waiting chain.chain=${definition}
+    chtab node=new2 nodelist.groups=waiting; chtab node=new2 chain.chain=osimage=disk`);
   await xcat(`makehosts; makedhcp -a; nodeset store1,store2,store3 osimage=disk; nodeset light1 osimage=${image.name}
     nodeset raid1 'runcmd=raid "a b",osimage=disk'; nodeset later1 shell,osimage=disk`);
 
   const states = async () =>
     (await xcat('tabdump chain'))
       .split('\n')
-      .filter((line) => /^"(?!win)/.test(line))
+      .filter((line) => /^"(?!win|new)/.test(line))
       .sort();
   const armedFiles = async () =>
     (
@@ -67,6 +69,7 @@ test('a restore erases no compute node', async (t) => {
   t.match(armed.files.join(' '), /grub\.cfg-0A58.*pxelinux\.cfg\/0A58.*raid1 .*store1\.uefi/);
   await xcat(windowsNode);
   t.comment(await referrals());
+  await xcat('chtab key=__SEQDiscover site.value=noderange=new1,osimage=disk');
   const backup = await backUp(active, backups);
   await xcat('dumpxCATdb -p /root/dump');
   const holder = active;
@@ -80,6 +83,13 @@ test('a restore erases no compute node', async (t) => {
     t.same(await armedFiles(), []);
     t.equal(await diskless(), armed.diskless, 'a diskless node boots as before');
     t.match(await xcat('nodeset store1,store2,store3 stat'), /^(store\d: boot\n){3}$/);
+  };
+  const assertDiscoveryDisarmed = async (t: Test, output: string) => {
+    const definitions = () => xcat('lsdef new1,new2 -c -i chain');
+    t.equal(await definitions(), 'new1: chain=boot\nnew2: chain=boot\n');
+    t.notMatch(await xcat('tabdump site'), '__SEQDiscover');
+    for (const command of new Set(printedCommands(output, /^chdef new/))) await xcat(command);
+    t.equal(await definitions(), `new1: chain=${definition}\nnew2: chain=osimage=disk\n`);
   };
   const assertRearms = async (t: Test, output: string) => {
     t.comment(output);
@@ -110,6 +120,7 @@ test('a restore erases no compute node', async (t) => {
     t.equal(await referrals(), '');
     t.match(await xcat('makedhcp -q win1'), '10.88.0.27');
     await assertRearms(t, output);
+    await assertDiscoveryDisarmed(t, output);
   });
 
   await t.test('from a dump, on a healthy disk whose boot files stay', async (t) => {
@@ -125,5 +136,6 @@ test('a restore erases no compute node', async (t) => {
     await assertDisarmed(t);
     t.equal(await referrals(), '');
     await assertRearms(t, output);
+    await assertDiscoveryDisarmed(t, output);
   });
 });

@@ -36,14 +36,23 @@ export interface ArmedNode extends Rearming {
 
 export type RowSource = (table: string) => AsyncIterable<Row> | Promise<readonly Row[]>;
 
-/** Finds what is armed in a site's tables. Throws if one cannot be read. */
-export async function findArmedNodes(source: RowSource): Promise<ArmedNode[]> {
-  const read = async (table: string, column: string, key?: string) => columnValues(await source(table), column, key);
-  const methods = await read('osimage', 'provmethod', 'imagename');
+/** Returns the test whether a step, or any step of a chain, may erase a node. */
+export async function destructiveTest(source: RowSource): Promise<(chain: string) => boolean> {
+  const methods = await columnValues(await source('osimage'), 'provmethod', 'imagename');
   const isHarmless = (step: string): boolean =>
     isHarmlessState(step) || isHarmlessState(methods.get(/^osimage=([^:]*)/.exec(step)?.[1] ?? '') ?? '');
-  const isDestructive = (chain: string): boolean => !stepsOf(chain).every(isHarmless);
+  return (chain) => !stepsOf(chain).every(isHarmless);
+}
 
+/** A node's own value in a column, or else that of the first of its `groups` that has one. */
+export function inheritedValue(column: ReadonlyMap<string, string>, node: string, groups = ''): string {
+  return column.get([node, ...listItems(groups)].find((owner) => column.has(owner)) ?? '') ?? '';
+}
+
+/** Finds what is armed in a site's tables. Throws if one cannot be read. */
+export async function findArmedNodes(source: RowSource): Promise<ArmedNode[]> {
+  const read = async (table: string, column: string) => columnValues(await source(table), column);
+  const isDestructive = await destructiveTest(source);
   const states = await read('chain', 'currstate');
   const pending = await read('chain', 'currchain');
   const definitions = await read('chain', 'chain');
@@ -53,9 +62,7 @@ export async function findArmedNodes(source: RowSource): Promise<ArmedNode[]> {
   const macs = await read('mac', 'mac');
   const images = await read('nodetype', 'provmethod');
   return [...new Set([...groups.keys(), ...states.keys(), ...pending.keys()])].flatMap((node) => {
-    const owners = [node, ...listItems(groups.get(node) ?? '')];
-    const own = (column: ReadonlyMap<string, string>): string =>
-      column.get(owners.find((owner) => column.has(owner)) ?? '') ?? '';
+    const own = (column: ReadonlyMap<string, string>): string => inheritedValue(column, node, groups.get(node));
     const state = { currstate: own(states), currchain: own(pending) };
     const { currstate, currchain } = state;
     // In Genesis, a known node goes on with its definition if it has nothing else to do.
@@ -63,7 +70,10 @@ export async function findArmedNodes(source: RowSource): Promise<ArmedNode[]> {
     const rest = currchain || (beginsAnew ? own(definitions) : '');
     if (!isDestructive(currstate) && !isDestructive(rest)) return [];
 
-    const disarmed = { ...(!isHarmless(currstate) && { currstate: 'boot' }), currchain: 'boot' };
+    const disarmed = {
+      ...((currstate === '' || isDestructive(currstate)) && { currstate: 'boot' }),
+      currchain: 'boot',
+    };
     const argument = chainArgument(nodesetArgument(currstate, own(images)), rest);
     const wasSet = groups.has(node) && (currstate !== 'boot' || currchain !== '');
     return { node, state, disarmed, argument: wasSet ? argument : undefined };

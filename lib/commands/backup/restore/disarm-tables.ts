@@ -3,6 +3,7 @@ import { mustRunXcatHere } from '../../../changes/runner/membership';
 import { type SetupContext, StepPlan } from '../../../changes/runner/step';
 import { runAgent } from '../../../cluster/change/agent-run';
 import { shareddata } from '../../../cluster/configuration/resources';
+import type { Finding } from '../../../findings/finding';
 import { unpackMatching, withScratchDirectory } from '../../../host/files/archive';
 import { readLocalFile } from '../../../host/files/local-file';
 import { readLocalTable } from '../../../inspection/facts/local-xcat';
@@ -14,9 +15,17 @@ import { tableStores } from '../../../resources/database/tables/stores';
 import { cfglocFile, parseConnection } from '../../../xcat/cfgloc';
 import type { Row } from '../../../xcat/client';
 import { updateCells } from '../../../xcat/references/change';
+import type { AttributeChange } from '../../../xcat/tables';
 import { attachStep, trialAgentEnvironment } from '../../setup/steps/activation';
-import { type ArmedNode, findArmedNodes, rearmWarnings } from '../armed-nodes';
+import { findArmedNodes, type RowSource, rearmWarnings } from '../armed-nodes';
 import { streamRows } from '../tables/rows';
+import {
+  endedDiscoveryWarning,
+  findUndiscoveredNodes,
+  harmlessDefinition,
+  isRunningDiscovery,
+  redefineWarnings,
+} from '../undiscovered-nodes';
 import { restoreDetails } from './files';
 import { dumpTableReader } from './tables';
 
@@ -31,13 +40,13 @@ export const disarmTablesStep: typeof attachStep = {
   title: () => 'no node is set to a step that may erase it',
 
   async check(context) {
-    const warnings = await armedInSource(context).then(
-      (armed) => rearmWarnings(armed, place),
+    const warnings = await planForSource(context).then(
+      (plan) => plan.warnings,
       (error: unknown) => [`cannot tell yet which nodes are set to install: ${errorText(error)}`],
     );
     if (context.journal.isDone('restore-disarm') || !mustRunXcatHere(context))
       return { ...StepPlan.done('done by an earlier run'), warnings };
-    return { ...StepPlan.todo('replace such steps with boot in chain.currstate and chain.currchain'), warnings };
+    return { ...StepPlan.todo('replace such steps with boot in the table chain'), warnings };
   },
 
   async run({ context, note, stop, warn }) {
@@ -54,23 +63,55 @@ export const disarmTablesStep: typeof attachStep = {
     const read = (table: string): Promise<Row[]> => readLocalTable(table, deadline);
     // Without its database, tabdump shows empty tables.
     if ((await read('site')).length === 0) throw new Error('xCAT cannot read the restored tables');
-    const chain = await read('chain');
-    const armed = await findArmedNodes(async (table) => (table === 'chain' ? chain : read(table)));
-    for (const one of rearmWarnings(armed, place)) warn(one);
-    const rows = new Map(chain.map((row) => [row.node, row]));
-    const changes = armed.flatMap(({ node, disarmed }) =>
-      Object.entries(disarmed).map(([attribute, wanted]) => {
-        return { table: 'chain', object: node, attribute, found: rows.get(node)?.[attribute] ?? '', wanted };
-      }),
-    );
-    if (changes.length > 0) await updateCells('chain', changes, deadline, stop);
+    const { warnings, ...changes } = await planDisarming(read);
+    for (const one of warnings) warn(one);
+    for (const [table, cells] of Object.entries(changes))
+      if (cells.length > 0) await updateCells(table, cells, deadline, stop);
   },
 };
 
+/** The changes of two tables, and what the administrator is told of them. */
+interface Disarming {
+  readonly site: readonly AttributeChange[];
+  readonly chain: readonly AttributeChange[];
+  readonly warnings: readonly Finding[];
+}
+
+/** Throws if a table cannot be read. */
+export async function planDisarming(read: RowSource): Promise<Disarming> {
+  const site: AttributeChange[] = [];
+  for await (const row of await read('site')) {
+    const { key: attribute = '', value: found } = row;
+    if (found && isRunningDiscovery(row))
+      site.push({ table: 'site', object: 'clustersite', attribute, found, wanted: '' });
+  }
+  const rows = new Map<string | undefined, Row>();
+  for await (const row of await read('chain')) rows.set(row.node, row);
+  const source: RowSource = (table) => (table === 'chain' ? Promise.resolve([...rows.values()]) : read(table));
+  const change = (node: string, attribute: string, wanted: string): AttributeChange => {
+    return { table: 'chain', object: node, attribute, found: rows.get(node)?.[attribute] ?? '', wanted };
+  };
+  const undiscovered = await findUndiscoveredNodes(source);
+  const armed = await findArmedNodes(source);
+  return {
+    site,
+    // The definitions come first: to the run after a killed one, a node that has been given a state looks discovered.
+    chain: [
+      ...undiscovered.map(({ node }) => change(node, 'chain', harmlessDefinition)),
+      ...armed.flatMap(({ node, disarmed }) => Object.entries(disarmed).map((cell) => change(node, ...cell))),
+    ],
+    warnings: [
+      ...rearmWarnings(armed, place),
+      ...redefineWarnings(undiscovered, place),
+      ...(site.length > 0 ? [endedDiscoveryWarning] : []),
+    ],
+  };
+}
+
 /** Reads the backup or dump itself, for the plan. @throws Error. */
-function armedInSource(context: SetupContext): Promise<ArmedNode[]> {
+function planForSource(context: SetupContext): Promise<Disarming> {
   const { path, backup } = restoreDetails(context);
-  if (!backup) return findArmedNodes((table) => dumpTableReader(context)(table, Deadline.in(tablesMs)));
+  if (!backup) return planDisarming((table) => dumpTableReader(context)(table, Deadline.in(tablesMs)));
   return withScratchDirectory(async (top) => {
     await unpackMatching(join(path, 'xcat.tar'), top, [cfglocFile]);
     const database = {
@@ -83,6 +124,6 @@ function armedInSource(context: SetupContext): Promise<ArmedNode[]> {
       top,
       context.stop ?? new AbortController().signal,
     );
-    return findArmedNodes((table) => streamRows(saved, table));
+    return planDisarming((table) => streamRows(saved, table));
   });
 }

@@ -10,9 +10,10 @@ import { attributesToReplace, cellOf, interfaceHostFixes, siteValue } from '../.
 import { serverTables } from '../../../xcat/references/schema';
 import { missingTrustRules, untrustedNames } from '../../../xcat/tables';
 import type { PairDescription } from '../running-pair';
+import { endedDiscoveryWarning, isRunningDiscovery } from '../undiscovered-nodes';
 import { readdressOwnNodes, withholdTakenAddresses } from './node-addresses';
 import { extraVipsOnlyOf, mainAddress, retiredServers } from './pair-addresses';
-import { type CorrectedTables, readRows, replaceRows, tableIn, toRow, withRows } from './rows';
+import { type CorrectedTables, readRows, replaceRows, restoredTable, tableIn, toRow, withRows } from './rows';
 
 // The pair may have changed its address or a host since the backup. The rows are corrected while they are read, so that xCAT never sees
 // those that would not fit.
@@ -30,6 +31,8 @@ export async function correctTables(
 ): Promise<CorrectedTables> {
   const byName = new Map(saved.byName);
   const restored: CorrectedTables = { ...saved, byName, corrections: [], warnings: [], withheldNodes: new Set() };
+  if (names.includes('notification')) await keepMonitoringHandler(restored, present);
+  if (names.includes('site')) await keepDiscoveryState(restored, present);
   const hasSameHosts = isDeepStrictEqual(hostsOf(then), hostsOf(now));
   if (hasSameHosts && isDeepStrictEqual(virtualAddressesOf(then), virtualAddressesOf(now))) return restored;
 
@@ -52,6 +55,22 @@ export async function correctTables(
   await readdressOwnNodes(restored, names, present, then, now);
   await withholdTakenAddresses(restored, present, then, now);
   return restored;
+}
+
+/** xcatd adds this row when it starts, and deletes it when it stops. So the backup may lack it. */
+async function keepMonitoringHandler(restored: CorrectedTables, present: SavedTables): Promise<void> {
+  const isHandler = ({ filename }: Row): boolean => filename === 'montbhandler.pm';
+  const rows = await readRows(present, 'notification', isHandler);
+  if (rows.length === 0 || (await readRows(restored, 'notification', isHandler)).length > 0) return;
+  restored.byName.set('notification', withRows(restoredTable('notification', present, restored), rows));
+}
+
+/** A discovery is neither resumed nor ended. */
+async function keepDiscoveryState(restored: CorrectedTables, present: SavedTables): Promise<void> {
+  const running = await readRows(present, 'site', isRunningDiscovery);
+  const saved = await readRows(restored, 'site', isRunningDiscovery);
+  if (running.length === 0 && saved.length > 0) restored.warnings.push(endedDiscoveryWarning);
+  restored.byName.set('site', withRows(tableIn(restored, 'site'), running, isRunningDiscovery));
 }
 
 function hostsOf({ records }: PairDescription): unknown {

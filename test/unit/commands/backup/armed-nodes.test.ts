@@ -46,7 +46,7 @@ test('a node is armed by any step that is not known to be harmless, now or to co
   }
 });
 
-test('diskless, installed, waiting and undiscovered nodes are not armed', async (t) => {
+test('diskless, installed, waiting and undiscovered nodes have no armed state', async (t) => {
   for (const [currstate, currchain] of [
     ['netboot a-b-c', ''],
     ['statelite a-b-c', 'osimage=light:reboot4deploy'],

@@ -83,3 +83,39 @@ test("an installed node does not inherit its group's state when its own row goes
   pair.sql('chain', "INSERT INTO chain VALUES ('cn2', 'boot', 'boot', NULL)");
   t.same((await pair.plan(source)).difference.tables, []);
 });
+
+test('a node that has been discovered since the backup does not get its chain back, and one that still waits does', async (t) => {
+  const pair = sqlitePair(t);
+  pair.sql(
+    'nodelist',
+    "INSERT INTO nodelist (node, groups) VALUES ('new1', 'store'), ('new2', 'store'), ('new3', 'all')",
+  );
+  pair.sql('chain', "INSERT INTO chain (node, chain) VALUES ('store', 'osimage=a'), ('new3', 'runcmd=a,osimage=a')");
+  const source = await pair.backUp();
+  pair.sql('mac', "INSERT INTO mac VALUES ('new1', '52:54:00:00:00:01')");
+  pair.sql('chain', "INSERT INTO chain VALUES ('new1', 'boot', 'boot', NULL)");
+  pair.sql('chain', "UPDATE chain SET chain = 'osimage=mistake' WHERE node = 'new3'");
+  const plan = await pair.plan(source);
+  t.match(textOf(plan.warnings), /^[^\n]*: new1: .* chdef new1 chain=$/);
+  await pair.carryOut(plan);
+  t.equal(
+    pair.sql('chain', 'SELECT node, chain FROM chain WHERE chain NOT NULL ORDER BY 1'),
+    'new1|boot\nnew3|runcmd=a,osimage=a\nstore|osimage=a\n',
+  );
+  t.same((await pair.plan(source)).difference.tables, []);
+});
+
+test('a discovery is neither resumed nor ended', async (t) => {
+  const pair = sqlitePair(t);
+  const idle = await pair.backUp();
+  pair.sql('site', "INSERT INTO site VALUES ('__SEQDiscover', 'noderange=n[1-9],osimage=a')");
+  const discovering = await pair.backUp();
+  for (const source of [idle, discovering]) {
+    const { difference, warnings } = await pair.plan(source);
+    t.same([difference.tables, warnings], [[], []]);
+  }
+  pair.sql('site', "DELETE FROM site WHERE key = '__SEQDiscover'");
+  const { difference, warnings } = await pair.plan(discovering);
+  t.same(difference.tables, []);
+  t.match(textOf(warnings), 'does not resume the discovery');
+});

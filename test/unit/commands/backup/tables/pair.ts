@@ -45,6 +45,7 @@ const schema = {
   mac: ['node, mac', "('cn1', '52:54:00:00:00:0a'), ('cn2', '52:54:00:00:00:0b')"],
   nodegroup: ['groupname, grouptype', "('gpu', 'static'), ('booted', 'dynamic')"],
   chain: ['node, currstate, currchain, chain', "('cn3', 'netboot rhels9-x86_64-compute', NULL, NULL)"],
+  notification: ['filename, tables', "('site.pm', 'nodelist')"],
   auditlog: ['recid', "('1')"],
 };
 

@@ -164,3 +164,17 @@ test('a table that is missing is created, and one that the backup lacks is empti
   await pair.carryOut(await pair.plan(source));
   t.strictSame(pair.contents(), { ...saved, noderes: '' });
 });
+
+test("xcatd's own notification stays if the backup was made while it was stopped, and a site's goes", async (t) => {
+  const pair = sqlitePair(t);
+  const whileStopped = await pair.backUp();
+  pair.sql('notification', "INSERT INTO notification VALUES ('montbhandler.pm', 'monsetting'), ('later.pm', 'mac')");
+  await pair.carryOut(await pair.plan(whileStopped));
+  const expected = 'montbhandler.pm|monsetting\nsite.pm|nodelist\n';
+  t.equal(pair.contents().notification, expected);
+
+  const whileRunning = await pair.backUp();
+  pair.sql('notification', 'DELETE FROM notification');
+  await pair.carryOut(await pair.plan(whileRunning));
+  t.equal(pair.contents().notification, expected, 'the row comes back after a mistake');
+});

@@ -1,0 +1,54 @@
+import { execFileSync } from 'node:child_process';
+import { test } from 'tap';
+import { planDisarming } from '../../../../../lib/commands/backup/restore/disarm-tables';
+import { remedyLines } from '../../../printed';
+
+const nodelist = ['cn1', 'cn2', 'cn3'].map((node) => ({ node, groups: 'store,all' }));
+const osimage = [
+  { imagename: 'disk', provmethod: 'install' },
+  { imagename: 'light', provmethod: 'netboot' },
+];
+const macs = (...nodes: string[]) => nodes.map((node) => ({ node, mac: '52:54:00:00:00:01' }));
+
+async function planFor(tables) {
+  const { site, chain, warnings } = await planDisarming(async (name) => ({ nodelist, osimage, ...tables })[name] ?? []);
+  const changes = [...site, ...chain].map(({ object, attribute, wanted }) => `${object} ${attribute}=${wanted}`);
+  return { changes, warnings };
+}
+
+test("an undiscovered node's chain is disarmed, and the printed commands put back its own or its group's", async (t) => {
+  const own = `runcmd=raid "it's" $(false),osimage=disk`;
+  const chain = [
+    { node: 'store', chain: 'osimage=disk' },
+    { node: 'cn3', currstate: 'shell', chain: own },
+  ];
+  const { changes, warnings } = await planFor({ chain });
+  t.strictSame(changes, ['cn1 chain=boot', 'cn2 chain=boot', 'cn3 chain=boot']);
+  const script = ['chdef() { printf "%s\\t%s\\n" "$@"; }', ...remedyLines(warnings[0].remedy).slice(1)].join('\n');
+  t.equal(execFileSync('bash', ['-ec', script], { encoding: 'utf8' }), `cn[1-2]\tchain=\ncn3\tchain=${own}\n`);
+});
+
+test('a node with a MAC address but no state would be discovered too', async (t) => {
+  const { changes } = await planFor({ chain: [{ node: 'cn1', chain: 'osimage=disk' }], mac: macs('cn1') });
+  t.strictSame(changes, ['cn1 chain=boot', 'cn1 currstate=boot', 'cn1 currchain=boot']);
+});
+
+test('discovered nodes, harmless chains and groups keep their definitions', async (t) => {
+  const chain = [
+    { node: 'store', chain: 'osimage=disk' },
+    { node: 'cn1', currstate: 'boot', currchain: 'boot' },
+    { node: 'cn2', chain: 'osimage=light:reboot4deploy' },
+    { node: 'cn3', chain: 'shell' },
+  ];
+  t.strictSame(await planFor({ chain, mac: macs('cn1') }), { changes: [], warnings: [] });
+});
+
+test('a discovery that was running is ended', async (t) => {
+  const site = [
+    { key: 'master', value: '10.0.0.100' },
+    { key: '__SEQDiscover', value: 'noderange=cn[1-3],osimage=disk' },
+  ];
+  const { changes, warnings } = await planFor({ site });
+  t.strictSame(changes, ['clustersite __SEQDiscover=']);
+  t.match(warnings, [{ remedy: /nodediscoverstart/ }]);
+});
