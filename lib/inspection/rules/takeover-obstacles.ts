@@ -56,7 +56,7 @@ export function takeoverObstacles(cluster: Cluster, forecast: Simulation, node: 
   const after = placement.length === 0 ? valueIfKnown(outcome)?.resources : undefined;
   return [
     ...placement,
-    ...ofSite,
+    ...ofSite.slice(0, 1).map(besideReport),
     ...reportedBy('cluster-survivor', [votesFinding(cluster, loss)]),
     ...reportedBy('drbd-settings', promotionObstacles(cluster, node)),
     ...fencingFindings(cluster, loss, after).map((finding) => ({ id: 'fencing-devices', ...finding })),
@@ -83,6 +83,12 @@ export function siteObstacle(mistake: string): Obstacle {
   const advice = `correct or restore table site first, and give the monitor a minute to notice: see site-invalid in ${reasonsPage}`;
   const finding = problem(`xcatd would not work after a move: ${mistake}`, advice);
   return { ...finding, id: siteObstacleId, isOverridable: true };
+}
+
+/** `status` and `check` show the mistake itself in the monitor's report. */
+function besideReport(obstacle: Obstacle): Obstacle {
+  const advice = 'correct or restore that table, and give the monitor a minute to notice';
+  return { ...obstacle, ...problem('xcatd would not work after a move, because of a mistake in table site', advice) };
 }
 
 /** After the loss of the node that has reported the mistake, DNS and DHCP without xcatd are better than nothing. */

@@ -233,6 +233,7 @@ export const situations: readonly Situation[] = [
     drbd: 'Primary UpToDate Connected SyncSource Inconsistent',
     cib: [fenced],
   },
+  brokenService('table site lacks a port', 'xcatd', 'xcat-services', 'site-invalid', 'table site has no row xcatdport'),
 ];
 
 const services = ['xcatd', 'goconserver', 'named', 'dhcpd', 'http', 'ntp', 'tftp'];
