@@ -65,10 +65,16 @@ export function isStillReporting({ resource, interval }: Omit<ResourceAction, 'n
   return typeof lastRun === 'number' && uptimeSeconds() - lastRun < interval / 1000 + latenessSeconds;
 }
 
-/** Pacemaker's tools refuse an argument that is not ASCII in the C locale. The log has the message unchanged. */
+/** Pacemaker's tools refuse an argument that is not ASCII in the C locale, so other text is written as `\u00e4`. */
 function publishable(problem: Problem): Problem {
   const line = maskKeys(problem.message.replace(/[\r\n]+/g, ' | ')).trim();
-  return { ...problem, message: line.replace(/[^ -~]/gu, '?') };
+  const escaped = (character: string): string => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`;
+  return { ...problem, message: line.replace(/\p{Cc}/gu, '?').replace(/[^ -~]|\\(?=u)/g, escaped) };
+}
+
+/** The text that a published reason or message stands for. */
+export function unescapeReason(text: string): string {
+  return text.replace(/\\u([\da-f]{4})/g, (_escape, code: string) => String.fromCharCode(Number.parseInt(code, 16)));
 }
 
 /** A problem without what may change with every run. Other numbers, such as a line or a process to end, belong to the cause. */

@@ -16,7 +16,7 @@ const postgresql = (...initdb: string[]): Installation => ({ engine: 'postgresql
 const installations: Record<string, Installation> = {
   'MariaDB with utf8mb4_unicode_ci': mariadb('utf8mb4', 'utf8mb4_unicode_ci', forClients('utf8mb4')),
   'MariaDB whose clients lack some characters': mariadb('utf8', 'utf8_unicode_ci', forClients('utf8')),
-  'MariaDB in German and latin1': mariadb('latin1', 'latin1_german2_ci', 'lc_messages=de_DE', forClients('latin1')),
+  'MariaDB in Russian and latin1': mariadb('latin1', 'latin1_german2_ci', 'lc_messages=ru_RU', forClients('latin1')),
   // This gives Perl's driver the connection that it has with Connector/C up to 3.1.
   'MariaDB with latin1 connections': mariadb('latin1', 'latin1_swedish_ci', 'skip-character-set-client-handshake'),
   'PostgreSQL in LATIN1': postgresql('--locale=C', '--encoding=LATIN1'),

@@ -3,7 +3,7 @@ import type { ReasonId } from '../../ocf/exit-reasons';
 import { type ParsedReason, parseReason, reasonOf } from '../../ocf/problem-list';
 import { ReturnCode } from '../../ocf/return-codes';
 import { type Cib, descendants, findResource, nodeStates } from '../../pacemaker/cib';
-import { parseDegradedAttribute, type ResourceAction } from '../../pacemaker/degraded-attribute';
+import { parseDegradedAttribute, type ResourceAction, unescapeReason } from '../../pacemaker/degraded-attribute';
 import { storageIds } from './dependencies';
 import { endedOperations, failCounts, isFailureOutdated } from './history';
 import type { ClusterStatus } from './status';
@@ -70,9 +70,17 @@ export function publishedDegradedResults(cib: Cib): DegradedResult[] {
     descendants(state, 'nvpair').flatMap(({ attributes: { name = '', value: reason } }) => {
       const monitor = parseDegradedAttribute(name);
       const node = state.attributes.uname ?? '';
-      return monitor && reason && !isReplaced(monitor, cib) ? [{ ...monitor, node, ...parseReason(reason) }] : [];
+      return monitor && reason && !isReplaced(monitor, cib) ? [{ ...monitor, node, ...parsePublished(reason) }] : [];
     }),
   );
+}
+
+function parsePublished(text: string): ParsedReason {
+  const { reason, problems } = parseReason(text);
+  return {
+    reason: unescapeReason(reason),
+    problems: problems.map((problem) => ({ ...problem, message: unescapeReason(problem.message) })),
+  };
 }
 
 /** A monitor whose interval has changed never runs again, so its last result stays until the resource stops. */

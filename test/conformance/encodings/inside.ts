@@ -68,6 +68,10 @@ async function setUp(engine: ServerEngine): Promise<void> {
 async function monitor(engine: ServerEngine, connection): Promise<void> {
   const kind = serverKinds[engine];
   await step('monitor', () => querySiteTable(kind, connection, context));
+  await step('text of an error', async () => {
+    const { stderr } = await kind.query('SELECT * FROM missing', connection, context);
+    return /missing/.test(stderr) && !/[?\ufffd]/.test(stderr) ? 'readable' : stderr;
+  });
   await step('risky settings', () => riskySettings(kind, connection, context));
   await step('locks and mistakes', async () => {
     const questions = [kind.lockQuery(connection), kind.mistakesQuery ?? 'SELECT 1'];

@@ -18,6 +18,7 @@ export async function assertSqlWorks(t: Test, root: string, installation: Instal
     fill: pkglist,
     'change a cell': '10.0.0.9',
     monitor: 'done',
+    'text of an error': 'readable',
     'risky settings': installation.engine === 'postgresql' ? ['fsync=off'] : [],
     'locks and mistakes': [0, 0],
     backup: 'done',

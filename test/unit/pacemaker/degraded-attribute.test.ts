@@ -1,6 +1,8 @@
 import { type Test, test } from 'tap';
+import { publishedDegradedResults } from '../../../lib/cluster/state/failures';
 import { Deadline } from '../../../lib/ocf/deadline';
 import { parseReason } from '../../../lib/ocf/problem-list';
+import { parseCib } from '../../../lib/pacemaker/cib';
 import type * as FirstResult from '../../../lib/pacemaker/degraded-attribute';
 
 const monitor = { resource: 'xcat-network', node: 'mn1', interval: 20_000 };
@@ -39,10 +41,27 @@ function simulated(t: Test) {
 test('a degraded result is deferred only while the monitor is pending, and its reason is published', async (t) => {
   const { cluster, publishDegraded, parseDegradedAttribute } = simulated(t);
   t.equal(await publishDegraded(monitor, [{ id: 'storage-full', message: '/srv/données' }], deadline), true);
-  t.same([...cluster.attributes], [[name, '[storage-full] /srv/donn?es']]);
+  t.same([...cluster.attributes], [[name, '[storage-full] /srv/donn\\u00e9es']]);
   t.same(parseDegradedAttribute(name), { resource: 'xcat-network', interval: 20_000 });
   cluster.isPending = false;
   t.equal(await publishDegraded(monitor, problems, deadline), false);
+});
+
+test('a translated reason is published in ASCII, and read back unchanged apart from control characters', async (t) => {
+  const { cluster, publishDegraded } = simulated(t);
+  const messages = ['ВАЖНО: пароль für 𝄞', 'C:\\users\\u00e4?'];
+  const translated = [...messages, 'red \x1b[31m'].map((message) => ({ id: 'db-access', message }) as const);
+  await publishDegraded(monitor, translated, deadline);
+  const value = cluster.attributes.get(name);
+  t.match(value, /^[ -~]+$/);
+  const state = `<node_state uname="mn1"><nvpair name="${name}" value="${value}"/></node_state>`;
+  const [result] = publishedDegradedResults(await parseCib(`<cib><configuration/><status>${state}</status></cib>`));
+  const expected = [...messages, 'red ?[31m'];
+  t.equal(result.reason, `[db-access] ${expected.join('; ')}`);
+  t.strictSame(
+    result.problems.map(({ message }) => message),
+    expected,
+  );
 });
 
 test('a degraded result is not deferred if its reason cannot be published', async (t) => {

@@ -9,12 +9,10 @@ import { portableMariadbDump } from '../dump-compatibility';
 import { accountsName, type Dump, definitionsName, dumpMs, dumpsOf, scriptHeading } from '../dump-files';
 import { withRootLoginAdvice } from './errors';
 import { isYes } from './grants';
-import { mariadbProgram, optionalTls, runMariadb } from './server';
+import { allCharacters, mariadbProgram, optionalTls, runMariadb } from './server';
 
 const queryMs = 60_000;
 const triggersName = 'triggers.sql';
-/** The default depends on the locale and the option files, and the server writes a question mark for each character that it lacks. */
-const allCharacters = '--default-character-set=utf8mb4';
 const clientFlags = ['--batch', '--protocol=socket', allCharacters];
 
 /** These belong to the installation: another version cannot use them, and root has to keep its access while it loads the dump. */
@@ -78,10 +76,7 @@ async function writeDump(
   const onlyTables = ['--skip-databases', '--skip-routines', '--skip-triggers', '--skip-events'];
   const program = mariadbProgram('dump');
   const options = { outputFile, outputHeading, timeoutMs: dumpMs, stop };
-  requireSuccess(
-    `${program} failed`,
-    await run(program, [...usual, allCharacters, '--set-charset', ...onlyTables, ...args], options),
-  );
+  requireSuccess(`${program} failed`, await run(program, [...usual, allCharacters, ...onlyTables, ...args], options));
 }
 
 /** The statements that create the site's roles and accounts, with their password hashes and privileges. */

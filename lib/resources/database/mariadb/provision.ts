@@ -22,7 +22,7 @@ import { fillTables } from '../sqlite-migration';
 import { rootPasswordAdvice } from './errors';
 import { isYes, likePattern, missingPrivileges } from './grants';
 import { configuredLocations, locationsQuery, parseVariablePaths } from './locations';
-import { mariadbUnit, mariadbUnits, refuseMysql, runMariadb, sqlString } from './server';
+import { allCharacters, mariadbUnit, mariadbUnits, refuseMysql, runMariadb, sqlString } from './server';
 
 const account = 'xcatadmin';
 
@@ -287,6 +287,6 @@ function fits(host: string, address: string): boolean {
 
 /** Runs statements as root, who is authenticated through the socket. */
 export function runSql(statements: string, deadline: Deadline, database?: string, stop?: AbortSignal): Promise<string> {
-  const words = ['--batch', '--skip-column-names', '--protocol=socket', ...(database ? [database] : [])];
+  const words = ['--batch', '--skip-column-names', '--protocol=socket', allCharacters, ...(database ? [database] : [])];
   return runStatements('MariaDB', (options) => runMariadb(words, options), statements, deadline, stop);
 }

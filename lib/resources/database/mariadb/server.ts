@@ -115,7 +115,7 @@ export const mariadb: ServerKind = {
     const { deadline, statementTimeoutMs } = context;
     const { host, port, user, database, password } = connection;
     const seconds = Math.max(1, Math.ceil(statementTimeoutMs / 1000));
-    const secret = `[client]\nuser=${quoted(user)}\npassword=${quoted(password)}\n`;
+    const secret = `[client]\nuser=${quoted(user)}\npassword=${quoted(password)}\ndefault-character-set=utf8mb4\n`;
     const limited = `SET STATEMENT max_statement_time=${seconds} FOR ${question}`;
     return withSecretFile(secret, async (file) => {
       // --defaults-file must be the first option. It also keeps root's own option files from being read.
@@ -228,6 +228,12 @@ export function sqlString(value: string): string {
 
 /** From 11.4 on, the clients refuse a server without TLS, even at its socket. With this option they use TLS if it is offered, as before. */
 export const optionalTls = '--skip-ssl-verify-server-cert';
+
+/**
+ * The default depends on the locale and the option files, and the server writes a question mark for each character that it lacks, in data
+ * and in translated errors.
+ */
+export const allCharacters = '--default-character-set=utf8mb4';
 
 export function runMariadb(args: readonly string[], options: RunOptions): Promise<CommandResult> {
   // The first place is kept for --defaults-file.

@@ -149,7 +149,12 @@ export const postgresql: ServerKind = {
       run(queryProgram(), [...words, '-v', 'VERBOSITY=verbose', '-c', question], {
         deadline,
         timeoutMs: statementTimeoutMs + 1000,
-        env: { PGPASSFILE: file, PGOPTIONS: settings, PGCONNECT_TIMEOUT: String(Math.ceil(statementTimeoutMs / 1000)) },
+        env: {
+          PGPASSFILE: file,
+          PGOPTIONS: settings,
+          PGCLIENTENCODING: 'UTF8',
+          PGCONNECT_TIMEOUT: String(Math.ceil(statementTimeoutMs / 1000)),
+        },
       }),
     );
   },
