@@ -229,12 +229,8 @@ async function monitor(values: Values, context: ActionContext): Promise<Outcome>
   const set = dataSetOfResource(context.instance);
   if (!set) {
     if (context.isProbe && context.node !== undefined && pacemakerRuns()) {
-      const { publishFlushReport } = await import('../lib/resources/shared-data/flush-report.js');
-      const { publishDiskMount } = await import('../lib/resources/shared-data/second-mount.js');
-      const { learnGeneration } = await import('../lib/resources/shared-data/generation.js');
-      await learnGeneration({ reports: true });
-      await publishFlushReport(trimSlash(values.directory));
-      await publishDiskMount(trimSlash(values.directory));
+      const { publishPassiveState } = await import('../lib/resources/shared-data/passive-probe.js');
+      await publishPassiveState(trimSlash(values.directory), context.deadline);
     }
     return { code: ReturnCode.notRunning };
   }

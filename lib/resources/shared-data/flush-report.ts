@@ -160,9 +160,12 @@ async function storeReport(directory: string, node: string): Promise<boolean> {
 }
 
 /** Publishes this node's flush state in node attributes. The probe calls it too, because a restart of Pacemaker erases them. */
-export async function publishFlushReport(directory: string): Promise<void> {
-  await succeeds(setAttribute(nodeAttributes.flushed(directory), ownReport(directory)));
-  if (pendingStop(directory)?.hangs) await succeeds(setAttribute(nodeAttributes.pendingWrites, '1'));
+export async function publishFlushReport(
+  directory: string,
+  limit: { readonly deadline?: Deadline } = {},
+): Promise<void> {
+  await succeeds(setAttribute(nodeAttributes.flushed(directory), ownReport(directory), limit));
+  if (pendingStop(directory)?.hangs) await succeeds(setAttribute(nodeAttributes.pendingWrites, '1', limit));
 }
 
 /** What another node has reported: `current` through the cluster, in its present boot; `stored` in any boot. @throws Failure `storage-*`. */

@@ -38,11 +38,11 @@ export function diskMountPoints(cib: Cib, directory: string): string[] {
 }
 
 /** For the probe on a passive node: tells a planned move whether the disk is mounted here. Never throws. */
-export async function publishDiskMount(directory: string): Promise<void> {
+export async function publishDiskMount(directory: string, deadline: Deadline): Promise<void> {
   const cib = await readOnDiskCib().catch(() => undefined);
   if (!cib || filesystemResources(cib, directory).length === 0) return;
   const [mountPoint] = diskMountPoints(cib, directory);
-  await succeeds(setAttribute(nodeAttributes.diskMount, mountPoint ? encodeURI(mountPoint) : noValue));
+  await succeeds(setAttribute(nodeAttributes.diskMount, mountPoint ? encodeURI(mountPoint) : noValue, { deadline }));
 }
 
 /** Refuses a disk that was mounted here before its Filesystem resource started. What is unknown passes. @throws Failure `second-mount`. */
