@@ -1,6 +1,7 @@
 import { network, services, shareddata } from '../../cluster/configuration/resources';
 import { retryableIds } from '../../cluster/state/group';
 import { endedOperations, latestOperation, type OperationRecord } from '../../cluster/state/history';
+import { resourcesToRetry } from '../../cluster/state/retry-conditions';
 import { ifValid, number } from '../../host/files/json';
 import { loadState, storeState } from '../../host/run-state';
 import { exitReasons, idOfReason } from '../../ocf/exit-reasons';
@@ -104,12 +105,6 @@ export function untriedResource(
     const last = latestOperation(here(id));
     return last !== undefined && last.since < takenOver && isTransientFailure(last.reason);
   });
-}
-
-/** The resources `ids`. None if the cluster or an administrator prevents a start. */
-function resourcesToRetry(state: ClusterState, ids: readonly string[]): ResourceStatus[] {
-  const resources = ids.flatMap((id) => state.resources.find((resource) => resource.id === id) ?? []);
-  return !state.mayAct || state.maintenanceMode || resources.some(({ managed }) => !managed) ? [] : resources;
 }
 
 async function cleanUp({ resource, node }: FailCountBan): Promise<void> {

@@ -1,5 +1,6 @@
 import { hasDiskMounts, unmountDisks } from '../../../changes/transfer/disk-copy';
 import { deleteDiskConstraints, diskChangeXpath, nodeChangingDisk } from '../../../cluster/change/new-disk';
+import { mayTimerAct } from '../../../cluster/state/retry-conditions';
 import { lockHolder, withLock } from '../../../host/lock';
 import { lockFile } from '../../../journal/journal';
 import { queryCib, runTool, thisNode } from '../../../pacemaker/access';
@@ -14,8 +15,13 @@ const unmountMs = 20_000;
 export async function watchDiskChange(log: (line: string) => void): Promise<void> {
   const hasBegun =
     hasDiskMounts() || (await runTool('cibadmin', ['--query', '--xpath', diskChangeXpath], {})).code === 0;
-  if (hasBegun && lockHolder(lockFile) === undefined && (await withLock(lockFile, endAbandonedChange)))
-    log('a change of the shared disk has ended early: its constraints were deleted');
+  if (!hasBegun || lockHolder(lockFile) !== undefined) return;
+  await withLock(lockFile, async () => {
+    const cib = await queryCib();
+    if (!(await mayTimerAct(cib, nodeChangingDisk(cib)))) await unmountDisks(unmountMs);
+    else if (await endAbandonedChange())
+      log('a change of the shared disk has ended early: its constraints were deleted');
+  });
 }
 
 /** The caller holds the set-up's lock. Returns whether there were constraints to delete. @throws Failure `cluster-*`; as unmountDisks. */
