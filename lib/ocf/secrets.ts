@@ -133,7 +133,7 @@ function randomness(run: string): number {
   return scraps + (padding.test(run) ? 2 : 0) + (/[^/]{16}/.test(run) ? 2 : 0) + (run.includes('+') ? 1 : 0);
 }
 
-const secretName = String.raw`[\w.-]*(?:pass(?:word|wd|phrase)?|secret|token|community|api[_-]?key|_pw)`;
+const secretName = String.raw`[\w.-]*(?:pass(?:word|wd|phrase)?|secret|token|community|(?:api|secret)[_-]?key|_pw|hexadecimal[_-]kg)`;
 const value = String.raw`(?:"(?:[^"\\]|\\.)*"?|'[^']*'?|[^\s;]+)`;
 
 /** Where programs repeat secrets in their messages. A password has no shape by which maskKeys could find it. The first group is kept. */

@@ -35,13 +35,24 @@ export interface FenceOptions {
 export const fenceOptionSyntax = 'NODE=AGENT:key=value,key=value';
 
 /** The parameters in which fence agents take a secret. Their values must be given in a file. */
-const secretKey = /pass(wd|word)?$|token$|secret|api_?key$|^community$/i;
+const secretKey = /pass(wd|word|phrase)?$|token$|secret|api[_-]?key$|^community$|^hexadecimal[_-]kg$/i;
+/** A proxy or an API may be given as a URL with a password in it. */
+const urlWithPassword = /:\/\/[^\s:/@]*:[^\s/]+@/;
 
-/** Returns the problems with the fencing options, individually and in combination. */
-export function fenceProblems({ fences = [], sbd, fencing }: FenceOptions): Message[] {
+function isSecret(key: string, value: string): boolean {
+  return secretKey.test(key) || urlWithPassword.test(value);
+}
+
+/**
+ * Returns the problems with the fencing options, individually and in combination. Values that an earlier run has stored may have a secret
+ * that its release accepted: they are on no command line now.
+ */
+export function fenceProblems({ fences = [], sbd, fencing }: FenceOptions, areStored = false): Message[] {
   const problems = fences.flatMap((text): Message[] => {
     const parsed = parseFence(text);
-    return isDevice(parsed) ? [] : [reworded(parsed, (complaint) => `--fence "${deviceLabel(text)}" ${complaint}`)];
+    if (isDevice(parsed) && areStored) return [];
+    const found = isDevice(parsed) ? literalSecretProblem(parsed) : parsed;
+    return found ? [reworded(found, (complaint) => `--fence "${deviceLabel(text)}" ${complaint}`)] : [];
   });
   const nodes = fences.map((text) => deviceLabel(text).split('=')[0] ?? '');
   const twice = nodes.find((node, index) => nodes.indexOf(node) !== index);
@@ -51,6 +62,15 @@ export function fenceProblems({ fences = [], sbd, fencing }: FenceOptions): Mess
   if (given.length > 0 && fencing === false)
     problems.push(`${given[0]} and --no-fencing contradict each other: give one of them`);
   return problems;
+}
+
+/** Every user can see a command line. */
+function literalSecretProblem({ params }: FenceDeviceSpec): string | undefined {
+  const [key] = Object.entries(params).find(([name, value]) => isSecret(name, value) && !value.startsWith('@/')) ?? [];
+  return (
+    key &&
+    `has a secret in ${key}, where other users can see it: put it in a file that only root can read, and write ${key}=@/path/of/the/file`
+  );
 }
 
 /** The NODE=AGENT with which a --fence value begins, for messages. There may be a password in the rest. */
@@ -72,7 +92,9 @@ export function parseFenceArg(text: string): FenceDeviceSpec {
     if (problem) throw new Failure('bad-option', `--fence ${parsed.node}: ${key} ${problem}: choose another value`);
     return [key, value];
   });
-  const secrets = Object.keys(parsed.params).filter((key) => parsed.params[key]?.startsWith('@/'));
+  const secrets = Object.entries(parsed.params).flatMap(([key, given]) =>
+    given.startsWith('@/') || isSecret(key, given) ? key : [],
+  );
   return { ...parsed, params: Object.fromEntries(params), ...(secrets.length > 0 && { secrets }) };
 }
 
@@ -101,10 +123,7 @@ export function strippedValueWarnings({ node, params }: FenceDeviceSpec): string
   });
 }
 
-/**
- * Returns the device with its values as given, or an error message. A literal secret is rejected, because every user can see a command
- * line.
- */
+/** Returns the device with its values as given, or an error message. */
 function parseFence(text: string): FenceDeviceSpec | Message {
   const [, node, agent, rest] = /^([\w.-]+)=([\w.-]+)(?::(.*))?$/s.exec(text) ?? [];
   if (node === undefined || agent === undefined) {
@@ -119,9 +138,6 @@ function parseFence(text: string): FenceDeviceSpec | Message {
     if (typeof parameter === 'string') return parameter;
     const { key, value } = parameter;
     if (Object.hasOwn(params, key)) return `has ${key} twice`;
-    if (secretKey.test(key) && !value.startsWith('@/')) {
-      return `has a secret in ${key}, where other users can see it: put it in a file that only root can read, and write ${key}=@/path/of/the/file`;
-    }
     params[key] = value;
   }
   return { node, agent, params };
@@ -149,7 +165,7 @@ function parseParameter(pair: string): { readonly key: string; readonly value: s
 }
 
 function mayHaveSecret(text: string): boolean {
-  return text.split(/[^\w-]+/).some((word) => secretKey.test(word));
+  return text.split(/[^\w-]+/).some((word) => isSecret(word, text));
 }
 
 /** Refuses values that have further parameters in them. The remedy has the whole option for both readings, quoted for the shell. */
@@ -163,7 +179,7 @@ function missingCommaProblem(device: string, pairs: readonly string[]): Finding 
     // What follows a secret may be a part of it.
     const secretAt = apart.findIndex((one) => shownPair(one) !== one);
     const shown = apart.map((one, at) => shownPair(secretAt >= 0 && at > secretAt ? one.replace(/=.*/s, '=…') : one));
-    const isHidden = secretKey.test(key) || secretAt >= 0 || swallowed.some(({ form }) => form === 'word');
+    const isHidden = isSecret(key, written) || secretAt >= 0 || swallowed.some(({ form }) => form === 'word');
     return { key, apart: shown, whole: `${key}=${quotedValue(isHidden ? '…' : written.trim())}` };
   });
   const key = readings.find((reading) => reading.key !== undefined)?.key;
@@ -194,7 +210,7 @@ function separatedPairs(key: string, written: string, swallowed: readonly Swallo
 function shownPair(pair: string): string {
   const { key, written } = splitPair(pair);
   if (key === undefined) return 'key=…';
-  if (secretKey.test(key)) return /^\s*@\/\S*$/.test(written) ? pair : `${key}=@/path/of/the/file`;
+  if (isSecret(key, written)) return /^\s*@\/\S*$/.test(written) ? pair : `${key}=@/path/of/the/file`;
   const words = written.trim().split(/[\s;]+/);
   // A value may name a password, as `gettab key=ipmi passwd.password` does, or have one.
   const isBeforeSecret = (word: string) => mayHaveSecret(word.split('=')[0] ?? '') || /\b(echo|printf)$/.test(word);

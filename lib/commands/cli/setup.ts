@@ -108,6 +108,6 @@ async function setUp(driver: ChangeRunner, given: OptionTexts, onCommandLine: re
   for (const one of taken) say(toObservation(inheritedOptionsText(one)));
   if (lacksRequiredOption(texts))
     say('found no earlier set-up; to take its options, run this as root on a node that has joined the cluster');
-  const options = { ...readOptions(texts), given: Object.keys(given), onCommandLine };
+  const options = { ...readOptions(texts, given), given: Object.keys(given), onCommandLine };
   await driver.exclusively(async () => performSetup(driver, await addFormerAddress(options)));
 }

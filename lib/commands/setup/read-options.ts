@@ -65,8 +65,11 @@ export const optionDefaults: OptionTexts = Object.fromEntries(
   optionRowsHaving('default').flatMap(([name, row]) => (row.recorded && !row.remembered ? [] : [[name, row.default]])),
 );
 
-/** Parses and validates the set-up's options without examining the system. @throws Refusal naming every invalid one. */
-export function readOptions(texts: OptionTexts): SetupOptions {
+/**
+ * Parses and validates the set-up's options without examining the system. `given` are those that no earlier run has supplied.
+ * @throws Refusal naming every invalid one.
+ */
+export function readOptions(texts: OptionTexts, given = texts): SetupOptions {
   const problems: Message[] = rows.flatMap(([name, { required, problem }]) => {
     const flag = `--${optionKey(name)}`;
     const text = texts[name];
@@ -79,7 +82,7 @@ export function readOptions(texts: OptionTexts): SetupOptions {
   problems.push(
     ...features.flatMap((feature) => feature.optionProblems(values)),
     ...fileSystemProblems(values),
-    ...fenceProblems(values),
+    ...fenceProblems(values, given.fences === undefined),
   );
   if (values.ip !== undefined && values.ping?.includes(values.ip)) {
     problems.push(`--ping "${texts.ping}" must not name the virtual address: the active node always reaches it`);

@@ -57,7 +57,7 @@ export async function restoreOptions(
     if (groupRunningProblem(cluster)) await closeFinishedRun(setupOrRestorePlan);
     const { texts, taken } = await completeOptions(given, await otherOptions(source, given, cluster));
     for (const one of taken) say(toObservation(inheritedOptionsText(one)));
-    const options = readOptions(texts);
+    const options = readOptions(texts, given);
     const journal = Journal.read();
     const restore = journal?.unfinished
       ? await resume(source, options, journal)

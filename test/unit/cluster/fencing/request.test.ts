@@ -11,6 +11,7 @@ import {
 import { findingText } from '../../../../lib/findings/finding';
 import { render } from '../../../../lib/findings/render';
 import { Failure } from '../../../../lib/ocf/failure';
+import { redact } from '../../../../lib/ocf/secrets';
 
 const problemsOf = (...fences: string[]) => fenceProblems({ fences }).map(findingText).join('\n');
 
@@ -49,7 +50,8 @@ test('an invalid --fence value is refused with the reason, without echoing a sec
   for (const [text, problem] of cases) {
     t.match(problemsOf(text), problem, text);
     t.notMatch(problemsOf(text), 'open', text);
-    t.throws(() => parseFenceArg(text), Failure, text);
+    // The parser also gets the values that an earlier release has stored.
+    if (!problem.source.includes('has a secret')) t.throws(() => parseFenceArg(text), Failure, text);
   }
   t.match(problemsOf('mn1=a', 'mn2=a', 'mn1=b'), /two devices for mn1/);
   t.equal(problemsOf('mn1=a', 'mn2=a'), '');
@@ -282,4 +284,18 @@ test('the warning of a missing comma repeats no secret', async (t) => {
     'exec=/x --password open=',
   ])
     t.match(missingCommaWarnings(`mn1=fence_x:${parameters}`), [/^(?!.*open).*comma is missing/], parameters);
+});
+
+test('every parameter in which a stock fence agent takes a secret must come from a file', async (t) => {
+  const secrets = 'api_token apikey community hexadecimal_kg hexadecimal-kg password secret_key snmp_priv_passwd token';
+  for (const key of secrets.split(' ')) {
+    t.match(problemsOf(`mn1=fence_x:${key}=0a1b`), `has a secret in ${key},`);
+    t.equal(problemsOf(`mn1=fence_x:${key}=@/root/file`), '');
+    t.equal(redact(`agent: ${key}=0a1b`), `agent: ${key}=***`);
+  }
+  t.match(problemsOf('mn1=fence_x:proxy=http://me:open@proxy:3128'), /has a secret in proxy,/);
+  t.notMatch(problemsOf('mn1=fence_x:proxy=http://me:open@proxy ip=10.0.0.1'), 'open');
+  for (const key of 'access_key key key_file key_value password_script tlskey token_file'.split(' '))
+    t.equal(problemsOf(`mn1=fence_x:${key}=0a1b`), '');
+  t.equal(problemsOf('mn1=fence_x:proxy=http://me@proxy:3128/a@b'), '');
 });

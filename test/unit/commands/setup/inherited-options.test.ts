@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'tap';
+import { requestedDevices } from '../../../../lib/cluster/fencing/request';
 import { propertySetXml } from '../../../../lib/cluster/property-set';
 import { completeOptionsFrom, inheritedOptionsText } from '../../../../lib/commands/setup/inherited-options';
 import { canonicalCommandLine, readOptions } from '../../../../lib/commands/setup/read-options';
@@ -167,4 +168,12 @@ test("--drbd defaults to this node's disk, or else to the device given on the fi
     completeOptionsFrom({}, { cib: await cibWith(group()), held, drbdDisk: '/dev/sdc' }).texts.drbd,
     "not a site's own",
   );
+});
+
+test('a secret that an earlier release has accepted in plain text is taken from its run, but refused if it is given again', async (t) => {
+  const plain = ['mn1=fence_apc_snmp:ip=10.0.1.1,community=private'];
+  const last = { ...readOptions(usual), fences: plain };
+  const { texts } = completeOptionsFrom({}, { cib: await cibWith(), held, last });
+  t.match(requestedDevices(readOptions(texts, {})), [{ params: { community: 'private' }, secrets: ['community'] }]);
+  t.throws(() => readOptions(texts, { fences: plain }), /has a secret in community/);
 });
