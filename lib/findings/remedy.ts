@@ -61,12 +61,12 @@ const commands = {
   unstandby: (node: string) => [`node online ${node}`, `node unstandby ${node}`],
   endNodeMaintenance: (node: string) => [`node ready ${node}`, `node unmaintenance ${node}`],
   /** `any`: the administrator chooses the agent. A specific device is created disabled. */
-  createDevice: (device: 'any' | { id: string; agent: string; parameters: string }) =>
+  createDevice: (device: 'any' | { id: string; agent: string; parameters: string; monitor: string; meta: string }) =>
     device === 'any'
       ? ['configure primitive … stonith:…', 'stonith create …']
       : [
-          `configure primitive ${device.id} stonith:${device.agent} params ${device.parameters} meta target-role=Stopped`,
-          `stonith create ${device.id} ${device.agent} ${device.parameters} --disabled`,
+          `configure primitive ${device.id} stonith:${device.agent} params ${device.parameters} op monitor ${device.monitor} meta ${device.meta} target-role=Stopped`,
+          `stonith create ${device.id} ${device.agent} ${device.parameters} op monitor ${device.monitor} meta ${device.meta} --disabled`,
         ],
   enableDevice: (id: string) => [`resource start ${id}`, `stonith enable ${id}`],
   /** The devices of each level, by node. */

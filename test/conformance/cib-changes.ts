@@ -1,15 +1,20 @@
+import { execFileSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { setTimeout as setFileTimeout, test } from 'tap';
 import { setMainAddress, withPreferredNode } from '../../lib/cluster/change/main-address';
+import { planRegistration } from '../../lib/cluster/change/register';
 import { enableGroup, writeTargetRole } from '../../lib/cluster/change/resource-settings';
 import { pinStorage, unpinStorage } from '../../lib/cluster/change/storage-pin';
 import { unregister } from '../../lib/cluster/change/unregister';
 import { readClusterStatus } from '../../lib/cluster/state/status';
 import { findPeerMount } from '../../lib/cluster/state/storage';
+import { commandLines, remedySteps } from '../../lib/findings/remedy';
 import { queryCib } from '../../lib/pacemaker/access';
 import { findResource, metaOf } from '../../lib/pacemaker/cib';
 import { readFencing } from '../../lib/pacemaker/fencing/topology';
-import { usual } from '../unit/cluster/sources';
+import { templates, usual } from '../unit/cluster/sources';
+import { checked, goodFacts } from '../unit/commands/check/samples';
 import { all, cibFile, type Edit, location, placeOf, replace, runningCluster, setting, settled } from './takeover-cib';
 
 // What a removal, a restore and an address change do to the CIB, with Pacemaker's own tools. This runs in a node's image: see in-image.ts.
@@ -128,3 +133,30 @@ test('a setting for a resource that does not exist is refused', async (t) => {
   settled(pair);
   await t.rejects(writeTargetRole('absent', true, access), { id: 'cluster-refused' });
 });
+
+for (const shell of ['crm', 'pcs'] as const) {
+  test(`the ${shell} commands that check prints for the arbiter leave the set-up nothing to change`, async (t) => {
+    const withoutArbiter = all(
+      replace(/<primitive id="fence-xcatha".*?<\/primitive>/s, ''),
+      replace(/<fencing-topology>.*<\/fencing-topology>/s, ''),
+      replace(/<status>.*<\/status>/s, '<status/>'),
+    )(pair);
+    writeFileSync(cibFile, withoutArbiter);
+    const facts = await goodFacts({}, { cib: () => withoutArbiter });
+    const { remedy } = checked(facts).find(({ id }) => id === 'fencing-tie');
+    const script = remedySteps(remedy).flatMap((step) => commandLines(step, shell));
+    const launcher = `#!/node\nrequire(${JSON.stringify(join(__dirname, '../../xcatha.js'))});\n`;
+    writeFileSync('/usr/sbin/fence_xcatha', launcher, { mode: 0o755 });
+    // The image lacks the other agents, about which crm would ask.
+    const onFile = `pcs() { command pcs -f ${cibFile} "$@"; }; crm() { command crm --force "$@"; }`;
+    const env = { PATH: '/usr/sbin:/usr/bin', CIB_file: cibFile };
+    execFileSync('sh', ['-ec', [onFile, ...script].join('\n')], { env, stdio: 'pipe', encoding: 'utf8' });
+    t.match(current(), 'type="fence_xcatha"');
+    const options = { ...usual, ip: facts.settings.ip, nic: undefined };
+    const { changes } = await planRegistration({ options, templates }, access);
+    t.strictSame(
+      changes.filter((change) => change.includes('fence')),
+      [],
+    );
+  });
+}

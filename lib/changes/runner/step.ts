@@ -24,6 +24,8 @@ import type { Reporter } from './reporter';
 export type StepPlan = StepState & {
   /** What the administrator should know beforehand. A run that can foresee a warning must have it here. */
   readonly warnings?: readonly Message[];
+  /** The administrator's settings that the step keeps. The plan shows them, but they are no changes. */
+  readonly kept?: readonly string[];
   /** The step stops or restarts resources of a running pair, so it never runs unconfirmed. */
   readonly stopsServices?: boolean;
   /** The step would cut off xCAT's requests, so they are waited for. The default is `stopsServices`. */
@@ -49,6 +51,12 @@ export const StepPlan = {
   unneeded: (why: string): StepPlan => ({ state: 'unneeded', why }),
   impossible: (...problems: Message[]): StepPlan => ({ state: 'impossible', problems }),
 };
+
+/** The lines of a step's plan, as they are shown. */
+export function shownPlan(finding: StepPlan): string[] {
+  if (finding.state !== 'todo') return [];
+  return [...finding.plan, ...(finding.kept ?? []).map((setting) => `left unchanged: ${setting}`)];
+}
 
 /** Returns the explanation of a step that is done or unneeded, and otherwise an empty string. */
 export function skipReason(finding: StepPlan): string {

@@ -352,6 +352,8 @@ export function nvpairSet(id: string, values: Readonly<Record<string, string>>):
  * out, so they should not be frequent.
  */
 export const fenceDeviceMeta = { 'failure-timeout': '5min' };
+export const fenceDeviceMonitor = { interval: '60s', timeout: '60s' };
+const fenceDeviceOperations = [['monitor', fenceDeviceMonitor.interval, fenceDeviceMonitor.timeout]] as const;
 
 /** A fencing device that the set-up registers. */
 export interface FenceDevice {
@@ -372,7 +374,7 @@ export interface FenceDevice {
 function buildFence({ node, agent, secrets = [] }: FenceDeviceSpec, fencing: Fencing): FenceDevice {
   const id = fenceId(node);
   const { params = {}, providesUnfencing = false, defersPowerOn = false } = deviceOf(fencing, id) ?? {};
-  const device = buildResource(id, agent, params, [['monitor', '60s', '60s']]);
+  const device = buildResource(id, agent, params, fenceDeviceOperations);
   return {
     device,
     secrets: device.params.settings.filter(({ name }) => secrets.includes(name)),
@@ -408,7 +410,7 @@ function buildArbiter(
   // The copies also get what an administrator has set on the arbiter.
   const { pcmk_host_list: _, ...own } = deviceOf(existing, arbiterId)?.params ?? {};
   const build = ({ id, agent }: Device) => ({
-    ...buildResource(id, agent, id === arbiterId ? params : { ...own, ...params }, [['monitor', '60s', '60s']]),
+    ...buildResource(id, agent, id === arbiterId ? params : { ...own, ...params }, fenceDeviceOperations),
     initial: Object.keys(arbiterHandling),
     meta: nvpairSet(`${id}-meta_attributes`, deviceOf(existing, id) ? {} : fenceDeviceMeta),
   });

@@ -2,7 +2,7 @@ import { nodesNotSetUp, outdatedNodes } from '../../changes/runner/membership';
 import { SetupFailure } from '../../changes/runner/refusal';
 import type { Reporter, StepResult } from '../../changes/runner/reporter';
 import { hasWork } from '../../changes/runner/runner';
-import { type SetupContext, skipReason } from '../../changes/runner/step';
+import { type SetupContext, shownPlan, skipReason } from '../../changes/runner/step';
 import { joinContinuedLines } from '../../findings/command-layout';
 import { findingText, type Message } from '../../findings/finding';
 import { errorText } from '../../ocf/failure';
@@ -154,7 +154,7 @@ export function removalAsJson(node: string | null, reporter: JsonReporter, error
 }
 
 function planLineAsJson({ id, title, finding }: PlanLine) {
-  const plan = finding.state === 'todo' ? finding.plan.map(joinContinuedLines) : [];
+  const plan = shownPlan(finding).map(joinContinuedLines);
   return { id, title, state: finding.state, detail: skipReason(finding), plan };
 }
 

@@ -1,5 +1,5 @@
 import type { CheckedStep } from '../../changes/runner/runner';
-import { type StepPlan, skipReason } from '../../changes/runner/step';
+import { type StepPlan, shownPlan, skipReason } from '../../changes/runner/step';
 
 /** The question that confirms a plan. */
 export const confirmationPrompt = 'Run the steps marked [to do]?';
@@ -25,7 +25,7 @@ export function describePlan(plan: readonly PlanLine[]): string {
   const lines = needed.flatMap(({ title, finding }, index) => {
     const heading = `${String(index + 1).padStart(2)}/${needed.length} ${title}`;
     if (finding.state !== 'todo') return `${heading} [done] ${skipReason(finding)}`;
-    return [`${heading} [to do]`, ...finding.plan.map((item) => item.replace(/^/gm, '        '))];
+    return [`${heading} [to do]`, ...shownPlan(finding).map((item) => item.replace(/^/gm, '        '))];
   });
   return `${lines.join('\n')}\n`;
 }

@@ -1,4 +1,4 @@
-import { pingId } from '../../cluster/configuration/model';
+import { fenceDeviceMeta, fenceDeviceMonitor, pingId } from '../../cluster/configuration/model';
 import { fencingGap, skippedLevels, unusedDevices } from '../../cluster/fencing/gaps';
 import {
   arbiterTimingCorrections,
@@ -255,7 +255,13 @@ function arbiterCommands(fencing: Fencing, nodes: readonly string[], own: Device
   const wanted = insertArbiter(fencing, nodes);
   const added = wanted.devices.filter(({ id }) => !deviceOf(fencing, id));
   const creations = added.map(({ id, params }) => ({
-    createDevice: { id, agent: 'fence_xcatha', parameters: pairsText({ ...own, ...params }) },
+    createDevice: {
+      id,
+      agent: 'fence_xcatha',
+      parameters: pairsText({ ...own, ...params }),
+      monitor: pairsText(fenceDeviceMonitor),
+      meta: pairsText(fenceDeviceMeta),
+    },
   }));
   const settings = wanted.devices.flatMap(({ id, params }) => {
     const present = deviceOf(fencing, id)?.params ?? params;

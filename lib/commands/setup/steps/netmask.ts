@@ -28,7 +28,7 @@ export function withNetmaskRestart<Memo>(step: Step<Memo>): Step<Memo> {
         id === vip.name ? `Pacemaker restarts ${groupId}: all services are down meanwhile` : `Pacemaker restarts ${id}`,
       );
       const warnings = [...(plan.warnings ?? []), tablesWarning];
-      return { ...StepPlan.todo(...plan.plan, ...restarts), warnings, stopsServices: true };
+      return { ...plan, ...StepPlan.todo(...plan.plan, ...restarts), warnings, stopsServices: true };
     },
 
     async run(work) {

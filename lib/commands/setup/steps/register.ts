@@ -92,7 +92,7 @@ function toStepPlan({ changes, kept }: RegistrationPlan, context: SetupContext):
     : [];
   return changes.length === 0
     ? StepPlan.done('the configuration needs no change')
-    : StepPlan.todo(...changes, ...ofResolver, ...kept.map((setting) => `left unchanged: ${setting}`));
+    : { ...StepPlan.todo(...changes, ...ofResolver), kept };
 }
 
 /** The cluster also pauses between two transitions, as before it promotes DRBD. After this many looks it has given up. */

@@ -247,7 +247,7 @@ test('without fence-xcatha, a quorum device settles a fence race but a fencing d
   const none = await verdict(bare);
   t.match(
     none?.advice,
-    'crm configure primitive fence-xcatha stonith:fence_xcatha params ip=10.88.0.100 pcmk_action_limit=-1 pcmk_off_retries=1 pcmk_host_list=mn1,mn2 meta target-role=Stopped and ',
+    'crm configure primitive fence-xcatha stonith:fence_xcatha params ip=10.88.0.100 pcmk_action_limit=-1 pcmk_off_retries=1 pcmk_host_list=mn1,mn2 op monitor interval=60s timeout=60s meta failure-timeout=5min target-role=Stopped and ',
   );
   t.match(
     none?.advice,

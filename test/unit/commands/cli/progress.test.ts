@@ -69,6 +69,8 @@ test('the text of a plan leaves out the unneeded steps', async (t) => {
   const findings = [StepPlan.unneeded('no disk'), StepPlan.done('it is there'), StepPlan.todo('copy')];
   const plan = findings.map((finding, index) => ({ id: '', title: `step ${index}`, finding }));
   t.equal(describePlan(plan), ' 1/2 step 1 [done] it is there\n 2/2 step 2 [to do]\n        copy\n');
+  const keeping = { id: 'one', title: 'step', finding: { ...StepPlan.todo('copy'), kept: ['priority=1'] } };
+  t.equal(describePlan([keeping]), ' 1/1 step [to do]\n        copy\n        left unchanged: priority=1\n');
 });
 
 test('the end of a run has the commands of what is left to do, and only names the other warnings', async (t) => {
