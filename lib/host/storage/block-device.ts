@@ -70,6 +70,12 @@ export function stackedDevices({ numbers }: BlockDevice): string[] {
   return listDir(`/sys/dev/block/${numbers}/holders`);
 }
 
+/** Whether udev has marked a disk, or a partition of one, as a path of multipath. It does so before the map exists. */
+export function isMultipathMember({ numbers }: BlockDevice): boolean {
+  const properties = readLocalFile(`/run/udev/data/b${numbers}`) ?? '';
+  return /^E:(DM_MULTIPATH_DEVICE_PATH=1|ID_FS_TYPE=mpath_member)$/m.test(properties);
+}
+
 /** As inUseText, but only for a mount of the host, swap space and partitions. It does not open the device. */
 export function hostUseText(device: BlockDevice): string | undefined {
   const sysfs = `/sys/dev/block/${device.numbers}`;

@@ -79,7 +79,7 @@ async function freeDisk(record: DiskRecord, context: ActionContext): Promise<voi
 async function busyDevice(record: DiskRecord, deadline: Deadline): Promise<BlockDevice | undefined> {
   // A device that multipath has claimed as one of its paths cannot be mounted itself.
   const isMountable = (device: BlockDevice) => stackedDevices(device).length === 0;
-  const recorded = recordedDevice(record);
+  const recorded = recordedDevice(record.seen);
   const devices = recorded && isMountable(recorded) ? [recorded] : await devicesAt(record.path, deadline);
   for (const device of devices.filter(isMountable)) {
     if (!(await isDeviceFree(device, deadline.within(stallTimeoutMs())))) return device;

@@ -1,20 +1,26 @@
 import { rmSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { installFile, removeFile, swapFileOrLink } from '../../host/files/atomic-file';
+import { anyText } from '../../host/files/json';
 import { readLocalFile } from '../../host/files/local-file';
 import { linkTarget } from '../../host/files/paths';
 import { lockHolder, withLockOrTimeout } from '../../host/lock';
+import { PerResourceState } from '../../host/run-state';
 import {
   type BlockDevice,
   blockDevice,
   hostUseText,
+  isMultipathMember,
   isReadOnlyDevice,
   isSameDevice,
   lowerDevices,
+  stackedDevices,
 } from '../../host/storage/block-device';
 import { clearReadOnlyFlag, isReadOnlyWithoutFlag, setReadOnlyFlag } from '../../host/storage/read-only-flag';
 import type { Deadline } from '../../ocf/deadline';
-import { diskRecords } from './disk-record';
+import { succeeds, tryCall } from '../../ocf/failure';
+import { type Attribute, noValue, setAttribute } from '../../pacemaker/node-attributes';
+import { diskRecords, recordedDevice, type SeenDevice, seenAt } from './disk-record';
 
 // The guard of a shared disk: its device is read-only on every host on which xcat-disk does not run, so the kernel refuses a second mount.
 
@@ -24,9 +30,19 @@ const udevRuleFile = '/etc/udev/rules.d/99-xcatha-disk.rules';
 /** Keeps the flag from being set between the start of xcat-disk and the mount. */
 const lockFile = '/run/xcatha-disk.lock';
 const guardMs = 5000;
+/** Set while a node has the guard. */
+export const guardAttribute: Attribute = { name: 'xcatha-disk-guard', isPrivate: true };
+
+/** The devices that may have our flag, by their numbers. The name of the disk can lead to another device at any time. */
+const flaggedDevices = new PerResourceState<SeenDevice>('flagged-device', '', { node: anyText, identity: anyText });
 
 export function hasGuard(): boolean {
   return linkTarget(guardLink) !== undefined;
+}
+
+/** Tells a removal on another node whether the disk could be mounted for writing here without xcat-disk. Never throws. */
+export async function reportGuard(): Promise<void> {
+  await succeeds(setAttribute(guardAttribute, hasGuard() ? '1' : noValue));
 }
 
 /** The guarded device, while it is read-only. */
@@ -38,16 +54,44 @@ export function guardedDevice(): BlockDevice | undefined {
 /** Sets the flag, unless xcat-disk runs here or the device is in use. @throws Failure as runOk. */
 export async function guardDisk(deadline: Deadline): Promise<void> {
   const device = blockDevice(guardLink);
+  if (!device) return;
+  const isWanted = mayHaveFlag(device);
+  // Release 0.12.0 has set flags without a record.
+  if (isWanted || isReadOnlyDevice(device)) recordFlag(device);
+  if (isWanted && !isReadOnlyDevice(device)) await unlessStarted((by) => setReadOnlyFlag(device, by), deadline);
+  await clearRecordedFlags(deadline, isWanted ? device : undefined);
+}
+
+function mayHaveFlag(device: BlockDevice): boolean {
   // A loop device without a file would keep the flag for its next user.
-  if (device && device.bytes > 0 && !isReadOnlyDevice(device))
-    await unlessStarted((by) => setReadOnlyFlag(device, by), deadline);
+  return device.bytes > 0 && !isBelowAnotherDevice(device);
+}
+
+/** The flag of such a device would make the one above it read-only for good: multipathd does that to a whole map. */
+function isBelowAnotherDevice(device: BlockDevice): boolean {
+  return isMultipathMember(device) || stackedDevices(device).length > 0;
+}
+
+function recordFlag({ numbers, real }: BlockDevice): void {
+  const seen = seenAt(real);
+  if (seen) tryCall(() => flaggedDevices.remember(numbers, seen));
+}
+
+/** Never throws: a former device that is offline must not fail a takeover. It stays on record for the next call. */
+async function clearRecordedFlags(deadline: Deadline, except?: BlockDevice): Promise<void> {
+  const by = deadline.within(guardMs);
+  for (const numbers of flaggedDevices.resources().filter((one) => one !== except?.numbers)) {
+    const device = recordedDevice(flaggedDevices.recall(numbers));
+    if (!device || (await succeeds(clearReadOnlyFlag(device, by)))) tryCall(() => flaggedDevices.forget(numbers));
+  }
 }
 
 /** Clears the flag for a start of xcat-disk, which has been recorded. @throws Failure as runOk. */
 export async function liftGuard(path: string, deadline: Deadline): Promise<void> {
   await withLockOrTimeout(lockFile, deadline.within(2 * guardMs), async () => {
     const device = blockDevice(path);
-    if (device && isReadOnlyDevice(device)) await clearReadOnlyFlag(device, deadline);
+    await clearRecordedFlags(deadline, device);
+    if (device) await clearReadOnlyFlag(device, deadline);
   });
 }
 
@@ -72,7 +116,8 @@ function unlessStarted<T>(work: (deadline: Deadline) => Promise<T>, deadline: De
 export function isGuardCurrent(path: string | undefined): boolean {
   if (path === undefined) return !hasGuard();
   const device = blockDevice(guardLink);
-  return areFilesCurrent(nameAtBoot(path)) && (!device || isStarted() || isReadOnlyDevice(device));
+  const isFlagCurrent = !device || isStarted() || isReadOnlyDevice(device) === mayHaveFlag(device);
+  return areFilesCurrent(nameAtBoot(path)) && isFlagCurrent;
 }
 
 function areFilesCurrent(name: string): boolean {
@@ -97,6 +142,7 @@ export async function removeGuard(deadline: Deadline): Promise<void> {
   await withLockOrTimeout(lockFile, deadline.within(2 * guardMs), async () => {
     const device = guardedDevice();
     if (device) await clearReadOnlyFlag(device, deadline);
+    await clearRecordedFlags(deadline);
     removeFile(udevRuleFile);
     rmSync(guardLink, { force: true });
   });
@@ -109,7 +155,7 @@ export async function removeGuard(deadline: Deadline): Promise<void> {
 function nameAtBoot(path: string): string {
   const device = blockDevice(path);
   const isLocalDisk = device && isKernelName(path) && !isStarted() && hostUseText(device);
-  if (!device || isLocalDisk) return linkTarget(guardLink) ?? device?.path ?? path;
+  if (!device || isLocalDisk || isBelowAnotherDevice(device)) return linkTarget(guardLink) ?? device?.path ?? path;
   const mapped = `/dev/mapper/${readLocalFile(`/sys/dev/block/${device.numbers}/dm/name`)?.trim()}`;
   return isSameDevice(mapped, device) ? mapped : device.path;
 }

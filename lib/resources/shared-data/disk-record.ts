@@ -23,7 +23,7 @@ export interface DiskRecord {
   readonly overlays?: readonly string[];
 }
 
-interface SeenDevice {
+export interface SeenDevice {
   /** The device node. */
   readonly node: string;
   /** Tells the device from a later one with the same node. */
@@ -67,7 +67,7 @@ export function recordMountedDisk(resource: string, { source }: Mount, overlays:
 }
 
 /** The device that was recorded, if it still exists. */
-export function recordedDevice({ seen }: DiskRecord): BlockDevice | undefined {
+export function recordedDevice(seen: SeenDevice | undefined): BlockDevice | undefined {
   return seen && seenAt(seen.node)?.identity === seen.identity ? blockDevice(seen.node) : undefined;
 }
 
@@ -75,7 +75,7 @@ export function hostMountAt(directory: string): Mount | undefined {
   return mountAt(readMounts(), resolveSymlinks(readMounts(), directory));
 }
 
-function seenAt(path: string): SeenDevice | undefined {
+export function seenAt(path: string): SeenDevice | undefined {
   const device = blockDevice(path);
   if (!device) return undefined;
   const sysfs = `/sys/dev/block/${device.numbers}`;
