@@ -41,6 +41,7 @@ const everything = [...resources, 'fs-xcat', 'xcat-disk'];
 // These are made before the first test starts, because making one overwrites `cibFile`.
 const replicatedPair = runningCluster();
 const pair = runningCluster(undefined, { filesystem });
+const withoutStorage = runningCluster(undefined, { filesystem: undefined });
 const earlierPair = replace(
   'timeout="150s"',
   'timeout="100s"',
@@ -97,6 +98,48 @@ test("it is not added beside a site's own resource below fs-xcat", async (t) => 
   t.notMatch(current(), 'xcat-disk');
 });
 
+function siteFilesystem(parameters: Record<string, string> = {}, id = 'store'): string {
+  const values = { device: '/dev/sdb', directory: usual.directory, fstype: 'xfs', ...parameters };
+  const pairs = Object.entries(values).map(
+    ([name, value]) => `<nvpair id="${id}-${name}" name="${name}" value="${value}"/>`,
+  );
+  return `<primitive id="${id}" class="ocf" provider="heartbeat" type="Filesystem">
+    <instance_attributes id="${id}-parameters">${pairs.join('')}</instance_attributes></primitive>`;
+}
+
+/** Sets up a pair with --after, which has these resources running on mn1. */
+async function setUpAfter(xml: string, more: Partial<RegistrationRequest> = {}, edit: Edit = all()) {
+  const withStorage = all(replace('</resources>', `${xml}$&`), location('own', 'store', '1', 'mn1'), edit);
+  return setUpAgain(settled(withStorage(withoutStorage)), { filesystem: undefined, after: 'store', ...more });
+}
+
+test('with --after, it is added below a plain Filesystem resource, whose stop waits for its probe', async (t) => {
+  await setUpAfter(siteFilesystem(), { withoutDisk: true });
+  const again = (cib: string) => setUpAgain(cib, { filesystem: undefined, after: 'store' });
+  t.match((await again(settled(current()))).changes, [/add resource xcat-disk below store/]);
+  t.ok(transition(current()).after('xcat-disk_monitor_0 mn1').has('store_stop_0 mn1'));
+  const guarded = settled(current());
+  t.strictSame((await again(guarded)).changes, []);
+  const { after } = transition(location('move', 'g-xcat', 'INFINITY')(guarded));
+  t.ok(after('store_stop_0 mn1').has('xcat-disk_stop_0 mn1'));
+  t.ok(after('xcat-disk_stop_0 mn1').has('store_start_0 mn2'));
+});
+
+test('with --after, it is not added below any other resource', async (t) => {
+  for (const [what, xml, edit] of [
+    ['a group', `<group id="store">${siteFilesystem({}, 'member')}</group>`],
+    ['a clone', `<clone id="store">${siteFilesystem({}, 'member')}</clone>`],
+    ['NFS', siteFilesystem({ device: 'filer:/xcat', fstype: 'nfs' })],
+    ['a cluster file system', siteFilesystem({ fstype: 'gfs2' })],
+    ['DRBD', siteFilesystem({ device: '/dev/drbd0' })],
+    ['a disk that another resource uses', siteFilesystem() + siteFilesystem({ directory: '/srv/more' }, 'more')],
+    ['one that needs another resource', siteFilesystem(), colocation('needs', 'store', 'lustre')],
+  ] as const) {
+    await setUpAfter(xml, {}, edit);
+    t.notMatch(current(), 'xcat-disk', what);
+  }
+});
+
 test('it inherits a raised stall_timeout', async (t) => {
   await setUpAgain(earlierPair.replaceAll('value="120s"', 'value="4m"'));
   t.match(
@@ -105,12 +148,11 @@ test('it inherits a raised stall_timeout', async (t) => {
   );
 });
 
-test("it is added with a site's template that is older than it", async (t) => {
+test("a site's template that is older than it is refused", async (t) => {
   cpSync(templates, '/tmp/own', { recursive: true });
   const withoutBlock = replace(/\{\{#each disks\}\}.*?(?=\{\{#each network)/s, '');
   writeFileSync('/tmp/own/group.xml', withoutBlock(readFileSync('/tmp/own/group.xml', 'utf8')));
-  await setUpAgain(earlierPair, { templates: '/tmp/own' });
-  t.equal(placeOf(settled(current()), everything), 'mn1');
+  await t.rejects(setUpAgain(earlierPair, { templates: '/tmp/own' }), { id: 'bad-template' });
 });
 
 const failedStart = (id: string) => attribute('mn1', `fail-count-${id}#start_0`, 'INFINITY');

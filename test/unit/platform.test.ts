@@ -13,6 +13,7 @@ const passesOptionsTo: Readonly<Record<string, string>> = {
   'lib/cluster/state/status.ts': 'crm_mon',
   'lib/commands/daemons/resume-monitors.ts': 'crm_mon',
   'lib/commands/daemons/retry.ts': 'crm_mon',
+  'lib/cluster/state/retry-conditions.ts': 'crm_mon',
   'lib/resources/database/postgresql/provision.ts': 'psql',
   'lib/resources/database/postgresql/server.ts': 'psql',
   'lib/resources/database/mariadb/dumps.ts': 'mariadb mariadb-dump',

@@ -20,6 +20,7 @@ import { type CibEdits, editFailureTimeouts } from '../fencing/edits';
 import { deviceChanges, withDeviceChanges } from '../fencing/parameter-changes';
 import { examineFencing, type FencingRequest, verifyStoredDevices } from '../fencing/review';
 import { hasDiskResource, othersBelowFilesystem } from '../state/disk';
+import { plainDiskMount } from '../state/disk-mount';
 import { optInProblem, registeredParameters } from '../state/group';
 import { isGroupBroken, missingMemberIds, missingResourceIds } from '../state/missing';
 import { resolveStorage, usesMasterRole } from '../state/storage';
@@ -31,7 +32,7 @@ import { withWholeGroup } from './regroup';
 /** What is to be registered. */
 export interface RegistrationRequest
   extends FencingRequest,
-    Omit<ClusterOptions, 'storage' | 'further' | 'notOn' | 'existing' | 'withoutDisk'> {
+    Omit<ClusterOptions, 'storage' | 'further' | 'notOn' | 'existing' | 'siteMount'> {
   readonly options: GroupOptions;
   /** Builds the resources that the features add to this cluster. */
   readonly further?: ((cib: Cib) => readonly UngroupedResource[]) | undefined;
@@ -103,8 +104,8 @@ export async function planRegistration(
   const { allowed = request.nodes, unlisted = [] } = request;
   const notOn = allowed && allNodes(cib).filter((node) => ![...allowed, ...unlisted].includes(node));
   const further = request.further?.(cib) ?? [];
-  const withoutDisk = !hasDiskResource(cib) && othersBelowFilesystem(cib).length > 0;
-  const model = buildModel(request.options, { ...request, storage, further, notOn, existing, fences, withoutDisk });
+  const ofDisk = diskOptions(cib, request, storage?.id);
+  const model = buildModel(request.options, { ...request, ...ofDisk, storage, further, notOn, existing, fences });
   const carried = mergeModel(model, cib, request.unasked);
   const regrouping = isRegrouping ? [`put ${missingMemberIds(live).join(', ')} into the group ${groupId}`] : [];
   const ofDevices = edited.map(({ device, names }) => `change ${names.join(', ')} of fencing device ${device.id}`);
@@ -138,6 +139,15 @@ export async function planRegistration(
   };
   const patch = await draftPatch(live.text, access, loadModel, cib.text);
   return { ...plan, reconfigured, shell, patch };
+}
+
+/** Whether the cluster gets xcat-disk. One that it has stays. `storage` is the id of the resource of --after. */
+function diskOptions(cib: Cib, { withoutDisk }: RegistrationRequest, storage: string | undefined): ClusterOptions {
+  const hasOthersBelow = othersBelowFilesystem(cib, storage ?? filesystemId).length > 0;
+  return {
+    siteMount: storage === undefined ? undefined : plainDiskMount(cib, storage),
+    withoutDisk: !hasDiskResource(cib) && (withoutDisk || hasOthersBelow),
+  };
 }
 
 /**

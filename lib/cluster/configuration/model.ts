@@ -30,6 +30,8 @@ export interface ClusterOptions {
   readonly storage?: Storage | undefined;
   /** A file system to register with the group for the shared directory, instead of `storage`. */
   readonly filesystem?: FileSystemRequest | undefined;
+  /** What `storage` mounts, if it is a Filesystem resource that xcat-disk can be put below. */
+  readonly siteMount?: DiskMount | undefined;
   /** Leaves out xcat-disk, which a file system on a shared disk otherwise gets. */
   readonly withoutDisk?: boolean | undefined;
   /** Turns fencing off, on explicit request. */
@@ -45,6 +47,13 @@ export interface ClusterOptions {
   readonly existing?: Fencing | undefined;
   /** Addresses that a node with a working network reaches. */
   readonly ping?: readonly string[] | undefined;
+}
+
+/** A Filesystem resource on a shared disk. */
+export interface DiskMount {
+  readonly id: string;
+  readonly device: string;
+  readonly directory: string;
 }
 
 /** A name and its value, an nvpair of the CIB. */
@@ -171,6 +180,8 @@ export const pingId = 'xcat-ping';
 export const filesystemId = 'fs-xcat';
 /** The id of the resource below fs-xcat on a shared disk. Its stop succeeds only when nothing on the node uses the disk any more. */
 export const diskId = 'xcat-disk';
+/** The order of xcat-disk and a Filesystem resource of the site's own. */
+export const siteMountOrderId = 'xcat-disk-before-storage';
 export const ocfProvider = 'xcat';
 
 /** Returns a remedy that cleans up these resources, using the group's id for its members. With no resources, it cleans up the group. */
@@ -205,8 +216,8 @@ export function buildModel(options: GroupOptions, surroundings: ClusterOptions =
   const storage = filesystem ? { id: filesystemId, promoted: false } : surroundings.storage;
   const further = [...(surroundings.further ?? [])];
   const isReplicated = further.some(({ providesDevice }) => providesDevice);
-  if (filesystem && isOnDisk(filesystem) && !isReplicated && !surroundings.withoutDisk)
-    further.push(buildDisk(filesystem, options.directory));
+  const disk = isReplicated ? undefined : buildDiskIfNeeded(surroundings, options.directory);
+  if (disk) further.push(disk);
   // The other resources would not run on such a node anyway, but would be probed there, and a file system that is mounted for the
   // node's set-up would be unmounted.
   const banned = [groupId, network.name, ...further.map(({ promotable, resource }) => promotable ?? resource.id)];
@@ -476,11 +487,22 @@ function buildFilesystem(
   };
 }
 
+function buildDiskIfNeeded(
+  { filesystem, siteMount, withoutDisk }: ClusterOptions,
+  directory: string,
+): UngroupedResource | undefined {
+  if (withoutDisk) return undefined;
+  if (siteMount) return buildDisk(siteMount, siteMountOrderId, 'xcat-disk-with-storage');
+  if (!filesystem || !isOnDisk(filesystem)) return undefined;
+  const mount = { id: filesystemId, device: filesystem.device, directory };
+  return buildDisk(mount, `${filesystemId}-after-disk`, `${filesystemId}-with-disk`);
+}
+
 /**
  * Builds the resource below the file system. Adding it to a running pair restarts nothing: Pacemaker probes a new resource before it stops
  * those that are ordered after it, and the probe finds this one running where the directory is mounted.
  */
-function buildDisk({ device }: FileSystemRequest, directory: string): UngroupedResource {
+function buildDisk({ id, device, directory }: DiskMount, order: string, colocation: string): UngroupedResource {
   const { type, preset } = shareddata;
   const resource = buildResource(diskId, type, { device, directory, ...preset }, [
     ['monitor', '120s', '180s'],
@@ -496,10 +518,10 @@ function buildDisk({ device }: FileSystemRequest, directory: string): UngroupedR
       'resource-stickiness': '1',
     }),
     constraints: [
-      { id: `${filesystemId}-after-disk`, first: diskId, 'first-action': 'start', next: filesystemId },
-      { id: `${filesystemId}-with-disk`, rsc: filesystemId, 'with-rsc': diskId, 'with-rsc-role': 'Started' },
+      { id: order, first: diskId, 'first-action': 'start', next: id },
+      { id: colocation, rsc: id, 'with-rsc': diskId, 'with-rsc-role': 'Started' },
     ],
-    addition: `add resource ${diskId} below ${filesystemId}, which frees ${device} before another node mounts it`,
+    addition: `add resource ${diskId} below ${id}, which frees ${device} before another node mounts it`,
     list: 'disks',
     providesDevice: true,
   };

@@ -1,7 +1,8 @@
 import { type Cib, resourceParameters } from '../../pacemaker/cib';
-import { diskId, filesystemId } from '../configuration/model';
+import { diskId } from '../configuration/model';
 import { findMandatoryOrder, isColocated } from './constraints';
 import { hasDiskResource } from './disk';
+import { filesystemAboveDisk, mountedDevice } from './disk-mount';
 import { isBannedEverywhere } from './group';
 
 /**
@@ -9,8 +10,9 @@ import { isBannedEverywhere } from './group';
  * group is registered stopped: the administrator then mounts the disk for the set-up.
  */
 export function deviceToGuard(cib: Cib): string | undefined {
-  const [device, mounted] = [diskId, filesystemId].map((id) => resourceParameters(cib, id)?.device);
-  const isBelow = findMandatoryOrder(cib, filesystemId, diskId) && isColocated(cib, filesystemId, diskId);
-  const isLifted = hasDiskResource(cib) && isBelow && device === mounted;
+  const device = resourceParameters(cib, diskId)?.device;
+  const filesystem = filesystemAboveDisk(cib);
+  const isBelow = findMandatoryOrder(cib, filesystem, diskId) && isColocated(cib, filesystem, diskId);
+  const isLifted = hasDiskResource(cib) && isBelow && device === mountedDevice(cib, filesystem);
   return isLifted && device?.startsWith('/dev/') && !isBannedEverywhere(cib) ? device : undefined;
 }

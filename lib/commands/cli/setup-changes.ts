@@ -19,6 +19,7 @@ import { installCommand } from '../../xcat/installation';
 import { setupOrRestorePlan } from '../backup/restore/plan';
 import { awaitRequests } from '../failover/running-requests';
 import { prepareDiskChange } from '../setup/new-disk/change';
+import { refuseChangeOfSiteDisk } from '../setup/new-disk/site-resource';
 import { hasNoComputeNodes, installMissingXcat, installTitle, type PreparedSetup, prepareSetup } from '../setup/setup';
 import { type AffectedDir, affectedDirs, dirsAffectedByStop } from './caller-directories';
 import { type ChangeRunner, type PlannedChange, withRequestWait } from './change-runner';
@@ -48,6 +49,7 @@ async function planAndRun(driver: ChangeRunner, options: SetupOptions): Promise<
     prepareSetup(one, setupOrRestorePlan, session.log, session.catchInterruptions());
   // A file that still names the former disk must not take the pair back there.
   const mayChangeDisk = options.onCommandLine?.includes('device');
+  if (mayChangeDisk) await refuseChangeOfSiteDisk(options);
   const makePlan = () => (mayChangeDisk ? prepareDiskChange(options, prepare, awaitRequests) : prepare(options));
   const first = await makePlan().catch(async (error: unknown) => {
     if (!(error instanceof XcatMissing) || options.xcatInstall === undefined) throw error;

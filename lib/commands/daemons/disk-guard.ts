@@ -3,12 +3,14 @@ import { lockHolder } from '../../host/lock';
 import { lockFile } from '../../journal/journal';
 import { Deadline } from '../../ocf/deadline';
 import { readOnDiskCib } from '../../pacemaker/access';
-import { updateGuard } from '../../resources/shared-data/disk-guard';
+import { hasGuard, reportGuard, updateGuard } from '../../resources/shared-data/disk-guard';
 import { isSetUp } from '../../xcat/records/local-data-set';
 
 /** Makes the guard of the shared disk follow the cluster's configuration, and sets a flag that was lost. @throws as updateGuard. */
 export async function maintainDiskGuard(): Promise<void> {
   const cib = await readOnDiskCib();
-  if (cib && isSetUp() && lockHolder(lockFile) === undefined)
-    await updateGuard(deviceToGuard(cib), Deadline.in(30_000));
+  if (!cib || !isSetUp() || lockHolder(lockFile) !== undefined) return;
+  const hadGuard = hasGuard();
+  await updateGuard(deviceToGuard(cib), Deadline.in(30_000));
+  if (hadGuard || hasGuard()) await reportGuard();
 }

@@ -10,7 +10,7 @@ import { attributesStep, readdressXcatStep } from './steps/attributes';
 import { copyBackStep, preCopyBackStep } from './steps/copy-back';
 import { copyDataStep, preCopyDataStep } from './steps/data';
 import { databaseStep } from './steps/database';
-import { guardDiskStep, removeDiskGuardStep } from './steps/disk-guard';
+import { awaitOtherGuardsStep, guardDiskStep, removeDiskGuardStep } from './steps/disk-guard';
 import { fencingWaiverStep } from './steps/fencing-waiver';
 import { interfaceNamesStep } from './steps/interfaces';
 import { joinDataSetStep, leaveDataSetStep } from './steps/join';
@@ -86,5 +86,6 @@ export const removalPlan: readonly RemovalStep[] = [
   restoreUnitsStep,
   removeSshKeysStep,
   removeDrbdStep,
+  awaitOtherGuardsStep,
   leaveDataSetStep,
 ];

@@ -1,7 +1,10 @@
 import { devicePathOfTag, isDeviceTag } from '../../cluster/configuration/device-tag';
-import { diskId, filesystemId, retryAttribute } from '../../cluster/configuration/model';
+import { diskId, filesystemId, groupId, retryAttribute } from '../../cluster/configuration/model';
 import { isOnDisk } from '../../cluster/configuration/storage';
+import { findMandatoryOrder } from '../../cluster/state/constraints';
 import { hasDiskResource, othersBelowFilesystem } from '../../cluster/state/disk';
+import { filesystemAboveDisk, mountedDevice, plainDiskMount } from '../../cluster/state/disk-mount';
+import { isBannedEverywhere } from '../../cluster/state/group';
 import { type Finding, mergeFindings, ok, problem, warning } from '../../findings/finding';
 import { remedy } from '../../findings/remedy';
 import { shellWord } from '../../host/programs/shell-word';
@@ -28,34 +31,37 @@ export const deviceCheck = check('group-device', 'the Filesystem resource names 
 
 export const diskCheck = check('group-disk', 'a shared disk is verified to be free before it moves', (facts) => {
   const { cib } = registeredCluster(facts);
-  const filesystem = findResource(cib, filesystemId);
-  if (!filesystem) throw new NotApplicable(`the cluster has no ${filesystemId}`);
-  const { device = '', options } = nvpairValues(filesystem, 'instance_attributes');
-  const others = othersBelowFilesystem(cib).join(', ');
+  const id = filesystemAboveDisk(cib);
+  const filesystem = findResource(cib, id);
+  if (!filesystem) throw new NotApplicable(`the cluster has no ${id}`);
+  const { device: given = '', options } = nvpairValues(filesystem, 'instance_attributes');
+  const device = mountedDevice(cib, id) ?? given;
+  const others = othersBelowFilesystem(cib, id).join(', ');
   const effect = 'a container or a lazy unmount can keep the disk in use while the other node mounts it';
   const disk = hasDiskResource(cib) && findResource(cib, diskId);
   if (!disk) {
-    if (others) throw new NotApplicable(`${filesystemId} depends on ${others}`);
-    if (!isOnDisk({ device, options }) || !isRegisteredBySetup(filesystem, facts))
-      throw new NotApplicable('the pair was not set up with --device and a disk');
+    if (others) throw new NotApplicable(`${id} depends on ${others}`);
+    const isOwnDisk = isOnDisk({ device, options }) && isRegisteredBySetup(filesystem, facts);
+    const isSiteDisk = findMandatoryOrder(cib, groupId, id) && plainDiskMount(cib, id) && !isBannedEverywhere(cib);
+    if (!isOwnDisk && !isSiteDisk) throw new NotApplicable('the group follows no plain Filesystem resource on a disk');
     const advice = 'upgrade xcatha on both nodes, then run xcatha-setup on each: that adds it without an outage';
     return warning({ evidence: `the cluster has no resource ${diskId}`, effect }, advice);
   }
-  const missing = missingConstraints(cib, filesystemId, diskId);
+  const missing = missingConstraints(cib, id, diskId);
   if (missing.length > 0) {
-    const evidence = `${missing.join(' and ')} of ${filesystemId} and ${diskId}`;
+    const evidence = `${missing.join(' and ')} of ${id} and ${diskId}`;
     return problem({ evidence, effect }, 'run xcatha-setup again');
   }
   const released = nvpairValues(disk, 'instance_attributes').device;
-  if (released === device) return ok(`${diskId} frees ${device} after ${filesystemId} has stopped`);
-  if (isDeviceTag(device)) throw new NotApplicable(`${filesystemId} names its device by a tag`);
+  if (released === device) return ok(`${diskId} frees ${device} after ${id} has stopped`);
+  if (isDeviceTag(given)) throw new NotApplicable(`${id} names its device by a tag`);
   if (!isOnDisk({ device, options })) {
     const advice = `delete the constraints of ${diskId}, and then that resource: the guide to storage has the commands`;
-    return warning(`${filesystemId} mounts ${device}, which is no disk, and still depends on ${diskId}`, advice);
+    return warning(`${id} mounts ${device}, which is no disk, and still depends on ${diskId}`, advice);
   }
   const setParameter = { resource: diskId, name: 'device', value: device };
   return problem(
-    { evidence: `${filesystemId} mounts ${device}, but ${diskId} has device=${released ?? ''}`, effect },
+    { evidence: `${id} mounts ${device}, but ${diskId} has device=${released ?? ''}`, effect },
     remedy`this restarts the management node: ${{ setParameter }}`,
   );
 });

@@ -3,6 +3,7 @@ import { diskId, filesystemId, groupId } from '../../cluster/configuration/model
 import { network } from '../../cluster/configuration/resources';
 import { registeredAddresses } from '../../cluster/state/colocated';
 import { hasDiskResource } from '../../cluster/state/disk';
+import { filesystemAboveDisk } from '../../cluster/state/disk-mount';
 import { registeredParameters } from '../../cluster/state/group';
 import { missingResourceIds } from '../../cluster/state/missing';
 import { retireCommand } from '../../cluster/state/retired';
@@ -29,7 +30,7 @@ export function missingResourcesFinding(cluster: Cluster, directory: string | un
 
 /** The set-up cannot read its records before the directory is mounted. */
 export function missingFilesystemFinding({ cib }: Cluster): Finding | undefined {
-  if (!hasDiskResource(cib) || findResource(cib, filesystemId)) return undefined;
+  if (!hasDiskResource(cib) || findResource(cib, filesystemAboveDisk(cib))) return undefined;
   return problem(
     `the management node lacks ${filesystemId}, so nothing mounts the shared disk`,
     `mount it by hand on the node where ${diskId} runs, and run xcatha-setup there`,

@@ -68,7 +68,10 @@ export async function isDiskResourceBelow(directory: string, deadline: Deadline)
 }
 
 function diskResourceOf(directory: string): string | undefined {
-  return diskRecords.resources().find((id) => diskRecords.recall(id)?.directory === directory);
+  return diskRecords.resources().find((id) => {
+    const mountPoint = diskRecords.recall(id)?.directory;
+    return mountPoint !== undefined && isBelow(directory, [mountPoint]);
+  });
 }
 
 /** Whether the running cluster has an order constraint by which a resource stops after another one. @throws Failure `cluster-down`. */

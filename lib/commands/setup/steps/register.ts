@@ -4,6 +4,7 @@ import {
   isNewHost,
   isNoNodeAllowed,
   newResourcesObstacle,
+  outdatedNodes,
   possibleHosts,
 } from '../../../changes/runner/membership';
 import { type RemovalStep, type SetupContext, type Step, StepPlan, type StepRun } from '../../../changes/runner/step';
@@ -193,6 +194,8 @@ export function requestOf(context: SetupContext): RegistrationRequest {
     further: (cib) => features.flatMap((feature) => feature.resources?.(context, cib) ?? []),
     after,
     filesystem,
+    // A site's resource would stop while xcat-disk is banned from all nodes. An outdated node must not hold up the other changes.
+    withoutDisk: after !== undefined && (isAwaitingNodes(context) || outdatedNodes(context).length > 0),
     nodes: possibleHosts(context),
     allowed: allowedNodes(context),
     unlisted: context.unlisted,

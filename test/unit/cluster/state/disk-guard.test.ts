@@ -29,3 +29,12 @@ test('a disk is not guarded while the set-up needs it mounted by hand', async (t
   t.equal(await guarded(disk() + filesystem(), order + colocation + ban('mn2')), path);
   t.equal(await guarded(disk() + filesystem(), order + colocation + ban('mn1') + ban('mn2')), undefined);
 });
+
+test("the disk of a site's own Filesystem resource is guarded too, also if that names it by an option of mount", async (t) => {
+  const below = `${order}${colocation}<rsc_order id="g-xcat-after-storage" first="fs-xcat" then="g-xcat"/>`;
+  const ofSite = (device: string, mounted = device) =>
+    guarded(disk(device) + resource('store', 'Filesystem', mounted), below.replaceAll('fs-xcat', 'store'));
+  t.equal(await ofSite(path), path);
+  t.equal(await ofSite('/dev/disk/by-label/xcat', '-L xcat'), '/dev/disk/by-label/xcat');
+  t.equal(await ofSite(path, '/dev/mapper/new'), undefined);
+});

@@ -60,6 +60,7 @@ test('a removal reverses the set-up, and leaves the data set as its last step', 
       'own-units',
       'remove-ssh',
       'remove-drbd',
+      'other-disk-guards',
       'leave',
     ],
   );

@@ -110,6 +110,17 @@ export const groupDefects: readonly Defect[] = [
   },
   {
     id: 'group-disk',
+    state: 'warning',
+    evidence: /the cluster has no resource xcat-disk/,
+    edits: {
+      cib: (text) =>
+        text
+          .replace('</resources>', `${onDevice('store', 'Filesystem', '/dev/sdb')}$&`)
+          .replace('</constraints>', '<rsc_order id="g-xcat-after-storage" first="store" then="g-xcat"/>$&'),
+    },
+  },
+  {
+    id: 'group-disk',
     state: 'problem',
     evidence: /no order and no colocation of fs-xcat and xcat-disk/,
     edits: inCib(

@@ -1,0 +1,43 @@
+import { isClusterFileSystem } from '../../host/storage/mounts';
+import {
+  type Cib,
+  findConstraint,
+  findResource,
+  nvpairValues,
+  primitives,
+  resourceParameters,
+} from '../../pacemaker/cib';
+import { type DiskMount, diskId, filesystemId, orderId } from '../configuration/model';
+import { findMandatoryOrder } from './constraints';
+import { hasDiskResource } from './disk';
+import { exclusiveMounts } from './storage';
+
+/** The id of the Filesystem resource that xcat-disk is below, or belongs below: fs-xcat, or the site's own of --after. */
+export function filesystemAboveDisk(cib: Cib): string {
+  const storage = findConstraint(cib, orderId)?.attributes.first ?? filesystemId;
+  const ordered = [storage, filesystemId].find((id) => findMandatoryOrder(cib, id, diskId));
+  return ordered ?? (plainDiskMount(cib, storage) ? storage : filesystemId);
+}
+
+/** The device of a Filesystem resource, as a path. */
+export function mountedDevice(cib: Cib, id: string): string | undefined {
+  return exclusiveMounts(cib, id).find((mount) => mount.id === id)?.device;
+}
+
+/**
+ * What a site's resource mounts, if xcat-disk may be below it: it is a Filesystem resource in no group or clone, on a disk that one node
+ * mounts at a time and no other resource uses. An existing xcat-disk must not be that of another disk.
+ */
+export function plainDiskMount(cib: Cib, id: string): DiskMount | undefined {
+  const resource = findResource(cib, id);
+  const mount = exclusiveMounts(cib, id).find((one) => one.id === id);
+  if (resource?.parent?.name !== 'resources' || !mount?.isDisk || !/^\/dev\/(?!drbd)/.test(mount.device))
+    return undefined;
+  const { device, fstype = '' } = nvpairValues(resource, 'instance_attributes');
+  const hasOtherUser = primitives(cib)
+    .filter((other) => other !== resource && other.attributes.id !== diskId)
+    .some((other) => nvpairValues(other, 'instance_attributes').device === device);
+  if (hasOtherUser || isClusterFileSystem(fstype)) return undefined;
+  if (!hasDiskResource(cib) || findMandatoryOrder(cib, id, diskId)) return mount;
+  return resourceParameters(cib, diskId)?.device === mount.device ? mount : undefined;
+}
