@@ -50,6 +50,8 @@ export const nodeAttributes = {
   diskHolders: privateOne('xcatha-disk-holders'),
   /** A passive node: where it had the shared disk mounted at the last probe. */
   diskMount: privateOne('xcatha-disk-mount'),
+  /** Set while the node guards the shared disk. */
+  diskGuard: privateOne('xcatha-disk-guard'),
 
   /** The node's encrypted listing, for the comparison of the hosts. It is long and seldom changes. */
   listingPage: (page: number) => privateOne(`xcatha-listing-${page}`),

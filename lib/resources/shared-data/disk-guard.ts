@@ -19,7 +19,7 @@ import {
 import { clearReadOnlyFlag, isReadOnlyWithoutFlag, setReadOnlyFlag } from '../../host/storage/read-only-flag';
 import type { Deadline } from '../../ocf/deadline';
 import { succeeds, tryCall } from '../../ocf/failure';
-import { type Attribute, noValue, setAttribute } from '../../pacemaker/node-attributes';
+import { nodeAttributes, noValue, setAttribute } from '../../pacemaker/node-attributes';
 import { diskRecords, recordedDevice, type SeenDevice, seenAt } from './disk-record';
 
 // The guard of a shared disk: its device is read-only on every host on which xcat-disk does not run, so the kernel refuses a second mount.
@@ -30,8 +30,6 @@ const udevRuleFile = '/etc/udev/rules.d/99-xcatha-disk.rules';
 /** Keeps the flag from being set between the start of xcat-disk and the mount. */
 const lockFile = '/run/xcatha-disk.lock';
 const guardMs = 5000;
-/** Set while a node has the guard. */
-export const guardAttribute: Attribute = { name: 'xcatha-disk-guard', isPrivate: true };
 
 /** The devices that may have our flag, by their numbers. The name of the disk can lead to another device at any time. */
 const flaggedDevices = new PerResourceState<SeenDevice>('flagged-device', '', { node: anyText, identity: anyText });
@@ -42,7 +40,7 @@ export function hasGuard(): boolean {
 
 /** Tells a removal on another node whether the disk could be mounted for writing here without xcat-disk. Never throws. */
 export async function reportGuard(): Promise<void> {
-  await succeeds(setAttribute(guardAttribute, hasGuard() ? '1' : noValue));
+  await succeeds(setAttribute(nodeAttributes.diskGuard, hasGuard() ? '1' : noValue));
 }
 
 /** The guarded device, while it is read-only. */

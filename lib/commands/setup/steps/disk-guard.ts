@@ -6,9 +6,8 @@ import { plainDiskMount } from '../../../cluster/state/disk-mount';
 import { Deadline, pollUntil } from '../../../ocf/deadline';
 import { errorText } from '../../../ocf/failure';
 import { queryCib } from '../../../pacemaker/access';
-import { readAttribute } from '../../../pacemaker/node-attributes';
+import { nodeAttributes, readAttribute } from '../../../pacemaker/node-attributes';
 import {
-  guardAttribute,
   hasGuard,
   isGuardCurrent,
   removeGuard,
@@ -78,6 +77,6 @@ export const awaitOtherGuardsStep: RemovalStep = {
 };
 
 async function otherGuardedNodes(self: string): Promise<string[]> {
-  const reports = await readAttribute(guardAttribute, Deadline.in(guardMs));
+  const reports = await readAttribute(nodeAttributes.diskGuard, Deadline.in(guardMs));
   return [...reports.keys()].filter((node) => node !== self);
 }
