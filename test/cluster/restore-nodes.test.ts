@@ -85,11 +85,11 @@ test('a restore erases no compute node', async (t) => {
     t.match(await xcat('nodeset store1,store2,store3 stat'), /^(store\d: boot\n){3}$/);
   };
   const assertDiscoveryDisarmed = async (t: Test, output: string) => {
-    const definitions = () => xcat('lsdef new1,new2 -c -i chain');
-    t.equal(await definitions(), 'new1: chain=boot\nnew2: chain=boot\n');
+    const definitions = async () => (await xcat('lsdef new1,new2 -i chain')).match(/(?<=chain=).*/g);
+    t.same(await definitions(), ['boot', 'boot']);
     t.notMatch(await xcat('tabdump site'), '__SEQDiscover');
     for (const command of new Set(printedCommands(output, /^chdef new/))) await xcat(command);
-    t.equal(await definitions(), `new1: chain=${definition}\nnew2: chain=osimage=disk\n`);
+    t.same(await definitions(), [definition, 'osimage=disk']);
   };
   const assertRearms = async (t: Test, output: string) => {
     t.comment(output);

@@ -229,10 +229,7 @@ export function sqlString(value: string): string {
 /** From 11.4 on, the clients refuse a server without TLS, even at its socket. With this option they use TLS if it is offered, as before. */
 export const optionalTls = '--skip-ssl-verify-server-cert';
 
-/**
- * The default depends on the locale and the option files, and the server writes a question mark for each character that it lacks, in data
- * and in translated errors.
- */
+/** The default depends on the locale and the option files. The server replaces each character that it lacks, in data and in errors. */
 export const allCharacters = '--default-character-set=utf8mb4';
 
 export function runMariadb(args: readonly string[], options: RunOptions): Promise<CommandResult> {
