@@ -1,7 +1,7 @@
 import { createHash, randomBytes } from 'node:crypto';
 import { existsSync, linkSync, renameSync, statSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
-import { packFiles, sha256 } from '../../host/files/archive';
+import { countMembers, packFiles, sha256 } from '../../host/files/archive';
 import { bytesOf, describeFile, type ListedFile, stateText, textOf } from '../../host/files/listing';
 import { tryCall } from '../../ocf/failure';
 import { listBackups, listUnusableBackups, pieceKey, pieceName, readChecksums, recordChecksum } from './format';
@@ -107,10 +107,11 @@ class PieceWriter {
 
   private async savePiece(kind: 'files' | 'tree', files: readonly ListedFile[]): Promise<void> {
     const { target, usage } = this.job;
-    const key = keyOf(files);
+    const { key, uncheckedKey } = keysOf(files);
     const name = pieceName(this.archive, kind, key);
     // A file that xCAT reads in the media is listed twice.
     if (existsSync(join(target, name)) || (await this.linkEarlier(key, name))) return;
+    if ((await this.hasMembers(uncheckedKey, files.length)) && (await this.linkEarlier(uncheckedKey, name))) return;
     if (usage) {
       for (const file of files) usage.add(file, treeOf(file));
       return;
@@ -125,6 +126,11 @@ class PieceWriter {
   private isUnchanged(file: ListedFile): boolean {
     const now = tryCall(() => describeFile(bytesOf(this.top), file.path));
     return now !== undefined && stateText(now) === stateText(file);
+  }
+
+  private async hasMembers(key: string, count: number): Promise<boolean> {
+    const piece = this.earlier.get(key);
+    return piece !== undefined && (await countMembers(piece.path, this.job.stop)) === count;
   }
 
   /** Returns false if there is no sound piece to link, or if the file system refuses. */
@@ -152,11 +158,12 @@ class PieceWriter {
   }
 }
 
-/** The key of a piece with these files. Release 0.12.0 used the other half of the hash, even if tar had missed some of them. */
-function keyOf(files: readonly ListedFile[]): string {
+/** The key of a piece with these files. Release 0.12.0 used `uncheckedKey`, even if tar had missed some of them. */
+function keysOf(files: readonly ListedFile[]): { key: string; uncheckedKey: string } {
   const hash = createHash('sha256');
   for (const file of files) hash.update(stateText(file));
-  return hash.digest('hex').slice(32);
+  const digest = hash.digest('hex');
+  return { key: digest.slice(32), uncheckedKey: digest.slice(0, 32) };
 }
 
 /** Each piece has its own day of the week. It is due if that day has begun since the last backup. */

@@ -116,6 +116,13 @@ export async function unpackMatching(file: string, top: string, patterns: readon
     throw new Error(`cannot extract ${file}: ${failureCause(result)}`);
 }
 
+/** Undefined if the archive cannot be read. */
+export async function countMembers(file: string, stop: AbortSignal): Promise<number | undefined> {
+  const result = await run('tar', ['--list', `--file=${file}`], { timeoutMs: tarTimeoutMs, stop });
+  // tar escapes a line break in a name.
+  return result.code === 0 ? result.stdout.split('\n').filter(Boolean).length : undefined;
+}
+
 /** Calls `look` with an empty private directory, in which a plan can examine what an archive holds, and deletes that afterwards. */
 export async function withScratchDirectory<T>(look: (top: string) => Promise<T>): Promise<T> {
   const top = mkdtempSync('/var/tmp/xcatha-plan-');

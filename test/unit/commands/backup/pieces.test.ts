@@ -1,4 +1,5 @@
 import { execFileSync } from 'node:child_process';
+import { createHash } from 'node:crypto';
 import {
   chmodSync,
   existsSync,
@@ -208,6 +209,21 @@ for (const [change, meanwhile, back] of [
     t.strictSame(later.flatMap(ownPieces), [], 'the complete piece is linked');
   });
 }
+
+test('a piece of release 0.12.0 is linked only if it has all its files', async (t) => {
+  for (const members of ['./tree/mirror/a.rpm', '--files-from=/dev/null']) {
+    const { top, backUp, savedIn } = treeWithBackups(t);
+    const { ino, size, mtimeMs, ctimeMs } = statSync(`${top}/tree/mirror/a.rpm`);
+    const key = createHash('sha256').update(`${ino} ${size} ${mtimeMs} ${ctimeMs} /tree/mirror/a.rpm\0`).digest('hex');
+    const old = `${top}/backups/xcatha-20260101T030000Z`;
+    shell(`mkdir -p ${old}; tar -cf ${old}/boot.files-${key.slice(0, 32)}.tar ${members}`, top);
+    await writeIndexAndChecksums(old, {}, stop);
+    const backup = await backUp();
+    t.equal(savedIn(backup), 'a');
+    t.equal(ownPieces(backup).length, members.includes('rpm') ? 0 : 1);
+    shell('sha256sum --check --quiet SHA256SUMS', backup);
+  }
+});
 
 test('a backup without images says what it lacks, and never displaces the last that has them', async (t) => {
   const { root, media, backUp } = siteWithBackups(t);
