@@ -149,15 +149,15 @@ export async function renewGeneration(directory: string, record: OwnerRecord, de
 }
 
 /**
- * A passive node keeps the highest generation on its disk. Its probe also reports it, because a restart of Pacemaker erases that.
- * Returns whether it knew a higher one than any node has reported. It reports that too, so that the owner overtakes it.
+ * A passive node keeps the highest generation on its disk. Returns whether it knew a higher one than any node has reported.
+ * It reports that too, so that the owner overtakes it.
  */
-export async function learnGeneration({ reports = false } = {}): Promise<boolean> {
+export async function learnGeneration(): Promise<boolean> {
   const served = await lastServed(Deadline.in(queryMs));
   if (!served) return false;
   const { set, generation, own, reported } = served;
   const isAhead = own > Math.max(0, ...reported.values());
-  if (reports || own === 0 || isAhead) await noteGeneration(set, generation);
+  if (own === 0 || isAhead) await noteGeneration(set, generation);
   else if (generation > own) await succeeds(installFile(localFile, `${set}/${generation}\n`));
   return isAhead;
 }
