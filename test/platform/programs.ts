@@ -23,11 +23,19 @@ const launcher = (options: string): Usage => ({ options, runsCommand: true });
 
 const base: readonly Package[] = [
   {
+    checkedIn: 'acl 2.2.53',
+    programs: {
+      getfacl: '--absolute-names --no-effective --numeric --physical --skip-base',
+      setfacl: '--remove-all --set-file',
+    },
+  },
+  { checkedIn: 'policycoreutils 2.9', programs: { restorecon: '' } },
+  {
     checkedIn: 'coreutils 8.30',
     programs: {
       'base64 cat chmod dd md5sum realpath rmdir': '',
       sha256sum: '--zero',
-      chcon: '--reference',
+      chcon: '--no-dereference --reference',
       chown: '--from --no-dereference --recursive --reference',
       comm: '-z -13 -23',
       cp: `--archive --attributes-only --no-dereference --no-preserve --no-target-directory --one-file-system --parents --preserve
@@ -114,7 +122,7 @@ const base: readonly Package[] = [
   {
     checkedIn: 'tar 1.29',
     programs: {
-      tar: `--acls --anchored --create --directory --exclude --extract --file --files-from --format=posix --keep-newer-files
+      tar: `--list --acls --anchored --create --directory --exclude --extract --file --files-from --format=posix --keep-newer-files
         --no-recursion --no-unquote --warning=no-ignore-newer -C -i -x
         --no-wildcards-match-slash --null --numeric-owner --same-permissions --sparse --warning=no-file-ignored
         --wildcards --xattrs --xattrs-exclude --xattrs-include`,
@@ -253,7 +261,7 @@ const services: readonly Package[] = [
     programs: {
       'mariadb mysql': `-P -e -h --batch --binary-mode --connect-timeout --database --default-character-set --defaults-file --force
       --max-allowed-packet --protocol --raw --skip-column-names --skip-force --skip-reconnect --skip-ssl --skip-ssl-verify-server-cert --unbuffered`,
-      'mariadb-dump mysqldump': `--add-drop-database --add-drop-table --databases --events --hex-blob --ignore-table
+      'mariadb-dump mysqldump': `--default-character-set --add-drop-database --add-drop-table --databases --events --hex-blob --ignore-table
       --no-create-db --no-create-info --no-data --no-tablespaces --protocol --routines --single-transaction --skip-databases
       --skip-events --skip-routines --skip-ssl-verify-server-cert --skip-triggers --triggers`,
       'mariadbd mysqld': '--datadir --help --skip-log-bin --verbose --version',
@@ -277,9 +285,11 @@ const unchecked: Package = {
     'kea-ctrl-agent kea-dhcp-ddns kea-dhcp4 kea-dhcp6': '-t',
     'mkfs.xfs': '-K -L -f -q',
     ndisc6: '-1 -n -q -r -w',
+    nscd: '-i',
     perl: '-I -e',
     'postgresql-setup': '--initdb',
     sh: launcher('-c'),
+    sss_cache: '-G -U',
     // Package managers, and Debian's own programs.
     'apt-config': '',
     'apt-get': '--yes',

@@ -31,6 +31,7 @@ const layers: readonly (readonly string[])[] = [
   ['lib/cluster'],
   ['agents'],
   ['lib/resources/services', 'lib/resources/database'],
+  ['lib/resources/host-files'],
   ['lib/resources/saved-state'],
   ['lib/resources/vip', 'lib/resources/shared-data'],
   ['lib/xcat'],
