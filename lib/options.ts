@@ -376,7 +376,7 @@ export const optionTable = {
   force: {
     flags: '--force',
     failover:
-      'move even if the target node lacks the package of a service, the shared disk is full, a degraded resource could not start again, the simulated move has no result or would be undone at once, templates or the sources of a synclist differ, or xCAT requests or copies are running, even an rflash; drill even if the passive node is not ready',
+      'move even if the target node lacks the package of a service, the shared disk is full, a degraded resource could not start again, the simulated move has no result or would be undone at once, templates or the sources of a synclist are in conflict, or xCAT requests or copies are running, even an rflash; drill even if the passive node is not ready',
   },
   withoutStorage: {
     flags: '--without-storage',

@@ -14,6 +14,12 @@ export function localAccounts(): Accounts {
   };
 }
 
+/** The home directories of this host's local users, by name. Throws system errors. */
+export function localHomes(): Map<string, string> {
+  const lines = (readLocalFile('/etc/passwd') ?? '').matchAll(/^([^:#\s+-][^:\n]*)(?::[^:\n]*){4}:(\/[^:\n]*):/gm);
+  return new Map([...lines].map(([, name = '', home = '']) => [name, home]));
+}
+
 /** Maps names to UIDs or GIDs, which are the third field in both passwd and group. */
 export function parseAccountIds(text: string): Record<string, number> {
   const lines = [...text.matchAll(/^([^:#\s][^:]*):[^:]*:(\d+):/gm)];

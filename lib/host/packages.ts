@@ -114,6 +114,26 @@ export async function modifiedOrUnownedFiles(paths: readonly string[], deadline:
   });
 }
 
+/** By path, the MD5 or SHA-256 that each wanted file has in its package; empty for a link or a directory. @throws Failure as runOk. */
+export async function packagedDigests(
+  isWanted: (path: string) => boolean,
+  deadline: Deadline,
+): Promise<Record<string, string>> {
+  const queries = {
+    'dpkg-query': ['--show', `--showformat=\${db-fsys:Files}\${Conffiles}\\n`],
+    rpm: ['--query', '--all', '--nodigest', '--nosignature', '--queryformat=[ %{FILENAMES} %{FILEDIGESTS}\\n]'],
+  };
+  const digests: Record<string, string> = {};
+  for (const [program, words] of Object.entries(queries).filter(([name]) => isInstalled(name))) {
+    const { stdout } = await runOk(program, words, { deadline, timeoutMs: 20_000 });
+    for (const [, path = '', digest = ''] of stdout.matchAll(/^ (\/.*?)(?: ([0-9a-f]{64}|[0-9a-f]{32})?)?$/gm))
+      if (isWanted(path)) digests[path] ||= digest;
+  }
+  // dpkg lists the files that are not configuration files separately.
+  for (const { path, digest } of debFiles(/./)) if (isWanted(path)) digests[path] = digest;
+  return digests;
+}
+
 /** Those of these package name prefixes that apt's unattended-upgrades does not exclude; none where it is off. @throws Failure as runOk. */
 export async function autoUpgradedPackages(prefixes: readonly string[], deadline: Deadline): Promise<string[]> {
   if (!isInstalled('unattended-upgrade')) return [];

@@ -74,7 +74,7 @@ import {
 import { delegationFacts, fileOwners, storageFacts } from './facts/shared-directory';
 import { toolFacts } from './facts/tools';
 import { activatorFacts } from './facts/unit-activators';
-import { hostOnlyFiles, mergeUnsharedPaths, unsharedPaths, xcatPaths } from './facts/unshared-paths';
+import { mergeUnsharedPaths, unmovedFiles, unsharedPaths, xcatPaths } from './facts/unshared-paths';
 import { localVersions } from './facts/versions';
 import { badFlowControlAddresses, readNextTable, requireXcatd, tableFacts } from './facts/xcat';
 import { simulateNodeLoss } from './placement/simulation';
@@ -337,7 +337,7 @@ export function factQueries(deadline: Deadline, request?: SetupOptions) {
       const shared = { directory, paths, isAttached: true, cib: await knownCib() };
       const used = await xcatPaths(async (table) => rows[table] ?? []);
       const places = await unsharedPaths(used, shared, afterXcatd(deadline));
-      return mergeUnsharedPaths(places, hostOnlyFiles(rows, shared).named);
+      return mergeUnsharedPaths(places, unmovedFiles(rows, shared));
     }),
     /** The files that tables and boot files name, and that do not exist. */
     missingFiles: listOnActive(async ({ directory }) => {

@@ -13,14 +13,7 @@ import { fact, once, valueIfKnown } from './fact';
 import { readAddressing } from './facts/host-addresses';
 import { localDatabaseEngine, localInventory, readLocalTable } from './facts/local-xcat';
 import { emptyStorageFacts } from './facts/shared-directory';
-import {
-  filesNamingHosts,
-  hostCredentials,
-  hostOnlyFiles,
-  hostWebFiles,
-  unsharedPaths,
-  xcatPaths,
-} from './facts/unshared-paths';
+import { filesNamingHosts, hostWebFiles, unmovedFiles, unsharedPaths, xcatPaths } from './facts/unshared-paths';
 import { factQueries } from './queries';
 
 /** The time to read all tables that name files, apart from the deadline of the other questions. */
@@ -57,7 +50,7 @@ export function setupFactQueries(deadline: Deadline, request: SetupOptions) {
       const used = await xcatPaths(ownTable);
       return unsharedPaths(used, await standardData(), afterXcatd(deadline));
     }),
-    hostFiles: fact(async () => hostOnlyFiles(await ownFileTables(), await standardData())),
+    hostFiles: fact(async () => unmovedFiles(await ownFileTables(), await standardData())),
     webFiles: fact(async () => hostWebFiles(await standardData())),
     /** The site's own files that name one of the pair's hosts. */
     mentions: (pair: Parameters<typeof readAddressing>[0]) =>
@@ -66,7 +59,6 @@ export function setupFactQueries(deadline: Deadline, request: SetupOptions) {
         const { exchange } = await readAddressing(pair, tables, Deadline.in(fileTablesMs));
         return filesNamingHosts(tables, exchange, (await standardData()).directory);
       })(),
-    hostCredentials: fact(async () => hostCredentials({ policy: await ownTable('policy') }, await standardData())),
     mounts: once(readMounts),
     /** The kernel's name for an interface, with and without its alias, and its link state. */
     link: async (name: string) => {

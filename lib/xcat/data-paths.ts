@@ -9,29 +9,29 @@ export interface ConfiguredPath {
   readonly namedBy: string;
   readonly path: string;
   /**
-   * `data`: a directory that xCAT fills or serves. `input`: a file that it only reads, or a directory that another program has in use.
-   * `configuration`: a file or directory that DNS or DHCP needs to start.
+   * `data`: a directory that xCAT fills or serves. `moving`: a file that it only reads, and that moves with the management node.
+   * `input`: a file or directory that another program has in use. `configuration`: one that DNS or DHCP needs to start.
    */
-  readonly kind: 'data' | 'input' | 'configuration';
+  readonly kind: 'data' | 'moving' | 'input' | 'configuration';
   /** It may be a path on another host, such as a service node. */
   readonly mayBeElsewhere?: boolean;
 }
 
 /**
  * By table: the columns with paths, or in the site table the keys. Not listed: site.bindconf, which xcat-services saves, and
- * osimage.synclists, which the nodes compare.
+ * osimage.synclists, which move.
  */
 const settings = {
   site: {
     data: ['installdir', 'tftpdir', 'tftpflags', 'xcatconfdir', 'binddir', 'bindzones', 'masterimgdir'],
     input: ['namedincludes', 'iscsidir'],
   },
-  noderes: { data: ['tftpdir'], input: [] },
+  noderes: { data: ['tftpdir'] },
   linuximage: {
     data: ['rootimgdir', 'pkgdir', 'otherpkgdir', 'kerneldir'],
-    input: ['template', 'pkglist', 'otherpkglist', 'exlist', 'postinstall', 'partitionfile', 'driverupdatesrc'],
+    moving: ['template', 'pkglist', 'otherpkglist', 'exlist', 'postinstall', 'partitionfile', 'driverupdatesrc'],
   },
-  osimage: { data: ['cfmdir'], input: [] },
+  osimage: { data: ['cfmdir'] },
 } as const;
 
 export type TableWithPaths = keyof typeof settings;
@@ -48,11 +48,12 @@ export async function configuredPaths(
 }
 
 function placesIn(table: TableWithPaths, rows: readonly Row[]): ConfiguredPath[] {
+  const byKind: Partial<Record<ConfiguredPath['kind'], readonly string[]>> = settings[table];
   return rows.filter(isRowEnabled).flatMap((row) => {
     const values: Row = table === 'site' ? { [row.key ?? '']: row.value ?? '' } : row;
     const owner = row.imagename ?? row.node;
-    return (['data', 'input'] as const).flatMap((kind) =>
-      settings[table][kind].flatMap((name) =>
+    return (['data', 'moving', 'input'] as const).flatMap((kind) =>
+      (byKind[kind] ?? []).flatMap((name) =>
         pathsInValue(name, values[name] ?? '').map((path) => ({
           namedBy: `${table}.${name}${owner ? ` of ${owner}` : ''}`,
           path: resolve(path),

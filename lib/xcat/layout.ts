@@ -16,6 +16,8 @@ export const databaseEngines: readonly DatabaseEngine[] = ['sqlite', ...serverEn
 
 export const xcatdUnit = 'xcatd';
 
+export const xcatRoot = '/opt/xcat';
+
 /** Where xCAT's build puts its version: `'Version '    . '2.19.0' . ' (git commit …`. */
 export const versionFile = '/opt/xcat/lib/perl/xCAT/Version.pm';
 

@@ -55,7 +55,8 @@ test("the second host's plan names each edit", async (t) => {
   await check(mn1);
   const { warnings, notes } = JSON.parse(await mn2.run([...site.setupCommand, '--dry-run', '--json'], limit));
   t.comment([...warnings, ...notes].join('\n'));
-  for (const { what, id, named } of edits) if (id !== 'nodes-other-files') t.match(warnings.join('\n'), named, what);
+  for (const { what, named, moves } of edits.filter(({ id }) => id !== 'nodes-other-files'))
+    t.equal(named.test(warnings.join('\n')), !moves, what);
   // The note names only the first few files. The next test looks for all of them.
   t.match(notes.join('\n'), /\/etc\/security\/limits\.conf.*check --all/);
   await site.setUp('mn2');
@@ -63,21 +64,24 @@ test("the second host's plan names each edit", async (t) => {
 
 test('the second host is not ready, and check names each edit and a write on the passive node', async (t) => {
   await mn2.writeFile('/install/rocky.iso', 'sent to the wrong host\n');
-  t.match(await becomes(t, mn1, 'not-ready'), /compute\.rhels8\.tmpl.*xcatha-setup check gives the commands/s);
+  t.match(await becomes(t, mn1, 'not-ready'), /nodes\.conf.*xcatha-setup check gives the commands/s);
   const found = await check(mn1);
   const evidenceOf = (wanted: string) => found.find(({ id }) => id === wanted)?.evidence;
   const { stdout: whole } = await mn1.exec(['xcatha-setup', 'check', '--all'], limit);
-  for (const { what, id, named } of edits) t.match(id === 'nodes-other-files' ? whole : evidenceOf(id), named, what);
+  for (const { what, id, named, moves } of edits)
+    t.equal(named.test((id === 'nodes-other-files' ? whole : evidenceOf(id)) ?? ''), !moves, what);
   t.match(evidenceOf('nodes-own-copy'), /^written to the local copy on mn2: \/install\/rocky\.iso( \(its report .*)?$/);
   t.notMatch(await mn1.run(['cibadmin', '--query']), /xcatha-listing/);
 });
 
 test('with the same edits on both hosts there is no warning, before and after a move', async (t) => {
   await shell(mn1, edits.flatMap(({ corrected }) => corrected ?? []).join('\n'));
-  await shell(mn2, [...edits.map(({ make, corrected }) => corrected ?? make), 'rm /install/rocky.iso'].join('\n'));
+  const byHand = edits.filter(({ moves }) => !moves);
+  await shell(mn2, [...byHand.map(({ make, corrected }) => corrected ?? make), 'rm /install/rocky.iso'].join('\n'));
   t.same(await differences(mn1), []);
   await becomes(t, mn1, 'ready');
   await site.move('mn2');
+  t.equal(await mn2.readFile('/etc/munge/munge.key'), 'secret\n');
   await becomes(t, mn2, 'ready');
   for (const node of [mn1, mn2]) t.same(await differences(node), [], node.name);
   const query = ['chronyd', '-Q', '-t', '10', '-f', '/dev/null', `server ${site.lab.vip} iburst maxsamples 1`];

@@ -167,10 +167,12 @@ test('check names what differs between the hosts, and writes nothing to the CIB'
     'synclists=/install/compute.synclist',
   );
   await site.xcat(mn1, 'chtab', 'priority=6.1', 'policy.name=alice', 'policy.rule=allow');
-  const differ = `useradd -m alice; mkdir -p ~alice/.xcat /srv/sync; echo secret | tee ~alice/.xcat/client-cred.pem > /srv/sync/shadow
-    mkdir -p /opt/xcat/lib/perl/xCAT_plugin; echo '1;' > /opt/xcat/lib/perl/xCAT_plugin/mysite.pm`;
-  await mn2.run(['sysctl', '-q', 'net.ipv4.ip_forward=0']);
-  await mn1.run(['sh', '-ec', `${differ}; sysctl -q net.ipv4.ip_forward=1`]);
+  const differ = (
+    uid: number,
+  ) => `useradd -m -u ${uid} alice; mkdir -p ~alice/.xcat /srv/sync /opt/xcat/lib/perl/xCAT_plugin
+    echo "${uid};" | tee ~alice/.xcat/client-cred.pem /srv/sync/shadow > /opt/xcat/lib/perl/xCAT_plugin/mysite.pm`;
+  await mn2.run(['sh', '-ec', `${differ(2002)}; sysctl -q net.ipv4.ip_forward=0`]);
+  await mn1.run(['sh', '-ec', `${differ(2001)}; sysctl -q net.ipv4.ip_forward=1`]);
   // mn2's report comes from its timer, since the test does not run check there.
   let found: string[] = [];
   const allDiffer = async () => {
@@ -179,13 +181,13 @@ test('check names what differs between the hosts, and writes nothing to the CIB'
   };
   await waitUntil(allDiffer, 240_000, 'all four checks warn');
   t.match(found, [
-    /^warning: \/etc\/passwd differs on mn2 \(changed last on mn1\) and \/srv\/sync\/shadow is missing on mn2( \(its report is \d+ (s|min) old\))?$/,
-    /mysite\.pm is missing on mn2/,
-    /~alice\/\.xcat is missing on mn2/,
+    /\/srv\/sync\/shadow differs on mn2 .*user alice has UID 2002 on mn2/,
+    /mysite\.pm differs on mn2/,
+    /alice\/\.xcat\/client-cred\.pem differs on mn2/,
     /net\.ipv4\.ip_forward is 1 on mn1 and 0 on mn2/,
   ]);
   t.notMatch(await mn1.run(['cibadmin', '--query']), /xcatha-listing/);
-  await mn2.run(['sh', '-ec', `${differ}; sysctl -q net.ipv4.ip_forward=1`]);
+  await mn2.run(['sh', '-ec', `userdel -r alice; ${differ(2001)}; sysctl -q net.ipv4.ip_forward=1`]);
   const states = await findings(mn2, [...compared, 'nodes-reporting', 'vip-ssh']);
   t.same(
     states.map((line) => line.split(':')[0]),

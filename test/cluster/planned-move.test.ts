@@ -1,15 +1,12 @@
 import { test } from 'tap';
 import type { LabNode } from '../lab';
-import { commandsMatching } from '../lab/command-lines';
 import { waitUntil } from '../lab/processes';
 import { Site } from './support/site';
-import { statusOn } from './support/status-text';
 import { openShell } from './support/terminal-shell';
 
 // What holds up a change of a running pair: a missing confirmation, running requests and copies, and local files that differ.
 
 const limit = { timeoutMs: 600_000 };
-const copies = '.xcatha/synclist-sources';
 let site: Site;
 let mn1: LabNode;
 let mn2: LabNode;
@@ -18,12 +15,6 @@ const shell = (node: LabNode, line: string) =>
   node.exec(['bash', '-c', `exec 2>&1; . /etc/profile.d/xcat.sh; ${line}`], limit);
 const runs = (node: LabNode, title: string) =>
   waitUntil(async () => (await node.exec(['pgrep', '-f', `^xcatd SSL: ${title}`])).code === 0, 120_000, title);
-const statusShows = (node: LabNode, code: number, text: RegExp) =>
-  waitUntil(
-    () => statusOn(node).then((status) => status.code === code && text.test(status.stdout)),
-    240_000,
-    `status on ${node.name} ends with ${code} and shows ${text}`,
-  );
 
 test('a pair is set up', async (t) => {
   site = await Site.fresh('planned-move', (line) => t.comment(line));
@@ -122,59 +113,15 @@ if (process.env.LAB_XCAT) {
   });
 }
 
-test('a move is refused while a template outside the shared paths differs', async (t) => {
-  for (const node of [mn1, mn2]) await shell(node, 'echo old >/srv/own.tmpl');
-  await shell(
-    mn2,
-    'mkdef -t osimage own imagetype=linux provmethod=install template=/srv/own.tmpl; xcatha-setup check',
-  );
-  t.match(await shell(mn2, 'echo new >/srv/own.tmpl; xcatha-failover -d'), {
-    code: 2,
-    stdout: /nothing was moved.*\/srv\/own.tmpl\s+differs.*templates-differ/s,
-  });
-  t.match(await shell(mn2, 'echo old >/srv/own.tmpl; xcatha-failover -d --dry-run'), { code: 0 });
-});
-
-test('a move is refused right after a source of a synclist was edited, on either host', async (t) => {
-  for (const node of [mn1, mn2]) await shell(node, 'mkdir /srv/sync; echo old >/srv/sync/key; chmod 600 /srv/sync/key');
-  await mn2.writeFile('/install/compute.synclist', '/etc/passwd /srv/sync/* -> /etc/\n');
-  const define = 'mkdef -t osimage compute imagetype=linux provmethod=netboot synclists=/install/compute.synclist';
-  const refusal = { code: 2, stdout: /nothing was moved.*\/srv\/sync\/key\s+differs.*synclists-differ/s };
-  t.match(await shell(mn2, `${define}; echo new >/srv/sync/key; xcatha-failover -d`), refusal);
-  t.match(await shell(mn2, 'xcatha-failover -d --force --dry-run'), { code: 0 });
-  t.match(await shell(mn2, 'echo old >/srv/sync/key; xcatha-failover -d --dry-run'), { code: 0 });
-  await shell(mn2, 'echo new >/srv/sync/key');
+test('a move is refused while a template has been edited on both hosts', async (t) => {
+  for (const node of [mn1, mn2]) await shell(node, `echo ${node.name} >/srv/own.tmpl`);
+  const define = 'mkdef -t osimage own imagetype=linux provmethod=install template=/srv/own.tmpl';
+  const refusal = { code: 2, stdout: /nothing was moved.*\/srv\/own.tmpl\s+differs.*templates-differ/s };
+  await shell(mn2, `${define}; xcatha-setup check`);
+  t.match(await shell(mn2, 'xcatha-failover -d'), refusal);
   t.match(await shell(mn1, 'xcatha-failover -a'), refusal);
-  t.match(await shell(mn1, 'echo new >/srv/sync/key; xcatha-failover -a'), { code: 0 });
-  t.notMatch((await statusOn(mn1)).stdout, 'would distribute', 'equal sources are not reported after the move');
-});
-
-test('after a takeover, status shows the sources of the dead host until its commands have settled them', async (t) => {
-  await shell(mn1, "useradd alice; echo newer >/srv/sync/key; echo added >'/srv/sync/a b'");
-  const isSaved = async () => (await shell(mn1, `grep -r added ${site.directory}/${copies}`)).code === 0;
-  await waitUntil(isSaved, 120_000, 'the sources are saved');
-  const isRecorded = async () => (await shell(mn1, `grep -r 'sync/a b' ${site.directory}/.xcatha/luggage`)).code === 0;
-  await waitUntil(isRecorded, 120_000, 'and recorded');
-  t.equal(await mn1.run(['stat', '-c', '%a', `${site.directory}/${copies}`]), '700\n');
-  await mn1.powerCut();
-  await site.waitActive('mn2');
-  const { code, stdout } = await mn2.exec(['xcatha-setup', 'status']);
-  t.comment(stdout);
-  t.equal(code, 1);
-  t.match(stdout, /when\s+mn1\s+was\s+active:\s+\/etc\/passwd,\s+\/srv\/sync\/a\s+b\s+and\s+\/srv\/sync\/key/);
-  const paste = (pattern: RegExp) => shell(mn2, commandsMatching(stdout, pattern)[0] ?? 'false');
-  t.match((await paste(/diff .*passwd/s)).stdout, /^\+alice:/m);
-  t.match(await paste(/rsync/), { code: 0 });
-  t.equal((await shell(mn2, 'cd /srv/sync; cat * /root/xcat-before.*/srv/sync/key')).stdout, 'added\nnewer\nnew\n');
-  t.equal(await mn2.run(['stat', '-c', '%a', '/srv/sync/key']), '600\n');
-  t.match((await statusOn(mn2)).stdout, /was active: \/etc\/passwd$/m, 'the accounts are not copied');
-
-  await mn1.boot();
-  await site.lab.cluster.waitQuorate();
-  await statusShows(mn1, 1, /mn2 would distribute other files/);
-  t.match(await paste(/^ *mv /), { code: 0 });
-  t.notMatch((await statusOn(mn2)).stdout, 'was active:');
-  t.match((await shell(mn2, 'cat /root/xcat-before.*/*/etc/passwd')).stdout, /^alice:/m);
+  t.match(await shell(mn2, 'xcatha-failover -d --force --dry-run'), { code: 0 });
+  t.match(await shell(mn2, 'echo mn1 >/srv/own.tmpl; xcatha-failover -d --dry-run'), { code: 0 });
 });
 
 test('a removal waits for a running request', async (t) => {

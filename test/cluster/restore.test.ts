@@ -165,8 +165,13 @@ test('a pair is backed up, and restored after the loss of its storage', async (t
     t.notMatch(output, /make this again: \/install\/netboot/, 'an image without a root is saved');
     await assertRestored(t, site, active, before);
     t.strictSame(await survey(site, active, site.lab.vip), served, "the site's services and data are unchanged");
-    t.match(output, /mn2 has no account bob/);
-    t.equal(await type(mn2, 'stat -c %u /home/bob /home/bob/.xcat'), '0\n0\n');
+    t.notMatch(output, /has no account bob|copy them to the other node/);
+    const onActive = 'stat -c %U /home/bob /home/bob/.xcat; cat /home/bob/.xcat/* /srv/gpu/*';
+    t.equal(
+      await type(active, onActive),
+      'bob\nbob\nkey\nsaved\nvim\n',
+      'the other host has the account and the files',
+    );
     t.match(output, /make this again: \/install\/rhels9\/x86_64: installation media/);
     t.match(output, /\/install\/rhels9\/x86_64 \(osdistro\.dirpaths of rhels9-x86_64\) is missing/);
     t.equal(await listOwnFiles(), saved, "the site's own files");
@@ -176,7 +181,7 @@ test('a pair is backed up, and restored after the loss of its storage', async (t
       'a replaced file is kept',
     );
     t.equal((await active.exec(['test', '-e', '/install/old'])).code, 1, 'a deleted file does not come back');
-    t.match(await missing(active), { state: 'warning', evidence: /gpu\.tmpl \(linuximage\.template of gpu\)/ });
+    t.match(await missing(active), { state: 'warning', evidence: /^(?!.*gpu\.tmpl).*rhels9\/x86_64/ });
     t.equal(await active.readFile('/srv/site/state'), 'of the site\n', 'a path of --share');
     t.match(await active.readFile(bootFile), '#boot', 'an installed node still boots from its disk');
     t.equal((await active.exec(['test', '-e', oldBootFile])).code, 1, 'and no old file reinstalls one');

@@ -59,6 +59,10 @@ export interface SiteFiles {
   readonly local: readonly string[];
   /** For each user whose .xcat is in `local`, the home directory. */
   readonly homes: Readonly<Record<string, string>>;
+  /** Those of `local` that the saved state has too, so that they reach any host that becomes active. */
+  readonly moving?: readonly string[] | undefined;
+  /** Whether the saved state has the accounts. */
+  readonly hasAccounts?: boolean | undefined;
   readonly leftOut: readonly ExcludedPath[];
   /** The files that xCAT needs and that the backup lacks. Earlier releases did not record them. */
   readonly needed?: readonly NeededFile[] | undefined;

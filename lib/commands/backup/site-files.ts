@@ -8,6 +8,7 @@ import { hasInvalidBytes } from '../../host/files/text-file';
 import { treeSize } from '../../host/storage/directory';
 import { Deadline } from '../../ocf/deadline';
 import { errorText } from '../../ocf/failure';
+import { readLastRun } from '../../resources/host-files/report';
 import { customApacheFiles } from '../../resources/services/web-configuration';
 import { type NeededFile, neededFiles } from '../../xcat/files/missing';
 import { foreignMounts } from '../../xcat/files/table-files';
@@ -63,7 +64,17 @@ export async function saveSiteFiles(
   const isLacking = ({ path }: NeededFile) =>
     !existsSync(path) || (isBelow(path, unsaved) && !isBelow(path, selection.exceptions));
   const needed = await neededFiles(tables, directory, Deadline.in(tarTimeoutMs)).catch(() => undefined);
-  return { trees, local, homes, leftOut, needed: needed?.filter(isLacking) };
+  const { files: savedFiles = {}, accounts } = readLastRun()?.listing ?? {};
+  const moving = local.filter((path) => savedFiles[path] && !savedFiles[path].stays);
+  return {
+    trees,
+    local,
+    moving,
+    hasAccounts: accounts !== undefined,
+    homes,
+    leftOut,
+    needed: needed?.filter(isLacking),
+  };
 }
 
 /** Writes boot.tar, and returns the reproducible paths that it does not have in full. */

@@ -7,6 +7,8 @@ import { lockFile } from '../../journal/journal';
 import { Deadline } from '../../ocf/deadline';
 import { openLog } from '../../ocf/log';
 import { readOnDiskCib } from '../../pacemaker/access';
+import { commandsUsingFiles, fileRefusal } from '../../resources/host-files/commands';
+import { readReport, settleInChild } from '../../resources/host-files/report';
 import { serviceResources, surelyRequested } from '../../resources/services/required/managed-services';
 import { startedState } from '../../resources/services/started-services';
 import { prepareForCommand } from '../../resources/services/xcatd/before-command';
@@ -16,10 +18,16 @@ import { dataSetInUse } from '../../xcat/attached-data';
 import { isPassive } from './passive-node';
 
 const clusterAnswerMs = 5000;
+const settleMs = 20_000;
 
-/** Decides whether a command of xCAT may run on this host. If not, says why, and returns `refusalCode`. */
-export async function admitCommand(command: string, isInXcatd: boolean, say: (line: string) => void): Promise<number> {
-  const refusal = dataSetInUse() ? await refusalIfActive(command) : await refusalIfPassive(isInXcatd);
+/** Decides whether a command of xCAT may run on this host. If not, says why, and returns `refusalCode`. `words` are its options. */
+export async function admitCommand(
+  command: string,
+  isInXcatd: boolean,
+  say: (line: string) => void,
+  words: readonly string[] = [],
+): Promise<number> {
+  const refusal = dataSetInUse() ? await refusalIfActive(command, words) : await refusalIfPassive(isInXcatd);
   if (refusal === undefined) return 0;
   say(refusal);
   return refusalCode;
@@ -41,7 +49,15 @@ async function refusalIfPassive(isInXcatd: boolean): Promise<string | undefined>
   return `this host is passive, and its own data is not that of the management node; ${advice}`;
 }
 
-async function refusalIfActive(command: string): Promise<string | undefined> {
+/** The administrator may have just settled the file. */
+async function unsettledFileRefusal(command: string, words: readonly string[]): Promise<string | undefined> {
+  if (!fileRefusal(command, words, readReport())) return undefined;
+  await settleInChild('save', Deadline.in(settleMs));
+  return fileRefusal(command, words, readReport());
+}
+
+async function refusalIfActive(command: string, words: readonly string[]): Promise<string | undefined> {
+  if (commandsUsingFiles.includes(command)) return unsettledFileRefusal(command, words);
   if (!commandsReadingHosts.includes(command)) return stoppedResourceRefusal(command);
   const log = openLog(`xcatha-carry[${process.pid}]`, { HA_LOGFACILITY: 'daemon' });
   const refusal = await prepareForCommand(log.info);

@@ -25,6 +25,10 @@ const roles: Readonly<Record<string, Role>> = {
   async 'read-config'({ args: [request = ''], write }) {
     write((await import('../../resources/services/faults/configuration.js')).configReaderMain(request));
   },
+  /** Installs or saves the files that move with the management node, in a process that may hang. */
+  async 'host-files'({ args: [occasion], say }) {
+    return (await import('../../readiness/comparison/moving-files.js')).settleMain(occasion, say);
+  },
   /** Logs in to PostgreSQL, and says how that has ended. */
   async 'pg-login'({ write }) {
     const { loginMain } = await import('../../resources/database/postgresql/login.js');
@@ -116,8 +120,8 @@ const roles: Readonly<Record<string, Role>> = {
     return (await import('./admit-command.js')).admitCommand(command, where === 'in-xcatd', say);
   },
   /** An xcatd that an earlier release has started does not say whether the command is makedns or makedhcp. */
-  async 'update-hosts'({ args: [command = 'makedns'], say }) {
-    return (await import('./admit-command.js')).admitCommand(command, true, say);
+  async 'update-hosts'({ args: [command = 'makedns', ...words], say }) {
+    return (await import('./admit-command.js')).admitCommand(command, true, say, words);
   },
 
   // Started by a drill, to clean up if the drill is killed.

@@ -1,10 +1,13 @@
 import { isDeepStrictEqual } from 'node:util';
 import { addHeading, toFailure } from '../../findings/finding';
+import { isBelow } from '../../host/files/paths';
 import { trackWait } from '../../host/waiting';
 import { queryCluster } from '../../inspection/facts/cluster';
+import { packaged } from '../../inspection/facts/unshared-paths';
 import { Deadline, sleep } from '../../ocf/deadline';
 import { awaitListings, freshComparison, staleSeconds } from '../../readiness/comparison/facts';
 import { siteTemplates, synclistFinding, templateFinding } from '../../readiness/comparison/file-findings';
+import { knownSavedFiles } from '../../readiness/comparison/moving-listing';
 import { makePair } from '../../readiness/comparison/pair';
 import { knownScope } from '../../readiness/comparison/refresh';
 import { readScope, readSources, type TableScope } from '../../readiness/comparison/scope';
@@ -42,12 +45,15 @@ async function awaitLatestEdits(activeNode: string): Promise<void> {
 }
 
 /**
- * Refuses a move after which xCAT would distribute other files, or use other templates. What could not be compared does not stop it, nor
- * does a file that only the target has. @throws Failure `synclists-differ`, `templates-differ`.
+ * Refuses a move after which a source of a synclist or a template would be in conflict. What could not be compared does not stop it.
+ * @throws Failure `synclists-differ`, `templates-differ`.
  */
 export async function requireSameSources(changed: TableScope | undefined): Promise<void> {
   const tables = changed ?? knownScope();
-  if (!tables?.sources.length && siteTemplates(tables).length === 0) return;
+  const namesOwnFiles = knownSavedFiles()?.used.some(
+    ({ path, use }) => use !== 'credentials' && !isBelow(path, packaged),
+  );
+  if (!tables?.sources.length && siteTemplates(tables).length === 0 && !namesOwnFiles) return;
   const cluster = await queryCluster({ deadline: Deadline.in(clusterMs) });
   const { node, situation } = cluster;
   const { activeNode } = situation;

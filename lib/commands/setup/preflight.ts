@@ -352,7 +352,6 @@ async function hostOnlyFacts(
   const nodes = managementHosts(cluster.clusterNodes, [cluster.node], resolved.nodes);
   return {
     hostFiles: await site.hostFiles(),
-    hostCredentials: await site.hostCredentials(),
     webFiles: await site.webFiles(),
     mentions: await site.mentions({ virtual, nodes, records, clusterAddresses: ofCluster.clusterAddresses }),
   };

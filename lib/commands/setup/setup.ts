@@ -5,6 +5,7 @@ import { isManagedByCluster, rollbackProblem } from '../../changes/runner/rollba
 import {
   type CheckedStep,
   checkPlan,
+  hasWork,
   performUnjournaled,
   plannedWarnings,
   undoSteps,
@@ -23,7 +24,12 @@ import { Journal, lockFile } from '../../journal/journal';
 import { errorText, Failure } from '../../ocf/failure';
 import type { Log } from '../../ocf/log';
 import type { SetupOptions } from '../../options';
-import { comparisonForPlan, copyingJobProblems, type WarningsAndNotes } from '../../readiness/comparison/plan';
+import {
+  accountsForPlan,
+  comparisonForPlan,
+  copyingJobProblems,
+  type WarningsAndNotes,
+} from '../../readiness/comparison/plan';
 import { assumedPlatformText } from '../../resources/services/assumed-platform';
 import { installXcat, notInstalledReason } from '../../xcat/installation';
 import { standardPaths } from '../../xcat/layout';
@@ -125,7 +131,7 @@ export async function prepareSetup(
   const checked = await checkPlan(plan.steps, context).catch((error: unknown) => {
     throw stop?.aborted ? new Refusal(['interrupted before the plan was complete']) : error;
   });
-  const { warnings, notes } = await trackWait("the listing of this host's files", () => hostRemarks(context));
+  const { warnings, notes } = await trackWait("the listing of this host's files", () => hostRemarks(context, checked));
   return {
     context,
     checked,
@@ -134,10 +140,12 @@ export async function prepareSetup(
   };
 }
 
-/** On a host that is set up, `check` says the same. */
-async function hostRemarks(context: SetupContext): Promise<WarningsAndNotes> {
+/** On a host that is set up, `check` compares the files. */
+async function hostRemarks(context: SetupContext, checked: PreparedSetup['checked']): Promise<WarningsAndNotes> {
   const { isNew, options, node, clusterNodes, directory, attachments, shares, mode } = context;
-  if (!isNew || options.restore) return { warnings: [], notes: [] };
+  if (options.restore) return { warnings: [], notes: [] };
+  // The first run after an upgrade has work to do.
+  if (!isNew) return { warnings: hasWork(checked) ? await accountsForPlan(context) : [], notes: [] };
   const shared = [...attachments.map(({ path }) => path), ...shares];
   return comparisonForPlan({ node, clusterNodes, directory, shared, isLater: mode === 'join' });
 }

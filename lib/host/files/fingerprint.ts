@@ -2,7 +2,7 @@ import { createHmac } from 'node:crypto';
 import { lstatSync, readdirSync, readFileSync, readlinkSync, type Stats } from 'node:fs';
 import type { Deadline } from '../../ocf/deadline';
 import { errnoName, tryCall } from '../../ocf/failure';
-import { decodeLossless, encodeLossless } from './lossless-text';
+import { decodeLossless, onDisk } from './lossless-text';
 import { expandGlob, realPath } from './path-lookup';
 import { isBelow } from './paths';
 import { sizeLimit } from './text-file';
@@ -56,6 +56,11 @@ const tickMs = 20;
 /** What changes with every write to a file, also with one that restores its modification time. */
 export function changeStamp({ ino, size, ctimeMs }: Stats): string {
   return `${ino} ${size} ${ctimeMs}`;
+}
+
+/** Whether the next write is sure to change the stamp. */
+export function isStampSettled({ ctimeMs }: Stats): boolean {
+  return Math.abs(Date.now() - ctimeMs) > tickMs;
 }
 
 /** The Fingerprints of a selection while they are being gathered. */
@@ -187,7 +192,7 @@ export class Fingerprinter {
     if (cacheEntry?.[0] === stamp) this.digests[id] = cacheEntry;
     else {
       if (this.limits.reading.passed()) return undefined;
-      const isSettled = Math.abs(Date.now() - stats.ctimeMs) > tickMs;
+      const isSettled = isStampSettled(stats);
       const content = contentOf(path, stats, essence && ((text) => essence(text, name)));
       const words = stats.size <= sizeLimit.bytes && this.limits.words && content.toString().match(this.limits.words);
       cacheEntry = [stamp, this.digestOf(`${name}\0${stats.mode}`, content), ...new Set(words || [])];
@@ -212,8 +217,4 @@ function namesIn(directory: string): string[] {
   const names = readdirSync(onDisk(directory));
   if (!names.some((name) => name.includes('\uFFFD'))) return names.sort();
   return readdirSync(onDisk(directory), 'buffer').map(decodeLossless).sort();
-}
-
-function onDisk(path: string): string | Buffer {
-  return /[\udc80-\udcff]/.test(path) ? encodeLossless(path) : path;
 }

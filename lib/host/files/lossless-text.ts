@@ -24,3 +24,8 @@ export function encodeLossless(text: string): Buffer {
     pieces.map((piece, index) => (index % 2 ? Buffer.of(piece.charCodeAt(0) - escapeOffset) : Buffer.from(piece))),
   );
 }
+
+/** A path from `decodeLossless`, for the functions of node:fs. */
+export function onDisk(path: string): string | Buffer {
+  return /[\udc80-\udcff]/.test(path) ? encodeLossless(path) : path;
+}

@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs';
-import { dirname, join, resolve } from 'node:path';
+import { dirname, resolve } from 'node:path';
 import { filesystemIdChains } from '../../cluster/state/storage';
 import { realPath } from '../../host/files/path-lookup';
 import { isBelow } from '../../host/files/paths';
@@ -17,6 +17,7 @@ import { sharedStorage } from '../../host/storage/storage';
 import { Deadline } from '../../ocf/deadline';
 import { tryCall } from '../../ocf/failure';
 import type { Cib } from '../../pacemaker/cib';
+import { isMoving } from '../../resources/host-files/used-paths';
 import { catalogue } from '../../resources/services/catalogue';
 import { daemonConfigs, includedFiles } from '../../resources/services/data/daemon-configs';
 import { savedFiles } from '../../resources/services/data/saved-files';
@@ -27,8 +28,7 @@ import { type Row, type SiteTable, siteOf } from '../../xcat/client';
 import { type ConfiguredPath, configuredPaths, type TableWithPaths } from '../../xcat/data-paths';
 import { type HostMentions, hostMentions } from '../../xcat/files/host-mentions';
 import { referencedFiles } from '../../xcat/files/includes';
-import { foreignMounts } from '../../xcat/files/table-files';
-import { credentialHomes, policyUsers } from '../../xcat/files/users';
+import { foreignMounts, type UsedFile } from '../../xcat/files/table-files';
 import { bootFileDirs, configurationDirectory } from '../../xcat/layout';
 import type { ServerReplacements } from '../../xcat/references/replace-servers';
 import { enabledRows, type TableRows } from '../../xcat/references/rows';
@@ -43,14 +43,6 @@ export interface UnsharedPath {
   readonly isRemote: boolean;
   /** For a path that is not remote, what exists on this node. `data`: data of xCAT, DNS or DHCP, which can be shared as it is. */
   readonly found?: 'data' | 'other' | 'absent';
-}
-
-/** The files that xCAT needs, that exist on this host's own disks, and that do not move with the management node. */
-export interface HostOnlyFiles {
-  /** What the tables name, and what that includes. */
-  readonly named: readonly UnsharedPath[];
-  /** Synclists and their sources. The nodes compare them, so a copy on each node is enough. */
-  readonly synced: readonly string[];
 }
 
 /** The shared data that paths are checked against. */
@@ -98,6 +90,7 @@ export async function unsharedPaths(
     if (isBelow(real, inside)) return [];
     // Do not touch the path: unreachable network storage would hang.
     if (isOnOtherStorage(real, shared, mounts)) return [{ namedBy, path, isRemote: true }];
+    if (kind === 'moving') return [];
     return [{ namedBy, path, isRemote: false, found: localContent(path, kind) }];
   };
   const named = places.flatMap((place) =>
@@ -141,30 +134,31 @@ function localContent(path: string, use: ConfiguredPath['kind']): 'data' | 'abse
   return isDataDirectory || isConfigurationFile ? 'data' : 'other';
 }
 
-/** Missing files are left to `missingFiles`, and those below `alike` are left out. Throws system errors. */
-export function hostOnlyFiles(tables: TableRows, shared: SharedData, alike = packaged): HostOnlyFiles {
-  const enabled = Object.fromEntries(Object.keys(tables).map((table) => [table, enabledRows(tables, table)]));
-  const onHost = hostPathFinder(shared, alike);
-  const named = new Map<string, UnsharedPath>();
-  const synced = new Set<string>();
-  for (const { path: name, namedBy, kind } of referencedFiles(enabled, foreignMounts(shared.directory)).files) {
-    const path = onHost(name);
-    if (path === undefined) continue;
-    if (kind === 'synclist' || kind === 'source') synced.add(path);
-    else if (!named.has(path)) named.set(path, { namedBy, path, isRemote: false, found: 'other' });
-  }
-  return { named: [...named.values()], synced: [...synced] };
+/** What the tables name on this host's own disks and what that includes, other than synclists and their sources. Throws system errors. */
+export function hostOnlyFiles(tables: TableRows, shared: SharedData): UnsharedPath[] {
+  return filesOnHost(tables, hostPathFinder(shared, []), shared, () => true);
 }
 
-/** The directories `~/.xcat` of xCAT's other users that are on this host's own disks. @throws Error, also if accounts cannot be looked up. */
-export async function hostCredentials(tables: TableRows, shared: SharedData): Promise<string[]> {
-  const homes = await credentialHomes(tables, foreignMounts(shared.directory), (text) => {
-    throw new Error(text);
-  });
-  const onHost = hostPathFinder(shared);
-  // xcatconfig makes the account conserver and its credentials on each host. No console server uses them, and no policy rule names it.
-  const used = Object.entries(homes).filter(([user]) => user !== 'conserver' || policyUsers(tables).includes(user));
-  return [...new Set(used.flatMap(([, home]) => onHost(join(home, '.xcat')) ?? []))];
+/** Those of them that do not move with the management node. Throws system errors. */
+export function unmovedFiles(tables: TableRows, shared: SharedData): UnsharedPath[] {
+  return filesOnHost(tables, hostPathFinder(shared), shared, (file) => !isMoving(file));
+}
+
+/** Missing files are left to `missingFiles`. */
+function filesOnHost(
+  tables: TableRows,
+  onHost: (path: string) => string | undefined,
+  { directory }: SharedData,
+  isMeant: (file: UsedFile) => boolean,
+): UnsharedPath[] {
+  const enabled = Object.fromEntries(Object.keys(tables).map((table) => [table, enabledRows(tables, table)]));
+  const named = new Map<string, UnsharedPath>();
+  for (const file of referencedFiles(enabled, foreignMounts(directory)).files.filter(isMeant)) {
+    const path = file.kind === 'synclist' || file.kind === 'source' ? undefined : onHost(file.path);
+    if (path !== undefined && !named.has(path))
+      named.set(path, { namedBy: file.namedBy, path, isRemote: false, found: 'other' });
+  }
+  return [...named.values()];
 }
 
 /** What DNS, DHCP and the console servers need in order to start, and have on this host's own disks. Throws as daemonConfigs. */

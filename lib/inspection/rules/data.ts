@@ -1,4 +1,3 @@
-import { dirname } from 'node:path';
 import { retireCommand, staleSharesByNode } from '../../cluster/state/retired';
 import {
   type Finding,
@@ -17,10 +16,9 @@ import type { HostMentions } from '../../xcat/files/host-mentions';
 import { missingAdvice, missingFileLines } from '../../xcat/files/missing';
 import { baselinesDirectory } from '../../xcat/layout';
 import type { Manifest } from '../../xcat/records/manifest';
-import { groupBy } from '../../xcat/references/change';
 import { type Check, check } from '../check';
 import { type Fact, NotApplicable, valueIfKnown, valueOrSkip } from '../fact';
-import { type HostOnlyFiles, mergeUnsharedPaths, type UnsharedPath } from '../facts/unshared-paths';
+import { mergeUnsharedPaths, type UnsharedPath } from '../facts/unshared-paths';
 import {
   clusterOrSkip,
   isMountedElsewhere,
@@ -181,8 +179,7 @@ export const dataChecks: readonly Check[] = [
 /** What the first node's xCAT uses outside the standard paths. */
 export interface UnsharedFacts {
   readonly outside: Fact<readonly UnsharedPath[]>;
-  readonly hostFiles: Fact<HostOnlyFiles>;
-  readonly hostCredentials: Fact<readonly string[]>;
+  readonly hostFiles: Fact<readonly UnsharedPath[]>;
   readonly webFiles: Fact<readonly string[]>;
   readonly mentions: Fact<HostMentions>;
 }
@@ -221,43 +218,18 @@ function mentionFindings(mentions: UnsharedFacts['mentions']): Finding[] {
   ].flatMap((finding) => finding || []);
 }
 
-function xcatFileFindings({ outside, hostFiles, hostCredentials }: UnsharedFacts, shared: SharedLayout): Finding[] {
+function xcatFileFindings({ outside, hostFiles }: UnsharedFacts, shared: SharedLayout): Finding[] {
   const later = 'afterwards, run xcatha-setup check on the active node';
   if ('why' in outside) {
     const what = "directories that xCAT's tables name, such as site.tftpdir, are not shared by this run";
     return [warning(`${what}: ${outside.why}`, later)];
   }
   const stays = (path: string) => !isBelow(path, shared.shares);
-  const places = mergeUnsharedPaths(outside.known, valueIfKnown(hostFiles)?.named ?? []).filter(({ path }) =>
-    stays(path),
-  );
-  const synced = valueIfKnown(hostFiles)?.synced.filter(stays) ?? [];
-  const credentials = valueIfKnown(hostCredentials)?.filter(stays) ?? [];
+  const places = mergeUnsharedPaths(outside.known, valueIfKnown(hostFiles) ?? []).filter(({ path }) => stays(path));
   return [
     unsharedPathsFinding(places, shared),
-    synced.length > 0 &&
-      warning(
-        `these synclists and sources stay on this host, so after a move they are missing or differ: ${pathsText(synced)}`,
-        'keep a copy on the other node, or share their directory with --share',
-      ),
-    credentials.length > 0 &&
-      warning(
-        `the credentials of xCAT's other users stay on this host, so a move locks them out: ${listText(credentials)}`,
-        'create the accounts on the other node, and copy these directories there or share them with --share',
-      ),
     'why' in hostFiles && warning(`other files that xCAT needs may stay on this host: ${hostFiles.why}`, later),
-    'why' in hostCredentials && warning(`other users' ~/.xcat may stay on this host: ${hostCredentials.why}`, later),
   ].flatMap((finding) => finding || []);
-}
-
-/** A wildcard in a synclist can match thousands of files: of more than three in one directory, only the first is named. */
-function pathsText(paths: readonly string[]): string {
-  const byDirectory = groupBy(paths, dirname);
-  return listText(
-    [...byDirectory.values()].flatMap((files) =>
-      files.length > 3 ? [`${files[0]} (and ${files.length - 1} more in that directory)`] : files,
-    ),
-  );
 }
 
 /** Warns about paths outside the shared data. It is only a reminder if all are on network storage or mounted by the cluster. */

@@ -1,13 +1,12 @@
 import { trimSlash } from '../../host/files/paths';
 import { textLines } from '../../host/files/text-file';
 import { dbServerPaths, type ServerEngine, serverEngines } from '../../xcat/database-servers';
+import { xcatRoot } from '../../xcat/layout';
 
 // Everything in /etc, /opt/xcat and `adminFilePatterns` is compared, except what is known to belong to one host.
 
 /** The site's list of the differences that it intends. */
 export const ignoreFile = '/etc/xcatha.ignore';
-
-export const xcatRoot = '/opt/xcat';
 
 const inEtc = (names: string) =>
   names
@@ -29,6 +28,14 @@ const serviceDirectories = `httpd/conf.d httpd/conf.modules.d apache2/*-enabled 
 export const serviceConfigPaths = inEtc(
   `${serviceFiles} ${serviceDirectories} httpd/conf apache2/*.conf profile.d/xcat.*`,
 );
+
+/** These stay on each host even if a synclist names them, because a mistake there must not reach the other host. */
+export const ownConfigPaths = [
+  ...serviceConfigPaths,
+  ...inEtc(`pam.d corosync pacemaker sysconfig/pacemaker default/pacemaker sysconfig/sbd default/sbd drbd.* multipath* lvm firewalld
+    xcatha.conf`),
+  '/root/.ssh',
+];
 
 /** What they load of it. They load any other file only if one of these includes it. */
 export const loadedConfigPatterns =
@@ -88,9 +95,6 @@ const leftover =
 
 export const isLoadedByService = globMatcher(loadedConfigPatterns);
 export const isOnHostOnlyList = globMatcher(ofOneHost);
-
-/** A copy of these would replace the other host's system accounts, whose ids differ. */
-export const isAccountFile = globMatcher(inEtc('passwd group shadow gshadow'));
 
 export function isHostSpecific(path: string): boolean {
   return leftover.test(path) || isOnHostOnlyList(path);

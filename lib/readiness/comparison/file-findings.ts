@@ -3,14 +3,26 @@ import { countedList, type Finding, mergeFindings, ok, shortListText, unknown, w
 import { backupPrefix, type Remedy, remedy, remedyText } from '../../findings/remedy';
 import { hashLimitMiB } from '../../host/files/fingerprint';
 import { isBelow } from '../../host/files/paths';
+import { shellWord } from '../../host/programs/shell-word';
 import { NotApplicable } from '../../inspection/fact';
 import { packaged } from '../../inspection/facts/unshared-paths';
-import { versionFile } from '../../xcat/layout';
+import type { FileUse } from '../../resources/host-files/scan';
+import { rootAccount } from '../../resources/host-files/unsettled';
+import { versionFile, xcatRoot } from '../../xcat/layout';
 import { groupBy } from '../../xcat/references/change';
-import { globMatcher, ignoreFile, isLoadedByService, xcatRoot } from './compared-paths';
+import { globMatcher, ignoreFile, isLoadedByService } from './compared-paths';
 import { directoryRemedies, fileRemedies, nonCopyRemedy } from './file-remedies';
+import type { Conflict } from './forecast';
 import { type SectionName, sharedStorageMarker } from './listing';
-import { compareSection, type Difference, ignoreAdvice, isComplete, type Pair, type SectionDiff } from './pair';
+import {
+  compareSection,
+  type Difference,
+  ignoreAdvice,
+  isComplete,
+  type Pair,
+  type SectionDiff,
+  unlistedText,
+} from './pair';
 import { configuredScopePaths, type Scope, type TableScope } from './scope';
 
 /** A finding that names only some of the differences has a line for each in `details`. */
@@ -45,17 +57,27 @@ function isListedIn({ own, other }: Pair, section: SectionName, name: string): b
   return name in own.sections[section].files || name in other.sections[section].files;
 }
 
+/** Whether the comparison has a file, so that a difference in it would be found. */
+function isListed(pair: Pair, name: string): boolean {
+  return isListedIn(pair, 'synclists', name) || isListedIn(pair, 'named', name);
+}
+
 interface Effects {
   readonly afterFailover: string;
   /** The effect of a file that the active node lacks, if a takeover would cure it. */
   readonly now?: string;
   readonly advice?: string;
+  /** The conflicts of the forecast that belong to the finding. */
+  readonly uses?: readonly FileUse[];
 }
+
+const inputUses: readonly FileUse[] = ['template', 'list', 'plain'];
 
 export function synclistFinding(pair: Pair): DetailedFinding {
   return filesFinding(pair, [fromTables(pair, 'synclists', ({ tables }) => tables?.sources ?? [])], {
     afterFailover: "updatenode -F and packimage would distribute the other node's files",
     now: 'updatenode -F and packimage cannot distribute the files that it lacks',
+    uses: ['source', 'synclist'],
   });
 }
 
@@ -74,6 +96,7 @@ export function templateFinding(pair: Pair): DetailedFinding {
   const isMeant = (name: string) => templates.includes(name) && name in active.sections.named.files;
   return filesFinding(pair, [fromTables(pair, 'named', configuredScopePaths, isMeant)], {
     afterFailover: "nodeset and genimage would use the other node's files",
+    uses: inputUses,
   });
 }
 
@@ -90,6 +113,7 @@ export function credentialFinding(pair: Pair): DetailedFinding {
     afterFailover: 'xcatd may refuse that user',
     now: "a user without credentials there cannot run xCAT's commands",
     advice: 'give the user an account on all nodes',
+    uses: ['credentials'],
   });
 }
 
@@ -104,6 +128,7 @@ export function takeoverFileFinding(pair: Pair): DetailedFinding {
     : [compareSection(pair, 'xcat', (name) => !isPlugin(name) && matters(pair, name))];
   const found = filesFinding(pair, [ofServices, ...named, ...ofXcat], {
     afterFailover: 'xCAT or a service at the virtual address would behave differently',
+    uses: inputUses,
   });
   const areVersionsDifferent = own.xcatVersion && other.xcatVersion && own.xcatVersion !== other.xcatVersion;
   // The readiness test has its own rule for the version.
@@ -154,20 +179,27 @@ const gapAdvice = remedy`if this lasts, see ${{ command: 'journalctl -u xcatha-c
 function filesFinding(
   pair: Pair,
   parts: readonly SectionDiff[],
-  { afterFailover, now, advice }: Effects,
+  { afterFailover, now, advice, uses = [] }: Effects,
 ): DetailedFinding {
-  const { own, other, activeNode, isForTakeover } = pair;
+  const { own, other, activeNode, isForTakeover, forecast } = pair;
   const isCured = ({ here, there }: Difference) =>
     now !== undefined && ((activeNode === own.node && !here) || (activeNode === other.node && !there));
   const differences = parts.flatMap((part) => part.differences).filter((one) => !(isForTakeover && isCured(one)));
   const gaps = parts.flatMap((part) => part.gaps);
-  const pending = parts.flatMap((part) => part.pending);
+  const isMeant = (one: Conflict) => one.uses.some((use) => uses.includes(use));
+  // The comparison knows nothing of owners and accounts, and its copy of the tables may be older.
+  const compared = new Set(differences.flatMap(({ name, here, there }) => [name, here?.[2], there?.[2]]));
+  const conflicts = forecast?.conflicts.filter((one) => isMeant(one) && !compared.has(one.name)) ?? [];
+  const unlisted = forecast?.unlisted.some((one) => isMeant(one) && !isListed(pair, one.name))
+    ? [unlistedText(forecast)]
+    : [];
+  const pending = [...new Set([...parts.flatMap((part) => part.pending), ...unlisted])];
   const uncompared = [
     ...gaps.map((gap) => unknown(`${notAll}: ${gap}`, gapAdvice)),
     ...pending.map((why): Finding => ({ severity: 'skipped', evidence: `${notAll}: ${why}` })),
   ];
   const directories = parts.flatMap((part) => part.directories);
-  if (differences.length + directories.length === 0) {
+  if (differences.length + directories.length + conflicts.length === 0) {
     const total = (name: 'count' | 'bySize') => parts.reduce((sum, part) => sum + part[name], 0);
     const large = total('bySize') > 0 ? `, ${total('bySize')} above ${hashLimitMiB} MiB only by size` : '';
     return { ...mergeFindings(ok(`${total('count')} compared with ${other.node}${large}`), ...uncompared), pending };
@@ -175,10 +207,13 @@ function filesFinding(
   const texts = [
     ...differences.map((one) => differenceText(pair, one)),
     ...directories.map((one) => modeText(pair, one)),
+    ...conflicts.map(conflictText),
   ];
   const effects = [
     ...(differences.some(isCured) ? [`while ${activeNode} is active, ${now}`] : []),
-    ...(differences.every(isCured) && directories.length === 0 ? [] : [`after a failover, ${afterFailover}`]),
+    ...(differences.every(isCured) && directories.length + conflicts.length === 0
+      ? []
+      : [`after a failover, ${afterFailover}`]),
   ];
   const named = differences.slice(0, namedLimit.warning);
   const choices = [
@@ -188,6 +223,7 @@ function filesFinding(
   const steps = [
     ...(advice ? [advice] : []),
     ...new Set(differences.flatMap((one) => nonCopyRemedy(pair, one) ?? [])),
+    conflictRemedy(pair, conflicts),
     // A verdict is logged, and has to fit into a node attribute.
     ...(isForTakeover && choices.length > 0 ? [adviceInVerdict] : withUndoAdvice(choices)),
     ignoreAdvice,
@@ -197,6 +233,28 @@ function filesFinding(
     steps,
   );
   return { ...mergeFindings(found, ...uncompared), pending };
+}
+
+function conflictText({ name, reason }: Conflict): string {
+  return `${nameText(name)} ${reason}`;
+}
+
+function conflictRemedy({ forecast }: Pair, conflicts: readonly Conflict[]): Remedy {
+  const names = conflicts.map(({ name }) => name);
+  const steps: Remedy[] = [];
+  if (names.some((name) => name.startsWith('/')))
+    steps.push('give each of these files the same content and owner on all nodes');
+  if (names.some((name) => !name.startsWith('/') && name !== rootAccount))
+    steps.push('give each of these accounts the same id on all nodes');
+  if (forecast && names.includes(rootAccount)) {
+    // The same password would get another salt on each host.
+    const { active, passive } = forecast;
+    const command = `getent shadow root | cut -d: -f1,2 | ssh ${shellWord(passive.node)} chpasswd -e`;
+    steps.push(
+      remedy`to give root on ${passive.node} the management node's password ${{ command, host: active.node }}`,
+    );
+  }
+  return steps;
 }
 
 function withUndoAdvice(choices: readonly Remedy[]): readonly Remedy[] {
@@ -238,8 +296,11 @@ export function minorFileFinding(pair: Pair): DetailedFinding {
   const differences = all.flatMap((one) => one.differences);
   const unmatched = own.unmatched?.filter((pattern) => other.unmatched?.includes(pattern)).map(nameText) ?? [];
   const modes = all.flatMap((one) => one.directories).map((one) => modeText(pair, one));
+  const ofAccounts = pair.forecast?.conflicts.filter(({ uses }) => uses.length === 0) ?? [];
+  const clashes = ofAccounts.map(conflictText);
   const gaps = new Set([rest, local, packages].flatMap((one) => [...one.gaps, ...one.pending]));
   const parts = [
+    ...(clashes.length > 0 ? [shortListText(clashes, namedLimit.note)] : []),
     ...differenceNotes(pair, differences, 'files'),
     ...(modes.length > 0 ? [shortListText(modes, namedLimit.note)] : []),
     ...differenceNotes(pair, packages.differences, 'packages'),
@@ -252,8 +313,12 @@ export function minorFileFinding(pair: Pair): DetailedFinding {
     `package ${name}: ${here?.[0] ?? 'none'} on ${own.node}, ${there?.[0] ?? 'none'} on ${other.node}`;
   return {
     ...ok(parts.join('; ')),
-    remedy: remedy`copy what the management node needs, and list the rest in ${ignoreFile}; to see each: ${{ command: 'xcatha-setup check --all' }}`,
+    remedy: [
+      ...(ofAccounts.length > 0 ? [conflictRemedy(pair, ofAccounts)] : []),
+      remedy`copy what the management node needs, and list the rest in ${ignoreFile}; to see each: ${{ command: 'xcatha-setup check --all' }}`,
+    ],
     details: [
+      ...clashes,
       ...differences.map((one) => differenceText(pair, one)),
       ...modes,
       ...packages.differences.map(packageText),

@@ -11,7 +11,8 @@ import type { Fingerprint } from '../../host/files/fingerprint';
 import { parentDirs } from '../../host/files/paths';
 import { shellWord } from '../../host/programs/shell-word';
 import { isChangedByMasking } from '../../ocf/secrets';
-import { isAccountFile, isOnHostOnlyList } from './compared-paths';
+import { isAccountFile } from '../../resources/host-files/own-files';
+import { isOnHostOnlyList } from './compared-paths';
 import { exportPrefix, type HostListing, sharedStorageMarker } from './listing';
 import type { Difference, Pair } from './pair';
 

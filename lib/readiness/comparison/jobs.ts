@@ -1,7 +1,7 @@
 import { basename, join, resolve } from 'node:path';
 import { isBelow } from '../../host/files/paths';
 import { textLines } from '../../host/files/text-file';
-import { xcatRoot } from './compared-paths';
+import { xcatRoot } from '../../xcat/layout';
 import { findPull } from './pulls';
 import {
   guardingBesideSetup,

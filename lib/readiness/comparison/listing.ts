@@ -1,6 +1,7 @@
-import { dirname } from 'node:path';
 import type { Fingerprints } from '../../host/files/fingerprint';
 import type { Route } from '../../host/network/routes';
+import type { OwnListing } from '../../resources/host-files/passive';
+import type { SavedListing } from '../../resources/host-files/report';
 import type { Job } from './jobs';
 import type { Scope } from './scope';
 
@@ -58,8 +59,12 @@ export interface Listing {
   readonly jobs: readonly Job[];
   /** Undefined on the active node. */
   readonly ownCopy?: PassiveWrites | undefined;
-  /** On the active node, whether sources of synclists differ from those of an earlier one. */
-  readonly hasUnsettledSources?: boolean | undefined;
+  /** Whether the host would install the management node's files. Release 0.12.0 does not. */
+  readonly movesFiles?: true;
+  /** On the active node, those files. Undefined while it cannot save them. */
+  readonly savedFiles?: SavedListing | undefined;
+  /** On a passive node, what it has of them. */
+  readonly ownFiles?: OwnListing | undefined;
 }
 
 export interface HostListing extends Listing {
@@ -69,13 +74,4 @@ export interface HostListing extends Listing {
 /** Whether files are left for the host's next measurement to read. */
 export function hasUnreadFiles({ sections }: Listing): boolean {
   return Object.values(sections).some((section) => section.isBehind);
-}
-
-/** The local paths that change with the sources of the synclists. A new match of a wildcard changes its directory. */
-export function sourcesToWatch({ scope, sections: { synclists } }: Listing): string[] {
-  const { files, directories = {} } = synclists;
-  const local = Object.keys(files).filter((name) => files[name]?.[0] !== sharedStorageMarker);
-  const ofWildcards = (scope.tables?.sources ?? []).filter((pattern) => /[*?[]/.test(pattern)).map(dirname);
-  const parents = local.map(dirname).filter((directory) => ofWildcards.includes(directory));
-  return [...new Set([...local, ...Object.keys(directories), ...parents])];
 }

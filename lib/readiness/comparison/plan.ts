@@ -1,16 +1,24 @@
-import type { Finding, Message } from '../../findings/finding';
+import { type Finding, type Message, shortListText } from '../../findings/finding';
 import { remedyText } from '../../findings/remedy';
 import { Deadline } from '../../ocf/deadline';
 import { errorText } from '../../ocf/failure';
+import { type AccountsForecast, forecastAccounts, summarizeHost } from '../../resources/host-files/accounts/settle';
+import { readHostRecord } from '../../resources/host-files/host-record';
+import { movesAccounts } from '../../resources/host-files/own-files';
+import { listOwnFiles } from '../../resources/host-files/passive';
 import { obstacleFindings } from './checks';
+import { ignoreFile } from './compared-paths';
 import { comparisons, runComparisons } from './comparisons';
 import { readPeers } from './facts';
 import { keyFromCorosync, keyFromXcatCa } from './key';
+import { exclusionsOf } from './moving-files';
 import { makePair } from './pair';
+import { reportKey } from './refresh';
 import { localJobs, scanHost } from './scan';
 import { passiveJobFindings } from './state-findings';
 
 const limitMs = 45_000;
+const namedAccounts = 50;
 
 /** A host that is about to be set up. */
 interface Newcomer {
@@ -49,16 +57,63 @@ export async function comparisonForPlan(host: Newcomer): Promise<WarningsAndNote
     }
     const { scope, ignored: ignoredByOthers } = peer.listing;
     const { listing } = await scanHost({ isActive: false, scope, ignoredByOthers }, key, {}, deadline);
-    const pair = makePair({ ...listing, node: host.node }, { ...peer.listing, node: peer.node }, peer.node);
+    const { savedFiles } = peer.listing;
+    const ownFiles = savedFiles && (await listOwnFiles(savedFiles, exclusionsOf(scope, ignoredByOthers), deadline));
+    const pair = makePair(
+      { ...listing, node: host.node, movesFiles: true, ownFiles },
+      { ...peer.listing, node: peer.node },
+      peer.node,
+    );
     const findings = runComparisons(comparisons, pair).filter(
       ({ remedy = '', pending = [] }) => pending.length > 0 || remedyText(remedy) !== '',
     );
     const unread = pair.scope.tables ? [] : [`what xCAT's tables name is not compared yet: ${later}`];
     return {
-      warnings: findings.filter(({ severity }) => severity === 'warning'),
+      warnings: [
+        ...findings.filter(({ severity }) => severity === 'warning'),
+        ...accountWarnings(host.node, pair.forecast?.accounts),
+      ],
       notes: [...findings.filter(({ severity }) => severity !== 'warning'), ...unread],
     };
   } catch (error) {
     return alone(`the hosts could not be compared (${errorText(error)}): ${later}`);
   }
+}
+
+/** What the plan of a host that is set up says of the accounts that the next move changes. Changes nothing, and never throws. */
+export async function accountsForPlan({
+  node,
+  clusterNodes,
+}: Pick<Newcomer, 'node' | 'clusterNodes'>): Promise<Message[]> {
+  try {
+    const all = (await readPeers({ node: '', clusterNodes }, reportKey(), Deadline.in(limitMs))).filter(
+      (one) => 'listing' in one,
+    );
+    const active = all.find(({ listing }) => listing.savedFiles);
+    const saved = active?.listing.savedFiles;
+    const { isIgnored } = exclusionsOf(
+      {},
+      all.flatMap(({ listing }) => listing.ignored),
+    );
+    if (!saved?.accounts || !movesAccounts(isIgnored)) return [];
+    const other = active?.node === node ? all.find((one) => one !== active) : undefined;
+    const accounts =
+      active?.node === node
+        ? other?.listing.ownFiles?.accounts
+        : await summarizeHost(readHostRecord(saved.origin).accounts);
+    return accountWarnings(other?.node ?? node, accounts && forecastAccounts(saved.accounts, accounts, isIgnored));
+  } catch {
+    return [];
+  }
+}
+
+function accountWarnings(node: string, forecast: AccountsForecast | undefined): Message[] {
+  const verbs = { add: forecast?.added, change: forecast?.changed, delete: forecast?.deleted };
+  const texts = Object.entries(verbs).flatMap(([verb, names = []]) =>
+    names.length > 0 ? `${verb} ${shortListText(names, namedAccounts)}` : [],
+  );
+  if (texts.length === 0) return [];
+  return [
+    `the next move to ${node} will ${texts.join('; ')}. To keep accounts from moving, list /etc/passwd in ${ignoreFile}`,
+  ];
 }

@@ -12,6 +12,7 @@ import { Deadline } from '../../ocf/deadline';
 import { tryCall } from '../../ocf/failure';
 import { queryCib } from '../../pacemaker/access';
 import { nodeAttributes, readAttribute } from '../../pacemaker/node-attributes';
+import { hostRecordFile } from '../../resources/host-files/host-record';
 import { startedState } from '../../resources/services/started-services';
 import { noteNodeNetworks } from '../../resources/vip/ssh-source';
 import { virtualAddressesHere } from '../../resources/vip/state';
@@ -25,7 +26,8 @@ import { loadCached, saveCached, stateDirectory } from '../cache';
 import { withdrawReadiness } from '../messages';
 import { globMatcher } from './compared-paths';
 import { keyFromCorosync, keyFromXcatCa } from './key';
-import { hasUnreadFiles, type Listing, type PassiveWrites, sourcesToWatch } from './listing';
+import { hasUnreadFiles, type Listing, type PassiveWrites } from './listing';
+import { listPassiveFiles, listSavedFiles, rememberSavedFiles } from './moving-listing';
 import { findPassiveWrites, resetPassiveWrites } from './passive-writes';
 import {
   deleteReportPages,
@@ -38,7 +40,6 @@ import {
   readListing,
   withdrawReport,
 } from './report';
-import { saveSources } from './saved-sources';
 import { type ScanCache, type ScanRequest, scanHost } from './scan';
 import { clusterMountPoints, configuredLocalPaths, readScope, type Scope, type TableScope } from './scope';
 
@@ -71,6 +72,8 @@ interface State {
 export interface RefreshRequest {
   readonly isFromCheck?: boolean;
   readonly tables?: TableScope | undefined;
+  /** The files that move have just been saved. */
+  readonly isSaved?: boolean;
 }
 
 /**
@@ -101,8 +104,11 @@ async function refresh(demand: RefreshRequest | undefined, deadline: Deadline): 
   const former = loadCached<State>('comparison') ?? firstState();
   const isActive = isServing();
   const others = new Map([...heads].filter(([, head]) => head !== published));
+  const { savedFiles, hasUnsettledSources } = isActive
+    ? await listSavedFiles(demand, others, key, deadline.within(limitMs / 2))
+    : { savedFiles: undefined, hasUnsettledSources: false };
   const state = isActive
-    ? await withOwnScope(former, demand, deadline)
+    ? await withOwnScope(former, demand, savedFiles && keyedDigest(savedFiles, key), deadline)
     : { ...former, scope: (await adoptedScope(former.scope, others, key, deadline)) ?? former.scope };
   if (state.scope.tables) noteNodeNetworks(state.scope.tables.networks);
   const ignoredByOthers = [...others.values()].flatMap(({ ignored = [] }) => ignored);
@@ -121,6 +127,7 @@ async function refresh(demand: RefreshRequest | undefined, deadline: Deadline): 
   const isCurrent =
     published?.isActive === isActive &&
     published.scopeId === keyedDigest(state.scope, key) &&
+    published.hasUnsettledSources === hasUnsettledSources &&
     demands.every((one) => published.demands.includes(one)) &&
     JSON.stringify([state.scopeDue, state.allTablesDue, searched, ignoredByOthers]) ===
       JSON.stringify([former.scopeDue, former.allTablesDue, former.ownCopy, former.ignoredByOthers]);
@@ -130,12 +137,7 @@ async function refresh(demand: RefreshRequest | undefined, deadline: Deadline): 
   const measured = await listHost({ isActive, scope: state.scope, ignoredByOthers }, key, deadline);
   const { ignored, scope } = measured;
   const ownCopy = ignored.join() === former.ignored.join() ? searched : await search(ignored);
-  await saveCached('sources', sourcesToWatch(measured));
-  // If the storage fails, the next measurement tries again.
-  const hasUnsettledSources =
-    isActive &&
-    (await saveSources(measured, key, deadline.reserving(5000)).catch(() => published?.hasUnsettledSources));
-  const listing = { ...measured, ownCopy, hasUnsettledSources };
+  const listing: Listing = { ...measured, ownCopy, savedFiles, ...(await listPassiveFiles(measured, deadline)) };
   const head = {
     id: keyedDigest(listing, key),
     scopeId: keyedDigest(listing.scope, key),
@@ -195,7 +197,12 @@ function lastSetUp(): number {
 }
 
 /** While xcatd or the storage does not answer, the last results from the tables stay in force. */
-async function withOwnScope(state: State, demand: RefreshRequest | undefined, deadline: Deadline): Promise<State> {
+async function withOwnScope(
+  state: State,
+  demand: RefreshRequest | undefined,
+  filesId: string | undefined,
+  deadline: Deadline,
+): Promise<State> {
   const given = demand?.tables;
   const now = uptimeSeconds();
   const { scope } = state;
@@ -222,6 +229,7 @@ async function withOwnScope(state: State, demand: RefreshRequest | undefined, de
       namedElsewhere: (areAllDue ? await ifReadable(readAll) : undefined) ?? scope.namedElsewhere,
       mounted: isDue ? await queryCib({ deadline }).then(clusterMountPoints, () => scope.mounted) : scope.mounted,
       included: scope.included,
+      filesId,
     },
     scopeDue: isDue ? now + periodSeconds.scope : state.scopeDue,
     allTablesDue: areAllDue ? now + periodSeconds.allTables : allTablesDue,
@@ -242,7 +250,9 @@ async function adoptedScope(
 ): Promise<Scope | undefined> {
   const [node, head] = [...others].find(([, { isActive }]) => isActive) ?? (own.tables ? [] : ([...others][0] ?? []));
   if (node === undefined || !head || head.scopeId === keyedDigest(own, key)) return undefined;
-  return (await readListing(node, head, key, deadline))?.scope;
+  const listing = await readListing(node, head, key, deadline);
+  if (listing) await rememberSavedFiles(listing.savedFiles);
+  return listing?.scope;
 }
 
 async function listHost(given: ScanRequest, key: Buffer, deadline: Deadline): Promise<Listing> {
@@ -294,6 +304,7 @@ export async function stopComparing(deadline: Deadline): Promise<void> {
   await stopTrigger(compareTimer, deadline);
   await withdrawReport(reportKey(), deadline);
   resetPassiveWrites();
+  rmSync(hostRecordFile, { force: true });
   await withdrawReadiness(deadline);
   rmSync(stateDirectory, { recursive: true, force: true });
 }

@@ -31,7 +31,7 @@ export interface Header {
   readonly pages: number;
   /** Whether its own /install or /tftpboot has files that were written while it was passive. */
   readonly hasOwnWrites?: boolean | undefined;
-  /** As in its listing. */
+  /** Whether it is active, and lacks some of the management node's files or cannot save them. */
   readonly hasUnsettledSources?: boolean | undefined;
   /** The patterns of its own ignore file, so that the other hosts need not list those files either. */
   readonly ignored?: readonly string[];

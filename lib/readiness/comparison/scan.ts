@@ -23,7 +23,7 @@ import { ntp } from '../../resources/services/ntp/service';
 import { isFromMakentp, timeConfigFiles } from '../../resources/services/ntp/time-config';
 import { virtualAddressesHere } from '../../resources/vip/state';
 import { homeDirectories } from '../../xcat/files/users';
-import { parseXcatVersion, versionFile } from '../../xcat/layout';
+import { parseXcatVersion, versionFile, xcatRoot } from '../../xcat/layout';
 import {
   adminFilePatterns,
   databaseConfigPatterns,
@@ -34,7 +34,6 @@ import {
   rootCrontabs,
   serviceConfigPaths,
   stripCommentsAndSpace,
-  xcatRoot,
 } from './compared-paths';
 import { includedFiles } from './includes';
 import { findJobs, type Job } from './jobs';
@@ -46,7 +45,7 @@ const fileLimit = 60_000;
 export const routeLimit = 5000;
 const readingMs = 15_000;
 /** The root file system of the discovery image, whose absolute links do not mean the host's files. */
-const genesisRoot = `${xcatRoot}/share/xcat/netboot/genesis`;
+export const genesisRoot = `${xcatRoot}/share/xcat/netboot/genesis`;
 /** How long a new chronyd may take to synchronise, in seconds. */
 const synchronisingSeconds = 600;
 

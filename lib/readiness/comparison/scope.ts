@@ -30,6 +30,8 @@ export interface Scope {
   readonly mounted?: readonly string[] | undefined;
   /** The database's configuration, and what the services' configuration includes. */
   readonly included?: readonly string[] | undefined;
+  /** A digest of the active node's `savedFiles`, so that the others read its listing again after each save. */
+  readonly filesId?: string | undefined;
 }
 
 /** What `scopeTables` add to the comparison. */
@@ -101,8 +103,8 @@ export function clusterMountPoints(cib: Cib): string[] {
 /** Throws system errors. */
 export function configuredLocalPaths(tables: TableRows, directory: string): string[] {
   const shared = { directory, paths: attachedPaths().map(({ path }) => path), isAttached: true };
-  return hostOnlyFiles(tables, shared, [])
-    .named.map(({ path }) => path)
+  return hostOnlyFiles(tables, shared)
+    .map(({ path }) => path)
     .sort();
 }
 

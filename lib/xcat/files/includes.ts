@@ -19,17 +19,18 @@ const defaultKinds: Readonly<Record<string, FileKind>> = {
 
 /**
  * All files that xCAT needs: those in the tables, what they include, and the sources of synclists. Nothing in `skipped` is read.
- * `unread` says which lists could not be followed, and why.
+ * `unread` says which lists could not be followed, and why. `patterns` are the names with wildcards that were searched for.
  */
 export function referencedFiles(
   tables: TableRows,
   skipped: readonly string[],
-): { readonly files: UsedFile[]; readonly unread: string[] } {
+): { readonly files: UsedFile[]; readonly unread: string[]; readonly patterns: string[] } {
   const { install } = siteDirectories(tables);
   const site = { ...siteValues(tables), installdir: install };
   const files: UsedFile[] = [];
   const unread = new Set<string>();
   const followed = new Set<string>();
+  const patterns = new Set(profilePatterns(install));
 
   /** At any depth, a relative include is below the directory `base` of the outermost file. */
   const add = (file: UsedFile, base: string, depth = 0): void => {
@@ -43,13 +44,26 @@ export function referencedFiles(
     const variables = `XCATROOT=/opt/xcat,INSTALLDIR=${install},${environment}`;
     const names = kind === 'synclist' ? synclistSources(text, environment) : includesIn(text, kind, variables, site);
     for (const name of names) {
+      if (/[*?[]/.test(name)) patterns.add(resolve(base, name));
       for (const match of matchingFiles(resolve(base, name), file, skipped)) add(match, base, depth + 1);
     }
   };
 
+  const named = tableFiles(tables);
+  for (const { path } of named) if (path.includes('?')) patterns.add(path.replace(/\?+/g, '*'));
   const defaults = profileFiles(install, skipped);
-  for (const file of [...tableFiles(tables), ...defaults]) add(file, dirname(file.path));
-  return { files, unread: [...unread] };
+  for (const file of [...named.flatMap((one) => withRealName(one, skipped)), ...defaults])
+    add(file, dirname(file.path));
+  return { files, unread: [...unread], patterns: [...patterns] };
+}
+
+/** xcatd answers with question marks for text outside ASCII, and their number depends on the database. Returns the files whose names it would pass on like that. */
+function withRealName(file: UsedFile, skipped: readonly string[]): UsedFile[] {
+  if (!file.path.includes('?')) return [file];
+  const garbled = (path: string) => path.replace(/[?\P{ASCII}]+/gu, '?');
+  const isMeant = (path: string) => garbled(path) === garbled(file.path);
+  const paths = expandGlob(file.path.replace(/\?+/g, '*').replaceAll('[', '[[]'), skipped).filter(isMeant);
+  return paths.length > 0 ? paths.map((path) => ({ ...file, path })) : [file];
 }
 
 /** Returns the text of a file that names others. If it cannot be read, the reason is added to `unread`. */
@@ -77,9 +91,13 @@ function matchingFiles(name: string, list: UsedFile, skipped: readonly string[])
 
 /** The files that xCAT may choose by a node's profile, without any table naming them. */
 function profileFiles(install: string, skipped: readonly string[]): UsedFile[] {
-  return ['install', 'netboot']
-    .flatMap((method) => expandGlob(join(install, 'custom', method, '*/*'), skipped))
+  return profilePatterns(install)
+    .flatMap((pattern) => expandGlob(pattern, skipped))
     .map((path) => ({ path, namedBy: path, kind: defaultKinds[extname(path)] ?? 'plain', isRequired: false }));
+}
+
+function profilePatterns(install: string): string[] {
+  return ['install', 'netboot'].map((method) => join(install, 'custom', method, '*/*'));
 }
 
 function isFile(path: string, skipped: readonly string[]): boolean {

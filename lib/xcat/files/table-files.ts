@@ -22,6 +22,8 @@ export interface UsedFile {
   readonly kind: FileKind;
   /** False if xCAT works without the file or creates it, or if the path may be on another host. */
   readonly isRequired: boolean;
+  /** xCAT or a server writes there, or needs it in order to start. */
+  readonly isData?: true | undefined;
   /** The variables of its image, as in osimage.environvar. */
   readonly environment?: string;
 }
@@ -29,11 +31,13 @@ export interface UsedFile {
 interface PathColumn {
   readonly kind?: FileKind;
   readonly isOptional?: true;
+  readonly isData?: true;
   /** The paths in a value, if it is more than a list of them. Relative ones are below the install directory. */
   readonly parse?: (value: string) => string[];
 }
 
 const optional: PathColumn = { isOptional: true };
+const data: PathColumn = { isOptional: true, isData: true };
 const list: PathColumn = { kind: 'list' };
 const template: PathColumn = { kind: 'template' };
 
@@ -54,13 +58,13 @@ const postscripts = { postscripts: scriptsIn('postscripts'), postbootscripts: sc
 const withArguments = (value: string) => pathsInValue('', value).map((command) => command.replace(/\s.*/s, ''));
 /** `SERVER:/PATH`, up to the first directory with a variable. */
 const exported: PathColumn = {
-  isOptional: true,
+  ...data,
   parse: (value) => /(?<=^|:\/?)(\/[^/$#|:]+(?=\/|$))+/.exec(value)?.slice(0, 1) ?? [],
 };
 
 /** By table, the columns with paths; of the site table, the keys. copycds sets otherpkgdir and rootimgdir without creating them. */
 const columns: Readonly<Record<string, Readonly<Record<string, PathColumn>>>> = {
-  site: { namedincludes: {}, iscsidir: optional, masterimgdir: optional },
+  site: { namedincludes: { isData: true }, iscsidir: data, masterimgdir: data },
   linuximage: {
     template,
     partitionfile: template,
@@ -72,7 +76,7 @@ const columns: Readonly<Record<string, Readonly<Record<string, PathColumn>>>> = 
     kerneldir: {},
     pkgdir: { kind: 'packages' },
     otherpkgdir: optional,
-    rootimgdir: optional,
+    rootimgdir: data,
   },
   winimage: { template, partitionfile: {}, driverpath: optional },
   osimage: { synclists: { kind: 'synclist' }, cfmdir: optional, ...postscripts },
@@ -82,19 +86,30 @@ const columns: Readonly<Record<string, Readonly<Record<string, PathColumn>>>> = 
   kitrepo: { kitrepodir: {} },
   postscripts,
   prescripts: { begin: scriptsIn('prescripts'), end: scriptsIn('prescripts') },
-  noderes: { tftpdir: optional },
+  noderes: { tftpdir: data },
   nodehm: { cmdmapping: {} },
   firmware: { cfgfile: {} },
-  iscsi: { file: optional },
+  iscsi: { file: data },
   litetree: { directory: exported },
   statelite: { statemnt: exported },
   notification: { filename: {} },
   zone: { sshkeydir: {} },
 };
 
+export const tablesWithPaths = Object.keys(columns);
+
+/** Reduces a table to the enabled rows that name files. Of the nodes that name the same ones, the first is enough. */
+export function pathRows(table: string, rows: readonly Row[]): Row[] {
+  const enabled = rows.filter(isRowEnabled);
+  const names = ['imagename', 'environvar', ...Object.keys(columns[table] ?? {})];
+  if (table === 'site' || !(table in columns)) return enabled;
+  const byValues = new Map(enabled.toReversed().map((row) => [names.map((name) => row[name]).join('\0'), row]));
+  return [...byValues.values()].reverse();
+}
+
 /** Reads the tables that this directory's functions need. @throws what `read` throws. */
 export function readFileTables(read: (table: string) => Promise<readonly Row[]>): Promise<TableRows> {
-  return readSeveralTables([...Object.keys(columns), 'nodetype', 'policy'], read);
+  return readSeveralTables([...tablesWithPaths, 'nodetype', 'policy'], read);
 }
 
 export type SiteDirectories = Readonly<Record<'install' | 'tftp', string>>;
@@ -112,7 +127,7 @@ export function tableFiles(tables: TableRows): UsedFile[] {
   for (const [table, pathColumns] of Object.entries(columns)) {
     for (const { row, isEnabled, ofRow } of describeRows(tables, table)) {
       const environment = environments.get(row.imagename) ?? '';
-      for (const [name, { kind = 'plain', isOptional, parse }] of Object.entries(pathColumns)) {
+      for (const [name, { kind = 'plain', isOptional, isData, parse }] of Object.entries(pathColumns)) {
         const value = expandVariables(row[name] ?? '', environment);
         const key = [table, name, value, row.imagename, isEnabled].join('\0');
         if (value === '' || files.has(key)) continue;
@@ -121,6 +136,7 @@ export function tableFiles(tables: TableRows): UsedFile[] {
           path: resolve(install, path),
           namedBy: `${table}.${name}${ofRow}`,
           kind,
+          ...(isData && { isData }),
           environment,
           // xcatd answers with question marks for text outside ASCII, so the real name is unknown.
           isRequired: !isOptional && isEnabled && !/[$?]/.test(path),

@@ -8,12 +8,14 @@ export interface HostEdit {
   /** The check that names it, and what that and the second host's plan say. */
   readonly id: string;
   readonly named: RegExp;
+  /** It moves with the management node, so nothing names it. */
+  readonly moves?: true;
   /** For a job: what the check advises instead. */
   readonly corrected?: string;
 }
 
 export const guard = '/usr/sbin/xcatha-failover --is-active';
-const template = '/opt/xcat/share/xcat/install/rh/compute.rhels8.tmpl';
+const template = '/opt/xcat/share/xcat/install/rh/onedisk.tmpl';
 const write = (path: string, text: string) => `mkdir -p $(dirname ${path}); printf '%s\\n' '${text}' > ${path}`;
 const append = (path: string, text: string) => write(path, text).replace(' > ', ' >> ');
 
@@ -34,10 +36,11 @@ export const tableEdits = `chtab net=10.99.0.0 networks.netname=annex networks.m
 /** After the first seven, each is a step of xCAT's manual or of OpenHPC's recipe for xCAT with Slurm. */
 export const hostEdits = ({ ntp }: Names): readonly HostEdit[] => [
   {
-    what: 'a stock template clears only one disk',
+    what: 'a template clears only one disk',
     make: append(template, 'clearpart --drives=sda'),
     id: 'nodes-files',
-    named: /compute\.rhels8\.tmpl (differs on mn[12]|is missing on mn2)/,
+    named: /onedisk\.tmpl/,
+    moves: true,
   },
   {
     what: 'chronyd serves the nodes',
@@ -90,7 +93,8 @@ export const hostEdits = ({ ntp }: Names): readonly HostEdit[] => [
     what: 'an image has a postinstall script outside /install',
     make: write('/opt/site/compute.postinstall', '#!/bin/sh'),
     id: 'nodes-files',
-    named: /\/opt\/site\/compute\.postinstall is missing on mn2/,
+    named: /compute\.postinstall/,
+    moves: true,
   },
   // xCAT: "Tuning httpd for xCAT node deployments".
   {
@@ -125,7 +129,8 @@ export const hostEdits = ({ ntp }: Names): readonly HostEdit[] => [
     what: "a synclist distributes munge's key",
     make: `${write('/etc/munge/munge.key', 'secret')}; chmod 400 /etc/munge/munge.key`,
     id: 'nodes-synclists',
-    named: /\/etc\/munge\/munge\.key is missing on mn2/,
+    named: /munge\.key/,
+    moves: true,
   },
   // OpenHPC: "Customize system configuration".
   {

@@ -1,5 +1,6 @@
 import { type Test, teardown, test } from 'tap';
 import type { LabNode } from '../../lab';
+import { waitUntil } from '../../lab/processes';
 import type { Release } from '../../packaging/releases';
 import { getLease, namesOnly } from '../clients/dhcp-client';
 import { problemsOf } from '../support/check-results';
@@ -69,8 +70,12 @@ export function upgradeFrom(release: Release, choices: SiteChoices): void {
   });
 
   test('after a power cut of the upgraded active node, the other node takes over', async (t) => {
+    await mn1.run(['useradd', 'newcomer']);
+    const search = ['grep', '-q', 'user:newcomer', `${site.directory}/.xcatha/luggage/host-files/index.json`];
+    await waitUntil(async () => (await mn1.exec(search)).code === 0, limitMs, 'the new account is saved');
     await mn1.powerCut();
     await serves(t, mn2);
+    t.match(await mn2.exec(['id', 'newcomer']), { code: 0 });
     await mn1.boot();
     await site.lab.cluster.waitQuorate({ timeoutMs: limitMs });
     await serves(t, mn2);

@@ -69,7 +69,7 @@ const defaultFiles = {
 
 /** Commands that are not recorded as changes: they are read-only, or their file operations are recorded instead. */
 const unrecordedCommands = [
-  /^(cat|stat|dd|rm|xcatha internal (storage|read-config)|ip -j|timeout \S+ \S+ arping|systemctl (is-|show)|journalctl)/,
+  /^(cat|stat|dd|rm|xcatha internal (storage|read-config|host-files)|ip -j|timeout \S+ \S+ arping|systemctl (is-|show)|journalctl)/,
   /^(lsxcatd|lsdef|tabdump|conserver -S|mariadbd --(version|help)|mariadb .* SELECT )/,
 ];
 

@@ -93,6 +93,9 @@ export const harmless: Readonly<Record<string, Readonly<Record<string, readonly 
     'lib/commands/backup/restore/rules.ts': ['rsync -aR --no-implied-dirs --ignore-existing'],
   },
   'It only has the kernel read the size of a disk': { 'docs/guide/storage.md': ['>/sys/block/sdb/device/rescan'] },
+  'It only notes a choice, and the replaced file is kept; cluster/one-host runs it as printed': {
+    'lib/readiness/comparison/unsettled-findings.ts': ['>> …'],
+  },
   'It asks before it overwrites': { 'docs/guide/local-state.md': ['cp -ai /root/xcat-before.'] },
   'The program itself refuses what is in use': {
     'docs/guide/drbd.md': ['drbdadm create-md'],

@@ -13,10 +13,8 @@ import { resolverFinding } from '../../../lib/inspection/rules/names';
 import { newDomainAdvice } from '../../../lib/inspection/rules/new-domain';
 import { nodeFinding } from '../../../lib/inspection/rules/takeover-obstacles';
 import { passiveWritesFinding } from '../../../lib/readiness/comparison/passive-writes-finding';
-import { unsettledFinding } from '../../../lib/readiness/comparison/saved-sources';
 import { provisionerFor } from '../../../lib/resources/database/provisioners';
 import { xcatInstallationProblems } from '../../../lib/xcat/installation';
-import { commandsMatching } from '../../lab/command-lines';
 import { drbdFacts } from '../commands/check/drbd-samples';
 import { checked, goodFacts } from '../commands/check/samples';
 import { remedyLines } from '../printed';
@@ -159,26 +157,7 @@ function renumbering(kind: 'users' | 'groups', table: string, calls: RegExp): Ro
   };
 }
 
-const savedSources = (part: string) =>
-  ({
-    source: { 'lib/readiness/comparison/saved-sources.ts': [part] },
-    print: () => commandsMatching(linesOf(unsettledFinding('mn2', 'COPY', ["/etc/it's"])).join('\n'), RegExp(part)),
-    on: 'mn1',
-    prepare: writing({ "mn1/COPY/etc/it's": 'saved', "mn1/etc/it's": 'stale', "mn2/etc/it's": 'by mn2' }),
-    alsoActs: ['twice', 'after a move'],
-  }) as const;
-
 export const rows: Readonly<Record<string, Row>> = {
-  'taking the saved sources of synclists': {
-    ...savedSources('rsync -acR'),
-    effect: { "mn1/etc/it's": 'saved' },
-    keeps: { "etc/it's": 'stale' },
-  },
-  "keeping a host's own sources of synclists": {
-    ...savedSources('mv -v'),
-    effect: { "mn1/etc/it's": 'stale', "mn1/COPY/etc/it's": undefined },
-    keeps: { "COPY/etc/it's": 'saved' },
-  },
   'handling writes on the passive node': ownCopy,
   'handling many writes on the passive node': {
     ...ownCopy,

@@ -2,7 +2,12 @@ import { symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'tap';
 import { findingText } from '../../../lib/findings/finding';
-import { hostOnlyFiles, type UnsharedPath, unsharedPaths } from '../../../lib/inspection/facts/unshared-paths';
+import {
+  hostOnlyFiles,
+  type UnsharedPath,
+  unmovedFiles,
+  unsharedPaths,
+} from '../../../lib/inspection/facts/unshared-paths';
 import { type UnsharedFacts, unsharedFindings, unsharedPathsFinding } from '../../../lib/inspection/rules/data';
 import { Deadline } from '../../../lib/ocf/deadline';
 import type { Row } from '../../../lib/xcat/client';
@@ -34,7 +39,7 @@ test("the paths that xCAT's tables refer to are collected", async (t) => {
       'site.tftpflags: /srv/boot data',
       'linuximage.pkgdir of gpu: /srv/base data',
       'linuximage.pkgdir of gpu: /srv/more data',
-      'linuximage.partitionfile of gpu: /root/disks.sh input',
+      'linuximage.partitionfile of gpu: /root/disks.sh moving',
     ],
   );
 });
@@ -63,7 +68,7 @@ test('only an existing local directory of data counts as shareable, not a link, 
   const found = await unsharedPaths(places, shared, Deadline.in(60_000), [`${top}/shared`]);
   t.strictSame(
     found.map(({ path, found }) => `${path.slice(top.length)} ${found}`),
-    ['/luns other', '/image data', '/link other', '/gone absent', '/pkglist other'],
+    ['/luns other', '/image data', '/link other', '/gone absent'],
   );
 });
 
@@ -106,8 +111,8 @@ test('running the set-up again is advised only for paths that it can share', asy
   t.notMatch(text('/var/lib', 'data'), /again/);
 });
 
-test('included and synchronised files outside the shared paths are found', async (t) => {
-  const top = t.testdir({ install: { own: '' }, site: { extra: '', motd: '', linked: '', bmc: '', old: '' } });
+test('named and included files outside the shared paths are found, and only data among them does not move', async (t) => {
+  const top = t.testdir({ install: { own: '' }, site: { extra: '', motd: '', linked: '', bmc: '', old: '', lun: '' } });
   const includes = [`${top}/site/extra`, `${top}/site/gone`, 'own', 'link', '/usr/bin/env'];
   writeFileSync(`${top}/install/pkglist`, includes.map((path) => `#INCLUDE:${path}#\n`).join(''));
   symlinkSync(`${top}/site/linked`, `${top}/install/link`);
@@ -116,45 +121,44 @@ test('included and synchronised files outside the shared paths are found', async
   const tables = {
     linuximage: [{ imagename: 'a', pkglist: `${top}/install/pkglist` }],
     osimage: [{ imagename: 'a', synclists: `${top}/site/synclist` }],
+    iscsi: [{ node: 'cn1', file: `${top}/site/lun` }],
     firmware: [
       { node: 'cn1', cfgfile: `${top}/site/bmc` },
       { node: 'cn2', cfgfile: `${top}/site/old`, disable: '1' },
     ],
   };
-  const found = (...paths: string[]) => hostOnlyFiles(tables, { directory: '/proc/shared', paths, isAttached: false });
-  const { named, synced } = found(`${top}/install`);
+  const shared = (...paths: string[]) => ({ directory: '/proc/shared', paths, isAttached: false });
   t.strictSame(
-    named.map(({ namedBy, path }) => `${namedBy}: ${path}`.replaceAll(top, '')),
+    hostOnlyFiles(tables, shared(`${top}/install`)).map(({ namedBy, path }) =>
+      `${namedBy}: ${path}`.replaceAll(top, ''),
+    ),
     [
       'include in /install/pkglist: /site/extra',
       'include in /install/pkglist: /site/linked',
       'firmware.cfgfile of cn1: /site/bmc',
+      'iscsi.file of cn1: /site/lun',
     ],
   );
-  t.strictSame(synced, [`${top}/site/synclist`, `${top}/site/motd`]);
-  t.strictSame(found(`${top}/install`, `${top}/site`), { named: [], synced: [] });
+  t.match(unmovedFiles(tables, shared(`${top}/install`)), [{ path: `${top}/site/lun` }]);
+  t.strictSame(hostOnlyFiles(tables, shared(`${top}/install`, `${top}/site`)), []);
 });
 
 test("the first node's plan lists the files that stay on the host, except those that the run shares", async (t) => {
   const place = (namedBy: string, path: string) => ({ namedBy, path, isRemote: false, found: 'other' as const });
-  const list = place('linuximage.pkglist of a', '/srv/list');
-  const synced = ['/srv/synclist', ...[1, 2, 3, 4].map((number) => `/srv/files/${number}`)];
+  const luns = place('site.iscsidir', '/srv/luns');
   const unshared: UnsharedFacts = {
-    outside: { known: [list] },
-    hostFiles: { known: { named: [list, place('include in /srv/list', '/srv/more')], synced } },
-    hostCredentials: { known: ['/home/alice/.xcat'] },
+    outside: { known: [luns] },
+    hostFiles: { known: [luns, place('iscsi.file of cn1', '/srv/more')] },
     webFiles: { known: ['/srv/site.conf'] },
     mentions: { known: { files: [], unsearched: [] } },
   };
   const texts = (facts: UnsharedFacts, ...shares: string[]) =>
     unsharedFindings(facts, { directory: '/shared', database: 'sqlite', shares }).map(findingText);
   t.match(texts(unshared), [
-    /data: linuximage.pkglist of a leads to \/srv\/list; include in \/srv\/list leads to \/srv\/more\W.*--share/,
-    /: \/srv\/synclist and \/srv\/files\/1 \(and 3 more in that directory\)\W.*copy.*--share/,
-    /locks them out: \/home\/alice\/.xcat\W.*copy.*--share/,
+    /data: site.iscsidir leads to \/srv\/luns; iscsi.file of cn1 leads to \/srv\/more\W.*--share/,
     /web server's .*: \/srv\/site.conf\W.*copy them to the other node/,
   ]);
-  t.strictSame(texts(unshared, '/srv', '/home/alice/.xcat'), []);
+  t.strictSame(texts(unshared, '/srv'), []);
   const mentions = { known: { files: ['/install/postscripts/site'], unsearched: ['/tftpboot'] } };
   t.match(texts({ ...unshared, mentions }, '/srv', '/home'), [
     /not corrected: \/install\/postscripts\/site\W.*virtual address/,

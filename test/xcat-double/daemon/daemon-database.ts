@@ -1,6 +1,7 @@
 import { connect } from 'node:net';
 import { type Database, openDatabase, type Row } from '../database/database';
 import { DatabaseUnreachable } from '../database/unreachable';
+import { writtenTables } from '../database/written-tables';
 import { type Question, type Reply, workerSocket } from './database-worker';
 
 /**
@@ -26,14 +27,17 @@ export class DaemonDatabase implements Database {
   }
 
   async put(table: string, key: Row, values: Row): Promise<void> {
+    writtenTables.add(table);
     await this.#ask('put', [table, key, values]);
   }
 
   async remove(table: string, match: Row): Promise<number> {
+    writtenTables.add(table);
     return (await this.#ask('remove', [table, match])) as number;
   }
 
   async replace(table: string, rows: readonly Row[]): Promise<void> {
+    writtenTables.add(table);
     await this.#ask('replace', [table, rows]);
   }
 

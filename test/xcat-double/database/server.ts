@@ -4,6 +4,7 @@ import { type Dialect, dialectOf, type SqlFailure } from './dialect';
 import { tableNames, withoutNulls } from './schema';
 import { type Statement, Statements } from './statements';
 import { explainFailure, isCut } from './unreachable';
+import { writtenTables } from './written-tables';
 
 /** What runs statements: the connection, or a transaction on it. */
 interface Runner {
@@ -49,6 +50,7 @@ export class ServerDatabase implements Database {
   }
 
   async put(table: string, key: Row, values: Row): Promise<void> {
+    writtenTables.add(table);
     await this.#onTable(table, async (statements) => {
       const known = await run(this.#connection, statements.find(key));
       if (known.length === 0) {
@@ -61,10 +63,12 @@ export class ServerDatabase implements Database {
   }
 
   async remove(table: string, match: Row): Promise<number> {
+    writtenTables.add(table);
     return this.#onTable(table, async (statements) => (await run(this.#connection, statements.remove(match))).count);
   }
 
   async replace(table: string, rows: readonly Row[]): Promise<void> {
+    writtenTables.add(table);
     await this.#onTable(table, (statements) =>
       this.#connection.begin(async (transaction) => {
         await run(transaction, statements.clear());

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { describeLocation, readDatabaseLocation } from './cfgloc';
 import type { Database, Row } from './database';
 import { type TableDefinition, tableDefinition, tableNames, withoutNulls } from './schema';
+import { writtenTables } from './written-tables';
 
 /** How long a writer waits for another one's lock, in ms. */
 const BUSY_TIMEOUT = 10_000;
@@ -27,15 +28,18 @@ export class SqliteDatabase implements Database {
   }
 
   async put(table: string, key: Row, values: Row): Promise<void> {
+    writtenTables.add(table);
     return unlessMoved(table, () => this.#put(table, key, values));
   }
 
   async remove(table: string, match: Row): Promise<number> {
+    writtenTables.add(table);
     const statement = this.#open(table).query(`DELETE FROM "${table}" WHERE ${equals(match)}`);
     return unlessMoved(table, () => statement.run(...Object.values(match)).changes) ?? 0;
   }
 
   async replace(table: string, rows: readonly Row[]): Promise<void> {
+    writtenTables.add(table);
     const connection = this.#open(table);
     unlessMoved(table, () =>
       connection.transaction(() => {

@@ -1,4 +1,5 @@
 import { existsSync, readdirSync } from 'node:fs';
+import { writtenTables } from '../database/written-tables';
 import { withTitleOf } from './borrowed-title';
 
 const directory = '/opt/xcat/lib/perl/xCAT_schema';
@@ -13,7 +14,18 @@ export function schemaModules(): string[] {
  * What a module sees of xCAT's programs. The command itself runs in the double, which begins when Perl has said "go", and closes the
  * input when it is done.
  */
-const loading = `BEGIN { $0 = shift; require for @ARGV } sub work { print 'go'; open(STDOUT, '>', '/dev/null'); <STDIN> }`;
+const loading = `BEGIN { $0 = shift; require for @ARGV } 
+  sub xCAT::Table::setAttribs {}
+  sub xCAT::Table::commit {}
+  sub work {
+    print 'go';
+    open(STDOUT, '>', '/dev/null');
+    while (my $line = <STDIN>) {
+      my ($table) = $line =~ /^wrote the table (\\w+)$/ or return $line;
+      xCAT::Table::setAttribs({ tabname => $table, autocommit => 1 });
+    }
+    return undef;
+  }`;
 const programs = {
   client: `${loading} work()`,
   launcher: `${loading} sub plugin_command {} work()`,
@@ -56,8 +68,12 @@ export async function withModules<T>(
     perl.stdin.write(`${message}\n`);
     void perl.stdin.flush();
   };
+  const finish = () => {
+    for (const table of writtenTables) tell(`wrote the table ${table}`);
+    return perl.stdin.end();
+  };
   const isAdmitted = (await withTitleOf(perl.pid, perl.stdout.text())) !== '';
-  const result = isAdmitted ? await work(tell).finally(() => perl.stdin.end()) : undefined;
+  const result = isAdmitted ? await work(tell).finally(finish) : undefined;
   const error = (await perl.stderr.text()).replace(/^Error: /, '').trim();
   return (await perl.exited) === 0 ? { result } : { result, error };
 }

@@ -6,12 +6,13 @@ import { type Message, shortListText, warning } from '../../../findings/finding'
 import { remedy } from '../../../findings/remedy';
 import { killExtraction, withScratchDirectory } from '../../../host/files/archive';
 import { listDir } from '../../../host/files/local-file';
-import { entryExists, unusedPath } from '../../../host/files/paths';
+import { entryExists, isBelow, unusedPath } from '../../../host/files/paths';
 import { runOk } from '../../../host/programs/run';
 import { shellWord } from '../../../host/programs/shell-word';
 import { bytesText, freeSpace } from '../../../host/storage/directory';
 import { Deadline } from '../../../ocf/deadline';
 import { errorText } from '../../../ocf/failure';
+import { isAccountFile } from '../../../resources/host-files/own-files';
 import { webDirectories } from '../../../resources/services/web-configuration';
 import { foreignMounts } from '../../../xcat/files/table-files';
 import { homesOf } from '../../../xcat/files/users';
@@ -95,8 +96,10 @@ async function extractAndCompare(
   dropRootKeys(top);
   await disownUnknownUsers(top, context, warn);
   const changes = await diffExtracted(top, limitsOf(context));
-  const { created, replaced, refused } = changes;
-  const written = [...created, ...replaced];
+  const { moving = [], hasAccounts } = restoreDetails(context).backup?.siteFiles ?? {};
+  const { created, replaced } = changes;
+  const written = [...created, ...replaced].filter((path) => !isBelow(path, moving));
+  const refused = changes.refused.filter((path) => !isBelow(path, moving) && !(isAccountFile(path) && hasAccounts));
   // A dry run prints the same warnings, so they must not say that anything has happened.
   if (replaced.length > 0)
     warn(`the restore replaces these on ${node}, and keeps copies in ${copiesPlace(context)}: ${shortList(replaced)}`);
@@ -130,14 +133,22 @@ function dropRootKeys(top: string): void {
   for (const name of listDir(directory)) if (/^\.?id_(rsa|ecdsa|ed25519)\b/.test(name)) rmSync(join(directory, name));
 }
 
-/** Gives root the files of users who have no account on this host, where their saved UID may belong to someone else. */
+/**
+ * Gives root the files of users who have no account on this host, where their saved UID may belong to someone else. If they
+ * move, they are left to the start, which adds the account first.
+ */
 async function disownUnknownUsers(top: string, context: SetupContext, warn: StepIo['warn']): Promise<void> {
-  const homes = Object.entries(restoreDetails(context).backup?.siteFiles?.homes ?? {});
+  const siteFiles = restoreDetails(context).backup?.siteFiles;
+  const homes = Object.entries(siteFiles?.homes ?? {});
   const known = await homesOf(
     homes.map(([user]) => user),
     warn,
   );
   for (const [user, home] of homes.filter(([name, place]) => !known.has(name) && entryExists(top + place))) {
+    if (siteFiles?.moving?.includes(join(home, '.xcat'))) {
+      removeSync(top + home);
+      continue;
+    }
     await runOk('chown', ['--recursive', '--no-dereference', 'root:root', top + home]);
     const advice = remedy`create the account, then run ${{ command: `chown -R ${shellWord(`${user}:`)} ${shellWord(home)}` }}`;
     warn(warning(`${context.node} has no account ${user}, so root owns ${home}/.xcat`, advice));

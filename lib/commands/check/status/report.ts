@@ -87,8 +87,9 @@ import { verdictFactQueries } from '../../../readiness/check';
 import { ownWritesNotes } from '../../../readiness/comparison/passive-writes-finding';
 import { reportKey } from '../../../readiness/comparison/refresh';
 import { readHeaders } from '../../../readiness/comparison/report';
-import { unsettledSources, unsettledSourcesElsewhere } from '../../../readiness/comparison/saved-sources';
+import { unsettledElsewhere, unsettledFindings } from '../../../readiness/comparison/unsettled-findings';
 import type { Readiness } from '../../../readiness/verdict';
+import { readReport } from '../../../resources/host-files/report';
 import { currentRetryText } from '../../../resources/services/actions/with-retries';
 import { updateProblem } from '../../../resources/services/packaged-files/schedule';
 import { packagesText } from '../../../resources/services/required/required-services';
@@ -235,7 +236,7 @@ export interface StatusFacts extends Results<ReturnType<typeof commonQueries>> {
   readonly ownWrites: readonly Finding[] | undefined;
   /** Undefined if there was none, or its record cannot be read here. */
   readonly lastBackup: LastBackup | undefined;
-  /** The sources of synclists that differ from those of an earlier active node. */
+  /** The files and accounts of the active node that are not the management node's. */
   readonly sources?: Fact<readonly Finding[]>;
   /** Why the shared files are older than the active node's packages. */
   readonly outdatedFiles?: Fact<Finding | undefined>;
@@ -272,10 +273,8 @@ export async function statusFacts({ withBoots = false } = {}): Promise<StatusFac
       return readLastBackup(valueIfKnown(await cluster())?.cib, directory, Deadline.in(backupRecordMs), set);
     }),
     sources: fact(async () => {
-      if (!dataSetInUse()) return valueIfKnown(await cluster()) ? unsettledSourcesElsewhere(reportKey(), deadline) : [];
-      // Start no second child on storage that hangs.
-      valueOrSkip(await storage());
-      return unsettledSources(reportKey(), deadline);
+      if (dataSetInUse()) return unsettledFindings(readReport());
+      return valueIfKnown(await cluster()) ? unsettledElsewhere(reportKey(), deadline) : [];
     }),
     outdatedFiles: fact(async () => updateProblem(valueIfKnown(await cluster())?.situation.activeNode, deadline)),
     log,

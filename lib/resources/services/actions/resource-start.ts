@@ -52,6 +52,7 @@ import { updateTftp } from '../tftp';
 import { ownedUnits } from '../unit-settings';
 import { type DatabaseQuestions, isXcatdUp, xcatdRunsTftp, xcatdStopTimeoutMs } from '../xcatd/service';
 import { adoptOrStopDaemons } from './adoption';
+import { installHostFiles, startWithArrivedCode } from './host-files';
 import { restoreNamesAndKeys } from './names-and-keys';
 import { cancelGeneration, generateConfigurations, markOutdated, switchDhcpBackend } from './pending-config';
 import { saveSuccessfulStart } from './review-config';
@@ -412,6 +413,12 @@ async function excuseXcatd(failure: Failure, startup: Startup): Promise<boolean>
   return isExcused;
 }
 
+/** Whether the shared data explains a failure of xcatd. That it has failed on the other node too may be due to the same code. */
+async function hasFaultyData(failure: Failure, { site, savedState }: Startup): Promise<boolean> {
+  const fault = await sharedFault({ name: 'xcatd', units: unitsOf('xcatd') }, failure, site, savedState);
+  return fault !== undefined && fault.id !== 'fails-everywhere';
+}
+
 /** Keeps xcatd down until the deep monitor finds the fault repaired. It would wait for its database in vain, or start on another one. */
 async function goOnWithoutXcatd(fault: Problem, { context, failed, site }: Startup) {
   context.log.warning(`continuing without xcatd, because a failover would not help: ${fault.message}`);
@@ -426,6 +433,7 @@ async function startXcatdAndConsoles(pending: Promise<readonly ServiceName[]>, s
   const { options, context, retry, savedState, state } = startup;
   const { deadline, log, instance } = context;
   const packagedFiles = savedState && updateBeforeXcatd(savedState, context);
+  if (savedState) await installHostFiles(context);
   const fault = await startup.databaseFault;
   // Without cfgloc, makehosts would read the SQLite tables that a migration has left.
   const makehosts = fault ? 'never' : options.regenerate;
@@ -440,13 +448,25 @@ async function startXcatdAndConsoles(pending: Promise<readonly ServiceName[]>, s
     consoles ??= pending.then((names) => startAll(servers, names, startup));
     consoles.catch(() => undefined);
   };
+  const events = { onUp: startConsoles, whyDatabaseWaits: startup.database.whyWaiting };
+  const start = () =>
+    startXcatd(options.database, startup.site, retry, {
+      ...events,
+      isExcused: (failure) => excuseXcatd(failure, startup),
+    });
+  const trial = () =>
+    startXcatd(
+      options.database,
+      startup.site,
+      { ...retry, retries: Math.min(2, retry.retries) },
+      {
+        ...events,
+        isExcused: async (failure) => (await hasFaultyData(failure, startup)) && excuseXcatd(failure, startup),
+      },
+    );
   const { site: reportedSite, databaseHost } = fault
     ? await goOnWithoutXcatd(fault, startup)
-    : await startXcatd(options.database, startup.site, retry, {
-        onUp: startConsoles,
-        whyDatabaseWaits: startup.database.whyWaiting,
-        isExcused: (failure) => excuseXcatd(failure, startup),
-      });
+    : await startWithArrivedCode(trial, start, context);
   const { site } = await cacheSiteTable(reportedSite, context);
   updateStartedState(instance, () => ({ databaseHost }));
   if (savedState) await saveSite(site, savedState);

@@ -22,6 +22,7 @@ import {
 } from '../../saved-state/saved-hosts';
 import { siteRecordName } from '../../saved-state/saved-site';
 import type { SavedState } from '../../saved-state/saved-state';
+import { saveHostFiles } from '../actions/host-files';
 import { catalogue, type ServiceName, serviceNames } from '../catalogue';
 import { fixLogrotateRule } from '../console-logs';
 import { reloadConserverIfChanged, saveConsoleServer } from '../consoles';
@@ -149,6 +150,14 @@ export const savedFiles: readonly RoleFile[] = [
     },
   },
   { what: 'the rotation of the console logs', restoreOwn: { after: 'xcatd', run: fixLogrotateRule } },
+  {
+    what: 'the files and accounts that xCAT reads',
+    // xcatha-clients saves each change (readiness/comparison/source-watch.ts).
+    save: {
+      backup: ({ savedState }) => saveHostFiles(savedState.deadline),
+      stopping: ({ savedState }) => saveHostFiles(savedState.deadline),
+    },
+  },
   // Last, because xcatconfig writes a new key before it authorizes it.
   {
     what: "root's ssh key",

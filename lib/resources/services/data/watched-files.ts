@@ -49,7 +49,7 @@ export function watchedFiles(): string[] {
 }
 
 /** The attached paths, the shared directories, and the file systems that hold those. */
-function sharedPlaces(): string[] {
+export function sharedPlaces(): string[] {
   const directories = attachedDataSets().map(({ directory }) => directory);
   const mountPoints = directories.flatMap((directory) => resolveMount(readMounts(), directory)?.mountPoint ?? []);
   return [...attachedPaths().map(({ path }) => path), ...directories, ...mountPoints.filter((path) => path !== '/')];

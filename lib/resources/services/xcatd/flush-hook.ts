@@ -9,6 +9,7 @@ import { selfCommand } from '../../../host/programs/self';
 import type { Deadline } from '../../../ocf/deadline';
 import { configurationDirectory } from '../../../xcat/layout';
 import { makednsMark } from '../dns/main-files';
+import { filesHookText } from './files-hook';
 import { holdHookText } from './request-hold';
 import { tftpHookText } from './tftp-hook';
 
@@ -38,7 +39,7 @@ export const commandsReadingHosts = ['makedns', 'makedhcp'];
 interface HookSettings {
   /** Runs after one of `commandsNeedingFlush`, with its name. */
   readonly flush: readonly string[];
-  /** Runs before one of `commandsReadingHosts`, with its name. Any exit code but `refusalCode` is ignored. */
+  /** Runs before one of `commandsReadingHosts` or `commandsUsingFiles`, with its name. Any exit code but `refusalCode` is ignored. */
   readonly updateHosts: readonly string[];
   /** The commands that need the names or the key which the start could not restore. */
   readonly refused?: readonly string[];
@@ -99,12 +100,12 @@ sub refusal {
 }
 
 # Waits until DNS and DHCP have their files, and until /etc/hosts has lost the restored lines that a recent edit replaces.
-# Returns why the command must not run, or nothing.
+# For a command that uses local files, has those settled. Returns why the command must not run, or nothing.
 sub update_hosts {
-    my $command = shift;
+    my ($command, @words) = @_;
     local ($!, $?, $_, $/);
     local $SIG{CHLD} = 'DEFAULT';
-    open(my $child, '-|', @update_hosts, $command) or return;
+    open(my $child, '-|', @update_hosts, $command, @words) or return;
     my $cause = join(' ', split(' ', <$child>));
     close($child);
     return $? >> 8 == ${refusalCode} ? "xcatha: $command was not run, because $cause" : ();
@@ -148,6 +149,8 @@ INIT {
         # A plugin's own requests belong to a command that has been admitted.
         my $refusal = !$request && (refusal($_[0]) || await_hold($_[0]));
         $refusal ||= update_hosts($command) if $reads_hosts{$command};
+        my $words = !$request && words_if_unsettled($_[0]);
+        $refusal ||= update_hosts($command, @$words) if $words;
         if ($refusal) {
             my %error = (error => [$refusal], errorcode => [1]);
             return $connection ? $send_response->({ %error, serverdone => [undef] }, $connection) : $callback && $callback->(\\%error);
@@ -176,6 +179,7 @@ END {
     $? ||= 1;
 }
 
+${filesHookText()}
 ${tftpHookText}
 1;
 `;

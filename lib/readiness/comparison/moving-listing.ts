@@ -1,0 +1,84 @@
+import { appendFileSync } from 'node:fs';
+import type { Deadline } from '../../ocf/deadline';
+import { succeeds } from '../../ocf/failure';
+import { LocalFiles, versionOf } from '../../resources/host-files/file-state';
+import { copyFileTables } from '../../resources/host-files/file-tables';
+import { listOwnFiles, noteAgreement } from '../../resources/host-files/passive';
+import {
+  choiceFile,
+  readLastRun,
+  readReport,
+  type SavedListing,
+  settleInChild,
+} from '../../resources/host-files/report';
+import { loadCached, saveCached } from '../cache';
+import type { Listing } from './listing';
+import { exclusionsOf } from './moving-files';
+import { type Header, readListing } from './report';
+
+// The part of a host's listing that is about the files which move.
+
+/** The management node's files, as of this node's last listing. */
+export function knownSavedFiles(): SavedListing | undefined {
+  return loadCached<SavedListing>('saved-files') ?? undefined;
+}
+
+export function rememberSavedFiles(saved: SavedListing | undefined): Promise<void> {
+  return saveCached('saved-files', saved ?? null);
+}
+
+/**
+ * For the active node. A `demand` for a listing has the latest edits saved first. While saving fails there are no `savedFiles`, because the
+ * next node would not get the edits. Never throws.
+ */
+export async function listSavedFiles(
+  demand: { readonly isSaved?: boolean; readonly tables?: unknown } | undefined,
+  others: ReadonlyMap<string, Header>,
+  key: Buffer,
+  deadline: Deadline,
+): Promise<{ readonly savedFiles: SavedListing | undefined; readonly hasUnsettledSources: boolean }> {
+  await succeeds(keepEqualEdits(others, key, deadline));
+  // A table may have been changed without xCAT, or by an xcatd that has run since before the upgrade of xcatha.
+  if (demand?.tables) await succeeds(copyFileTables(['osimage', 'linuximage'], deadline));
+  if ((demand && !demand.isSaved) || !readLastRun()?.listing) await settleInChild('save', deadline);
+  const { unsettled, failure } = readReport();
+  const savedFiles = failure ? undefined : readLastRun()?.listing;
+  if (JSON.stringify(savedFiles) !== JSON.stringify(knownSavedFiles())) await rememberSavedFiles(savedFiles);
+  return { savedFiles, hasUnsettledSources: unsettled.length > 0 || failure !== undefined };
+}
+
+/**
+ * For a passive node, which also notes what it has in common with the management node. If it cannot list its files, a start could not
+ * install any either, and every difference counts. Never throws.
+ */
+export async function listPassiveFiles(
+  { isActive, scope, ignoredByOthers }: Listing,
+  deadline: Deadline,
+): Promise<Pick<Listing, 'movesFiles' | 'ownFiles'>> {
+  const saved = isActive ? undefined : knownSavedFiles();
+  if (!saved) return { movesFiles: true };
+  const list = () => listOwnFiles(saved, exclusionsOf(scope, ignoredByOthers), deadline);
+  try {
+    const own = await list();
+    const hasNoted = await noteAgreement(saved, own, deadline).catch(() => false);
+    return { movesFiles: true, ownFiles: hasNoted ? await list() : own };
+  } catch {
+    return {};
+  }
+}
+
+/** Ends a conflict on the active node if the administrator has given the former active one the same file. @throws Error. */
+async function keepEqualEdits(others: ReadonlyMap<string, Header>, key: Buffer, deadline: Deadline): Promise<void> {
+  const saved = readLastRun()?.listing;
+  if (!saved?.unsettled.length) return;
+  const local = new LocalFiles([]);
+  await local.read(saved.unsettled, deadline);
+  for (const [node, head] of others) {
+    const files = (await readListing(node, head, key, deadline))?.ownFiles?.files ?? {};
+    for (const path of saved.unsettled.filter((one) => local.state(one))) {
+      const { version, agreed } = files[path] ?? {};
+      const isEditedAlike = agreed === saved.files[path]?.version && version === versionOf(local.state(path));
+      if (isEditedAlike) appendFileSync(choiceFile('keep'), `${path}\n`);
+    }
+  }
+}

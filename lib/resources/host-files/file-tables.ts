@@ -1,0 +1,84 @@
+import { statSync } from 'node:fs';
+import { join } from 'node:path';
+import { uptimeSeconds } from '../../host/clock';
+import { changeStamp } from '../../host/files/fingerprint';
+import { loadState, runStateDirectory, storeState } from '../../host/run-state';
+import type { Deadline } from '../../ocf/deadline';
+import { tryCall } from '../../ocf/failure';
+import { dataSetInUse } from '../../xcat/attached-data';
+import { type Row, readTable } from '../../xcat/client';
+import { pathRows, tablesWithPaths } from '../../xcat/files/table-files';
+import type { TableRows } from '../../xcat/references/rows';
+
+// The active node's copy of the rows that name files. Reading all those tables takes seconds, so xCAT marks the ones that it changes
+// (services/xcatd/files-hook.ts).
+
+/** The policy table names the users. */
+export const fileTables = [...tablesWithPaths, 'policy'];
+
+/** A table that was changed without xCAT is read again after this time. */
+const maxAgeSeconds = 3600;
+const stateName = 'file-tables';
+
+interface Copy {
+  /** Identifies this node's period as the active one. */
+  readonly since: number | undefined;
+  readonly tables: Readonly<Record<string, TableCopy>>;
+}
+
+interface TableCopy {
+  readonly rows: readonly Row[];
+  /** The stamp of the table's mark before the reading. */
+  readonly mark: string;
+  readonly uptime: number;
+}
+
+/** With the name of a table appended, the file that xCAT touches after it has changed that table. */
+export function markPrefix(): string {
+  return join(runStateDirectory(), 'changed-table.');
+}
+
+/** The files that change when the copy does, or has to. */
+export function fileTableSignals(): string[] {
+  return [join(runStateDirectory(), `${stateName}.json`), ...fileTables.map((table) => markPrefix() + table)];
+}
+
+function markOf(table: string): string {
+  return tryCall(() => changeStamp(statSync(markPrefix() + table))) ?? '';
+}
+
+function loadCopy(): Copy {
+  const since = dataSetInUse()?.since;
+  const copy = loadState(stateName) as Copy | undefined;
+  return copy && copy.since === since ? copy : { since, tables: {} };
+}
+
+/** The tables that have been read since this node became active. */
+export function copiedFileTables(): TableRows {
+  return Object.fromEntries(Object.entries(loadCopy().tables).map(([table, { rows }]) => [table, rows]));
+}
+
+/** The tables of the copy that xCAT has changed since. */
+export function markedTables(): string[] {
+  return Object.entries(loadCopy().tables).flatMap(([table, { mark }]) => (mark === markOf(table) ? [] : table));
+}
+
+/** The tables that have not been read yet, or not for long. */
+export function agedTables(): string[] {
+  const { tables } = loadCopy();
+  return fileTables.filter((table) => uptimeSeconds() - (tables[table]?.uptime ?? -Infinity) >= maxAgeSeconds);
+}
+
+/** Reads tables into the copy, one request at a time. What was read before a failure is kept. @throws as readTable. */
+export async function copyFileTables(names: readonly string[], deadline: Deadline): Promise<void> {
+  const read: Record<string, TableCopy> = {};
+  try {
+    for (const table of names) {
+      const mark = markOf(table);
+      read[table] = { rows: pathRows(table, await readTable(table, deadline)), mark, uptime: uptimeSeconds() };
+    }
+  } finally {
+    const copy = loadCopy();
+    if (Object.keys(read).length > 0) storeState(stateName, { ...copy, tables: { ...copy.tables, ...read } });
+  }
+}

@@ -1,0 +1,86 @@
+import { lstatSync, mkdirSync, readdirSync, rmdirSync, rmSync, symlinkSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { writeDurably, writeJsonFile } from '../../host/files/atomic-file';
+import { anyObject, anyText, ifValid, tryParseJson } from '../../host/files/json';
+import { listPaths, readLocalFile } from '../../host/files/local-file';
+import { entryExists, isBelow, parentDirs } from '../../host/files/paths';
+import { tryCall } from '../../ocf/failure';
+import type { AgreedAccounts } from './accounts/settle';
+import type { FileState } from './file-state';
+
+// What a host keeps on its own disk: what it has agreed on with the management node, and the files that it has replaced. The shared
+// directory cannot hold the former, because a host that is installed again keeps its name.
+
+export interface HostRecord {
+  /** That of the index. */
+  readonly origin: string;
+  /** By path, the version that this host last had in common with the management node. */
+  agreed: Record<string, string>;
+  accounts?: AgreedAccounts | undefined;
+  /** By path, what this host had before files arrived in /opt/xcat with which xcatd has not started yet. */
+  untested: Record<string, FormerFile>;
+}
+
+export interface FormerFile {
+  /** Undefined if there was none. */
+  readonly state?: FileState | undefined;
+  readonly copy: string;
+}
+
+export const hostRecordFile = '/var/lib/xcatha/host-files.json';
+export const replacedDirectory = '/var/lib/xcatha/replaced-files';
+const keptLimit = { runs: 100, bytes: 256 * 1024 * 1024 };
+
+/** A record that is lost or damaged only means that fewer files are replaced. */
+export function readHostRecord(origin: string): HostRecord {
+  const text = tryCall(() => readLocalFile(hostRecordFile));
+  const record = ifValid<HostRecord>(tryParseJson(text), { origin: anyText, agreed: anyObject, untested: anyObject });
+  return record?.origin === origin ? record : { origin, agreed: {}, untested: {} };
+}
+
+/** Throws system errors. */
+export async function writeHostRecord(record: HostRecord): Promise<void> {
+  if (JSON.stringify(record) !== readLocalFile(hostRecordFile)) await writeJsonFile(hostRecordFile, record);
+}
+
+/** The copies of the files that one run replaces or deletes. */
+export class ReplacedFiles {
+  readonly directory = join(replacedDirectory, new Date().toISOString().replaceAll(':', '-'));
+
+  copyOf(path: string): string {
+    // A name that is not UTF-8 gets replacement characters.
+    return join(this.directory, Buffer.from(path).toString());
+  }
+
+  /** `content` is the bytes of a file, or the target of a link. Throws system errors. */
+  keep(path: string, content: Buffer | string): void {
+    const copy = this.copyOf(path);
+    mkdirSync(dirname(copy), { recursive: true, mode: 0o700 });
+    if (lstatSync(copy, { throwIfNoEntry: false })) return;
+    const stats = tryCall(() => lstatSync(path));
+    if (typeof content === 'string') symlinkSync(content, copy);
+    else writeDurably(copy, content, (stats?.mode ?? 0o600) & 0o777, stats);
+  }
+
+  /** For a file that was not replaced after all. The copies of each retry would push all others out. Never throws. */
+  discard(path: string): void {
+    const copy = this.copyOf(path);
+    tryCall(() => rmSync(copy, { force: true }));
+    for (const parent of parentDirs(copy).reverse())
+      if (isBelow(parent, [replacedDirectory])) tryCall(() => rmdirSync(parent));
+  }
+
+  /** If this run has kept anything, deletes the oldest runs beyond the limits. Never throws. */
+  deleteOldest(): void {
+    if (entryExists(this.directory)) tryCall(() => deleteOldestRuns(this.directory));
+  }
+}
+
+function deleteOldestRuns(latest: string): void {
+  let bytes = 0;
+  for (const [newer, run] of listPaths(replacedDirectory).reverse().entries()) {
+    const entries = readdirSync(run, { recursive: true, withFileTypes: true }).filter((entry) => entry.isFile());
+    for (const { parentPath, name } of entries) bytes += lstatSync(join(parentPath, name)).size;
+    if (run !== latest && (newer >= keptLimit.runs || bytes > keptLimit.bytes)) rmSync(run, { recursive: true });
+  }
+}

@@ -1,0 +1,73 @@
+// Decides what happens to a file that xCAT reads outside the shared paths. The start and the forecast of the readiness test both ask here.
+
+/** The version of a file that does not exist. Any other is `CONTENT.ATTRIBUTES`, two digests. */
+export const absent = 'absent';
+
+/** What the package manager says of a path. */
+export interface Packaging {
+  /** The digest that the file has in its package. */
+  readonly packaged?: string | undefined;
+  /** Whether the file still has that content. */
+  readonly isUnedited?: true | undefined;
+  /** For a part of xCAT, its release. */
+  readonly release?: string | undefined;
+}
+
+/** The management node's file. */
+export interface SavedFile extends Packaging {
+  readonly version: string;
+  /** Versions that the management node has had before. */
+  readonly earlier?: readonly string[] | undefined;
+  /** The file stays on each host, so only its version is saved. */
+  readonly stays?: true | undefined;
+}
+
+/** A host's file. */
+export interface OwnFile extends Packaging {
+  readonly version: string;
+  /** The version that this host last had in common with the management node. */
+  readonly agreed?: string | undefined;
+  readonly stays?: true | undefined;
+}
+
+export type Decision =
+  /** The host has the management node's version. */
+  | 'same'
+  /** The host gets that version, which may be a deletion. */
+  | 'install'
+  /** The host's version becomes the management node's. */
+  | 'save'
+  /** The saved file belongs to another release of xCAT, and says nothing about this host's. */
+  | 'other-release'
+  /** Nobody has seen the host's version. */
+  | 'conflict'
+  /** The host's version is outdated, but its replacement is up to the administrator or the package manager. */
+  | 'outdated';
+
+/** A host's file is replaced only if it is missing, or is a version that the management node has had before. */
+export function decide(saved: SavedFile | undefined, own: OwnFile): Decision {
+  if (!saved) return 'save';
+  if (saved.release !== own.release) return 'other-release';
+  if (own.version === saved.version) return 'same';
+  if (!isKnown(saved, own)) {
+    if (own.agreed === saved.version) return 'save';
+    // Another owner or mode is no reason to keep the same content.
+    if (contentOf(own.version) !== contentOf(saved.version)) return 'conflict';
+  }
+  return isInstallable(saved, own) ? 'install' : 'outdated';
+}
+
+function isKnown(saved: SavedFile, own: OwnFile): boolean {
+  const isAsInstalled = own.isUnedited === true && own.packaged === saved.packaged;
+  return isAsInstalled || [absent, own.agreed, ...(saved.earlier ?? [])].includes(own.version);
+}
+
+/** What one host's package has installed never replaces the file of another package. */
+function isInstallable(saved: SavedFile, own: OwnFile): boolean {
+  if (saved.stays || own.stays) return false;
+  return !saved.isUnedited || own.version === absent || own.packaged === saved.packaged;
+}
+
+function contentOf(version: string): string | undefined {
+  return version.split('.')[0];
+}

@@ -1,0 +1,266 @@
+import { rmSync } from 'node:fs';
+import { readLocalFile } from '../../host/files/local-file';
+import { packageDatabases } from '../../host/packages';
+import { readMounts } from '../../host/storage/mounts';
+import { errorText } from '../../ocf/failure';
+import { asWarning } from '../../ocf/log';
+import { type SettledAccounts, settleAccounts, summarizeSaved } from './accounts/settle';
+import { Arrival } from './arrival';
+import { LocalFiles, versionOf } from './file-state';
+import { type HostRecord, readHostRecord, writeHostRecord } from './host-record';
+import { accountFiles, isInXcat, movesAccounts, ownFileReader, withHostFilesLock } from './own-files';
+import {
+  type Choice,
+  choiceFile,
+  type LastRun,
+  readLastRun,
+  readReport,
+  type SavedListing,
+  type Unsettled,
+  writeLastRun,
+  writeReport,
+} from './report';
+import type { SettleRequest } from './request';
+import { absent, decide, type OwnFile } from './rule';
+import { type OwnState, Saving } from './save';
+import { type Survey, surveyPaths, type UsedPath } from './scan';
+import { type Index, Store } from './store';
+import { migrateSynclistCopies } from './synclist-copies';
+import { accountProblem, fileProblem, matters } from './unsettled';
+
+// The files and accounts that xCAT reads outside the shared paths move with the management node (docs/design.md, section 2). One run
+// merges the accounts, installs the files that this host may take, and then saves those that it has changed.
+
+/** A tool that holds the lock of the account files must not use up the time for the other files. */
+const accountsMs = 5000;
+
+/** Works on the shared directory, which this node must own. @throws Error; system errors. The next run repeats what is left. */
+export function settleHostFiles(request: SettleRequest): Promise<void> {
+  return withHostFilesLock(request.deadline, async () => {
+    const store = new Store(request.directory);
+    await migrateSynclistCopies(store, request);
+    const run = new Run(store, request, await surveyHost(store, request));
+    if (request.occasion === 'put-back' || request.occasion === 'accept') return run.concludeTest();
+    await run.mergeAccounts();
+    await run.installFiles();
+    if (request.occasion === 'save') await run.save();
+  });
+}
+
+function surveyHost({ index }: Store, { used, exclusions, deadline }: SettleRequest): Promise<Survey> {
+  return surveyPaths(Object.keys(index.files), used?.paths ?? [], exclusions, deadline);
+}
+
+class Run {
+  /** Undefined unless this host was the last active node, since its boot. Its differences are then the administrator's edits. */
+  private readonly lastRun: LastRun | undefined;
+  private readonly record: HostRecord;
+  private readonly arrival: Arrival;
+  private readonly choices: Readonly<Record<Choice, readonly string[]>>;
+  private readonly mountPoints = readMounts().map(({ mountPoint }) => mountPoint);
+  private readonly unsettled = new Map<string, Unsettled>();
+  private accounts: SettledAccounts | undefined;
+  /** Undefined after an installation, which outdates it. */
+  private own: Pick<OwnState, 'files' | 'ownFile'> | undefined;
+
+  constructor(
+    private readonly store: Store,
+    private readonly request: SettleRequest,
+    private survey: Survey,
+  ) {
+    const lastRun = readLastRun();
+    this.lastRun = lastRun?.revision === store.index.revision ? lastRun : undefined;
+    this.record = readHostRecord(store.index.origin);
+    this.arrival = new Arrival(store, this.record, request);
+    this.choices = { keep: this.takeChoices('keep'), take: this.takeChoices('take') };
+  }
+
+  /** First, because the files' owners go by name. */
+  async mergeAccounts(): Promise<void> {
+    const { exclusions, log, deadline } = this.request;
+    if (!movesAccounts(exclusions.isIgnored)) return;
+    const { index } = this.store;
+    const { replaced } = this.arrival;
+    try {
+      this.accounts = await settleAccounts({
+        saved: this.lastRun?.unsavedAccounts ?? index.accounts,
+        agreed: this.record.accounts,
+        isContinuing: this.lastRun?.areAccountsSettled === true,
+        keepOwn: this.choices.keep,
+        isIgnored: exclusions.isIgnored,
+        keep(path) {
+          replaced.keep(path, Buffer.from(readLocalFile(path, 'latin1') ?? '', 'latin1'));
+          log.info(`the former ${path} is kept as ${replaced.copyOf(path)}`);
+        },
+        log: log.info,
+        deadline: deadline.within(accountsMs),
+      });
+      if (this.accounts.saved === index.accounts) this.record.accounts = this.accounts.agreed;
+    } catch (error) {
+      const name = '/etc/passwd';
+      const what = this.lastRun?.areAccountsSettled ? 'saved' : "merged with the management node's accounts";
+      const isStale = !this.lastRun?.areAccountsSettled && this.distributed().length > 0;
+      const reason = `could not be ${what}: ${errorText(error)}`;
+      this.unsettled.set(name, { name, reason, uses: [isStale ? 'source' : 'credentials'], choices: [] });
+    }
+  }
+
+  /** Afterwards this host has the management node's files, its own edits of them, or a report of what is in the way. */
+  async installFiles(): Promise<void> {
+    const { files, ownFile } = await this.readOwn();
+    const due: string[] = [];
+    for (const path of this.survey.paths) {
+      const saved = this.store.index.files[path];
+      if (!saved || files.isElsewhere(path)) continue;
+      const verdict = this.judge(path, ownFile(path), files.errors.get(path));
+      if (verdict === 'install') due.push(path);
+      else if (verdict) this.unsettled.set(path, verdict);
+      else if (versionOf(files.state(path)) === saved.version) this.record.agreed[path] = saved.version;
+    }
+    await this.arrival.install(due, files);
+    for (const [path, error] of this.arrival.errors) this.unsettled.set(path, fileProblem(path, this.store, { error }));
+    this.own = due.length === 0 ? { files, ownFile } : undefined;
+    files.remember();
+    this.arrival.replaced.deleteOldest();
+    // An earlier failure to save stands until a save has succeeded.
+    await this.report(this.lastRun ?? {}, this.request.occasion === 'save' ? readReport().failure : undefined);
+  }
+
+  /** Returns nothing if this host's version is to stay, as the management node's. */
+  private judge(path: string, own: OwnFile, readError: unknown): 'install' | Unsettled | undefined {
+    const saved = this.store.index.files[path];
+    const earlier = this.lastRun?.unsettled.find(({ name }) => name === path);
+    if (this.lastRun && !earlier) return undefined;
+    if (readError !== undefined) return fileProblem(path, this.store, { error: errorText(readError) });
+    const decision = decide(saved, own);
+    if (decision === 'same' || decision === 'other-release' || this.choices.keep.includes(path)) return undefined;
+    if (this.choices.take.includes(path) && !saved?.stays && !own.stays) return 'install';
+    if (earlier?.putBack === own.version && this.request.occasion === 'save') return earlier;
+    if (decision === 'install') return 'install';
+    return decision === 'save' ? undefined : fileProblem(path, this.store, { decision, own });
+  }
+
+  async save(): Promise<void> {
+    const { store, record, request } = this;
+    if (!this.own) this.survey = await surveyHost(store, request);
+    const { files, ownFile } = this.own ?? (await this.readOwn());
+    const lostMounts = (this.lastRun?.mountPoints ?? []).filter((path) => !this.mountPoints.includes(path));
+    const unsettled = new Set([...this.unsettled.keys()].filter((name) => name in store.index.files));
+    const saving = new Saving(store, { files, ownFile, ...this.survey, unsettled, lostMounts }, request);
+    const saved = await saving.save();
+    const accounts = movesAccounts(request.exclusions.isIgnored)
+      ? (this.accounts?.saved ?? store.index.accounts)
+      : undefined;
+    await store.commit({ ...saved, accounts, distributed: this.distributed() }, request.deadline);
+    files.remember();
+
+    // What was agreed on stays true while xCAT does not read a file.
+    for (const [path, version] of Object.entries(record.agreed)) if (version === absent) delete record.agreed[path];
+    for (const [path, { version }] of Object.entries(saved.files)) {
+      if (!unsettled.has(path)) record.agreed[path] = version;
+    }
+    record.accounts = this.accounts?.agreed ?? record.accounts;
+    const listing = listingOf(store.index, request.used?.paths ?? [], [...unsettled]);
+    await this.report({ listing, watched: this.watched(files), isIncomplete: saving.isIncomplete });
+  }
+
+  /** After xcatd has started with the files that arrived in /opt/xcat, or has failed to. */
+  async concludeTest(): Promise<void> {
+    if (!this.lastRun) return;
+    for (const one of this.lastRun.unsettled) this.unsettled.set(one.name, one);
+    const versions = this.request.occasion === 'put-back' ? await this.arrival.putBack() : [];
+    for (const [path, putBack] of versions) this.unsettled.set(path, fileProblem(path, this.store, { putBack }));
+    for (const [path, error] of this.arrival.errors) this.request.log.warning(`${path} was not put back: ${error}`);
+    this.record.untested = {};
+    await writeHostRecord(this.record).catch(asWarning(this.request.log));
+    this.publish({ ...this.lastRun, hasUntestedCode: false });
+  }
+
+  private async readOwn(): Promise<Pick<OwnState, 'files' | 'ownFile'>> {
+    const { exclusions, occasion, deadline } = this.request;
+    const files = new LocalFiles(exclusions.skipped);
+    await files.read(this.survey.paths, deadline);
+    // A start must not wait for the package manager unless its answer matters.
+    const isInQuestion = (path: string) => {
+      const saved = this.store.index.files[path];
+      return saved?.version !== versionOf(files.state(path)) && (isInXcat(path) || saved?.packaged !== undefined);
+    };
+    const packaged = occasion === 'save' ? this.survey.paths : this.survey.paths.filter(isInQuestion);
+    return { files, ownFile: await ownFileReader(packaged, files, this.record, exclusions, deadline) };
+  }
+
+  /** A choice applies to the conflicts that the administrator has seen, so a start discards it. */
+  private takeChoices(choice: Choice): string[] {
+    const text = readLocalFile(choiceFile(choice));
+    if (text !== undefined) rmSync(choiceFile(choice), { force: true });
+    return this.lastRun && this.request.occasion === 'save' ? (text?.split('\n') ?? []) : [];
+  }
+
+  private distributed(): readonly string[] {
+    const found = accountFiles.filter((path) => this.survey.scanned.get(path)?.uses.has('source'));
+    return this.request.used?.isComplete ? found : [...new Set([...this.store.index.distributed, ...found])];
+  }
+
+  private watched(files: LocalFiles): LastRun['watched'] {
+    const { paths = [], localLists = [], sharedLists = [] } = this.request.used ?? {};
+    const ofRun = [...accountFiles, ...packageDatabases, choiceFile('keep'), choiceFile('take')];
+    const local = new Set([...ofRun, ...localLists, ...paths.map(({ path }) => path), ...this.survey.scanned.keys()]);
+    return { local: [...local].filter((path) => !files.isElsewhere(path)), shared: sharedLists };
+  }
+
+  private async report(
+    ofSaving: Partial<Pick<LastRun, 'listing' | 'watched' | 'isIncomplete'>>,
+    failure?: string,
+  ): Promise<void> {
+    const { store, record, accounts, lastRun } = this;
+    // On a full disk, the index still has the versions that this host has had.
+    await writeHostRecord(record).catch(() => undefined);
+    for (const conflict of accounts?.conflicts ?? [])
+      this.unsettled.set(conflict.name, accountProblem(conflict, this.distributed()));
+    const unsavedAccounts = accounts ? accounts.saved : lastRun?.unsavedAccounts;
+    const hasErrors = [...this.unsettled.values()].some(({ choices }) => choices.length === 0);
+    this.publish(
+      {
+        revision: store.index.revision,
+        unsettled: [],
+        areAccountsSettled: accounts !== undefined || (lastRun?.areAccountsSettled === true && !!store.index.accounts),
+        unsavedAccounts: unsavedAccounts === store.index.accounts ? undefined : unsavedAccounts,
+        hasUntestedCode: Object.keys(record.untested).length > 0,
+        mountPoints: [...new Set([...(lastRun?.mountPoints ?? []), ...this.mountPoints])],
+        listing: ofSaving.listing,
+        watched: ofSaving.watched,
+        isIncomplete: hasErrors || ofSaving.isIncomplete === true,
+      },
+      failure,
+    );
+  }
+
+  private publish(lastRun: LastRun, failure?: string): void {
+    const { files } = this.store.index;
+    const unsettled = [...this.unsettled.values()].map((one) => ({ ...one, uses: files[one.name]?.uses ?? one.uses }));
+    const known = new Set(readLastRun()?.unsettled.map(({ name, reason }) => name + reason));
+    for (const { name, reason } of unsettled)
+      if (!known.has(name + reason)) this.request.log.warning(`${name} ${reason}`);
+    writeLastRun({ ...lastRun, unsettled });
+    writeReport({
+      failure,
+      unsettled: unsettled.filter((one) => one.putBack || matters(one.name, one.uses, files[one.name])),
+    });
+  }
+}
+
+function listingOf(index: Index, used: readonly UsedPath[], unsettled: readonly string[]): SavedListing {
+  const { origin, files, accounts, distributed } = index;
+  const listed = Object.entries(files).map(([path, { state, ...file }]) => {
+    const { user = 'root', group = 'root' } = state ?? {};
+    return [path, user === 'root' && group === 'root' ? file : { ...file, owners: [user, group] }];
+  });
+  return {
+    origin,
+    used,
+    files: Object.fromEntries(listed),
+    unsettled,
+    accounts: accounts && summarizeSaved(accounts),
+    distributed,
+  };
+}

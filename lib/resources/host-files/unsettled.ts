@@ -1,0 +1,56 @@
+import type { AccountConflict } from './accounts/settle';
+import type { Unsettled } from './report';
+import type { Decision, OwnFile, SavedFile } from './rule';
+import type { FileUse } from './scan';
+import type { Store } from './store';
+
+// Says why a file or an account is not the management node's, and whether that matters.
+
+/** Its only conflict is one of passwords. */
+export const rootAccount = 'user:root';
+
+type Obstacle =
+  | { readonly decision: Extract<Decision, 'conflict' | 'outdated'>; readonly own: OwnFile }
+  | { readonly error: string }
+  /** The version that this host has again. */
+  | { readonly putBack: string };
+
+export function fileProblem(name: string, store: Store, obstacle: Obstacle): Unsettled {
+  const { state, uses = [], stays } = store.index.files[name] ?? {};
+  const file = { name, uses, savedCopy: state?.kind === 'file' ? store.contentFile(state) : undefined };
+  if ('error' in obstacle) return { ...file, reason: `could not be installed: ${obstacle.error}`, choices: [] };
+  if ('putBack' in obstacle) {
+    const reason = "was put back, because xcatd did not start with the management node's files";
+    return { ...file, ...obstacle, reason, choices: ['take', 'keep'] };
+  }
+  if (stays || obstacle.own.stays)
+    return {
+      ...file,
+      reason: "differs from the management node's, and is this host's own configuration",
+      choices: ['keep'],
+    };
+  const reasons = {
+    conflict: state
+      ? 'has a version that the management node never had'
+      : 'was edited here, and deleted on the management node',
+    outdated: "is from another version of its package than the management node's",
+  };
+  return { ...file, reason: reasons[obstacle.decision], choices: ['take', 'keep'] };
+}
+
+/** `distributed` has the account files that a synclist names. */
+export function accountProblem({ name, reason, files }: AccountConflict, distributed: readonly string[]): Unsettled {
+  const sources = files.filter((file) => distributed.includes(file));
+  const where = sources.length > 0 ? ` in ${sources.join(' and ')}` : '';
+  return {
+    name,
+    reason: `conflicts${where}: ${reason}`,
+    uses: sources.length > 0 ? ['source'] : [],
+    choices: ['keep'],
+  };
+}
+
+/** Whether xCAT reads a file. Of /opt/xcat it reads its own files and the Perl modules, unless a table names more. */
+export function matters(name: string, uses: readonly FileUse[], saved: SavedFile | undefined): boolean {
+  return uses.some((use) => use !== 'program' || saved?.release !== undefined || name.endsWith('.pm'));
+}
