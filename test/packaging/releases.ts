@@ -18,10 +18,11 @@ export type Release =
   | 'cb7f96ea'
   | '67f97c8f'
   | '2d6356f9'
-  | '1ffc02ca';
+  | '1ffc02ca'
+  | '26465deb';
 
 /** CI tests the upgrade from this one. */
-export const lastRelease: Release = '1ffc02ca';
+export const lastRelease: Release = '26465deb';
 
 /** False in a shallow clone or an unpacked archive. */
 export function hasRelease(release: Release): boolean {

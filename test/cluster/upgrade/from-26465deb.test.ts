@@ -1,0 +1,3 @@
+import { upgradeFrom } from './scenario';
+
+upgradeFrom('26465deb', { engine: 'mariadb' });
