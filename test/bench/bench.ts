@@ -13,6 +13,7 @@ import { measureFlushing } from './flushing';
 import { measureForgottenShell } from './forgotten-shell';
 import { measureLargeHostsFile } from './hosts-file';
 import { measureMonitors, monitorReport } from './monitors';
+import { measureMovingFiles } from './moving-files';
 import { type DiskChange, diskChangeReport, measureDiskChanges } from './new-disk';
 import { devicePair, labPair, type Pair, quickStartPair, type Recipe } from './pairs';
 import { plot } from './plot';
@@ -41,6 +42,7 @@ async function bench(environment: NodeJS.ProcessEnv): Promise<number> {
           'comparison',
           'takeover',
           'hosts',
+          'files',
           'shell',
           'storm',
           'flush',
@@ -141,6 +143,9 @@ async function bench(environment: NodeJS.ProcessEnv): Promise<number> {
   // On a pair of its own: the added lines stay in the history of /etc/hosts, which each later takeover of our group would read.
   if (parts.includes('hosts')) {
     await onPair(labPair, async ({ site }) => note(await measureLargeHostsFile(site, extent.rounds, say)));
+  }
+  if (parts.includes('files')) {
+    await onPair(labPair, async ({ site }) => note(await measureMovingFiles(site, extent.rounds, say)));
   }
   if (parts.includes('shell')) {
     await onPair(devicePair, async ({ site }) => note(await measureForgottenShell(site, extent.rounds, say)));
