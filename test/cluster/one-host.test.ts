@@ -103,9 +103,9 @@ test('after a power cut, the next node has the latest changes and the newly name
   await run(
     mn2,
     `useradd frank; userdel dave; echo bob:Newer | chpasswd; rm /etc/slurm/first.key; echo NodeName=cn1 >>${slurmConf}
-    echo 'package xCAT_plugin::site; 1;' >${plugin}
+    mkdir -p $(dirname ${plugin}); echo 'package xCAT_plugin::site; 1;' >${plugin}
     install -d -m 700 -o erin /home/erin/.xcat; echo credential >/home/erin/.xcat/client-cred.pem
-    mkdir /opt/site; echo 'part /' >${partitionFile}; chdef -t osimage compute partitionfile=d:${partitionFile}`,
+    mkdir /opt/site; echo 'part /' >${partitionFile}; chtab imagename=compute linuximage.partitionfile=d:${partitionFile}`,
   );
   const expected = await output(mn2, showAll);
   const changed = performance.now();

@@ -89,7 +89,8 @@ export class Arrival {
     const kept = this.keep(path, files) ? `; the former file is kept as ${this.replaced.copyOf(path)}` : '';
     if (state) await installer.install(path, state, bytes);
     else await installer.remove(path);
-    this.request.log.info(state ? `${path} has been replaced by ${source}${kept}` : `${path} has been deleted${kept}`);
+    const change = files.state(path) ? `replaced by ${source}` : 'installed';
+    this.request.log.info(`${path} has been ${state ? change : 'deleted'}${kept}`);
   }
 
   /** Returns whether there was anything to keep. Throws system errors. */

@@ -301,7 +301,7 @@ function forEach(paths: readonly string[], work: (path: string) => string): Answ
 function networkOf() {
   const held = [{ nic: 'eth0', ip: '10.0.0.1', prefix: 24, label: 'eth0' }];
   const ip: Program = ([verb, what, place = '', ...words]) => {
-    if (verb === '-json') return '[]';
+    if (verb === '-json' && (place === 'rule' || words.includes('table'))) return '[]';
     if (verb === '-j') {
       const info = ({ ip: local, prefix: prefixlen, label }: (typeof held)[number]) => ({
         ...{ family: 'inet', local, prefixlen, label },

@@ -56,6 +56,7 @@ function drillWith(t: Test, request: string, options: object) {
   const { Drill } = t.mockRequire(`${lib}/commands/failover/drill/drill.js`, {
     ...hostsRunning(request, 'mn2'),
     [`${lib}/changes/runner/runner.js`]: { runStage: (_show, _stage, act) => act() },
+    [`${lib}/cluster/state/failures.js`]: { groupFailures: () => ({ degraded: [] }) },
     [`${lib}/cluster/state/status.js`]: { readClusterStatus: status },
     [`${lib}/inspection/facts/cluster.js`]: { queryCluster: done },
     [`${lib}/inspection/facts/local-xcat.js`]: { savedOrLocalSite: async () => ({ master: '10.0.0.100' }) },
