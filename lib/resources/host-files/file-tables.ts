@@ -2,7 +2,7 @@ import { statSync } from 'node:fs';
 import { join } from 'node:path';
 import { uptimeSeconds } from '../../host/clock';
 import { changeStamp } from '../../host/files/fingerprint';
-import { loadState, runStateDirectory, storeState } from '../../host/run-state';
+import { dropState, loadState, runStateDirectory, storeState } from '../../host/run-state';
 import type { Deadline } from '../../ocf/deadline';
 import { tryCall } from '../../ocf/failure';
 import { dataSetInUse } from '../../xcat/attached-data';
@@ -56,6 +56,11 @@ function loadCopy(): Copy {
 /** The tables that have been read since this node became active. */
 export function copiedFileTables(): TableRows {
   return Object.fromEntries(Object.entries(loadCopy().tables).map(([table, { rows }]) => [table, rows]));
+}
+
+/** For a change that bypasses xCAT. All tables are then read again. Throws system errors. */
+export function forgetFileTables(): void {
+  dropState(stateName);
 }
 
 /** The tables of the copy that xCAT has changed since. */

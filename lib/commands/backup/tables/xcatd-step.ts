@@ -10,6 +10,7 @@ import { errorText, Failure } from '../../../ocf/failure';
 import { noLog } from '../../../ocf/log';
 import { waitForIdleCluster } from '../../../pacemaker/access';
 import { isUnmanaged } from '../../../pacemaker/fencing/node-state';
+import { forgetFileTables } from '../../../resources/host-files/file-tables';
 import { saveSite } from '../../../resources/saved-state/saved-site';
 import { savedStateIn } from '../../../resources/saved-state/saved-state';
 import { catalogue } from '../../../resources/services/catalogue';
@@ -57,6 +58,7 @@ export const xcatdStep: PlainStep<TableReplacement> = {
   },
 
   async run({ context, ...io }) {
+    forgetFileTables();
     const wasXcatdExpected = isXcatdExpected();
     if (!isRunByCluster('xcatd')) await waitForCluster(context, io);
     for (let attempt = 1; !(await updateServices(context, io)); attempt++) {
