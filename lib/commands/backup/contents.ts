@@ -84,7 +84,7 @@ export async function saveContents(saving: BackupJob): Promise<SavedContents> {
     saving.warn('the saved tables name no files: media and images are saved too, but nothing outside the shared data');
 
   const layout = { shared: [...manifest.paths, ...services], install };
-  const required = [...install, join(site.installDirectory ?? '/install', 'postscripts')];
+  const required = { install, postscripts: join(site.installDirectory ?? '/install', 'postscripts') };
   const { saved, omitted, withoutImages, lack } = await saveWhatFits(saving, required, async (job) => {
     const tornShares = await saveShares(shares, job);
     if (withInstall) await saveInPieces('install.tar', directory, [listTrees(directory, install, {}, job.stop)], job);

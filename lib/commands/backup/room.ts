@@ -34,12 +34,13 @@ export interface Fitted<T> {
 
 /**
  * Runs `save`, which writes archives in pieces, until they fit: with everything, then without images and media, and then without the
- * largest directories. The `required` directories are never left out as a whole. With --with-install it is all or nothing.
+ * largest directories. The `install` trees are never left out as a whole, and large `postscripts` only if nothing else helps.
+ * With --with-install it is all or nothing.
  * @throws as `save`, also if the rest does not fit either.
  */
 export async function saveWhatFits<T>(
   job: BackupJob,
-  required: readonly string[],
+  { install, postscripts }: { readonly install: readonly string[]; readonly postscripts: string },
   save: (job: BackupJob) => Promise<T>,
 ): Promise<Fitted<T>> {
   const { target, isNightly = false } = job;
@@ -64,9 +65,13 @@ export async function saveWhatFits<T>(
   const whole = await attempt(!job.withInstall, []).catch(unlessFull);
   if (whole) return whole;
 
-  const usage = new SpaceUsage(required);
-  await attempt(false, [], { usage });
-  clear();
+  const measure = async (intact: readonly string[]) => {
+    const usage = new SpaceUsage([...install, postscripts], intact);
+    await attempt(false, [], { usage });
+    clear();
+    return usage;
+  };
+  const usage = await measure([postscripts]);
   const { free, reserve } = await roomIn(target);
   if (usage.bytes - usage.imageBytes <= (isNightly ? free - reserve : free)) {
     const small = await attempt(isNightly, [], { withoutImages: true }).catch(unlessFull);
@@ -74,15 +79,20 @@ export async function saveWhatFits<T>(
   }
 
   const room = isNightly ? free - reserve : Math.max(free - reserve, free / 2);
-  const tooLarge: string[] = [];
-  // A quota does not show in the free space, so the limit is halved after each failure.
-  for (let limit = Math.min(room, usage.bytes) * plannedShare; ; limit = usage.bytes / 2) {
-    const largest = usage.removeLargest(limit);
-    if (largest.length === 0) throw failure;
-    tooLarge.push(...largest);
-    const partial = await attempt(isNightly, tooLarge).catch(unlessFull);
-    if (partial) return { ...partial, lack };
-  }
+  const withoutLargest = async (rest: SpaceUsage) => {
+    const tooLarge: string[] = [];
+    // A quota does not show in the free space, so the limit is halved after each failure.
+    for (let limit = Math.min(room, rest.bytes) * plannedShare; ; limit = rest.bytes / 2) {
+      const largest = rest.removeLargest(limit);
+      if (largest.length === 0) return undefined;
+      tooLarge.push(...largest);
+      const fitted = await attempt(isNightly, tooLarge).catch(unlessFull);
+      if (fitted) return fitted;
+    }
+  };
+  const partial = (await withoutLargest(usage)) ?? (await withoutLargest(await measure([])));
+  if (!partial) throw failure;
+  return { ...partial, lack };
 }
 
 /** If `keepsReserve`, ends `write` as soon as the disk is down to its reserve. @throws as `write`; Error that `lackOfRoom` knows. */

@@ -25,8 +25,11 @@ export class SpaceUsage {
   /** The part of `bytes` that is in the roots of images and in media. */
   imageBytes = 0;
 
-  /** The `required` directories are not left out as a whole. */
-  constructor(private readonly required: readonly string[]) {}
+  /** The `required` directories are not left out as a whole, and nothing is left out of the `intact` ones. */
+  constructor(
+    private readonly required: readonly string[],
+    private readonly intact: readonly string[],
+  ) {}
 
   get bytes(): number {
     return this.root.bytes;
@@ -60,6 +63,7 @@ export class SpaceUsage {
   }
 
   private optionalEntries(entry: Entry): Entry[] {
+    if (this.intact.includes(entry.path)) return [];
     if (!this.required.some((path) => isBelow(path, [entry.path]))) return [entry];
     return [...entry.children].flatMap((child) => this.optionalEntries(child));
   }

@@ -21,12 +21,18 @@ import { type RestoreDetails, type RestoreSource, type Supplement, unpackArchive
 
 // The media and packed images that a backup has left out come from one that was made with --with-install, or are made again. If it had
 // no room for the roots of images and the changes of media, those come from the newest backup that has them. So does any other
-// path that it has omitted.
+// path that it, or one of those backups, has omitted.
 
 /** What the backup lacks in the trees that it restores. */
 function lackingPaths({ backup, kept }: Pick<RestoreDetails, 'backup' | 'kept'>): ExcludedPath[] {
   const { trees = [], leftOut = [] } = backup?.siteFiles ?? {};
   return leftOut.filter(({ path, isReproducible }) => isReproducible && isBelow(path, trees) && !isBelow(path, kept));
+}
+
+/** Whether a path is outside all that a backup has left out, for whatever reason. */
+function isSavedIn({ backup }: RestoreSource, path: string): boolean {
+  const unsaved = [...lackingPaths({ backup, kept: [] }).map((one) => one.path), ...omittedPaths(backup)];
+  return !isBelow(path, unsaved);
 }
 
 /** The backups in a directory that are of the same pair as `backup`, the newest first. */
@@ -70,19 +76,31 @@ async function withMediaAndImages(
   return { ...source, warnings, images };
 }
 
-/** Looks for the shared paths that the source has omitted. */
+/** The media and images that the source lacks, and that the backups from which they should come have omitted. */
+function omittedByOthers(restore: RestoreSource & Pick<RestoreDetails, 'kept'>): string[] {
+  const omitted = [restore.media, restore.images].flatMap((other) => omittedPaths(other?.backup));
+  const settled = [...pathsFromImages(restore).whole, ...omittedPaths(restore.backup)];
+  return lackingPaths(restore)
+    .map(({ path }) => path)
+    .filter((path) => isBelow(path, omitted) && !isBelow(path, settled));
+}
+
+/** Looks for the shared paths that the source has omitted, and for those of `omittedByOthers`. */
 async function withSupplements(
   source: RestoreSource,
   kept: readonly string[],
   stop: AbortSignal,
 ): Promise<RestoreSource> {
   const { backup } = source;
-  let wanted = omittedPaths(backup).filter((path) => !isBelow(path, kept));
+  const wantedWhole = omittedByOthers({ ...source, kept });
+  let wanted = [...omittedPaths(backup).filter((path) => !isBelow(path, kept)), ...wantedWhole];
   if (!backup || wanted.length === 0) return source;
   const warnings = [...(source.warnings ?? [])];
   const supplements: Supplement[] = [];
   for (const { path, index } of backupsOfPair(dirname(source.path), backup)) {
-    const available = wanted.filter((one) => covers(index, one));
+    const available = wanted.filter(
+      (one) => covers(index, one) && (!wantedWhole.includes(one) || isSavedIn({ path, backup: index }, one)),
+    );
     for (const [archive, trees = []] of Object.entries({ ...index.trees, 'boot.tar': index.siteFiles?.trees })) {
       const paths = available.filter((one) => isBelow(one, trees));
       if (paths.length === 0) continue;
@@ -99,16 +117,28 @@ async function withSupplements(
 }
 
 /** Of the paths that the backup lacks, those that `images` has in full, and the media of which it has the changed part. */
-export function pathsFromImages(restore: RestoreDetails): { whole: string[]; partly: string[] } {
-  const { trees = [], leftOut = [] } = restore.images?.backup?.siteFiles ?? {};
+export function pathsFromImages(restore: Pick<RestoreDetails, 'backup' | 'kept' | 'images'>): {
+  whole: string[];
+  partly: string[];
+} {
+  const { images } = restore;
+  const { trees = [], leftOut = [] } = images?.backup?.siteFiles ?? {};
   const wanted = lackingPaths(restore)
     .map(({ path }) => path)
     .filter((path) => isBelow(path, trees));
-  const unsaved = leftOut.flatMap(({ path, isReproducible }) => (isReproducible ? path : []));
   return {
-    whole: wanted.filter((path) => !isBelow(path, unsaved)),
+    whole: wanted.filter((path) => images && isSavedIn(images, path)),
     partly: wanted.filter((path) => leftOut.some((one) => one.path === path && one.isPartlySaved)),
   };
+}
+
+/** Whether `restoreMedia` brings a path from another backup. */
+export function comesFromOtherBackup(restore: RestoreDetails, path: string): boolean {
+  const { media, supplements = [] } = restore;
+  const lacking = lackingPaths(restore).map((one) => one.path);
+  if (media && isBelow(path, lacking) && isSavedIn(media, path)) return true;
+  if (isBelow(path, pathsFromImages(restore).whole)) return true;
+  return supplements.some(({ source, paths }) => isBelow(path, paths) && isSavedIn(source, path));
 }
 
 /** Replaces the copies from this node's own disk, which may be years old. Uses the directory `staging`. @throws Error. */
@@ -139,7 +169,6 @@ export async function restoreMedia(
   const lacking = lackingPaths(restore).map(({ path }) => path);
   const { whole, partly } = pathsFromImages(restore);
   if (restore.media) await take(restore.media, 'install.tar', lacking, []);
-  if (restore.images) await take(restore.images, 'boot.tar', whole, partly);
   for (const { source, archive, paths } of restore.supplements ?? []) {
     // Media and packed images that the other backup has left out stay in place.
     const gaps = lackingPaths({ backup: source.backup, kept: [] });
@@ -147,6 +176,8 @@ export async function restoreMedia(
     const complete = paths.filter((path) => !hasGaps(path));
     await take(source, archive, complete, paths.filter(hasGaps));
   }
+  // Last, because its changes of media belong on top of the media.
+  if (restore.images) await take(restore.images, 'boot.tar', whole, partly);
 }
 
 export async function removeTree(place: string): Promise<void> {

@@ -15,9 +15,9 @@ import {
   neededFiles,
 } from '../../../xcat/files/missing';
 import { readFileTables } from '../../../xcat/files/table-files';
-import { excludedPathTexts, isSparedOnHost, missingPieces } from '../format';
+import { excludedPathTexts, isSparedOnHost, missingPieces, omittedPaths } from '../format';
 import { restoreDetails } from './files';
-import { editWarnings, pathsFromImages } from './media';
+import { comesFromOtherBackup, editWarnings, pathsFromImages } from './media';
 import { doubtfulCopies, type RestoreDetails, restoredPaths } from './source';
 import { dumpTableReader } from './tables';
 
@@ -37,6 +37,7 @@ export function missingDataWarnings(
   const absent = copied.filter((tree) => !trees.includes(tree));
   const incomplete = copied.filter((tree) => trees.includes(tree));
   const doubts = doubtfulCopies({ backup });
+  const { whole, partly } = pathsFromImages({ backup, kept, images });
   const unchecked = backup?.tornShares ? [] : (backup?.trees['shares.tar'] ?? []);
   const removedPieces = [{ path, backup }, media, images, ...supplements.map(({ source }) => source)].flatMap((one) =>
     one ? missingPieces(one.path, one.backup?.files ?? []) : [],
@@ -49,7 +50,7 @@ export function missingDataWarnings(
         ? `for these, the media and images that the backup has left out are taken from ${media.path}`
         : `these are restored without what the backup has left out, except for what is on the disk of ${node}`,
     ),
-    ...(images ? [`the roots of images and the changes of media are taken from ${images.path}`] : []),
+    ...about([...whole, ...partly], `these roots of images and changes of media are taken from ${images?.path}`),
     ...supplements.flatMap(({ source, paths }) =>
       about(paths, `left out of the backup, and taken from ${source.path}`),
     ),
@@ -62,7 +63,7 @@ export function missingDataWarnings(
     ...about(unchecked, 'the backup does not record whether these were being written while it copied them'),
     ...[...doubts].map(([tree, doubt]) =>
       kept.includes(tree)
-        ? `used as it is on the storage: ${tree}; the backup's copy ${doubt}; to restore that anyway, also move ${tree} aside in the shared directory`
+        ? unusedCopyText(tree, doubt, omittedPaths(backup))
         : `the backup's copy of ${tree} ${doubt}; check it before you rely on it`,
     ),
     ...about(removedPieces, 'these parts of the backup are missing, and their files are not restored'),
@@ -75,6 +76,12 @@ export function missingDataWarnings(
           : `not in the backup, and used as it is on the storage: ${tree}`,
       ),
   ];
+}
+
+function unusedCopyText(tree: string, doubt: string, omitted: readonly string[]): string {
+  const gaps = omitted.filter((path) => isBelow(path, [tree]));
+  const moveBack = gaps.length > 0 ? `, and afterwards move back what it lacks: ${gaps.join(', ')}` : '';
+  return `used as it is on the storage: ${tree}; the backup's copy ${doubt}, so none of its files is restored; to restore that anyway, also move ${tree} aside in the shared directory${moveBack}`;
 }
 
 /** Lists missing files while xCAT runs on the restored data. It only warns, since the rest of the data is needed anyway. */
@@ -115,18 +122,16 @@ async function neededBy(context: SetupContext): Promise<readonly NeededFile[] | 
   return neededFiles(await readFileTables((table) => read(table, deadline)), context.directory, deadline);
 }
 
-/** Returns a test for whether a path that the backup lacks will come from this node's disk, or from the storage. */
+/** Returns a test for whether a path that the backup lacks will come from another backup, this node's disk or the storage. */
 function willExistAfter(context: SetupContext): (path: string) => boolean {
   const restore = restoreDetails(context);
   const { trees = [], leftOut = [] } = restore.backup?.siteFiles ?? {};
   const spared = leftOut.filter(isSparedOnHost).map(({ path }) => path);
-  const replaced = [...restoredPaths(restore), ...trees];
-  const fromOthers = [...pathsFromImages(restore).whole, ...(restore.supplements ?? []).flatMap(({ paths }) => paths)];
   return (path) => {
     if (isBelow(path, restore.kept)) return existsSync(context.directory + path);
-    if (isBelow(path, fromOthers)) return true;
-    if (restore.media && isBelow(path, spared) && isBelow(path, trees)) return true;
-    return (isBelow(path, spared) || !isBelow(path, replaced)) && existsSync(path);
+    if (comesFromOtherBackup(restore, path)) return true;
+    if (isBelow(path, restoredPaths(restore))) return false;
+    return (isBelow(path, spared) || !isBelow(path, trees)) && existsSync(path);
   };
 }
 

@@ -20,9 +20,10 @@ import * as refusal from '../../../../lib/changes/runner/refusal';
 import { excludedPathLines, listBackups, readIndex } from '../../../../lib/commands/backup/format';
 import { renewBootFiles } from '../../../../lib/commands/backup/restore/boot-files';
 import { restoreMedia, withMediaSource } from '../../../../lib/commands/backup/restore/media';
-import { missingDataWarnings } from '../../../../lib/commands/backup/restore/missing-data';
+import { listMissingFilesStep, missingDataWarnings } from '../../../../lib/commands/backup/restore/missing-data';
 import { findOldData } from '../../../../lib/commands/backup/restore/old-data';
 import { openSource, restoredPaths } from '../../../../lib/commands/backup/restore/source';
+import { findingText } from '../../../../lib/findings/finding';
 import * as archive from '../../../../lib/host/files/archive';
 import { setSelfCommand } from '../../../../lib/host/programs/self';
 import { Deadline } from '../../../../lib/ocf/deadline';
@@ -177,7 +178,7 @@ for (const [cause, limits, request] of [
   });
 }
 
-test("a share and a mirror on the host's own disk are left out too, but never the postscripts", async (t) => {
+test("a share and a mirror on the host's own disk are left out too, and a postscript that cannot fit", async (t) => {
   const { top, install, share, fill, run } = activeNode(t, { room: 4 });
   fill(share, { 'home/large': 6 });
   fill(install, { 'postscripts/installer.bin': 5 });
@@ -185,6 +186,16 @@ test("a share and a mirror on the host's own disk are left out too, but never th
   const result = await run({ isNightly: true });
   t.strictSame(omittedBy(result), [`${share}/home`, `${install}/postscripts/installer.bin`, `${top}/mirror/large.rpm`]);
   t.match(members(result.path), 'postscripts/syslog');
+});
+
+test('a large file among the postscripts is saved if it fits, although it is the largest', async (t) => {
+  for (const limits of [{ room: 8 }, { quota: 8 }]) {
+    await t.test(Object.keys(limits).join(), async (t) => {
+      const { install, fill, run } = activeNode(t, limits);
+      fill(install, { 'postscripts/installer.bin': 5, 'one/a.rpm': 4, 'two/a.rpm': 4 });
+      t.strictSame(omittedBy(await run({ isNightly: true })).sort(), [`${install}/one`, `${install}/two`]);
+    });
+  }
 });
 
 test('an excluded path is no failure, by any of its names', async (t) => {
@@ -230,6 +241,79 @@ test('a partial backup deletes no last copy, and its restore takes the rest from
     exclude: ['repos', 'later', 'new'].map((name) => `${install}/${name}`),
   });
   t.strictSame(listBackups(destination), [onPurpose.path], 'what is excluded holds no backup');
+});
+
+/** Restores onto new storage what other backups have for this one. Returns that storage, the plan, and what is to be made again. */
+async function restoreFromOthers({ top }, path: string) {
+  const directory = `${top}/restored-${crypto.randomUUID()}`;
+  const restore = { ...(await withMediaSource(await openSource(path, stop), [], stop)), kept: [] };
+  mkdirSync(directory);
+  await restoreMedia(restore, directory, `${directory}/staging`, stop);
+  const context = { directory, mode: 'create', options: { restore }, journal: { entry() {} } };
+  const { warnings } = await listMissingFilesStep.check(context);
+  const toMake = warnings.map(findingText).filter((text) => text.startsWith('make this again'));
+  return { directory, plan: missingDataWarnings(restore, [], 'mn1'), toMake: toMake.join('\n') };
+}
+
+test('the root of an image is taken from the newest backup that has it, or else reported as missing', async (t) => {
+  const node = activeNode(t);
+  const { install, root, disk, fill, run } = node;
+  const night = (exclude: string[] = []) => run({ isNightly: true, keep: 5, exclude });
+  fill(root, { early: 1 });
+  const complete = await night();
+  disk.room = 8;
+  fill(root, { large: 12 });
+  fill(install, { 'repos/a.rpm': 12 });
+  const partial = await night();
+  const small = await night([`${install}/repos`]);
+  t.strictSame(
+    [omittedBy(partial).sort(), node.made()],
+    [
+      [root, `${install}/repos`],
+      ['small', 'whole', 'whole'],
+    ],
+  );
+  rmSync(install, { recursive: true });
+
+  const restored = await restoreFromOthers(node, small.path);
+  t.ok(existsSync(`${restored.directory}${root}/early`));
+  t.match(
+    restored.plan.filter((text) => text.includes('taken from') && text.includes(root)),
+    [complete.path],
+  );
+  // The warning has one line for an image, with the size of all that is missing of it.
+  const withRoot = /g\[p\]u: image .*, 13\.\d MiB/;
+  t.notMatch(restored.toMake, withRoot);
+  rmSync(complete.path, { recursive: true });
+  t.match((await restoreFromOthers(node, small.path)).toMake, withRoot);
+});
+
+test('a backup with --with-install does not stand in for what it has excluded', async (t) => {
+  const node = activeNode(t);
+  const { install, root, fill, run } = node;
+  fill(install, { 'repos/a.rpm': 0 });
+  const packed = `${root}.cpio.gz`;
+  const exclude = [`${install}/repos`];
+  const older = await run({ withInstall: true, exclude, keep: 2 });
+  const weekly = await run({ withInstall: true, exclude: [...exclude, packed], keep: 2 });
+  const nightly = await run({ isNightly: true, exclude });
+  t.match((await restoreFromOthers(node, weekly.path)).toMake, `${install}/repos`, "the host's own copy is not used");
+  rmSync(install, { recursive: true });
+
+  const { directory, toMake } = await restoreFromOthers(node, nightly.path);
+  t.match(toMake, `${install}/repos`);
+  t.ok(existsSync(directory + packed), 'from the older one');
+  t.notMatch(toMake, packed);
+  rmSync(older.path, { recursive: true });
+  t.match((await restoreFromOthers(node, nightly.path)).toMake, packed);
+});
+
+test('the plan says how to restore an /install of which a part is excluded', async (t) => {
+  const { install, fill, run } = activeNode(t);
+  fill(install, { 'repos/a.rpm': 0 });
+  const source = await openSource((await run({ withInstall: true, exclude: [`${install}/repos`] })).path, stop);
+  const plan = missingDataWarnings({ ...source, kept: [install] }, [], 'mn1').join('\n');
+  t.match(plan, /none of its files is restored.*also move \S+ aside.*afterwards move back.*: \S+\/repos$/m);
 });
 
 /** What a full restore of a backup would do with the share on the storage. */
