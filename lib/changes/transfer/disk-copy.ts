@@ -1,9 +1,13 @@
-import { mkdirSync, readdirSync, renameSync, rmSync } from 'node:fs';
+import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { type FileSystemRequest, mountArguments } from '../../cluster/configuration/storage';
+import { installFile } from '../../host/files/atomic-file';
+import { tryParseJson } from '../../host/files/json';
 import { entryExists } from '../../host/files/paths';
 import { runOk } from '../../host/programs/run';
 import { mountAt, readMounts } from '../../host/storage/mounts';
+import { tryCall } from '../../ocf/failure';
+import { type OwnerRecord, ownerRecordPath } from '../../resources/shared-data/owner';
 import { reserveDirectory } from '../../resources/shared-data/reserve';
 import { recordsDirectory } from '../../xcat/layout';
 import type { SetupContext } from '../runner/step';
@@ -45,8 +49,8 @@ export async function unmountDisks(timeoutMs = copyMs): Promise<void> {
 }
 
 /**
- * Copies the shared directory to the mounted new disk while it is in use. An unfinished copy is continued, and a data set that
- * is there is set aside. @throws as preCopy, mountDisk.
+ * Copies the shared directory to the mounted new disk while it is in use. A copy that is unfinished or was never served is
+ * continued, and any other data set is set aside. @throws as preCopy, mountDisk.
  */
 export async function preCopyDisk(wanted: FileSystemRequest, { directory, set }: SetupContext, io: CopyIo) {
   const staged = stagedCopy(set);
@@ -62,9 +66,24 @@ export async function preCopyDisk(wanted: FileSystemRequest, { directory, set }:
   await preCopy([{ from: directory, to: staged }], io);
 }
 
-/** The directory with the records of a data set on the mounted new disk, also of one that a killed run has begun to set aside. */
+/**
+ * The directory with the records of a data set on the mounted new disk that may have been served, also of one that a killed run has begun
+ * to set aside.
+ */
 export function dataSetOnNewDisk(set: string): string | undefined {
-  return [newDiskMount, earlierData(set)].find((place) => entryExists(recordsDirectory(place)));
+  const places = ownerIn(newDiskMount)?.isUnservedCopy ? [] : [newDiskMount, earlierData(set)];
+  return places.find((place) => entryExists(recordsDirectory(place)));
+}
+
+function ownerIn(directory: string): OwnerRecord | undefined {
+  return tryParseJson(tryCall(() => readFileSync(ownerRecordPath(directory), 'utf8'))) as OwnerRecord | undefined;
+}
+
+/** Lets the next run continue the copy, if this one ends before the new disk is registered. */
+async function markAsUnserved(copy: string): Promise<void> {
+  const record = ownerIn(copy);
+  if (record?.state !== 'released') return;
+  await installFile(ownerRecordPath(copy), JSON.stringify({ ...record, isUnservedCopy: true }));
 }
 
 /** What takes room on the mounted new disk now, and will be reused or freed by the copy. */
@@ -76,7 +95,7 @@ export function reclaimablePaths({ directory, set }: SetupContext): string[] {
   return [stagedCopy(set), ...others];
 }
 
-/** What a run that was killed at the end of its copy has already moved to the top of the new disk. */
+/** What an earlier run has already moved to the top of the new disk. */
 function placedEntries(directory: string): string[] {
   return entriesOf(directory).filter((name) => entryExists(join(newDiskMount, name)));
 }
@@ -99,6 +118,7 @@ export async function finishDiskCopy(old: FileSystemRequest, { set, options }: S
   await finishCopy({ from: oldDiskMount, to: staged }, io, { checksum: options.checksum, mayChange: true });
   // The copy of the reserve is sparse. The next start makes a real one.
   rmSync(reserveDirectory(staged), { recursive: true, force: true });
+  await markAsUnserved(staged);
   await runOk('rsync', ['--filter=exclude *', ...treeArguments({ from: staged, to: newDiskMount })], copyOptions(io));
   moveEntries(entriesOf(staged).reverse(), staged, newDiskMount);
   rmSync(dirname(staged), { recursive: true });

@@ -32,6 +32,8 @@ export interface OwnerRecord {
   readonly generation?: number | undefined;
   /** In the place of a generation: the copy was accepted on purpose, although the pair had served up to this one. */
   readonly acceptedUpTo?: number | undefined;
+  /** Set in the copy that a change of the disk makes. The claims of all releases write a new record, without it. */
+  readonly isUnservedCopy?: true;
 }
 
 export function ownerRecordPath(directory: string): string {

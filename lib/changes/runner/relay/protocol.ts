@@ -65,6 +65,7 @@ const storageShape = fields<StorageFacts>({
       bySetup: optional(oneOf([true])),
       generation: optional(number),
       acceptedUpTo: optional(number),
+      isUnservedCopy: optional(oneOf([true])),
     }),
   ),
   records: listOf(nodeRecordShape),

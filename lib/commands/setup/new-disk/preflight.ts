@@ -14,6 +14,7 @@ import { spaceProblem, totalSize } from '../../../changes/transfer/space';
 import type { FileSystemRequest } from '../../../cluster/configuration/storage';
 import { readClusterStatus } from '../../../cluster/state/status';
 import { shortListText } from '../../../findings/finding';
+import { entryExists } from '../../../host/files/paths';
 import { blockDevice, isMountOf } from '../../../host/storage/block-device';
 import { freeSpace, type TreeSize } from '../../../host/storage/directory';
 import { readFileSystemIdentity } from '../../../host/storage/file-system-identity';
@@ -28,6 +29,7 @@ import { askAboutNewDisk, type NewDisk, newDiskFault } from '../../../readiness/
 import { hostMountAt } from '../../../resources/shared-data/disk-record';
 import { isOlderCopy, lastServed } from '../../../resources/shared-data/generation';
 import { heartbeatPath, ownerRecordPath, readOwner } from '../../../resources/shared-data/owner';
+import { recordsDirectory } from '../../../xcat/layout';
 import { readManifest } from '../../../xcat/records/manifest';
 
 const queryMs = 60_000;
@@ -85,10 +87,10 @@ export async function examineContent(
   context: SetupContext,
   wanted: FileSystemRequest,
 ): Promise<Pick<DiskChange, 'size' | 'isNewer' | 'lastUse'>> {
-  const isNewer = await hasNewerCopy(context, wanted);
+  if (await hasNewerCopy(context, wanted))
+    return { size: undefined, isNewer: true, lastUse: await lastUseText(newDiskMount) };
   const dataSet = dataSetOnNewDisk(context.set);
   const lastUse = dataSet && (await lastUseText(dataSet));
-  if (isNewer) return { size: undefined, isNewer, lastUse };
   const size = await totalSize([context.directory]);
   const free = await freeSpace(newDiskMount, Deadline.in(queryMs));
   const reused = await totalSize(reclaimablePaths(context));
@@ -136,7 +138,7 @@ async function requireSeparateDisks(old: FileSystemRequest, disk: NewDisk, node:
 export async function hasNewerCopy({ directory, set }: SetupContext, { device }: FileSystemRequest): Promise<boolean> {
   const deadline = Deadline.in(queryMs);
   const names = entriesOf(newDiskMount);
-  const isUnfinished = names.includes(stagingName(set)) && dataSetOnNewDisk(set) !== newDiskMount;
+  const isUnfinished = names.includes(stagingName(set)) && !entryExists(recordsDirectory(newDiskMount));
   if (names.length === 0 || isUnfinished) return false;
   if ((await readManifest(newDiskMount, deadline))?.set !== set)
     refuse(`${device} holds other data (${shortListText(names)}): give an empty file system`);

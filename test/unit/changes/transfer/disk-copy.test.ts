@@ -49,6 +49,31 @@ test('a copy that is continued is compared by content, and keeps nothing', async
   t.equal(files(newDisk), './.xcatha/manifest:a\n./install/a:1\n./install/b:1\n');
 });
 
+const released = `echo '{"node":"mn1","state":"released"}' >.xcatha/owner.json`;
+
+test('a complete copy that was never served is continued', async (t) => {
+  const { begin, finish } = disks(t);
+  sh(`cd ${oldDisk}; ${released}`);
+  await begin();
+  await finish();
+  sh(`rm ${oldDisk}/install/b`);
+  await begin();
+  t.equal(sh(`LC_ALL=C ls -A ${newDisk}`), '.xcatha-incoming-a\nlost+found\n');
+  await finish();
+  t.equal(files(`${newDisk}/install`), './a:1\n');
+  t.match(JSON.parse(sh(`cat ${newDisk}/.xcatha/owner.json`)), { node: 'mn1', state: 'released' });
+});
+
+test('a complete copy is set aside once a node has claimed it', async (t) => {
+  const { begin, finish } = disks(t);
+  sh(`cd ${oldDisk}; ${released}`);
+  await begin();
+  await finish();
+  sh(`cd ${newDisk}; ${released}; echo served >install/a`);
+  await begin();
+  t.equal(sh(`cat ${newDisk}/before-copy.*/install/a`), 'served\n');
+});
+
 const earlierCopy = `cp -a ${oldDisk}/. ${newDisk}; cd ${newDisk}; echo edited >install/a; echo mine >install/c; echo top >notes`;
 const killedRuns = {
   'a data set': '',

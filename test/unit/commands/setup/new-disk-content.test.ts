@@ -30,7 +30,7 @@ function putDataSet(directory: string, age: object): void {
 function examiner(t: Test) {
   machine(t, { files: { '/var/lib/xcatha/set.json': '{"set":"a"}', '/var/lib/xcatha/generation': `a/${known}` } });
   t.teardown(() => rmSync(newDisk, { recursive: true, force: true }));
-  const sizes = { '/shared': 10, [newDisk]: 10, [`${newDisk}/.xcatha/owner.reserve`]: 1 };
+  const sizes = { '/shared': 10, [newDisk]: 10, [`${newDisk}/install`]: 9, [`${newDisk}/.xcatha/owner.reserve`]: 1 };
   const totalSize = async (paths: string[]) => ({
     bytes: paths.reduce((sum, path) => sum + (sizes[path] ?? 0) * gib, 0),
     inodes: 0,
@@ -61,4 +61,14 @@ test('the new disk is served as it is if the mounted one has a refused copy from
   await t.rejects(examine({ acceptedUpTo: known }, { generation: known }), { message: /may hold newer data/ });
   mkdirSync(`${newDisk}/.xcatha-incoming-a`);
   t.match(await examine({ generation: 5 }, { generation: known }), { isNewer: true }, 'despite a staging directory');
+});
+
+test('a copy that was never served needs no room beside it, and is still served if it is newer', async (t) => {
+  const examine = examiner(t);
+  const unserved = { state: 'released', isUnservedCopy: true, generation: known };
+  mkdirSync('/shared/install', { recursive: true });
+  mkdirSync(`${newDisk}/install`, { recursive: true });
+  t.match(await examine({ generation: known + 1 }, unserved, 9), { size: { bytes: 10 * gib }, lastUse: undefined });
+  mkdirSync(`${newDisk}/.xcatha-incoming-a`);
+  t.match(await examine({ generation: 5 }, unserved), { isNewer: true, lastUse: /^last served by mn2/ });
 });
