@@ -251,6 +251,25 @@ test('while one host has an earlier release, its claims and its acceptance are n
   t.strictSame(await mn1.run('start'), success, 'accepted by 0.12.0, which was upgraded before the next start');
 });
 
+test('an upgrade after going back is not refused from 0.12.0, and needs an acceptance from 0.11.0', async (t) => {
+  const mn1 = host(t);
+  setUpPair('mn1', 'mn2');
+  writeFileSync(localFile, `our-set/${1e12 + 4}\n`);
+  leftBy('mn1', { generation: 1e12 + 4 });
+  t.strictSame([await mn1.run('start'), await mn1.serveMinute(), await mn1.run('stop')], [success, success, success]);
+  leftBy('mn1', {});
+  t.match(await mn1.run('start'), refused);
+  await (await planAcceptance()).execute(undefined);
+  t.strictSame(await mn1.run('start'), success);
+});
+
+test('a start removes the mark of a copy that was never served', async (t) => {
+  const mn1 = host(t);
+  leftBy('mn1', { generation: 7, isUnservedCopy: true });
+  t.strictSame(await mn1.run('start'), success);
+  t.notMatch(snapshot(), 'isUnservedCopy');
+});
+
 test('an acceptance ends when another copy is served instead', async (t) => {
   const mn1 = host(t);
   setUpPair();
