@@ -22,6 +22,8 @@ export const watchPeriodMs = 1000;
 /** The pauses are this many times as long as the work, so that thousands of files, or one that always changes, cost little. */
 const pauseFactor = { look: 200, save: 2, listing: 4 };
 const longestPauseMs = 4000;
+/** A look at the lists on the shared directory takes a process. */
+const sharedPeriodMs = 2500;
 /** A run that has failed, or has left something, is repeated after this time. */
 const retryMs = 10_000;
 const workMs = 60_000;
@@ -45,6 +47,7 @@ async function saveOnChange(listing: { isDue: boolean }, stop: AbortSignal): Pro
   let watched: LastRun['watched'];
   let savedStamps: string | undefined;
   let retry: Deadline | undefined;
+  const recentSharedStamps = sharedStampCache();
   for (let pauseMs = watchPeriodMs; await sleep(pauseMs, stop); ) {
     if (!hasStarted()) {
       savedStamps = undefined;
@@ -53,7 +56,7 @@ async function saveOnChange(listing: { isDue: boolean }, stop: AbortSignal): Pro
     const began = performance.now();
     const local = watched?.local.map((path) => tryCall(() => changeStamp(lstatSync(onDisk(path))))).join();
     pauseMs = within(watchPeriodMs, longestPauseMs, (performance.now() - began) * pauseFactor.look);
-    const stamps = `${local}${await sharedStamps(watched?.shared ?? [])}`;
+    const stamps = `${local}${await recentSharedStamps(watched?.shared ?? [])}`;
     if (stamps === savedStamps && !retry?.passed()) continue;
 
     // The demand tells a move on another node to wait for the listing.
@@ -71,6 +74,16 @@ async function saveOnChange(listing: { isDue: boolean }, stop: AbortSignal): Pro
 
 function within(least: number, most: number, value: number): number {
   return Math.min(most, Math.max(least, value));
+}
+
+/** Returns a function like sharedStamps that repeats its last result for a while. */
+function sharedStampCache(): (paths: readonly string[]) => Promise<string> {
+  let last = { paths: '', stamps: '', expiry: Deadline.in(0) };
+  return async (paths) => {
+    if (last.expiry.passed() || last.paths !== paths.join())
+      last = { paths: paths.join(), stamps: await sharedStamps(paths), expiry: Deadline.in(sharedPeriodMs) };
+    return last.stamps;
+  };
 }
 
 async function sharedStamps(paths: readonly string[]): Promise<string> {
