@@ -95,7 +95,7 @@ async function digestsOf(
 ): Promise<Digests> {
   if (paths.length === 0) return {};
   const links = ['-type', 'l', '-printf', 'to:%l  %p\\0'];
-  const files = ['-type', 'f', '-size', `-${limit.bytes + 1}c`, '-exec', 'sha256sum', '--zero', '{}', '+'];
+  const files = ['-type', 'f', '!', '-size', `+${limit.bytes}c`, '-exec', 'sha256sum', '--zero', '{}', '+'];
   const { stdout } = await find([...paths.map(place), '-maxdepth', '0', ...links, '-o', ...files]);
   const found = new Map([...stdout.matchAll(/([^\0]+?) {2}(\/[^\0]*)\0/g)].map(([, digest, path]) => [path, digest]));
   return Object.fromEntries(
