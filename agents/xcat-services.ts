@@ -147,11 +147,11 @@ async function stop(values: StopParameters<typeof parameters>, context: ActionCo
 async function monitor(values: Values, context: ActionContext): Promise<Outcome> {
   const state = readStartedState(context.instance);
   const asked = servicesForAction(values, context, state?.asked);
+  if (!state) return { code: ReturnCode.notRunning };
   if (context.isProbe) {
     const { reportServices } = await import('../lib/resources/services/required/reports.js');
     await reportServices(state, asked, context);
   }
-  if (!state) return { code: ReturnCode.notRunning };
   const watch = {
     expected: () => monitoredState(readStartedState(context.instance) ?? state, asked, values.database),
     asked,

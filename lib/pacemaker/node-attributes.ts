@@ -3,7 +3,7 @@ import { Deadline } from '../ocf/deadline';
 
 // Transient node attributes: what the nodes tell each other without the shared directory. Pacemaker erases them when it stops on that
 // node, so a missing one proves nothing. It logs each new value, and every member of the group haclient can read and write them, whatever
-// the ACLs say. So they hold no secret, and a reader checks every field.
+// the ACLs say. So they hold no secret in plain text, and a reader checks every field. Records are sealed (attribute-records.ts).
 //
 // A write that fails throws; a read that fails finds nothing.
 
@@ -18,7 +18,7 @@ const publicOne = (name: string): Attribute => ({ name, isPrivate: false });
 
 export const degradedPrefix = 'xcatha-degraded-';
 
-/** All attributes of xcatha. A node with the last release reads them too, so it must still understand each value. */
+/** All attributes of xcatha. A node with the last release reads those of the agents too, so it must still understand their values. */
 export const nodeAttributes = {
   /** The problems of a degraded monitor (degraded-attribute.ts), in the format of ocf/problem-list.ts. */
   degraded: (resource: string, interval: number) => publicOne(`${degradedPrefix}${resource}-${interval}`),
@@ -40,7 +40,6 @@ export const nodeAttributes = {
   /** The active node: why the shared files are older than its xCAT packages. */
   packagedFiles: privateOne('xcatha-packaged-files'),
 
-  installedServices: privateOne('xcatha-installed-services'),
   runningServices: (resource: string) => privateOne(`xcatha-running-${resource}`),
   /** The requests that xcatd is processing, which a move would cut off. */
   xcatdRequests: privateOne('xcatha-requests'),
@@ -48,40 +47,24 @@ export const nodeAttributes = {
   requestHold: privateOne('xcatha-request-hold'),
   /** The processes that a move may end to free the shared disk. */
   diskHolders: privateOne('xcatha-disk-holders'),
-  /** A passive node: where it had the shared disk mounted at the last probe. */
-  diskMount: privateOne('xcatha-disk-mount'),
   /** Set while the node guards the shared disk. */
   diskGuard: privateOne('xcatha-disk-guard'),
 
-  /** The node's encrypted listing, for the comparison of the hosts. It is long and seldom changes. */
-  listingPage: (page: number) => privateOne(`xcatha-listing-${page}`),
+  /** A question to other nodes, and the node's latest replies (readiness/questions.ts). */
+  question: privateOne('xcatha-question'),
+  replies: privateOne('xcatha-replies'),
+
+  /** The node's listing, for the comparison of the hosts. It is long and seldom changes. */
+  listing: privateOne('xcatha-listing-body'),
   /** Which listing is current, and since when. */
-  listingHead: privateOne('xcatha-listing'),
-  /** Any node: a command wants new listings. */
-  listingDemand: privateOne('xcatha-listing-demand'),
+  listingHeader: privateOne('xcatha-listing'),
 
-  /** Any node: the encrypted digests of files that were written to its own copy of the shared paths. */
-  ownDigests: privateOne('xcatha-own-digests'),
-  /** The active node: those of the shared files with these names. */
-  sharedDigests: privateOne('xcatha-shared-digests'),
-
-  /** Any node: a command wants a test now. */
-  testDemand: privateOne('xcatha-test-demand'),
-  /** A passive node: it has begun a test, and waits for probes. */
-  testRequest: privateOne('xcatha-test-request'),
   /** The active node: what the management node needs of a host. */
   testNeeds: privateOne('xcatha-test-needs'),
-  /** The active node: its needs are current, and the probes are sent. */
-  testAnswer: privateOne('xcatha-test-answer'),
-  /** A passive node: the result. */
+  /** A passive node: the result of its readiness test. */
   testVerdict: privateOne('xcatha-test-verdict'),
   /** The result for crm_mon. Each change causes a transition, so it holds no time and no measured value. */
   ready: publicOne('xcatha-ready'),
-
-  /** The active node: the disk that is to become the shared one. */
-  newDisk: privateOne('xcatha-new-disk'),
-  /** A passive node: whether it could use that disk. */
-  newDiskAnswer: privateOne('xcatha-new-disk-answer'),
 
   /** When `xcatha-setup restore` last ran on this node, in ISO 8601. */
   lastRestore: privateOne('xcatha-last-restore'),

@@ -1,57 +1,43 @@
-import { uptimeSeconds } from '../host/clock';
 import { sendProbes } from '../host/network/firewall-probe';
 import { valueIfKnown } from '../inspection/fact';
+import { queryCluster } from '../inspection/facts/cluster';
 import { factQueries } from '../inspection/queries';
 import type { Deadline } from '../ocf/deadline';
 import { succeeds } from '../ocf/failure';
-import { nodeAttributes, setAttribute } from '../pacemaker/node-attributes';
-import { saveCached } from './cache';
+import { nodeAttributes, readAttribute, setAttribute } from '../pacemaker/node-attributes';
+import { refreshReport } from './comparison/refresh';
 import { readReadiness } from './exchange';
-import { publishAnswer, type TestRequest, withdrawReadiness } from './messages';
+import type { Answer, Details } from './questions';
 import { probedPorts, publishRequirements } from './requirements';
 import { isExemptFromReporting } from './verdict';
 
-/** For each passive node, the last request that the active node answered, and when (in seconds since boot). */
-export interface AnsweredRequests {
-  readonly activeSince: number;
-  readonly nodes: Readonly<Record<string, { readonly id: string; readonly uptime: number; readonly isStale?: true }>>;
-}
+// The active node's part of the readiness test.
 
-interface Work {
-  readonly activeSince: number;
-  /** Undefined if this node has just become active. */
-  readonly last: AnsweredRequests | undefined;
-  readonly fresh: ReadonlyMap<string, TestRequest>;
-  /** Nodes whose tests have stopped, and which therefore cannot correct their public attribute. */
-  readonly silent: readonly string[];
-}
-
-/** The active node's part of the readiness test. It waits until the group has started, so that no attribute interrupts a takeover. */
-export async function answerRequests({ activeSince, last, fresh, silent }: Work, deadline: Deadline): Promise<void> {
+/** Answers the question `requirements`. @throws Error unless the group runs here; Failure as runOk. */
+export async function answerRequirements(
+  { occasion, address }: Details<'requirements'>,
+  deadline: Deadline,
+): Promise<Answer<'requirements'>> {
   const site = factQueries(deadline);
   const cluster = valueIfKnown(await site.cluster());
   const settings = await site.settings();
-  if (!cluster || !settings || cluster.situation.activeNode !== cluster.node) return;
-  if (!last) await withdrawReadiness(deadline);
-  const nodes = { ...last?.nodes };
+  if (!cluster || !settings || cluster.situation.activeNode !== cluster.node)
+    throw new Error('the management node does not run');
+  // If the listing fails, so does the timer's, which logs that.
+  await succeeds(refreshReport(occasion, deadline));
+  const needs = await publishRequirements(settings, cluster.cib, occasion, deadline);
+  if (address) await sendProbes(address, probedPorts(needs), deadline);
+  return { at: Date.now() / 1000 };
+}
+
+/** Corrects the public attribute of nodes whose tests have stopped, because they cannot. @throws Failure as queryCluster. */
+export async function markStale(silent: readonly string[], deadline: Deadline): Promise<void> {
+  const shown = await readAttribute(nodeAttributes.ready, deadline);
+  const unmarked = silent.filter((node) => shown.get(node) !== 'stale');
+  if (unmarked.length === 0) return;
   // No node runs the test while a resource is stopped, so each gets a grace period after the next start.
-  const excused = silent.length > 0 ? (await readReadiness(cluster, deadline)).filter(isExemptFromReporting) : [];
-  const overdue = silent.filter((name) => !excused.some(({ node }) => node === name));
-  for (const [node, known] of Object.entries(nodes).filter(([name]) => overdue.includes(name))) {
-    await succeeds(setAttribute(nodeAttributes.ready, 'stale', { node, deadline }));
-    nodes[node] = { ...known, isStale: true };
+  for (const readiness of await readReadiness(await queryCluster({ deadline }), deadline)) {
+    if (unmarked.includes(readiness.node) && !isExemptFromReporting(readiness))
+      await succeeds(setAttribute(nodeAttributes.ready, 'stale', { node: readiness.node, deadline }));
   }
-  const requests = [...fresh].filter(([node]) => node !== cluster.node);
-  for (const [node, { id }] of requests) nodes[node] = { id, uptime: uptimeSeconds() };
-  // Save first, so that a failed answer is retried at the next request rather than on every run.
-  await saveCached('answered', { activeSince, nodes } satisfies AnsweredRequests);
-  if (requests.length === 0) return;
-  const needs = await publishRequirements(settings, cluster.cib, deadline);
-  for (const [, { address }] of requests) {
-    if (address) await sendProbes(address, probedPorts(needs), deadline);
-  }
-  await publishAnswer(
-    Object.values(nodes).map(({ id }) => id),
-    deadline,
-  );
 }

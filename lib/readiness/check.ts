@@ -4,20 +4,20 @@ import { NotApplicable, once, type Results, valueIfKnown } from '../inspection/f
 import type { FactQueries } from '../inspection/queries';
 import type { Deadline } from '../ocf/deadline';
 import { comparisons } from './comparison/comparisons';
-import { readReadiness } from './exchange';
+import { type ReportAnswers, readReadiness } from './exchange';
 import { type Readiness, readinessText } from './verdict';
 
-export function verdictFactQueries(site: FactQueries, deadline: Deadline) {
+export function verdictFactQueries(site: FactQueries, deadline: Deadline, answers?: ReportAnswers) {
   return {
     /** The last verdicts of the passive nodes. */
     readiness: once(async () => {
       const here = valueIfKnown(await site.cluster());
-      return here ? readReadiness(here, deadline, site.forecast()) : [];
+      return here ? readReadiness(here, deadline, answers, site.forecast()) : [];
     }),
   };
 }
 
-/** Shows the verdicts of the readiness test, whose own rules need an exchange with the active node that `check` does not wait for. */
+/** Shows the verdicts of the readiness tests that `check` has asked for. */
 export const readinessCheck: Check<Results<FactQueries & ReturnType<typeof verdictFactQueries>>> = check(
   'nodes-ready',
   'the passive node has passed its readiness test',
@@ -29,7 +29,7 @@ export const readinessCheck: Check<Results<FactQueries & ReturnType<typeof verdi
   },
 );
 
-/** A warning at most: the verdict may be minutes old, and the repair already done. */
+/** A warning at most, because the management node runs. */
 function verdictFinding(readiness: Readiness, here: string | undefined): Finding {
   const text = readinessText(readiness);
   // The state of the cluster has its own checks.

@@ -1,48 +1,56 @@
-import { randomUUID } from 'node:crypto';
 import { isActive } from '../host/programs/units';
-import { type Cluster, passiveNodes } from '../inspection/facts/cluster';
+import { type Fact, valueIfKnown } from '../inspection/fact';
+import type { Cluster } from '../inspection/facts/cluster';
 import { simulateNodeLoss } from '../inspection/placement/simulation';
-import { type Deadline, waitUntil } from '../ocf/deadline';
-import { nodeAttributes, setAttribute } from '../pacemaker/node-attributes';
+import { Deadline } from '../ocf/deadline';
 import { compareTimer } from './comparison/refresh';
-import { needsRetest, readVerdicts } from './messages';
-import { judgeReadiness, notReportingFinding, type Readiness, type Verdicts } from './verdict';
+import { readHeaders, reportKey } from './comparison/report';
+import { readVerdicts } from './messages';
+import { type Answer, askNodes, unreachableNodes } from './questions';
+import { judgeReadiness, type Readiness, type Verdicts } from './verdict';
 
-/** Enough for a test that is under way to end, and for the timers of both nodes to run once more. */
-const freshMs = 150_000;
+/** How long a command waits for a node that is working on its report. A move may be urgent. */
+const reportMs = { move: 60_000, check: 150_000 };
+const toolMs = 15_000;
 
-/** The readiness of the passive nodes, by their last verdicts and by what would happen if the active node were lost. */
+/** By node, its answer to the question `report`. */
+export type ReportAnswers = ReadonlyMap<string, Fact<Answer<'report'>>>;
+
+/** Has every node that is set up and online publish its report, and its verdict if it is passive. @throws Failure as runOk. */
+export async function askForReports(
+  { node: own, situation: { nodes, activeNode } }: Cluster,
+  occasion: keyof typeof reportMs,
+): Promise<ReportAnswers> {
+  const headers = await readHeaders(reportKey(), Deadline.in(toolMs));
+  const others = nodes
+    .filter(({ name, online }) => online && name !== activeNode && (name === own || headers.has(name)))
+    .map(({ name }) => name);
+  const deadline = Deadline.in(reportMs[occasion]);
+  const answers = await askNodes(others, 'report', { occasion }, deadline);
+  // A node that tests itself asks the active one.
+  if (activeNode === undefined || [...answers.values()].some((one) => valueIfKnown(one)?.isTested)) return answers;
+  return new Map([...answers, ...(await askNodes([activeNode], 'report', { occasion }, deadline))]);
+}
+
+/**
+ * The readiness of the passive nodes, by their last verdicts and by what would happen if the active node were lost. The verdict of a node
+ * that was asked counts only if it has answered.
+ */
 export async function readReadiness(
   cluster: Cluster,
   deadline: Deadline,
+  answers: ReportAnswers = new Map(),
   loss = simulateNodeLoss(cluster, deadline),
 ): Promise<Readiness[]> {
   const [forecast, published] = await Promise.all([loss, readPublished(deadline)]);
-  return forecast ? judgeReadiness(cluster, forecast, published, Date.now() / 1000) : [];
-}
-
-/** Asks the passive nodes to test themselves now, and waits for their verdicts, usually less than a minute. @throws Failure as runOk. */
-export async function retestReadiness(cluster: Cluster, deadline: Deadline): Promise<Readiness[]> {
-  const demand = randomUUID().slice(0, 8);
-  await setAttribute(nodeAttributes.testDemand, demand, { deadline });
-  const isOnline = (node: string) => cluster.situation.nodes.some(({ name, online }) => name === node && online);
-  let awaited = passiveNodes(cluster).filter(isOnline);
-  const haveAllAnswered = async () => {
-    const verdicts = await readVerdicts(deadline);
-    awaited = awaited.filter((node) => !verdicts.get(node)?.demands.includes(demand));
-    // A node repeats an incomplete test at once.
-    const isRepeated = [...verdicts.values()].some(needsRetest);
-    return awaited.length === 0 && !isRepeated;
-  };
-  await waitUntil(haveAllAnswered, deadline.reserving(5000).within(freshMs), 2000);
-  return (await readReadiness(cluster, deadline)).map((one) => {
-    if (!awaited.includes(one.node)) return one;
-    const state = one.ageSeconds === undefined ? 'untested' : 'stale';
-    return { ...one, state, reasons: [notReportingFinding(one.node)], remarks: [] };
-  });
+  return forecast ? judgeReadiness(cluster, forecast, { ...published, answers }, Date.now() / 1000) : [];
 }
 
 async function readPublished(deadline: Deadline): Promise<Verdicts> {
-  const [verdicts, isTimerActive] = await Promise.all([readVerdicts(deadline), isActive(compareTimer, deadline)]);
-  return { verdicts, isTimerActive };
+  const [verdicts, unreachable, isTimerActive] = await Promise.all([
+    readVerdicts(deadline),
+    unreachableNodes(deadline),
+    isActive(compareTimer, deadline),
+  ]);
+  return { verdicts, unreachable, isTimerActive };
 }

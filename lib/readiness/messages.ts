@@ -1,4 +1,3 @@
-import { createHmac } from 'node:crypto';
 import { adviceText, type Finding, maxShownItems, mergeFindings, severities, shortList } from '../findings/finding';
 import {
   anyText,
@@ -13,15 +12,13 @@ import {
 } from '../host/files/json';
 import { safeName, textLine } from '../host/files/text-validators';
 import { stopRecordingProbes } from '../host/network/firewall-probe';
-import { isIPv4 } from '../host/network/ip-address';
 import type { Port } from '../host/network/sockets';
 import type { Deadline } from '../ocf/deadline';
 import { succeeds } from '../ocf/failure';
-import { publishRecord, readRecords } from '../pacemaker/attribute-records';
-import { deleteAttribute, nodeAttributes, noValue, readAttribute, setAttribute } from '../pacemaker/node-attributes';
-import { keyFromCorosync } from './comparison/key';
+import { keyFromCorosync, publishRecord, readRecords } from '../pacemaker/attribute-records';
+import { deleteAttribute, nodeAttributes, noValue, setAttribute } from '../pacemaker/node-attributes';
 
-// What the nodes send each other for the readiness test. Every run of the timer reads some of it, so this file loads little.
+// The verdict of the readiness test. Every run of the timer reads it, so this file loads little.
 //
 // The one public attribute changes only with the list of failed rules, and never during a move, because each change aborts the transition.
 
@@ -54,11 +51,9 @@ const verdictShape = fields({
   isCompared: flag,
   /** The uptime at the first of the consecutive tests in which it was false. */
   uncomparedSince: optional(number),
-  /** The ids of the test demands that this verdict answers. */
-  demands: listOf(textLine),
+  /** Those of the two hosts' headers, before the test. */
+  stateIds: listOf(textLine),
   reasons: listOf(reasonShape),
-  /** Of the reasons. A cluster without a key leaves it out. */
-  signature: optional(safeName),
   remarks: listOf(anyText),
   /** The ports that the firewall blocked when it could last be tested. */
   blocked: listOf(fields({ ...portFields, service: safeName })),
@@ -81,14 +76,7 @@ export async function readVerdicts(deadline: Deadline): Promise<Map<string, Verd
 
 /** @throws Failure as runOk. */
 export function publishVerdict(verdict: Verdict, deadline: Deadline): Promise<void> {
-  const reasons = verdict.reasons.map(toSend);
-  return publishRecord(nodeAttributes.testVerdict, { ...verdict, reasons, signature: signatureOf(reasons) }, deadline);
-}
-
-/** Any member of haclient can write a verdict, and root pastes its commands. Only root can read the key. */
-function signatureOf(reasons: readonly Finding[]): string | undefined {
-  const key = reasons.length > 0 ? keyFromCorosync() : undefined;
-  return key ? createHmac('sha256', key).update(JSON.stringify(reasons)).digest('hex') : undefined;
+  return publishRecord(nodeAttributes.testVerdict, { ...verdict, reasons: verdict.reasons.map(toSend) }, deadline);
 }
 
 /** The remedy is one line, which a reader without the key can show; the steps are in the parts. Long lists are cut to fit. */
@@ -98,12 +86,13 @@ function toSend(reason: Finding): Finding {
   return { ...rest, remedy: adviceText(reason), parts: mergeFindings(reason).parts?.map(short) ?? [] };
 }
 
-function received({ signature, ...verdict }: Verdict): Verdict {
-  const isSigned = signature !== undefined && signature === signatureOf(verdict.reasons);
+/** Without corosync's key, any member of haclient can write a verdict, and root would paste its commands. */
+function received(verdict: Verdict): Verdict {
+  const isAuthentic = keyFromCorosync() !== undefined;
   const whole = (reason: Finding) => ({ ...reason, remedy: mergeFindings(reason).remedy ?? '' });
   return {
     ...verdict,
-    reasons: verdict.reasons.map(isSigned ? whole : unverified),
+    reasons: verdict.reasons.map(isAuthentic ? whole : unverified),
     remarks: verdict.remarks.map(oneLine),
   };
 }
@@ -118,44 +107,8 @@ function oneLine(text: string): string {
   return text.replace(/[\s\p{Cc}]+/gu, ' ').trim();
 }
 
-/** The last demand for a test from each node. */
-export async function readTestDemands(deadline: Deadline): Promise<string[]> {
-  return [...(await readAttribute(nodeAttributes.testDemand, deadline)).values()].sort();
-}
-
-export interface TestRequest {
-  readonly id: string;
-  /** Where to send the probes; undefined if the node cannot receive any. */
-  readonly address: string | undefined;
-}
-
-export async function readRequests(deadline: Deadline): Promise<Map<string, TestRequest>> {
-  const requests = [...(await readAttribute(nodeAttributes.testRequest, deadline))].map(([node, text]) => {
-    const [id = '', address = ''] = text.split(',');
-    return [node, { id, address: isIPv4(address) ? address : undefined }] as const;
-  });
-  return new Map(requests);
-}
-
-/** @throws Failure as runOk. */
-export function publishRequest({ id, address = '' }: TestRequest, deadline: Deadline): Promise<void> {
-  return setAttribute(nodeAttributes.testRequest, `${id},${address}`, { deadline });
-}
-
-/** When `node` answered a request, by its own clock; undefined if it has not. */
-export async function readAnswer(node: string, request: string, deadline: Deadline): Promise<number | undefined> {
-  const [at, ...ids] = (await readAttribute(nodeAttributes.testAnswer, deadline)).get(node)?.split(',') ?? [];
-  return ids.includes(request) ? Number(at) : undefined;
-}
-
-/** @throws Failure as runOk. */
-export function publishAnswer(requests: readonly string[], deadline: Deadline): Promise<void> {
-  return setAttribute(nodeAttributes.testAnswer, [Math.round(Date.now() / 1000), ...requests].join(), { deadline });
-}
-
 /** For a node that is no longer passive. Never throws. */
 export async function withdrawReadiness(deadline: Deadline): Promise<void> {
-  await succeeds(setAttribute(nodeAttributes.testRequest, noValue, { deadline }));
   await succeeds(setAttribute(nodeAttributes.testVerdict, noValue, { deadline }));
   await succeeds(deleteAttribute(nodeAttributes.ready));
   await stopRecordingProbes(deadline);

@@ -31,8 +31,10 @@ import { modulesInUse } from '../xcat/perl-modules';
 import type { TableInterfaces } from '../xcat/records/data-set-origin';
 import { accountsShape, addressShape, interfacesShape, ownersFields, versionsFields } from '../xcat/records/validators';
 import { cached, loadCached, saveCached } from './cache';
+import { lastFileChange } from './comparison/changes';
 import { activeGateways, gatewayAddresses, gatewaysShape } from './gateway';
-import { portFields, readTestDemands, type ServicePort } from './messages';
+import { portFields, type ServicePort } from './messages';
+import type { Occasion } from './questions';
 import { activeDisks, disksShape } from './shared-disks';
 import { type WebRequirements, webRequirements, webRequirementsShape } from './web-server';
 
@@ -90,24 +92,25 @@ export function lastUtcOffset(node: string): number | undefined {
   return loadCached(`utc-offset-${node}`);
 }
 
-/**
- * Collects and publishes the needs, on the active node. Pacemaker propagates and logs the attribute only if it has changed. @throws Failure
- * as runOk.
- */
-export async function publishRequirements(settings: Settings, cib: Cib, deadline: Deadline): Promise<Requirements> {
+/** Collects and publishes the needs, on the active node. What takes long is cached until a file changes. @throws Failure as runOk. */
+export async function publishRequirements(
+  settings: Settings,
+  cib: Cib,
+  occasion: Occasion,
+  deadline: Deadline,
+): Promise<Requirements> {
   const { database, directory } = settings;
   const accounts = localAccounts();
   const virtual = allVirtualAddresses(settings).map(({ ip }) => ip);
   const ifKnown = <T>(part: Promise<T>) => part.catch(() => undefined);
-  // A new demand for a test invalidates the cache.
-  const key = (await readTestDemands(deadline)).join();
+  const key = `${lastFileChange()}`;
   const limit = () => deadline.within(20_000);
   const owners = await ifKnown(
     cached('owners', async () => fileOwners(directory, await storageFacts(directory, limit()), limit()), { key }),
   );
   const services = await neededServices(database, accounts, deadline);
   const held = await nicAddresses(deadline);
-  const ofTables = { key, maxSeconds: 600 };
+  const ofTables = { key, maxSeconds: 600, isCurrent: () => occasion !== 'check' };
   const locate = (): Promise<ServiceNode[]> => locateServiceNodes(virtual, limit());
   const serviceNodes = database === 'sqlite' ? undefined : await ifKnown(cached('service-node-list', locate, ofTables));
   const heldVirtual = held.filter(({ ip }) => virtual.includes(ip));

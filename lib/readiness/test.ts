@@ -1,4 +1,3 @@
-import { randomUUID } from 'node:crypto';
 import { readClusterStatus } from '../cluster/state/status';
 import { type Finding, findingText, listText } from '../findings/finding';
 import { uptimeSeconds } from '../host/clock';
@@ -8,20 +7,22 @@ import { hostIpInSubnet } from '../host/network/virtual-address';
 import { isInstalled } from '../host/programs/run';
 import { bootId } from '../host/run-state';
 import { fact, type QueryTable, valueIfKnown } from '../inspection/fact';
-import { type Deadline, pollUntil, waitUntil } from '../ocf/deadline';
+import { type Deadline, waitUntil } from '../ocf/deadline';
 import { errorText, succeeds } from '../ocf/failure';
 import { deleteAttribute, nodeAttributes, setAttribute } from '../pacemaker/node-attributes';
 import { dataSetInUse } from '../xcat/attached-data';
 import { whyComparisonPending } from './comparison/checks';
-import { publishedComparison } from './comparison/facts';
+import { refreshReport } from './comparison/refresh';
+import { readStateIds } from './comparison/report';
 import { type ExchangeResult, readinessFactQueries } from './facts';
 import { type CheckFinder, pendingComparisonResult, reasonsNotReady, type TestFacts } from './judge';
-import { needsRetest, publishRequest, publishVerdict, readAnswer, type Verdict } from './messages';
+import { needsRetest, publishVerdict, type Verdict } from './messages';
+import { ask, type Occasion } from './questions';
 import { probedPorts, readRequirements, unknownRequirements } from './requirements';
 import { portsClosedOnBoth } from './web-server';
 
-/** How long to wait for an answer: one period of the active node's timer, plus time for its work. */
-const answerMs = 70_000;
+/** How long to wait for an active node that is working on its answer. */
+const answerMs = 90_000;
 const moveMs = 15_000;
 
 /** What the test uses of `xcatha-setup check`, which is in a higher layer. */
@@ -34,35 +35,38 @@ interface Checks<Known> {
 
 /**
  * Tests this passive node and publishes the verdict. Does nothing unless the group runs on another node, or while xcatha-setup runs here,
- * because the findings would describe a transient state. @throws Failure as runOk.
+ * because the findings would describe a transient state. Returns whether it has tested. @throws Failure as runOk.
  */
 export async function testReadiness<Known>(
   { allFactQueries, checkById }: Checks<Known>,
   last: Verdict | undefined,
-  demands: readonly string[],
+  occasion: Occasion,
   say: (line: string) => void,
   deadline: Deadline,
-): Promise<void> {
-  if (!last) await awaitActiveNode(deadline);
+): Promise<boolean> {
+  if (!last && occasion === 'timer') await awaitActiveNode(deadline);
   const uptime = uptimeSeconds();
   const site = allFactQueries(deadline);
   const cluster = valueIfKnown(await site.cluster());
   const settings = await site.settings();
   const activeNode = cluster?.situation.activeNode;
-  if (!cluster || !settings || activeNode === undefined || activeNode === cluster.node) return;
+  if (!cluster || !settings || activeNode === undefined || activeNode === cluster.node) return false;
   const own = hostIpInSubnet({ ...settings, nic: undefined }, valueIfKnown(await site.addresses()) ?? [])?.ip;
   const parties = { activeNode, own, virtual: settings.ip };
-  const { remarks, activeAt, closedPorts, ...found } = await exchange(parties, last, deadline);
+  const { remarks, activeAt, closedPorts, ...found } = await exchange(parties, last, occasion, deadline);
   const unansweredSince = activeAt === undefined ? (last?.unansweredSince ?? uptime) : undefined;
   const exchanged = { ...found, unansweredSeconds: uptime - (unansweredSince ?? uptime) };
-  if (dataSetInUse() || (await site.atWork()) !== undefined) return;
+  if (dataSetInUse() || (await site.atWork()) !== undefined) return false;
+  // The active node has listed itself before it answered, so this listing has the same scope.
+  const listed = await fact(() => refreshReport(occasion, deadline))();
+  const stateIds = await readStateIds(deadline);
   const at = Math.round(Date.now() / 1000);
-  const comparison = fact(() => publishedComparison(cluster, deadline));
+  const comparison = 'why' in listed ? async () => listed : site.comparison;
   const questions = { ...site, ...readinessFactQueries(exchanged, cluster, settings, deadline), comparison };
   const faults = await reasonsNotReady(questions, checkById);
   const compared = valueIfKnown(await comparison());
   const diskRemarks = valueIfKnown(await questions.disks())?.remarks ?? [];
-  if ((await readClusterStatus({ deadline })).activeNode !== activeNode) return;
+  if ((await readClusterStatus({ deadline })).activeNode !== activeNode) return false;
   const { blocked } = exchanged;
   const pending = compared ? whyComparisonPending(compared, cluster.node, activeNode) : [];
   const progress = pendingComparisonResult(pending, uptime, last?.uncomparedSince);
@@ -75,7 +79,7 @@ export async function testReadiness<Known>(
     unansweredSince,
     isCompared: pending.length === 0,
     uncomparedSince: progress.since,
-    demands,
+    stateIds,
     reasons,
     remarks: [...remarks, ...diskRemarks, ...progress.remarks],
     blocked,
@@ -83,6 +87,7 @@ export async function testReadiness<Known>(
   };
   await publishVerdict(verdict, deadline);
   await announceResult(verdict, last, say);
+  return true;
 }
 
 /** Updates the public attribute, and logs the result if other rules fail than in the last test. */
@@ -126,19 +131,20 @@ type Exchanged = ExchangeResult & Pick<Verdict, 'activeAt' | 'remarks' | 'closed
 async function exchange(
   { activeNode, own, virtual }: Parties,
   last: Verdict | undefined,
+  occasion: Occasion,
   deadline: Deadline,
 ): Promise<Exchanged> {
   const hasNft = isInstalled('nft');
   const address = hasNft && own !== undefined && isIPv4(own) ? own : undefined;
   const lacking = hasNft ? 'no IPv4 address' : 'no nft';
-  const id = randomUUID().slice(0, 8);
   try {
     let obstacle = address
       ? await startRecordingProbes({ own: address, virtual }, deadline).then(() => undefined, errorText)
       : lacking;
     const asked = Date.now() / 1000;
-    await publishRequest({ id, address: obstacle ? undefined : address }, deadline);
-    const activeAt = await awaitAnswer(activeNode, id, deadline);
+    const details = { occasion, address: obstacle ? undefined : address };
+    const answer = await ask(activeNode, 'requirements', details, deadline.within(answerMs)).catch(() => undefined);
+    const activeAt = answer?.at;
     const needs = await readRequirements(activeNode, deadline);
     // Keep the last result, because an incomplete test must not clear a fault. Drop it if the firewall cannot be tested at all.
     let blocked = address ? (last?.blocked ?? []) : [];
@@ -202,10 +208,4 @@ function untestedRemarks(
  */
 export function minimumClockOffset(from: number, to: number, other: number): number {
   return Math.max(0, from - other) + Math.min(0, to - other);
-}
-
-/** Waits for the active node's answer, and returns the time on its clock. Returns undefined if it does not answer. */
-async function awaitAnswer(activeNode: string, id: string, deadline: Deadline): Promise<number | undefined> {
-  const isOver = (activeAt: number | undefined) => activeAt !== undefined || dataSetInUse() !== undefined;
-  return pollUntil(() => readAnswer(activeNode, id, deadline), isOver, deadline.within(answerMs), 3000);
 }

@@ -2,6 +2,7 @@ import { isFencingLeftOff } from '../cluster/fencing/waiver';
 import { endedOperations } from '../cluster/state/history';
 import { ageText, type Finding, warning } from '../findings/finding';
 import { type Remedy, remedy } from '../findings/remedy';
+import type { Fact } from '../inspection/fact';
 import { type Cluster, passiveNodes } from '../inspection/facts/cluster';
 import type { Simulation } from '../inspection/placement/simulation';
 import { fencingOffFinding } from '../inspection/rules/fencing';
@@ -29,6 +30,10 @@ export interface Readiness {
 /** What the nodes have published. */
 export interface Verdicts {
   readonly verdicts: ReadonlyMap<string, Verdict>;
+  /** The nodes whose records this one cannot read, each with the reason. */
+  readonly unreachable?: ReadonlyMap<string, string>;
+  /** Those of the nodes that a command has asked for a new verdict. */
+  readonly answers?: ReadonlyMap<string, Fact<{ readonly isTested: boolean }>>;
   /** Whether the timer is active on this node. That of another node cannot be seen. */
   readonly isTimerActive?: boolean | undefined;
 }
@@ -67,10 +72,18 @@ export function withoutFailedDrill(readiness: Readiness): Readiness {
 }
 
 function readinessByVerdict(cluster: Cluster, node: string, published: Verdicts, now: number): Readiness {
-  const { verdicts, isTimerActive } = published;
+  const { verdicts, unreachable, answers, isTimerActive } = published;
+  const obstacle = unreachable?.get(node);
+  if (obstacle) return { ...untested(node, []), reasons: [unreachableFinding(obstacle)] };
   const verdict = verdicts.get(node);
   const isOwn = node === cluster.node;
   const { ageSeconds, aheadSeconds } = verdictAge(verdict, isOwn, now);
+  const answer = answers?.get(node);
+  if (answer && 'why' in answer) {
+    const reasons = [{ ...warning(answer.why, timerAdvice(node)), id: 'nodes-reporting' }, ...(verdict?.reasons ?? [])];
+    return { node, state: verdict ? 'stale' : 'untested', ageSeconds, reasons, remarks: [] };
+  }
+  if (answer?.known.isTested === false) return untested(node, ['xcatha-setup or a move is under way']);
   if (verdict && ageSeconds !== undefined && ageSeconds < staleSeconds)
     return byCurrentVerdict(node, verdict, ageSeconds);
   const since = passiveSince(cluster, node);
@@ -119,14 +132,19 @@ export function isExemptFromReporting({ state, reasons }: Readiness): boolean {
   return state === 'untested' && reasons.length === 0;
 }
 
+function unreachableFinding(why: string): Finding {
+  const advice = 'give both hosts the same release of xcatha, and the same /etc/corosync/authkey';
+  return { ...warning(why, advice), id: 'nodes-reporting' };
+}
+
 /** The finding for a node without a current verdict. `aheadSeconds`: how far in the future its last one is dated. */
-export function notReportingFinding(node: string, isTimerActive?: boolean, aheadSeconds?: number): Finding {
+function notReportingFinding(node: string, isTimerActive?: boolean, aheadSeconds?: number): Finding {
   const found = (evidence: string, advice: Remedy) => ({ ...warning(evidence, advice), id: 'nodes-reporting' });
   if (isTimerActive === false)
     return found(`${compareTimer} does not run on ${node}`, { command: `systemctl start ${compareTimer}`, host: node });
   if (aheadSeconds) {
     const evidence = `the verdict of ${node} is dated ${ageText(aheadSeconds)} in the future, as after a clock is set back`;
-    return found(evidence, remedy`wait five minutes for the next one; if none comes, ${timerAdvice(node)}`);
+    return found(evidence, remedy`to test again: ${{ command: 'xcatha-setup check' }}`);
   }
   const although = isTimerActive ? `, although ${compareTimer} is active` : '';
   return found(`the verdict of ${node} is late${although}`, timerAdvice(node));

@@ -13,6 +13,7 @@ import { measureFlushing } from './flushing';
 import { measureForgottenShell } from './forgotten-shell';
 import { measureLargeHostsFile } from './hosts-file';
 import { measureMonitors, monitorReport } from './monitors';
+import { measureVerdicts } from './verdicts';
 import { measureMovingFiles } from './moving-files';
 import { type DiskChange, diskChangeReport, measureDiskChanges } from './new-disk';
 import { devicePair, labPair, type Pair, quickStartPair, type Recipe } from './pairs';
@@ -40,6 +41,7 @@ async function bench(environment: NodeJS.ProcessEnv): Promise<number> {
           'quick-start',
           'monitors',
           'comparison',
+          'verdicts',
           'takeover',
           'hosts',
           'files',
@@ -139,6 +141,9 @@ async function bench(environment: NodeJS.ProcessEnv): Promise<number> {
   // On a pair of its own: the hosts would keep the long list of files for minutes, which would slow the first takeovers.
   if (parts.includes('comparison')) {
     await onPair(labPair, async ({ site }) => note(await measureComparison(site)));
+  }
+  if (parts.includes('verdicts')) {
+    await onPair(labPair, async ({ site }) => note(await measureVerdicts(site, extent.rounds)));
   }
   // On a pair of its own: the added lines stay in the history of /etc/hosts, which each later takeover of our group would read.
   if (parts.includes('hosts')) {

@@ -22,7 +22,7 @@ for number in range(${files}):
         print(number, file=file)
 `;
 
-/** The share of a core that xcatha-compare.service takes while nothing changes. That includes the readiness test. */
+/** The share of a core that xcatha-compare.service and the responder take while nothing changes. That includes the readiness test. */
 export async function measureComparison({ lab }: Site): Promise<Report> {
   const rows = await Promise.all(
     lab.nodes.map(async (node) => [node.name, `${(await percentOfCore(node)).toFixed(1)}%`, `${aimPercent}%`]),
@@ -33,7 +33,8 @@ export async function measureComparison({ lab }: Site): Promise<Report> {
 
 async function percentOfCore(node: LabNode): Promise<number> {
   // Unlike the service, a slice keeps its account between the runs.
-  await node.writeFile('/run/systemd/system/xcatha-compare.service.d/bench.conf', '[Service]\nSlice=bench.slice\n');
+  for (const unit of ['xcatha-compare', 'xcatha-answer'])
+    await node.writeFile(`/run/systemd/system/${unit}.service.d/bench.conf`, '[Service]\nSlice=bench.slice\n');
   await node.run(['systemctl', 'daemon-reload']);
   await node.run(['python3', '-c', createFiles], { timeoutMs: limit });
   await waitUntil(() => hasReadFiles(node), limit, `xcatha-compare has read the new files on ${node.name}`);

@@ -34,7 +34,7 @@ test('a healthy pair is ready, although dd cannot read past the page cache', asy
   for (const node of [mn1, mn2]) await node.writeFile('/usr/local/bin/dd', ddOfUutils, 0o755);
   for (const node of [mn1, mn2]) await site.setUp(node.name);
   await site.waitActive('mn1');
-  t.match(await retest(mn1, mn2), { state: 'ready', code: 0 });
+  t.match(await retest(mn1), { state: 'ready', code: 0 });
   t.match(
     (await check(mn1)).find(({ id }) => id === 'data-outside'),
     { state: 'ok' },

@@ -117,7 +117,7 @@ test("rsyslog's filter drops only what systemd 239 logs for the timers' successf
   const descriptions = await node.run([
     'sh',
     '-c',
-    'sed -n s/^Description=//p /usr/lib/systemd/system/xcatha-retry.service /usr/lib/systemd/system/xcatha-compare.service',
+    'sed -n s/^Description=//p /usr/lib/systemd/system/xcatha-retry.service /usr/lib/systemd/system/xcatha-compare.service /usr/lib/systemd/system/xcatha-answer.service',
   ]);
   const dropped = [
     ...descriptions
@@ -126,6 +126,7 @@ test("rsyslog's filter drops only what systemd 239 logs for the timers' successf
       .flatMap((text) => [`Starting ${text}...`, `Started ${text}.`]),
     'xcatha-retry.service: Succeeded.',
     'xcatha-compare.service: Succeeded.',
+    'xcatha-answer.service: Succeeded.',
   ];
   const kept = [
     'Started Retry failed xCAT resources periodically.',

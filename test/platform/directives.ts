@@ -14,7 +14,7 @@ const directives: Readonly<Record<string, string>> = {
     StandardInput=socket StartLimitInterval SuccessExitStatus SyslogIdentifier SyslogLevel TimeoutStartSec TimeoutStopSec Type=forking
     Type=oneshot User`,
   Socket: 'Accept ExecStartPost ExecStopPost FreeBind ListenStream MaxConnections Transparent TriggerLimitIntervalSec',
-  Path: 'PathChanged Unit',
+  Path: 'PathChanged PathModified Unit',
   Timer: 'AccuracySec OnActiveSec OnUnitInactiveSec',
   Install: 'WantedBy',
   // For systemd-networkd, which Enterprise Linux does not ship. Checked in systemd 243; Ubuntu 22.04 has 249.

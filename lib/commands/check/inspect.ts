@@ -2,10 +2,11 @@ import { drbdChecks, drbdFactQueries } from '../../features/drbd/checks';
 import { extraVipChecks, extraVipFactQueries } from '../../features/extra-vips/checks';
 import { unitChecks, unitFactQueries } from '../../features/units/checks';
 import type { Finding, Severity } from '../../findings/finding';
+import { trackWait } from '../../host/waiting';
 import { afterXcatd } from '../../inspection/after-xcatd';
 import type { Check } from '../../inspection/check';
-import { NotApplicable, type Results, runQueries } from '../../inspection/fact';
-import { factQueries } from '../../inspection/queries';
+import { NotApplicable, type Results, runQueries, valueIfKnown } from '../../inspection/fact';
+import { type FactQueries, factQueries } from '../../inspection/queries';
 import { certificateChecks } from '../../inspection/rules/certificates';
 import { clusterChecks } from '../../inspection/rules/cluster';
 import { dataChecks } from '../../inspection/rules/data';
@@ -29,7 +30,9 @@ import { readinessCheck, verdictFactQueries } from '../../readiness/check';
 import { localStateChecks } from '../../readiness/comparison/checks';
 import { comparisonFactQueries } from '../../readiness/comparison/facts';
 import type { DetailedFinding } from '../../readiness/comparison/file-findings';
+import { askForReports } from '../../readiness/exchange';
 import { firewallCheck, firewallFactQueries } from '../../readiness/firewall';
+import { isSetUp } from '../../xcat/records/local-data-set';
 import { backupCheck, backupFactQueries } from './backups';
 import { withFullExitReasons } from './full-exit-reasons';
 import { stuckBootFactQueries, stuckBootsCheck } from './stuck-boots';
@@ -85,9 +88,20 @@ const gatherTimeoutMs = 60_000;
 /** Gathers the facts for all checks, and changes nothing. Never throws: a fact that cannot be determined is marked as unknown. */
 export async function gatherSiteFacts(): Promise<CheckFacts> {
   const deadline = Deadline.in(gatherTimeoutMs);
-  const facts = await runQueries(allFactQueries(deadline));
+  const { comparison: _reports, readiness: _verdicts, ...local } = allFactQueries(deadline);
+  const [own, published] = await Promise.all([runQueries(local), gatherPublishedFacts(local)]);
+  const facts = { ...own, ...published };
   // Gathering can take a minute, and a report may be written meanwhile.
   return withFullExitReasons({ ...facts, now: new Date() }, afterXcatd(deadline));
+}
+
+/** What the nodes publish, once they have been asked to bring it up to date. */
+async function gatherPublishedFacts(site: FactQueries) {
+  const cluster = valueIfKnown(await site.cluster());
+  const ask = () => (cluster && isSetUp() ? askForReports(cluster, 'check') : Promise.resolve(undefined));
+  const answers = await trackWait('the reports of the nodes', ask).catch(() => undefined);
+  const deadline = Deadline.in(gatherTimeoutMs);
+  return runQueries({ ...comparisonFactQueries(site, deadline), ...verdictFactQueries(site, deadline, answers) });
 }
 
 /** Runs every check on the gathered facts, in the order of `checkGroups`. Never throws. */

@@ -17,7 +17,7 @@ import {
 } from '../failover/failover';
 import type { FailoverPlan } from '../failover/plan';
 import { abortedRequestsWarning, killedProcessesWarning, RequestWait } from '../failover/running-requests';
-import { changedScope, requireSameSources } from '../failover/synclist-sources';
+import { requireSameSources } from '../failover/synclist-sources';
 import { flagsOf, optionValues } from '../setup/read-options';
 import { dirsAffectedByMove, dirsAffectedByStop } from './caller-directories';
 import { ChangeRunner } from './change-runner';
@@ -72,7 +72,7 @@ async function failOver(driver: ChangeRunner, texts: OptionTexts): Promise<void>
   if (problem) throw new Failure('bad-option', problem);
   const warnOfCallers = async () => driver.warnOfCallers(await dirsAffectedByMove());
   const drill = (isRepeated: boolean) => planDrill(options, isRepeated, warnOfCallers);
-  const move = () => planFailover(options.activate ? 'activate' : 'deactivate', options);
+  const move = (isRepeated: boolean) => planFailover(options.activate ? 'activate' : 'deactivate', options, isRepeated);
   await withFailoverLock(async () => {
     if (options.drill) await performDrill(driver, await preparePlan(drill, options, driver.session), options);
     else if (options.acceptOlderData) await performMove(driver, await planAcceptance());
@@ -116,9 +116,8 @@ async function preparePlan<Plan extends Pick<FailoverPlan, 'parameters' | 'stops
   { log, stdout }: Session,
 ): Promise<Plan & { readonly warnings: readonly Message[] }> {
   const makeCheckedPlan = async (isRepeated: boolean): Promise<Plan> => {
-    if (options.force || !pacemakerRuns()) return makePlan(isRepeated);
-    const [made, scope] = await Promise.all([makePlan(isRepeated), changedScope()]);
-    if (made.stops) await requireSameSources(scope);
+    const made = await makePlan(isRepeated);
+    if (made.stops && !options.force && pacemakerRuns()) await requireSameSources();
     return made;
   };
   let plan = await makeCheckedPlan(false);

@@ -1,5 +1,4 @@
 import { readFileSync } from 'node:fs';
-import { errorText } from '../../ocf/failure';
 import { maskKeys } from '../../ocf/secrets';
 
 interface RoleIo {
@@ -65,11 +64,14 @@ const roles: Readonly<Record<string, Role>> = {
     const { watchSources } = await import('../../readiness/comparison/source-watch.js');
     await Promise.all([trackClients(stop.signal, say), watchSources(stop.signal)]);
   },
-  /** With `--now`, `check` asks for a fresh report. */
-  async compare({ args, write, say }) {
-    if (args[0] !== '--now') return (await import('./compare-timer.js')).runCompareTimer(say);
-    const { refreshReport } = await import('../../readiness/comparison/refresh.js');
-    write(JSON.stringify((await refreshReport(JSON.parse(readFileSync(0, 'utf8')))) ?? null));
+  async answer({ say }) {
+    const { answerQuestions } = await import('../../readiness/questions.js');
+    await answerQuestions((await import('./answers.js')).questionHandlers(say));
+  },
+  /** With `--saved`, xcatha-clients has just saved the files that move. */
+  async compare({ args, say }) {
+    if (args[0] !== '--saved') return (await import('./duties.js')).runDuties('compare', say);
+    await (await import('../../readiness/comparison/refresh.js')).refreshReport('saved');
   },
   async disk() {
     const { Deadline } = await import('../../ocf/deadline.js');
@@ -88,10 +90,7 @@ const roles: Readonly<Record<string, Role>> = {
     await (await import('../backup/nightly.js')).backUpIfDue(stop.signal, say);
   },
   async retry({ say }) {
-    const { watchDiskChange } = await import('../setup/new-disk/abandoned.js');
-    await watchDiskChange(say).catch((error: unknown) => say(errorText(error)));
-    await (await import('./retry.js')).retryFailedResources(say);
-    await (await import('./resume-monitors.js')).resumeMonitors(say);
+    await (await import('./duties.js')).runDuties('retry', say);
   },
   async ssh() {
     await (await import('../../resources/services/ssh.js')).loadSshNftRules();

@@ -23,13 +23,17 @@ export const lockFile = '/run/xcatha-failover.lock';
 const planningMs = 60_000;
 
 /**
- * Plans a failover, with or without Pacemaker. It may trigger a probe on another node, but changes nothing else.
+ * Plans a failover, with or without Pacemaker. It changes nothing.
  * @throws Failure as planWithPacemaker and planWithoutPacemaker.
  */
-export async function planFailover(direction: FailoverAction, options: FailoverOptions = {}): Promise<FailoverPlan> {
+export async function planFailover(
+  direction: FailoverAction,
+  options: FailoverOptions = {},
+  isTested = false,
+): Promise<FailoverPlan> {
   const deadline = Deadline.in(planningMs);
   return pacemakerRuns()
-    ? planWithPacemaker(direction, deadline, options)
+    ? planWithPacemaker(direction, deadline, options, isTested)
     : planWithoutPacemaker(direction, deadline, options);
 }
 

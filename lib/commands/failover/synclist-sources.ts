@@ -1,22 +1,10 @@
-import { isDeepStrictEqual } from 'node:util';
 import { addHeading, toFailure } from '../../findings/finding';
-import { isBelow } from '../../host/files/paths';
-import { trackWait } from '../../host/waiting';
 import { queryCluster } from '../../inspection/facts/cluster';
-import { packaged } from '../../inspection/facts/unshared-paths';
-import { Deadline, sleep } from '../../ocf/deadline';
-import { awaitListings, freshComparison, staleSeconds } from '../../readiness/comparison/facts';
-import { siteTemplates, synclistFinding, templateFinding } from '../../readiness/comparison/file-findings';
-import { knownSavedFiles } from '../../readiness/comparison/moving-listing';
+import { Deadline } from '../../ocf/deadline';
+import { readComparison, staleSeconds } from '../../readiness/comparison/facts';
+import { synclistFinding, templateFinding } from '../../readiness/comparison/file-findings';
 import { makePair } from '../../readiness/comparison/pair';
-import { knownScope } from '../../readiness/comparison/refresh';
-import { readScope, readSources, type TableScope } from '../../readiness/comparison/scope';
-import { watchPeriodMs } from '../../readiness/comparison/source-watch';
-import { virtualAddressesHere } from '../../resources/vip/state';
-import { dataSetInUse } from '../../xcat/attached-data';
 
-/** An xcatd that hangs must not hold up the move. */
-const tablesMs = 10_000;
 const clusterMs = 30_000;
 
 const refusals = [
@@ -24,44 +12,17 @@ const refusals = [
   { id: 'templates-differ', judge: templateFinding },
 ] as const;
 
-/** On the active node, the scope if a synclist has changed since the timer last read them. Never throws. */
-export async function changedScope(): Promise<TableScope | undefined> {
-  const directory = dataSetInUse()?.directory;
-  if (directory === undefined) return undefined;
-  const limit = Deadline.in(tablesMs);
-  try {
-    if (isDeepStrictEqual(await readSources({}, directory, limit), knownScope()?.sources ?? [])) return undefined;
-    return await readScope({}, { directory, virtual: virtualAddressesHere().map(({ ip }) => ip) }, limit);
-  } catch {
-    return undefined;
-  }
-}
-
-/** The active node notices an edit at its next look, which follows any listing that it is making. */
-async function awaitLatestEdits(activeNode: string): Promise<void> {
-  await awaitListings([activeNode]);
-  await sleep(2 * watchPeriodMs);
-  await awaitListings([activeNode]);
-}
-
 /**
- * Refuses a move after which a source of a synclist or a template would be in conflict. What could not be compared does not stop it.
- * @throws Failure `synclists-differ`, `templates-differ`.
+ * Refuses a move after which a source of a synclist or a template would be in conflict, by the reports that its plan has asked for. What
+ * could not be compared does not stop it. @throws Failure `synclists-differ`, `templates-differ`.
  */
-export async function requireSameSources(changed: TableScope | undefined): Promise<void> {
-  const tables = changed ?? knownScope();
-  const namesOwnFiles = knownSavedFiles()?.used.some(
-    ({ path, use }) => use !== 'credentials' && !isBelow(path, packaged),
-  );
-  if (!tables?.sources.length && siteTemplates(tables).length === 0 && !namesOwnFiles) return;
-  const cluster = await queryCluster({ deadline: Deadline.in(clusterMs) });
+export async function requireSameSources(): Promise<void> {
+  const deadline = Deadline.in(clusterMs);
+  const cluster = await queryCluster({ deadline });
   const { node, situation } = cluster;
   const { activeNode } = situation;
   if (activeNode === undefined) return;
-  const listings = await trackWait("the comparison of the templates and the synclists' sources", async () => {
-    if (activeNode !== node) await awaitLatestEdits(activeNode);
-    return freshComparison(cluster, changed, refusals);
-  }).catch(() => undefined);
+  const listings = await readComparison(cluster, deadline).catch(() => undefined);
   const own = listings?.own && { ...listings.own, node };
   if (!own?.scope.tables) return;
   for (const peer of listings?.others ?? []) {

@@ -6,12 +6,13 @@ import { type ClusterStatus, failedActionText, isInTransition, readClusterStatus
 import { unitFindings } from '../../features/units/checks';
 import { unitStates, unitTimeouts } from '../../features/units/resources';
 import { addHeading, findingText } from '../../findings/finding';
+import { trackWait } from '../../host/waiting';
 import { simulateMove } from '../../inspection/placement/simulation';
 import { nodeFinding } from '../../inspection/rules/takeover-obstacles';
 import { Deadline } from '../../ocf/deadline';
 import { errorText, Failure } from '../../ocf/failure';
 import { queryCib, waitForIdleCluster } from '../../pacemaker/access';
-import { readReadiness } from '../../readiness/exchange';
+import { askForReports, readReadiness } from '../../readiness/exchange';
 import { readinessText } from '../../readiness/verdict';
 import {
   clearCommand,
@@ -33,11 +34,10 @@ import {
 } from './failover-state';
 import { requireFreeSpace } from './free-space';
 import { failedStopsAndFencing, newFailures, requireNoFailedStop } from './incidents';
-import { requireTargetPackages } from './missing-services';
 import type { FailoverAction, FailoverIo, FailoverOptions, FailoverPlan } from './plan';
-import { requireNoSecondMount } from './second-mount';
 import { type Cleanup, cleanupsFor, runCleanups } from './second-try';
 import { banUntilMoved, stickinessBan } from './stickiness';
+import { requireFitTargets } from './target';
 
 const silenceMs = 30_000;
 const progressMs = 5000;
@@ -49,13 +49,14 @@ const moveMs = resourceDefinitions
 
 /**
  * Plans a failover with Pacemaker: request a move of the group and wait for it. The move constraint is always cleared, because it would
- * keep the group from failing over. Other constraints are left alone.
- * @throws Failure as readFailoverState, requireTargetNodes, requireFreeSpace, requireTargetPackages and requireNoSecondMount.
+ * keep the group from failing over. Other constraints are left alone. Unless the move is forced or `isTested`, the targets test their readiness.
+ * @throws Failure as readFailoverState, requireTargetNodes, requireFreeSpace and requireFitTargets.
  */
 export async function planWithPacemaker(
   direction: FailoverAction,
   deadline: Deadline,
-  { force, dryRun = false }: FailoverOptions,
+  { force = false }: FailoverOptions,
+  isTested: boolean,
 ): Promise<FailoverPlan> {
   const failoverState = await readFailoverState(deadline, force);
   const { node, parameters, leftovers, situation } = failoverState;
@@ -80,10 +81,7 @@ export async function planWithPacemaker(
   const targets = requireTargetNodes(failoverState, direction, forecast, force);
   const cleanups = cleanupsOn(targets);
   if (!force) await requireFreeSpace(failoverState, deadline);
-  const [unchecked] = await Promise.all([
-    force ? [] : requireTargetPackages(targets, failoverState, dryRun, deadline),
-    requireNoSecondMount(targets, failoverState, dryRun, deadline),
-  ]);
+  const unanswered = await requireFitTargets(targets, failoverState, force);
   const requestedMove: RequestedMove = { resource: groupId, way: direction === 'activate' ? 'to' : 'from', node };
   const ban = direction === 'activate' ? stickinessBan(forecast, node) : undefined;
   const ofBan = ban ? [moveCommand(ban), clearCommand(ban)] : [];
@@ -94,7 +92,6 @@ export async function planWithPacemaker(
     : [moveCommand(requestedMove), ...ofCleanups, ...ofBan, clearCommand(requestedMove)];
   const plan = [...cleared, ...commands.map((words) => words.join(' '))];
   const go = async (work: FailoverIo) => {
-    for (const target of unchecked) work.show.say(`${target} does not report its packages: it may lack a service`);
     await clearLeftovers(work);
     const now = await (staysHere
       ? retryInPlace(failoverState, cleanups, work)
@@ -107,14 +104,22 @@ export async function planWithPacemaker(
   const from =
     direction === 'deactivate' ? node : situation.resources.flatMap(({ nodes }) => nodes).find((name) => name !== node);
   const stops = from === undefined ? undefined : { node: from, isHere: from === node };
-  // A failed readiness test only causes a warning: the result may be minutes old, and the fault already repaired.
-  const warnings = await readReadiness(failoverState, deadline).then(
+  const isAsked = !force && !isTested && unanswered.length === 0 && situation.activeNode !== undefined;
+  const readVerdicts = async () => {
+    const test = () =>
+      trackWait(`the readiness test of ${targets.join(', ')}`, () => askForReports(failoverState, 'move'));
+    const answers = isAsked ? await test() : undefined;
+    return readReadiness(failoverState, Deadline.in(silenceMs), answers);
+  };
+  // A failed readiness test only causes a warning: a node with a fault may still be the better one.
+  const ofVerdicts = await readVerdicts().then(
     (verdicts) =>
       verdicts
         .filter((verdict) => targets.includes(verdict.node))
         .flatMap((verdict) => verdict.reasons.map((reason) => addHeading(readinessText(verdict), reason))),
     (error: unknown) => [`the result of the readiness test could not be read: ${errorText(error)}`],
   );
+  const warnings = [...unanswered.map((why) => `${why}, so its packages and mounts are not checked`), ...ofVerdicts];
   return { parameters, plan, currentState: standing, stops, warnings, execute: go };
 }
 

@@ -64,6 +64,11 @@ export function startRecordingProbes(
   return replaceTable(table, body, deadline);
 }
 
+/** nft's listing of all rules, without those that record the probes. */
+export function withoutProbeTable(ruleset: string): string {
+  return ruleset.replace(new RegExp(`^table ${table} \\{$.*?^\\}\\n?`, 'ms'), '');
+}
+
 /** Never throws. */
 export function stopRecordingProbes(deadline: Deadline): Promise<void> {
   return removeTable(table, deadline).catch(() => undefined);

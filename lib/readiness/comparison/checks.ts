@@ -8,9 +8,9 @@ import { globMatcher } from './compared-paths';
 import { comparisons, type HostComparison, runComparisons } from './comparisons';
 import { type ComparisonFacts, type NodeListings, type Peer, staleSeconds } from './facts';
 import type { DetailedFinding } from './file-findings';
-import { keyAdvice } from './key';
 import { makePair } from './pair';
 import { compareTimer } from './refresh';
+import { keyAdvice } from './report';
 import { passiveJobFindings } from './state-findings';
 
 const reportingId = 'nodes-reporting';

@@ -82,7 +82,7 @@ export function synclistFinding(pair: Pair): DetailedFinding {
 }
 
 /** The site's own templates, package lists and scripts among the files that tables name. An upgrade changes none of them. */
-export function siteTemplates(tables: TableScope | undefined): string[] {
+function siteTemplates(tables: TableScope | undefined): string[] {
   return tables?.named.filter((name) => !isBelow(name, packaged)) ?? [];
 }
 
@@ -170,8 +170,7 @@ function fromTables(
 }
 
 /** A verdict is shown in the log, by `status`, and by `check` itself. */
-const adviceInVerdict =
-  'xcatha-setup check gives the commands with its own comparison; if that finds no difference, wait five minutes for the next test';
+const adviceInVerdict = 'xcatha-setup check gives the commands';
 
 const notAll = 'not all files were compared';
 const gapAdvice = remedy`if this lasts, see ${{ command: 'journalctl -u xcatha-compare' }}; share a large tree with --share, or list it in ${ignoreFile}`;

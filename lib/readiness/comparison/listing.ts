@@ -5,7 +5,8 @@ import type { SavedListing } from '../../resources/host-files/report';
 import type { Job } from './jobs';
 import type { Scope } from './scope';
 
-// Hosts with other releases read a listing: add fields, but change none. A new way to compute digests needs a new `format` in report.ts.
+// Hosts with other releases read a listing: add fields, but change none. A new way to compute digests needs a new `format` in
+// pacemaker/attribute-records.ts.
 
 /**
  * `synclists`, `credentials` and `named` come from xCAT's tables. `xcat` is /opt/xcat, `services` the configuration of what answers at the
@@ -59,12 +60,14 @@ export interface Listing {
   readonly jobs: readonly Job[];
   /** Undefined on the active node. */
   readonly ownCopy?: PassiveWrites | undefined;
-  /** Whether the host would install the management node's files. Release 0.12.0 does not. */
+  /** Whether the host would install the management node's files. */
   readonly movesFiles?: true;
   /** On the active node, those files. Undefined while it cannot save them. */
   readonly savedFiles?: SavedListing | undefined;
   /** On a passive node, what it has of them. */
   readonly ownFiles?: OwnListing | undefined;
+  /** On the active node, why the last reading of xCAT's tables has failed. */
+  readonly tablesError?: string | undefined;
 }
 
 export interface HostListing extends Listing {

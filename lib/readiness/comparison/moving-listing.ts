@@ -19,7 +19,7 @@ import { type Header, readListing } from './report';
 // The part of a host's listing that is about the files which move.
 
 /** The management node's files, as of this node's last listing. */
-export function knownSavedFiles(): SavedListing | undefined {
+function knownSavedFiles(): SavedListing | undefined {
   return loadCached<SavedListing>('saved-files') ?? undefined;
 }
 
@@ -28,19 +28,19 @@ export function rememberSavedFiles(saved: SavedListing | undefined): Promise<voi
 }
 
 /**
- * For the active node. A `demand` for a listing has the latest edits saved first. While saving fails there are no `savedFiles`, because the
+ * For the active node. For a command, the latest edits are saved first. While saving fails there are no `savedFiles`, because the
  * next node would not get the edits. Never throws.
  */
 export async function listSavedFiles(
-  demand: { readonly isSaved?: boolean; readonly tables?: unknown } | undefined,
+  isForCommand: boolean,
   others: ReadonlyMap<string, Header>,
   key: Buffer,
   deadline: Deadline,
 ): Promise<{ readonly savedFiles: SavedListing | undefined; readonly hasUnsettledSources: boolean }> {
   await succeeds(keepEqualEdits(others, key, deadline));
   // A table may have been changed without xCAT, or by an xcatd that has run since before the upgrade of xcatha.
-  if (demand?.tables) await succeeds(copyFileTables(['osimage', 'linuximage'], deadline));
-  if ((demand && !demand.isSaved) || !readLastRun()?.listing) await settleInChild('save', deadline);
+  if (isForCommand) await succeeds(copyFileTables(['osimage', 'linuximage'], deadline));
+  if (isForCommand || !readLastRun()?.listing) await settleInChild('save', deadline);
   const { unsettled, failure } = readReport();
   const savedFiles = failure ? undefined : readLastRun()?.listing;
   if (JSON.stringify(savedFiles) !== JSON.stringify(knownSavedFiles())) await rememberSavedFiles(savedFiles);

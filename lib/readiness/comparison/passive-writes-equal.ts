@@ -8,10 +8,10 @@ import { run } from '../../host/programs/run';
 import { sharedStorage } from '../../host/storage/storage';
 import type { Deadline } from '../../ocf/deadline';
 import { tryCall } from '../../ocf/failure';
-import { type Attribute, nodeAttributes, noValue, readAttribute, setAttribute } from '../../pacemaker/node-attributes';
-import { attachedPaths } from '../../xcat/attached-data';
-import { cached, loadCached, saveCached } from '../cache';
-import { keyedDigest, seal, unseal } from './report';
+import { attachedPaths, dataSetInUse } from '../../xcat/attached-data';
+import { cached } from '../cache';
+import { ask } from '../questions';
+import { keyedDigest, reportKey } from './report';
 
 // A file that was written on both hosts, as by Ansible, is not lost. A node that cannot read the shared one asks the active node.
 
@@ -20,30 +20,30 @@ type Digests = Readonly<Record<string, string>>;
 
 /** The stamps of this node's files that were once equal. They stay no finding if the shared ones change later. */
 const equalFile = '/var/lib/xcatha/own-copy-equal.json';
-/** What one run compares. The paths and digests must fit into an attribute. */
+/** What one run compares. */
 const limit = { files: 300, bytes: 256 * 1024 * 1024, ms: 15_000 };
 
 export interface SharedAccess {
   readonly key: Buffer;
   readonly directory: string | undefined;
+  /** Undefined if it is this one, or none. */
+  readonly activeNode?: string | undefined;
 }
 
 /** Returns those of this node's files that have not been found equal to the shared ones. `own` says where it has them. Throws system errors. */
 export async function withoutEqualFiles(
   paths: readonly string[],
   own: (path: string) => string,
-  { key, directory }: SharedAccess,
+  access: SharedAccess,
   deadline: Deadline,
 ): Promise<string[]> {
+  const { key } = access;
   const known = (tryParseJson(readLocalFile(equalFile)) ?? {}) as Record<string, string>;
   const files = paths.flatMap((path) => {
     const stats = tryCall(() => lstatSync(own(path)));
     return stats && changeStamp(stats) !== known[path] ? [{ path, size: stats.size, stamp: changeStamp(stats) }] : [];
   });
-  if (files.length === 0) {
-    await send(nodeAttributes.ownDigests, {}, key, deadline);
-    return [];
-  }
+  if (files.length === 0) return [];
   const batch: typeof files = [];
   let bytes = 0;
   for (const file of [...files].sort((one, other) => one.size - other.size).slice(0, limit.files)) {
@@ -51,47 +51,53 @@ export async function withoutEqualFiles(
     if (bytes <= limit.bytes) batch.push(file);
   }
   const names = batch.map(({ path }) => path);
-  const readOwn = () => digestsOf(names, own, (words) => run('find', words, { deadline, timeoutMs: limit.ms }));
+  const readOwn = () => digestsOf(names, own, (words) => run('find', words, { deadline, timeoutMs: limit.ms }), key);
   const mine = await cached('own-digests', readOwn, { key: keyedDigest(batch, key), maxSeconds: 300 });
-  const shared = {
-    ...(await received(nodeAttributes.sharedDigests, key, deadline)),
-    ...(await sharedDigests('own', mine, directory, deadline)),
-  };
+  const shared = await sharedDigests(Object.keys(mine), access, deadline);
   const isEqual = (path: string) => mine[path] !== undefined && mine[path] === shared[path];
   const equal = batch.filter(({ path }) => isEqual(path)).map(({ path, stamp }) => [path, stamp]);
   if (equal.length > 0) await replaceFile(equalFile, JSON.stringify({ ...known, ...Object.fromEntries(equal) }), 0o600);
-  const asked = Object.entries(mine).filter(([path]) => !isEqual(path));
-  await send(nodeAttributes.ownDigests, Object.fromEntries(asked), key, deadline);
   return files.map(({ path }) => path).filter((path) => !isEqual(path));
 }
 
-/** On the active node, publishes the digests of the shared files that the nodes ask about. @throws Failure as runOk. */
-export async function answerAboutSharedFiles({ key, directory }: SharedAccess, deadline: Deadline): Promise<void> {
+/** The active node reads the files that this one cannot. Finds none if that does not answer either. */
+async function sharedDigests(paths: readonly string[], access: SharedAccess, deadline: Deadline): Promise<Digests> {
+  const { key, directory, activeNode } = access;
+  const read = async () => {
+    const found = directory === undefined ? {} : await readSharedDigests(paths, directory, key, deadline);
+    const missing = paths.filter((path) => !(path in found));
+    if (missing.length === 0 || activeNode === undefined) return found;
+    return { ...found, ...(await ask(activeNode, 'digests', missing, deadline.within(limit.ms)).catch(() => ({}))) };
+  };
+  return cached('shared-digests', read, { key: keyedDigest(paths, key), maxSeconds: 30 });
+}
+
+/** Answers the question `digests`. */
+export async function answerDigests(paths: readonly string[], deadline: Deadline): Promise<Digests> {
+  const [directory, key] = [dataSetInUse()?.directory, reportKey()];
   const attached = attachedPaths().map(({ path }) => path);
-  const asked = attached.length > 0 ? await received(nodeAttributes.ownDigests, key, deadline) : {};
-  const allowed = Object.fromEntries(Object.entries(asked).filter(([path]) => isBelow(path, attached)));
-  await send(nodeAttributes.sharedDigests, await sharedDigests('asked', allowed, directory, deadline), key, deadline);
+  const allowed = paths.filter((path) => isBelow(path, attached));
+  return directory !== undefined && key ? readSharedDigests(allowed, directory, key, deadline) : {};
 }
 
 /** Finds none where the storage is not mounted, or does not answer. */
-async function sharedDigests(
-  name: string,
-  asked: Digests,
-  directory: string | undefined,
+function readSharedDigests(
+  paths: readonly string[],
+  directory: string,
+  key: Buffer,
   deadline: Deadline,
 ): Promise<Digests> {
-  if (directory === undefined || Object.keys(asked).length === 0) return {};
   const find = (words: readonly string[]) =>
     sharedStorage(directory, deadline, limit.ms).run(['/usr/bin/find', ...words]);
-  const read = () => digestsOf(Object.keys(asked), (path) => directory + path, find).catch(() => ({}));
-  return cached(`shared-digests-${name}`, read, { key: JSON.stringify(asked), maxSeconds: 20 });
+  return digestsOf(paths, (path) => directory + path, find, key).catch(() => ({}));
 }
 
-/** `place` says where a path is read. A link counts by its target. */
+/** `place` says where a path is read. A link counts by its target. The digests are keyed, because a shared file may hold a password. */
 async function digestsOf(
   paths: readonly string[],
   place: (path: string) => string,
   find: (words: readonly string[]) => Promise<{ readonly stdout: string }>,
+  key: Buffer,
 ): Promise<Digests> {
   if (paths.length === 0) return {};
   const links = ['-type', 'l', '-printf', 'to:%l  %p\\0'];
@@ -99,18 +105,6 @@ async function digestsOf(
   const { stdout } = await find([...paths.map(place), '-maxdepth', '0', ...links, '-o', ...files]);
   const found = new Map([...stdout.matchAll(/([^\0]+?) {2}(\/[^\0]*)\0/g)].map(([, digest, path]) => [path, digest]));
   return Object.fromEntries(
-    paths.filter((path) => found.has(place(path))).map((path) => [path, found.get(place(path)) ?? '']),
+    paths.filter((path) => found.has(place(path))).map((path) => [path, keyedDigest([found.get(place(path))], key)]),
   );
-}
-
-async function send(attribute: Attribute, digests: Digests, key: Buffer, deadline: Deadline): Promise<void> {
-  const isEmpty = Object.keys(digests).length === 0;
-  if (isEmpty && !loadCached(attribute.name)) return;
-  await setAttribute(attribute, isEmpty ? noValue : seal(digests, key), { deadline });
-  await saveCached(attribute.name, !isEmpty);
-}
-
-async function received(attribute: Attribute, key: Buffer, deadline: Deadline): Promise<Digests> {
-  const texts = [...(await readAttribute(attribute, deadline)).values()];
-  return Object.assign({}, ...texts.map((text) => unseal<Digests>(text, key)));
 }

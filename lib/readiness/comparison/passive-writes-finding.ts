@@ -16,7 +16,8 @@ import { isChangedByMasking } from '../../ocf/secrets';
 import type { PassiveWrites } from './listing';
 import type { Pair } from './pair';
 import { passiveWritesFile } from './passive-writes';
-import type { Header, ReadError } from './report';
+import type { Header } from './report';
+import type { ReadError } from '../../pacemaker/attribute-records';
 
 /** For `status`, which reads only the heads of the nodes' reports. */
 export function ownWritesNotes(heads: ReadonlyMap<string, Header | ReadError>): Finding[] {

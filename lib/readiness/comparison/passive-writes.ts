@@ -16,7 +16,7 @@ import { xcatPackageFiles } from '../../xcat/packaged-files';
 import { loadCached, saveCached, stateDirectory } from '../cache';
 import { globMatcher } from './compared-paths';
 import type { PassiveWrites } from './listing';
-import { answerAboutSharedFiles, type SharedAccess, withoutEqualFiles } from './passive-writes-equal';
+import { type SharedAccess, withoutEqualFiles } from './passive-writes-equal';
 import { type CachedResult, cacheResult } from './tracked-files';
 
 // On a passive node, /install and the other shared paths are its own directories, which the shared data covers at a takeover. They may hold
@@ -72,7 +72,6 @@ export async function findPassiveWrites(
   const attached = dataSetInUse();
   const coveredAt = attached?.since;
   if (attached && coveredAt === undefined) return undefined;
-  await answerAboutSharedFiles(given.shared, deadline);
   const kept = (tryParseJson(readLocalFile(sinceFile)) ?? {}) as PassiveWritesSearch['since'];
   const since = Object.fromEntries(Object.entries(given.since).map(([path, time]) => [path, kept[path] ?? time]));
   const saved = loadCached<Progress>('own-copy') ?? { queue: [], found: [], isSearched: false };

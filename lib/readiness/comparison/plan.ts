@@ -2,6 +2,7 @@ import { type Finding, type Message, shortListText } from '../../findings/findin
 import { remedyText } from '../../findings/remedy';
 import { Deadline } from '../../ocf/deadline';
 import { errorText } from '../../ocf/failure';
+import { keyFromCorosync } from '../../pacemaker/attribute-records';
 import { type AccountsForecast, forecastAccounts, summarizeHost } from '../../resources/host-files/accounts/settle';
 import { readHostRecord } from '../../resources/host-files/host-record';
 import { movesAccounts } from '../../resources/host-files/own-files';
@@ -9,11 +10,10 @@ import { listOwnFiles } from '../../resources/host-files/passive';
 import { obstacleFindings } from './checks';
 import { ignoreFile } from './compared-paths';
 import { comparisons, runComparisons } from './comparisons';
-import { readPeers } from './facts';
-import { keyFromCorosync, keyFromXcatCa } from './key';
+import { readReports } from './facts';
 import { exclusionsOf } from './moving-files';
 import { makePair } from './pair';
-import { reportKey } from './refresh';
+import { keyFromXcatCa, reportKey } from './report';
 import { localJobs, scanHost } from './scan';
 import { passiveJobFindings } from './state-findings';
 
@@ -48,7 +48,11 @@ export async function comparisonForPlan(host: Newcomer): Promise<WarningsAndNote
   try {
     const deadline = Deadline.in(limitMs);
     const key = keyFromCorosync() ?? (await keyFromXcatCa(host.directory, deadline));
-    const others = await readPeers(host, key, deadline);
+    const others = await readReports(
+      host.clusterNodes.filter((node) => node !== host.node),
+      key,
+      deadline,
+    );
     const peers = others.filter((one) => 'listing' in one);
     const peer = peers.find(({ listing }) => listing.isActive) ?? peers[0];
     if (!key || !peer) {
@@ -86,9 +90,7 @@ export async function accountsForPlan({
   clusterNodes,
 }: Pick<Newcomer, 'node' | 'clusterNodes'>): Promise<Message[]> {
   try {
-    const all = (await readPeers({ node: '', clusterNodes }, reportKey(), Deadline.in(limitMs))).filter(
-      (one) => 'listing' in one,
-    );
+    const all = (await readReports(clusterNodes, reportKey(), Deadline.in(limitMs))).filter((one) => 'listing' in one);
     const active = all.find(({ listing }) => listing.savedFiles);
     const saved = active?.listing.savedFiles;
     const { isIgnored } = exclusionsOf(

@@ -1,34 +1,39 @@
-import { createCipheriv, createDecipheriv, createHmac, randomBytes } from 'node:crypto';
-import { deflateSync, inflateSync } from 'node:zlib';
+import { createHmac } from 'node:crypto';
+import { anyObject, type Validator } from '../../host/files/json';
 import { bootId } from '../../host/run-state';
+import { sharedStorage } from '../../host/storage/storage';
 import type { Deadline } from '../../ocf/deadline';
-import { succeeds, tryCall } from '../../ocf/failure';
-import { attributeOf, nodeAttributes, noValue, readAttribute, setAttribute } from '../../pacemaker/node-attributes';
+import { succeeds } from '../../ocf/failure';
+import {
+  keyFrom,
+  keyFromCorosync,
+  onlyReadable,
+  publishRecord,
+  type ReadError,
+  RecordTooLong,
+  readRecordsOrErrors,
+} from '../../pacemaker/attribute-records';
+import { nodeAttributes, noValue, setAttribute } from '../../pacemaker/node-attributes';
+import { configurationDirectory } from '../../xcat/layout';
+import { loadCached } from '../cache';
 import type { Listing } from './listing';
 
-// A host's report is its listing, in as many private node attributes as that takes, and a short head. Every member of haclient can read and
-// write these attributes, so both parts are encrypted and authenticated.
+// A host's report is its listing and a short header. It holds secrets, so a host without a key publishes none.
 
-const format = 1;
-const cipher = 'aes-256-gcm';
-const [nonceBytes, tagBytes] = [12, 16];
-/** A program's argument, and Pacemaker's answer with the values of two nodes, hold 128 KiB. */
-const pageLength = 60_000;
-const pageLimit = 32;
+export const keyAdvice =
+  'give both hosts the same /etc/corosync/authkey, readable by root only; corosync-keygen creates one';
 
 export interface Header {
-  readonly format: number;
-  /** The host's boot id, by which it knows its own head. */
+  /** The host's boot id, by which it knows its own header. */
   readonly boot: string;
   /** When it last found its listing to be current, in seconds since 1970. */
   readonly at: number;
-  /** The demands for a new listing that it has met. */
-  readonly demands: readonly string[];
   /** A digest of the listing, and one of its scope. */
   readonly id: string;
   readonly scopeId: string;
+  /** Changes with the listing, and with every other change of the host that it notices. */
+  readonly stateId: string;
   readonly isActive: boolean;
-  readonly pages: number;
   /** Whether its own /install or /tftpboot has files that were written while it was passive. */
   readonly hasOwnWrites?: boolean | undefined;
   /** Whether it is active, and lacks some of the management node's files or cannot save them. */
@@ -37,103 +42,91 @@ export interface Header {
   readonly ignored?: readonly string[];
 }
 
-export type ReadError = 'other-key' | 'other-release';
+/** The key of the reports: corosync's, or that of keyFromXcatCa once `refreshReport` has run. */
+export function reportKey(): Buffer | undefined {
+  const saved = loadCached<string>('key');
+  return keyFromCorosync() ?? (saved ? Buffer.from(saved, 'base64') : undefined);
+}
+
+/** From the key of xCAT's certificate authority. Undefined if this host cannot read the shared directory. */
+export async function keyFromXcatCa(directory: string, deadline: Deadline): Promise<Buffer | undefined> {
+  const file = `${directory}${configurationDirectory}/ca/private/ca-key.pem`;
+  const read = await sharedStorage(directory, deadline.within(5000))
+    .run(['/bin/cat', '--', file])
+    .catch(() => undefined);
+  return read?.code === 0 && read.stdout !== '' ? keyFrom(read.stdout) : undefined;
+}
 
 export function keyedDigest(value: object, key: Buffer): string {
   return createHmac('sha256', key).update(JSON.stringify(value)).digest('base64url').slice(0, 16);
 }
 
-export function seal(value: object, key: Buffer): string {
-  const nonce = randomBytes(nonceBytes);
-  const stream = createCipheriv(cipher, key, nonce);
-  const text = Buffer.concat([stream.update(deflateSync(JSON.stringify(value))), stream.final()]);
-  return Buffer.concat([nonce, stream.getAuthTag(), text]).toString('base64url');
-}
-
-/** Undefined unless the text was sealed with this key, and is whole. */
-export function unseal<T>(text: string, key: Buffer): T | undefined {
-  return tryCall(() => {
-    const bytes = Buffer.from(text, 'base64url');
-    const stream = createDecipheriv(cipher, key, bytes.subarray(0, nonceBytes), { authTagLength: tagBytes });
-    stream.setAuthTag(bytes.subarray(nonceBytes, nonceBytes + tagBytes));
-    const packed = Buffer.concat([stream.update(bytes.subarray(nonceBytes + tagBytes)), stream.final()]);
-    return JSON.parse(inflateSync(packed).toString()) as T;
-  });
-}
-
-/** The heads of all nodes that have one, this node's included; none where Pacemaker does not run. */
+/** The headers of all nodes that have one, this node's included. Without a key, none can be read. */
 export async function readHeaders(
   key: Buffer | undefined,
   deadline: Deadline,
 ): Promise<Map<string, Header | ReadError>> {
-  const texts = await readAttribute(nodeAttributes.listingHead, deadline);
-  return new Map([...texts].map(([node, text]) => [node, openHeader(text, key)]));
+  const headers = await readRecordsOrErrors(
+    nodeAttributes.listingHeader,
+    anyObject as Validator<Header>,
+    deadline,
+    key,
+  );
+  return key ? headers : new Map([...headers.keys()].map((node) => [node, 'other-key']));
 }
 
-function openHeader(text: string, key: Buffer | undefined): Header | ReadError {
-  const head = key && unseal<Header>(text, key);
-  if (head === undefined) return 'other-key';
-  return head.format === format ? head : 'other-release';
+/** The state ids of this node and of the active one, as far as they have published them. */
+export async function readStateIds(deadline: Deadline): Promise<string[]> {
+  const headers = [...onlyReadable(await readHeaders(reportKey(), deadline)).values()];
+  return headers.filter(({ boot, isActive }) => isActive || boot === bootId()).map(({ stateId }) => stateId);
 }
 
-/** Undefined if the pages do not fit the head, as while the node replaces them. */
+/** Undefined unless it is the listing of this header, as while the node replaces it. */
 export async function readListing(
   node: string,
-  head: Header,
+  header: Header,
   key: Buffer,
   deadline: Deadline,
 ): Promise<Listing | undefined> {
-  let text = '';
-  for (let page = 0; page < head.pages; page++)
-    text += await attributeOf(node, nodeAttributes.listingPage(page), deadline);
-  const sealed = unseal<{ readonly id: string; readonly listing: Listing }>(text, key);
-  return sealed?.id === head.id ? sealed.listing : undefined;
+  const shape = anyObject as Validator<{ readonly id: string; readonly listing: Listing }>;
+  const all = await readRecordsOrErrors(nodeAttributes.listing, shape, deadline, key, (one) => one === node);
+  const found = all.get(node);
+  return typeof found === 'object' && found.id === header.id ? found.listing : undefined;
 }
 
-/** Replaces this node's pages, and returns their number. @throws Failure as runOk. */
-export async function publishListing(listing: Listing, id: string, key: Buffer, deadline: Deadline): Promise<number> {
-  const text = seal({ id, listing }, key);
-  const pages = Math.ceil(text.length / pageLength);
-  if (pages > pageLimit) return publishListing(withoutLargestSection(listing), id, key, deadline);
-  for (let page = 0; page < pages; page++) {
-    const value = text.slice(page * pageLength, (page + 1) * pageLength);
-    await setAttribute(nodeAttributes.listingPage(page), value, { deadline });
+/** @throws Failure as runOk. */
+export async function publishListing(listing: Listing, id: string, key: Buffer, deadline: Deadline): Promise<void> {
+  try {
+    await publishRecord(nodeAttributes.listing, { id, listing }, deadline, key);
+  } catch (error) {
+    if (!(error instanceof RecordTooLong)) throw error;
+    await publishListing(withoutLargestSection(listing, error.message), id, key, deadline);
   }
-  return pages;
 }
 
 /** What is only compared for a note goes first. */
-function withoutLargestSection(listing: Listing): Listing {
+function withoutLargestSection(listing: Listing, limit: string): Listing {
   const sizes = Object.entries(listing.sections).map(([name, { files }]) => [name, Object.keys(files).length] as const);
   sizes.sort((one, other) => other[1] - one[1]);
   const [name = '', size = 0] =
     sizes.find(([one, count]) => count > 0 && ['other', 'local'].includes(one)) ?? sizes[0] ?? [];
-  const limit = `the limit of ${(pageLimit * pageLength) / 1000} kB`;
   if (size === 0) throw new Error(`this host's listing exceeds ${limit}`);
   const gap = `the names of ${size} files exceed ${limit}`;
   return { ...listing, sections: { ...listing.sections, [name]: { files: {}, gap } } };
 }
 
 /** @throws Failure as runOk. */
-export function publishHeader(head: Omit<Header, 'format'>, key: Buffer, deadline: Deadline): Promise<void> {
-  return setAttribute(nodeAttributes.listingHead, seal({ ...head, format }, key), { deadline });
+export function publishHeader(header: Header, key: Buffer, deadline: Deadline): Promise<void> {
+  return publishRecord(nodeAttributes.listingHeader, header, deadline, key);
 }
 
 /** Tells the other nodes that this one has no key. @throws Failure as runOk. */
 export function publishNoKeyHeader(deadline: Deadline): Promise<void> {
-  return setAttribute(nodeAttributes.listingHead, 'no-key', { deadline });
-}
-
-/** Frees the pages from `first` up to `end`. Never throws. */
-export async function deleteReportPages(first: number, end: number, deadline: Deadline): Promise<void> {
-  for (let page = first; page < end; page++)
-    await succeeds(setAttribute(nodeAttributes.listingPage(page), noValue, { deadline }));
+  return setAttribute(nodeAttributes.listingHeader, 'no-key', { deadline });
 }
 
 /** For a node that leaves the pair. Never throws. */
-export async function withdrawReport(key: Buffer | undefined, deadline: Deadline): Promise<void> {
-  const heads = await readHeaders(key, deadline);
-  await succeeds(setAttribute(nodeAttributes.listingHead, noValue, { deadline }));
-  for (const head of heads.values())
-    if (typeof head === 'object' && head.boot === bootId()) await deleteReportPages(0, head.pages, deadline);
+export async function withdrawReport(deadline: Deadline): Promise<void> {
+  for (const attribute of [nodeAttributes.listingHeader, nodeAttributes.listing])
+    await succeeds(setAttribute(attribute, noValue, { deadline }));
 }

@@ -262,7 +262,7 @@ async function listPackages(
 }
 
 /** The kernel's settings for routing packets of other hosts. */
-function forwarding(): Listing['forwarding'] {
+export function forwarding(): Listing['forwarding'] {
   const settings = ['net.ipv4.ip_forward', 'net.ipv6.conf.all.forwarding'];
   return Object.fromEntries(settings.map((name) => [name, procText(`sys/${name.replaceAll('.', '/')}`).trim() || '0']));
 }

@@ -59,10 +59,10 @@ interface ScopeRequest {
   readonly isFromCheck?: boolean;
 }
 
-/** Finds the scope on the active node. `known` has the tables that have been read already. @throws Failure; system errors. */
-export async function readScope(known: TableRows, request: ScopeRequest, deadline: Deadline): Promise<TableScope> {
+/** Finds the scope on the active node. @throws Failure; system errors. */
+export async function readScope(request: ScopeRequest, deadline: Deadline): Promise<TableScope> {
   const { directory, virtual, isFromCheck = false } = request;
-  const tables = await readSeveralTables(scopeTables, async (table) => known[table] ?? readTable(table, deadline));
+  const tables = await readSeveralTables(scopeTables, (table) => readTable(table, deadline));
   const networks = networksToReach(tables);
   return {
     sources: await readSources(tables, directory, deadline),
@@ -70,16 +70,12 @@ export async function readScope(known: TableRows, request: ScopeRequest, deadlin
     users: sortedUnique(policyUsers(tables)),
     networks,
     connected: networks.filter((network) => virtual.some((ip) => networkContains(network, ip))),
-    managed: await managedAddresses({ ...known, ...tables }, isFromCheck, deadline),
+    managed: await managedAddresses(tables, isFromCheck, deadline),
   };
 }
 
 /** The synclists and their sources that stay on each host. @throws as readScope. */
-export async function readSources(known: TableRows, directory: string, deadline: Deadline): Promise<string[]> {
-  const tables = await readSeveralTables(
-    ['site', 'osimage'],
-    async (table) => known[table] ?? readTable(table, deadline),
-  );
+async function readSources(tables: TableRows, directory: string, deadline: Deadline): Promise<string[]> {
   const installdir = siteValues(tables).installdir || '/install';
   const defaults = (await defaultSynclists(installdir, directory, deadline)).map((path) => ({ path, environment: '' }));
   const texts = new Map<string, string>();

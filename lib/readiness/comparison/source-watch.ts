@@ -1,4 +1,3 @@
-import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
 import { lstatSync } from 'node:fs';
 import { uptimeSeconds } from '../../host/clock';
@@ -10,7 +9,6 @@ import { selfCommand } from '../../host/programs/self';
 import { sharedStorage, storageTimeoutMs } from '../../host/storage/storage';
 import { Deadline, sleep } from '../../ocf/deadline';
 import { succeeds, tryCall } from '../../ocf/failure';
-import { nodeAttributes, setAttribute } from '../../pacemaker/node-attributes';
 import { agedTables, copyFileTables, markedTables } from '../../resources/host-files/file-tables';
 import { type LastRun, readLastRun, settleInChild } from '../../resources/host-files/report';
 import { startedState } from '../../resources/services/started-services';
@@ -18,7 +16,7 @@ import { dataSetInUse } from '../../xcat/attached-data';
 
 // A power cut or a move may follow an edit at once. So the active node looks at the files that move every second, from xcatha-clients.
 
-export const watchPeriodMs = 1000;
+const watchPeriodMs = 1000;
 /** The pauses are this many times as long as the work, so that thousands of files, or one that always changes, cost little. */
 const pauseFactor = { look: 200, save: 2, listing: 4 };
 const longestPauseMs = 4000;
@@ -59,8 +57,6 @@ async function saveOnChange(listing: { isDue: boolean }, stop: AbortSignal): Pro
     const stamps = `${local}${await recentSharedStamps(watched?.shared ?? [])}`;
     if (stamps === savedStamps && !retry?.passed()) continue;
 
-    // The demand tells a move on another node to wait for the listing.
-    if (stamps !== savedStamps) await succeeds(setAttribute(nodeAttributes.listingDemand, randomUUID().slice(0, 8)));
     const saveBegan = performance.now();
     const failure = await settleInChild('save', Deadline.in(workMs), stop);
     const lastRun = readLastRun();
@@ -101,8 +97,8 @@ async function listWhenDue(listing: { isDue: boolean }, stop: AbortSignal): Prom
     const began = performance.now();
     if (listing.isDue) {
       listing.isDue = false;
-      const [program = '', ...args] = selfCommand(['compare', '--now']);
-      await succeeds(run(program, args, { input: '{"isSaved":true}', timeoutMs: workMs, stop }));
+      const [program = '', ...args] = selfCommand(['compare', '--saved']);
+      await succeeds(run(program, args, { timeoutMs: workMs, stop }));
     }
     pauseMs = (performance.now() - began) * pauseFactor.listing;
   }

@@ -2,7 +2,6 @@ import type { Deadline } from '../../ocf/deadline';
 import { nodeAttributes, setAttribute } from '../../pacemaker/node-attributes';
 import { publishFlushReport } from './flush-report';
 import { lastServed } from './generation';
-import { publishDiskMount } from './second-mount';
 
 /**
  * For the probe on a passive node: sets the attributes that a restart of Pacemaker erases. A probe that timed out would count as a second
@@ -10,11 +9,7 @@ import { publishDiskMount } from './second-mount';
  */
 export async function publishPassiveState(directory: string, deadline: Deadline): Promise<void> {
   const by = deadline.within(deadline.remaining() / 2);
-  await Promise.allSettled([
-    publishKnownGeneration(by),
-    publishFlushReport(directory, { deadline: by }),
-    publishDiskMount(directory, by),
-  ]);
+  await Promise.allSettled([publishKnownGeneration(by), publishFlushReport(directory, { deadline: by })]);
 }
 
 async function publishKnownGeneration(deadline: Deadline): Promise<void> {

@@ -5,8 +5,8 @@ import { singleNodeMount } from '../../host/storage/disk-holders';
 import { isSingleNodeFileSystem, readMounts } from '../../host/storage/mounts';
 import type { ActionContext } from '../../ocf/agent';
 import type { Deadline } from '../../ocf/deadline';
-import { Failure, succeeds, tryCall } from '../../ocf/failure';
-import { queryCib, readOnDiskCib } from '../../pacemaker/access';
+import { Failure, tryCall } from '../../ocf/failure';
+import { queryCib } from '../../pacemaker/access';
 import {
   type Cib,
   descendants,
@@ -16,7 +16,6 @@ import {
   primitives,
   type XmlElement,
 } from '../../pacemaker/cib';
-import { nodeAttributes, noValue, setAttribute } from '../../pacemaker/node-attributes';
 import { hostMountAt } from './disk-record';
 
 // A disk that a host has mounted outside the cluster. Its cache knows nothing of what the other host writes meanwhile, and the Filesystem
@@ -35,14 +34,6 @@ export function diskMountPoints(cib: Cib, directory: string): string[] {
     return [hostMountAt(mountPoint) ?? [], readMounts().filter((mount) => device && isMountOf(mount, device))].flat();
   });
   return [...new Set(mounts.filter(isSingleNodeFileSystem).map(({ mountPoint }) => mountPoint))];
-}
-
-/** For the probe on a passive node: tells a planned move whether the disk is mounted here. Never throws. */
-export async function publishDiskMount(directory: string, deadline: Deadline): Promise<void> {
-  const cib = await readOnDiskCib().catch(() => undefined);
-  if (!cib || filesystemResources(cib, directory).length === 0) return;
-  const [mountPoint] = diskMountPoints(cib, directory);
-  await succeeds(setAttribute(nodeAttributes.diskMount, mountPoint ? encodeURI(mountPoint) : noValue, { deadline }));
 }
 
 /** Refuses a disk that was mounted here before its Filesystem resource started. What is unknown passes. @throws Failure `second-mount`. */

@@ -53,7 +53,7 @@ async function runRow(t: Test, { make, repair, reason, finding, isOutage }: Row,
   const { site, active, passive } = scene;
   const act = (one: Act) => (typeof one === 'string' ? shell(passive, one) : one(scene));
   await act(make);
-  const { state, reasons, remarks } = await retest(active, passive);
+  const { state, reasons, remarks } = await retest(active);
   t.strictSame([state, remarks], [reason ? 'not-ready' : 'ready', []], 'the verdict', { reasons });
   if (reason) t.match(reasons.join('\n'), new RegExp(reason, 'm'), 'it names the cause');
   if (finding) t.match((await findingsOf(passive)).join('\n'), new RegExp(finding, 'm'), 'check reports it');

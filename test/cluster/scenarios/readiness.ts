@@ -3,7 +3,7 @@ import type { LabNode } from '../../lab';
 import { waitUntil } from '../../lab/processes';
 import { type Damage, damagesFor } from '../faults/passive-node';
 import type { EngineName } from '../support/databases';
-import { retest, start, status } from '../support/readiness-steps';
+import { retest, status } from '../support/readiness-steps';
 import { Site } from '../support/site';
 
 // A passive node is damaged in many ways. The active node says so before any failover, and stops saying so after the repair.
@@ -15,17 +15,6 @@ async function attributes(node: LabNode): Promise<string[]> {
   return [...shown.matchAll(/Node: (\w+):\n(?:.*xcat-ping.*\n)?.*xcatha-ready\s*: (.*\S)/g)].map(
     ([, name, value]) => `${name} ${value}`,
   );
-}
-
-/** Runs `check`, and has the passive node meet its demand for a new listing without waiting for the timer. */
-async function checkOutput(active: LabNode, passive: LabNode): Promise<string> {
-  const demand = async () =>
-    (await active.exec(['attrd_updater', '--query', '--name', 'xcatha-listing-demand'])).stdout;
-  const before = await demand();
-  const checking = active.exec(['xcatha-setup', 'check'], { timeoutMs: limitMs });
-  await waitUntil(async () => (await demand()) !== before, limitMs, 'check asks for a new listing');
-  await start(passive, '--no-block');
-  return (await checking).stdout;
 }
 
 export async function becomesReady(t: Test, active: LabNode, passive: LabNode): Promise<void> {
@@ -51,7 +40,7 @@ export async function becomesReady(t: Test, active: LabNode, passive: LabNode): 
 async function showAndClear(t: Test, damages: readonly Damage[], active: LabNode, passive: LabNode): Promise<void> {
   const shell = (node: LabNode, text = '') => node.run(['sh', '-ec', `. /etc/profile.d/xcat.sh; ${text}`]);
   for (const { onActive, make } of damages) await shell(active, onActive?.make).then(() => shell(passive, make));
-  const found = await retest(active, passive);
+  const found = await retest(active);
   t.match(found, { code: 1, state: 'not-ready' });
   for (const { what, reason } of damages) t.match(found.reasons.join('\n'), reason, what);
   t.same(
@@ -60,14 +49,14 @@ async function showAndClear(t: Test, damages: readonly Damage[], active: LabNode
     'nothing else',
   );
   t.match(await attributes(active), [new RegExp(`^${passive.name} no: .*standby-`)]);
-  t.match(await checkOutput(active, passive), /warning +nodes-ready /, 'check shows it too');
+  t.match((await active.exec(['xcatha-setup', 'check'], { timeoutMs: limitMs })).stdout, /warning +nodes-ready /, 'check shows it too');
   const move = await active.exec(['xcatha-failover', '--deactivate', '--force', '--dry-run']);
   t.match(move, { code: 0, stderr: `${passive.name} is not ready` }, 'a move warns');
   for (const { onActive, undo } of damages.toReversed())
     await shell(passive, undo).then(() => shell(active, onActive?.undo));
   // As a package would. Without its unit file, systemd has generated one from the init script.
   await passive.run(['systemctl', 'daemon-reload']);
-  const { code, state, reasons } = await retest(active, passive);
+  const { code, state, reasons } = await retest(active);
   t.same([code, state, reasons], [0, 'ready', []], 'after the repair');
 }
 
@@ -89,13 +78,33 @@ export function readinessTests(engine: EngineName): void {
   for (const [title, damages] of Object.entries(damagesFor(engine)))
     test(title, (t) => showAndClear(t, damages, active, passive));
 
+  test('status follows a change on either host, and its repair, without a command that asks for a test', async (t) => {
+    const file = '/etc/rsyslog.d/site.conf';
+    const becomes = (state: string) =>
+      t.resolves(waitUntil(async () => (await status(active)).state === state, limitMs, state));
+    await active.writeFile(file, 'local5.* /var/log/site\n');
+    await becomes('not-ready');
+    await passive.writeFile(file, 'local5.* /var/log/site\n');
+    await becomes('ready');
+  });
+
+  test('a host answers without the watch on the log, and check reports one that does not answer', async (t) => {
+    const check = async () => (await active.exec(['xcatha-setup', 'check'], { timeoutMs: limitMs })).stdout;
+    await passive.run(['systemctl', 'mask', '--runtime', '--now', 'xcatha-answer.path']);
+    t.notMatch(await check(), /has not answered/);
+    await passive.run(['systemctl', 'stop', 'xcatha-compare.timer', 'xcatha-compare', 'xcatha-answer']);
+    t.match(await check(), new RegExp(`warning +nodes-ready [^]*${passive.name} has not answered`));
+    await passive.run(['systemctl', 'unmask', '--runtime', 'xcatha-answer.path']);
+    await passive.run(['systemctl', 'start', 'xcatha-compare.timer']);
+  });
+
   test('a firewall that opens the ports only for the virtual address is accepted', async (t) => {
     const rules = [`ip daddr ${site.lab.vip} accept`, 'th dport { 53, 67, 69, 80, 3001, 3002 } drop'];
     await passive.run([
       'nft',
       `table inet site { chain in { type filter hook input priority 0; ${rules.join('; ')}; }; }`,
     ]);
-    t.match(await retest(active, passive), { code: 0, state: /^ready$/ });
+    t.match(await retest(active), { code: 0, state: /^ready$/ });
     await passive.run(['nft', 'delete table inet site']);
     t.notMatch(await passive.run(['nft', 'list', 'tables']), 'xcatha_probe', 'the test leaves no rule');
   });

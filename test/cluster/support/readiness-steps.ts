@@ -1,4 +1,3 @@
-import { randomUUID } from 'node:crypto';
 import type { LabNode } from '../../lab';
 import { waitUntil } from '../../lab/processes';
 
@@ -25,22 +24,12 @@ export async function start(node: LabNode, ...mode: string[]): Promise<void> {
   await node.run(['systemctl', 'start', ...mode, 'xcatha-compare']);
 }
 
-/** Requests a readiness test, and runs both nodes' services instead of waiting for their timers. */
-export async function retest(active: LabNode, passive: LabNode): Promise<Status> {
-  const verdict = () =>
-    active.run(['attrd_updater', '--query', '--name', 'xcatha-test-verdict', '--node', passive.name]);
-  // A test that is under way may have seen the former state.
-  const isIdle = async () =>
-    (await passive.exec(['systemctl', 'is-active', 'xcatha-compare'])).stdout.trim() !== 'activating';
-  await waitUntil(() => start(active).then(isIdle), limitMs, 'no test is under way');
-  const before = await verdict();
-  await active.run(['attrd_updater', '--private', '--name', 'xcatha-test-demand', '--update', randomUUID()]);
-  const isDone = async () => {
-    if ((await verdict()) !== before) return isIdle();
-    await start(passive, '--no-block');
-    await start(active);
-    return false;
+/** Has the passive node test itself, and returns the active node's status. */
+export async function retest(active: LabNode): Promise<Status> {
+  const isTested = async () => {
+    await active.exec(['xcatha-setup', 'check'], { timeoutMs: limitMs });
+    return (await status(active)).state !== 'untested';
   };
-  await waitUntil(isDone, limitMs, 'a new verdict');
+  await waitUntil(isTested, limitMs, 'a new verdict');
   return status(active);
 }

@@ -57,7 +57,7 @@ test('the upgrade guards the disk on the passive node, and restarts nothing', as
   }
   t.strictSame([await isReadOnly(mn1), await isReadOnly(mn2)], [false, true]);
   t.equal(await invocations(site, mn1), running);
-  t.match(await retest(mn1, mn2), { state: 'ready' });
+  t.match(await retest(mn1), { state: 'ready' });
   t.ok(await isReadOnly(mn2), 'the readiness test leaves it guarded');
   t.strictSame(await problemsOf(mn2), []);
 });

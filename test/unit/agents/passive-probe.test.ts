@@ -30,7 +30,6 @@ test('it reports what it knows, and writes nothing to the disk', async (t) => {
   };
   t.match(await probe(t, attrd_updater), { code: 7 });
   t.strictSame(updates.sort(), [
-    'xcatha-disk-mount --update=-',
     'xcatha-flushed-shared --update=this-boot/0',
     'xcatha-generation --update=our-set/8',
   ]);

@@ -3,7 +3,7 @@ import { type Test, test } from 'tap';
 import { agent } from '../../../agents/xcat-services';
 import { agent as sharedData } from '../../../agents/xcat-shareddata';
 import { serviceFacts } from '../../../lib/inspection/facts/host';
-import { encodedRecord } from '../../../lib/pacemaker/attribute-records';
+import { sealedRecord } from '../../../lib/pacemaker/attribute-records';
 import { isXcatdStarting, xcatdPsTitles } from '../../../lib/resources/services/xcatd/service';
 import { machine, type Program } from './machine';
 
@@ -50,7 +50,7 @@ async function node(t: Test) {
           ? `#priority,name,host,rule\n1,root,,allow\n${world.rules}`
           : '#key,value\nmaster,10.0.0.1\nxcatdport,3001\nxcatiport,3002\n',
       attrd_updater: ([, name]) =>
-        name === 'xcatha-test-verdict' ? ` host="mn2" value="${encodedRecord({ at: world.passiveClock / 1000 })}"` : '',
+        name === 'xcatha-test-verdict' ? ` host="mn2" value="${sealedRecord(name, { at: world.passiveClock / 1000 })}"` : '',
     },
   });
   const run = (action: 'start' | 'stop' | 'monitor') => mn1.run(agent, action, { services: 'xcatd' }, 10);

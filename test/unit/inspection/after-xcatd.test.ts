@@ -119,24 +119,6 @@ test('check completes the exit reasons after xcatd has used up its time', async 
   t.equal(await gatherSiteFacts(), 'completed');
 });
 
-test('the files to compare are found after a late answer of xcatd', async (t) => {
-  const scopes: unknown[] = [];
-  const readScope = async (...args: unknown[]) => scopes.push(await needing(5000, 'found')(...args));
-  const { comparisonFactQueries } = load(t, 'readiness/comparison/facts', {
-    'readiness/comparison/scope': { readScope },
-    'xcat/records/local-data-set': { isSetUp: () => true },
-  });
-  const site = {
-    cluster: async () => ({ known: undefined }),
-    role: async () => 'active',
-    settings: async () => ({ directory: '/shared', ip: '10.0.0.100', extraVips: [] }),
-    storage: async () => ({ known: { manifest: {} } }),
-    tables: async () => ({ known: {} }),
-  };
-  await comparisonFactQueries(site, Deadline.in(0)).comparison();
-  t.strictSame(scopes, ['found']);
-});
-
 test('the names in the tables are resolved after a late answer of xcatd', async (t) => {
   const { managedAddresses } = load(t, 'readiness/managed-addresses', {
     'xcat/client': { readTable: needing(5000, []) },

@@ -38,7 +38,7 @@ function activeNode(t: Test, tables, { hosts = '', dns = {}, computed = (_node) 
     },
   });
   const site = { directory: '/shared', virtual: ['10.88.0.100'], isFromCheck: true };
-  return { asked, read: async () => (await readScope({}, site, Deadline.in(3_600_000))).managed };
+  return { asked, read: async () => (await readScope(site, Deadline.in(3_600_000))).managed };
 }
 
 test('addresses and names are taken from the tables of nodes, BMCs, chassis, switches and other devices', async (t) => {

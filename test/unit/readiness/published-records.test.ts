@@ -1,5 +1,7 @@
 import { chmodSync } from 'node:fs';
-import { deflateSync } from 'node:zlib';
+import { publishRecord } from '../../../lib/pacemaker/attribute-records';
+import { type Attribute, nodeAttributes } from '../../../lib/pacemaker/node-attributes';
+import { attributeStore, minute } from './comparison/hosts';
 import { type Test, test } from 'tap';
 import { Deadline } from '../../../lib/ocf/deadline';
 import { readinessFactQueries } from '../../../lib/readiness/facts';
@@ -7,16 +9,12 @@ import { readVerdicts } from '../../../lib/readiness/messages';
 import { type Requirements, readRequirements } from '../../../lib/readiness/requirements';
 import { machine } from '../agents/machine';
 
-// Every member of haclient can write node attributes.
+// In a cluster without a key, every member of haclient can publish a record.
 
-/** Returns a function that publishes a record in all of mn2's attributes and returns a deadline for reading it. */
-function publisher(t: Test): (record: object) => Deadline {
-  let value = '';
-  machine(t, { programs: { attrd_updater: () => `name="any" host="mn2" value="${value}"` } });
-  return (record) => {
-    value = deflateSync(JSON.stringify(record)).toString('base64url');
-    return Deadline.in(60_000);
-  };
+/** Returns a function that publishes a record as mn2, and returns a deadline for reading it. */
+function publisher(t: Test, attribute: Attribute): (record: object) => Promise<Deadline> {
+  machine(t, { programs: { attrd_updater: attributeStore().on('mn2') } });
+  return (record) => publishRecord(attribute, record, minute()).then(minute);
 }
 
 const service = {
@@ -32,8 +30,8 @@ const needs: Requirements = {
 };
 
 test('published requirements are ignored if they give a path or an option as a module, locale, unit or program', async (t) => {
-  const publish = publisher(t);
-  t.strictSame(await readRequirements('mn2', publish(needs)), needs);
+  const publish = publisher(t, nodeAttributes.testNeeds);
+  t.strictSame(await readRequirements('mn2', await publish(needs)), needs);
   for (const change of [
     { modules: ['/tmp/code'] },
     { modules: ['..::..::tmp::code'] },
@@ -41,7 +39,7 @@ test('published requirements are ignored if they give a path or an option as a m
     { services: [{ ...service, units: ['--host=other'] }] },
     { services: [{ ...service, programs: ['--help'] }] },
   ])
-    t.equal(await readRequirements('mn2', publish({ ...needs, ...change })), undefined, JSON.stringify(change));
+    t.equal(await readRequirements('mn2', await publish({ ...needs, ...change })), undefined, JSON.stringify(change));
 });
 
 test('ldd is not run on a program that another user could have placed', async (t) => {
@@ -55,8 +53,8 @@ test('ldd is not run on a program that another user could have placed', async (t
 });
 
 test('published readiness results with an invalid field are ignored', async (t) => {
-  const publish = publisher(t);
-  const verdict = { boot: 'b', uptime: 1, at: 1, isCompared: true, demands: [], reasons: [], remarks: [], blocked: [] };
-  t.equal((await readVerdicts(publish(verdict))).size, 1);
-  t.equal((await readVerdicts(publish({ ...verdict, reasons: [null] }))).size, 0);
+  const publish = publisher(t, nodeAttributes.testVerdict);
+  const verdict = { boot: 'b', uptime: 1, at: 1, isCompared: true, stateIds: [], reasons: [], remarks: [], blocked: [] };
+  t.equal((await readVerdicts(await publish(verdict))).size, 1);
+  t.equal((await readVerdicts(await publish({ ...verdict, reasons: [null] }))).size, 0);
 });

@@ -1,7 +1,7 @@
 import { test } from 'tap';
 import { endedOperations } from '../../../lib/cluster/state/history';
 import { checkById } from '../../../lib/commands/check/inspect';
-import { isReadinessTestDue } from '../../../lib/commands/daemons/compare-timer';
+import { isReadinessTestDue } from '../../../lib/commands/daemons/readiness-duties';
 import { findingText, problem } from '../../../lib/findings/finding';
 import { pendingComparisonResult, reasonsNotReady, type TestFacts } from '../../../lib/readiness/judge';
 import type { Verdict } from '../../../lib/readiness/messages';
@@ -263,14 +263,14 @@ const good: Verdict = {
   at: 0,
   activeAt: 0,
   isCompared: true,
-  demands: ['a'],
+  stateIds: ['a'],
   reasons: [],
   remarks: [],
   blocked: [],
 };
 const fault = { id: 'room-here', severity: 'warning', evidence: 'full' } as const;
 
-test('a readiness test is due after its interval, sooner after a fault, and at once on request', async (t) => {
+test('a readiness test is due after its interval, sooner after a fault, and at once after a change of either host', async (t) => {
   t.ok(isReadinessTestDue(undefined, [], 5));
   t.same(
     [1100, 1240].map((uptime) => isReadinessTestDue(good, ['a'], uptime)),
@@ -322,6 +322,19 @@ test('a readiness result is valid until it expires, and a missing one is reporte
     judgeReadiness(recorded, lossForecast(recorded), old, start + seconds).map(isExemptFromReporting),
   );
   t.same(excused, [true, false], 'the attribute becomes stale only when the verdict does');
+});
+
+test('a command does not rely on the verdict of a node that has not answered, or runs another release', async (t) => {
+  const cluster = await clusterOf();
+  const judged = (more) => judgeReadiness(cluster, lossForecast(cluster), { verdicts: new Map([['mn1', good]]), ...more }, 10)[0];
+  const answering = (answer) => judged({ answers: new Map([['mn1', answer]]) });
+  t.match(answering({ known: { isTested: true } }), { state: 'ready' });
+  t.match(answering({ known: { isTested: false } }), { state: 'untested' });
+  t.match(answering({ why: 'mn1 has not answered' }), { state: 'stale', reasons: [{ evidence: 'not answered' }] });
+  t.match(judged({ unreachable: new Map([['mn1', 'mn1 runs another release of xcatha']]) }), {
+    state: 'untested',
+    reasons: [{ id: 'nodes-reporting', evidence: 'another release' }],
+  });
 });
 
 test('a missing readiness result is explained only with facts that this node has', async (t) => {

@@ -6,8 +6,8 @@ import { render } from '../../../lib/findings/render';
 function exchange(t, key = Buffer.alloc(32, 1)) {
   const stored = new Map<string, { reasons: unknown[] }>();
   const { publishVerdict, readVerdicts } = t.mockRequire('../../../lib/readiness/messages', {
-    '../../../lib/readiness/comparison/key': { keyFromCorosync: () => key },
     '../../../lib/pacemaker/attribute-records': {
+      keyFromCorosync: () => key ?? undefined,
       publishRecord: async (_attribute, record) => stored.set('mn2', JSON.parse(JSON.stringify(record))),
       readRecords: async (_attribute, shape) => new Map([...stored].filter(([, one]) => shape(one) === undefined)),
     },
@@ -15,7 +15,7 @@ function exchange(t, key = Buffer.alloc(32, 1)) {
   return { stored, publishVerdict, read: async () => (await readVerdicts()).get('mn2').reasons };
 }
 
-const verdict = { boot: 'b', uptime: 1, at: 1, isCompared: true, demands: [], remarks: [], blocked: [] };
+const verdict = { boot: 'b', uptime: 1, at: 1, isCompared: true, stateIds: [], remarks: [], blocked: [] };
 
 test('a published readiness result keeps its advice as steps, and as one line', async (t) => {
   const { stored, publishVerdict, read } = exchange(t);
@@ -39,20 +39,18 @@ test('a long list is cut before it is published', async (t) => {
   t.strictSame(render((await read())[0]).slice(-3), ['- cn8', '- 9991 more', '  to do: start them']);
 });
 
-test('a verdict that root has not written has no command to paste, and cannot make the reader fail', async (t) => {
-  for (const key of [Buffer.alloc(32, 1), null]) {
-    const { stored, publishVerdict, read } = exchange(t, key);
-    await publishVerdict({ ...verdict, reasons: [warning('off', { command: 'start' })] });
-    const genuine = stored.get('mn2');
-    const forged = warning('off', { command: 'harm' });
-    for (const reason of [
-      forged,
-      { ...forged, parts: [forged] },
-      warning('off\n    harm', 'run\n    harm'),
-      ...[null, 7, { nothing: 1 }, [{ setLevels: 1 }]].map((remedy) => ({ ...forged, remedy })),
-    ]) {
-      stored.set('mn2', { ...genuine, reasons: [reason] });
-      t.notMatch(render((await read())[0]).join('\n'), /^ *harm/m, JSON.stringify(reason));
-    }
+test('in a cluster without a key, a verdict has no command to paste, and cannot make the reader fail', async (t) => {
+  const { stored, publishVerdict, read } = exchange(t, null);
+  await publishVerdict({ ...verdict, reasons: [warning('off', { command: 'start' })] });
+  const genuine = stored.get('mn2');
+  const forged = warning('off', { command: 'harm' });
+  for (const reason of [
+    forged,
+    { ...forged, parts: [forged] },
+    warning('off\n    harm', 'run\n    harm'),
+    ...[null, 7, { nothing: 1 }, [{ setLevels: 1 }]].map((remedy) => ({ ...forged, remedy })),
+  ]) {
+    stored.set('mn2', { ...genuine, reasons: [reason] });
+    t.notMatch(render((await read())[0]).join('\n'), /^ *harm/m, JSON.stringify(reason));
   }
 });

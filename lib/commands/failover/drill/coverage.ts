@@ -1,8 +1,8 @@
 import type { Deadline } from '../../../ocf/deadline';
+import { ask } from '../../../readiness/questions';
 import { needsOwnPackage, type ServiceName, serviceNames } from '../../../resources/services/catalogue';
 import { isConsoleServer } from '../../../resources/services/consoles';
 import { managedServices } from '../../../resources/services/required/managed-services';
-import { servicesInstalledOn } from '../../../resources/services/required/reports';
 import { installedServices } from '../../../resources/services/required/required-services';
 import type { FailoverState } from '../failover-state';
 
@@ -11,6 +11,8 @@ export interface UntestedService {
   readonly service: string;
   readonly detail: string;
 }
+
+const answerMs = 5000;
 
 /** The services that are tested only if the drill's plan includes them, each with the reason why it may not. */
 const reasons: Partial<Record<ServiceName, string>> = {
@@ -33,9 +35,8 @@ export async function servicesToTest(
   const recorded = await managedServices(parameters, undefined, directory, deadline);
   const started = [...(reported?.running ?? []), ...(recorded?.running ?? [])].map(({ name }) => name);
   const services = serviceNames.filter((name) => planned.includes(name) || (!reasons[name] && started.includes(name)));
-  const installed = [...((await servicesInstalledOn(node, deadline)) ?? []), ...installedServices()].map(
-    ({ name }) => name,
-  );
+  const there = await ask(node, 'target', {}, deadline.within(answerMs)).catch(() => undefined);
+  const installed = [...(there?.services ?? []), ...installedServices()].map(({ name }) => name);
   const isThere = (name: ServiceName) => installed.includes(name) || !needsOwnPackage(name);
   // xCAT uses one console server. An NFS server that the record lacks exports nothing of the management node.
   const isUnused = (name: ServiceName) =>

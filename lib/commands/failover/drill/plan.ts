@@ -6,13 +6,13 @@ import { isInstalled } from '../../../host/programs/run';
 import { trackWait } from '../../../host/waiting';
 import { configuredSettings, type Settings } from '../../../inspection/facts/settings';
 import { simulateMove } from '../../../inspection/placement/simulation';
-import { Deadline } from '../../../ocf/deadline';
+import { Deadline, pollUntil } from '../../../ocf/deadline';
 import { Failure } from '../../../ocf/failure';
 import { pacemakerRuns } from '../../../pacemaker/installation';
-import { readReadiness, retestReadiness } from '../../../readiness/exchange';
+import { askForReports, readReadiness } from '../../../readiness/exchange';
 import { readVerdicts } from '../../../readiness/messages';
 import { type Requirements, readRequirements } from '../../../readiness/requirements';
-import { readinessText, withoutFailedDrill } from '../../../readiness/verdict';
+import { isExemptFromReporting, type Readiness, readinessText, withoutFailedDrill } from '../../../readiness/verdict';
 import { type ServiceName, serviceNames } from '../../../resources/services/catalogue';
 import { managedServices } from '../../../resources/services/required/managed-services';
 import type { RequestedMove } from '../constraint';
@@ -57,9 +57,10 @@ export interface DrillPlan {
 }
 
 const planningMs = 300_000;
+const testingMs = 90_000;
 
 /**
- * Runs the passive node's readiness test and finds the services in use. With `dryRun`, `force` or `isTested`, the last test result is used.
+ * Runs the passive node's readiness test and finds the services in use. With `force` or `isTested`, the last test result is used.
  * `beforeTest` is called once a move is known to be possible, while the administrator still has time to interrupt.
  * @throws Failure `cluster-down`, `not-running`, `standby-not-ready`; as readFailoverState, requireTargetNodes and requireFreeSpace.
  */
@@ -74,8 +75,13 @@ export async function planDrill(
   // Fail at once if no move is possible, without waiting for the readiness test.
   const tested = listText((await nodesOf(before, force, deadline)).candidates);
   await beforeTest();
-  const ask = dryRun || force || isTested ? readReadiness : retestReadiness;
-  const verdicts = await trackWait(`the readiness test of ${tested} (about a minute)`, () => ask(before, deadline));
+  const test = async () =>
+    readReadiness(before, deadline, force || isTested ? undefined : await askForReports(before, 'check'));
+  // A test is incomplete while a host is still reading its files.
+  const isComplete = (all: readonly Readiness[]) => force || dryRun || isTested || !all.some(isExemptFromReporting);
+  const verdicts = await trackWait(`the readiness test of ${tested}`, () =>
+    pollUntil(test, (all) => Boolean(isComplete(all)), deadline.within(testingMs), 2000),
+  );
   const failoverState = await readFailoverState(deadline, force);
   const { home, candidates, forecast } = await nodesOf(failoverState, force, deadline);
   const ofCandidates = verdicts.filter(({ node }) => candidates.includes(node)).map(withoutFailedDrill);

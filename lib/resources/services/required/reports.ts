@@ -12,7 +12,7 @@ import { catalogue, needsOwnPackage, serviceNames } from '../catalogue';
 import { unitProgram } from '../packages';
 import type { RequestedServices, RequiredService } from '../selection';
 import type { StartedState } from '../started-services';
-import { installedServices, writeServiceRecord } from './required-services';
+import { writeServiceRecord } from './required-services';
 
 // Nodes report their services to each other in private node attributes, because the other node may not have the shared directory mounted.
 
@@ -43,26 +43,28 @@ export async function saveAndReportServices(
   }
 }
 
-/** For a probe: reports the installed services, and those that the resource runs here. Never throws. */
+/** For a probe: reports the services that the resource runs here. Never throws. */
 export async function reportServices(
-  known: StartedState | undefined,
+  known: StartedState,
   asked: RequestedServices,
   { instance, deadline }: ActionContext,
 ): Promise<void> {
-  await Promise.all([
-    publish(nodeAttributes.installedServices, installedServices(), deadline),
-    known && publish(nodeAttributes.runningServices(instance), servicesOf(known, asked).running, deadline),
-  ]);
-}
-
-/** The services that `node` had installed when it was last probed; undefined where it has not reported them. */
-export function servicesInstalledOn(node: string, deadline: Deadline): Promise<RequiredService[] | undefined> {
-  return query(nodeAttributes.installedServices, node, deadline);
+  await publish(nodeAttributes.runningServices(instance), servicesOf(known, asked).running, deadline);
 }
 
 /** The services that a resource runs on `node`; undefined where it has not reported them. */
-export function servicesOn(node: string, resource: string, deadline: Deadline): Promise<RequiredService[] | undefined> {
-  return query(nodeAttributes.runningServices(resource), node, deadline);
+export async function servicesOn(
+  node: string,
+  resource: string,
+  deadline: Deadline,
+): Promise<RequiredService[] | undefined> {
+  const value = await attributeOf(node, nodeAttributes.runningServices(resource), deadline.within(attributeLimitMs));
+  if (value === undefined) return undefined;
+  return wordsOf(value).flatMap((word) => {
+    const [service, unit = ''] = word.split(':');
+    const name = serviceNames.find((one) => one === service);
+    return name === undefined ? [] : [{ name, unit }];
+  });
 }
 
 function servicesOf(known: StartedState, asked: RequestedServices): Record<'expected' | 'running', RequiredService[]> {
@@ -90,14 +92,4 @@ async function publish(
   if (!pacemakerRuns()) return true;
   const words = services.map(({ name, unit }) => `${name}:${unit}`);
   return succeeds(setAttribute(attribute, words.join(',') || noValue, { deadline: deadline.within(attributeLimitMs) }));
-}
-
-async function query(attribute: Attribute, node: string, deadline: Deadline): Promise<RequiredService[] | undefined> {
-  const value = await attributeOf(node, attribute, deadline.within(attributeLimitMs));
-  if (value === undefined) return undefined;
-  return wordsOf(value).flatMap((word) => {
-    const [service, unit = ''] = word.split(':');
-    const name = serviceNames.find((one) => one === service);
-    return name === undefined ? [] : [{ name, unit }];
-  });
 }

@@ -15,7 +15,7 @@ async function inMaintenance() {
     mon: (text) => text.replace('maintenance-mode="false"', 'maintenance-mode="true"'),
   });
   const verdicts = new Map([
-    ['mn1', { at: 960, isCompared: true, reasons: [], remarks: [], demands: [] } as unknown as Verdict],
+    ['mn1', { at: 960, isCompared: true, reasons: [], remarks: [], stateIds: [] } as unknown as Verdict],
   ]);
   return judgeReadiness(cluster, lossForecast(cluster), { verdicts }, 1000);
 }

@@ -40,7 +40,7 @@ function upgradedNode(t: Test, lines: string) {
 /** One run of the timer. Returns what it has logged about NFS. The comparison fails, because there is no cluster to ask. */
 async function runTimer(): Promise<string[]> {
   const said: string[] = [];
-  await runInternalCommand(['compare'], (line) => said.push(line.trim())).catch(() => undefined);
+  await runInternalCommand(['compare'], (line) => said.push(line.trim()));
   return said.filter((line) => line.startsWith('nfs'));
 }
 

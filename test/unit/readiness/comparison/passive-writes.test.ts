@@ -14,7 +14,7 @@ import { dirname } from 'node:path';
 import { type Test, test } from 'tap';
 import { Deadline } from '../../../../lib/ocf/deadline';
 import { findPassiveWrites, passiveWritesFile } from '../../../../lib/readiness/comparison/passive-writes';
-import { answerAboutSharedFiles } from '../../../../lib/readiness/comparison/passive-writes-equal';
+import { answerDigests } from '../../../../lib/readiness/comparison/passive-writes-equal';
 import { clearAttachedDataSet, recordAttachedDataSet } from '../../../../lib/xcat/attached-data';
 import { machine } from '../../agents/machine';
 import { minute } from './hosts';
@@ -178,14 +178,16 @@ test('a file that equals the shared one is not reported, until it is written aga
   t.same((await search()).files, ['/install/differs', '/install/same']);
 });
 
-test('a node that cannot read the shared disk asks the active one', async (t) => {
-  const search = passiveNode(t);
+test('the active node gives the digests of shared files, and of no others', async (t) => {
+  passiveNode(t);
   writeOnBoth();
-  t.equal((await search(minute(), '/not-mounted')).count, 2);
+  mkdirSync('/etc/corosync', { recursive: true });
+  writeFileSync('/etc/corosync/authkey', 'of the cluster');
+  writeFileSync('/shared/secret', 'same');
   const attachments = [{ path: '/install', source: '/shared/install' }];
   recordAttachedDataSet('xcat-shareddata', { directory: '/shared', attachments });
-  await answerAboutSharedFiles({ key, directory: '/shared' }, minute());
+  const digests = await answerDigests(['/install/same', '/install/gone', '/secret'], minute());
   clearAttachedDataSet('xcat-shareddata');
-  rmSync('/run/xcatha-compare/xcatha-shared-digests.json');
-  t.same((await search(minute(), '/not-mounted')).files, ['/install/differs']);
+  t.strictSame(Object.keys(digests), ['/install/same']);
+  t.notMatch(digests['/install/same'], Buffer.from('same').toString('hex'), 'they are keyed');
 });

@@ -3,10 +3,10 @@ import { writeFileSync } from 'node:fs';
 import { type Test, test } from 'tap';
 import { findingText } from '../../../../lib/findings/finding';
 import { render } from '../../../../lib/findings/render';
-import { readPeers } from '../../../../lib/readiness/comparison/facts';
+import { readReports } from '../../../../lib/readiness/comparison/facts';
 import { comparisonForPlan } from '../../../../lib/readiness/comparison/plan';
-import { refreshReport, reportKey } from '../../../../lib/readiness/comparison/refresh';
-import { publishHeader, publishListing } from '../../../../lib/readiness/comparison/report';
+import { refreshReport } from '../../../../lib/readiness/comparison/refresh';
+import { publishHeader, publishListing, reportKey } from '../../../../lib/readiness/comparison/report';
 import { machine } from '../../agents/machine';
 import { listing } from '../../commands/check/reports';
 import { attributeStore, key, minute, onHost } from './hosts';
@@ -25,8 +25,8 @@ const setUp = {
 async function published(t: Test, sent: ReturnType<typeof listing>) {
   const { values, on } = attributeStore();
   machine(t, { programs: { attrd_updater: on('mn1') } });
-  const pages = await publishListing(sent, 'id', key, minute());
-  await publishHeader({ boot: 'b', at: 1, demands: [], id: 'id', scopeId: '', isActive: false, pages }, key, minute());
+  await publishListing(sent, 'id', key, minute());
+  await publishHeader({ boot: 'b', at: 1, id: 'id', scopeId: '', stateId: '', isActive: false }, key, minute());
   return values;
 }
 
@@ -38,9 +38,9 @@ function withFiles(count: number, nameOf: (at: number) => string) {
 test("a listing of 50,000 files is published completely, in attributes below Pacemaker's size limit", async (t) => {
   const sent = withFiles(50_000, (at) => `/srv/sync/${at >> 6}/${randomBytes(4).toString('hex')}.conf`);
   const values = await published(t, sent);
-  t.ok([...values.values()].every((byNode) => byNode.get('mn1').length <= 60_000));
+  t.ok([...values.values()].every((byNode) => byNode.get('mn1').length <= 40_000));
   t.equal(
-    JSON.stringify(await readPeers(cluster, key, minute())),
+    JSON.stringify(await readReports(['mn1'], key, minute())),
     JSON.stringify([{ node: 'mn1', at: 1, listing: sent }]),
   );
 });
@@ -50,7 +50,7 @@ test('a listing above the size limit reports which section it omits', async (t) 
     t,
     withFiles(10_000, () => `/${randomBytes(150).toString('hex')}`),
   );
-  const [{ listing: received }] = await readPeers(cluster, key, minute());
+  const [{ listing: received }] = await readReports(['mn1'], key, minute());
   t.same(received.sections.synclists, { files: {}, gap: 'the names of 10000 files exceed the limit of 1920 kB' });
   t.same(received.sections.xcat, listing().sections.xcat);
 });
@@ -60,7 +60,7 @@ test('a listing above the size limit first omits the files that give only notes'
     (count) => withFiles(count, () => `/${randomBytes(150).toString('hex')}`).sections,
   );
   await published(t, listing({ sections: { ...listing().sections, synclists, other } }));
-  const [{ listing: received }] = await readPeers(cluster, key, minute());
+  const [{ listing: received }] = await readReports(['mn1'], key, minute());
   t.same([received.sections.synclists.gap, received.sections.other.files], [undefined, {}]);
 });
 
@@ -75,14 +75,14 @@ test("a host omits the files that the other host's ignore file names, until that
         files: { ...files, '/etc/xcatha.ignore': ignored.join(), '/proc/sys/kernel/random/boot_id': 'other' },
         programs: { attrd_updater: on('mn1') },
       },
-      () => refreshReport(),
+      () => refreshReport('timer'),
     );
   const isListed = () =>
     onHost(
       t,
       'mn2',
       { files, programs: { attrd_updater: on('mn2') } },
-      async () => '/etc/big/a' in (await refreshReport()).sections.other.files,
+      async () => '/etc/big/a' in (await refreshReport('timer')).sections.other.files,
     );
   await ignoreOnFirst(['/etc/big']);
   t.equal(await isListed(), false);
@@ -92,26 +92,25 @@ test("a host omits the files that the other host's ignore file names, until that
 
 test('a report cannot be read with another key, and a modified one is rejected as damaged', async (t) => {
   const values = await published(t, listing());
-  t.same(await readPeers(cluster, Buffer.alloc(32, 2), minute()), [{ node: 'mn1', obstacle: 'other-key' }]);
-  const page = values.get('xcatha-listing-0');
+  t.same(await readReports(['mn1'], Buffer.alloc(32, 2), minute()), [{ node: 'mn1', obstacle: 'other-key' }]);
+  const page = values.get('xcatha-listing-body');
   page.set('mn1', page.get('mn1').slice(0, -4));
-  t.same(await readPeers(cluster, key, minute()), [{ node: 'mn1', obstacle: 'damaged' }]);
+  t.same(await readReports(['mn1'], key, minute()), [{ node: 'mn1', obstacle: 'damaged' }]);
   await publishListing(listing(), 'a later id', key, minute());
-  t.same(await readPeers(cluster, key, minute()), [{ node: 'mn1', obstacle: 'damaged' }]);
+  t.same(await readReports(['mn1'], key, minute()), [{ node: 'mn1', obstacle: 'damaged' }]);
 });
 
 test('the timer publishes the listing only when it has changed, and at once on request', async (t) => {
   const { values, on } = attributeStore();
   machine(t, { files: { ...setUp, ...authkey }, programs: { attrd_updater: on('mn1'), ip: () => '[]' } });
-  const texts = () => ['xcatha-listing', 'xcatha-listing-0'].map((name) => values.get(name).get('mn1'));
-  await refreshReport();
+  const texts = () => ['xcatha-listing', 'xcatha-listing-body'].map((name) => values.get(name).get('mn1'));
+  await refreshReport('timer');
   const before = texts();
-  await refreshReport({});
+  await refreshReport('move');
   t.same(texts(), before);
   writeFileSync('/etc/motd', 'new');
-  values.set('xcatha-listing-demand', new Map([['mn2', 'now']]));
-  await refreshReport();
-  const [peer] = await readPeers(cluster, reportKey(), minute());
+  await refreshReport('move');
+  const [peer] = await readReports(['mn1'], reportKey(), minute());
   t.ok('/etc/motd' in peer.listing.sections.other.files);
 });
 
@@ -119,7 +118,7 @@ test('the timer publishes the listing only when it has changed, and at once on r
 async function planWith(t: Test, secret: object) {
   const { on } = attributeStore();
   const files = { ...setUp, ...secret, '/etc/rsyslog.conf': '', '/etc/motd': '' };
-  await onHost(t, 'mn1', { files, programs: { attrd_updater: on('mn1') } }, () => refreshReport());
+  await onHost(t, 'mn1', { files, programs: { attrd_updater: on('mn1') } }, () => refreshReport('timer'));
   return onHost(t, 'mn2', { files: secret, programs: { attrd_updater: on('mn2') } }, () =>
     comparisonForPlan({ ...cluster, directory: '/shared', shared: ['/install'], isLater: true }).then(
       ({ warnings, notes }) => ({

@@ -24,9 +24,9 @@ async function move(t: Test, edited: Record<string, string>, ofTarget = {}): Pro
     [`${lib}/inspection/facts/cluster`]: {
       queryCluster: async () => ({ node: 'mn1', situation: { activeNode: 'mn1' } }),
     },
-    [`${lib}/readiness/comparison/facts`]: { staleSeconds: 1200, freshComparison: async () => ({ own, others }) },
+    [`${lib}/readiness/comparison/facts`]: { staleSeconds: 1200, readComparison: async () => ({ own, others }) },
   });
-  return requireSameSources(tables).catch((error: Error) => error);
+  return requireSameSources().catch((error: Error) => error);
 }
 
 test('a move is refused if the target has another version of a template, also at a site without synclists', async (t) => {

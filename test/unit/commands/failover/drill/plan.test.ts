@@ -12,7 +12,7 @@ async function eventsOfPlanning(t: Test, activeNode: string | undefined): Promis
       readFailoverState: async () => ({ node: 'mn1', clusterNodes: ['mn1', 'mn2'], situation: { activeNode } }),
       requireTargetNodes: () => ['mn2'],
     },
-    [`${lib}/readiness/exchange.js`]: { retestReadiness: () => Promise.reject(new Error('the readiness test')) },
+    [`${lib}/readiness/exchange.js`]: { askForReports: () => Promise.reject(new Error('the readiness test')) },
   });
   const warn = async () => events.push('the warning');
   await planDrill({}, false, warn).catch(({ id, message }) => events.push(id ?? message));

@@ -1,0 +1,109 @@
+import { Deadline } from '../../ocf/deadline';
+import { errorText, succeeds } from '../../ocf/failure';
+import { dataSetInUse } from '../../xcat/attached-data';
+
+// What the timers do on each node. Each duty loads its code when it runs, and usually finds nothing to do.
+
+type Say = (line: string) => void;
+
+interface Duty {
+  /** The active node is the one that has the shared data attached. */
+  readonly role: 'active' | 'passive' | 'any';
+  /** The most that it takes of the timer's run. Without it, the duty's own time limits hold. */
+  readonly budgetMs?: number;
+  readonly run: (say: Say, deadline: Deadline) => Promise<unknown>;
+}
+
+/** In their order. In maintenance mode, a duty runs as always unless its comment says otherwise. */
+const duties = {
+  compare: {
+    /** Starts the responder, if xcatha-answer.path has not. */
+    questions: {
+      role: 'any',
+      budgetMs: 15_000,
+      async run(_say, deadline) {
+        if (!(await (await import('../../readiness/questions.js')).isQuestionWaiting())) return;
+        const { runOk } = await import('../../host/programs/run.js');
+        await runOk('systemctl', ['start', '--no-block', 'xcatha-answer.service'], { deadline });
+      },
+    },
+    'guard of the shared disk': {
+      role: 'any',
+      run: async () => (await import('./disk-guard.js')).maintainDiskGuard(),
+    },
+    /** Withdraws those that an upgrade of xCAT has added, but not in maintenance mode. */
+    'NFS exports': {
+      role: 'passive',
+      run: async (say) => (await import('./passive-exports.js')).withdrawStaleExports(say),
+    },
+    'announcement of the takeover': {
+      role: 'active',
+      budgetMs: 20_000,
+      run: async (_say, deadline) => (await import('./readiness-duties.js')).announceTakeover(deadline),
+    },
+    'report and readiness test': {
+      role: 'any',
+      budgetMs: 150_000,
+      run: async (say, deadline) => (await import('./readiness-duties.js')).reportAndTest('timer', say, deadline),
+    },
+    'verdicts of the passive nodes': {
+      role: 'active',
+      budgetMs: 20_000,
+      run: async (_say, deadline) => (await import('./readiness-duties.js')).watchVerdicts(deadline),
+    },
+    /** Starts their update after an upgrade of xCAT. xcat-shareddata reports storage that fails. */
+    "files of xCAT's packages": {
+      role: 'active',
+      async run() {
+        if (!(await import('../../readiness/comparison/refresh.js')).isServing()) return;
+        await succeeds((await import('../../resources/services/packaged-files/schedule.js')).updateInBackground());
+      },
+    },
+    /** Reports files that were written while the set-up switched a path. */
+    'unmerged files': {
+      role: 'any',
+      async run(say) {
+        const { pathsWithBaseline, unmergedFilesText } = await import('../../xcat/records/baselines.js');
+        if (pathsWithBaseline().some((side) => unmergedFilesText(side) === undefined))
+          await (await import('./unmerged-files.js')).reportUnmergedFiles(say);
+      },
+    },
+    /** Serves the set-up of a host that has not joined. */
+    relay: {
+      role: 'active',
+      async run() {
+        const { serveRequests } = await import('../../changes/runner/relay/channel.js');
+        const handlers = () => import('../setup/relay/requests.js');
+        await serveRequests(async (node, request) => (await handlers()).handleRequest(node, request));
+      },
+    },
+  },
+
+  /** None of these changes the cluster in maintenance mode (cluster/state/retry-conditions.ts). */
+  retry: {
+    'change of the shared disk': {
+      role: 'any',
+      run: async (say) => (await import('../setup/new-disk/abandoned.js')).watchDiskChange(say),
+    },
+    'retry of failed resources': {
+      role: 'any',
+      run: async (say) => (await import('./retry.js')).retryFailedResources(say),
+    },
+    'resumption of monitors': {
+      role: 'any',
+      run: async (say) => (await import('./resume-monitors.js')).resumeMonitors(say),
+    },
+  },
+} satisfies Record<string, Record<string, Duty>>;
+
+/** Less than the TimeoutStartSec of each timer's service. */
+const runMs = { compare: 170_000, retry: 110_000 };
+
+/** One run of xcatha-compare.timer or xcatha-retry.timer. A duty that fails is logged, and does not keep the others from running. */
+export async function runDuties(timer: keyof typeof duties, say: Say): Promise<void> {
+  const whole = Deadline.in(runMs[timer]);
+  for (const [name, { role, budgetMs = runMs[timer], run }] of Object.entries<Duty>(duties[timer])) {
+    if (role !== 'any' && role !== (dataSetInUse() ? 'active' : 'passive')) continue;
+    await run(say, whole.within(budgetMs)).catch((error: unknown) => say(`${name}: ${errorText(error)}`));
+  }
+}

@@ -1,0 +1,81 @@
+import { join } from 'node:path';
+import { uptimeSeconds } from '../../host/clock';
+import { withLockOrTimeout } from '../../host/lock';
+import { bootId } from '../../host/run-state';
+import type { Deadline } from '../../ocf/deadline';
+import { succeeds } from '../../ocf/failure';
+import { loadCached, saveCached, stateDirectory } from '../../readiness/cache';
+import { refreshReport } from '../../readiness/comparison/refresh';
+import { readStateIds } from '../../readiness/comparison/report';
+import { needsRetest, readVerdicts, staleSeconds, type Verdict, withdrawReadiness } from '../../readiness/messages';
+import { askNodes, type Occasion } from '../../readiness/questions';
+import { learnGeneration } from '../../resources/shared-data/generation';
+import { dataSetInUse } from '../../xcat/attached-data';
+
+// When the readiness test runs. Usually nothing is due, and its code is not loaded.
+
+/** Seconds from the start of one test to the next, if neither host notices a change. */
+const periodSeconds = { ready: 240, notReady: 100 };
+/** How long the active node waits for a passive one to take up a question whose answer it does not need. */
+const noticeMs = 1000;
+
+/**
+ * Publishes this node's report and, on a passive node, its verdict. For the timer it does only what is due. Returns whether it has tested.
+ * @throws Failure as runOk; system errors.
+ */
+export async function reportAndTest(
+  occasion: Occasion,
+  say: (line: string) => void,
+  deadline: Deadline,
+): Promise<boolean> {
+  const testIfDue = async () => {
+    const knewNewerData = await learnGeneration();
+    if (occasion === 'timer') await succeeds(refreshReport(occasion, deadline));
+    const last = [...(await readVerdicts(deadline)).values()].find(({ boot }) => boot === bootId());
+    const isDue = async () => isReadinessTestDue(last, await readStateIds(deadline), uptimeSeconds());
+    if (occasion === 'timer' && !knewNewerData && !(await isDue())) return false;
+    const checks = await import('../check/inspect.js');
+    return (await import('../../readiness/test.js')).testReadiness(checks, last, occasion, say, deadline);
+  };
+  // Two tests at a time would share the firewall's probe table.
+  const lockFile = join(stateDirectory, 'test.lock');
+  const isTested = !dataSetInUse() && (await withLockOrTimeout(lockFile, deadline, testIfDue));
+  if (!isTested && (occasion !== 'timer' || dataSetInUse())) await refreshReport(occasion, deadline);
+  return isTested;
+}
+
+/** `stateIds` are those of this node and the active one. */
+export function isReadinessTestDue(last: Verdict | undefined, stateIds: readonly string[], uptime: number): boolean {
+  if (!last || needsRetest(last) || !covers(last, stateIds)) return true;
+  const isSettled = last.reasons.length === 0 && last.activeAt !== undefined;
+  return uptime - last.uptime >= periodSeconds[isSettled ? 'ready' : 'notReady'];
+}
+
+function covers(verdict: Verdict, stateIds: readonly string[]): boolean {
+  return stateIds.every((id) => verdict.stateIds.includes(id));
+}
+
+/** On the active node: tells the passive nodes that it has changed since their tests, and marks those that have stopped testing. */
+export async function watchVerdicts(deadline: Deadline): Promise<void> {
+  const [verdicts, stateIds] = await Promise.all([readVerdicts(deadline), readStateIds(deadline)]);
+  const others = [...verdicts].filter(([, { boot }]) => boot !== bootId());
+  const isSilent = ({ at, activeAt = at }: Verdict) => Date.now() / 1000 - activeAt > staleSeconds;
+  const outdated = others.filter(([, one]) => !isSilent(one) && !covers(one, stateIds)).map(([node]) => node);
+  if (outdated.length > 0) await askNodes(outdated, 'report', { occasion: 'timer' }, deadline.within(noticeMs));
+  const silent = others.filter(([, one]) => isSilent(one)).map(([node]) => node);
+  if (silent.length > 0) await (await import('../../readiness/answer.js')).markStale(silent, deadline);
+}
+
+/**
+ * Once after a takeover, withdraws this node's verdict and publishes how the group came here. It waits until the group has started, so that
+ * no attribute interrupts the takeover. @throws Failure as queryCluster and runOk.
+ */
+export async function announceTakeover(deadline: Deadline): Promise<void> {
+  const since = dataSetInUse()?.since;
+  if (since === undefined || loadCached('announced') === since) return;
+  const { node, situation } = await (await import('../../inspection/facts/cluster.js')).queryCluster({ deadline });
+  if (situation.activeNode !== node) return;
+  await withdrawReadiness(deadline);
+  await saveCached('announced', since);
+  await succeeds((await import('../check/status/last-move.js')).publishMove(deadline));
+}

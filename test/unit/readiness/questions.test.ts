@@ -1,0 +1,64 @@
+import { type Test, test } from 'tap';
+import { Deadline } from '../../../lib/ocf/deadline';
+import { keyFrom, publishRecord, sealedRecord } from '../../../lib/pacemaker/attribute-records';
+import { nodeAttributes } from '../../../lib/pacemaker/node-attributes';
+import { answerQuestions, ask, askNodes, isQuestionWaiting } from '../../../lib/readiness/questions';
+import { machine } from '../agents/machine';
+import { attributeStore, minute } from './comparison/hosts';
+
+/** The header of a host with release 0.12.0 and the key below. */
+const headerOfLastRelease = 'hsDO0iCGzvO3S6MgYp3Q7NmxnFsZNr4aoGVt8wp6LO1CeOWU18qImlcK7iwtcOc2V2oCu7sUZF-_UNX1eTYqackhDFMKYN3tDlp_44mLrGMzPQ';
+
+/** The node mn1, which asks itself. `asked` has the details of each question that reached its handler. */
+function node(t: Test, handle = async (_details) => ({ at: 7 })) {
+  const { values, on } = attributeStore();
+  const files = { '/etc/corosync/authkey': 'of the cluster' };
+  machine(t, { files, programs: { attrd_updater: on('mn1'), crm_node: () => 'mn1' } });
+  const asked: unknown[] = [];
+  const respond = () => answerQuestions({ requirements: (details) => asked.push(details) && handle(details) } as never);
+  return { values, asked, respond };
+}
+
+const question = { id: 'a', to: ['mn1'], name: 'requirements', details: { occasion: 'move' } };
+
+test('a node gets the answer, or the error, of the handler', async (t) => {
+  const { asked, respond } = node(t, async ({ address }) => (address ? Promise.reject(new Error('no\nroute')) : { at: 7 }));
+  const responder = respond();
+  t.strictSame(await ask('mn1', 'requirements', { occasion: 'move' }, minute()), { at: 7 });
+  const failing = ask('mn1', 'requirements', { occasion: 'move', address: '10.0.0.2' }, minute());
+  await Promise.all([responder.then(respond), t.rejects(failing, /^on mn1: no route$/)]);
+  t.equal(asked.length, 2);
+});
+
+test('a question is answered once, and only by the nodes that it names', async (t) => {
+  const { asked, respond } = node(t);
+  await publishRecord(nodeAttributes.question, { ...question, to: ['mn2'] }, minute());
+  t.equal(await isQuestionWaiting(), false);
+  await publishRecord(nodeAttributes.question, question, minute());
+  t.equal(await isQuestionWaiting(), true);
+  await respond();
+  t.equal(await isQuestionWaiting(), false);
+  t.strictSame(asked, [question.details]);
+});
+
+test('a question with invalid details does not reach its handler', async (t) => {
+  const { asked, respond } = node(t);
+  const details = { occasion: 'move', address: '--help' } as const;
+  await Promise.all([t.rejects(ask('mn1', 'requirements', details, minute()), /invalid field address/), respond()]);
+  t.strictSame(asked, []);
+});
+
+test('a question that was sealed with another key, or for another attribute, is ignored', async (t) => {
+  const { values } = node(t);
+  const waitsWith = (text: string) => values.set('xcatha-question', new Map([['mn2', text]])) && isQuestionWaiting();
+  t.equal(await waitsWith(sealedRecord('xcatha-question', question)), true);
+  t.equal(await waitsWith(sealedRecord('xcatha-question', question, keyFrom(''))), false);
+  t.equal(await waitsWith(sealedRecord('xcatha-replies', question)), false);
+});
+
+test('a node with another release is not asked, and one that does not answer is named', async (t) => {
+  const { values } = node(t);
+  values.set('xcatha-listing', new Map([['mn2', headerOfLastRelease]]));
+  await t.rejects(ask('mn2', 'target', {}, minute()), /^mn2 runs another release of xcatha$/);
+  t.strictSame([...(await askNodes(['mn3'], 'target', {}, Deadline.in(0)))], [['mn3', { why: 'mn3 has not answered' }]]);
+});
