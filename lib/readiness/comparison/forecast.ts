@@ -6,7 +6,7 @@ import type { OwnListing } from '../../resources/host-files/passive';
 import type { SavedListing, Unsettled } from '../../resources/host-files/report';
 import { decide } from '../../resources/host-files/rule';
 import type { UsedPath } from '../../resources/host-files/scan';
-import { accountProblem, matters, rootAccount } from '../../resources/host-files/unsettled';
+import { accountProblem, matters } from '../../resources/host-files/unsettled';
 import { type HostListing, sharedStorageMarker } from './listing';
 
 /** `settles`: the next start removes the difference. `unlisted`: the passive node has yet to list the file. */
@@ -41,11 +41,11 @@ export class Forecast {
     this.linked = saved.used.filter(({ real }) => real);
     this.accounts = saved.accounts && own?.accounts && forecastAccounts(saved.accounts, own.accounts, isExempt);
     for (const conflict of this.accounts?.conflicts ?? []) {
-      const { name, reason, uses } = accountProblem(conflict, saved.distributed);
-      // Hosts have their own system accounts.
-      if (conflict.kind === 'system' && uses.length === 0 && name !== rootAccount) continue;
-      this.conflicts.push({ name, reason: reason.replace('this host', passive.node), uses });
+      const { name, reason, uses, isHostsOwn } = accountProblem(conflict, saved.distributed);
+      if (!isHostsOwn) this.conflicts.push({ name, reason: reason.replace('this host', passive.node), uses });
     }
+    for (const { name, reason } of saved.accountConflicts ?? [])
+      this.conflicts.push({ name, reason: reason.replace('this host', active.node), uses: [] });
     if (own?.accountsError) {
       const reason = `cannot be merged on ${passive.node}: ${own.accountsError}`;
       this.conflicts.push({ name: '/etc/passwd', reason, uses: saved.distributed.length > 0 ? ['source'] : [] });

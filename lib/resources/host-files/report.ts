@@ -27,6 +27,8 @@ export interface Unsettled {
   readonly choices: readonly Choice[];
   /** The version that was put back because xcatd did not start. */
   readonly putBack?: string | undefined;
+  /** It is a system account that no synclist distributes, and so belongs to the host. */
+  readonly isHostsOwn?: boolean;
 }
 
 export type Choice = 'keep' | 'take';
@@ -70,6 +72,8 @@ export interface SavedListing {
   /** The paths at which the active node does not have these. */
   readonly unsettled: readonly string[];
   readonly accounts?: SavedSummary | undefined;
+  /** Those that the active node itself has in conflict, and that no synclist distributes. */
+  readonly accountConflicts?: readonly Pick<Unsettled, 'name' | 'reason'>[];
   /** The account files that a synclist distributes. */
   readonly distributed: readonly string[];
 }

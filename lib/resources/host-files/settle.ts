@@ -215,8 +215,11 @@ class Run {
     const { store, record, accounts, lastRun } = this;
     // On a full disk, the index still has the versions that this host has had.
     await writeHostRecord(record).catch(() => undefined);
-    for (const conflict of accounts?.conflicts ?? [])
-      this.unsettled.set(conflict.name, accountProblem(conflict, this.distributed()));
+    const conflicts = accounts?.conflicts.map((one) => accountProblem(one, this.distributed())) ?? [];
+    for (const conflict of conflicts) this.unsettled.set(conflict.name, conflict);
+    const accountConflicts = conflicts
+      .filter(({ uses, isHostsOwn }) => uses.length === 0 && !isHostsOwn)
+      .map(({ name, reason }) => ({ name, reason }));
     const unsavedAccounts = accounts ? accounts.saved : lastRun?.unsavedAccounts;
     const hasErrors = [...this.unsettled.values()].some(({ choices }) => choices.length === 0);
     this.publish(
@@ -227,7 +230,7 @@ class Run {
         unsavedAccounts: unsavedAccounts === store.index.accounts ? undefined : unsavedAccounts,
         hasUntestedCode: Object.keys(record.untested).length > 0,
         mountPoints: [...new Set([...(lastRun?.mountPoints ?? []), ...this.mountPoints])],
-        listing: ofSaving.listing,
+        listing: ofSaving.listing && { ...ofSaving.listing, accountConflicts },
         watched: ofSaving.watched,
         isIncomplete: hasErrors || ofSaving.isIncomplete === true,
       },

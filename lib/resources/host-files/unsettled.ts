@@ -39,7 +39,7 @@ export function fileProblem(name: string, store: Store, obstacle: Obstacle): Uns
 }
 
 /** `distributed` has the account files that a synclist names. */
-export function accountProblem({ name, reason, files }: AccountConflict, distributed: readonly string[]): Unsettled {
+export function accountProblem({ name, reason, files, kind }: AccountConflict, distributed: readonly string[]): Unsettled {
   const sources = files.filter((file) => distributed.includes(file));
   const where = sources.length > 0 ? ` in ${sources.join(' and ')}` : '';
   return {
@@ -47,6 +47,7 @@ export function accountProblem({ name, reason, files }: AccountConflict, distrib
     reason: `conflicts${where}: ${reason}`,
     uses: sources.length > 0 ? ['source'] : [],
     choices: ['keep'],
+    isHostsOwn: kind === 'system' && sources.length === 0 && name !== rootAccount,
   };
 }
 

@@ -318,3 +318,17 @@ test('the copies that release 0.12.0 has stored are taken over', async (t) => {
     ['other', 'two'],
   );
 });
+
+test('an account with two ids is reported whichever host is active', async (t) => {
+  const pair = hostPair(t);
+  pair.ignored = [];
+  for (const [host, id] of Object.entries({ mn2: 2002, mn1: 2001 })) {
+    pair.on(host);
+    fs.appendFileSync('/etc/passwd', `eve:x:${id}:0::/home/eve:/bin/sh\n`);
+    fs.appendFileSync('/etc/shadow', 'eve:hash:1::::::\n');
+  }
+  for (const host of ['mn1', 'mn2']) {
+    await pair.activate(host);
+    t.match((await pair.compare()).conflicts, [{ name: 'user:eve', reason: 'UID 2002 on mn2' }], `${host} is active`);
+  }
+});
