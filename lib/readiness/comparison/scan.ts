@@ -124,7 +124,7 @@ export async function scanHost(given: ScanRequest, key: Buffer, kept: ScanCache,
   };
 }
 
-/** The patterns that have left out no file, and match no other name. What is written to the shared paths is not known here. */
+/** The patterns that have left out no file, and match no other name. The shared paths and the accounts are not known here. */
 function unmatched(patterns: readonly string[], leftOut: Iterable<string>, listing: Listing): string[] {
   const { scope, sections, jobs, forwarding, routes = [] } = listing;
   const { networks = [], managed = {} } = scope.tables ?? {};
@@ -132,7 +132,8 @@ function unmatched(patterns: readonly string[], leftOut: Iterable<string>, listi
   const lists = [forwarding, ...Object.values(sections).map(({ files }) => files)];
   const others = patterns.length > 0 ? lists.flatMap(Object.keys).filter((name) => !name.startsWith('/')) : [];
   const names = [...leftOut, ...others, ...jobs.map(({ file }) => file), ...addresses];
-  return patterns.filter((pattern) => !isBelow(pattern, scope.shared) && !names.some(globMatcher([pattern])));
+  const isKnown = (pattern: string) => !isBelow(pattern, scope.shared) && !/^(user|group):/.test(pattern);
+  return patterns.filter((pattern) => isKnown(pattern) && !names.some(globMatcher([pattern])));
 }
 
 /** The shared storage and all network storage. Their files belong to neither host, and reading them may block. */

@@ -143,7 +143,7 @@ test("differences in root's configuration, root's keys and /usr/local give a not
 });
 
 test('a line of /etc/xcatha.ignore that matches nothing on either host gives a note', async (t) => {
-  const lines = '/etc/only1 /etc/only2* /etc/typo etc/only1 net.ipv4.ip_forward /install/tmp xCAT'.split(' ');
+  const lines = '/etc/only1 /etc/only2* /etc/typo etc/only1 net.ipv4.ip_forward /install/tmp xCAT user:eve'.split(' ');
   const ignore = { '/etc/xcatha.ignore': lines.join('\n') };
   t.same(await reported(t, { ...ignore, '/etc/only1': '' }, { '/etc/only2': '' }, { packaged: version }), [
     'ok: lines of /etc/xcatha.ignore that match nothing: /etc/typo and etc/only1',
