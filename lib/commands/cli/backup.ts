@@ -26,7 +26,7 @@ images, is listed with its size on standard error, unless the output goes to /de
 If there is too little room, it leaves out images and media, or else the largest directories, and warns.
 
 Exit codes: 0 the backup is complete, or another node is active; 1 no backup was made, also because no node is active, or its
-tables could not be restored; 2 refused.`;
+tables could not be restored, or it had no room for a directory of the site's; 2 refused.`;
 
 /** Adds `xcatha-setup backup`. */
 export function addBackupCommand(program: Command): void {
@@ -74,8 +74,10 @@ async function run(directory: string, { withInstall = false, keep, exclude = [] 
     log(line);
     if (!isOutputDiscarded()) printToStderr(line);
   }
-  log(`backup complete: ${result.path}`);
+  const isPartial = result.leftOut.some(({ omitted }) => omitted === 'too-large');
+  log(`backup ${isPartial ? 'incomplete' : 'complete'}: ${result.path}`);
   print(`${result.path}\n`);
+  if (isPartial) process.exitCode = 1;
 }
 
 /** A refusal counts only for a site's job, which nobody watches, and not if another backup is running. */

@@ -400,3 +400,23 @@ test("the refusal of a site's job is recorded, unless another backup is running"
   t.capture(process, 'getuid', () => 0);
   t.strictSame([await isRecorded(['cron']), await isRecorded([]), await isRecorded(['cron'], 7)], [true, false, false]);
 });
+
+test("the command exits with 1 if a directory did not fit, but not for images or the site's exclusions", async (t) => {
+  const exitCodeWith = async (leftOut: object) => {
+    const { addBackupCommand } = t.mockRequire(`${lib}/commands/cli/backup`, {
+      [`${lib}/commands/backup/backup`]: { backUp: async () => ({ path: '/b/1', leftOut: [{ path: '/a', bytes: 1, ...leftOut }] }) },
+      [`${lib}/commands/cli/terminal`]: { print() {}, printToStderr() {} },
+      [`${lib}/host/syslog`]: { openSyslog: () => () => {} },
+    });
+    const program = new Command();
+    addBackupCommand(program);
+    await program.parseAsync(['backup', '/b'], { from: 'user' });
+    const code = process.exitCode ?? 0;
+    process.exitCode = undefined;
+    return code;
+  };
+  t.capture(process, 'getuid', () => 0);
+  t.equal(await exitCodeWith({ omitted: 'too-large' }), 1);
+  t.equal(await exitCodeWith({ omitted: 'excluded' }), 0);
+  t.equal(await exitCodeWith({ isReproducible: true }), 0);
+});
