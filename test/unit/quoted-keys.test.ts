@@ -5,7 +5,7 @@ import { Command } from 'commander';
 import { type Test, test } from 'tap';
 import { emptyLog } from '../../lib/cluster/state/log';
 import * as inspect from '../../lib/commands/check/inspect';
-import * as report from '../../lib/commands/check/status/report';
+import * as statusQueries from '../../lib/commands/check/status/facts';
 import * as terminal from '../../lib/commands/cli/terminal';
 import { errorLine } from '../../lib/host/programs/error-line';
 import { openLog } from '../../lib/ocf/log';
@@ -94,7 +94,7 @@ async function printedBy(
     [`${lib}/commands/cli/terminal`]: { ...terminal, print: (text) => (printed += text) },
     [`${lib}/cluster/state/joining`]: { awaitJoin: async () => {} },
     [`${lib}/commands/check/inspect`]: { ...inspect, gatherSiteFacts: async () => facts },
-    [`${lib}/commands/check/status/report`]: { ...report, statusFacts: async () => ({ ...facts, ...ofStatus }) },
+    [`${lib}/commands/check/status/facts`]: { ...statusQueries, statusFacts: async () => ({ ...facts, ...ofStatus }) },
   });
   (addStatusCommand ?? addCheckCommand)(new Command());
   await work(flags);

@@ -5,7 +5,8 @@ import { reasonsPage } from '../../findings/remedy';
 import { Failure } from '../../ocf/failure';
 import { type Options, type OptionTexts, optionTable } from '../../options';
 import { pacemakerRuns } from '../../pacemaker/installation';
-import { buildStatusReport, statusFacts } from '../check/status/report';
+import { buildStatusReport } from '../check/status/build-report';
+import { statusFacts } from '../check/status/facts';
 import { planAcceptance } from '../failover/accept-older-data';
 import { planDrill } from '../failover/drill/plan';
 import {

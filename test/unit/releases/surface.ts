@@ -5,7 +5,7 @@ import { buildModel } from '../../../lib/cluster/configuration/model';
 import { templateScope } from '../../../lib/cluster/configuration/render';
 import { emptyLog } from '../../../lib/cluster/state/log';
 import { runChecks } from '../../../lib/commands/check/inspect';
-import { buildStatusReport } from '../../../lib/commands/check/status/report';
+import { buildStatusReport } from '../../../lib/commands/check/status/build-report';
 import { resultsAsJson } from '../../../lib/commands/cli/check';
 import { settableOptions } from '../../../lib/commands/cli/config-file';
 import { failoverCommand } from '../../../lib/commands/cli/failover';

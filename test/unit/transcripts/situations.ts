@@ -1,6 +1,6 @@
 import type { LogEvent } from '../../../lib/cluster/state/log';
 import type { CheckFacts } from '../../../lib/commands/check/inspect';
-import { buildStatusReport } from '../../../lib/commands/check/status/report';
+import { buildStatusReport } from '../../../lib/commands/check/status/build-report';
 import { describeResults } from '../../../lib/commands/cli/check';
 import { describeStatus } from '../../../lib/commands/cli/status';
 import { type Finding, mergeFindings, problem, warning } from '../../../lib/findings/finding';

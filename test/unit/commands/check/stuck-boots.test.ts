@@ -1,7 +1,8 @@
 import { mkdirSync } from 'node:fs';
 import tap, { test } from 'tap';
 import { emptyLog } from '../../../../lib/cluster/state/log';
-import { buildStatusReport, statusCode } from '../../../../lib/commands/check/status/report';
+import { buildStatusReport } from '../../../../lib/commands/check/status/build-report';
+import { statusCode } from '../../../../lib/commands/check/status/report';
 import { describeStatus, statusAsJson } from '../../../../lib/commands/cli/status';
 import * as timeZone from '../../../../lib/host/time-zone';
 import { fact, NotApplicable } from '../../../../lib/inspection/fact';

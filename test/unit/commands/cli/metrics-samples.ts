@@ -1,5 +1,6 @@
 import { emptyLog } from '../../../../lib/cluster/state/log';
-import { buildStatusReport, type StatusFacts } from '../../../../lib/commands/check/status/report';
+import { buildStatusReport } from '../../../../lib/commands/check/status/build-report';
+import type { StatusFacts } from '../../../../lib/commands/check/status/facts';
 import { statusAsMetrics } from '../../../../lib/commands/cli/metrics';
 import type { Verdict } from '../../../../lib/readiness/messages';
 import { judgeReadiness } from '../../../../lib/readiness/verdict';

@@ -1,12 +1,9 @@
 import { test } from 'tap';
 import { emptyLog } from '../../../../lib/cluster/state/log';
 import type { CheckFacts } from '../../../../lib/commands/check/inspect';
-import {
-  buildStatusReport,
-  type StatusReport,
-  statusCode,
-  statusFacts,
-} from '../../../../lib/commands/check/status/report';
+import { buildStatusReport } from '../../../../lib/commands/check/status/build-report';
+import { statusFacts } from '../../../../lib/commands/check/status/facts';
+import { type StatusReport, statusCode } from '../../../../lib/commands/check/status/report';
 import { describeStatus, statusAsJson } from '../../../../lib/commands/cli/status';
 import type { Terminal } from '../../../../lib/commands/cli/terminal';
 import { countedList, mergeFindings, problem, warning } from '../../../../lib/findings/finding';

@@ -1,7 +1,8 @@
 import { test } from 'tap';
 import { retryableIds } from '../../../../lib/cluster/state/group';
 import { emptyLog } from '../../../../lib/cluster/state/log';
-import { buildStatusReport, statusCode } from '../../../../lib/commands/check/status/report';
+import { buildStatusReport } from '../../../../lib/commands/check/status/build-report';
+import { statusCode } from '../../../../lib/commands/check/status/report';
 import { describeStatus, statusAsJson } from '../../../../lib/commands/cli/status';
 import { requireTargetNodes } from '../../../../lib/commands/failover/failover-state';
 import { requiredCluster } from '../../../../lib/inspection/facts/cluster';

@@ -1,6 +1,7 @@
 import { test } from 'tap';
 import { emptyLog } from '../../../../../lib/cluster/state/log';
-import { buildStatusReport, statusCode } from '../../../../../lib/commands/check/status/report';
+import { buildStatusReport } from '../../../../../lib/commands/check/status/build-report';
+import { statusCode } from '../../../../../lib/commands/check/status/report';
 import { describeStatus } from '../../../../../lib/commands/cli/status';
 import { judgeReadiness } from '../../../../../lib/readiness/verdict';
 import { checked, clusterOf, type Edits, goodFacts, lossForecast } from '../samples';

@@ -1,5 +1,5 @@
 import { emptyLog } from '../../../../../lib/cluster/state/log';
-import { buildStatusReport } from '../../../../../lib/commands/check/status/report';
+import { buildStatusReport } from '../../../../../lib/commands/check/status/build-report';
 import { describeStatus } from '../../../../../lib/commands/cli/status';
 
 export const plain = { write: () => {}, interactive: false, colour: false, columns: 80 };
