@@ -1,6 +1,7 @@
 import { test } from 'tap';
 import { Refusal } from '../../../../lib/changes/runner/refusal';
-import { localNodesWarnings, preflight } from '../../../../lib/commands/setup/preflight';
+import { localNodesWarnings } from '../../../../lib/commands/setup/member-preflight';
+import { preflight } from '../../../../lib/commands/setup/preflight';
 import { findingText } from '../../../../lib/findings/finding';
 import type { NicAddress } from '../../../../lib/host/network/addresses';
 import { netmaskWarning } from '../../../../lib/inspection/rules/netmask';
