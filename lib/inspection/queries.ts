@@ -46,8 +46,9 @@ import { fact, NotApplicable, once, type Results, requiredValue, valueIfKnown, v
 import { factWrappers } from './fact-wrappers';
 import { hostsInCib, localPacemakerRelease, queryCluster } from './facts/cluster';
 import { competingMounts } from './facts/competing-mounts';
+import { filesWithAddress } from './facts/config-search';
 import { clientsWithoutAccess, findUnsharedFiles, queryDatabase, serverIncompatibility } from './facts/database';
-import * as host from './facts/host';
+import { hostnameFacts, localFreeSpace, timeFacts } from './facts/host';
 import { clusterAddresses, nodeAddresses, readAddressing } from './facts/host-addresses';
 import { savedOrLocalSite } from './facts/local-xcat';
 import { dependentNames, ownResolver } from './facts/name-sources';
@@ -56,9 +57,11 @@ import { networkdLinks, resolvConfConflict } from './facts/network-managers';
 import { obsoleteAddresses } from './facts/obsolete-addresses';
 import { dnsQueryFacts } from './facts/resolving';
 import { askServiceNode, locateServiceNodes } from './facts/service-nodes';
+import { serviceFacts } from './facts/service-states';
 import {
   bootScriptStatus,
   conflictingDnsUnits,
+  exportsWithoutFsid,
   missingKeaDdns,
   nfsFacts,
   serviceListFacts,
@@ -72,10 +75,13 @@ import {
   type Settings,
 } from './facts/settings';
 import { delegationFacts, fileOwners, storageFacts } from './facts/shared-directory';
-import { toolFacts } from './facts/tools';
+import { coveredMounts, pathFacts } from './facts/shared-paths';
+import { missingAgents, toolFacts } from './facts/tools';
 import { activatorFacts } from './facts/unit-activators';
+import { clusterUnitStates, unitFacts } from './facts/units';
 import { mergeUnsharedPaths, unmovedFiles, unsharedPaths, xcatPaths } from './facts/unshared-paths';
 import { localVersions } from './facts/versions';
+import { findDuplicateAddress } from './facts/virtual-address';
 import { badFlowControlAddresses, readNextTable, requireXcatd, tableFacts } from './facts/xcat';
 import { simulateNodeLoss } from './placement/simulation';
 import { simulateStart } from './placement/start-forecast';
@@ -122,7 +128,7 @@ export function factQueries(deadline: Deadline, request?: SetupOptions) {
   });
   const addresses = fact(() => nicAddresses(deadline));
   const corosync = once(() => readLocalFile(corosyncConf));
-  const services = fact(async () => host.serviceFacts(await knownCluster()));
+  const services = fact(async () => serviceFacts(await knownCluster()));
   const storage = fact(async () => storageFacts(settingsOrSkip({ settings: await registered() }).directory, deadline));
 
   const { ofSetup, ofXcat, ofData } = factWrappers({ cluster, role, settings, storage });
@@ -198,16 +204,16 @@ export function factQueries(deadline: Deadline, request?: SetupOptions) {
       const set = valueOrSkip(await ownSet());
       return set !== undefined && lastCopyProgress(set) !== undefined;
     }),
-    paths: ofSetup(host.pathFacts),
+    paths: ofSetup(pathFacts),
     coveredMounts: ofXcat(async (_, directory) =>
-      host.coveredMounts((await settings())?.attachments ?? [], directory, deadline),
+      coveredMounts((await settings())?.attachments ?? [], directory, deadline),
     ),
     diskHolders: ofXcat((_, directory) => (directory === undefined ? [] : processesToBeKilled(directory))),
     diskUsers: ofXcat((_, directory) => (directory === undefined ? [] : diskUserNames(directory))),
     addresses,
     /** The hardware address of another host that answers for the virtual address; undefined: none. */
     otherHolder: ofSetup(async (own) =>
-      host.findDuplicateAddress(own, await isActiveHere(), (await knownCluster())?.situation, deadline),
+      findDuplicateAddress(own, await isActiveHere(), (await knownCluster())?.situation, deadline),
     ),
     /** This node's local users and groups. */
     accounts: fact(localAccounts),
@@ -217,7 +223,7 @@ export function factQueries(deadline: Deadline, request?: SetupOptions) {
       return fileOwners(directory, valueIfKnown(await storage()) ?? {}, deadline);
     }),
     /** Files of this node that would bring the virtual address up at boot. */
-    persistent: ofSetup(({ ip }) => host.filesWithAddress(ip)),
+    persistent: ofSetup(({ ip }) => filesWithAddress(ip)),
     /** What would mount the cluster's file systems at boot. */
     competingMounts: fact(async () => competingMounts(await knownCib(), request, deadline)),
     resolver,
@@ -231,13 +237,13 @@ export function factQueries(deadline: Deadline, request?: SetupOptions) {
       const ofPair = [own.ip, ...own.extraVips.map(({ ip }) => ip), ...peers] as const;
       return dependentNames(names, valueOrSkip(await resolver()), ofPair, deadline);
     }),
-    names: fact(async () => host.hostnameFacts((await isActiveHere()) ? await settings() : undefined)),
+    names: fact(async () => hostnameFacts((await isActiveHere()) ? await settings() : undefined)),
     resolving: ofSetup(async ({ ip }) =>
       (await isActiveHere())
         ? dnsQueryFacts(ip, valueOrSkip(await siteTable()), valueOrSkip(await addresses()), deadline)
         : undefined,
     ),
-    units: fact(async () => host.unitFacts(await engine(), deadline)),
+    units: fact(async () => unitFacts(await engine(), deadline)),
     externalDns: ofData(
       async (_, directory) => directory !== undefined && valueOrSkip(await siteTable()).externalDns === true,
     ),
@@ -257,10 +263,10 @@ export function factQueries(deadline: Deadline, request?: SetupOptions) {
     roleServices: ofXcat(async (_, directory) => serviceListFacts(await knownCluster(), directory, deadline)),
     flushing: fact(writeFlushFacts),
     namedVariants: fact(async () => conflictingDnsUnits(await knownCib(), hasExternalDns, deadline)),
-    time: fact(() => host.timeFacts(deadline)),
-    room: fact(() => host.localFreeSpace(deadline)),
+    time: fact(() => timeFacts(deadline)),
+    room: fact(() => localFreeSpace(deadline)),
     tools: fact(toolFacts),
-    missingAgents: once(host.missingAgents),
+    missingAgents: once(missingAgents),
     /** What is assumed about an unknown distribution; undefined for a known one. */
     assumptions: once(assumedPlatformText),
     missingOfXcat: once(async () => xcatInstallationProblems((await settings())?.directory ?? '/')),
@@ -379,9 +385,9 @@ export function factQueries(deadline: Deadline, request?: SetupOptions) {
       directory === undefined ? undefined : readLastBackup(await knownCib(), directory, deadline, await localSet()),
     ),
     nfs: fact(async () => nfsFacts((await settings())?.attachments ?? [])),
-    exportsWithoutFsid: fact(async () => host.exportsWithoutFsid((await settings())?.attachments ?? [])),
+    exportsWithoutFsid: fact(async () => exportsWithoutFsid((await settings())?.attachments ?? [])),
     pacemakerRelease: fact(() => localPacemakerRelease(deadline)),
-    clusterUnits: fact(() => host.clusterUnitStates(deadline)),
+    clusterUnits: fact(() => clusterUnitStates(deadline)),
   };
 }
 

@@ -1,7 +1,7 @@
 import type { RemovalContext } from '../../changes/runner/step';
 import { type Finding, itemList, warning } from '../../findings/finding';
 import { shellWord } from '../../host/programs/shell-word';
-import { findJobFiles } from '../../inspection/facts/host';
+import { findJobFiles } from '../../inspection/facts/config-search';
 import { Deadline } from '../../ocf/deadline';
 import { certificateFacts } from '../../xcat/certificates';
 import { readTable } from '../../xcat/client';

@@ -10,7 +10,7 @@ import { hostIpInSubnet, type VirtualAddress } from '../../host/network/virtual-
 import { type Check, check } from '../../inspection/check';
 import { type Results, valueIfKnown, valueOrSkip } from '../../inspection/fact';
 import { factWrappers } from '../../inspection/fact-wrappers';
-import { filesWithAddress } from '../../inspection/facts/host';
+import { filesWithAddress } from '../../inspection/facts/config-search';
 import { isNodeActive, settingsOrSkip } from '../../inspection/preconditions';
 import type { FactQueries, Facts } from '../../inspection/queries';
 import { bootAddressFinding, interfaceFinding } from '../../inspection/rules/vip';

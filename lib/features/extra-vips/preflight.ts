@@ -8,7 +8,7 @@ import { conflictingAddress, namesOfAddress } from '../../host/names/name-servic
 import type { NicAddress } from '../../host/network/addresses';
 import { hostPartProblem, ipFamily, isIPv4 } from '../../host/network/ip-address';
 import { hostIpInSubnet, parseVirtualAddress, type VirtualAddress } from '../../host/network/virtual-address';
-import { filesWithAddress } from '../../inspection/facts/host';
+import { filesWithAddress } from '../../inspection/facts/config-search';
 import { netmaskWarning } from '../../inspection/rules/netmask';
 import { bootAddressFinding, interfaceFinding } from '../../inspection/rules/vip';
 import type { SetupOptions } from '../../options';

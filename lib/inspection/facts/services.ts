@@ -13,7 +13,7 @@ import type { Cib } from '../../pacemaker/cib';
 import { dhcpUnits, preferredDhcp } from '../../resources/services/dhcp/dhcpd';
 import { kea } from '../../resources/services/dhcp/kea';
 import { bootScriptPath, hasXcatConfiguration, usualPort } from '../../resources/services/http';
-import { allSharedPaths, hasEditedExports, nfs } from '../../resources/services/nfs/service';
+import { allSharedPaths, exportsSharedPaths, hasEditedExports, nfs } from '../../resources/services/nfs/service';
 import { unitPackage } from '../../resources/services/packages';
 import { configuredServices, managedServices } from '../../resources/services/required/managed-services';
 import { installedServices, missingServices } from '../../resources/services/required/required-services';
@@ -26,8 +26,8 @@ import { unitNames } from '../../xcat/distribution';
 import { findXcatProcesses } from '../../xcat/processes';
 import { NotApplicable } from '../fact';
 import type { Cluster } from './cluster';
-import type { ServiceState } from './host';
 import { readLocalTable } from './local-xcat';
+import type { ServiceState } from './service-states';
 
 /** Undefined if the group is not registered or its services are not known. `directory`: the shared directory, if this node can read it. */
 export async function serviceListFacts(
@@ -134,4 +134,12 @@ export function nfsFacts(attachments: readonly SharedPath[]) {
     missing: [...(isInstalled('nft') ? [] : ['nft']), ...(clientTrackingProgram() ? [] : ['nfsdcld'])],
     isTracked: unitProcesses('xcatha-clients').length > 0,
   };
+}
+
+/** The exported paths of the shared data whose file handles would differ on the other node; undefined if none is exported. */
+export function exportsWithoutFsid(attachments: readonly SharedPath[]): string[] | undefined {
+  if (!exportsSharedPaths()) return undefined;
+  const shared = attachments.flatMap((one) => [one.path, one.source]);
+  const without = configuredExports().filter(({ options }) => !options.some((option) => option.startsWith('fsid=')));
+  return [...new Set(without.map(({ path }) => path))].filter((path) => isBelow(path, shared));
 }

@@ -1,3 +1,6 @@
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { agentDefinitions } from '../../cluster/configuration/resources';
 import { isInstalled } from '../../host/programs/run';
 import type { Deadline } from '../../ocf/deadline';
 import { serverKinds } from '../../resources/database/engines';
@@ -81,4 +84,11 @@ export function dbiDriver(engine: ServerEngine, word: string | undefined): Tool 
 export async function moduleFacts({ names }: Tool, deadline: Deadline): Promise<Record<string, boolean>> {
   const { loaded } = await loadXcatdModules(names, deadline);
   return Object.fromEntries(names.map((name) => [name, loaded.includes(name)]));
+}
+
+/** The agents that are not installed on this node. */
+export function missingAgents(): string[] {
+  return agentDefinitions
+    .map(({ name }) => name)
+    .filter((name) => !existsSync(join('/usr/lib/ocf/resource.d/xcat', name)));
 }

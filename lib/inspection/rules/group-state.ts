@@ -13,7 +13,7 @@ import type { LastBackup } from '../../xcat/records/last-backup';
 import { type Check, check } from '../check';
 import { NotApplicable, valueIfKnown } from '../fact';
 import { type Cluster, isGroupInTransition } from '../facts/cluster';
-import type { ServiceState } from '../facts/host';
+import type { ServiceState } from '../facts/service-states';
 import { cleanupCommands } from '../placement/placement-causes';
 import { clusterOrSkip, registeredCluster, storageOrSkip } from '../preconditions';
 import type { Facts } from '../queries';

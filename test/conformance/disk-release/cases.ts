@@ -6,7 +6,7 @@ import type { Test } from 'tap';
 import { attachPath, detachPath } from '../../../lib/host/storage/attach-detach';
 import { processesToBeKilled } from '../../../lib/host/storage/disk-holders';
 import { readMounts } from '../../../lib/host/storage/mounts';
-import { coveredMounts } from '../../../lib/inspection/facts/host';
+import { coveredMounts } from '../../../lib/inspection/facts/shared-paths';
 import { Deadline, waitUntil } from '../../../lib/ocf/deadline';
 import { clearAttachedDataSet } from '../../../lib/xcat/attached-data';
 import { Random } from '../../campaign/random';

@@ -12,7 +12,7 @@ import { dirname } from 'node:path';
 import { type Test, test } from 'tap';
 import { agent } from '../../../agents/xcat-services';
 import { agent as sharedData } from '../../../agents/xcat-shareddata';
-import { serviceFacts } from '../../../lib/inspection/facts/host';
+import { serviceFacts } from '../../../lib/inspection/facts/service-states';
 import { catalogue } from '../../../lib/resources/services/catalogue';
 import { startedState, updateStartedState } from '../../../lib/resources/services/started-services';
 import { unknownSite } from '../../../lib/xcat/client';

@@ -3,7 +3,7 @@ import { type Test, test } from 'tap';
 import { agent } from '../../../agents/xcat-services';
 import { agent as sharedData } from '../../../agents/xcat-shareddata';
 import { unitProcesses } from '../../../lib/host/programs/unit-processes';
-import { serviceFacts } from '../../../lib/inspection/facts/host';
+import { serviceFacts } from '../../../lib/inspection/facts/service-states';
 import { Deadline } from '../../../lib/ocf/deadline';
 import { Failure } from '../../../lib/ocf/failure';
 import { parseCib } from '../../../lib/pacemaker/cib';

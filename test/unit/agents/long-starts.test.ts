@@ -5,7 +5,7 @@ import { agent as sharedData } from '../../../agents/xcat-shareddata';
 import { actionWaitTexts } from '../../../lib/host/action-waits';
 import { awaitedChildren, runChild } from '../../../lib/host/programs/child';
 import { recordChildStall, rememberStuckChild } from '../../../lib/host/storage/stuck-child';
-import { serviceFacts } from '../../../lib/inspection/facts/host';
+import { serviceFacts } from '../../../lib/inspection/facts/service-states';
 import { Deadline, raceTimeout } from '../../../lib/ocf/deadline';
 import { openSavedState } from '../../../lib/resources/saved-state/saved-state';
 import { awaitStartBriefly, shortWaitMs } from '../../../lib/resources/services/actions/unfinished-start';

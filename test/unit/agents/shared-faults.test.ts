@@ -4,7 +4,7 @@ import { agent } from '../../../agents/xcat-services';
 import { agent as sharedData } from '../../../agents/xcat-shareddata';
 import { findProcesses } from '../../../lib/host/programs/process-search';
 import { rememberStuckChild } from '../../../lib/host/storage/stuck-child';
-import { serviceFacts } from '../../../lib/inspection/facts/host';
+import { serviceFacts } from '../../../lib/inspection/facts/service-states';
 import { Deadline } from '../../../lib/ocf/deadline';
 import { Failure } from '../../../lib/ocf/failure';
 import { parseCib } from '../../../lib/pacemaker/cib';

@@ -4,7 +4,7 @@ import { agent as database } from '../../../agents/xcat-db';
 import { agent } from '../../../agents/xcat-services';
 import { agent as sharedData } from '../../../agents/xcat-shareddata';
 import { agent as vip } from '../../../agents/xcat-vip';
-import { unitFacts } from '../../../lib/inspection/facts/host';
+import { unitFacts } from '../../../lib/inspection/facts/units';
 import { Deadline } from '../../../lib/ocf/deadline';
 import { flushAfterCommand } from '../../../lib/resources/services/data/save-state';
 import { startedState } from '../../../lib/resources/services/started-services';

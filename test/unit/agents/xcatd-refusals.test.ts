@@ -2,7 +2,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { type Test, test } from 'tap';
 import { agent } from '../../../agents/xcat-services';
 import { agent as sharedData } from '../../../agents/xcat-shareddata';
-import { serviceFacts } from '../../../lib/inspection/facts/host';
+import { serviceFacts } from '../../../lib/inspection/facts/service-states';
 import { encodedRecord } from '../../../lib/pacemaker/attribute-records';
 import { isXcatdStarting, xcatdPsTitles } from '../../../lib/resources/services/xcatd/service';
 import { machine, type Program } from './machine';

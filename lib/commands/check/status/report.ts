@@ -1,7 +1,7 @@
 import type { FailedBackup } from '../../../cluster/last-backup';
 import type { FencingEvent } from '../../../cluster/state/status';
 import type { Finding } from '../../../findings/finding';
-import type { ServiceState } from '../../../inspection/facts/host';
+import type { ServiceState } from '../../../inspection/facts/service-states';
 import type { DegradedReport } from '../../../inspection/rules/group-state';
 import type { ReplicationReport } from '../../../inspection/rules/replication';
 import type { Readiness } from '../../../readiness/verdict';

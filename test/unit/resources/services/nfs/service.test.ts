@@ -1,5 +1,5 @@
 import { type Test, test } from 'tap';
-import { exportsWithoutFsid } from '../../../../../lib/inspection/facts/host';
+import { exportsWithoutFsid } from '../../../../../lib/inspection/facts/services';
 import { Deadline } from '../../../../../lib/ocf/deadline';
 import { nfs, reexport } from '../../../../../lib/resources/services/nfs/service';
 import { recordAttachedDataSet } from '../../../../../lib/xcat/attached-data';

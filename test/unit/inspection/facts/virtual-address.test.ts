@@ -1,6 +1,6 @@
 import { test } from 'tap';
 import { fact } from '../../../../lib/inspection/fact';
-import { findDuplicateAddress } from '../../../../lib/inspection/facts/host';
+import { findDuplicateAddress } from '../../../../lib/inspection/facts/virtual-address';
 import { Deadline } from '../../../../lib/ocf/deadline';
 import { machine } from '../../agents/machine';
 import { clusterOf } from '../../commands/check/samples';

@@ -1,0 +1,39 @@
+import { readLocalFile } from '../../host/files/local-file';
+import { unitProcesses } from '../../host/programs/unit-processes';
+import { isEnabledAtBoot } from '../../host/programs/units';
+import { bootUnits } from '../../local-services';
+import type { Deadline } from '../../ocf/deadline';
+import { corosyncConf, hasQuorumDevice } from '../../pacemaker/corosync';
+import { databaseFor } from '../../resources/database/engines';
+import { unitsToDisable } from '../../resources/services/selection';
+import { startedState } from '../../resources/services/started-services';
+import type { DatabaseEngine } from '../../xcat/layout';
+
+/** The state of all units of the management node, including the database's. @throws Failure as run. */
+export async function unitFacts(database: DatabaseEngine, deadline: Deadline) {
+  const atBoot = bootUnits(database);
+  // On Debian an umbrella unit starts the database servers. Only that unit is enabled by hand; a generator enables the others.
+  const names = [...new Set([...atBoot, ...databaseFor(database).runningUnits()])];
+  const maintained = unitsToDisable(startedState.all().flatMap(({ services }) => services));
+  return Promise.all(
+    names.map(async (unit) => ({
+      unit,
+      enabled: atBoot.includes(unit) && (await isEnabledAtBoot(unit, deadline)),
+      /** A resource that runs here disables it again. */
+      ...(maintained.includes(unit) && { isMaintained: true }),
+      running: unitProcesses(unit).length > 0,
+    })),
+  );
+}
+
+/** Whether Pacemaker and the quorum device daemon are enabled and running. Corosync is left out, because Pacemaker starts it. */
+export async function clusterUnitStates(deadline: Deadline) {
+  const units = ['pacemaker', ...(hasQuorumDevice(readLocalFile(corosyncConf) ?? '') ? ['corosync-qdevice'] : [])];
+  return Promise.all(
+    units.map(async (unit) => ({
+      unit,
+      enabled: await isEnabledAtBoot(unit, deadline),
+      running: unitProcesses(unit).length > 0,
+    })),
+  );
+}
