@@ -3,59 +3,33 @@ import { remedy } from '../findings/remedy';
 import type { Check } from '../inspection/check';
 import { NotApplicable, type QueryTable } from '../inspection/fact';
 import { errorText } from '../ocf/failure';
-import { takeoverChecks } from './comparison/checks';
 import type { ComparisonFacts } from './comparison/facts';
 import type { ReadinessFacts } from './facts';
 import { staleSeconds } from './messages';
 import { readinessRules } from './rules';
 
-/** The checks of `xcatha-setup check` that determine whether a passive node is ready. */
-const checks = [
-  'agents-installed',
-  'room-here',
-  'storage-answers',
-  'storage-access',
-  'data-set',
-  'data-attachable',
-  'data-covered',
-  'nodes-subnet',
-  'extra-vips',
-  'xcat-installed',
-  'services-installed',
-  'services-at-boot',
-  'services-running',
-];
-/** For these checks only a problem counts: their warnings do not prevent a takeover. */
-const checksForProblems = ['storage-shared', 'tools-installed', 'selinux', 'names-resolution', 'names-takeover'];
-
-/** Finds a check of `xcatha-setup check`. `Known` is the type of its facts, some of which come from the layers above this one. */
-export type CheckFinder<Known> = (id: string) => Check<Known>;
-
 export type TestFacts = ComparisonFacts & ReadinessFacts;
 type Rule<Known> = readonly [id: string, evaluate: (facts: Known) => Finding[]];
 
-function rulesWith<Known>(checkById: CheckFinder<Known>): Rule<Known & TestFacts>[] {
-  return [
-    ...[...checks.map(checkById), ...takeoverChecks].map((one) =>
-      ofCheck<Known & TestFacts>(one, ['unknown', 'warning', 'problem']),
-    ),
-    ...checksForProblems.map((id) => ofCheck(checkById(id), ['problem'])),
-    ...Object.entries(readinessRules),
-  ];
+function ofCheck<Known>({ id, judge, notReadyIf }: Check<Known>): Rule<Known> {
+  return [id, (facts) => [judge(facts, 'readiness')].filter(({ severity }) => notReadyIf.includes(severity))];
 }
 
-function ofCheck<Known>({ id, judge }: Check<Known>, counted: readonly Finding['severity'][]): Rule<Known> {
-  return [id, (facts) => [judge(facts)].filter(({ severity }) => counted.includes(severity))];
-}
-
-/** Returns the reasons why this node is not ready. A rule that cannot be evaluated also counts as a reason. */
+/**
+ * Returns the reasons why this node is not ready. A rule that cannot be evaluated also counts as a reason. `checks` are those of
+ * `xcatha-setup check`, some of whose facts come from the layers above this one.
+ */
 export async function reasonsNotReady<Known>(
   questions: QueryTable<Known> & QueryTable<TestFacts>,
-  checkById: CheckFinder<Known>,
+  checks: readonly Check<Known>[],
 ): Promise<Finding[]> {
+  const rules: Rule<Known & TestFacts>[] = [
+    ...checks.filter(({ notReadyIf }) => notReadyIf.length > 0).map(ofCheck),
+    ...Object.entries(readinessRules),
+  ];
   const answers = new Map<PropertyKey, unknown>();
   const reasons = new Map<string, Finding>();
-  for (const [id, rule] of rulesWith(checkById)) {
+  for (const [id, rule] of rules) {
     for (const finding of await evaluateRule(rule, questions as QueryTable<Known & TestFacts>, answers))
       reasons.set(finding.evidence, reasons.get(finding.evidence) ?? { ...finding, id });
   }

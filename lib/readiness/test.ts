@@ -7,6 +7,7 @@ import { isIPv4 } from '../host/network/ip-address';
 import { hostIpInSubnet } from '../host/network/virtual-address';
 import { isInstalled } from '../host/programs/run';
 import { bootId } from '../host/run-state';
+import type { Check } from '../inspection/check';
 import { fact, type QueryTable, valueIfKnown } from '../inspection/fact';
 import { type Deadline, pollUntil, waitUntil } from '../ocf/deadline';
 import { errorText, succeeds } from '../ocf/failure';
@@ -15,7 +16,7 @@ import { dataSetInUse } from '../xcat/attached-data';
 import { whyComparisonPending } from './comparison/checks';
 import { publishedComparison } from './comparison/facts';
 import { type ExchangeResult, readinessFactQueries } from './facts';
-import { type CheckFinder, pendingComparisonResult, reasonsNotReady, type TestFacts } from './judge';
+import { pendingComparisonResult, reasonsNotReady, type TestFacts } from './judge';
 import { needsRetest, publishRequest, publishVerdict, readAnswer, type Verdict } from './messages';
 import { probedPorts, readRequirements, unknownRequirements } from './requirements';
 import { portsClosedOnBoth } from './web-server';
@@ -29,7 +30,7 @@ interface Checks<Known> {
   allFactQueries(
     deadline: Deadline,
   ): QueryTable<Known> & QueryTable<Omit<TestFacts, keyof ReturnType<typeof readinessFactQueries>>>;
-  readonly checkById: CheckFinder<Known>;
+  readonly allChecks: readonly Check<Known>[];
 }
 
 /**
@@ -37,7 +38,7 @@ interface Checks<Known> {
  * because the findings would describe a transient state. @throws Failure as runOk.
  */
 export async function testReadiness<Known>(
-  { allFactQueries, checkById }: Checks<Known>,
+  { allFactQueries, allChecks }: Checks<Known>,
   last: Verdict | undefined,
   demands: readonly string[],
   say: (line: string) => void,
@@ -59,7 +60,7 @@ export async function testReadiness<Known>(
   const at = Math.round(Date.now() / 1000);
   const comparison = fact(() => publishedComparison(cluster, deadline));
   const questions = { ...site, ...readinessFactQueries(exchanged, cluster, settings, deadline), comparison };
-  const faults = await reasonsNotReady(questions, checkById);
+  const faults = await reasonsNotReady(questions, allChecks);
   const compared = valueIfKnown(await comparison());
   const diskRemarks = valueIfKnown(await questions.disks())?.remarks ?? [];
   if ((await readClusterStatus({ deadline })).activeNode !== activeNode) return;

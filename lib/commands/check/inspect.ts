@@ -72,6 +72,8 @@ export const checkGroups: Readonly<Record<string, readonly [about: string, check
   upgrades: ['upgrades', upgradeChecks],
 };
 
+export const allChecks = Object.values(checkGroups).flatMap(([, checks]) => checks);
+
 /** The result of one check. */
 export interface CheckResult extends DetailedFinding {
   readonly id: string;
@@ -98,18 +100,10 @@ export function runChecks(facts: CheckFacts): CheckResult[] {
   return skipUnansweredChecks(results, facts);
 }
 
-export function checkById(id: string): Check<CheckFacts> {
-  const found = Object.values(checkGroups)
-    .flatMap(([, checks]) => checks)
-    .find((check) => check.id === id);
-  if (!found) throw new Error(`there is no check ${id}`);
-  return found;
-}
-
 /** Runs one check. An exception becomes a `skipped` or `unknown` finding. */
 export function runCheck(judge: Check<CheckFacts>['judge'], facts: CheckFacts): Finding {
   try {
-    return judge(facts);
+    return judge(facts, 'check');
   } catch (error) {
     return { severity: error instanceof NotApplicable ? 'skipped' : 'unknown', evidence: errorText(error) };
   }

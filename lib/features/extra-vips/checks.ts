@@ -7,7 +7,7 @@ import { crmMonCommand, remedy } from '../../findings/remedy';
 import { ipListText } from '../../host/network/addresses';
 import { kernelNicName, linkState, splitAlias } from '../../host/network/interfaces';
 import { hostIpInSubnet, type VirtualAddress } from '../../host/network/virtual-address';
-import { type Check, check } from '../../inspection/check';
+import { type Check, takeoverCheck } from '../../inspection/check';
 import { type Results, valueIfKnown, valueOrSkip } from '../../inspection/fact';
 import { factWrappers } from '../../inspection/fact-wrappers';
 import { filesWithAddress } from '../../inspection/facts/config-search';
@@ -26,11 +26,15 @@ export function extraVipFactQueries(site: FactQueries, deadline: Deadline) {
 type Known = Facts & Results<ReturnType<typeof extraVipFactQueries>>;
 
 export const extraVipChecks: readonly Check<Known>[] = [
-  check('extra-vips', 'further virtual addresses follow the management node, and this node can carry them', (facts) => {
-    const { extraVips } = settingsOrSkip(facts);
-    if (extraVips.length === 0) return ok('none is configured');
-    return mergeFindings(...extraVips.map((address) => addressFinding(address, facts)), ...colocationFindings(facts));
-  }),
+  takeoverCheck(
+    'extra-vips',
+    'further virtual addresses follow the management node, and this node can carry them',
+    (facts) => {
+      const { extraVips } = settingsOrSkip(facts);
+      if (extraVips.length === 0) return ok('none is configured');
+      return mergeFindings(...extraVips.map((address) => addressFinding(address, facts)), ...colocationFindings(facts));
+    },
+  ),
 ];
 
 function addressFinding(address: VirtualAddress, facts: Known): Finding {

@@ -16,7 +16,7 @@ import type { HostMentions } from '../../xcat/files/host-mentions';
 import { missingAdvice, missingFileLines } from '../../xcat/files/missing';
 import { baselinesDirectory } from '../../xcat/layout';
 import type { Manifest } from '../../xcat/records/manifest';
-import { type Check, check } from '../check';
+import { type Check, check, takeoverCheck } from '../check';
 import { type Fact, NotApplicable, valueIfKnown, valueOrSkip } from '../fact';
 import { mergeUnsharedPaths, type UnsharedPath } from '../facts/unshared-paths';
 import {
@@ -39,7 +39,7 @@ export function killedProcessesText(processes: readonly string[]): string {
 
 /** Checks that the shared directory holds the right data set, and that it is attached on the active node only. */
 export const dataChecks: readonly Check[] = [
-  check('data-set', 'the shared directory holds the data set of this node, with all paths', (facts) => {
+  takeoverCheck('data-set', 'the shared directory holds the data set of this node, with all paths', (facts) => {
     const isRegistered = valueIfKnown(facts.cluster)?.situation.resources.length;
     if (facts.localSet === undefined && isMountedElsewhere(facts) && isRegistered) {
       skipIfSetupUnfinished(facts);
@@ -125,7 +125,7 @@ export const dataChecks: readonly Check[] = [
       remedy`a stop of the management node unmounts what is in the shared data; by hand: ${commands}`,
     );
   }),
-  check('data-covered', 'the shared data hides no mount of this node', (facts) => {
+  takeoverCheck('data-covered', 'the shared data hides no mount of this node', (facts) => {
     settingsOrSkip(facts);
     const mounts = valueOrSkip(facts.coveredMounts);
     if (mounts.length === 0) return ok('none is covered');
@@ -150,7 +150,7 @@ export const dataChecks: readonly Check[] = [
       'before a move, let jobs finish and leave the shared data; the cluster stops its own resources',
     );
   }),
-  check('data-attachable', 'nothing keeps the paths from being attached here', (facts) => {
+  takeoverCheck('data-attachable', 'nothing keeps the paths from being attached here', (facts) => {
     settingsOrSkip(facts);
     const paths = valueOrSkip(facts.paths);
     const obstacles = paths.flatMap(({ obstacle }) => obstacle ?? []);

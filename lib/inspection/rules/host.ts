@@ -3,7 +3,7 @@ import { remedy, rollbackCmd } from '../../findings/remedy';
 import { type SelinuxState, selinuxConfig } from '../../host/selinux';
 import { bytesText } from '../../host/storage/directory';
 import { packageName } from '../../xcat/distribution';
-import { type Check, check } from '../check';
+import { type Check, check, takeoverCheck } from '../check';
 import { NotApplicable, valueOrSkip } from '../fact';
 import { databaseTool, optionalTools, requiredTools, type Tool } from '../facts/tools';
 import type { Facts } from '../queries';
@@ -38,7 +38,7 @@ export const hostChecks: readonly Check[] = [
       setupRunFinding(facts) ??
       ok(facts.localSet === undefined ? 'xcatha-setup has not run here' : `set up for data set ${facts.localSet}`),
   ),
-  check('agents-installed', 'the four agents are installed', ({ missingAgents }) =>
+  takeoverCheck('agents-installed', 'the four agents are installed', ({ missingAgents }) =>
     missingAgents.length === 0
       ? ok('/usr/lib/ocf/resource.d/xcat')
       : problem(
@@ -46,15 +46,20 @@ export const hostChecks: readonly Check[] = [
           'install the same release of xcatha on both nodes',
         ),
   ),
-  check('tools-installed', 'the programs that xcatha calls are installed', (facts) => {
-    const installed = valueOrSkip(facts.tools);
-    const database = facts.settings?.database;
-    return mergeFindings(
-      toolFinding(installed, requiredTools, true),
-      toolFinding(installed, optionalTools, false),
-      database && toolFinding(installed, [databaseTool(database)], database !== 'sqlite'),
-    );
-  }),
+  takeoverCheck(
+    'tools-installed',
+    'the programs that xcatha calls are installed',
+    (facts) => {
+      const installed = valueOrSkip(facts.tools);
+      const database = facts.settings?.database;
+      return mergeFindings(
+        toolFinding(installed, requiredTools, true),
+        toolFinding(installed, optionalTools, false),
+        database && toolFinding(installed, [databaseTool(database)], database !== 'sqlite'),
+      );
+    },
+    { notReadyIf: ['problem'] },
+  ),
   check('time-service', 'a time service runs', ({ time }) => {
     const { service } = valueOrSkip(time);
     if (service !== undefined) return ok(`unit ${service} runs`);
@@ -72,7 +77,7 @@ export const hostChecks: readonly Check[] = [
       remedy`check the time service: ${{ command: 'chronyc tracking' }}`,
     );
   }),
-  check('room-here', 'the file systems of this node have free space', ({ room }) => {
+  takeoverCheck('room-here', 'the file systems of this node have free space', ({ room }) => {
     const places = valueOrSkip(room);
     const text = ({ path, freeBytes }: (typeof places)[number]) => `${path} has ${bytesText(freeBytes)} free`;
     const readOnly = places.filter(({ isReadOnly }) => isReadOnly).map(({ path }) => path);
@@ -100,12 +105,17 @@ export const hostChecks: readonly Check[] = [
       ? ok('its units and directories are known')
       : warning(assumptions, 'check that these are the units and directories of this node'),
   ),
-  check('selinux', 'SELinux is disabled or permissive', (facts) => {
-    const state = valueOrSkip(facts.selinux);
-    const finding = selinuxFinding(state) ?? ok('it is not enforcing, now or after a reboot');
-    // On the active node, services-running tests what the services deliver. On a passive node they might fail to start.
-    return state.isEnforcing && facts.role === 'passive' ? { ...finding, severity: 'problem' } : finding;
-  }),
+  takeoverCheck(
+    'selinux',
+    'SELinux is disabled or permissive',
+    (facts) => {
+      const state = valueOrSkip(facts.selinux);
+      const finding = selinuxFinding(state) ?? ok('it is not enforcing, now or after a reboot');
+      // On the active node, services-running tests what the services deliver. On a passive node they might fail to start.
+      return state.isEnforcing && facts.role === 'passive' ? { ...finding, severity: 'problem' } : finding;
+    },
+    { notReadyIf: ['problem'] },
+  ),
 ];
 
 /** Reports missing tools: as a problem if they are `needed`, else as a warning. */

@@ -4,7 +4,7 @@ import { firstLabel } from '../../host/names/hosts-file';
 import { addressesOfName, namesOfAddress } from '../../host/names/name-service';
 import { sameIp } from '../../host/network/ip-address';
 import type { HostsConflict } from '../../resources/saved-state/hosts-conflicts';
-import { type Check, check } from '../check';
+import { type Check, check, takeoverCheck } from '../check';
 import { NotApplicable, valueIfKnown, valueOrSkip } from '../fact';
 import type { ResolvConfConflict } from '../facts/network-managers';
 import { type DnsQueryFacts, dnsLoopRemedy } from '../facts/resolving';
@@ -21,7 +21,7 @@ const disableNameserver: Remedy = [
 
 /** Host names, and how they are resolved. */
 export const nameChecks: readonly Check[] = [
-  check(
+  takeoverCheck(
     'names-resolution',
     'the virtual name resolves to the virtual address, and the resolver is configured',
     (facts) => {
@@ -48,6 +48,7 @@ export const nameChecks: readonly Check[] = [
       if (isThere || facts.role === 'active') return ok(`${ip} ${name}`);
       return warning(`/etc/hosts has no ${name}`, `add this line on both nodes: ${ip} ${name}`);
     },
+    { notReadyIf: ['problem'] },
   ),
   check('hostname', 'the active node has the virtual host name, and no other node has', (facts) => {
     const { hostname: virtual, setHostname } = settingsOrSkip(facts);
@@ -73,14 +74,19 @@ export const nameChecks: readonly Check[] = [
     const conflicts = valueOrSkip(facts.hostsConflicts);
     return conflicts.length > 0 ? conflictFinding(conflicts, isActive) : ok('no conflict is known');
   }),
-  check('names-takeover', 'fencing, the quorum and the mount need no name from the management node', (facts) => {
-    const findings = dependentNameFindings(
-      valueOrSkip(facts.dependentNames),
-      clusterOrSkip(facts),
-      facts.corosync ?? '',
-    );
-    return mergeFindings(ok('they use addresses, or names that this host resolves by itself'), ...findings);
-  }),
+  takeoverCheck(
+    'names-takeover',
+    'fencing, the quorum and the mount need no name from the management node',
+    (facts) => {
+      const findings = dependentNameFindings(
+        valueOrSkip(facts.dependentNames),
+        clusterOrSkip(facts),
+        facts.corosync ?? '',
+      );
+      return mergeFindings(ok('they use addresses, or names that this host resolves by itself'), ...findings);
+    },
+    { notReadyIf: ['problem'] },
+  ),
   check('names-server', 'this host has a name server while it is passive', (facts) => {
     settingsOrSkip(facts);
     const resolver = valueOrSkip(facts.resolver);

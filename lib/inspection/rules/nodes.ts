@@ -5,7 +5,7 @@ import type { NicAddress } from '../../host/network/addresses';
 import { sameNetwork } from '../../host/network/ip-address';
 import { corosyncNodes } from '../../pacemaker/corosync';
 import type { NodeRecord } from '../../xcat/records/node-record';
-import { type Check, check } from '../check';
+import { type Check, check, takeoverCheck } from '../check';
 import { NotApplicable, valueIfKnown, valueOrSkip } from '../fact';
 import { accountDifferences, type Difference, interfaceDifferences, tableInterfaces } from '../facts/node-differences';
 import type { Versions } from '../facts/versions';
@@ -44,7 +44,7 @@ export const nodeChecks: readonly Check[] = [
     },
   ),
   check('nodes-versions', 'the nodes have the same xCAT, distribution and database server', versionFinding),
-  check('nodes-subnet', "the nodes' own addresses lie in the network of the virtual address", subnetFinding),
+  takeoverCheck('nodes-subnet', "the nodes' own addresses lie in the network of the virtual address", subnetFinding),
   check('nodes-resolve', 'the names of all nodes are in /etc/hosts', (facts) => {
     const { clusterNodes } = clusterOrSkip(facts);
     const { hosts } = valueOrSkip(facts.names);

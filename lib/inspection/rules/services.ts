@@ -5,7 +5,7 @@ import { bootScriptPath } from '../../resources/services/http';
 import { packagesText } from '../../resources/services/required/required-services';
 import { flushHookFile } from '../../resources/services/xcatd/flush-hook';
 import { flushUnit } from '../../resources/shared-data/flush';
-import { type Check, check } from '../check';
+import { type Check, check, takeoverCheck } from '../check';
 import { NotApplicable, valueIfKnown, valueOrSkip } from '../fact';
 import { seemsToServeWeb } from '../facts/services';
 import { isNodeActive, settingsOrSkip, storageOrSkip } from '../preconditions';
@@ -16,7 +16,7 @@ import { managedActivatorFindings } from './unit-activators';
 
 /** Checks of the management node's services, which only the cluster may start and stop. */
 export const serviceChecks: readonly Check[] = [
-  check('services-at-boot', 'no managed service starts at boot', (facts) => {
+  takeoverCheck('services-at-boot', 'no managed service starts at boot', (facts) => {
     if (facts.role === 'plain') throw new NotApplicable('this node is not set up');
     const units = valueOrSkip(facts.units);
     // makedhcp -n and makegocons enable their units. The monitor and the stop undo that, and after a crash the boot cleanup does, if the
@@ -34,7 +34,7 @@ export const serviceChecks: readonly Check[] = [
       ...valueOrSkip(facts.starters).managed.flatMap(managedActivatorFindings),
     );
   }),
-  check('services-running', 'the managed services run on the active node only', (facts) => {
+  takeoverCheck('services-running', 'the managed services run on the active node only', (facts) => {
     if (!isNodeActive(facts)) {
       const units = valueOrSkip(facts.units);
       const running = units.filter((unit) => unit.running).map(({ unit }) => unit);
@@ -53,16 +53,20 @@ export const serviceChecks: readonly Check[] = [
     const findings = wrong.map((one) => monitoredFault(facts, one.problem ?? '', advice, one.reasonFacts));
     return mergeFindings(...findings, refusal);
   }),
-  check('services-installed', 'this node has the package of each service that the management node runs', (facts) => {
-    settingsOrSkip(facts);
-    const services = valueOrSkip(facts.roleServices);
-    if (!services) throw new NotApplicable('the management node has not reported its services');
-    if (services.missing.length === 0) return ok([...new Set(services.running.map(({ name }) => name))].join(', '));
-    return problem(
-      `not installed: ${packagesText(services.missing)}`,
-      'install what is missing; to do without a service, add it to the parameter except of its resource',
-    );
-  }),
+  takeoverCheck(
+    'services-installed',
+    'this node has the package of each service that the management node runs',
+    (facts) => {
+      settingsOrSkip(facts);
+      const services = valueOrSkip(facts.roleServices);
+      if (!services) throw new NotApplicable('the management node has not reported its services');
+      if (services.missing.length === 0) return ok([...new Set(services.running.map(({ name }) => name))].join(', '));
+      return problem(
+        `not installed: ${packagesText(services.missing)}`,
+        'install what is missing; to do without a service, add it to the parameter except of its resource',
+      );
+    },
+  ),
   check('services-flush', 'recent writes survive a power cut', (facts) => {
     const flushing = valueOrSkip(facts.flushing);
     if (!flushing) throw new NotApplicable('the cluster does not run xcatd on this node');

@@ -4,7 +4,7 @@ import { shellWord } from '../../host/programs/shell-word';
 import { type DirectoryFacts, isUnsafelyWritable } from '../../host/storage/directory';
 import { fileSystemAdvice, fileSystemProblem } from '../../host/storage/mounts';
 import type { AttachMode } from '../../host/storage/shared-path';
-import { type Check, check } from '../check';
+import { type Check, check, takeoverCheck } from '../check';
 import { NotApplicable, valueIfKnown, valueOrSkip } from '../fact';
 import { settingsOrSkip, storageOrSkip } from '../preconditions';
 import type { Facts } from '../queries';
@@ -19,7 +19,7 @@ const lowInodes = 10_000;
 
 /** The shared directory itself. */
 export const storageChecks: readonly Check[] = [
-  check('storage-answers', 'the shared directory exists and responds', (facts) => {
+  takeoverCheck('storage-answers', 'the shared directory exists and responds', (facts) => {
     const { directory, attach } = settingsOrSkip(facts);
     if (!('known' in facts.storage)) {
       const { why, failure } = facts.storage;
@@ -30,7 +30,7 @@ export const storageChecks: readonly Check[] = [
     const storage = storageOrSkip(facts);
     return directoryFinding(directory, storage) ?? symlinkFinding(directory, storage, attach) ?? ok(directory);
   }),
-  check('storage-access', 'root can write to it, and the web server and tftp can read through it', (facts) =>
+  takeoverCheck('storage-access', 'root can write to it, and the web server and tftp can read through it', (facts) =>
     mergeFindings(...accessFindings(settingsOrSkip(facts).directory, directoryOrSkip(facts))),
   ),
   check('storage-room', 'it has free space', (facts) => {
@@ -59,17 +59,22 @@ export const storageChecks: readonly Check[] = [
       remedy`turn them off on the server; on Linux, also in /etc/sysctl.d: ${{ command: 'sysctl -w fs.leases-enable=0' }}${otherwise}`,
     );
   }),
-  check('storage-shared', 'it is storage that the other node can see', (facts) => {
-    const storage = directoryOrSkip(facts);
-    const { ownFileSystem, manifest, type } = storage;
-    const { directory } = settingsOrSkip(facts);
-    if (ownFileSystem === undefined) {
-      const cib = valueIfKnown(facts.cluster)?.cib;
-      return (cib && unmanagedDiskProblem(directory, storage, cib)) ?? ok(`a separate ${type} file system`);
-    }
-    const advice = 'is the shared storage mounted? The other node does not see what is written there now';
-    return (manifest ? warning : problem)(`${directory} is on ${ownFileSystem}`, advice);
-  }),
+  takeoverCheck(
+    'storage-shared',
+    'it is storage that the other node can see',
+    (facts) => {
+      const storage = directoryOrSkip(facts);
+      const { ownFileSystem, manifest, type } = storage;
+      const { directory } = settingsOrSkip(facts);
+      if (ownFileSystem === undefined) {
+        const cib = valueIfKnown(facts.cluster)?.cib;
+        return (cib && unmanagedDiskProblem(directory, storage, cib)) ?? ok(`a separate ${type} file system`);
+      }
+      const advice = 'is the shared storage mounted? The other node does not see what is written there now';
+      return (manifest ? warning : problem)(`${directory} is on ${ownFileSystem}`, advice);
+    },
+    { notReadyIf: ['problem'] },
+  ),
   check('storage-at-boot', "nothing on this node mounts the cluster's disk at boot", (facts) =>
     mergeFindings(
       ok('no line of fstab, unit or boot script'),

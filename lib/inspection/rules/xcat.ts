@@ -22,7 +22,7 @@ import { attributeFixes, manualFixLines } from '../../xcat/references/correction
 import { siteValue } from '../../xcat/references/rows';
 import { oneHostAdvice, oneHostWarnings } from '../../xcat/references/single-host-settings';
 import { type AttributeChange, untrustedNames } from '../../xcat/tables';
-import { type Check, check } from '../check';
+import { type Check, check, takeoverCheck } from '../check';
 import { valueIfKnown, valueOrSkip } from '../fact';
 import type { TableFacts } from '../facts/xcat';
 import { settingsOrSkip, skipIfPassive, skipWithoutTables } from '../preconditions';
@@ -39,7 +39,7 @@ const requestAdvice = remedy`see xcat-services in ${reasonsPage}; see what the c
 
 /** Checks of xCAT itself, and of the attributes that must name the virtual address. */
 export const xcatChecks: readonly Check[] = [
-  check('xcat-installed', 'xCAT is installed and configured', ({ missingOfXcat, versions }) => {
+  takeoverCheck('xcat-installed', 'xCAT is installed and configured', ({ missingOfXcat, versions }) => {
     const [missing] = missingOfXcat;
     if (missing) return { ...missing, remedy: [missing.remedy ?? [], 'use the version that the other node has'] };
     return ok('known' in versions ? `version ${versions.known.xcatVersion}` : versions.why);

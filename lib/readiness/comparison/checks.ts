@@ -1,6 +1,6 @@
 import { ageText, type Finding, mergeFindings, ok, reworded, unknown, warning } from '../../findings/finding';
 import { type Remedy, remedy } from '../../findings/remedy';
-import { type Check, check } from '../../inspection/check';
+import { type Check, type CheckUser, check, takeoverCheck } from '../../inspection/check';
 import { NotApplicable, valueIfKnown, valueOrSkip } from '../../inspection/fact';
 import { clusterOrSkip, skipIfSetupUnfinished } from '../../inspection/preconditions';
 import { clockToleranceSeconds } from '../../inspection/rules/node-mismatches';
@@ -14,21 +14,31 @@ import { compareTimer } from './refresh';
 import { passiveJobFindings } from './state-findings';
 
 const reportingId = 'nodes-reporting';
-const reportingTitle = 'this node reports its local files to the other nodes';
 const forTakeover = comparisons.filter(({ weight }) => weight === 'takeover');
 
 /** Compares what the management node depends on and what does not move with it. */
 export const localStateChecks: readonly Check<ComparisonFacts>[] = [
-  check(reportingId, reportingTitle, (facts) => {
-    skipIfSetupUnfinished(facts);
-    const { own, others, timerRuns, tablesError } = valueOrSkip(facts.comparison);
-    const outdated =
-      tablesError !== undefined &&
-      unknown(`the list of the files to compare may be outdated: ${tablesError}`, 'run this command again');
-    return mergeFindings(timerFinding(timerRuns), ...obstacleFindings(own !== undefined, others), outdated);
+  takeoverCheck(reportingId, 'this node reports its local files to the other nodes', reportingFinding),
+  ...comparisons.map((one) => {
+    const declare = one.weight === 'takeover' ? takeoverCheck : check;
+    return declare<ComparisonFacts>(one.id, one.title, (facts, user) =>
+      compareWithEach(facts, one, user === 'readiness'),
+    );
   }),
-  ...comparisons.map((one) => check<ComparisonFacts>(one.id, one.title, (facts) => compareWithEach(facts, one, false))),
 ];
+
+function reportingFinding(facts: ComparisonFacts, user: CheckUser): Finding {
+  if (user === 'check') skipIfSetupUnfinished(facts);
+  const { own, others, timerRuns, tablesError } = valueOrSkip(facts.comparison);
+  if (user === 'readiness') {
+    const active = others.filter(({ node }) => node === clusterOrSkip(facts).situation.activeNode);
+    return mergeFindings(...obstacleFindings(own !== undefined, active));
+  }
+  const outdated =
+    tablesError !== undefined &&
+    unknown(`the list of the files to compare may be outdated: ${tablesError}`, 'run this command again');
+  return mergeFindings(timerFinding(timerRuns), ...obstacleFindings(own !== undefined, others), outdated);
+}
 
 function timerFinding(runs: boolean | undefined): Finding {
   if (runs === undefined) return unknown(`systemd does not say whether ${compareTimer} runs`);
@@ -37,17 +47,7 @@ function timerFinding(runs: boolean | undefined): Finding {
     : warning(`${compareTimer} does not run`, 'run xcatha-setup again on this node');
 }
 
-/** The comparisons for the readiness test of a passive node. */
-export const takeoverChecks: readonly Check<ComparisonFacts>[] = [
-  check(reportingId, reportingTitle, (facts) => {
-    const { own, others } = valueOrSkip(facts.comparison);
-    const active = others.filter(({ node }) => node === clusterOrSkip(facts).situation.activeNode);
-    return mergeFindings(...obstacleFindings(own !== undefined, active));
-  }),
-  ...forTakeover.map((one) => check<ComparisonFacts>(one.id, one.title, (facts) => compareWithEach(facts, one, true))),
-];
-
-/** What keeps the comparison with the active node from being complete, and should pass by itself. `takeoverChecks` report the rest. */
+/** What keeps the comparison with the active node from being complete, and should pass by itself. `localStateChecks` report the rest. */
 export function whyComparisonPending({ own, others }: NodeListings, node: string, activeNode: string): string[] {
   const peer = others.find((one) => one.node === activeNode);
   if (!own || (peer && 'obstacle' in peer)) return [];

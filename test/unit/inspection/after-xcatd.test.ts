@@ -1,10 +1,10 @@
 import { type Test, test } from 'tap';
-import { checkById, runCheck } from '../../../lib/commands/check/inspect';
+import { runCheck } from '../../../lib/commands/check/inspect';
 import { valueOrSkip } from '../../../lib/inspection/fact';
 import { Deadline } from '../../../lib/ocf/deadline';
 import { readSeveralTables } from '../../../lib/xcat/references/rows';
 import { machine } from '../agents/machine';
-import { goodFacts } from '../commands/check/samples';
+import { checkById, goodFacts } from '../commands/check/samples';
 
 const lib = '../../../lib';
 

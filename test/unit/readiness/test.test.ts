@@ -1,6 +1,6 @@
 import { test } from 'tap';
 import { endedOperations } from '../../../lib/cluster/state/history';
-import { checkById } from '../../../lib/commands/check/inspect';
+import { allChecks } from '../../../lib/commands/check/inspect';
 import { isReadinessTestDue } from '../../../lib/commands/daemons/compare-timer';
 import { findingText, problem } from '../../../lib/findings/finding';
 import { pendingComparisonResult, reasonsNotReady, type TestFacts } from '../../../lib/readiness/judge';
@@ -81,7 +81,7 @@ async function tested(changes: Partial<TestFacts> = {}) {
   };
   const asked: string[] = [];
   const questions = Object.entries(facts).map(([name, answer]) => [name, async () => asked.push(name) && answer]);
-  const reasons = await reasonsNotReady(Object.fromEntries(questions), checkById);
+  const reasons = await reasonsNotReady(Object.fromEntries(questions), allChecks);
   return { asked, texts: reasons.map(findingText), reasons: reasons.map(({ id, evidence }) => `${id}: ${evidence}`) };
 }
 

@@ -7,7 +7,7 @@ import { type Finding, mergeFindings, problem, warning } from '../../../lib/find
 import { remedy } from '../../../lib/findings/remedy';
 import { valueOrSkip } from '../../../lib/inspection/fact';
 import { reasonWithIndex } from '../../../lib/ocf/problem-list';
-import { takeoverChecks } from '../../../lib/readiness/comparison/checks';
+import { localStateChecks } from '../../../lib/readiness/comparison/checks';
 import { judgeReadiness } from '../../../lib/readiness/verdict';
 import { policyDenialCause } from '../../../lib/resources/services/xcatd/policy';
 import { drbdFacts, fenced } from '../commands/check/drbd-samples';
@@ -281,8 +281,9 @@ function differences(facts: CheckFacts): Finding[] {
     cluster: { known: { ...cluster, node: 'mn1' } },
     comparison: { known: { own: others[0].listing, others: [{ ...others[0], node: 'mn2', listing: own }] } },
   };
-  return takeoverChecks
-    .map(({ id, judge }) => ({ ...mergeFindings(judge(there)), id }))
+  return localStateChecks
+    .filter(({ notReadyIf }) => notReadyIf.length > 0)
+    .map(({ id, judge }) => ({ ...mergeFindings(judge(there, 'readiness')), id }))
     .filter(({ severity }) => severity !== 'ok');
 }
 

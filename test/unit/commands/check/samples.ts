@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { buildModel, tuningProperties } from '../../../../lib/cluster/configuration/model';
 import { render } from '../../../../lib/cluster/configuration/render';
-import { type CheckFacts, runChecks } from '../../../../lib/commands/check/inspect';
+import { allChecks, type CheckFacts, runChecks } from '../../../../lib/commands/check/inspect';
 import { withAdvice } from '../../../../lib/commands/cli/check';
 import type { Cluster } from '../../../../lib/inspection/facts/cluster';
 import { configuredSettings } from '../../../../lib/inspection/facts/settings';
@@ -349,4 +349,8 @@ export async function passiveFacts(changes: Partial<CheckFacts> = {}, edits: Edi
 /** The results of all checks, as they are printed. */
 export function checked(facts: CheckFacts) {
   return withAdvice(runChecks(facts), facts);
+}
+
+export function checkById(id: string) {
+  return allChecks.find((check) => check.id === id);
 }

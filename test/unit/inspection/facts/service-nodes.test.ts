@@ -1,11 +1,11 @@
 import { type Test, test } from 'tap';
-import { checkById, runCheck } from '../../../../lib/commands/check/inspect';
+import { runCheck } from '../../../../lib/commands/check/inspect';
 import { testServiceNodes } from '../../../../lib/commands/failover/drill/service-tests';
 import { askServiceNode, locateServiceNodes } from '../../../../lib/inspection/facts/service-nodes';
 import { Deadline } from '../../../../lib/ocf/deadline';
 import { unknownSite } from '../../../../lib/xcat/client';
 import { machine, type Program } from '../../agents/machine';
-import { goodFacts } from '../../commands/check/samples';
+import { checkById, goodFacts } from '../../commands/check/samples';
 
 const virtual = ['10.0.0.100', '10.1.0.100'];
 const sn1 = { name: 'sn1', ip: '10.0.0.3' };
