@@ -53,6 +53,9 @@ export const nodeAttributes = {
   /** Set while the node guards the shared disk. */
   diskGuard: privateOne('xcatha-disk-guard'),
 
+  /** The node's versions, accounts and addresses. */
+  description: privateOne('xcatha-description'),
+
   /** The node's encrypted listing, for the comparison of the hosts. It is long and seldom changes. */
   listingPage: (page: number) => privateOne(`xcatha-listing-${page}`),
   /** Which listing is current, and since when. */

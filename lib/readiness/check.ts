@@ -5,6 +5,7 @@ import type { FactQueries } from '../inspection/queries';
 import type { Deadline } from '../ocf/deadline';
 import { comparisons } from './comparison/comparisons';
 import { readReadiness } from './exchange';
+import { hostAgreementChecks } from './host-checks';
 import { type Readiness, readinessText } from './verdict';
 
 export function verdictFactQueries(site: FactQueries, deadline: Deadline) {
@@ -35,7 +36,8 @@ function verdictFinding(readiness: Readiness, here: string | undefined): Finding
   // The state of the cluster has its own checks.
   const reasons = readiness.reasons.filter(({ id }) => id !== 'cluster-nodes');
   // Both nodes see a difference between them. Any other check looks only at the node on which it runs.
-  const isSeenHere = (id = '') => readiness.node === here || comparisons.some((one) => one.id === id);
+  const isSeenHere = (id = '') =>
+    readiness.node === here || [...hostAgreementChecks, ...comparisons].some((one) => one.id === id);
   const parts = reasons.flatMap(({ id, ...reason }) =>
     partsOf(reason).map((part) => ({ ...part, ...(id && isSeenHere(id) && { sameAs: id }) })),
   );

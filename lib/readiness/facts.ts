@@ -3,7 +3,7 @@ import { dirname } from 'node:path';
 import { neededPrimitives } from '../cluster/state/dependencies';
 import { readLocalFile } from '../host/files/local-file';
 import { nicAddresses } from '../host/network/addresses';
-import { interfaceNames, kernelNicName, linkState } from '../host/network/interfaces';
+import { kernelNicName, linkState } from '../host/network/interfaces';
 import { isSamePort, listeningSockets } from '../host/network/sockets';
 import { apacheConfiguration } from '../host/programs/apache';
 import { type LocalUnit, localUnits } from '../host/programs/local-units';
@@ -28,7 +28,7 @@ import { cached } from './cache';
 import type { FirewallFacts } from './firewall';
 import { gatewayFindings } from './gateway';
 import type { ServicePort } from './messages';
-import { comparedVersions, type Requirements, uniquePorts, webServerProgram } from './requirements';
+import { type Requirements, uniquePorts, webServerProgram } from './requirements';
 import { testDisks } from './shared-disks';
 import { webFindings } from './web-server';
 
@@ -63,7 +63,6 @@ export function readinessFactQueries(
   return {
     exchanged: once(() => exchanged),
     needs: ofNeeds((needs) => needs),
-    versions: fact(() => comparedVersions(settings.database, exchanged.needs?.versions.databaseVersion, deadline)),
     neededUnits: ofNeeds(({ services }) =>
       localUnits(
         services.flatMap(({ units }) => units),
@@ -89,7 +88,6 @@ export function readinessFactQueries(
     link: fact(async () =>
       settings.nic === undefined ? undefined : linkState(await kernelNicName(settings.nic, deadline)),
     ),
-    linksDown: once(() => interfaceNames().filter((nic) => linkState(nic) !== 'up')),
     mountNeeds: fact(() => mountNeeds(cluster, settings, deadline)),
     disks: fact(() => testDisks(cluster, exchanged.needs?.disks, exchanged.activeNode, deadline)),
     knowsNewerData: once(() => isAheadOf(exchanged.activeNode, deadline)),

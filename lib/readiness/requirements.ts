@@ -12,14 +12,12 @@ import { locateServiceNodes, type ServiceNode } from '../inspection/facts/servic
 import { allVirtualAddresses, type Settings } from '../inspection/facts/settings';
 import { fileOwners, storageFacts } from '../inspection/facts/shared-directory';
 import { hostServicePaths } from '../inspection/facts/unshared-paths';
-import { localVersions, type Versions } from '../inspection/facts/versions';
 import { databaseContext } from '../local-services';
 import type { Deadline } from '../ocf/deadline';
 import { publishRecord, readRecords } from '../pacemaker/attribute-records';
 import type { Cib } from '../pacemaker/cib';
 import { nodeAttributes } from '../pacemaker/node-attributes';
 import { databaseFor, serverKinds } from '../resources/database/engines';
-import { usesDebianClusters } from '../resources/database/postgresql/server';
 import { catalogue, type ServiceName } from '../resources/services/catalogue';
 import { unitProgram } from '../resources/services/packages';
 import { startedState } from '../resources/services/started-services';
@@ -29,7 +27,7 @@ import { readTable, type SiteTable } from '../xcat/client';
 import type { DatabaseEngine } from '../xcat/layout';
 import { modulesInUse } from '../xcat/perl-modules';
 import type { TableInterfaces } from '../xcat/records/data-set-origin';
-import { accountsShape, addressShape, interfacesShape, ownersFields, versionsFields } from '../xcat/records/validators';
+import { interfacesShape, ownersFields } from '../xcat/records/validators';
 import { cached, loadCached, saveCached } from './cache';
 import { activeGateways, gatewayAddresses, gatewaysShape } from './gateway';
 import { portFields, readTestDemands, type ServicePort } from './messages';
@@ -54,14 +52,11 @@ const needsShape = fields({
   services: listOf(serviceShape),
   /** The database server, if no service node needs to reach it. */
   localService: optional(safeName),
-  versions: fields<Versions>(versionsFields),
-  /** The active node's own addresses. */
-  addresses: listOf(addressShape),
   modules: optional(listOf(matching(/^\w+(::\w+)*$/))),
   locales: optional(listOf(safeName)),
   interfaces: optional(interfacesShape),
-  /** The owners of shared files, and the active node's names for them. */
-  owners: optional(fields({ ...ownersFields, accounts: accountsShape })),
+  /** The owners of shared files, and the node that the data came from. */
+  owners: optional(fields({ ...ownersFields, from: optional(textLine) })),
   web: optional(webRequirementsShape),
   gateways: optional(gatewaysShape),
   /** What the configurations of services name outside the shared data. */
@@ -117,8 +112,6 @@ export async function publishRequirements(settings: Settings, cib: Cib, deadline
     localService: serviceNodes?.length === 0 ? database : undefined,
     serviceNodes,
     utcOffset: utcOffsetReader(daemonTimeZone())(Date.now() / 1000),
-    versions: await comparedVersions(database, undefined, deadline),
-    addresses: held.flatMap(({ nic, ip, prefix }) => (virtual.includes(ip) ? [] : [{ nic, ip, prefix }])),
     modules: await ifKnown(cached('modules-in-use', () => modulesInUse(database, deadline), { key })),
     locales: database === 'postgresql' ? await ifKnown(databaseLocales(limit())) : [],
     interfaces: await ifKnown(cached('interfaces', () => interfacesInTables(limit()), ofTables)),
@@ -126,14 +119,7 @@ export async function publishRequirements(settings: Settings, cib: Cib, deadline
     gateways: gateways && (await ifKnown(activeGateways(gateways, held, limit()))),
     paths: await ifKnown(cached('paths', async () => neededPaths(settings, cib), ofTables)),
     disks: await ifKnown(activeDisks(cib, limit())),
-    owners: owners && {
-      users: owners.users,
-      groups: owners.groups,
-      accounts: {
-        users: accountsWithIds(accounts.users, owners.users),
-        groups: accountsWithIds(accounts.groups, owners.groups),
-      },
-    },
+    owners,
   };
   await publishRecord(nodeAttributes.testNeeds, needs, deadline);
   return needs;
@@ -198,16 +184,6 @@ export function probedPorts(needs: Requirements): ServicePort[] {
     ({ port }): ServicePort => ({ protocol: 'tcp', port, service: 'http' }),
   );
   return [...publicPorts(needs), ...others];
-}
-
-/** Debian installs PostgreSQL's versions side by side. There the server's program, whose path has the version, is compared instead. */
-export async function comparedVersions(
-  database: DatabaseEngine,
-  expected: string | undefined,
-  deadline: Deadline,
-): Promise<Versions> {
-  // With SQLite, no server is asked for its version.
-  return localVersions(database === 'postgresql' && usesDebianClusters() ? 'sqlite' : database, deadline, expected);
 }
 
 async function neededServices(

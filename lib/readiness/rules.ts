@@ -3,12 +3,11 @@ import { remedy } from '../findings/remedy';
 import { isSamePort, portText } from '../host/network/sockets';
 import type { VirtualAddress } from '../host/network/virtual-address';
 import { valueIfKnown, valueOrSkip } from '../inspection/fact';
-import { accountDifferences, interfaceDifferences } from '../inspection/facts/node-differences';
 import { allVirtualAddresses } from '../inspection/facts/settings';
 import { clusterOrSkip, settingsOrSkip } from '../inspection/preconditions';
 import { promotionObstacles } from '../inspection/rules/fence-peer';
 import { canFenceWithout } from '../inspection/rules/node-loss';
-import { clockAdvice, clockToleranceSeconds, versionProblems } from '../inspection/rules/node-mismatches';
+import { clockAdvice, clockToleranceSeconds } from '../inspection/rules/node-mismatches';
 import { interfaceFinding } from '../inspection/rules/vip';
 import { isConsoleServer } from '../resources/services/consoles';
 import type { ReadinessFacts } from './facts';
@@ -17,10 +16,7 @@ import { staleSeconds } from './messages';
 import type { NeededService } from './requirements';
 import { timerAdvice } from './verdict';
 
-/**
- * The rules that only the readiness test has: they compare a passive node with what the active one runs now. Each returns what is wrong.
- * Those named nodes-* judge the present state, where the check of that name judges what the nodes recorded at their set-up.
- */
+/** The rules that only the readiness test has: they compare a passive node with what the active one runs now. Each returns what is wrong. */
 export const readinessRules: Readonly<Record<string, (facts: ReadinessFacts) => Finding[]>> = {
   // The other nodes cannot see this node's handler, or its host name.
   'drbd-settings': (facts) => {
@@ -102,10 +98,6 @@ export const readinessRules: Readonly<Record<string, (facts: ReadinessFacts) => 
     const evidence = `the test is incomplete, because ${activeNode} has not answered for ${ageText(unansweredSeconds)}`;
     return [warning(evidence, timerAdvice(activeNode))];
   },
-  'nodes-versions': (facts) =>
-    versionProblems(valueOrSkip(facts.versions), valueOrSkip(facts.needs).versions, facts.exchanged.activeNode),
-  'nodes-accounts': ownerFindings,
-  'nodes-interfaces': tableInterfaceFindings,
 };
 
 /** The services to judge: not those that services-installed reports, nor a console server that the other one replaces here. */
@@ -189,30 +181,4 @@ function essentialSockets(
 ): NeededService['sockets'] {
   if (name !== 'named') return sockets;
   return sockets.filter(({ address }) => virtual.some(({ ip }) => ['*', ip, `[${ip}]`].includes(address)));
-}
-
-function ownerFindings(facts: ReadinessFacts): Finding[] {
-  const { owners } = valueOrSkip(facts.needs);
-  if (!owners) return [];
-  const nodes = [
-    { node: facts.exchanged.activeNode, accounts: owners.accounts },
-    { node: clusterOrSkip(facts).node, accounts: valueOrSkip(facts.accounts) },
-  ];
-  return accountDifferences(owners, nodes, settingsOrSkip(facts).directory).map(({ text, advice }) =>
-    warning(text, [advice, 'then rerun xcatha-setup on each changed node']),
-  );
-}
-
-/** An interface that the active node lacks too makes no difference in a failover. */
-function tableInterfaceFindings(facts: ReadinessFacts): Finding[] {
-  const { interfaces, addresses } = valueOrSkip(facts.needs);
-  if (!interfaces) return [];
-  const { hostname, ip } = settingsOrSkip(facts);
-  const { node } = clusterOrSkip(facts);
-  const active = { node: facts.exchanged.activeNode, addresses };
-  const own = { node, addresses: valueOrSkip(facts.addresses).filter(({ nic }) => !facts.linksDown.includes(nic)) };
-  const anyway = interfaceDifferences(interfaces, [active, { node, addresses }], hostname, ip).map(({ text }) => text);
-  return interfaceDifferences(interfaces, [active, own], hostname, ip)
-    .filter(({ text, nodes }) => nodes?.includes(node) && !anyway.includes(text))
-    .map(({ text, advice }) => problem(text, remedy`bring it up with its address, or name another one: ${advice}`));
 }

@@ -30,6 +30,7 @@ import { localStateChecks } from '../../readiness/comparison/checks';
 import { comparisonFactQueries } from '../../readiness/comparison/facts';
 import type { DetailedFinding } from '../../readiness/comparison/file-findings';
 import { firewallCheck, firewallFactQueries } from '../../readiness/firewall';
+import { hostAgreementChecks, hostFactQueries } from '../../readiness/host-checks';
 import { backupCheck, backupFactQueries } from './backups';
 import { withFullExitReasons } from './full-exit-reasons';
 import { stuckBootFactQueries, stuckBootsCheck } from './stuck-boots';
@@ -40,6 +41,7 @@ export function allFactQueries(deadline: Deadline) {
   const site = factQueries(deadline);
   return {
     ...site,
+    ...hostFactQueries(site, deadline),
     ...comparisonFactQueries(site, deadline),
     ...verdictFactQueries(site, deadline),
     ...firewallFactQueries(site, deadline),
@@ -62,7 +64,10 @@ export const checkGroups: Readonly<Record<string, readonly [about: string, check
   group: ['the group g-xcat', [...groupChecks, ...groupStateChecks]],
   storage: ['the shared directory', [...storageChecks, ...drbdChecks]],
   data: ["xCAT's data", dataChecks],
-  nodes: ['differences between the nodes', [...nodeChecks, ...localStateChecks, readinessCheck]],
+  nodes: [
+    'differences between the nodes',
+    [...nodeChecks, ...hostAgreementChecks, ...localStateChecks, readinessCheck],
+  ],
   network: ['the virtual IP address', [...networkChecks, ...extraVipChecks]],
   names: ['names', nameChecks],
   database: ['the database', [...databaseChecks, backupCheck, unfinishedRestoreCheck]],

@@ -23,6 +23,7 @@ import { Journal } from '../../journal/journal';
 import { Deadline } from '../../ocf/deadline';
 import type { Log } from '../../ocf/log';
 import type { ResolvedOptions, SetupOptions } from '../../options';
+import { knownHosts, readDescriptions } from '../../readiness/description';
 import { firewallWarnings } from '../../readiness/firewall';
 import { readSavedSite } from '../../resources/saved-state/saved-site';
 import { savedStateIn } from '../../resources/saved-state/saved-state';
@@ -83,10 +84,13 @@ async function admit(host: Host, log: Log): Promise<SetupContext> {
 
   const engines = await examineDatabase(host, hosts);
   const resolved = await problems.attempt(() => resolveOptions(provided?.options ?? options, member.living, hosts));
+  const otherNodes = member.others.map((record) => record.node);
+  const otherHosts = knownHosts(otherNodes, await readDescriptions(deadline), records);
+  const expected = (otherHosts.find((other) => other.databaseVersion) ?? member.ownRecord)?.databaseVersion;
   // An xcatd that is still starting does not answer; the versions then come from the node's record.
   const versions = problems.any
     ? undefined
-    : await problems.attempt(() => localVersions(database, deadline, records[0]?.databaseVersion, member.ownRecord));
+    : await problems.attempt(() => localVersions(database, deadline, expected, member.ownRecord));
   if (!resolved || !versions) throw problems.refusal();
 
   const outside = member.takesData ? await site.outside() : { known: [] };
@@ -108,7 +112,7 @@ async function admit(host: Host, log: Log): Promise<SetupContext> {
   });
   const { extraVips } = further;
   problems.add(...further.problems);
-  if (manifest && member.isNew) problems.add(...joinProblems(options, manifest, versions, member.others));
+  if (manifest && member.isNew) problems.add(...joinProblems(options, manifest, versions, otherHosts));
   if (problems.any) throw problems.refusal();
   const ofLocalNodes = await localNodesWarnings(member);
 
@@ -117,7 +121,7 @@ async function admit(host: Host, log: Log): Promise<SetupContext> {
   const hasExternalDns = await usesExternalDns(host);
   const findings = [
     ...(await hostWarnings(host, further.warnings, hasExternalDns)),
-    ...accountWarnings(origin, records, { node, accounts }, directory),
+    ...accountWarnings(origin, otherHosts, { node, accounts }, directory),
   ];
   const inventory = manifest || restore ? undefined : await site.inventory();
   // Last, because without xcatd each table takes seconds to read.

@@ -88,21 +88,31 @@ export function databaseProblem({ directory, database }: SetupOptions, manifest:
   );
 }
 
+/** The versions of another host. */
+export interface HostVersions extends Versions {
+  readonly node: string;
+  /** It has published no description, so they are from the record of its last set-up, and may be outdated. */
+  readonly isRecorded?: boolean;
+}
+
 /**
- * Why this node cannot join the data set on the shared directory. Versions are compared with those of the nodes that have joined, because
- * the manifest has the version that created the data, before any upgrade.
+ * Why this node cannot join the data set on the shared directory. Versions are compared with those of the hosts that have joined, because
+ * the manifest has the version that created the data, before any upgrade. Records count only if no host describes itself.
  */
 export function joinProblems(
   { directory, database }: SetupOptions,
   manifest: Manifest,
   versions: Versions,
-  others: readonly NodeRecord[],
+  others: readonly (HostVersions & Pick<NodeRecord, 'joined'>)[],
 ): Finding[] {
   if (manifest.database !== database) return [];
-  const problems = clockProblems(others, Date.now() / 1000);
   const made = { node: 'the node that created the data set', xcatVersion: manifest.xcatVersion };
-  for (const other of others.length > 0 ? others : [made])
-    problems.push(...versionProblems(versions, other, other.node));
+  const described = others.filter(({ isRecorded }) => !isRecorded);
+  const compared: readonly HostVersions[] = [described, others].find(({ length }) => length > 0) ?? [made];
+  const problems = [
+    ...clockProblems(others, Date.now() / 1000),
+    ...compared.flatMap((other) => versionProblems(versions, other)),
+  ];
   const paths = standardPaths(database);
   if (paths.some((path) => !manifest.paths.includes(path))) {
     const both = `${manifest.paths.join(', ')}, expected ${paths.join(', ')}`;
@@ -112,7 +122,9 @@ export function joinProblems(
 }
 
 /** One problem for each version that differs between this node and a node that has joined. */
-export function versionProblems(here: Versions, there: Versions, node: string): Finding[] {
+export function versionProblems(here: Versions, there: HostVersions): Finding[] {
+  const { node, isRecorded } = there;
+  const advice = 'install the same version on all nodes';
   const compared: readonly (readonly [string, string | undefined, string | undefined])[] = [
     ['xCAT', here.xcatVersion, there.xcatVersion],
     ['the distribution', here.distribution, there.distribution],
@@ -120,7 +132,11 @@ export function versionProblems(here: Versions, there: Versions, node: string): 
   ];
   return compared.flatMap(([what, mine, its]) => {
     if (its === undefined || mine === its) return [];
-    return problem(`${node} has ${what} ${its}, this node ${mine ?? 'none'}`, 'install the same version on all nodes');
+    if (!isRecorded) return problem(`${node} has ${what} ${its}, this node ${mine ?? 'none'}`, advice);
+    return problem(
+      `${node} had ${what} ${its} at its last set-up, this node has ${mine ?? 'none'}`,
+      `${advice}; if ${node} has it already, it reports that once it is online with this release of xcatha`,
+    );
   });
 }
 
@@ -132,7 +148,7 @@ export const clockAdvice = remedy`correct both clocks: ${{ command: 'chronyc mak
  * Reports nodes whose join time is in this node's future, so their clocks are ahead. A clock that is behind cannot be told from an earlier
  * join. `now` is the local time, in seconds since 1970.
  */
-export function clockProblems(records: readonly NodeRecord[], now: number): Finding[] {
+export function clockProblems(records: readonly Pick<NodeRecord, 'node' | 'joined'>[], now: number): Finding[] {
   return records.flatMap(({ node, joined }) => {
     const ahead = Math.round((joined ?? 0) - now);
     if (ahead <= clockToleranceSeconds) return [];
@@ -143,15 +159,14 @@ export function clockProblems(records: readonly NodeRecord[], now: number): Find
 /** Warns about accounts that own shared files and have another UID or GID on this node. */
 export function accountWarnings(
   origin: DataSetOrigin | undefined,
-  records: readonly NodeRecord[],
+  hosts: readonly Pick<NodeRecord, 'node' | 'accounts'>[],
   own: AccountsOfNode,
   directory: string,
 ): Finding[] {
   if (!origin) return [];
   // The node that the data came from goes first, because its account names are the reference.
-  const others = records
-    .filter((record) => record.node !== own.node)
+  const others = hosts
+    .flatMap(({ node, accounts }) => (accounts && node !== own.node ? [{ node, accounts }] : []))
     .sort((one, other) => Number(other.node === origin.node) - Number(one.node === origin.node));
-  const accountsOf = others.flatMap((record) => (record.accounts ? [{ ...record, accounts: record.accounts }] : []));
-  return accountDifferences(origin.owners, [...accountsOf, own], directory).map((one) => warning(one.text, one.advice));
+  return accountDifferences(origin.owners, [...others, own], directory).map((one) => warning(one.text, one.advice));
 }

@@ -1,5 +1,4 @@
 import { type Finding, listText, mergeFindings, ok, problem, warning } from '../../findings/finding';
-import { remedy } from '../../findings/remedy';
 import { addressesOfName } from '../../host/names/name-service';
 import type { NicAddress } from '../../host/network/addresses';
 import { sameNetwork } from '../../host/network/ip-address';
@@ -7,14 +6,11 @@ import { corosyncNodes } from '../../pacemaker/corosync';
 import type { NodeRecord } from '../../xcat/records/node-record';
 import { type Check, check, takeoverCheck } from '../check';
 import { NotApplicable, valueIfKnown, valueOrSkip } from '../fact';
-import { accountDifferences, type Difference, interfaceDifferences, tableInterfaces } from '../facts/node-differences';
-import type { Versions } from '../facts/versions';
-import { clusterOrSkip, settingsOrSkip, skipIfPassive, storageOrSkip } from '../preconditions';
+import { clusterOrSkip, settingsOrSkip, storageOrSkip } from '../preconditions';
 import type { Facts } from '../queries';
-import { interfaceFindings } from './dhcp';
-import { changeAddressAdvice, removeFirstAdvice, versionProblems } from './node-mismatches';
+import { changeAddressAdvice, removeFirstAdvice } from './node-mismatches';
 
-/** Compares what the nodes have recorded of themselves on the shared directory. */
+/** Whether the nodes were set up for the group, and can reach its address and each other. */
 export const nodeChecks: readonly Check[] = [
   check(
     'nodes-agree',
@@ -43,7 +39,6 @@ export const nodeChecks: readonly Check[] = [
       return mergeFindings(ok(`${ip} ${hostname ?? ''}`), ...findings);
     },
   ),
-  check('nodes-versions', 'the nodes have the same xCAT, distribution and database server', versionFinding),
   takeoverCheck('nodes-subnet', "the nodes' own addresses lie in the network of the virtual address", subnetFinding),
   check('nodes-resolve', 'the names of all nodes are in /etc/hosts', (facts) => {
     const { clusterNodes } = clusterOrSkip(facts);
@@ -61,37 +56,6 @@ export const nodeChecks: readonly Check[] = [
       `/etc/hosts has no ${listText(missing)}`,
       `when DNS moves, the nodes must find each other: add ${entries.join('; ')}`,
     );
-  }),
-  check('nodes-accounts', 'the owners of shared files have the same UIDs and GIDs on all nodes', (facts) => {
-    const { directory } = settingsOrSkip(facts);
-    const nodes = valuesOfAllNodes(facts, ({ accounts }) => accounts && { accounts }, {
-      accounts: valueOrSkip(facts.accounts),
-    });
-    const owners = valueOrSkip(facts.owners);
-    nodes.sort((one, other) => Number(other.node === owners.from) - Number(one.node === owners.from));
-    const different = accountDifferences(owners, nodes, directory);
-    if (different.length === 0) return ok(`${owners.users.length + owners.groups.length} beside root`);
-    const commands = different.map(({ advice }) => advice);
-    return warning(different.map(({ text }) => text).join('; '), [
-      ...commands,
-      'then rerun xcatha-setup on each changed node',
-    ]);
-  }),
-  check('nodes-interfaces', "the interfaces that xCAT's tables name exist on all nodes", (facts) => {
-    skipIfPassive(facts);
-    const { ip, hostname } = settingsOrSkip(facts);
-    const { site, networks } = valueOrSkip(facts.tables);
-    const own = valueOrSkip(facts.addresses).filter((address) => address.ip !== ip);
-    const nodes = valuesOfAllNodes(facts, ({ addresses }) => addresses && { addresses }, { addresses: own });
-    const named = tableInterfaces(site, networks);
-    const different = interfaceDifferences(named, nodes, hostname, ip);
-    const sources = different.map(({ source }) => source);
-    // If site.dhcpinterfaces names an interface that a node lacks, the other DHCP findings only follow from that.
-    const rest = sources.includes('site.dhcpinterfaces') ? [] : interfaceFindings(facts, sources);
-    if (different.length + rest.length === 0) return ok(named.dhcp || named.networks.join(', ') || 'none is named');
-    // Only Kea uses networks.mgtifname.
-    const judge = ({ source }: Difference) => (source === 'networks.mgtifname' ? warning : problem);
-    return mergeFindings(...different.map((one) => judge(one)(one.text, one.advice)), ...rest);
   }),
 ];
 
@@ -130,40 +94,10 @@ function setFinding(facts: Facts, { node, set }: NodeRecord): Finding {
   );
 }
 
-/** Compares the versions of this node with those of the others. */
-function versionFinding(facts: Facts): Finding {
-  const node = valueIfKnown(facts.cluster)?.node;
-  const records = recordsOf(facts);
-  // The record of this node may be outdated.
-  const own = records.find((record) => record.node === node);
-  const here: Versions | undefined = own ? { ...own, ...valueIfKnown(facts.versions) } : valueIfKnown(facts.versions);
-  if (!here) throw new NotApplicable('this node has not recorded its versions');
-  const others = records.filter((record) => record.node !== node);
-  const wrong = others
-    .flatMap((other) => versionProblems(here, other, other.node))
-    .map((one) => problem(one.evidence, remedy`${one.remedy ?? ''}, then run xcatha-setup again on each`));
-  const versions = [here.xcatVersion, here.distribution, here.databaseVersion];
-  return mergeFindings(ok(versions.filter(Boolean).join(', ')), ...wrong);
-}
-
 /** The records of those nodes that the cluster still has. */
 function recordsOf(facts: Facts): readonly NodeRecord[] {
   const clusterNodes = valueIfKnown(facts.cluster)?.clusterNodes;
   const records = storageOrSkip(facts).records.filter(({ node }) => clusterNodes?.includes(node) ?? true);
   if (records.length === 0) throw new NotApplicable('no node has written its record to the shared directory');
   return records;
-}
-
-/**
- * Returns what the other nodes recorded when they joined, and this node's current value, sorted by node name. @throws NotApplicable if no
- * other node has recorded it.
- */
-function valuesOfAllNodes<T extends object>(facts: Facts, said: (record: NodeRecord) => T | undefined, here: T) {
-  const { node } = clusterOrSkip(facts);
-  const others = recordsOf(facts).flatMap((record) => {
-    const values = record.node === node ? undefined : said(record);
-    return values ? [{ ...values, node: record.node }] : [];
-  });
-  if (others.length === 0) throw new NotApplicable('no other node has recorded it');
-  return [...others, { ...here, node }].sort((one, other) => one.node.localeCompare(other.node));
 }

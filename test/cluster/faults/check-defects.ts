@@ -17,6 +17,7 @@ export interface Seed {
 }
 
 const records = '/shared/xcat/.xcatha';
+const versionFile = '/opt/xcat/lib/perl/xCAT/Version.pm';
 const xcat = '. /etc/profile.d/xcat.sh;';
 
 /** Defects that the cluster does not react to. */
@@ -162,24 +163,23 @@ export const quietSeeds: readonly Seed[] = [
   },
   {
     id: 'nodes-versions',
-    evidence: /has xCAT 2\.1,/,
-    on: 'active',
-    make: `cd ${records}/nodes; cp -p $1.json /root; sed -i 's/"xcatVersion": "[^"]*"/"xcatVersion": "2.1"/' $1.json`,
-    undo: `mv /root/$1.json ${records}/nodes`,
+    evidence: /has xCAT 2\.\S+, this node 1\./,
+    on: 'passive',
+    make: `cp -p ${versionFile} /root; sed -i "/'Version '/s/'2\\./'1./" ${versionFile}`,
+    undo: `mv /root/Version.pm ${versionFile}`,
+    also: ['nodes-files', 'nodes-ready'],
   },
   {
     id: 'nodes-accounts',
     on: 'active',
-    make: `useradd -M -u 4711 keeper; mkdir /install/kept; chown keeper /install/kept; cd ${records}/nodes; cp -p $1.json /root
-      sed -i 's/"users": {/"users": { "keeper": 4712,/' $1.json`,
-    undo: `rmdir /install/kept; userdel keeper; mv /root/$1.json ${records}/nodes`,
+    make: 'id -u games > /root/games.uid; usermod -u 4711 games; install -d -o games /install/kept',
+    undo: 'rmdir /install/kept; usermod -u "$(cat /root/games.uid)" games; rm /root/games.uid',
   },
   {
     id: 'nodes-interfaces',
     on: 'active',
-    make: `${xcat} chdef -t site dhcpinterfaces=eth0; cd ${records}/nodes; cp -p $1.json /root
-      sed -i 's/"nic": "eth0"/"nic": "ens3"/' $1.json`,
-    undo: `${xcat} chdef -t site dhcpinterfaces=; mv /root/$1.json ${records}/nodes`,
+    make: `${xcat} chdef -t site dhcpinterfaces=eth0,gone0`,
+    undo: `${xcat} chdef -t site dhcpinterfaces=`,
   },
   {
     id: 'group-storage',

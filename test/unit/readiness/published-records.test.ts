@@ -25,8 +25,6 @@ const service = {
 } as const;
 const needs: Requirements = {
   services: [service],
-  versions: { xcatVersion: '2.17.0' },
-  addresses: [],
   modules: ['xCAT::Table'],
   locales: ['en_US.UTF-8'],
 };

@@ -9,9 +9,18 @@ import { publicPorts, type Requirements, unknownRequirements } from '../../../li
 import { readinessRules } from '../../../lib/readiness/rules';
 import { minimumClockOffset } from '../../../lib/readiness/test';
 import { isExemptFromReporting, judgeReadiness, withoutFailedDrill } from '../../../lib/readiness/verdict';
+import { storage } from '../commands/check/defects/edits';
 import { drbdFacts } from '../commands/check/drbd-samples';
 import { comparison } from '../commands/check/reports';
-import { clusterOf, lossForecast, passiveFacts } from '../commands/check/samples';
+import {
+  checked,
+  clusterOf,
+  descriptions,
+  goodFacts,
+  lossForecast,
+  passiveFacts,
+  record,
+} from '../commands/check/samples';
 import { remedyLines } from '../printed';
 
 const service = { programs: [], users: [], groups: [] };
@@ -27,10 +36,8 @@ const needs: Requirements = {
     { ...service, name: 'xcatd', units: ['xcatd'], sockets: [{ protocol: 'tcp', port: 3001, address: '*' }] },
     { ...service, name: 'goconserver', units: ['goconserver'], sockets: [] },
   ],
-  versions: { xcatVersion: '2.19.0', distribution: 'debian 12' },
-  addresses: [{ nic: 'eth0', ip: '10.88.0.2', prefix: 24 }],
   interfaces: { dhcp: '', networks: ['eth0', 'gone0'] },
-  owners: { users: [33], groups: [], accounts: { users: { www: 33 }, groups: {} } },
+  owners: { users: [33], groups: [] },
   web: { port: 80, addresses: [], urls: [] },
   gateways: [],
 };
@@ -72,7 +79,6 @@ async function tested(changes: Partial<TestFacts> = {}) {
     missingPaths: { known: [] },
     portHolders: { known: [] },
     link: { known: 'up' },
-    linksDown: [],
     mountNeeds: { known: { agents: [], types: [] } },
     disks: { known: { faults: [], remarks: [] } },
     devicesWithoutAgent: [],
@@ -100,19 +106,34 @@ test("DRBD's fence-peer handler is examined on the node that would need it", asy
   t.match((await tested({ cluster })).reasons, [/^drbd-settings: the host name is mn1.example.org/]);
 });
 
-test('an interface that only the active node lacks does not count, even if its name begins with that of this node', async (t) => {
+test('an interface that only the active node lacks does not count', async (t) => {
   const addresses = [
     { nic: 'eth0', ip: '10.88.0.1', prefix: 24 },
     { nic: 'gone0', ip: '10.99.0.1', prefix: 24 },
   ];
-  const { reasons } = await tested({
-    exchanged: { ...exchanged, activeNode: 'mn10' },
-    addresses: { known: addresses },
-  });
+  const { reasons } = await tested({ addresses: { known: addresses } });
   t.strictSame(
     reasons.filter((reason) => reason.startsWith('nodes-interfaces')),
     [],
   );
+});
+
+test('after an upgrade of both hosts, neither check nor the readiness test goes by the records of the set-up', async (t) => {
+  const former = { xcatVersion: '2.18.0', accounts: { users: { www: 48 }, groups: {} }, addresses: [] };
+  const good = await goodFacts();
+  const outdated = storage({ records: [record('mn1', former), record('mn2', former)] })(good);
+  t.strictSame((await tested(outdated)).reasons, []);
+  const faults = checked({ ...good, ...outdated }).filter(({ state }) => state !== 'ok' && state !== 'skipped');
+  t.strictSame(faults, []);
+});
+
+test('check on the active node finds the interface that keeps the passive node from being ready', async (t) => {
+  const { reasons } = await tested({
+    linksDown: { known: ['eth0'] },
+    needs: { known: { ...needs, interfaces: { dhcp: '', networks: ['eth0:0'] } } },
+  });
+  const results = checked(await goodFacts({ descriptions: descriptions('mn1', { linksDown: ['eth0'] }) }));
+  t.strictSame(reasons, [`nodes-interfaces: ${results.find(({ id }) => id === 'nodes-interfaces').evidence}`]);
 });
 
 test('files and settings that only the active node lacks do not affect readiness', async (t) => {
@@ -177,7 +198,7 @@ test('each fault gives one reason', async (t) => {
     [{ portHolders: { known: [{ ...holder, protocol: 'tcp', port: 3001, address: '127.0.0.1' }] } }, /tcp port 3001/],
     [{ knowsNewerData: true }, /^standby-data: this node knows of newer data than mn2 serves/],
     [{ link: { known: 'absent' } }, /^standby-link: this node has no interface eth0/],
-    [{ linksDown: ['eth0'] }, /^nodes-interfaces: .*eth0, which has no address on mn1/],
+    [{ linksDown: { known: ['eth0'] } }, /^nodes-interfaces: .*eth0, which has no address on mn1/],
     [{ disks: { known: { faults: [problem('/dev/sdb is missing', 'connect it')] } } }, /^standby-mount: .*\/dev\/sdb/],
     [
       { devicesWithoutAgent: [{ id: 'fence-mn2', agent: 'fence_lab' }] },
@@ -193,7 +214,10 @@ test('each fault gives one reason', async (t) => {
       { exchanged: { ...exchanged, unansweredSeconds: 480 } },
       /^nodes-reporting: the test is incomplete, because mn2 has not answered for 8 min$/,
     ],
-    [{ versions: { known: { xcatVersion: '2.19.0', distribution: 'debian 13' } } }, /^nodes-versions: .*debian 13/],
+    [
+      { comparedVersions: { known: { xcatVersion: '2.19.0', distribution: 'debian 13' } } },
+      /^nodes-versions: .*debian 13/,
+    ],
     [{ storage: { why: 'the storage hangs' } }, /^storage-answers: the storage hangs$/],
     [{ moduleFailure: { why: 'perl does not run' } }, /^standby-modules: a test failed: perl does not run$/],
   ];

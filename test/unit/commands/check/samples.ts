@@ -9,6 +9,7 @@ import { configuredSettings } from '../../../../lib/inspection/facts/settings';
 import { toolFacts } from '../../../../lib/inspection/facts/tools';
 import type { NodeLoss, Simulation, SimulationResult } from '../../../../lib/inspection/placement/simulation';
 import { type Cib, clusterNodes, parseCib, primitives } from '../../../../lib/pacemaker/cib';
+import type { HostDescription } from '../../../../lib/readiness/description';
 import type { NodeRecord } from '../../../../lib/xcat/records/node-record';
 import { pairAddressing } from '../../../../lib/xcat/references/addressing';
 import { sectionOf, templates, usual } from '../../cluster/sources';
@@ -132,6 +133,16 @@ export function record(node: string, changes: Partial<NodeRecord> = {}): NodeRec
   };
 }
 
+function description(node: string, changes: Partial<HostDescription> = {}): HostDescription {
+  const { xcatVersion, distribution, accounts, addresses } = record(node);
+  return { xcatVersion, distribution, accounts, addresses, linksDown: [], ...changes };
+}
+
+/** The descriptions of the pair, with changes to that of one node. */
+export function descriptions(node?: string, changes: Partial<HostDescription> = {}) {
+  return { known: new Map(['mn1', 'mn2'].map((name) => [name, description(name, name === node ? changes : {})])) };
+}
+
 export const resolving = { domain: 'xl.test', reachesNamed: true, loops: [], isGivenToResolved: false };
 
 export const networkdLink = {
@@ -233,6 +244,9 @@ export async function goodFacts(changes: Partial<CheckFacts> = {}, edits: Edits 
     assumptions: undefined,
     missingOfXcat: [],
     versions: { known: { xcatVersion: '2.19.0', distribution: 'debian 12' } },
+    comparedVersions: { known: { xcatVersion: '2.19.0', distribution: 'debian 12' } },
+    descriptions: descriptions(),
+    linksDown: { known: [] },
     cfgloc: { known: { engine: 'sqlite', host: undefined, word: 'SQLite' } },
     databaseAnswer: { known: { problem: undefined, risks: [] } },
     withoutAccess: { known: [] },

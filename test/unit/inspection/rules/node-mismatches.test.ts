@@ -78,6 +78,15 @@ test('a node with another xCAT version than the joined nodes is refused, whateve
   t.same(printed(joinProblems)(options, manifest, of('2.17.0'), [record]), []);
 });
 
+test('a joining node is compared with a record only if no host describes itself', async (t) => {
+  const recorded = { node: 'mn1', xcatVersion: '2.16.5', isRecorded: true };
+  const described = { node: 'mn3', xcatVersion: '2.17.0', isRecorded: false };
+  t.same(printed(joinProblems)(options, manifest, of('2.17.0'), [recorded, described]), []);
+  t.match(printed(joinProblems)(options, manifest, of('2.17.0'), [recorded]), [
+    /^mn1 had xCAT 2\.16\.5 at its last set-up/,
+  ]);
+});
+
 test('another database or layout is refused', async (t) => {
   const other = { ...manifest, database: 'postgresql' as 'sqlite' };
   t.match(
@@ -92,18 +101,20 @@ test('another database or layout is refused', async (t) => {
 
 test('another release of the distribution, or of the database server, is refused by name', async (t) => {
   const here = { xcatVersion: '2.17.0', distribution: 'debian 12', databaseVersion: '15' };
-  t.same(printed(versionProblems)(here, here, 'mn1'), []);
+  t.same(printed(versionProblems)(here, { ...here, node: 'mn1' }), []);
   t.same(
-    printed(versionProblems)(here, { xcatVersion: '2.17.0' }, 'mn1'),
+    printed(versionProblems)(here, { xcatVersion: '2.17.0', node: 'mn1' }),
     [],
     'an older xcatha did not record these versions',
   );
-  t.same(printed(versionProblems)(here, { ...here, distribution: 'debian 13', databaseVersion: '17' }, 'mn1'), [
+  t.same(printed(versionProblems)(here, { ...here, distribution: 'debian 13', databaseVersion: '17', node: 'mn1' }), [
     'mn1 has the distribution debian 13, this node debian 12: install the same version on all nodes',
     'mn1 has the database server 17, this node 15: install the same version on all nodes',
   ]);
   const without = { xcatVersion: '2.17.0', distribution: 'debian 12' };
-  t.match(printed(versionProblems)(without, here, 'mn1'), [/mn1 has the database server 15, this node none/]);
+  t.match(printed(versionProblems)(without, { ...here, node: 'mn1' }), [
+    /mn1 has the database server 15, this node none/,
+  ]);
 });
 
 test('a join time in the future is reported as clock skew', async (t) => {

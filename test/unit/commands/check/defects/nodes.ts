@@ -1,8 +1,8 @@
-import { record } from '../samples';
+import { descriptions, record } from '../samples';
 import { constraint, type Defect, names, provisioning, site, storage, tables } from './edits';
 
 /** The other node's interface has another name. */
-const strangers = [record('mn1', { addresses: [{ nic: 'ens3', ip: '10.88.0.1', prefix: 24 }] }), record('mn2')];
+const renamed = descriptions('mn1', { addresses: [{ nic: 'ens3', ip: '10.88.0.1', prefix: 24 }] });
 
 const blocked = {
   id: 'standby-firewall',
@@ -41,25 +41,38 @@ export const nodesDefects: readonly Defect[] = [
     id: 'nodes-versions',
     state: 'problem',
     evidence: /mn1 has xCAT 2\.18\.0, this node 2\.19\.0/,
-    look: storage({ records: [record('mn1', { xcatVersion: '2.18.0' }), record('mn2')] }),
+    look: () => ({ descriptions: descriptions('mn1', { xcatVersion: '2.18.0' }) }),
+  },
+  {
+    id: 'nodes-versions',
+    state: 'warning',
+    evidence: /mn1 had xCAT 2\.18\.0 at its last set-up, this node has 2\.19\.0/,
+    advice: /reports that once it is online/,
+    look: (good) => ({
+      ...storage({ records: [record('mn1', { xcatVersion: '2.18.0' }), record('mn2')] })(good),
+      descriptions: { known: new Map() },
+    }),
   },
   {
     id: 'nodes-versions',
     state: 'problem',
     evidence: /mn1 has xCAT 2\.19\.0, this node 2\.20\.0/,
-    look: () => ({ versions: { known: { xcatVersion: '2.20.0' } } }),
+    look: () => ({ comparedVersions: { known: { xcatVersion: '2.20.0' } } }),
   },
   {
     id: 'nodes-versions',
     state: 'problem',
     evidence: /mn1 has the distribution debian 11, this node debian 12/,
-    look: storage({ records: [record('mn1', { distribution: 'debian 11' }), record('mn2')] }),
+    look: () => ({ descriptions: descriptions('mn1', { distribution: 'debian 11' }) }),
   },
   {
     id: 'nodes-versions',
     state: 'problem',
     evidence: /mn1 has the database server 15, this node 17/,
-    look: storage({ records: [record('mn1', { databaseVersion: '15' }), record('mn2', { databaseVersion: '17' })] }),
+    look: () => ({
+      descriptions: descriptions('mn1', { databaseVersion: '15' }),
+      comparedVersions: { known: { xcatVersion: '2.19.0', distribution: 'debian 12', databaseVersion: '17' } },
+    }),
   },
   {
     id: 'nodes-subnet',
@@ -101,7 +114,7 @@ export const nodesDefects: readonly Defect[] = [
     id: 'nodes-interfaces',
     state: 'problem',
     evidence: /^site\.dhcpinterfaces names eth0, which has no address on mn1$/,
-    look: (good) => ({ ...site({ dhcpinterfaces: 'eth0' })(good), ...storage({ records: strangers })(good) }),
+    look: (good) => ({ ...site({ dhcpinterfaces: 'eth0' })(good), descriptions: renamed }),
   },
   {
     id: 'nodes-interfaces',
@@ -109,7 +122,7 @@ export const nodesDefects: readonly Defect[] = [
     evidence: /^networks\.mgtifname names eth0, which has no address on mn1$/,
     look: (good) => ({
       ...tables({ networks: [{ netname: 'n', mgtifname: 'eth0' }] })(good),
-      ...storage({ records: strangers })(good),
+      descriptions: renamed,
     }),
   },
   {
