@@ -7,10 +7,13 @@ import { registeredAddresses } from '../../cluster/state/colocated';
 import { withClusterSettings } from '../../cluster/state/current-record';
 import { isBannedEverywhere } from '../../cluster/state/group';
 import { findPeerMount } from '../../cluster/state/storage';
+import { examineExtraVips } from '../../features/extra-vips/preflight';
 import { storageFeature } from '../../features/features';
+import { resolveSharesAndUnits } from '../../features/shares/preflight';
 import { renameHost } from '../../host/names/hosts-file';
 import { mountAt } from '../../host/storage/mounts';
-import { valueIfKnown, valueOrSkip } from '../../inspection/fact';
+import { requiredValue, valueIfKnown, valueOrSkip } from '../../inspection/fact';
+import { localVersions } from '../../inspection/facts/versions';
 import { engineProblem, joinDirectionProblem } from '../../inspection/rules/local-xcat';
 import {
   absentDeviceProblems,
@@ -23,6 +26,7 @@ import { netmaskChangeProblem } from '../../inspection/rules/netmask';
 import {
   databaseProblem,
   hostnameProblem,
+  joinProblems,
   nodeListProblem,
   withoutRemovedNodes,
 } from '../../inspection/rules/node-mismatches';
@@ -40,7 +44,8 @@ import { findResource } from '../../pacemaker/cib';
 import type { NodeRecord } from '../../xcat/records/node-record';
 import { databasePassword } from './database-preflight';
 import { type Host, withoutVirtual } from './host-preflight';
-import { optionMismatches } from './resolve-options';
+import { brokenGroupElsewhereProblem } from './regroup';
+import { optionMismatches, resolveOptions } from './resolve-options';
 
 /** The result of the second phase: this node's place in the data set. */
 export interface Member extends Host {
@@ -69,15 +74,62 @@ export interface Member extends Host {
   readonly takesData: boolean;
 }
 
+/** What the checks have determined about a node that may be set up. */
+export type Admission = Awaited<ReturnType<typeof admit>>;
+
+/** Checks that this node can create the data set, or join it. @throws Refusal. */
+export async function admit(host: Host) {
+  const { options, site, deadline, problems } = host;
+  const { directory, database } = options;
+  const { cluster, storage, provided } = host;
+  const { manifest } = storage;
+  refuseProblems(brokenGroupElsewhereProblem(cluster, directory));
+  const member = withMembership(host, requiredValue(await site.ownSet()));
+  const { records, interrupted } = member;
+  const former = options.former ?? member.ownRecord?.former;
+  const hosts = await plannedHostsFile(host, former);
+
+  const engines = await examineDatabase(host, hosts);
+  const resolved = await problems.attempt(() => resolveOptions(provided?.options ?? options, member.living, hosts));
+  // An xcatd that is still starting does not answer; the versions then come from the node's record.
+  const versions = problems.any
+    ? undefined
+    : await problems.attempt(() => localVersions(database, deadline, records[0]?.databaseVersion, member.ownRecord));
+  if (!resolved || !versions) throw problems.refusal();
+
+  const outside = member.takesData ? await site.outside() : { known: [] };
+  const needed = (valueIfKnown(outside) ?? []).filter(({ found }) => found === 'data').map(({ path }) => path);
+  const extras = await resolveSharesAndUnits(
+    { options, cluster, manifest, realDirectory: storage.real, records, interrupted, needed },
+    deadline,
+  );
+  await checkAgreement(member, resolved, hosts);
+  await checkStorage(member, resolved);
+  const further = await examineExtraVips(options, {
+    ...cluster,
+    main: { ip: options.ip, hostname: resolved.hostname },
+    records: member.others,
+    isNew: member.isNew,
+    held: host.held,
+    hosts,
+    link: site.link,
+  });
+  problems.add(...further.problems);
+  if (manifest && member.isNew) problems.add(...joinProblems(options, manifest, versions, member.others));
+  if (problems.any) throw problems.refusal();
+  const ofLocalNodes = await localNodesWarnings(member);
+  return { member, former, engines, resolved, versions, outside, extras, further, ofLocalNodes };
+}
+
 /** Returns the text of /etc/hosts as the step "hosts-entry" will leave it after a change of the virtual address. */
-export async function plannedHostsFile({ options, site }: Host, former: NodeRecord['former']): Promise<string> {
+async function plannedHostsFile({ options, site }: Host, former: NodeRecord['former']): Promise<string> {
   const { hosts } = valueOrSkip(await site.names());
   if (!former) return hosts;
   return renameHost(hosts, former, { ip: options.ip, hostname: options.hostname ?? former.hostname });
 }
 
 /** Determines this node's place in the data set. `localSet` is the set that this node belongs to, if any. */
-export function withMembership(host: Host, localSet: string | undefined): Member {
+function withMembership(host: Host, localSet: string | undefined): Member {
   const { options, earlier, cluster, ofCluster, storage } = host;
   const { restore } = options;
   const { node, clusterNodes } = cluster;
@@ -119,7 +171,7 @@ export function withMembership(host: Host, localSet: string | undefined): Member
 }
 
 /** Checks that the requested database can be used. Returns the present engine, and the password if the tables are to be migrated. */
-export async function examineDatabase({ options, site, problems, storage, held }: Host, hosts: string) {
+async function examineDatabase({ options, site, problems, storage, held }: Host, hosts: string) {
   const { database, ip, restore } = options;
   const usesOwnTables = !storage.manifest && !restore?.backup;
   const engine = usesOwnTables ? await site.ownEngine() : database;
@@ -132,7 +184,7 @@ export async function examineDatabase({ options, site, problems, storage, held }
 }
 
 /** Checks that this node and its options fit the other nodes and the registered group. */
-export async function checkAgreement(member: Member, resolved: ResolvedOptions, hosts: string): Promise<void> {
+async function checkAgreement(member: Member, resolved: ResolvedOptions, hosts: string): Promise<void> {
   const { options, site, problems, cluster, storage, address, localSet, records, living } = member;
   const { directory, ip, restore } = options;
   if (!restore)
@@ -148,7 +200,7 @@ export async function checkAgreement(member: Member, resolved: ResolvedOptions, 
 }
 
 /** Checks that the shared directory is provided as the options say, and that this node can attach its data. */
-export async function checkStorage(member: Member, { after, attach, filesystem }: ResolvedOptions): Promise<void> {
+async function checkStorage(member: Member, { after, attach, filesystem }: ResolvedOptions): Promise<void> {
   const { options, site, problems, cluster, storage, provided, activeOn } = member;
   const { registeredAttach } = member.ofCluster;
   const { directory } = options;

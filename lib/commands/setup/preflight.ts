@@ -1,23 +1,19 @@
 import { randomUUID } from 'node:crypto';
 import { OwnerLease } from '../../changes/runner/owner-lease';
-import { refuseProblems } from '../../changes/runner/refusal';
 import { askForSharedDirectory } from '../../changes/runner/relay/active-node';
 import type { PreparationStep, SetupContext } from '../../changes/runner/step';
 import { isAddressId } from '../../cluster/configuration/colocated';
 import { vip } from '../../cluster/configuration/resources';
 import { registeredAddresses } from '../../cluster/state/colocated';
-import { examineExtraVips } from '../../features/extra-vips/preflight';
-import { resolveSharesAndUnits } from '../../features/shares/preflight';
 import type { Finding } from '../../findings/finding';
 import type { NicAddress } from '../../host/network/addresses';
 import { isIPv4, sameNetwork } from '../../host/network/ip-address';
 import type { VirtualAddress } from '../../host/network/virtual-address';
-import { requiredValue, valueIfKnown, valueOrSkip } from '../../inspection/fact';
+import { valueIfKnown, valueOrSkip } from '../../inspection/fact';
 import type { Cluster } from '../../inspection/facts/cluster';
 import { localSiteTable } from '../../inspection/facts/local-xcat';
-import { localVersions } from '../../inspection/facts/versions';
 import { unsharedFindings } from '../../inspection/rules/data';
-import { accountWarnings, joinProblems } from '../../inspection/rules/node-mismatches';
+import { accountWarnings } from '../../inspection/rules/node-mismatches';
 import { setupFactQueries } from '../../inspection/setup-queries';
 import { Journal } from '../../journal/journal';
 import { Deadline } from '../../ocf/deadline';
@@ -31,17 +27,7 @@ import { managementHosts } from '../../xcat/records/management-hosts';
 import type { NodeAddress } from '../../xcat/records/node-record';
 import { preliminaryFencingStep } from './early-fencing';
 import { examineHost, type Host, hostWarnings, Problems } from './host-preflight';
-import {
-  checkAgreement,
-  checkStorage,
-  examineDatabase,
-  localNodesWarnings,
-  type Member,
-  plannedHostsFile,
-  withMembership,
-} from './member-preflight';
-import { brokenGroupElsewhereProblem } from './regroup';
-import { resolveOptions } from './resolve-options';
+import { type Admission, admit, type Member } from './member-preflight';
 import { softwareProblems } from './software-preflight';
 
 const preflightMs = 60_000;
@@ -63,60 +49,24 @@ export async function preflight(
   const host = await examineHost({ options, earlier, relayed, site, deadline, problems: new Problems() });
   const { cluster, provided, storage, problems } = host;
   problems.add(...(await softwareProblems(options, valueIfKnown(await site.cfgloc()), deadline)));
-  if (storage) return admit({ ...host, storage }, log);
+  if (storage) return buildContext(await admit({ ...host, storage }), log);
   if (problems.any) throw problems.refusal();
   return provided ? provided.preliminaryStep(log) : preliminaryFencingStep(options, cluster);
 }
 
-/** Checks that this node can create the data set, or join it, and builds the context. @throws Refusal. */
-async function admit(host: Host, log: Log): Promise<SetupContext> {
-  const { options, site, deadline, problems } = host;
+/** Builds the context of the set-up's steps, with the warnings that the plan shows. */
+async function buildContext(admission: Admission, log: Log): Promise<SetupContext> {
+  const { member, former, engines, resolved, versions, outside, extras, further, ofLocalNodes } = admission;
+  const { options, site, deadline, cluster, ofCluster, storage, provided, address, records } = member;
   const { directory, database, restore } = options;
-  const { cluster, ofCluster, storage, provided, address } = host;
   const { node, clusterNodes } = cluster;
   const { manifest, origin } = storage;
-  refuseProblems(brokenGroupElsewhereProblem(cluster, directory));
-  const member = withMembership(host, requiredValue(await site.ownSet()));
-  const { records, interrupted } = member;
-  const former = options.former ?? member.ownRecord?.former;
-  const hosts = await plannedHostsFile(host, former);
-
-  const engines = await examineDatabase(host, hosts);
-  const resolved = await problems.attempt(() => resolveOptions(provided?.options ?? options, member.living, hosts));
-  // An xcatd that is still starting does not answer; the versions then come from the node's record.
-  const versions = problems.any
-    ? undefined
-    : await problems.attempt(() => localVersions(database, deadline, records[0]?.databaseVersion, member.ownRecord));
-  if (!resolved || !versions) throw problems.refusal();
-
-  const outside = member.takesData ? await site.outside() : { known: [] };
-  const needed = (valueIfKnown(outside) ?? []).filter(({ found }) => found === 'data').map(({ path }) => path);
-  const extras = await resolveSharesAndUnits(
-    { options, cluster, manifest, realDirectory: storage.real, records, interrupted, needed },
-    deadline,
-  );
-  await checkAgreement(member, resolved, hosts);
-  await checkStorage(member, resolved);
-  const further = await examineExtraVips(options, {
-    ...cluster,
-    main: { ip: options.ip, hostname: resolved.hostname },
-    records: member.others,
-    isNew: member.isNew,
-    held: host.held,
-    hosts,
-    link: site.link,
-  });
   const { extraVips } = further;
-  problems.add(...further.problems);
-  if (manifest && member.isNew) problems.add(...joinProblems(options, manifest, versions, member.others));
-  if (problems.any) throw problems.refusal();
-  const ofLocalNodes = await localNodesWarnings(member);
-
   const journal = journalOfRun(member);
   const accounts = valueOrSkip(await site.accounts());
-  const hasExternalDns = await usesExternalDns(host);
+  const hasExternalDns = await usesExternalDns(member);
   const findings = [
-    ...(await hostWarnings(host, further.warnings, hasExternalDns)),
+    ...(await hostWarnings(member, further.warnings, hasExternalDns)),
     ...accountWarnings(origin, records, { node, accounts }, directory),
   ];
   const inventory = manifest || restore ? undefined : await site.inventory();
@@ -137,7 +87,7 @@ async function admit(host: Host, log: Log): Promise<SetupContext> {
     former,
     extraVips,
     newNetmasks: idsWithNewPrefix(cluster, [address, ...extraVips]),
-    ownAddresses: ownAddressesOf(host.held, [address, ...extraVips]),
+    ownAddresses: ownAddressesOf(member.held, [address, ...extraVips]),
     // Once a data set exists, the step "shares" handles the site's own paths.
     attachments: configuredSharedPaths(directory, standardPaths(database), manifest ? [] : extras.shares),
     node,
@@ -147,7 +97,7 @@ async function admit(host: Host, log: Log): Promise<SetupContext> {
     owner: storage.owner,
     fileSystem: storage.type,
     ownFileSystem: storage.ownFileSystem,
-    relayed: host.relayed,
+    relayed: member.relayed,
     records,
     activeOn: member.activeOn,
     isNew: member.isNew,
@@ -164,7 +114,7 @@ async function admit(host: Host, log: Log): Promise<SetupContext> {
       ...ofLocalNodes,
       ...findings.filter(hasRemedy),
       ...(await firewallWarnings(site, deadline)),
-      ...host.fencingWarnings,
+      ...member.fencingWarnings,
       ...extras.warnings,
     ],
   };
