@@ -42,8 +42,8 @@ import {
 } from '../configuration/model';
 import { beyondStallSeconds, services, shareddata } from '../configuration/resources';
 import { arbiterResources, type CibEdits, editDevices, editFailureTimeouts, editLevels } from '../fencing/edits';
-import { hasDiskResource } from '../state/disk';
 import { isPromoted } from '../state/drbd';
+import { hasDiskResource } from '../state/group';
 import { adaptedPingClone } from './ping-attribute';
 import { tuningRecordXml } from './tuning-record';
 

@@ -19,9 +19,8 @@ import { agentDefinitions, type GroupOptions, optionProblems } from '../configur
 import { type CibEdits, editFailureTimeouts } from '../fencing/edits';
 import { deviceChanges, withDeviceChanges } from '../fencing/parameter-changes';
 import { examineFencing, type FencingRequest, verifyStoredDevices } from '../fencing/review';
-import { hasDiskResource, othersBelowFilesystem } from '../state/disk';
-import { plainDiskMount } from '../state/disk-mount';
-import { optInProblem, registeredParameters } from '../state/group';
+import { othersBelowFilesystem, plainDiskMount } from '../state/disk';
+import { hasDiskResource, optInProblem, registeredParameters } from '../state/group';
 import { isGroupBroken, missingMemberIds, missingResourceIds } from '../state/missing';
 import { resolveStorage, usesMasterRole } from '../state/storage';
 import { applyPatch, backUpCib, type Draft, deleteElements, draftPatch, mergeXml, verifyDraft } from './draft';

@@ -12,7 +12,7 @@ import { addedDeviceNvpairs, arbiterResources, levelXml } from '../fencing/edits
 import { isArbitrated, isGeneratedLevel } from '../fencing/plan';
 import { waiverId } from '../fencing/waiver';
 import { addressResourceIds, colocatedIds } from '../state/colocated';
-import { hasDiskResource } from '../state/disk';
+import { hasDiskResource } from '../state/group';
 import { retiredSharesId } from '../state/retired';
 import { readClusterStatus } from '../state/status';
 import { changeCib, type Draft, deleteElements, mergeXml } from './draft';

@@ -1,7 +1,17 @@
-import { type Cib, findResource } from '../../pacemaker/cib';
-import { diskId } from '../configuration/model';
-import { shareddata } from '../configuration/resources';
+import { isClusterFileSystem } from '../../host/storage/mounts';
+import {
+  type Cib,
+  findConstraint,
+  findResource,
+  nvpairValues,
+  primitives,
+  resourceParameters,
+} from '../../pacemaker/cib';
+import { type DiskMount, diskId, filesystemId, orderId } from '../configuration/model';
+import { findMandatoryOrder, isColocated } from './constraints';
 import { neededPrimitives } from './dependencies';
+import { hasDiskResource, isBannedEverywhere } from './group';
+import { exclusiveMounts } from './storage';
 
 /**
  * The resources other than xcat-disk that a Filesystem resource needs, such as DRBD or a site's LVM. xcat-disk is not added beside them:
@@ -12,6 +22,44 @@ export function othersBelowFilesystem(cib: Cib, filesystem: string): string[] {
   return ids.filter((id) => id !== filesystem && id !== diskId);
 }
 
-export function hasDiskResource(cib: Cib): boolean {
-  return findResource(cib, diskId)?.attributes.type === shareddata.type;
+/** The id of the Filesystem resource that xcat-disk is below, or belongs below: fs-xcat, or the site's own of --after. */
+export function filesystemAboveDisk(cib: Cib): string {
+  const storage = findConstraint(cib, orderId)?.attributes.first ?? filesystemId;
+  const ordered = [storage, filesystemId].find((id) => findMandatoryOrder(cib, id, diskId));
+  return ordered ?? (plainDiskMount(cib, storage) ? storage : filesystemId);
+}
+
+/** The device of a Filesystem resource, as a path. */
+export function mountedDevice(cib: Cib, id: string): string | undefined {
+  return exclusiveMounts(cib, id).find((mount) => mount.id === id)?.device;
+}
+
+/**
+ * What a site's resource mounts, if xcat-disk may be below it: it is a Filesystem resource in no group or clone, on a disk that one node
+ * mounts at a time and no other resource uses. An existing xcat-disk must not be that of another disk.
+ */
+export function plainDiskMount(cib: Cib, id: string): DiskMount | undefined {
+  const resource = findResource(cib, id);
+  const mount = exclusiveMounts(cib, id).find((one) => one.id === id);
+  if (resource?.parent?.name !== 'resources' || !mount?.isDisk || !/^\/dev\/(?!drbd)/.test(mount.device))
+    return undefined;
+  const { device, fstype = '' } = nvpairValues(resource, 'instance_attributes');
+  const hasOtherUser = primitives(cib)
+    .filter((other) => other !== resource && other.attributes.id !== diskId)
+    .some((other) => nvpairValues(other, 'instance_attributes').device === device);
+  if (hasOtherUser || isClusterFileSystem(fstype)) return undefined;
+  if (!hasDiskResource(cib) || findMandatoryOrder(cib, id, diskId)) return mount;
+  return resourceParameters(cib, diskId)?.device === mount.device ? mount : undefined;
+}
+
+/**
+ * The device that may be read-only wherever xcat-disk does not run, because that resource starts before each of its mounts. None while the
+ * group is registered stopped: the administrator then mounts the disk for the set-up.
+ */
+export function deviceToGuard(cib: Cib): string | undefined {
+  const device = resourceParameters(cib, diskId)?.device;
+  const filesystem = filesystemAboveDisk(cib);
+  const isBelow = findMandatoryOrder(cib, filesystem, diskId) && isColocated(cib, filesystem, diskId);
+  const isLifted = hasDiskResource(cib) && isBelow && device === mountedDevice(cib, filesystem);
+  return isLifted && device?.startsWith('/dev/') && !isBannedEverywhere(cib) ? device : undefined;
 }

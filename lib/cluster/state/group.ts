@@ -18,9 +18,8 @@ import {
 import { localTimeText, parseCrmTime } from '../../pacemaker/time';
 import { isUngroupedCoreId } from '../configuration/colocated';
 import { diskId, filesystemId, groupId, locationPrefix, retryAttribute } from '../configuration/model';
-import { resourceDefinitions, services } from '../configuration/resources';
+import { resourceDefinitions, services, shareddata } from '../configuration/resources';
 import { addressResourceIds } from './colocated';
-import { hasDiskResource } from './disk';
 
 /** The parameters of the registered resources, by resource and name; undefined when the group is not registered. */
 export function registeredParameters(cib: Cib): Record<string, Record<string, string>> | undefined {
@@ -139,4 +138,8 @@ export function optInProblem(cib: Cib): { readonly evidence: string; readonly re
     evidence: 'xcatha does not support an opt-in cluster (symmetric-cluster=false)',
     remedy: remedy`place your other resources with -INFINITY constraints, then ${{ setProperty: { name: 'symmetric-cluster', value: 'true' } }}`,
   };
+}
+
+export function hasDiskResource(cib: Cib): boolean {
+  return findResource(cib, diskId)?.attributes.type === shareddata.type;
 }

@@ -32,7 +32,7 @@ const firstRequestSeconds = 30;
 
 /** One run of xcatha-compare.timer. Usually nothing is due, and the test's code is not loaded. `say` logs a line. */
 export async function runCompareTimer(say: (line: string) => void): Promise<void> {
-  const { maintainDiskGuard } = await import('./disk-guard.js');
+  const { maintainDiskGuard } = await import('./maintain-disk-guard.js');
   await maintainDiskGuard().catch((error: unknown) => say(`the shared disk is not guarded: ${errorText(error)}`));
   await testNewDiskIfAsked(maintainDiskGuard).catch((error: unknown) => say(errorText(error)));
   const duty = doDutyOfRole(say).catch((error: unknown) => say(errorText(error)));

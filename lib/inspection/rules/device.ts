@@ -2,9 +2,8 @@ import { devicePathOfTag, isDeviceTag } from '../../cluster/configuration/device
 import { diskId, filesystemId, groupId, retryAttribute } from '../../cluster/configuration/model';
 import { isOnDisk } from '../../cluster/configuration/storage';
 import { findMandatoryOrder } from '../../cluster/state/constraints';
-import { hasDiskResource, othersBelowFilesystem } from '../../cluster/state/disk';
-import { filesystemAboveDisk, mountedDevice, plainDiskMount } from '../../cluster/state/disk-mount';
-import { isBannedEverywhere } from '../../cluster/state/group';
+import { filesystemAboveDisk, mountedDevice, othersBelowFilesystem, plainDiskMount } from '../../cluster/state/disk';
+import { hasDiskResource, isBannedEverywhere } from '../../cluster/state/group';
 import { type Finding, mergeFindings, ok, problem, warning } from '../../findings/finding';
 import { remedy } from '../../findings/remedy';
 import { shellWord } from '../../host/programs/shell-word';

@@ -1,7 +1,6 @@
 import { diskId, groupId } from '../../../cluster/configuration/model';
 import { shareddata } from '../../../cluster/configuration/resources';
-import { hasDiskResource } from '../../../cluster/state/disk';
-import { disabledResourceIds, registeredParameters } from '../../../cluster/state/group';
+import { disabledResourceIds, hasDiskResource, registeredParameters } from '../../../cluster/state/group';
 import { isStarted } from '../../../cluster/state/status';
 import { filesystemIdChains } from '../../../cluster/state/storage';
 import { readDrbdRecord } from '../../../features/drbd/record';

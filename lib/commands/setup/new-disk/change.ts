@@ -6,7 +6,7 @@ import { outageEstimateText, sizeText } from '../../../changes/transfer/space';
 import { banDisk, deleteDiskConstraints, registerDisk } from '../../../cluster/change/new-disk';
 import { diskId, filesystemId, groupId } from '../../../cluster/configuration/model';
 import { type FileSystemRequest, parseFileSystem } from '../../../cluster/configuration/storage';
-import { deviceToGuard } from '../../../cluster/state/disk-guard';
+import { deviceToGuard } from '../../../cluster/state/disk';
 import { readClusterStatus } from '../../../cluster/state/status';
 import { shortListText } from '../../../findings/finding';
 import { Deadline, waitUntil } from '../../../ocf/deadline';

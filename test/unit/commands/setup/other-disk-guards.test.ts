@@ -1,5 +1,5 @@
 import { type Test, test } from 'tap';
-import { awaitOtherGuardsStep } from '../../../../lib/commands/setup/steps/disk-guard';
+import { awaitOtherGuardsStep } from '../../../../lib/commands/setup/steps/guard-disk';
 import { machine } from '../../agents/machine';
 
 const context = { node: 'mn1', takesData: true };

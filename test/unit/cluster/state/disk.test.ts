@@ -1,5 +1,5 @@
 import { test } from 'tap';
-import { deviceToGuard } from '../../../../lib/cluster/state/disk-guard';
+import { deviceToGuard } from '../../../../lib/cluster/state/disk';
 import { cib } from '../sources';
 
 const path = '/dev/mapper/xcat';

@@ -1,8 +1,7 @@
 import { isAwaitingNodes, isNoNodeAllowed } from '../../../changes/runner/membership';
 import { type RemovalStep, type Step, StepPlan } from '../../../changes/runner/step';
 import { parseStorage } from '../../../cluster/configuration/storage';
-import { deviceToGuard } from '../../../cluster/state/disk-guard';
-import { plainDiskMount } from '../../../cluster/state/disk-mount';
+import { deviceToGuard, plainDiskMount } from '../../../cluster/state/disk';
 import { Deadline, pollUntil } from '../../../ocf/deadline';
 import { errorText } from '../../../ocf/failure';
 import { queryCib } from '../../../pacemaker/access';

@@ -1,4 +1,4 @@
-import { deviceToGuard } from '../../cluster/state/disk-guard';
+import { deviceToGuard } from '../../cluster/state/disk';
 import { lockHolder } from '../../host/lock';
 import { lockFile } from '../../journal/journal';
 import { Deadline } from '../../ocf/deadline';
