@@ -53,7 +53,6 @@ import { clusterAddresses, nodeAddresses, readAddressing } from './facts/host-ad
 import { savedOrLocalSite } from './facts/local-xcat';
 import { dependentNames, ownResolver } from './facts/name-sources';
 import { neededNames } from './facts/needed-names';
-import { networkdLinks, resolvConfConflict } from './facts/network-managers';
 import { obsoleteAddresses } from './facts/obsolete-addresses';
 import { dnsQueryFacts } from './facts/resolving';
 import { askServiceNode, locateServiceNodes } from './facts/service-nodes';
@@ -77,11 +76,10 @@ import {
 import { delegationFacts, fileOwners, storageFacts } from './facts/shared-directory';
 import { coveredMounts, pathFacts } from './facts/shared-paths';
 import { missingAgents, toolFacts } from './facts/tools';
-import { activatorFacts } from './facts/unit-activators';
-import { clusterUnitStates, unitFacts } from './facts/units';
+import { activatorFacts, clusterUnitStates, unitFacts } from './facts/units';
 import { mergeUnsharedPaths, unmovedFiles, unsharedPaths, xcatPaths } from './facts/unshared-paths';
 import { localVersions } from './facts/versions';
-import { findDuplicateAddress } from './facts/virtual-address';
+import { findDuplicateAddress, networkdLinks, resolvConfConflict } from './facts/virtual-address';
 import { badFlowControlAddresses, readNextTable, requireXcatd, tableFacts } from './facts/xcat';
 import { simulateNodeLoss } from './placement/simulation';
 import { simulateStart } from './placement/start-forecast';

@@ -10,7 +10,16 @@ import type { NicAddress } from '../../host/network/addresses';
 import { requiredValue, valueIfKnown, valueOrSkip } from '../../inspection/fact';
 import type { Cluster } from '../../inspection/facts/cluster';
 import type { StorageFacts } from '../../inspection/facts/shared-directory';
-import { optionalTools } from '../../inspection/facts/tools';
+import {
+  databaseTool,
+  dbiDriver,
+  moduleFacts,
+  optionalTools,
+  requiredTools,
+  rsync,
+  tar,
+  toolFacts,
+} from '../../inspection/facts/tools';
 import { bootMountFinding } from '../../inspection/rules/boot-mounts';
 import { quorumDeviceFinding } from '../../inspection/rules/cluster';
 import { keaDdnsFinding } from '../../inspection/rules/dhcp';
@@ -27,6 +36,8 @@ import type { Journal } from '../../journal/journal';
 import type { Deadline } from '../../ocf/deadline';
 import { directoryLocationProblem, type SetupOptions } from '../../options';
 import { refuseMysql } from '../../resources/database/mariadb/server';
+import { provisionerFor } from '../../resources/database/provisioners';
+import type { DatabaseLocation } from '../../xcat/cfgloc';
 import { notInstalledReason } from '../../xcat/installation';
 import { type ExaminedCluster, examineCluster } from './cluster-preflight';
 import { storageAwaitsFencing } from './early-fencing';
@@ -164,4 +175,25 @@ async function bootMountFindings(site: Site): Promise<Finding[]> {
 export function withoutVirtual({ held, cluster }: Host): NicAddress[] {
   const virtual = registeredAddresses(cluster.cib).map(({ ip }) => ip);
   return held.filter(({ ip }) => !virtual.includes(ip));
+}
+
+/**
+ * Returns what this node lacks for a set-up or restore: programs, the database server, and Perl's driver for it. `cfgloc` is that of the
+ * data which this node is to use, if it can be read. @throws Error if Perl does not run.
+ */
+export async function softwareProblems(
+  { database, ip, restore }: SetupOptions,
+  cfgloc: DatabaseLocation | undefined,
+  deadline: Deadline,
+): Promise<Message[]> {
+  const tools = [...requiredTools, rsync, ...(restore?.backup ? [tar] : [])];
+  const installed = toolFacts();
+  if (database !== 'sqlite') {
+    const driver = dbiDriver(database, cfgloc?.word);
+    tools.push(databaseTool(database), driver);
+    // The tables will be migrated.
+    if (cfgloc?.engine === 'sqlite' && !restore?.backup) tools.push(databaseTool('sqlite'));
+    Object.assign(installed, await moduleFacts(driver, deadline));
+  }
+  return [...(provisionerFor(database)?.missing(ip) ?? []), ...[toolFinding(installed, tools, true)].filter(isProblem)];
 }

@@ -26,9 +26,8 @@ import { configuredSharedPaths, standardPaths } from '../../xcat/layout';
 import { managementHosts } from '../../xcat/records/management-hosts';
 import type { NodeAddress } from '../../xcat/records/node-record';
 import { preliminaryFencingStep } from './early-fencing';
-import { examineHost, type Host, hostWarnings, Problems } from './host-preflight';
+import { examineHost, type Host, hostWarnings, Problems, softwareProblems } from './host-preflight';
 import { type Admission, admit, type Member } from './member-preflight';
-import { softwareProblems } from './software-preflight';
 
 const preflightMs = 60_000;
 

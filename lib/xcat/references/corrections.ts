@@ -1,5 +1,6 @@
 import { isIPv4 } from '../../host/network/ip-address';
 import type { Deadline } from '../../ocf/deadline';
+import { wordsOf } from '../../ocf/parameters';
 import { isRowEnabled, type Row, readTable } from '../client';
 import { nodeRange } from '../node-range';
 import {
@@ -9,12 +10,19 @@ import {
   tftpServerFixes,
   xcatmasterFixes,
 } from '../tables';
-import type { Addressing } from './addressing';
+import { type Addressing, isManagementNode } from './addressing';
 import { currentValueTexts } from './change';
-import { consoleServerChanges } from './console-servers';
 import { extraNetworkFixes } from './extra-networks';
 import { noderesFixes, nodesWithoutVipNetwork, xcatNodes } from './noderes-defaults';
-import { attributesToReplace, cellOf, changedTables, readSeveralTables, rowsByKey, type TableRows } from './rows';
+import {
+  attributesToReplace,
+  cellOf,
+  changedTables,
+  enabledRows,
+  readSeveralTables,
+  rowsByKey,
+  type TableRows,
+} from './rows';
 import { serverTables } from './schema';
 import { serviceNetworks } from './service-nodes';
 
@@ -97,4 +105,36 @@ export function manualFixLines(tables: TableRows, addressing: Addressing): strin
   const nodes = nodesWithoutVipNetwork(xcatNodes(now, addressing), addressing);
   const booting = `${nodeRange(nodes)} ${nodes.length === 1 ? 'boots' : 'boot'} from a host's own address`;
   return [...(nodes.length > 0 ? [booting] : []), ...currentValueTexts(named)];
+}
+
+/** An expression of xCAT's whose result is empty. Unlike an empty cell, it hides the values of the node's groups. */
+const noServer = '/.*//';
+
+/**
+ * Returns the changes that clear nodehm.conserver where it names the management node in a way that rcons does not recognise.
+ *
+ * With goconserver, rcons connects directly only if nodehm.conserver is empty or exactly the host name. For any other value, a virtual
+ * address too, it logs in by ssh, and xCAT does not authorise root's key on the management node. Empty means the management node to all of
+ * xCAT's commands, whichever host that is.
+ */
+function consoleServerChanges(tables: TableRows, addressing: Addressing): AttributeChange[] {
+  const { hostName, virtualNames } = addressing;
+  const isOwn = (host: string) => isManagementNode(host, addressing) || virtualNames.includes(host.toLowerCase());
+  const works = (server: string) => server === noServer || server === hostName;
+  const servers = new Map(
+    enabledRows(tables, 'nodehm').flatMap(({ node = '', conserver }) =>
+      conserver ? [[node, conserver] as const] : [],
+    ),
+  );
+  const wrong = new Map([...servers].filter(([, server]) => !works(server) && wordsOf(server).every(isOwn)));
+  if (wrong.size === 0) return [];
+  const overriding = new Set<string>();
+  for (const { name, groups } of xcatNodes(tables, addressing)) {
+    const [used = '', ...hidden] = [name, ...groups].filter((key) => servers.has(key));
+    const inherited = servers.get(hidden.find((key) => !wrong.has(key)) ?? '');
+    if (inherited !== undefined && !works(inherited)) overriding.add(used);
+  }
+  return [...wrong].map(([object, found]) => {
+    return { table: 'nodehm', object, attribute: 'conserver', found, wanted: overriding.has(object) ? noServer : '' };
+  });
 }

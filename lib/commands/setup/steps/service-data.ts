@@ -16,10 +16,11 @@ import {
   removeFromStorage,
 } from '../../../changes/transfer/file-operations';
 import { hasUnrecordedAddress } from '../../../features/extra-vips/steps';
-import { shortListText } from '../../../findings/finding';
+import { type Finding, shortListText, warning } from '../../../findings/finding';
 import { resolveLinks } from '../../../host/files/atomic-file';
 import { type ConfigFiles, writeConfigFiles } from '../../../host/files/config-files';
 import { isBelow, unusedPath } from '../../../host/files/paths';
+import { unitProcesses } from '../../../host/programs/unit-processes';
 import { copyToShared } from '../../../host/storage/copy-to-shared';
 import type { SharedPath } from '../../../host/storage/shared-path';
 import { readAddressing } from '../../../inspection/facts/host-addresses';
@@ -29,7 +30,7 @@ import { stopServices } from '../../../local-services';
 import { Deadline } from '../../../ocf/deadline';
 import { readSavedSite } from '../../../resources/saved-state/saved-site';
 import { savedStateIn } from '../../../resources/saved-state/saved-state';
-import { catalogue } from '../../../resources/services/catalogue';
+import { catalogue, serviceNames, unitsOf } from '../../../resources/services/catalogue';
 import { type ConsoleServer, isConsoleServer, saveConsoleServer } from '../../../resources/services/consoles';
 import { checkedRewrite, type DaemonConfig, daemonConfigs } from '../../../resources/services/data/daemon-configs';
 import { backUpConfiguration, serviceSharedPaths } from '../../../resources/services/data/directories';
@@ -42,7 +43,6 @@ import type { ServiceInstance } from '../../../resources/services/selection';
 import { dataSetInUse } from '../../../xcat/attached-data';
 import type { SiteTable } from '../../../xcat/client';
 import type { ServerReplacements } from '../../../xcat/references/replace-servers';
-import { confluentNotes, runningConsoleWarnings } from './confluent';
 import type { DataUndo } from './data';
 
 const serviceDataMs = 120_000;
@@ -250,4 +250,26 @@ async function checkRunning(context: SetupContext): Promise<StepPlan> {
   const warnings = runningConsoleWarnings(site);
   if (plan.length === 0) return { ...StepPlan.done('it names no single host as a server'), warnings };
   return { ...StepPlan.todo(...plan, ...running.flatMap((one) => hostMentionPlan(one, exchange))), warnings };
+}
+
+/** What the plan tells a site whose consoles are served by confluent. */
+export function confluentNotes({ usesConfluent }: SiteTable, { units }: Pick<SetupContext, 'units'>): string[] {
+  if (!usesConfluent) return [];
+  const needs = units.some(({ name }) => name === 'confluent')
+    ? 'confluent runs as a --unit, and needs --share for its configuration and data'
+    : 'confluent itself moves only with --unit for its service, and --share for its configuration and data';
+  return ['run no console server, because site.consoleservice is confluent', needs];
+}
+
+/** For the active node, where an earlier release or an earlier setting has started a console server. The next start does not. */
+export function runningConsoleWarnings({ usesConfluent }: SiteTable): Finding[] {
+  const units = usesConfluent ? serviceNames.filter(isConsoleServer).flatMap(unitsOf) : [];
+  return units
+    .filter((unit) => unitProcesses(unit).length > 0)
+    .map((unit) =>
+      warning(`site.consoleservice is confluent, and rcons refuses to work while ${unit} runs`, [
+        'the cluster no longer starts it; stop it',
+        { command: `systemctl stop ${unit}` },
+      ]),
+    );
 }

@@ -19,7 +19,7 @@ import {
   updateDropIns,
 } from '../../../host/programs/owned-units';
 import { disableIfEnabled, enableAtBoot, restartUnit, startUnit } from '../../../host/programs/units';
-import { activatorFacts } from '../../../inspection/facts/unit-activators';
+import { activatorFacts } from '../../../inspection/facts/units';
 import { managedActivatorFindings } from '../../../inspection/rules/unit-activators';
 import { bootUnits, runningServices, stoppedPerNodeUnits, stopServices } from '../../../local-services';
 import { Deadline } from '../../../ocf/deadline';

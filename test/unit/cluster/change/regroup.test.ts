@@ -1,6 +1,6 @@
 import { test } from 'tap';
 import { mergeModel } from '../../../../lib/cluster/change/reconcile';
-import { withWholeGroup } from '../../../../lib/cluster/change/regroup';
+import { withWholeGroup } from '../../../../lib/cluster/change/register';
 import { buildModel } from '../../../../lib/cluster/configuration/model';
 import { isGroupBroken } from '../../../../lib/cluster/state/missing';
 import { type Cib, childrenOf, findResource, primitives } from '../../../../lib/pacemaker/cib';

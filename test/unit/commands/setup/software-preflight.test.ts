@@ -1,7 +1,7 @@
 import { mkdirSync, renameSync } from 'node:fs';
 import { type Test, test } from 'tap';
 import { Refusal } from '../../../../lib/changes/runner/refusal';
-import { softwareProblems } from '../../../../lib/commands/setup/software-preflight';
+import { softwareProblems } from '../../../../lib/commands/setup/host-preflight';
 import { findingText } from '../../../../lib/findings/finding';
 import { dbiDriver } from '../../../../lib/inspection/facts/tools';
 import { Deadline } from '../../../../lib/ocf/deadline';

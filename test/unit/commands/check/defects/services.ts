@@ -1,6 +1,6 @@
 import type { UnitActivators } from '../../../../../lib/host/programs/unit-activators';
 import { valueOrSkip } from '../../../../../lib/inspection/fact';
-import type { ActivatorFacts } from '../../../../../lib/inspection/facts/unit-activators';
+import type { ActivatorFacts } from '../../../../../lib/inspection/facts/units';
 import { type Defect, provisioning, tables } from './edits';
 
 const unitId = 'xcat-unit-slurmctld';

@@ -1,5 +1,5 @@
 import { test } from 'tap';
-import { doubleMountText } from '../../../../../lib/commands/check/status/double-mount';
+import { doubleMountText } from '../../../../../lib/commands/check/status/last-move';
 
 /** The text for a start of the group at second 100, after these operations of fs-xcat, a second apart: "node task code". */
 function textAfter(operations: readonly string[], previousStart = 0): string | undefined {

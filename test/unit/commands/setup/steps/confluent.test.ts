@@ -1,6 +1,7 @@
 import { test } from 'tap';
-import { confluentNotes } from '../../../../../lib/commands/setup/steps/confluent';
+import { confluentNotes } from '../../../../../lib/commands/setup/steps/service-data';
 import { findingText } from '../../../../../lib/findings/finding';
+import * as catalogue from '../../../../../lib/resources/services/catalogue';
 import { siteOf } from '../../../../../lib/xcat/client';
 
 const lib = '../../../../../lib';
@@ -16,8 +17,12 @@ test('the plan says what confluent needs, and only at a site that uses it', asyn
 test('a set-up on the active node warns of a console server that still runs beside confluent', async (t) => {
   const warnings = (value: string, running: string) =>
     t
-      .mockRequire(`${lib}/commands/setup/steps/confluent`, {
-        [`${lib}/resources/services/catalogue`]: { serviceNames: ['named', 'conserver'], unitsOf: (name) => [name] },
+      .mockRequire(`${lib}/commands/setup/steps/service-data`, {
+        [`${lib}/resources/services/catalogue`]: {
+          ...catalogue,
+          serviceNames: ['named', 'conserver'],
+          unitsOf: (name) => [name],
+        },
         [`${lib}/host/programs/unit-processes`]: { unitProcesses: (unit) => (unit === running ? [7] : []) },
       })
       .runningConsoleWarnings(siteWith(value))
