@@ -17,7 +17,7 @@ const memory = new PerResourceState<WaitRecord>('action-wait', '', { text: anyTe
 const waits: string[] = [];
 
 /** Work that ends within this time is not worth a message, ms. */
-const usualMs = 10_000;
+const announceAfterMs = 10_000;
 
 /** Logs a wait and records it for `status`. Returns a function that removes the record. A full /run does not fail the action. */
 export function announceWait({ instance, log }: RunningAction, what: string): () => void {
@@ -42,7 +42,7 @@ export async function announceIfSlow<T>(what: string, work: Promise<T>): Promise
   let withdraw = () => {};
   const timer = setTimeout(() => {
     withdraw = announceWait(action, what);
-  }, usualMs);
+  }, announceAfterMs);
   try {
     return await work;
   } finally {

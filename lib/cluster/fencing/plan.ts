@@ -118,11 +118,11 @@ const leastMarginMs = 5000;
  * waits longer than any fencing delay, and the other node can fence only if Pacemaker lets the arbiter wait that long.
  */
 export function arbiterTimingCorrections(fencing: Fencing, arbiter: Device): Record<string, string> {
-  const usualMs = durationMs(fenceAgent.parameters.tie_delay.default) ?? 0;
-  const presentMs = durationMs(arbiter.params.tie_delay ?? '') ?? usualMs;
+  const defaultTieMs = durationMs(fenceAgent.parameters.tie_delay.default) ?? 0;
+  const presentMs = durationMs(arbiter.params.tie_delay ?? '') ?? defaultTieMs;
   const delayMs = longestDelayMs(fencing);
   const isShort = delayMs > 0 && presentMs < delayMs + leastMarginMs;
-  const tieMs = isShort ? delayMs + usualMs : presentMs;
+  const tieMs = isShort ? delayMs + defaultTieMs : presentMs;
   // A node that is to be fenced itself waits twice as long. The agent allows 30 s more for the network to come back.
   const isCutOff = deviceTimeoutMs(fencing, arbiter, 'off') < 2 * tieMs + leastMarginMs;
   return {

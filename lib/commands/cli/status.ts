@@ -60,7 +60,7 @@ const retryTexts = {
 const labelWidth = 17;
 /** How many events of the fencing history are shown. */
 const shownEvents = 3;
-const seeCheck = '(see xcatha-setup check)';
+const pointerToCheckCommand = '(see xcatha-setup check)';
 
 /** A plain text has no colour, and keeps its place below the findings. */
 type Line = Finding | string;
@@ -79,7 +79,9 @@ export function describeStatus(report: StatusReport, terminal: Terminal, now: Da
     // In an outage, a note has the next step.
     failed: report.failures
       .map(once)
-      .map((text) => (state === 'running' ? finding('warning', `${text} ${seeCheck}`) : finding('problem', text))),
+      .map((text) =>
+        state === 'running' ? finding('warning', `${text} ${pointerToCheckCommand}`) : finding('problem', text),
+      ),
     note: notes,
     'compute nodes': report.stuckBoots?.findings ?? [],
     nodes: [nodes.map(({ name, state }) => `${name} ${state}${name === thisNode ? ' (this node)' : ''}`).join('; ')],
@@ -163,7 +165,7 @@ function readinessFinding(readiness: Readiness, notes: readonly Finding[]): Find
   if (reasons.length === 0) return finding(state === 'ready' && remarks.length === 0 ? 'ok' : 'unknown', verdict);
   const others = reasons.filter(({ evidence }) => !notes.some((note) => note.evidence.includes(evidence)));
   if (others.length === 0) return finding('warning', `a takeover by ${node} is blocked (see the note)`);
-  return finding('warning', `${node} ${stateTexts[state]}: ${reasonsText(others)} ${seeCheck}`);
+  return finding('warning', `${node} ${stateTexts[state]}: ${reasonsText(others)} ${pointerToCheckCommand}`);
 }
 
 /** What the findings of these comparisons count. */
@@ -231,7 +233,7 @@ function serviceMessages({ state, services, members, degraded, activeNode, thisN
 function dataMessage(report: StatusReport): Line {
   const { directory, owner, storageProblem, activeNode, mountedElsewhere } = report;
   if (directory === undefined) return '';
-  if (storageProblem !== undefined) return finding('problem', `${storageProblem} ${seeCheck}`);
+  if (storageProblem !== undefined) return finding('problem', `${storageProblem} ${pointerToCheckCommand}`);
   if (mountedElsewhere) return `${directory}: not mounted here; the cluster mounts it on the active node`;
   // Only the cluster knows whether it mounts the directory.
   if (!owner && !hasClusterAnswered(report))

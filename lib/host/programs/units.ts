@@ -194,7 +194,7 @@ async function askToStop(names: readonly string[], deadline: Deadline, timeoutMs
     if (mode.length === 0) return;
     clearInterval(timer);
     await stop(mode);
-  }, 2 * jobModeMs);
+  }, 2 * jobModeCacheMs);
   return stop(first).finally(() => clearInterval(timer));
 }
 
@@ -226,13 +226,14 @@ export async function killUnit(unit: string, reason: string, deadline: Deadline)
  */
 function jobMode(deadline: Deadline): Promise<string[]> {
   // Cache the answer, because an action stops many units at once.
-  if (knownJobMode === undefined || performance.now() - knownJobMode.at > jobModeMs) {
+  if (knownJobMode === undefined || performance.now() - knownJobMode.at > jobModeCacheMs) {
     knownJobMode = { at: performance.now(), mode: findJobMode(deadline) };
   }
   return knownJobMode.mode;
 }
 
-const jobModeMs = 1000;
+/** How long the result of findJobMode is reused, ms. */
+const jobModeCacheMs = 1000;
 let knownJobMode: { readonly at: number; readonly mode: Promise<string[]> } | undefined;
 
 async function findJobMode(deadline: Deadline): Promise<string[]> {

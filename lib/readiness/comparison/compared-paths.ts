@@ -59,7 +59,7 @@ export const adminFilePatterns = ['/root/.*', '/root/bin', '/usr/local'];
 export const rootCrontabs = ['/var/spool/cron/root', '/var/spool/cron/*tabs/root'];
 
 /** What differs between two hosts that were installed alike. */
-const ofOneHost = [
+const hostSpecificPatterns = [
   // Identity and keys.
   ...inEtc(`hostname HOSTNAME mailname machine-id machine-info hostid shadow gshadow security/opasswd krb5.keytab
     ssh/ssh_host_* ssl/*/ssl-cert-snakeoil.* ssl/*/localhost.* pki/tls/*/localhost.* pki/tls/*/postfix.* cockpit/ws-certs.d brlapi.key
@@ -94,7 +94,7 @@ const leftover =
   /(~|\.(bak|old|orig|save|sw[op]|pyc|rpm(new|save|orig)|(dpkg|ucf|xcatha)-[\w-]+|xcatbak|xcatsave|XCATORIG))$/;
 
 export const isLoadedByService = globMatcher(loadedConfigPatterns);
-export const isOnHostOnlyList = globMatcher(ofOneHost);
+export const isOnHostOnlyList = globMatcher(hostSpecificPatterns);
 
 export function isHostSpecific(path: string): boolean {
   return leftover.test(path) || isOnHostOnlyList(path);

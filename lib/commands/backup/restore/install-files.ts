@@ -20,9 +20,9 @@ export interface FileChanges {
 }
 
 export interface ProtectedPaths {
-  /** Nothing is replaced below these. */
+  /** Paths at and below which the restore adds what the host lacks, but replaces nothing that it has. */
   readonly fixed: readonly string[];
-  /** Nothing is touched below these. */
+  /** Paths at and below which the restore neither adds nor replaces anything. */
   readonly skipped: readonly string[];
 }
 

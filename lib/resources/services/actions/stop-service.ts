@@ -16,14 +16,14 @@ import { lingeringXcatdPids, xcatdConsoleRequests, xcatdProcesses } from '../xca
 import { type RetryContext, runWithRetries } from './with-retries';
 
 /** How long a unit may take to stop before it is killed, unless the disk or the processor holds it up, ms. */
-const usualMs = 20_000;
+const defaultPoliteMs = 20_000;
 const hurriedMs = 5000;
 /** The stop timeout for an already killed service, ms. systemd only has to be told not to restart it. */
 const killedMs = 1000;
 
 /** Stops a service and checks that no process of it is left. @throws Failure `unit-stop` or `xcatd-stays`. */
 export function stopService({ name, units }: ServiceInstance, context: RetryContext): Promise<void> {
-  const { data, politeMs = usualMs } = catalogue[name];
+  const { data, politeMs = defaultPoliteMs } = catalogue[name];
   const worksOnSharedData = name === 'xcatd' || (data !== undefined && data.directories.length > 0);
   // A service that the monitor has found hung would not react to a signal either.
   const isHurried = context.hurried || hasStalled(name);
