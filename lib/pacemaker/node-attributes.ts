@@ -54,6 +54,9 @@ export const nodeAttributes = {
   question: privateOne('xcatha-question'),
   replies: privateOne('xcatha-replies'),
 
+  /** The node's versions, accounts and addresses. */
+  description: privateOne('xcatha-description'),
+
   /** The node's listing, for the comparison of the hosts. It is long and seldom changes. */
   listing: privateOne('xcatha-listing-body'),
   /** Which listing is current, and since when. */

@@ -6,6 +6,7 @@ import { isIPv4 } from '../host/network/ip-address';
 import { hostIpInSubnet } from '../host/network/virtual-address';
 import { isInstalled } from '../host/programs/run';
 import { bootId } from '../host/run-state';
+import type { Check } from '../inspection/check';
 import { fact, type QueryTable, valueIfKnown } from '../inspection/fact';
 import { type Deadline, waitUntil } from '../ocf/deadline';
 import { errorText, succeeds } from '../ocf/failure';
@@ -15,7 +16,7 @@ import { whyComparisonPending } from './comparison/checks';
 import { refreshReport } from './comparison/refresh';
 import { readStateIds } from './comparison/report';
 import { type ExchangeResult, readinessFactQueries } from './facts';
-import { type CheckFinder, pendingComparisonResult, reasonsNotReady, type TestFacts } from './judge';
+import { pendingComparisonResult, reasonsNotReady, type TestFacts } from './judge';
 import { needsRetest, publishVerdict, type Verdict } from './messages';
 import { ask, type Occasion } from './questions';
 import { probedPorts, readRequirements, unknownRequirements } from './requirements';
@@ -30,7 +31,7 @@ interface Checks<Known> {
   allFactQueries(
     deadline: Deadline,
   ): QueryTable<Known> & QueryTable<Omit<TestFacts, keyof ReturnType<typeof readinessFactQueries>>>;
-  readonly checkById: CheckFinder<Known>;
+  readonly allChecks: readonly Check<Known>[];
 }
 
 /**
@@ -38,7 +39,7 @@ interface Checks<Known> {
  * because the findings would describe a transient state. Returns whether it has tested. @throws Failure as runOk.
  */
 export async function testReadiness<Known>(
-  { allFactQueries, checkById }: Checks<Known>,
+  { allFactQueries, allChecks }: Checks<Known>,
   last: Verdict | undefined,
   occasion: Occasion,
   say: (line: string) => void,
@@ -63,7 +64,7 @@ export async function testReadiness<Known>(
   const at = Math.round(Date.now() / 1000);
   const comparison = 'why' in listed ? async () => listed : site.comparison;
   const questions = { ...site, ...readinessFactQueries(exchanged, cluster, settings, deadline), comparison };
-  const faults = await reasonsNotReady(questions, checkById);
+  const faults = await reasonsNotReady(questions, allChecks);
   const compared = valueIfKnown(await comparison());
   const diskRemarks = valueIfKnown(await questions.disks())?.remarks ?? [];
   if ((await readClusterStatus({ deadline })).activeNode !== activeNode) return false;

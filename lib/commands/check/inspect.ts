@@ -32,6 +32,7 @@ import { comparisonFactQueries } from '../../readiness/comparison/facts';
 import type { DetailedFinding } from '../../readiness/comparison/file-findings';
 import { askForReports } from '../../readiness/exchange';
 import { firewallCheck, firewallFactQueries } from '../../readiness/firewall';
+import { hostAgreementChecks, hostFactQueries } from '../../readiness/host-checks';
 import { isSetUp } from '../../xcat/records/local-data-set';
 import { backupCheck, backupFactQueries } from './backups';
 import { withFullExitReasons } from './full-exit-reasons';
@@ -43,6 +44,7 @@ export function allFactQueries(deadline: Deadline) {
   const site = factQueries(deadline);
   return {
     ...site,
+    ...hostFactQueries(site, deadline),
     ...comparisonFactQueries(site, deadline),
     ...verdictFactQueries(site, deadline),
     ...firewallFactQueries(site, deadline),
@@ -65,7 +67,10 @@ export const checkGroups: Readonly<Record<string, readonly [about: string, check
   group: ['the group g-xcat', [...groupChecks, ...groupStateChecks]],
   storage: ['the shared directory', [...storageChecks, ...drbdChecks]],
   data: ["xCAT's data", dataChecks],
-  nodes: ['differences between the nodes', [...nodeChecks, ...localStateChecks, readinessCheck]],
+  nodes: [
+    'differences between the nodes',
+    [...nodeChecks, ...hostAgreementChecks, ...localStateChecks, readinessCheck],
+  ],
   network: ['the virtual IP address', [...networkChecks, ...extraVipChecks]],
   names: ['names', nameChecks],
   database: ['the database', [...databaseChecks, backupCheck, unfinishedRestoreCheck]],
@@ -74,6 +79,8 @@ export const checkGroups: Readonly<Record<string, readonly [about: string, check
   certificates: ['certificates', certificateChecks],
   upgrades: ['upgrades', upgradeChecks],
 };
+
+export const allChecks = Object.values(checkGroups).flatMap(([, checks]) => checks);
 
 /** The result of one check. */
 export interface CheckResult extends DetailedFinding {
@@ -88,7 +95,7 @@ const gatherTimeoutMs = 60_000;
 /** Gathers the facts for all checks, and changes nothing. Never throws: a fact that cannot be determined is marked as unknown. */
 export async function gatherSiteFacts(): Promise<CheckFacts> {
   const deadline = Deadline.in(gatherTimeoutMs);
-  const { comparison: _reports, readiness: _verdicts, ...local } = allFactQueries(deadline);
+  const { comparison: _reports, readiness: _verdicts, descriptions: _hosts, ...local } = allFactQueries(deadline);
   const [own, published] = await Promise.all([runQueries(local), gatherPublishedFacts(local)]);
   const facts = { ...own, ...published };
   // Gathering can take a minute, and a report may be written meanwhile.
@@ -101,7 +108,8 @@ async function gatherPublishedFacts(site: FactQueries) {
   const ask = () => (cluster && isSetUp() ? askForReports(cluster, 'check') : Promise.resolve(undefined));
   const answers = await trackWait('the reports of the nodes', ask).catch(() => undefined);
   const deadline = Deadline.in(gatherTimeoutMs);
-  return runQueries({ ...comparisonFactQueries(site, deadline), ...verdictFactQueries(site, deadline, answers) });
+  const { descriptions } = hostFactQueries(site, deadline);
+  return runQueries({ descriptions, ...comparisonFactQueries(site, deadline), ...verdictFactQueries(site, deadline, answers) });
 }
 
 /** Runs every check on the gathered facts, in the order of `checkGroups`. Never throws. */
@@ -112,18 +120,10 @@ export function runChecks(facts: CheckFacts): CheckResult[] {
   return skipUnansweredChecks(results, facts);
 }
 
-export function checkById(id: string): Check<CheckFacts> {
-  const found = Object.values(checkGroups)
-    .flatMap(([, checks]) => checks)
-    .find((check) => check.id === id);
-  if (!found) throw new Error(`there is no check ${id}`);
-  return found;
-}
-
 /** Runs one check. An exception becomes a `skipped` or `unknown` finding. */
 export function runCheck(judge: Check<CheckFacts>['judge'], facts: CheckFacts): Finding {
   try {
-    return judge(facts);
+    return judge(facts, 'check');
   } catch (error) {
     return { severity: error instanceof NotApplicable ? 'skipped' : 'unknown', evidence: errorText(error) };
   }

@@ -18,7 +18,7 @@ export function questionHandlers(say: (line: string) => void): Handlers {
     },
 
     async newDisk(disk, asker) {
-      await (await import('./disk-guard.js')).maintainDiskGuard();
+      await (await import('./maintain-disk-guard.js')).maintainDiskGuard();
       return { fault: await (await import('../../readiness/new-disk.js')).newDiskFault(disk, asker) };
     },
 

@@ -29,7 +29,7 @@ const duties = {
     },
     'guard of the shared disk': {
       role: 'any',
-      run: async () => (await import('./disk-guard.js')).maintainDiskGuard(),
+      run: async () => (await import('./maintain-disk-guard.js')).maintainDiskGuard(),
     },
     /** Withdraws those that an upgrade of xCAT has added, but not in maintenance mode. */
     'NFS exports': {

@@ -10,7 +10,7 @@ import { detachedPaths } from '../../host/storage/shared-path';
 import { type Fact, fact, valueIfKnown } from '../../inspection/fact';
 import { Journal, journalFile } from '../../journal/journal';
 import { Deadline } from '../../ocf/deadline';
-import { tryCall } from '../../ocf/failure';
+import { succeeds, tryCall } from '../../ocf/failure';
 import { queryCib } from '../../pacemaker/access';
 import { keyFromCorosync, onlyReadable } from '../../pacemaker/attribute-records';
 import { hostRecordFile } from '../../resources/host-files/host-record';
@@ -95,7 +95,7 @@ export async function refreshReport(cause: Cause, latest = Deadline.in(limitMs))
 async function refresh(cause: Cause, deadline: Deadline): Promise<Listing | undefined> {
   const { key, heads } = await keyAndHeads(deadline);
   const [node = '', published] = [...heads].find(([, { boot }]) => boot === bootId()) ?? [];
-  if (!key) return publishNoKeyHeader(deadline).then(() => undefined);
+  if (!key) return Promise.all([publishNoKeyHeader(deadline), describe(deadline)]).then(() => undefined);
   const former = loadCached<State>('comparison') ?? firstState();
   const isActive = isServing();
   const noticed = keyedDigest(await noticeChanges(former.scope, isActive, cause !== 'timer', deadline), key);
@@ -129,7 +129,7 @@ async function refresh(cause: Cause, deadline: Deadline): Promise<Listing | unde
       JSON.stringify([former.noticed, former.scopeDue, former.allTablesDue, former.ownCopy, former.ignoredByOthers]);
   if (isCurrent && cause === 'timer' && uptimeSeconds() < state.measurementDue) return undefined;
 
-  const measured = await listHost({ isActive, scope: state.scope, ignoredByOthers }, key, deadline);
+  const [measured] = await Promise.all([listHost({ isActive, scope: state.scope, ignoredByOthers }, key, deadline), describe(deadline)]);
   const { ignored, scope } = measured;
   const ownCopy = ignored.join() === former.ignored.join() ? searched : await search(ignored);
   const listing: Listing = {
@@ -156,6 +156,11 @@ async function refresh(cause: Cause, deadline: Deadline): Promise<Listing | unde
     measurementDue: uptimeSeconds() + (hasUnreadFiles(listing) ? 0 : periodSeconds.confirm),
   } satisfies State);
   return listing;
+}
+
+/** Never throws: without a description, the other hosts use this one's record. */
+async function describe(deadline: Deadline): Promise<void> {
+  await succeeds((await import('../description.js')).publishDescription(deadline));
 }
 
 /** A key from the shared data is kept, and read again only if it does not fit a head. */

@@ -127,6 +127,6 @@ export function publishNoKeyHeader(deadline: Deadline): Promise<void> {
 
 /** For a node that leaves the pair. Never throws. */
 export async function withdrawReport(deadline: Deadline): Promise<void> {
-  for (const attribute of [nodeAttributes.listingHeader, nodeAttributes.listing])
+  for (const attribute of [nodeAttributes.listingHeader, nodeAttributes.listing, nodeAttributes.description])
     await succeeds(setAttribute(attribute, noValue, { deadline }));
 }

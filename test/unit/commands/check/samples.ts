@@ -2,13 +2,14 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { buildModel, tuningProperties } from '../../../../lib/cluster/configuration/model';
 import { render } from '../../../../lib/cluster/configuration/render';
-import { type CheckFacts, runChecks } from '../../../../lib/commands/check/inspect';
+import { allChecks, type CheckFacts, runChecks } from '../../../../lib/commands/check/inspect';
 import { withAdvice } from '../../../../lib/commands/cli/check';
 import type { Cluster } from '../../../../lib/inspection/facts/cluster';
 import { configuredSettings } from '../../../../lib/inspection/facts/settings';
 import { toolFacts } from '../../../../lib/inspection/facts/tools';
 import type { NodeLoss, Simulation, SimulationResult } from '../../../../lib/inspection/placement/simulation';
 import { type Cib, clusterNodes, parseCib, primitives } from '../../../../lib/pacemaker/cib';
+import type { HostDescription } from '../../../../lib/readiness/description';
 import type { NodeRecord } from '../../../../lib/xcat/records/node-record';
 import { pairAddressing } from '../../../../lib/xcat/references/addressing';
 import { sectionOf, templates, usual } from '../../cluster/sources';
@@ -132,6 +133,16 @@ export function record(node: string, changes: Partial<NodeRecord> = {}): NodeRec
   };
 }
 
+function description(node: string, changes: Partial<HostDescription> = {}): HostDescription {
+  const { xcatVersion, distribution, accounts, addresses } = record(node);
+  return { xcatVersion, distribution, accounts, addresses, linksDown: [], ...changes };
+}
+
+/** The descriptions of the pair, with changes to that of one node. */
+export function descriptions(node?: string, changes: Partial<HostDescription> = {}) {
+  return { known: new Map(['mn1', 'mn2'].map((name) => [name, description(name, name === node ? changes : {})])) };
+}
+
 export const resolving = { domain: 'xl.test', reachesNamed: true, loops: [], isGivenToResolved: false };
 
 export const networkdLink = {
@@ -233,6 +244,9 @@ export async function goodFacts(changes: Partial<CheckFacts> = {}, edits: Edits 
     assumptions: undefined,
     missingOfXcat: [],
     versions: { known: { xcatVersion: '2.19.0', distribution: 'debian 12' } },
+    comparedVersions: { known: { xcatVersion: '2.19.0', distribution: 'debian 12' } },
+    descriptions: descriptions(),
+    linksDown: { known: [] },
     cfgloc: { known: { engine: 'sqlite', host: undefined, word: 'SQLite' } },
     databaseAnswer: { known: { problem: undefined, risks: [] } },
     withoutAccess: { known: [] },
@@ -349,4 +363,8 @@ export async function passiveFacts(changes: Partial<CheckFacts> = {}, edits: Edi
 /** The results of all checks, as they are printed. */
 export function checked(facts: CheckFacts) {
   return withAdvice(runChecks(facts), facts);
+}
+
+export function checkById(id: string) {
+  return allChecks.find((check) => check.id === id);
 }

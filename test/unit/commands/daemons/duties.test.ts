@@ -21,7 +21,7 @@ async function runCompare(t: Test, isActive: boolean, work = async (_name: strin
     [`${lib}/xcat/records/baselines`]: { pathsWithBaseline: () => [] },
     [`${lib}/readiness/questions`]: recording('isQuestionWaiting'),
     [`${lib}/readiness/comparison/refresh`]: { isServing: () => false },
-    [`${lib}/commands/daemons/disk-guard`]: recording('maintainDiskGuard'),
+    [`${lib}/commands/daemons/maintain-disk-guard`]: recording('maintainDiskGuard'),
     [`${lib}/commands/daemons/passive-exports`]: recording('withdrawStaleExports'),
     [`${lib}/commands/daemons/readiness-duties`]: recording('announceTakeover', 'reportAndTest', 'watchVerdicts'),
     [`${lib}/changes/runner/relay/channel`]: recording('serveRequests'),
