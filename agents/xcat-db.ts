@@ -1,7 +1,7 @@
 import { anyText } from '../lib/host/files/json';
 import { isBelow } from '../lib/host/files/paths';
 import { unitNameProblem } from '../lib/host/programs/unit-files';
-import { PerResourceState } from '../lib/host/run-state';
+import { PerResourceState, runRecords } from '../lib/host/run-state';
 import { stallTimeoutParameter, trackActions } from '../lib/host/stall';
 import type { ActionContext, Agent, AgentDefinition, Outcome } from '../lib/ocf/agent';
 import { Failure, type Problem } from '../lib/ocf/failure';
@@ -65,8 +65,9 @@ be present, belong to the shared data and be sound.`,
 type Values = ParameterValues<typeof parameters>;
 type Known = StopParameters<typeof parameters>;
 
-/** Records that the resource is started on this node. Processes cannot show that: a server may die, and SQLite has none. */
-const memory = new PerResourceState<{ readonly database: string }>('db', definition.name, { database: anyText });
+const memory = new PerResourceState<{ readonly database: string }>(runRecords.database, definition.name, {
+  database: anyText,
+});
 
 const isStarted = (id: string): boolean => memory.recall(id) !== undefined;
 

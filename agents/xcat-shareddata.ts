@@ -1,5 +1,5 @@
 import { absolutePathListProblem, absolutePathProblem, trimSlash } from '../lib/host/files/paths';
-import { dropState } from '../lib/host/run-state';
+import { dropState, runRecords } from '../lib/host/run-state';
 import { stallTimeoutParameter, trackActions } from '../lib/host/stall';
 import type { ActionContext, Agent, AgentDefinition, Outcome } from '../lib/ocf/agent';
 import type { Deadline } from '../lib/ocf/deadline';
@@ -11,7 +11,6 @@ import { pacemakerRuns } from '../lib/pacemaker/installation';
 import { withDiskResource } from '../lib/resources/shared-data/disk-resource';
 import {
   checkPathsAttached,
-  deviceVerdictName,
   enospcOutcome,
   probeWrite,
   refillReserve,
@@ -218,7 +217,7 @@ async function stop(values: StopParameters<typeof parameters>, context: ActionCo
     await releaseDisk(directory, all, context, respawns);
     await steps.releaseStorage(directory, values.database, dataSet, context);
   }
-  dropState(deviceVerdictName);
+  dropState(runRecords.deviceVerdict);
   clearAttachedDataSet(context.instance);
 }
 

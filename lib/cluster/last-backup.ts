@@ -3,15 +3,11 @@ import { truncateText, tryCall } from '../ocf/failure';
 import { maskKeys } from '../ocf/secrets';
 import type { Cib } from '../pacemaker/cib';
 import { type LastBackup, lastBackupFile } from '../xcat/records/last-backup';
-import { putPropertySet, readPropertySet } from './property-set';
+import { propertySets, putPropertySet, readPropertySet } from './property-set';
 
 // The last backup is recorded in two places. The CIB has a copy on each host, and so outlasts the shared storage. The record on the shared
 // directory is the only one if the backup was made while Pacemaker was stopped, or by an earlier release.
 
-export const lastBackupId = 'xcatha-backup';
-
-/** What the hosts share about the runs. It has a property set of its own, because a run may fail before there is any backup. */
-export const backupRunsId = 'xcatha-backup-runs';
 const reasonBytes = 400;
 /** Stands for the directory of the timer, which may have changed when the record is read. */
 const ofTimer = 'nightly';
@@ -36,7 +32,7 @@ export function recordBackupRun({ nightly, failure }: BackupRuns, set: string): 
   const encode = (text: string) => encodeURIComponent(text).replaceAll("'", '%27');
   const reason = encode(truncateText(maskKeys(failure?.reason ?? ''), reasonBytes));
   const directory = encode(failure?.directory ?? ofTimer);
-  return putPropertySet(backupRunsId, {
+  return putPropertySet(propertySets.backupRuns, {
     set,
     ...(nightly && { nightly }),
     ...(failure && { failed: failure.at, node: failure.node, reason, directory }),
@@ -51,7 +47,7 @@ export function readBackupRuns(cib: Cib | undefined, dataSet: string | undefined
     node = '',
     reason = '',
     directory = ofTimer,
-  } = (cib && readPropertySet(cib, backupRunsId)) ?? {};
+  } = (cib && readPropertySet(cib, propertySets.backupRuns)) ?? {};
   if (set !== dataSet) return {};
   if (!failed) return { nightly };
   const decode = (text: string) => tryCall(() => decodeURIComponent(text)) ?? text;
@@ -72,7 +68,7 @@ export function lastRunFailure(
 /** @throws Failure `cluster-refused`. */
 export function recordBackupInCluster({ created, node, path }: LastBackup, set: string): Promise<void> {
   // crmsh and pcs must be able to show and reload the value.
-  return putPropertySet(lastBackupId, { set, created, node, path: encodeURI(path) });
+  return putPropertySet(propertySets.lastBackup, { set, created, node, path: encodeURI(path) });
 }
 
 /**
@@ -99,7 +95,7 @@ export async function readLastBackup(
 }
 
 function backupInCluster(cib: Cib, dataSet: string | undefined): LastBackup | undefined {
-  const { set, created = '', node, path: encodedPath = '' } = readPropertySet(cib, lastBackupId) ?? {};
+  const { set, created = '', node, path: encodedPath = '' } = readPropertySet(cib, propertySets.lastBackup) ?? {};
   if (dataSet !== undefined && set !== dataSet) return undefined;
   const path = tryCall(() => decodeURI(encodedPath));
   return node && path && !Number.isNaN(Date.parse(created)) ? { created, node, path } : undefined;

@@ -4,6 +4,28 @@ import { type Cib, childrenOf, elementById } from '../pacemaker/cib';
 
 // Nodes that do not see the same storage pass information to each other through dedicated property sets in the CIB.
 
+/** All property sets of xcatha. A node with the last release reads and writes them too. */
+export const propertySets = {
+  /** The DRBD resource, and the node that sets it up. Only one node can create the set. */
+  drbd: 'xcatha-drbd',
+  /** The properties that --tune-cluster has set, with their values. */
+  tuning: 'xcatha-tuning',
+  /** Exists if --no-fencing was given. */
+  noFencing: 'xcatha-no-fencing',
+  /** The last good backup. A restore needs it, so it stays after `remove --without-storage`, and may then be of another data set. */
+  lastBackup: 'xcatha-backup',
+  /** The timer's last run and the last failure, which may precede any backup. They end with the data set, so they are not in `lastBackup`. */
+  backupRuns: 'xcatha-backup-runs',
+  /** The request of a node's set-up to the active node, or the answer. */
+  relay: (node: string) => `xcatha-relay-${node}`,
+  /** For each node, the retired shares whose current data it has yet to get. */
+  retiredShares: 'xcatha-retired',
+  /** Exists from before a repair of the group until its failures are cleared, so that either node can finish a killed run. */
+  groupRepair: 'xcatha-group-repair',
+  /** The first node's options, as release e528c78 has stored them. It is only read and deleted. */
+  pendingOptions: 'xcatha-setup',
+} as const;
+
 /** The values of a set, by their names without the prefix `ID-`. Undefined where the cluster has no such set. */
 export function readPropertySet(cib: Cib, id: string): Record<string, string> | undefined {
   const element = elementById(cib.configuration, id);

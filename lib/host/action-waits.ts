@@ -1,7 +1,7 @@
 import { tryCall } from '../ocf/failure';
 import { anyText } from './files/json';
 import { identityOf, isAlive, type ProcessIdentity } from './programs/processes';
-import { PerResourceState } from './run-state';
+import { PerResourceState, runRecords } from './run-state';
 import { type RunningAction, runningStartOrStop } from './stall';
 
 // What a start or a stop is waiting for. Pacemaker only shows that the action is pending, so the log and `status` say the rest.
@@ -12,7 +12,7 @@ interface WaitRecord {
   readonly text: string;
 }
 
-const memory = new PerResourceState<WaitRecord>('action-wait', '', { text: anyText });
+const memory = new PerResourceState<WaitRecord>(runRecords.actionWait, '', { text: anyText });
 /** What this process waits for: services start in parallel. */
 const waits: string[] = [];
 

@@ -5,7 +5,7 @@ import type { Parameter, ParameterTable } from '../ocf/parameters';
 import { uptimeSeconds } from './clock';
 import { anyText, ifValid, number } from './files/json';
 import { procText } from './programs/processes';
-import { dropState, loadState, storeState } from './run-state';
+import { dropState, loadState, runRecords, storeState } from './run-state';
 
 // Slow is not dead (docs/design.md, rule 28). A request without an answer is a failure only after a standstill of `stall_timeout`. That is
 // a parameter rather than the monitor's timeout: a monitor that waited so long could report nothing, and would hold up the resource's other
@@ -99,7 +99,9 @@ export function recordStall(subject: string, progress: string | undefined, quiet
   const current = progress ?? known?.progress ?? '';
   const first = known?.progress === current ? known.first : last - quietSeconds;
   const interval = Math.max(known?.interval ?? 0, (running?.interval ?? 0) / 1000);
-  tryCall(() => storeState(recordOf(subject), { progress: current, first, last, interval } satisfies Sightings));
+  tryCall(() =>
+    storeState(runRecords.standstill(subject), { progress: current, first, last, interval } satisfies Sightings),
+  );
   return { seconds: Math.round(last - first), isTooLong: (last - first) * 1000 >= stallTimeoutMs() };
 }
 
@@ -110,7 +112,7 @@ export function hasStalled(subject: string): boolean {
 }
 
 function recentSightings(subject: string): Sightings | undefined {
-  const known = ifValid<Sightings>(loadState(recordOf(subject)), {
+  const known = ifValid<Sightings>(loadState(runRecords.standstill(subject)), {
     progress: anyText,
     first: number,
     last: number,
@@ -122,11 +124,7 @@ function recentSightings(subject: string): Sightings | undefined {
 
 /** For when `subject` has answered or was stopped. Never throws. */
 export function clearStall(subject: string): void {
-  if (loadState(recordOf(subject)) !== undefined) tryCall(() => dropState(recordOf(subject)));
-}
-
-function recordOf(subject: string): string {
-  return `standstill+${subject}`;
+  if (loadState(runRecords.standstill(subject)) !== undefined) tryCall(() => dropState(runRecords.standstill(subject)));
 }
 
 /** The load of this host, for the reason of a wait: "load 31.2, 14 in I/O wait". */

@@ -9,9 +9,10 @@ import { autoRestartedUnits } from '../host/needrestart';
 import { nicAddresses } from '../host/network/addresses';
 import { autoUpgradedPackages } from '../host/packages';
 import { isInstalled } from '../host/programs/run';
+import { locks } from '../host/run-state';
 import { selinuxState } from '../host/selinux';
 import { processesToBeKilled } from '../host/storage/disk-holders';
-import { Journal, lockFile } from '../journal/journal';
+import { Journal } from '../journal/journal';
 import { lastCopyProgress } from '../journal/removal-progress';
 import { databaseContext } from '../local-services';
 import type { Deadline } from '../ocf/deadline';
@@ -190,7 +191,7 @@ export function factQueries(deadline: Deadline, request?: SetupOptions) {
     /** corosync.conf; undefined where there is none. */
     corosync,
     /** The PID of the xcatha-setup that is changing this node now. */
-    atWork: once(() => lockHolder(lockFile)),
+    atWork: once(() => lockHolder(locks.setup)),
     /** Whether a run of xcatha-setup was interrupted. */
     unfinished: fact(() => Journal.read()?.unfinished ?? false),
     /** Whether a removal, running or interrupted, has begun to copy the data back. */

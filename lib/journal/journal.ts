@@ -237,6 +237,3 @@ export class Journal {
     tryCall(() => rmdirSync(dirname(this.path)));
   }
 }
-
-/** The lock that a set-up, rollback or removal holds while it runs. */
-export const lockFile = '/run/xcatha-setup.lock';

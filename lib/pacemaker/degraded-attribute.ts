@@ -1,6 +1,6 @@
 import { uptimeSeconds } from '../host/clock';
 import { run } from '../host/programs/run';
-import { dropState, loadState, storeState } from '../host/run-state';
+import { dropState, loadState, runRecords, storeState } from '../host/run-state';
 import type { Deadline } from '../ocf/deadline';
 import { hasMeasurements, type Problem, succeeds, tryCall } from '../ocf/failure';
 import { maskKeys } from '../ocf/secrets';
@@ -51,7 +51,8 @@ export async function publishDegraded(
   const mayExitWithZero = await publishReason(monitor, problems.map(publishable), deadline);
   const { resource, interval } = monitor;
   tryCall(() => {
-    if (publishedIntervals(resource).includes(interval)) storeState(lastRunOf(resource, interval), uptimeSeconds());
+    if (publishedIntervals(resource).includes(interval))
+      storeState(runRecords.degradedLastRun(resource, interval), uptimeSeconds());
   });
   return mayExitWithZero;
 }
@@ -61,7 +62,7 @@ const latenessSeconds = 120;
 
 /** Whether a monitor on this node has reported "degraded" so recently that it may still be running. */
 export function isStillReporting({ resource, interval }: Omit<ResourceAction, 'node'>): boolean {
-  const lastRun = loadState(lastRunOf(resource, interval));
+  const lastRun = loadState(runRecords.degradedLastRun(resource, interval));
   return typeof lastRun === 'number' && uptimeSeconds() - lastRun < interval / 1000 + latenessSeconds;
 }
 
@@ -95,13 +96,13 @@ async function publishReason(
   const { code } = await run('cibadmin', query, { timeoutMs: toolMs, deadline });
   // Each change of the attribute makes the scheduler run.
   const cause = problems.map(causeOf).join('; ');
-  const isNew = code === noMatch && loadState(memoryOf(resource, interval)) !== cause;
+  const isNew = code === noMatch && loadState(runRecords.degradedCause(resource, interval)) !== cause;
   if (!(code === 0 || isNew) || deadline.passed()) return false;
   try {
-    storeState(memoryOf(resource), [...new Set([...publishedIntervals(resource), interval])]);
+    storeState(runRecords.degradedMonitors(resource), [...new Set([...publishedIntervals(resource), interval])]);
     const text = (await import('../ocf/problem-list.js')).reasonWithIndex(problems);
     await setAttribute(nodeAttributes.degraded(resource, interval), text, { node, deadline: deadline.within(toolMs) });
-    storeState(memoryOf(resource, interval), cause);
+    storeState(runRecords.degradedCause(resource, interval), cause);
     return code === 0;
   } catch {
     return false;
@@ -117,31 +118,19 @@ export async function unpublishDegraded(action: ResourceAction, deadline: Deadli
   const over = publishedIntervals(resource).filter((one) => action.interval === 0 || one === action.interval);
   for (const interval of over) {
     if (deadline.passed()) return;
-    tryCall(() => dropState(memoryOf(resource, interval)));
-    tryCall(() => dropState(lastRunOf(resource, interval)));
+    tryCall(() => dropState(runRecords.degradedCause(resource, interval)));
+    tryCall(() => dropState(runRecords.degradedLastRun(resource, interval)));
     const target = { node, deadline: deadline.within(toolMs) };
     if (!(await succeeds(deleteAttribute(nodeAttributes.degraded(resource, interval), target)))) continue;
     const left = publishedIntervals(resource).filter((one) => one !== interval);
+    const record = runRecords.degradedMonitors(resource);
     // If /run is full, the attribute is deleted once more by the next call.
-    tryCall(() => (left.length > 0 ? storeState(memoryOf(resource), left) : dropState(memoryOf(resource))));
+    tryCall(() => (left.length > 0 ? storeState(record, left) : dropState(record)));
   }
 }
 
 /** The monitors of a resource that have an attribute. Pacemaker runs one action of a resource at a time. */
 function publishedIntervals(resource: string): number[] {
-  const intervals = loadState(memoryOf(resource));
+  const intervals = loadState(runRecords.degradedMonitors(resource));
   return Array.isArray(intervals) ? intervals.filter((one) => typeof one === 'number') : [];
-}
-
-/**
- * Returns the name of an entry in the run state. Without `interval`, the entry lists the resource's monitors that have published an
- * attribute. With `interval`, it holds the cause that this monitor has published.
- */
-function memoryOf(resource: string, interval?: number): string {
-  return `deferred+${encodeURIComponent(resource)}${interval ? `+${interval}` : ''}`;
-}
-
-/** Returns the name of the entry in the run state that holds the time of a degraded monitor's last run, in seconds after boot. */
-function lastRunOf(resource: string, interval: number): string {
-  return `${memoryOf(resource, interval)}+last-run`;
 }

@@ -1,4 +1,4 @@
-import { PerResourceState } from '../host/run-state';
+import { PerResourceState, runRecords } from '../host/run-state';
 import type { Deadline } from '../ocf/deadline';
 import { type Problem, tryCall } from '../ocf/failure';
 import { ReturnCode } from '../ocf/return-codes';
@@ -31,7 +31,7 @@ interface MonitorFailure {
 /** The failures of a resource's monitors, by interval. */
 type Failures = Readonly<Record<string, MonitorFailure>>;
 
-const failedMonitors = new PerResourceState<Failures>('failed-monitors', 'xcat-services', {});
+const failedMonitors = new PerResourceState<Failures>(runRecords.failedMonitors, 'xcat-services', {});
 
 /** Returns the code that Pacemaker is to get, and records the result for later actions and for `status`. Never throws. */
 export async function codeForPacemaker(result: ActionResult, deadline: Deadline): Promise<ReturnCode> {

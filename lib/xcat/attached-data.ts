@@ -2,7 +2,7 @@ import { anyList, anyText } from '../host/files/json';
 import { isBelow } from '../host/files/paths';
 import { awaitedChildren } from '../host/programs/child';
 import { killProcess, processStartTime } from '../host/programs/processes';
-import { bootId, PerResourceState } from '../host/run-state';
+import { bootId, PerResourceState, runRecords } from '../host/run-state';
 import { runningStartOrStop } from '../host/stall';
 import { linkReplacementAt } from '../host/storage/replaced-link';
 import { detachedPaths, type SharedPath } from '../host/storage/shared-path';
@@ -14,7 +14,7 @@ import type { Log } from '../ocf/log';
 import { configurationDirectory } from './layout';
 import { localSetId } from './records/local-data-set';
 
-const memory = new PerResourceState<AttachedData>('shareddata', 'xcat-shareddata', {
+const memory = new PerResourceState<AttachedData>(runRecords.attachedData, 'xcat-shareddata', {
   boot: anyText,
   directory: anyText,
   attachments: anyList,

@@ -5,6 +5,7 @@ import { installFile } from '../../host/files/atomic-file';
 import { tryParseJson } from '../../host/files/json';
 import { entryExists } from '../../host/files/paths';
 import { runOk } from '../../host/programs/run';
+import { runFiles } from '../../host/run-state';
 import { mountAt, readMounts } from '../../host/storage/mounts';
 import { tryCall } from '../../ocf/failure';
 import { type OwnerRecord, ownerRecordPath } from '../../resources/shared-data/owner';
@@ -18,8 +19,7 @@ import { type CopyIo, copyMs, copyOptions, treeArguments } from './rsync';
 
 // Copies the shared directory to another disk. The copy is staged there, so that no start can use it before it is complete.
 
-export const newDiskMount = '/run/xcatha-new-disk';
-const oldDiskMount = '/run/xcatha-old-disk';
+const { newDiskMount, oldDiskMount } = runFiles;
 
 export const stagingName = (set: string): string => `.xcatha-incoming-${set}`;
 const stagedCopy = (set: string): string => join(newDiskMount, stagingName(set), 'data');
@@ -35,7 +35,11 @@ function isMounted(mountPoint: string): boolean {
 }
 
 /** `extra` are further mount options. @throws Failure as runOk. */
-export async function mountDisk(filesystem: FileSystemRequest, extra: string[] = [], at = newDiskMount): Promise<void> {
+export async function mountDisk(
+  filesystem: FileSystemRequest,
+  extra: string[] = [],
+  at: string = newDiskMount,
+): Promise<void> {
   const options = [filesystem.options ?? 'defaults', ...extra].join();
   mkdirSync(at, { recursive: true, mode: 0o700 });
   await runOk('mount', mountArguments({ ...filesystem, options }, at), { timeoutMs: copyMs });

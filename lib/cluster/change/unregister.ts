@@ -10,10 +10,9 @@ import { colocationId, diskId, groupId, locationPrefix, orderId, pingId, startOr
 import { groupResources, network, resourceDefinitions } from '../configuration/resources';
 import { addedDeviceNvpairs, arbiterResources, levelXml } from '../fencing/edits';
 import { isArbitrated, isGeneratedLevel } from '../fencing/plan';
-import { waiverId } from '../fencing/waiver';
+import { propertySets } from '../property-set';
 import { addressResourceIds, colocatedIds } from '../state/colocated';
 import { hasDiskResource } from '../state/disk';
-import { retiredSharesId } from '../state/retired';
 import { readClusterStatus } from '../state/status';
 import { changeCib, type Draft, deleteElements, mergeXml } from './draft';
 import { writeTargetRole } from './resource-settings';
@@ -69,8 +68,8 @@ export function objectsToUnregister(cib: Cib): XmlElement[] {
     ping,
     beside,
     group,
-    elementById(cib.configuration, retiredSharesId),
-    elementById(cib.configuration, waiverId),
+    elementById(cib.configuration, propertySets.retiredShares),
+    elementById(cib.configuration, propertySets.noFencing),
   ].filter((element) => element !== undefined);
   return [...about, ...resources, ...tuningObjects(cib)];
 }

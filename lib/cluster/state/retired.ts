@@ -5,7 +5,7 @@ import { wordsOf } from '../../ocf/parameters';
 import { type Cib, clusterNodes } from '../../pacemaker/cib';
 import type { SiteUnit } from '../configuration/colocated';
 import { shareddata } from '../configuration/resources';
-import { readPropertySet } from '../property-set';
+import { propertySets, readPropertySet } from '../property-set';
 import { registeredExtraVips, registeredUnits } from './colocated';
 import { registeredParameters } from './group';
 
@@ -16,9 +16,6 @@ export interface RetiredItems {
   readonly units: readonly string[];
   readonly extraVips: readonly string[];
 }
-
-/** The property set that lists, for each node, the retired shares whose current data that node has yet to get. */
-export const retiredSharesId = 'xcatha-retired';
 
 export function registeredShares(cib: Cib): string[] {
   return wordsOf(registeredParameters(cib)?.[shareddata.name]?.shares).map(trimSlash);
@@ -45,7 +42,7 @@ export function isAnyItemRegistered(retired: RetiredItems, cib: Cib): boolean {
 
 /** By node: the retired shares of which it still has its old local content. A path that is shared again does not count. */
 export function staleSharesByNode(cib: Cib): Record<string, string[]> {
-  const listed = readPropertySet(cib, retiredSharesId) ?? {};
+  const listed = readPropertySet(cib, propertySets.retiredShares) ?? {};
   const entries = clusterNodes(cib).map(
     (node) => [node, wordsOf(listed[node]).filter((path) => !isBelow(path, registeredShares(cib)))] as const,
   );

@@ -5,6 +5,7 @@ import type { StepIo } from '../../changes/runner/step';
 import { recordBackupInCluster, recordBackupRun } from '../../cluster/last-backup';
 import { lockHolder, withLock } from '../../host/lock';
 import { useSeparateProcessGroups } from '../../host/programs/run';
+import { locks } from '../../host/run-state';
 import { type Fact, valueIfKnown } from '../../inspection/fact';
 import type { Cluster } from '../../inspection/facts/cluster';
 import { type FactQueries, factQueries } from '../../inspection/queries';
@@ -35,9 +36,6 @@ import { describePair, heldClaim, otherActiveNode } from './running-pair';
 
 const queryMs = 60_000;
 const watchMs = 500;
-export const backupLockFile = '/run/xcatha-backup.lock';
-/** The timer holds this one too. */
-export const nightlyLockFile = '/run/xcatha-nightly-backup.lock';
 
 export interface BackupRequest {
   /** The directory of the backups, as an absolute path. */
@@ -75,7 +73,7 @@ export async function backUp(request: BackupRequest, running: BackupIo): Promise
   process.umask(0o077);
   useSeparateProcessGroups();
   const refusal = (error: unknown) => new Refusal([`another backup may be running: ${errorText(error)}`]);
-  return withLock(backupLockFile, () => backUpHere(request, directory, site, withoutRepeats(running)), refusal);
+  return withLock(locks.backup, () => backUpHere(request, directory, site, withoutRepeats(running)), refusal);
 }
 
 /** The files are saved again if they do not fit. */
@@ -90,8 +88,8 @@ function withoutRepeats(running: BackupIo): BackupIo {
 
 /** A site's script must not be refused because it happens to meet the timer. */
 async function awaitTimer({ say, stop }: BackupIo): Promise<void> {
-  if (lockHolder(nightlyLockFile) !== undefined) say('waiting for the nightly backup to end');
-  while (lockHolder(nightlyLockFile) !== undefined && !stop.aborted) await sleep(watchMs);
+  if (lockHolder(locks.nightlyBackup) !== undefined) say('waiting for the nightly backup to end');
+  while (lockHolder(locks.nightlyBackup) !== undefined && !stop.aborted) await sleep(watchMs);
 }
 
 /**

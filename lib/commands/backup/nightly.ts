@@ -1,10 +1,10 @@
 import { rmSync, statSync, writeFileSync } from 'node:fs';
-import { backupRunsId, readBackupRuns, readLastBackup } from '../../cluster/last-backup';
-import { deletePropertySet } from '../../cluster/property-set';
+import { readBackupRuns, readLastBackup } from '../../cluster/last-backup';
+import { deletePropertySet, propertySets } from '../../cluster/property-set';
 import { uptimeSeconds } from '../../host/clock';
 import { lockHolder, withLock } from '../../host/lock';
+import { locks, runFiles } from '../../host/run-state';
 import { queryCluster } from '../../inspection/facts/cluster';
-import { lockFile as setupLockFile } from '../../journal/journal';
 import { Deadline } from '../../ocf/deadline';
 import { errorText, succeeds } from '../../ocf/failure';
 import { queryCib } from '../../pacemaker/access';
@@ -14,7 +14,7 @@ import { dataSetInUse } from '../../xcat/attached-data';
 import { localSetId } from '../../xcat/records/local-data-set';
 import { type NightlySettings, nightlySettings, ownBackupJobs } from '../settings/nightly-backup';
 import { configFile } from '../settings/settings-file';
-import { backUp, backupLockFile, nightlyLockFile, recordFailure } from './backup';
+import { backUp, recordFailure } from './backup';
 import { excludedPathLines } from './format';
 
 // xcatha-nightly-backup.timer runs this every minute on both nodes. The cluster records the timer's last backup, so a night that was
@@ -32,8 +32,6 @@ const ownJobMs = 26 * hourMs;
 const afterRestoreMs = 2 * hourMs;
 const queryMs = 60_000;
 const watchMs = 100;
-/** Its modification time is when this node's last run began. */
-const attemptFile = '/run/xcatha-nightly-backup';
 
 /** Tells both nodes' timers that an administrator is restoring. A dry run does too: the backup that it has read must stay. Never throws. */
 export async function postponeNightlyBackup(): Promise<void> {
@@ -45,22 +43,22 @@ export async function backUpIfDue(terminated: AbortSignal, say: (line: string) =
   const since = dataSetInUse()?.since ?? 0;
   if (!dataSetInUse() || uptimeSeconds() - since < settleSeconds || isPausing()) return;
   const services = startedState.resources().join();
-  if (!(await isDue(since)) || lockHolder(backupLockFile) !== undefined) return;
+  if (!(await isDue(since)) || lockHolder(locks.backup) !== undefined) return;
   let hasYielded = false;
   const mustYield = () => {
     // A stop of the group begins with its services, so the backup is gone before the database stops and the disk is released.
-    hasYielded ||= startedState.resources().join() !== services || lockHolder(setupLockFile) !== undefined;
+    hasYielded ||= startedState.resources().join() !== services || lockHolder(locks.setup) !== undefined;
     return hasYielded || terminated.aborted;
   };
   if (mustYield()) return;
-  writeFileSync(attemptFile, '');
+  writeFileSync(runFiles.nightlyBackup, '');
   try {
     const settings = nightlySettings();
-    if (settings.isOn) await withLock(nightlyLockFile, () => backUpUnlessYielding(settings, mustYield, say));
+    if (settings.isOn) await withLock(locks.nightlyBackup, () => backUpUnlessYielding(settings, mustYield, say));
     else await forgetEarlierFailure();
   } catch (error) {
     if (mustYield()) {
-      rmSync(attemptFile);
+      rmSync(runFiles.nightlyBackup);
       return say('the backup has given way to a stop or to xcatha-setup, and will be repeated');
     }
     say(`backup failed: ${errorText(error)}`);
@@ -71,12 +69,15 @@ export async function backUpIfDue(terminated: AbortSignal, say: (line: string) =
 /** Once the timer is turned off, no good backup would ever clear its last failure. */
 async function forgetEarlierFailure(): Promise<void> {
   const { failure } = readBackupRuns(await queryCib(), localSetId());
-  if (failure && Date.parse(failure.at) < statSync(configFile).ctimeMs) await deletePropertySet(backupRunsId);
+  if (failure && Date.parse(failure.at) < statSync(configFile).ctimeMs)
+    await deletePropertySet(propertySets.backupRuns);
 }
 
 /** Whether this node has tried recently, with the settings that it has now. */
 function isPausing(): boolean {
-  const [attempt, settings] = [attemptFile, configFile].map((file) => statSync(file, { throwIfNoEntry: false }));
+  const [attempt, settings] = [runFiles.nightlyBackup, configFile].map((file) =>
+    statSync(file, { throwIfNoEntry: false }),
+  );
   return attempt !== undefined && isWithin(attempt.mtimeMs, retryMs) && (settings?.ctimeMs ?? 0) < attempt.mtimeMs;
 }
 

@@ -3,11 +3,12 @@ import { resolve } from 'node:path';
 import type { Command } from 'commander';
 import { Refusal } from '../../changes/runner/refusal';
 import { lockHolder } from '../../host/lock';
+import { locks } from '../../host/run-state';
 import { openSyslog } from '../../host/syslog';
 import { errorText } from '../../ocf/failure';
 import { printable } from '../../ocf/parameters';
 import { type OptionTexts, optionTable } from '../../options';
-import { backUp, backupLockFile, recordFailure } from '../backup/backup';
+import { backUp, recordFailure } from '../backup/backup';
 import { excludedPathLines } from '../backup/format';
 import { ownBackupJobs } from '../settings/nightly-backup';
 import { addSubcommand } from './command';
@@ -81,7 +82,7 @@ async function run(directory: string, { withInstall = false, keep, exclude = [] 
 /** A refusal counts only for a site's job, which nobody watches, and not if another backup is running. */
 function isFailedRun(error: unknown): boolean {
   if (!(error instanceof Refusal)) return true;
-  return !process.stderr.isTTY && ownBackupJobs().length > 0 && lockHolder(backupLockFile) === undefined;
+  return !process.stderr.isTTY && ownBackupJobs().length > 0 && lockHolder(locks.backup) === undefined;
 }
 
 function reportError(error: unknown): void {

@@ -3,7 +3,7 @@ import { readClusterStatus } from '../../cluster/state/status';
 import { lockHolder } from '../../host/lock';
 import { isPackageLock } from '../../host/packages';
 import { allProcesses, ancestors, openFiles, programName } from '../../host/programs/processes';
-import { lockFile } from '../../journal/journal';
+import { locks } from '../../host/run-state';
 import { Deadline } from '../../ocf/deadline';
 import { openLog } from '../../ocf/log';
 import { readOnDiskCib } from '../../pacemaker/access';
@@ -82,5 +82,5 @@ async function stoppedResourceRefusal(command: string): Promise<string | undefin
 }
 
 function isSetupRunning(): boolean {
-  return lockHolder(lockFile) !== undefined;
+  return lockHolder(locks.setup) !== undefined;
 }

@@ -3,7 +3,7 @@ import { registeredParameters } from '../../cluster/state/group';
 import { undoNameEdits } from '../../host/names/name-service';
 import { keepOnIsolate, takeOverUnits } from '../../host/programs/owned-units';
 import { disableIfEnabled, stopUnit } from '../../host/programs/units';
-import { hasStateWithPrefix } from '../../host/run-state';
+import { hasStateWithPrefix, runRecords } from '../../host/run-state';
 import { detachPath } from '../../host/storage/attach-detach';
 import type { SharedPath } from '../../host/storage/shared-path';
 import { configuredSettings } from '../../inspection/facts/settings';
@@ -57,7 +57,7 @@ export async function cleanUpAfterCrash(
   siteUnits: readonly string[] = [],
 ): Promise<string[]> {
   // The state of the flush report remains after a clean stop, so it does not count.
-  if (hasStateWithPrefix('', 'xcatha-reported')) return [];
+  if (hasStateWithPrefix('', runRecords.reportedUpTo(''))) return [];
   const deadline = Deadline.in(cleanupMs);
   const places = attachments.flatMap(({ path, source }) => [path, source]);
   const works = [

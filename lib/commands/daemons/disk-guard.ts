@@ -1,6 +1,6 @@
 import { deviceToGuard } from '../../cluster/state/disk-guard';
 import { lockHolder } from '../../host/lock';
-import { lockFile } from '../../journal/journal';
+import { locks } from '../../host/run-state';
 import { Deadline } from '../../ocf/deadline';
 import { readOnDiskCib } from '../../pacemaker/access';
 import { hasGuard, reportGuard, updateGuard } from '../../resources/shared-data/disk-guard';
@@ -9,7 +9,7 @@ import { isSetUp } from '../../xcat/records/local-data-set';
 /** Makes the guard of the shared disk follow the cluster's configuration, and sets a flag that was lost. @throws as updateGuard. */
 export async function maintainDiskGuard(): Promise<void> {
   const cib = await readOnDiskCib();
-  if (!cib || !isSetUp() || lockHolder(lockFile) !== undefined) return;
+  if (!cib || !isSetUp() || lockHolder(locks.setup) !== undefined) return;
   const hadGuard = hasGuard();
   await updateGuard(deviceToGuard(cib), Deadline.in(30_000));
   if (hadGuard || hasGuard()) await reportGuard();

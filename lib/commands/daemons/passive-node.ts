@@ -1,9 +1,9 @@
 import { registeredParameters } from '../../cluster/state/group';
 import { lockHolder } from '../../host/lock';
 import { isEnabledAtBoot } from '../../host/programs/units';
+import { locks } from '../../host/run-state';
 import { sharedPathState } from '../../host/storage/shared-path';
 import { configuredSettings } from '../../inspection/facts/settings';
-import { lockFile } from '../../journal/journal';
 import { Deadline } from '../../ocf/deadline';
 import { readOnDiskCib } from '../../pacemaker/access';
 import { pacemakerRuns } from '../../pacemaker/installation';
@@ -23,7 +23,7 @@ export async function isPassive(): Promise<boolean> {
 export async function activeOnlyServices(select = surelyRequested): Promise<ServiceName[]> {
   if (!(await isPassive())) return [];
   // A rollback or removal restarts the node's own services.
-  if (lockHolder(lockFile) !== undefined) return [];
+  if (lockHolder(locks.setup) !== undefined) return [];
   if (!pacemakerRuns() && !(await isEnabledAtBoot('pacemaker', Deadline.in(10_000)))) return [];
   const cib = await readOnDiskCib();
   const parameters = (cib && registeredParameters(cib)) ?? {};

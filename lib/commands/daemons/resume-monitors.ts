@@ -2,7 +2,7 @@ import { addOrderCopies, orderCopyPrefix, removeOrderCopies } from '../../cluste
 import { groupResources, services } from '../../cluster/configuration/resources';
 import { retryableIds } from '../../cluster/state/group';
 import { lockHolder } from '../../host/lock';
-import { lockFile } from '../../journal/journal';
+import { locks } from '../../host/run-state';
 import { Deadline } from '../../ocf/deadline';
 import { ReturnCode } from '../../ocf/return-codes';
 import { queryCib, runTool, runToolOk, thisNodeIfUp, waitForIdleCluster } from '../../pacemaker/access';
@@ -61,7 +61,7 @@ async function monitorsWithoutEntry(node: string): Promise<Omit<ResourceAction, 
 /** Only the active node removes the copies that an earlier run has added: another might do so just before the refresh. */
 async function removeUnneededCopies(node: string, log: (line: string) => void): Promise<void> {
   // The set-up adds them too, before it changes a parameter.
-  if (lockHolder(lockFile) !== undefined) return;
+  if (lockHolder(locks.setup) !== undefined) return;
   if ((await managedOn(node, [services.name])).length === 0) return;
   // The copies are needed until the probe has answered.
   if (!(await waitForIdleCluster(1000))) return;

@@ -3,7 +3,7 @@ import { retryableIds } from '../../cluster/state/group';
 import { endedOperations, latestOperation, type OperationRecord } from '../../cluster/state/history';
 import { resourcesToRetry } from '../../cluster/state/retry-conditions';
 import { ifValid, number } from '../../host/files/json';
-import { loadState, storeState } from '../../host/run-state';
+import { loadState, runRecords, storeState } from '../../host/run-state';
 import { exitReasons, idOfReason } from '../../ocf/exit-reasons';
 import { ReturnCode } from '../../ocf/return-codes';
 import { queryCib, runToolOk, thisNodeIfUp, waitForIdleCluster } from '../../pacemaker/access';
@@ -51,11 +51,11 @@ export async function retryFailedResources(log: (line: string) => void): Promise
   const cib = await queryCib();
   if (await refreshUntried(state, cib, node, log)) return;
   const now = Date.now() / 1000;
-  const earlier = ifValid<RetryHistory>(loadState('retry'), { count: number, at: number });
+  const earlier = ifValid<RetryHistory>(loadState(runRecords.retryHistory), { count: number, at: number });
   const { bans, count } = dueRetry(state, retryableIds(cib), node, now, earlier, endedOperations(cib));
   // A cluster that is not idle may still start the resource elsewhere.
   if (bans.length === 0 || !(await waitForIdleCluster(1000))) return;
-  storeState('retry', { count, at: now } satisfies RetryHistory);
+  storeState(runRecords.retryHistory, { count, at: now } satisfies RetryHistory);
   for (const ban of bans) {
     const reason = ban.exitReason || 'no exit reason on record';
     log(`clearing the fail count of ${ban.resource} on ${ban.node}; the failure may be transient: ${reason}`);

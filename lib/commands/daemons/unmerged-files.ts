@@ -2,7 +2,8 @@ import { localChangesText, writersUnderMount } from '../../changes/transfer/swit
 import { readClusterStatus } from '../../cluster/state/status';
 import { replaceFile } from '../../host/files/atomic-file';
 import { lockHolder } from '../../host/lock';
-import { Journal, lockFile } from '../../journal/journal';
+import { locks } from '../../host/run-state';
+import { Journal } from '../../journal/journal';
 import { baselineFiles, forgetBaselines, unmergedFilesText } from '../../xcat/records/baselines';
 import { pathsAwaitingMerge } from '../setup/steps/merge-writes';
 
@@ -11,7 +12,7 @@ import { pathsAwaitingMerge } from '../setup/steps/merge-writes';
  * for `check`. Without any, the baseline is dropped: what a passive node gets later, as from a package, is its own.
  */
 export async function reportUnmergedFiles(say: (line: string) => void): Promise<void> {
-  const isSetupRunning = () => lockHolder(lockFile) !== undefined;
+  const isSetupRunning = () => lockHolder(locks.setup) !== undefined;
   const journal = Journal.read();
   if (!journal || journal.unfinished || isSetupRunning() || (await readClusterStatus()).activeNode === undefined)
     return;

@@ -3,7 +3,7 @@ import { isSameMove, type MoveConstraint, moveConflictProblem, moveConstraints }
 import { isStarted, type ResourceStatus } from '../../cluster/state/status';
 import { problem, toFailure } from '../../findings/finding';
 import { crmMonCommand, remedy } from '../../findings/remedy';
-import { dropState, loadState, storeState } from '../../host/run-state';
+import { dropState, loadState, runRecords, storeState } from '../../host/run-state';
 import { Deadline } from '../../ocf/deadline';
 import { errorText, type Failure } from '../../ocf/failure';
 import { type ClusterAccess, queryCib, runTool, runToolOk, toolFailure } from '../../pacemaker/access';
@@ -23,10 +23,9 @@ const alreadyThere = 108;
 
 /**
  * The run state entries that record a preference and a ban before they are set. A later run uses them to tell a constraint left by a killed
- * run on this node from somebody else's, which it must not clear. They are lost at a reboot. Keep the names: running clusters have them
- * under /run, and earlier releases used the first for both.
+ * run on this node from somebody else's, which it must not clear. They are lost at a reboot.
  */
-const notes = { to: 'failover-wish', from: 'failover-ban' } as const;
+const notes = { to: runRecords.movePreference, from: runRecords.moveBan } as const;
 
 /** Allows for clock skew between the nodes and for the cluster's response time. */
 const toleranceSeconds = 120;

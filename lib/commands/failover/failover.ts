@@ -9,6 +9,7 @@ import { trimSlash } from '../../host/files/paths';
 import { withLock } from '../../host/lock';
 import { kernelNicName, splitAlias } from '../../host/network/interfaces';
 import { prefixLength } from '../../host/network/ip-address';
+import { locks } from '../../host/run-state';
 import { Deadline } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
 import { pacemakerRuns } from '../../pacemaker/installation';
@@ -19,7 +20,6 @@ import { planWithoutPacemaker } from './without-pacemaker';
 /** Failures that occur before a failover has changed anything, because somebody else moved the group first. */
 export const lostRaceFailureIds: readonly string[] = ['move-under-way', 'already-there'];
 
-export const lockFile = '/run/xcatha-failover.lock';
 const planningMs = 60_000;
 
 /**
@@ -38,7 +38,7 @@ export async function withFailoverLock<T>(work: () => Promise<T>): Promise<T> {
   if (process.getuid?.() !== 0) {
     throw new Failure('not-root', 'this command moves the management node: run it as root');
   }
-  return withLock(lockFile, work);
+  return withLock(locks.failover, work);
 }
 
 /**

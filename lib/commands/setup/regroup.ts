@@ -4,7 +4,7 @@ import { type PreparationStep, type SetupContext, StepPlan } from '../../changes
 import { planRegistration, type RegistrationRequest, register } from '../../cluster/change/register';
 import { groupId } from '../../cluster/configuration/model';
 import { network, shareddata, vip } from '../../cluster/configuration/resources';
-import { deletePropertySet, putPropertySet, readPropertySet } from '../../cluster/property-set';
+import { deletePropertySet, propertySets, putPropertySet, readPropertySet } from '../../cluster/property-set';
 import { registeredUnits } from '../../cluster/state/colocated';
 import { isGroupBroken, ownPrimitive } from '../../cluster/state/missing';
 import { findPeerMount } from '../../cluster/state/storage';
@@ -18,8 +18,6 @@ import { requestOf } from './steps/register';
 const registrationMs = 180_000;
 /** Longer than the stops and starts of all resources together, ms. */
 const restartMs = 1_800_000;
-/** A property set that exists from before the repair until its failures are cleared, so that either node can finish a killed run. */
-const repairId = 'xcatha-group-repair';
 
 /**
  * Returns a step that puts the group together again, if an administrator has deleted it or one of its members. It comes before the plan:
@@ -28,7 +26,7 @@ const repairId = 'xcatha-group-repair';
 export async function preliminaryGroupStep(context: SetupContext): Promise<PreparationStep | undefined> {
   if (context.isNew || context.mode !== 'join' || context.options.restore) return undefined;
   const cib = await queryCib();
-  if (!isGroupBroken(cib) && readPropertySet(cib, repairId)?.set !== context.set) return undefined;
+  if (!isGroupBroken(cib) && readPropertySet(cib, propertySets.groupRepair)?.set !== context.set) return undefined;
   const request = regroupingRequest(context, cib);
   const { changes } = await planRegistration(request, { deadline: Deadline.in(registrationMs) }).catch(
     (error: unknown) => {
@@ -47,7 +45,7 @@ export async function preliminaryGroupStep(context: SetupContext): Promise<Prepa
     awaits: `${groupId} is complete`,
     perform: (reporter, stop) =>
       performUnjournaled(title, reporter, stop, async () => {
-        await putPropertySet(repairId, { set: context.set });
+        await putPropertySet(propertySets.groupRepair, { set: context.set });
         const { backup } = await register(request, { deadline: Deadline.in(registrationMs) });
         if (backup) reporter.say(`backup of the previous CIB: ${backup}`);
         reporter.progress('waiting for the cluster, which first lets a start that is under way end');
@@ -55,7 +53,7 @@ export async function preliminaryGroupStep(context: SetupContext): Promise<Prepa
         // A start that was under way without the virtual address has failed only now.
         await clearFailuresAndWait(stop);
         stop.throwIfAborted();
-        await deletePropertySet(repairId);
+        await deletePropertySet(propertySets.groupRepair);
       }),
     abandon: async ({ message }) => new Error(`${message}; the repair of ${groupId} stays`),
   };

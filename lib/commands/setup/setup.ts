@@ -18,9 +18,10 @@ import { withLock } from '../../host/lock';
 import { readHosts } from '../../host/names/hosts-file';
 import { addressesOfName, namesOfAddress } from '../../host/names/name-service';
 import { shellWord } from '../../host/programs/shell-word';
+import { locks } from '../../host/run-state';
 import { fileSystemAdvice, fileSystemProblem, lacksAclSupport } from '../../host/storage/mounts';
 import { trackWait } from '../../host/waiting';
-import { Journal, lockFile } from '../../journal/journal';
+import { Journal } from '../../journal/journal';
 import { errorText, Failure } from '../../ocf/failure';
 import type { Log } from '../../ocf/log';
 import type { SetupOptions } from '../../options';
@@ -59,10 +60,10 @@ export interface PreparedSetup {
  * Runs `work` while holding the lock that excludes other set-ups and rollbacks on this node. @throws Refusal if the lock cannot be taken.
  */
 export function withSetupLock<T>(work: () => Promise<T>): Promise<T> {
-  return withLock(lockFile, work, (error) => {
+  return withLock(locks.setup, work, (error) => {
     const runs = error instanceof Failure && error.id === 'locked';
     if (runs) return new Refusal([`another xcatha-setup is running: ${error.message}; wait for it to finish`]);
-    return new Refusal([`cannot write ${lockFile}: ${errorText(error)}; free some space there or make it writable`]);
+    return new Refusal([`cannot write ${locks.setup}: ${errorText(error)}; free some space there or make it writable`]);
   });
 }
 

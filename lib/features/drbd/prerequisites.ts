@@ -1,3 +1,4 @@
+import { propertySets } from '../../cluster/property-set';
 import { type Finding, problem } from '../../findings/finding';
 import { onlyIf, remedy, rollbackCmd } from '../../findings/remedy';
 import { findNetworkOf, type Network, sameIp } from '../../host/network/ip-address';
@@ -7,7 +8,7 @@ import { type BlockDevice, isSameDevice } from '../../host/storage/block-device'
 import { bytesText } from '../../host/storage/directory';
 import type { ConfiguredResource } from './installation';
 import { superblockOffset } from './metadata';
-import { type DrbdRecord, drbdRecordId } from './record';
+import type { DrbdRecord } from './record';
 import { type DrbdLayout, resourceFile } from './resource-file';
 import { drbdId } from './resources';
 
@@ -56,10 +57,10 @@ export function setupModeProblem(record: DrbdRecord | undefined, candidate: Node
     return problem(`${first} began its set-up before this node did`, remedy`first run here: ${rollbackCmd}`);
   if (isRegistered || (first === node ? (ownSet ?? begunSet) === set : isReady)) return undefined;
   const stillHas = (name: string, value: string) =>
-    `[ "$(crm_attribute --query --quiet --name ${drbdRecordId}-${name})" = ${shellWord(value)} ]`;
+    `[ "$(crm_attribute --query --quiet --name ${propertySets.drbd}-${name})" = ${shellWord(value)} ]`;
   const forget = onlyIf(
     `${stillHas('set', set)} && ${stillHas('ready', `${isReady}`)} && ! crm_resource --list-raw | grep -q ^${drbdId}`,
-    `cibadmin --delete --xml-text '<cluster_property_set id="${drbdRecordId}"/>'`,
+    `cibadmin --delete --xml-text '<cluster_property_set id="${propertySets.drbd}"/>'`,
     'the set-up has gone on since',
   );
   return first === node

@@ -1,4 +1,4 @@
-import { createPropertySet, propertySetXml, readPropertySet } from '../../cluster/property-set';
+import { createPropertySet, propertySets, propertySetXml, readPropertySet } from '../../cluster/property-set';
 import { queryCib, runToolOk } from '../../pacemaker/access';
 import type { Cib } from '../../pacemaker/cib';
 import type { DrbdHost, DrbdLayout } from './resource-file';
@@ -23,8 +23,6 @@ export interface DrbdRecord extends DrbdLayout {
   readonly isAuthenticated?: true;
 }
 
-export const drbdRecordId = 'xcatha-drbd';
-
 /** The record as names and values. */
 export function drbdRecordValues(record: DrbdRecord): Record<string, string> {
   const { set, first, device, hosts, port, minor, bytes, fstype, mountOptions, isReady } = record;
@@ -38,7 +36,7 @@ export function drbdRecordValues(record: DrbdRecord): Record<string, string> {
 
 /** Returns undefined if no node has been set up with --drbd. */
 export function readDrbdRecord(cib: Cib): DrbdRecord | undefined {
-  const values = readPropertySet(cib, drbdRecordId);
+  const values = readPropertySet(cib, propertySets.drbd);
   if (!values) return undefined;
   return {
     set: values.set ?? '',
@@ -61,15 +59,15 @@ export function readDrbdRecord(cib: Cib): DrbdRecord | undefined {
  */
 export async function createDrbdRecord(record: DrbdRecord): Promise<DrbdRecord> {
   // This is race-free: all nodes apply CIB changes in the same order, and --create fails if the id exists.
-  const refusal = await createPropertySet(drbdRecordId, drbdRecordValues(record)).catch((error: unknown) => error);
+  const refusal = await createPropertySet(propertySets.drbd, drbdRecordValues(record)).catch((error: unknown) => error);
   const stored = readDrbdRecord(await queryCib());
-  if (!stored) throw refusal instanceof Error ? refusal : new Error(`the cluster does not show ${drbdRecordId}`);
+  if (!stored) throw refusal instanceof Error ? refusal : new Error(`the cluster does not show ${propertySets.drbd}`);
   return stored;
 }
 
 /** @throws Failure `cluster-refused`. */
 export async function updateDrbdRecord(record: DrbdRecord): Promise<void> {
-  const input = propertySetXml(drbdRecordId, drbdRecordValues(record));
+  const input = propertySetXml(propertySets.drbd, drbdRecordValues(record));
   await runToolOk('cibadmin', ['--modify', '--xml-pipe'], {}, { input });
 }
 

@@ -9,7 +9,7 @@ import { type PreparationStep, type RemovalStep, type Step, StepPlan, type StepR
 import { leaveSharedDirectory } from '../../changes/transfer/leaving';
 import { filesystemId } from '../../cluster/configuration/model';
 import { type FileSystemRequest, mountArguments, mountCommand } from '../../cluster/configuration/storage';
-import { deleteDataSetProperties } from '../../cluster/property-set';
+import { deleteDataSetProperties, propertySets } from '../../cluster/property-set';
 import { findingText } from '../../findings/finding';
 import { removeFile, replaceFile } from '../../host/files/atomic-file';
 import { readLocalFile } from '../../host/files/local-file';
@@ -31,7 +31,7 @@ import type { StorageInputs } from '../feature';
 import { demote, drbdadm, forcePrimary, localDrbdState, takeDrbdDown } from './control';
 import { createMetadata, dataSetDeviceUuid, eraseMetadata, readDeviceUuid } from './metadata';
 import { type DrbdContext, type DrbdSetup, type DrbdUndo, drbdNodes, examineDisk, isMounted } from './preflight';
-import { createDrbdRecord, drbdRecordId, readDrbdRecord, updateDrbdRecord } from './record';
+import { createDrbdRecord, readDrbdRecord, updateDrbdRecord } from './record';
 import {
   type DrbdHost,
   drbdResource,
@@ -120,7 +120,7 @@ export const drbdStep: Step<DrbdUndo, DiskContext> = {
     if (isOurs) await takeDrbdDown();
     if (blankDisk !== undefined && (await hasOwnMetadata(blankDisk, set))) await eraseMetadata(blankDisk, minor, major);
     if (isOurs && (blankDisk !== undefined || part === 'first')) removeFile(resourceFile);
-    if (part === 'first') await deleteDataSetProperties(drbdRecordId, set);
+    if (part === 'first') await deleteDataSetProperties(propertySets.drbd, set);
   },
 };
 
@@ -348,7 +348,7 @@ export const removeDrbdStep: RemovalStep = {
     const { set, directory, journal } = context;
     await leaveSharedDirectory(context);
     if (await isManagedByCluster(set)) await unregisterDrbd(Deadline.in(stopMs));
-    await deleteDataSetProperties(drbdRecordId, set);
+    await deleteDataSetProperties(propertySets.drbd, set);
     await unmount(journal.pastMemo<DrbdUndo>('drbd')?.minor ?? 0, directory);
     await takeDrbdDown();
     removeFile(resourceFile);

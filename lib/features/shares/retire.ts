@@ -20,9 +20,9 @@ import { listWriters, requireNoWriters, writerProblems, writerWaitMs } from '../
 import { applyPatch, type Draft, draftPatch } from '../../cluster/change/draft';
 import { writeParameter } from '../../cluster/change/resource-settings';
 import { shareddata } from '../../cluster/configuration/resources';
-import { createPropertySet, deletePropertySet } from '../../cluster/property-set';
+import { createPropertySet, deletePropertySet, propertySets } from '../../cluster/property-set';
 import { registeredUnits } from '../../cluster/state/colocated';
-import { registeredShares, retiredSharesId, staleSharesByNode } from '../../cluster/state/retired';
+import { registeredShares, staleSharesByNode } from '../../cluster/state/retired';
 import { type Finding, listText, problem, toError } from '../../findings/finding';
 import { remedy } from '../../findings/remedy';
 import { currentExports } from '../../host/exports';
@@ -114,7 +114,7 @@ export const preCopyStep: Step<{ readonly staged: readonly string[] }, RetireFac
 function missingProblems({ paths, directory, storage, node }: RetireFacts, sources: readonly SharedPath[]): Finding[] {
   const missing = paths.filter((path) => !sources.some((one) => one.path === path));
   if (missing.length === 0) return [];
-  const byHand = remedy`copy it from the other host yourself, then run ${{ command: `crm_attribute --delete --name ${retiredSharesId}-${node}` }}`;
+  const byHand = remedy`copy it from the other host yourself, then run ${{ command: `crm_attribute --delete --name ${propertySets.retiredShares}-${node}` }}`;
   const activate = remedy`make this node active: ${{ command: 'xcatha-failover --activate' }}; and run this again, or ${byHand}`;
   return [
     storage
@@ -250,8 +250,8 @@ async function writeOutdated(outdated: Readonly<Record<string, readonly string[]
   const values = Object.entries(outdated).flatMap(([node, paths]) =>
     paths.length > 0 ? [[node, paths.join(',')]] : [],
   );
-  await deletePropertySet(retiredSharesId, access);
-  if (values.length > 0) await createPropertySet(retiredSharesId, Object.fromEntries(values), access);
+  await deletePropertySet(propertySets.retiredShares, access);
+  if (values.length > 0) await createPropertySet(propertySets.retiredShares, Object.fromEntries(values), access);
 }
 
 /** The plan of `archiveSharedCopies`. */

@@ -7,16 +7,14 @@ import { readLocalFile } from '../files/local-file';
 import { withLockOrTimeout } from '../lock';
 import { isIPv4 } from '../network/ip-address';
 import { failureText, run } from '../programs/run';
-import { dropState, loadState, storeState } from '../run-state';
+import { dropState, loadState, locks, runRecords, storeState } from '../run-state';
 import { staticHostname } from './static-hostname';
-
-const memory = 'hostname';
 
 const turnLimitMs = 5000;
 
 /** Runs `work` under the lock for the name files and the host name, which all virtual addresses of a node change. */
 export function withNamesLock<T>(deadline: Deadline, work: () => Promise<T>): Promise<T> {
-  return withLockOrTimeout('/run/xcatha-names.lock', deadline.within(turnLimitMs), work);
+  return withLockOrTimeout(locks.names, deadline.within(turnLimitMs), work);
 }
 
 /**
@@ -39,7 +37,7 @@ interface SavedHostname {
 }
 
 function savedHostname(): SavedHostname | undefined {
-  return ifValid(loadState(memory), { own: anyText, given: anyText });
+  return ifValid(loadState(runRecords.hostname), { own: anyText, given: anyText });
 }
 
 /** What is wrong with a text as a host name (RFC 1123). */
@@ -61,7 +59,10 @@ export async function setTemporaryHostname(name: string, deadline: Deadline): Pr
   const saved = savedHostname();
   const current = currentHostname();
   if (current === name) return;
-  storeState(memory, { own: saved?.given === current ? saved.own : current, given: name } satisfies SavedHostname);
+  storeState(runRecords.hostname, {
+    own: saved?.given === current ? saved.own : current,
+    given: name,
+  } satisfies SavedHostname);
   await setHostname(name, deadline);
 }
 
@@ -87,7 +88,7 @@ export async function restoreHostname(
   try {
     if (borrowed && own && own !== current) await setHostname(own, deadline);
   } finally {
-    dropState(memory);
+    dropState(runRecords.hostname);
   }
 }
 

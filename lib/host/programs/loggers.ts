@@ -1,6 +1,6 @@
 import type { Deadline } from '../../ocf/deadline';
 import { isBelow } from '../files/paths';
-import { dropState, loadState, storeState } from '../run-state';
+import { dropState, loadState, runRecords, storeState } from '../run-state';
 import { openFiles } from './processes';
 import { run } from './run';
 import { unitProcesses } from './unit-processes';
@@ -13,8 +13,6 @@ export const loggerUnits: readonly string[] = ['rsyslog', 'syslog-ng'];
 
 /** This socket restarts a stopped logger at the next message. */
 const socket = 'syslog.socket';
-/** The run state entry that lists the stopped units, so that they are restarted even after a killed action. */
-const pausedMemory = 'paused-loggers';
 const systemctlLimitMs = 5000;
 
 /** The running loggers that have a file open in these paths, or may open one at any moment. */
@@ -35,7 +33,7 @@ export async function pauseLoggers(paths: readonly string[], deadline: Deadline)
   const units = loggersUsing(paths);
   if (units.length === 0) return;
   const sockets = (await systemctl(['is-active', socket], deadline)) ? [socket] : [];
-  storeState(pausedMemory, [...new Set([...paused(), ...sockets, ...units])]);
+  storeState(runRecords.pausedLoggers, [...new Set([...paused(), ...sockets, ...units])]);
   if (sockets.length > 0) await systemctl(['stop', '--no-block', socket], deadline);
   for (const unit of units)
     await stopUnit(unit, deadline.within(3 * systemctlLimitMs), systemctlLimitMs).catch(() => undefined);
@@ -49,12 +47,12 @@ export async function resumeLoggers(deadline: Deadline, warn?: (text: string) =>
   await systemctl(['reset-failed', ...units], deadline);
   // Debian's rsyslog requires the socket, which does not start where rsyslog runs without being enabled.
   const start = ['start', '--no-block', '--job-mode=ignore-requirements', ...units];
-  if (await systemctl(start, deadline)) dropState(pausedMemory);
+  if (await systemctl(start, deadline)) dropState(runRecords.pausedLoggers);
   else warn?.(`systemctl start failed, so ${units.join(', ')} may still be stopped`);
 }
 
 function paused(): string[] {
-  const units = loadState(pausedMemory);
+  const units = loadState(runRecords.pausedLoggers);
   return Array.isArray(units) ? units : [];
 }
 

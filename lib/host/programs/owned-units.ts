@@ -4,6 +4,7 @@ import type { Deadline } from '../../ocf/deadline';
 import { installFile, removeDropIn, removeFile, replaceFile } from '../files/atomic-file';
 import { ifValid, tryParseJson } from '../files/json';
 import { listDir, readLocalFile } from '../files/local-file';
+import { runFiles } from '../run-state';
 import { stallTimeoutMs } from '../stall';
 import { run, runOk } from './run';
 import { dropInNames } from './unit-definition';
@@ -47,12 +48,6 @@ export interface OwnedUnit {
   readonly obsolete?: readonly string[];
 }
 
-/**
- * Caches the drop-in that systemd has loaded for each unit, because asking systemd slows a takeover. It is outside the run state directory,
- * where any file shows that an agent has run.
- */
-const loadedUnitsFile = '/run/xcatha-units.json';
-
 /** Puts units under the cluster's control, until releaseUnits or the next boot. @throws Failure as runOk; system errors. */
 export async function takeOverUnits(units: readonly OwnedUnit[], deadline: Deadline): Promise<void> {
   const wanted = units.map((one) => ({ ...one, text: dropInText(one.settings ?? []) }));
@@ -62,13 +57,14 @@ export async function takeOverUnits(units: readonly OwnedUnit[], deadline: Deadl
     for (const needed of neededUnits[unit.replace(/@.*/, '@')] ?? []) await writeIsolateDropIn(needed);
     await installFile(dropInFile(unit), text);
   }
-  const loadedTexts = ifValid<Readonly<Record<string, string>>>(tryParseJson(readLocalFile(loadedUnitsFile)), {}) ?? {};
+  const loadedTexts =
+    ifValid<Readonly<Record<string, string>>>(tryParseJson(readLocalFile(runFiles.loadedUnits)), {}) ?? {};
   const unread = wanted.filter(({ unit, text }) => loadedTexts[unit] !== text);
   if (toWrite.length === 0 && unread.length === 0) return;
   const names = unread.map(({ unit }) => unit);
   if (toWrite.length > 0 || (await needReload(names, deadline))) await reloadUnits(deadline);
   const read = { ...loadedTexts, ...Object.fromEntries(unread.map(({ unit, text }) => [unit, text])) };
-  await replaceFile(loadedUnitsFile, JSON.stringify(read));
+  await replaceFile(runFiles.loadedUnits, JSON.stringify(read));
 }
 
 /** Has `systemctl isolate` spare services that are not owned, until the last owned unit is released. @throws as takeOverUnits. */

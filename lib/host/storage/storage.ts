@@ -5,13 +5,13 @@ import { ifValid, tryParseJson } from '../files/json';
 import { type ChildResult, runChild } from '../programs/child';
 import { killProcess } from '../programs/processes';
 import { selfCommand } from '../programs/self';
+import { runFiles } from '../run-state';
 import { hostLoadText, runningAction, runningStartOrStop } from '../stall';
 import { trackWait } from '../waiting';
 import type { DelayCause } from './delays';
 import { type Mount, readMounts, resolveMount } from './mounts';
 import type { ChildRequest } from './storage-child';
 import {
-  childErrorLog,
   clearChildStall,
   killStuckChild,
   recordChildStall,
@@ -195,7 +195,7 @@ async function boundedChild(directory: string, job: Job, deadline: Deadline, lim
   };
   // On NFSv4, the second half of the limit is also used to test whether the server is responsive.
   const overtimeAfterMs = request.mount ? ms / 2 : ms;
-  const errorLog = isHeartbeat ? childErrorLog(directory) : undefined;
+  const errorLog = isHeartbeat ? runFiles.heartbeatErrors(directory) : undefined;
   const answer = await trackWait(`the storage under ${directory}`, () =>
     runChild(command, input, overtimeAfterMs, overtime, errorLog),
   );

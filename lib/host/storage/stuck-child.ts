@@ -1,5 +1,4 @@
 import { rmSync } from 'node:fs';
-import { join } from 'node:path';
 import { readLocalFile } from '../files/local-file';
 import {
   anyThreadIs,
@@ -10,14 +9,23 @@ import {
   killProcess,
   type ProcessIdentity,
 } from '../programs/processes';
-import { dropState, hasStateWithPrefix, loadState, loadStates, runStateDirectory, storeState } from '../run-state';
+import {
+  dropState,
+  hasStateWithPrefix,
+  loadState,
+  loadStates,
+  type RunRecord,
+  runFiles,
+  runRecords,
+  storeState,
+} from '../run-state';
 import { clearStall, hasStalled, recordStall, type StallDuration } from '../stall';
 import { readMounts, resolveMount } from './mounts';
 
 // A child process that the storage has not answered outlives its action. The time for which it has made no progress is the standstill of
 // that storage, and all agents read it here.
 
-const stuckPrefix = 'storage+';
+const stuckPrefix = runRecords.stuckChild('');
 
 /** The child that still waits for the storage under a directory, whichever action left it behind; undefined when there is none. */
 export function stuckChild(directory: string): ProcessIdentity | undefined {
@@ -90,15 +98,10 @@ export function areWaitingForIoOrCpu(subject: string, pids: readonly number[]): 
   return !recordStall(subject, held.map((pid) => `${pid}:${cpuAndIo(pid)}`).join()).isTooLong;
 }
 
-/** Where the heartbeat's child writes its errors. The end of an abandoned child is progress only if it has left none. */
-export function childErrorLog(directory: string): string {
-  return join(runStateDirectory(), `late-error+${encodeURIComponent(directory)}`);
-}
-
-/** Returns the error that such a child has left, and deletes it. */
+/** Returns and deletes the error that the heartbeat's child has left. The end of an abandoned child is progress only if it has left none. */
 export function takeChildError(directory: string): string | undefined {
-  const error = readLocalFile(childErrorLog(directory));
-  if (error !== undefined) rmSync(childErrorLog(directory), { force: true });
+  const error = readLocalFile(runFiles.heartbeatErrors(directory));
+  if (error !== undefined) rmSync(runFiles.heartbeatErrors(directory), { force: true });
   return error;
 }
 
@@ -111,8 +114,8 @@ function subjectOf(pid: number): string {
 }
 
 /** The run state name for a waiting child. All directories of a file system share it, since the whole file system hangs. */
-export function stuckChildStateName(directory: string): string {
+export function stuckChildStateName(directory: string): RunRecord {
   const mount = resolveMount(readMounts(), directory);
   // On the local disk each directory has its own record: a local disk that hangs stops the node anyway.
-  return `${stuckPrefix}${mount && mount.mountPoint !== '/' ? mount.device : directory.replaceAll('/', '+')}`;
+  return runRecords.stuckChild(mount && mount.mountPoint !== '/' ? mount.device : directory.replaceAll('/', '+'));
 }

@@ -1,4 +1,4 @@
-import { dropState, loadState, storeState } from '../../host/run-state';
+import { dropState, loadState, runRecords, storeState } from '../../host/run-state';
 import type { Cib } from '../cib';
 import { parseCrmTime } from '../time';
 import { longestDelayMs } from './timing';
@@ -33,13 +33,13 @@ export function refusalCause(cib: Cib, { target, self, action, startedAt }: Fenc
   // In a level with several devices the fencer asks for "off", so "reboot" means that no device follows the arbiter.
   if (action === 'reboot') return reason ?? outdated;
   // With stonith-action=off, only the timing reveals an outdated attempt. A refused "off" ends its attempt.
-  const memory = `fencing-refused+${encodeURIComponent(target)}`;
+  const record = runRecords.fencingRefused(target);
   if (reason !== undefined) {
-    storeState(memory, true);
+    storeState(record, true);
     return reason;
   }
-  if (loadState(memory) === undefined) return undefined;
-  dropState(memory);
+  if (loadState(record) === undefined) return undefined;
+  dropState(record);
   const changedAt = 1000 * parseCrmTime(cib.configuration.parent?.attributes['cib-last-written'] ?? '');
   const isLater = changedAt > 0 && changedAt < startedAt - launchMs - longestDelayMs(fencing);
   return isLater ? undefined : outdated;

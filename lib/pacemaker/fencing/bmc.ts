@@ -1,7 +1,7 @@
 import { lookup } from 'node:dns/promises';
 import { uptimeSeconds } from '../../host/clock';
 import { askBmc } from '../../host/network/datagrams';
-import { loadState, storeState } from '../../host/run-state';
+import { loadState, runRecords, storeState } from '../../host/run-state';
 import { raceTimeout } from '../../ocf/deadline';
 import type { Cib } from '../cib';
 import { type Device, isIpmi, mayFence } from './devices';
@@ -23,10 +23,10 @@ export async function whySkipBmcLevel(cib: Cib, target: string, self: string): P
   const { id, params = {} } = bmcWithFallback(readFencing(cib), target, self) ?? {};
   const host = params.ip ?? params.ipaddr;
   if (host === undefined) return undefined;
-  const memory = `bmc-skipped+${encodeURIComponent(target)}`;
-  const wasSkipped = uptimeSeconds() - Number(loadState(memory)) < incidentSeconds;
+  const record = runRecords.bmcSkipped(target);
+  const wasSkipped = uptimeSeconds() - Number(loadState(record)) < incidentSeconds;
   if (!wasSkipped && !(await isSilent(host, Number(params.ipport ?? 623)))) return undefined;
-  storeState(memory, uptimeSeconds());
+  storeState(record, uptimeSeconds());
   return wasSkipped ? undefined : `${id} is skipped for the next fencing level: the BMC at ${host} does not answer`;
 }
 

@@ -10,7 +10,7 @@ import { allProcesses, commandLine, isSuspended } from '../../host/programs/proc
 import { signalProcesses } from '../../host/programs/signals';
 import { unitProcesses } from '../../host/programs/unit-processes';
 import { disableIfEnabled, killUnit, startUnit, stopUnit } from '../../host/programs/units';
-import { PerResourceState } from '../../host/run-state';
+import { PerResourceState, runRecords } from '../../host/run-state';
 import { clearStall, hasStalled, hostLoadText, recordStall, stallTimeoutMs } from '../../host/stall';
 import { sharedStorage } from '../../host/storage/storage';
 import { type Deadline, waitUntil } from '../../ocf/deadline';
@@ -40,8 +40,7 @@ import { queryAsXcat, readXcatConnection, type XcatConnection } from './xcat-con
 
 /** The id that xcatha-setup gives the resource. */
 const registered = 'xcat-db';
-/** Records the server before start touches it, because stop must know it even when the storage is gone. */
-const memory = new PerResourceState<StartedServer>('db-server', registered, {
+const memory = new PerResourceState<StartedServer>(runRecords.databaseServer, registered, {
   unit: anyText,
   data: anyText,
 });

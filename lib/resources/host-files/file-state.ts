@@ -16,7 +16,7 @@ import { type AclEntries, readAcls } from '../../host/files/acl';
 import { changeStamp, isStampSettled } from '../../host/files/fingerprint';
 import { decodeLossless, onDisk } from '../../host/files/lossless-text';
 import { realPath } from '../../host/files/path-lookup';
-import { loadState, storeState } from '../../host/run-state';
+import { loadState, runRecords, storeState } from '../../host/run-state';
 import type { Deadline } from '../../ocf/deadline';
 import { tryCall } from '../../ocf/failure';
 import { absent } from './rule';
@@ -54,11 +54,9 @@ interface Reading {
   md5?: string;
 }
 
-const cacheName = 'host-file-readings';
-
 /** This host's files. Each is read once, and again only after it has changed. */
 export class LocalFiles {
-  private readonly cached = (loadState(cacheName) ?? {}) as Record<string, Reading>;
+  private readonly cached = (loadState(runRecords.hostFileReadings) ?? {}) as Record<string, Reading>;
   private readonly found = new Map<string, { readonly stats: Stats; readonly reading: Reading }>();
   private readonly realDirectories = new Map<string, string | undefined>();
   private readonly names = accountNames();
@@ -135,7 +133,7 @@ export class LocalFiles {
   /** Keeps the readings for the next run. Never throws. */
   remember(): void {
     const readings = [...this.found].map(([path, { reading }]) => [path, reading]);
-    if (this.hasRead) tryCall(() => storeState(cacheName, Object.fromEntries(readings)));
+    if (this.hasRead) tryCall(() => storeState(runRecords.hostFileReadings, Object.fromEntries(readings)));
   }
 
   private stats(path: string): Stats | undefined {

@@ -1,8 +1,7 @@
 import { statSync } from 'node:fs';
-import { join } from 'node:path';
 import { uptimeSeconds } from '../../host/clock';
 import { changeStamp } from '../../host/files/fingerprint';
-import { dropState, loadState, runStateDirectory, storeState } from '../../host/run-state';
+import { dropState, loadState, recordFile, runFiles, runRecords, storeState } from '../../host/run-state';
 import type { Deadline } from '../../ocf/deadline';
 import { tryCall } from '../../ocf/failure';
 import { dataSetInUse } from '../../xcat/attached-data';
@@ -18,7 +17,6 @@ export const fileTables = [...tablesWithPaths, 'policy'];
 
 /** A table that was changed without xCAT is read again after this time. */
 const maxAgeSeconds = 3600;
-const stateName = 'file-tables';
 
 interface Copy {
   /** Identifies this node's period as the active one. */
@@ -33,23 +31,18 @@ interface TableCopy {
   readonly uptime: number;
 }
 
-/** With the name of a table appended, the file that xCAT touches after it has changed that table. */
-export function markPrefix(): string {
-  return join(runStateDirectory(), 'changed-table.');
-}
-
 /** The files that change when the copy does, or has to. */
 export function fileTableSignals(): string[] {
-  return [join(runStateDirectory(), `${stateName}.json`), ...fileTables.map((table) => markPrefix() + table)];
+  return [recordFile(runRecords.fileTables), ...fileTables.map(runFiles.changedTable)];
 }
 
 function markOf(table: string): string {
-  return tryCall(() => changeStamp(statSync(markPrefix() + table))) ?? '';
+  return tryCall(() => changeStamp(statSync(runFiles.changedTable(table)))) ?? '';
 }
 
 function loadCopy(): Copy {
   const since = dataSetInUse()?.since;
-  const copy = loadState(stateName) as Copy | undefined;
+  const copy = loadState(runRecords.fileTables) as Copy | undefined;
   return copy && copy.since === since ? copy : { since, tables: {} };
 }
 
@@ -60,7 +53,7 @@ export function copiedFileTables(): TableRows {
 
 /** For a change that bypasses xCAT. All tables are then read again. Throws system errors. */
 export function forgetFileTables(): void {
-  dropState(stateName);
+  dropState(runRecords.fileTables);
 }
 
 /** The tables of the copy that xCAT has changed since. */
@@ -84,6 +77,7 @@ export async function copyFileTables(names: readonly string[], deadline: Deadlin
     }
   } finally {
     const copy = loadCopy();
-    if (Object.keys(read).length > 0) storeState(stateName, { ...copy, tables: { ...copy.tables, ...read } });
+    if (Object.keys(read).length > 0)
+      storeState(runRecords.fileTables, { ...copy, tables: { ...copy.tables, ...read } });
   }
 }

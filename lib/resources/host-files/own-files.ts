@@ -1,7 +1,7 @@
 import { mkdirSync } from 'node:fs';
 import { isBelow } from '../../host/files/paths';
 import { takeLock } from '../../host/lock';
-import { runStateDirectory } from '../../host/run-state';
+import { locks, runStateDirectory } from '../../host/run-state';
 import { type Deadline, pollUntil } from '../../ocf/deadline';
 import { tryCall } from '../../ocf/failure';
 import { xcatRoot } from '../../xcat/layout';
@@ -47,7 +47,7 @@ export async function ownFileReader(
 /** Runs `work` while no other process settles or copies the files. @throws Error at the deadline. */
 export async function withHostFilesLock<T>(deadline: Deadline, work: () => Promise<T>): Promise<T> {
   mkdirSync(runStateDirectory(), { recursive: true, mode: 0o700 });
-  const take = () => tryCall(() => takeLock(`${runStateDirectory()}/host-files.lock`));
+  const take = () => tryCall(() => takeLock(locks.hostFiles()));
   const release = await pollUntil(take, Boolean, deadline, 20);
   if (!release) throw new Error("another process is still working on the management node's files");
   return work().finally(release);

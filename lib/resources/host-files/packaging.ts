@@ -4,7 +4,7 @@ import { readLocalBytes } from '../../host/files/local-file';
 import { isBelow } from '../../host/files/paths';
 import { isPackageLock, packageDatabases, packagedDigests } from '../../host/packages';
 import { allProcesses, openFiles } from '../../host/programs/processes';
-import { loadState, storeState } from '../../host/run-state';
+import { loadState, runRecords, storeState } from '../../host/run-state';
 import type { Deadline } from '../../ocf/deadline';
 import { tryCall } from '../../ocf/failure';
 import { versionFile, xcatRoot } from '../../xcat/layout';
@@ -19,7 +19,6 @@ interface Answer {
   readonly digests: Readonly<Record<string, string>>;
 }
 
-const cacheName = 'host-file-packages';
 const alwaysAsked = [xcatRoot, '/etc'];
 
 /** Returns a function that tells what the package manager says of one of these paths. @throws Failure as runOk. */
@@ -59,13 +58,13 @@ export async function packagedInXcat(deadline: Deadline): Promise<Set<string>> {
 async function askPackageManager(paths: readonly string[], deadline: Deadline): Promise<Answer> {
   const stamps = packageDatabases.map((path) => tryCall(() => changeStamp(statSync(path)))).join();
   const asked = paths.filter((path) => !isBelow(path, alwaysAsked));
-  const cached = loadState(cacheName) as Answer | undefined;
+  const cached = loadState(runRecords.hostFilePackages) as Answer | undefined;
   const covered = new Set(cached?.asked);
   if (cached?.stamps === stamps && asked.every((path) => covered.has(path))) return cached;
   const wanted = new Set(asked);
   const digests = await packagedDigests((path) => wanted.has(path) || isBelow(path, alwaysAsked), deadline);
   const answer = { stamps, asked, digests };
-  tryCall(() => storeState(cacheName, answer));
+  tryCall(() => storeState(runRecords.hostFilePackages, answer));
   return answer;
 }
 

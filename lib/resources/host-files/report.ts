@@ -1,7 +1,6 @@
-import { join } from 'node:path';
 import { failureCause, run } from '../../host/programs/run';
 import { selfCommand } from '../../host/programs/self';
-import { dropState, loadState, runStateDirectory, storeState } from '../../host/run-state';
+import { dropState, loadState, runFiles, runRecords, storeState } from '../../host/run-state';
 import { sharedStorage } from '../../host/storage/storage';
 import { rememberStuckChild } from '../../host/storage/stuck-child';
 import type { Deadline } from '../../ocf/deadline';
@@ -33,7 +32,7 @@ export type Choice = 'keep' | 'take';
 
 /** The administrator appends the names of unsettled files to this file. The next run consumes it. */
 export function choiceFile(choice: Choice): string {
-  return join(runStateDirectory(), { keep: 'keep-own-files', take: 'take-saved-files' }[choice]);
+  return choice === 'keep' ? runFiles.keepOwnFiles() : runFiles.takeSavedFiles();
 }
 
 /** What is wrong on the active node. */
@@ -45,21 +44,15 @@ export interface Report {
   readonly failure?: string | undefined;
 }
 
-const reportName = 'unsettled-files';
-
-/** Exists only while something is wrong, so that xcatd need not ask otherwise. */
-export function reportFile(): string {
-  return join(runStateDirectory(), `${reportName}.json`);
-}
-
 export function readReport(): Report {
-  return (loadState(reportName) as Report | undefined) ?? { unsettled: [] };
+  return (loadState(runRecords.unsettledFiles) as Report | undefined) ?? { unsettled: [] };
 }
 
 /** Throws system errors. */
 export function writeReport(report: Report): void {
-  if (report.unsettled.length > 0 || report.isUnchecked || report.failure) storeState(reportName, report);
-  else dropState(reportName);
+  if (report.unsettled.length > 0 || report.isUnchecked || report.failure)
+    storeState(runRecords.unsettledFiles, report);
+  else dropState(runRecords.unsettledFiles);
 }
 
 /** What the other hosts are told of the management node's files. */
@@ -98,15 +91,13 @@ export interface LastRun {
   readonly watched?: { readonly local: readonly string[]; readonly shared: readonly string[] } | undefined;
 }
 
-const lastRunName = 'host-files';
-
 export function readLastRun(): LastRun | undefined {
-  return loadState(lastRunName) as LastRun | undefined;
+  return loadState(runRecords.hostFilesLastRun) as LastRun | undefined;
 }
 
 /** Throws system errors. */
 export function writeLastRun(lastRun: LastRun): void {
-  storeState(lastRunName, lastRun);
+  storeState(runRecords.hostFilesLastRun, lastRun);
 }
 
 /** Has the files settled in a child process, unless this node does not own the data. Returns why that has failed. Never throws. */

@@ -1,5 +1,5 @@
 import { anyText, ifValid, number } from '../../host/files/json';
-import { dropState, loadState, storeState } from '../../host/run-state';
+import { dropState, loadState, runRecords, storeState } from '../../host/run-state';
 import type { SiteTable } from '../../xcat/client';
 import type { SavedState } from './saved-state';
 
@@ -7,8 +7,6 @@ import type { SavedState } from './saved-state';
 // node never reads the tables. The set-up saves the first copy, and the active node keeps it current.
 
 export const siteRecordName = 'site';
-/** The run-time record of the settings that this node has saved since it became active. */
-const memory = 'xcat-site-saved';
 
 /** Returns the saved settings, with xCAT's defaults for any that are missing. @throws Failure `storage-*`. */
 export async function readSavedSite(savedState: SavedState | undefined): Promise<SiteTable> {
@@ -20,20 +18,24 @@ export async function readSavedSite(savedState: SavedState | undefined): Promise
 /** @throws Failure `storage-*`; system errors. */
 export async function saveSite(site: SiteTable, savedState: SavedState): Promise<void> {
   await savedState.write(siteRecordName, site);
-  storeState(memory, site);
+  storeState(runRecords.savedSite, site);
 }
 
 /** The settings that this node has saved last, if any. Does not access the storage. */
 export function lastSavedSite(): SiteTable | undefined {
-  return ifValid<SiteTable>(loadState(memory), { master: anyText, xcatdPort: number, installPort: number });
+  return ifValid<SiteTable>(loadState(runRecords.savedSite), {
+    master: anyText,
+    xcatdPort: number,
+    installPort: number,
+  });
 }
 
 /** Whether the settings differ from those that this node has saved last. Does not access the storage. */
 export function differsFromSaved(site: SiteTable): boolean {
-  const saved = loadState(memory);
+  const saved = loadState(runRecords.savedSite);
   return saved !== undefined && JSON.stringify(saved) !== JSON.stringify(site);
 }
 
 export function forgetSavedSite(): void {
-  dropState(memory);
+  dropState(runRecords.savedSite);
 }

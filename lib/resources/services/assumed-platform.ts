@@ -1,4 +1,4 @@
-import { loadState, storeState } from '../../host/run-state';
+import { loadState, runRecords, storeState } from '../../host/run-state';
 import type { Log } from '../../ocf/log';
 import { databaseServers, dbServerPaths, serverEngines } from '../../xcat/database-servers';
 import { thisDistribution } from '../../xcat/distribution';
@@ -23,12 +23,10 @@ export function assumedPlatformText(): string | undefined {
   ].join('; ');
 }
 
-const memory = 'distribution';
-
 /** Logs the assumptions about this node, once per boot. Throws system errors. */
 export function logAssumedPlatform(log: Log): void {
   const { name, assumed } = thisDistribution();
-  if (!assumed || loadState(memory) === name) return;
+  if (!assumed || loadState(runRecords.assumedDistribution) === name) return;
   log.warning(assumedPlatformText() ?? '');
-  storeState(memory, name);
+  storeState(runRecords.assumedDistribution, name);
 }

@@ -5,6 +5,7 @@ import { anyList, ifValid } from '../../host/files/json';
 import { listDir, readLocalFile } from '../../host/files/local-file';
 import { ipFamily } from '../../host/network/ip-address';
 import { isInstalled, run, runOk, runToEnd } from '../../host/programs/run';
+import { runFiles } from '../../host/run-state';
 import { type SshdSettings, sshdRuns, sshdSettings, sshPortsAt } from '../../host/sshd';
 import { Deadline } from '../../ocf/deadline';
 import type { SavedState } from '../saved-state/saved-state';
@@ -20,8 +21,6 @@ const socketPort = 10922;
 const table = 'xcatha_ssh';
 /** The environment of xcatha-ssh@.service, in `sshDirectory`. */
 const settingsName = 'settings';
-/** Overrides HOST_KEYS there. Written whenever the socket starts, which it does with sshd. */
-const keyOptionsFile = '/run/xcatha-ssh-keys';
 const savedName = 'ssh-host-keys';
 const ruleLoadingLimitMs = 30_000;
 
@@ -94,16 +93,16 @@ export async function setSshAddresses(addresses: readonly string[], deadline: De
 export async function uninstallSsh(deadline: Deadline): Promise<void> {
   await run('systemctl', ['disable', '--now', sshSocket], { deadline });
   await run('systemctl', ['reset-failed', sshSocket], { deadline });
-  for (const path of [sshDirectory, keyOptionsFile]) rmSync(path, { recursive: true, force: true });
+  for (const path of [sshDirectory, runFiles.sshKeyOptions]) rmSync(path, { recursive: true, force: true });
 }
 
 /** Run by the socket once it listens. Where this fails, the socket is closed again. @throws Failure as runOk. */
 export async function loadSshNftRules(): Promise<void> {
   const deadline = Deadline.in(ruleLoadingLimitMs);
   const sshd = await sshdSettings(setting('HOST_KEYS'), deadline);
-  rmSync(keyOptionsFile, { force: true });
+  rmSync(runFiles.sshKeyOptions, { force: true });
   // Without the file, as when /run is full, clients only get a message.
-  await replaceFile(keyOptionsFile, `HOST_KEYS="${keyOptions(sshd).join(' ')}"\n`).catch(() => undefined);
+  await replaceFile(runFiles.sshKeyOptions, `HOST_KEYS="${keyOptions(sshd).join(' ')}"\n`).catch(() => undefined);
   await runOk('nft', ['--file', '-'], { input: sshNftRules(setting('ADDRESSES'), sshd), deadline });
 }
 

@@ -3,7 +3,7 @@ import { anyList, anyObject, type FieldTypes, flag, ifValid } from '../../host/f
 import { type Listener, listenersOfPids } from '../../host/network/ports';
 import { isAlive, type ProcessIdentity } from '../../host/programs/processes';
 import { unitProcesses } from '../../host/programs/unit-processes';
-import { dropState, loadState, PerResourceState, storeState } from '../../host/run-state';
+import { dropState, loadState, PerResourceState, runRecords, storeState } from '../../host/run-state';
 import type { SharedPath } from '../../host/storage/shared-path';
 import type { ActionContext } from '../../ocf/agent';
 import { dataSetInUse } from '../../xcat/attached-data';
@@ -95,7 +95,7 @@ class RunningMemory extends PerResourceState<StartedState> {
 }
 
 /** What each resource of the agent runs here, by its id in the cluster. `upgraded` supplies the other required fields. */
-export const startedState = new RunningMemory('services', 'xcat-services', {
+export const startedState = new RunningMemory(runRecords.startedServices, 'xcat-services', {
   services: anyList,
   site: anyObject,
   nfsRanBefore: flag,
@@ -107,8 +107,6 @@ export const startedState = new RunningMemory('services', 'xcat-services', {
 export function servesNfs({ nfs, services }: StartedState): boolean {
   return nfs ? nfs === 'serving' : services.some(({ name }) => name === 'nfs');
 }
-
-const siteMemory = 'xcat-site';
 
 /** The site settings read from xcatd, and whether site.master was wrong. */
 type CachedSite = Required<Pick<StartedState, 'site' | 'hasWrongMaster'>>;
@@ -126,7 +124,7 @@ export async function cacheSiteTable(
   if (master !== undefined)
     context.log.warning(`site.master is ${told.master || 'empty'}, not ${master}: no configuration is regenerated`);
   const learnt = { site: { ...told, master: master ?? told.master }, hasWrongMaster: master !== undefined };
-  storeState(siteMemory, learnt);
+  storeState(runRecords.siteFromXcatd, learnt);
   return learnt;
 }
 
@@ -148,7 +146,7 @@ export async function correctedMaster(
 
 /** Returns the site settings if they have been read from xcatd since this node became active. */
 export function cachedSite(): CachedSite | undefined {
-  return ifValid<CachedSite>(loadState(siteMemory), { site: anyObject, hasWrongMaster: flag });
+  return ifValid<CachedSite>(loadState(runRecords.siteFromXcatd), { site: anyObject, hasWrongMaster: flag });
 }
 
 /**
@@ -165,7 +163,7 @@ export async function saveRefreshedSite(site: SiteTable, savedState: SavedState)
 }
 
 export function forgetSite(): void {
-  dropState(siteMemory);
+  dropState(runRecords.siteFromXcatd);
   forgetSavedSite();
 }
 

@@ -9,6 +9,7 @@ import { commandLine, programName } from '../../host/programs/processes';
 import { signalProcesses } from '../../host/programs/signals';
 import { hasUnitFile } from '../../host/programs/unit-files';
 import { unitProcesses } from '../../host/programs/unit-processes';
+import { runFiles } from '../../host/run-state';
 import { type Deadline, waitUntil } from '../../ocf/deadline';
 import { Failure, tryCall } from '../../ocf/failure';
 import type { SiteTable } from '../../xcat/client';
@@ -19,7 +20,7 @@ import { portOwnerText, tftpPort, tftpUnit as unit, xcatdRunsTftp } from './xcat
 
 const program = '/usr/sbin/in.tftpd';
 const mapFile = '/etc/tftpmapfile4xcat.conf';
-const directory = '/run/xcatha-tftp';
+const directory = runFiles.tftpDirectory;
 const optionsFile = `${directory}/options`;
 const addressesFile = `${directory}/addresses`;
 /**

@@ -5,7 +5,7 @@ import { anyText } from '../../host/files/json';
 import { readLocalFile } from '../../host/files/local-file';
 import { linkTarget } from '../../host/files/paths';
 import { lockHolder, withLockOrTimeout } from '../../host/lock';
-import { PerResourceState } from '../../host/run-state';
+import { locks, PerResourceState, runRecords } from '../../host/run-state';
 import {
   type BlockDevice,
   blockDevice,
@@ -27,12 +27,13 @@ import { diskRecords, recordedDevice, type SeenDevice, seenAt } from './disk-rec
 /** A link to the guarded device. It is in /etc, because the boot needs it before /var is mounted. The packages' scripts read it too. */
 const guardLink = '/etc/xcatha.disk';
 const udevRuleFile = '/etc/udev/rules.d/99-xcatha-disk.rules';
-/** Keeps the flag from being set between the start of xcat-disk and the mount. */
-const lockFile = '/run/xcatha-disk.lock';
 const guardMs = 5000;
 
 /** The devices that may have our flag, by their numbers. The name of the disk can lead to another device at any time. */
-const flaggedDevices = new PerResourceState<SeenDevice>('flagged-device', '', { node: anyText, identity: anyText });
+const flaggedDevices = new PerResourceState<SeenDevice>(runRecords.flaggedDevice, '', {
+  node: anyText,
+  identity: anyText,
+});
 
 export function hasGuard(): boolean {
   return linkTarget(guardLink) !== undefined;
@@ -86,7 +87,7 @@ async function clearRecordedFlags(deadline: Deadline, except?: BlockDevice): Pro
 
 /** Clears the flag for a start of xcat-disk, which has been recorded. @throws Failure as runOk. */
 export async function liftGuard(path: string, deadline: Deadline): Promise<void> {
-  await withLockOrTimeout(lockFile, deadline.within(2 * guardMs), async () => {
+  await withLockOrTimeout(locks.diskGuard, deadline.within(2 * guardMs), async () => {
     const device = blockDevice(path);
     await clearRecordedFlags(deadline, device);
     if (device) await clearReadOnlyFlag(device, deadline);
@@ -106,8 +107,8 @@ function isStarted(): boolean {
 
 function unlessStarted<T>(work: (deadline: Deadline) => Promise<T>, deadline: Deadline): Promise<T | undefined> {
   const by = deadline.within(guardMs);
-  const isAllowed = () => lockHolder(lockFile) === process.pid && !isStarted();
-  return withLockOrTimeout(lockFile, by, async () => (isAllowed() ? work(by) : undefined));
+  const isAllowed = () => lockHolder(locks.diskGuard) === process.pid && !isStarted();
+  return withLockOrTimeout(locks.diskGuard, by, async () => (isAllowed() ? work(by) : undefined));
 }
 
 /** Whether updateGuard would change nothing. */
@@ -137,7 +138,7 @@ export async function updateGuard(path: string | undefined, deadline: Deadline):
 /** Clears the flag, and deletes what would set it again. @throws Failure as runOk; system errors. */
 export async function removeGuard(deadline: Deadline): Promise<void> {
   if (!hasGuard()) return;
-  await withLockOrTimeout(lockFile, deadline.within(2 * guardMs), async () => {
+  await withLockOrTimeout(locks.diskGuard, deadline.within(2 * guardMs), async () => {
     const device = guardedDevice();
     if (device) await clearReadOnlyFlag(device, deadline);
     await clearRecordedFlags(deadline);

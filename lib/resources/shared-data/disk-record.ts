@@ -2,7 +2,7 @@ import { statSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { anyText } from '../../host/files/json';
 import { readLocalFile } from '../../host/files/local-file';
-import { PerResourceState } from '../../host/run-state';
+import { PerResourceState, runRecords } from '../../host/run-state';
 import { type BlockDevice, blockDevice, hostUseText, isReadOnlyDevice } from '../../host/storage/block-device';
 import { type Mount, mountAt, readMounts, resolveSymlinks } from '../../host/storage/mounts';
 import { tryCall } from '../../ocf/failure';
@@ -30,7 +30,7 @@ export interface SeenDevice {
   readonly identity: string;
 }
 
-export const diskRecords = new PerResourceState<DiskRecord>('disk', 'xcat-disk', {
+export const diskRecords = new PerResourceState<DiskRecord>(runRecords.disk, 'xcat-disk', {
   directory: anyText,
   path: anyText,
 });

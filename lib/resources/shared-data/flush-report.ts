@@ -3,7 +3,7 @@ import { uptimeSeconds } from '../../host/clock';
 import { flag, ifValid, number } from '../../host/files/json';
 import { run } from '../../host/programs/run';
 import { startInBackground } from '../../host/programs/self';
-import { bootId, loadState, storeState } from '../../host/run-state';
+import { bootId, loadState, runRecords, storeState } from '../../host/run-state';
 import { mountOf, readMounts } from '../../host/storage/mounts';
 import { sharedStorage, storageTimeoutMs } from '../../host/storage/storage';
 import { Deadline, sleep, waitUntil } from '../../ocf/deadline';
@@ -46,17 +46,12 @@ const dayMs = 24 * 3600 * 1000;
 const storingMs = 30_000;
 const pauseMs = 1000;
 
-/** The name of a value in the run state, for one shared directory. */
-function nameFor(what: 'stopped' | 'flushed' | 'reported', directory: string): string {
-  return `xcatha-${what}${directory.replace(/[^\w.]/g, '-')}`;
-}
-
 export function reportPath(directory: string, node: string): string {
   return join(recordsDirectory(directory), `owner.flushed.${node}`);
 }
 
 function flushedUpTo(directory: string): number {
-  return Number(loadState(nameFor('flushed', directory)) ?? 0);
+  return Number(loadState(runRecords.flushedUpTo(directory)) ?? 0);
 }
 
 function ownReport(directory: string): string {
@@ -65,13 +60,13 @@ function ownReport(directory: string): string {
 
 /** The last release or flush, unless this node has claimed the directory since. Earlier releases remembered only the flush. */
 function reportedUpTo(directory: string): number {
-  return Number(loadState(nameFor('reported', directory)) ?? flushedUpTo(directory));
+  return Number(loadState(runRecords.reportedUpTo(directory)) ?? flushedUpTo(directory));
 }
 
 /** After a stop that has released the owner record. Never throws. */
 export async function publishOwnerRelease(directory: string, log: Log): Promise<void> {
   try {
-    storeState(nameFor('reported', directory), uptimeSeconds());
+    storeState(runRecords.reportedUpTo(directory), uptimeSeconds());
     await publishFlushReport(directory);
   } catch (error) {
     log.warning(`the release of ${directory} could not be reported to the cluster: ${errorText(error)}`);
@@ -85,11 +80,11 @@ export async function publishOwnerRelease(directory: string, log: Log): Promise<
 export async function withdrawFlushReport(directory: string, deadline: Deadline): Promise<void> {
   if (reportedUpTo(directory) === 0) return;
   if (pacemakerRuns()) await setAttribute(nodeAttributes.flushed(directory), `${bootId()}/0`, { deadline });
-  storeState(nameFor('reported', directory), 0);
+  storeState(runRecords.reportedUpTo(directory), 0);
 }
 
 function pendingStop(directory: string): UnreleasedStop | undefined {
-  const stop = ifValid<UnreleasedStop>(loadState(nameFor('stopped', directory)), { at: number, hangs: flag });
+  const stop = ifValid<UnreleasedStop>(loadState(runRecords.unreleasedStop(directory)), { at: number, hangs: flag });
   return stop && stop.at > flushedUpTo(directory) ? stop : undefined;
 }
 
@@ -114,7 +109,7 @@ export async function notePendingWrites(
       hangs: hangs || earlier?.hangs === true,
     };
     if (stop.hangs) await succeeds(setAttribute(nodeAttributes.pendingWrites, '1'));
-    storeState(nameFor('stopped', directory), stop);
+    storeState(runRecords.unreleasedStop(directory), stop);
     await startInBackground(['written', directory, node]);
   } catch (error) {
     log.warning(`the flush could not be started, so this node will be fenced: ${errorText(error)}`);
@@ -128,8 +123,8 @@ export async function flushPendingWrites(directory: string, node: string): Promi
   const isLatest = () => pendingStop(directory)?.at === stop.at;
   while (isLatest() && !(await flush(directory, stop))) await sleep(pauseMs);
   if (!isLatest()) return;
-  storeState(nameFor('reported', directory), stop.at);
-  storeState(nameFor('flushed', directory), stop.at);
+  storeState(runRecords.reportedUpTo(directory), stop.at);
+  storeState(runRecords.flushedUpTo(directory), stop.at);
   await Promise.all([
     publishFlushReport(directory),
     succeeds(deleteAttribute(nodeAttributes.pendingWrites)),

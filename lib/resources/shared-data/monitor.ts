@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { uptimeSeconds } from '../../host/clock';
 import { trimSlash } from '../../host/files/paths';
 import { shellWord } from '../../host/programs/shell-word';
-import { loadState, storeState } from '../../host/run-state';
+import { loadState, runRecords, storeState } from '../../host/run-state';
 import { linkReplacementAt } from '../../host/storage/replaced-link';
 import { detachedPaths } from '../../host/storage/shared-path';
 import { sharedStorage } from '../../host/storage/storage';
@@ -48,15 +48,15 @@ export async function renewOwnerRecord(set: AttachedData, record: OwnerRecord, c
   });
 }
 
-export const deviceVerdictName = 'device-verdict';
-
 /** "Degraded" where the data is not on the configured device. The CIB is read once for each start, since a new device restarts the group. */
 export async function wrongDeviceOutcome({ directory, since }: AttachedData): Promise<Outcome | undefined> {
-  let verdict = loadState(deviceVerdictName) as { since: number | undefined; reason: string | undefined } | undefined;
+  let verdict = loadState(runRecords.deviceVerdict) as
+    | { since: number | undefined; reason: string | undefined }
+    | undefined;
   if (!verdict || verdict.since !== since || verdict.reason) {
     const cib = await (await import('../../pacemaker/access.js')).readOnDiskCib().catch(() => undefined);
     verdict = { since, reason: cib && (await import('./wrong-device.js')).wrongDeviceText(cib, directory) };
-    tryCall(() => storeState(deviceVerdictName, verdict));
+    tryCall(() => storeState(runRecords.deviceVerdict, verdict));
   }
   return verdict.reason ? { code: ReturnCode.degraded, id: 'wrong-device', reason: verdict.reason } : undefined;
 }

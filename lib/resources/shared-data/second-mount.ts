@@ -1,5 +1,5 @@
 import { run } from '../../host/programs/run';
-import { loadState, storeState } from '../../host/run-state';
+import { loadState, runRecords, storeState } from '../../host/run-state';
 import { blockDevice, isMountOf } from '../../host/storage/block-device';
 import { singleNodeMount } from '../../host/storage/disk-holders';
 import { isSingleNodeFileSystem, readMounts } from '../../host/storage/mounts';
@@ -25,7 +25,6 @@ import { hostMountAt } from './disk-record';
 const queryMs = 5000;
 /** The CIB and systemd give whole seconds. */
 const toleranceSeconds = 2;
-const stateName = 'mount-verdict';
 
 /** Where this host has mounted the disk of the shared directory. */
 export function diskMountPoints(cib: Cib, directory: string): string[] {
@@ -55,9 +54,9 @@ export async function refuseSecondMount(directory: string, { node, isTrial, dead
   const mountedAt = cib && (await earliestMountTime(diskMountPoints(cib, directory), by));
   if (!cib || mountedAt === undefined) return;
   // The first verdict on a mount stands: a refresh erases the start from the CIB, and systemd can miss a quick unmount and mount.
-  const earlier = loadState(stateName) as Record<number, boolean> | undefined;
+  const earlier = loadState(runRecords.mountVerdict) as Record<number, boolean> | undefined;
   const isSecond = earlier?.[mountedAt] ?? mountedAt < earliestStartTime(cib, directory, node) - toleranceSeconds;
-  tryCall(() => storeState(stateName, { [mountedAt]: isSecond }));
+  tryCall(() => storeState(runRecords.mountVerdict, { [mountedAt]: isSecond }));
   if (!isSecond) return;
   const advice = 'see "A disk that was mounted twice" in the guide to storage';
   throw new Failure(

@@ -1,4 +1,4 @@
-import { loadState, storeState } from '../../host/run-state';
+import { loadState, runRecords, storeState } from '../../host/run-state';
 import { sharedStorage } from '../../host/storage/storage';
 import type { Deadline } from '../../ocf/deadline';
 import { Failure, tryCall } from '../../ocf/failure';
@@ -50,11 +50,6 @@ export async function proofOwnerStopped(owner: OwnerRecord, takeover: Takeover):
   return isFenced ? 'it has been fenced' : undefined;
 }
 
-/** The name in the run state of an owner's traces, as they were just after a start on this node had fenced it. */
-function fencedName(directory: string): string {
-  return `xcatha-fenced+${encodeURIComponent(directory)}`;
-}
-
 /** Changes when the owner claims the data again, or writes a heartbeat. @throws Failure `storage-*`. */
 async function tracesOf(directory: string, { node, boot, claim }: OwnerRecord, deadline: Deadline): Promise<string> {
   const heartbeat = await sharedStorage(directory, deadline).read(heartbeatPath(directory, node));
@@ -64,7 +59,7 @@ async function tracesOf(directory: string, { node, boot, claim }: OwnerRecord, d
 /** On a full /run, the fencing history remains as proof. @throws Failure `storage-*`. */
 async function rememberFencing(directory: string, owner: OwnerRecord, deadline: Deadline): Promise<void> {
   const traces = await tracesOf(directory, owner, deadline);
-  tryCall(() => storeState(fencedName(directory), traces));
+  tryCall(() => storeState(runRecords.fencedOwner(directory), traces));
 }
 
 /**
@@ -72,7 +67,7 @@ async function rememberFencing(directory: string, owner: OwnerRecord, deadline: 
  * that has shown a sign of life since. @throws Failure `storage-*`.
  */
 async function wasFencedByStart(directory: string, owner: OwnerRecord, deadline: Deadline): Promise<boolean> {
-  const fenced = loadState(fencedName(directory));
+  const fenced = loadState(runRecords.fencedOwner(directory));
   if (fenced === undefined || fenced !== (await tracesOf(directory, owner, deadline))) return false;
   return !(await reportsIoHang(owner.node, deadline));
 }

@@ -1,10 +1,9 @@
-import { join } from 'node:path';
 import { withLockOrTimeout } from '../../host/lock';
 import type { NicAddress } from '../../host/network/addresses';
 import { canonicalIp, ipFamily, isIPv4, networkAddress } from '../../host/network/ip-address';
 import { type PortRoute, setPortRoutes } from '../../host/network/port-routes';
 import { addressPart, networkContains, type Route, readRoutes, routeFinder } from '../../host/network/routes';
-import { loadState, runStateDirectory, storeState } from '../../host/run-state';
+import { loadState, locks, type RunRecord, runRecords, storeState } from '../../host/run-state';
 import type { ActionContext } from '../../ocf/agent';
 import { tryCall } from '../../ocf/failure';
 import { asWarning } from '../../ocf/log';
@@ -14,10 +13,6 @@ import { virtualAddressesHere } from './state';
 // reached. It goes by the destination, because psh and root's own ssh do not run under xcatd. A failure here is only logged.
 
 const ssh = { port: 22, table: 10_922 };
-/** In the run state: the addresses that are reached from this host's own. Until they are known, no route is made. */
-const exemptName = 'ssh-exempt';
-/** In the run state: xCAT's networks, as ADDRESS/PREFIX. Only those behind a router need to be known. */
-const networksName = 'ssh-networks';
 const failureText = 'ssh to the nodes may come from the wrong address, because its routes were not updated';
 
 /** For xcat-services: finds the exempt addresses, and makes or repairs the routes. */
@@ -25,7 +20,7 @@ export async function updateSshSource(context: ActionContext): Promise<void> {
   if (virtualAddressesHere().length === 0) return;
   try {
     const { clusterSshTargets } = await import('./ssh-exemptions.js');
-    storeState(exemptName, await clusterSshTargets(context.deadline));
+    storeState(runRecords.sshExemptions, await clusterSshTargets(context.deadline));
   } catch (error) {
     asWarning(context.log, failureText)(error);
   }
@@ -34,11 +29,11 @@ export async function updateSshSource(context: ActionContext): Promise<void> {
 
 /** Adapts the routes to the virtual addresses that are started now. The kernel would keep a route whose source address is gone. */
 export async function rerouteSsh({ deadline, log }: ActionContext): Promise<void> {
-  if (loadState(exemptName) === undefined) return;
-  await withLockOrTimeout(join(runStateDirectory(), 'ssh-routes.lock'), deadline.within(5000), async () => {
+  if (loadState(runRecords.sshExemptions) === undefined) return;
+  await withLockOrTimeout(locks.sshRoutes(), deadline.within(5000), async () => {
     const virtual = virtualAddressesHere();
     const main = virtual.length === 0 ? [] : await readRoutes(deadline);
-    const routes = sshRoutes(virtual, main, storedList(networksName), storedList(exemptName));
+    const routes = sshRoutes(virtual, main, storedList(runRecords.sshNetworks), storedList(runRecords.sshExemptions));
     for (const family of [4, 6] as const) {
       const ofFamily = routes.filter(({ to }) => ipFamily(addressPart(to)) === family);
       await setPortRoutes(ssh, family, ofFamily, deadline);
@@ -48,10 +43,10 @@ export async function rerouteSsh({ deadline, log }: ActionContext): Promise<void
 
 /** Both hosts note xCAT's networks when they are compared, so that a takeover need not ask xCAT. Never throws. */
 export function noteNodeNetworks(networks: readonly string[]): void {
-  tryCall(() => storeState(networksName, networks));
+  tryCall(() => storeState(runRecords.sshNetworks, networks));
 }
 
-function storedList(name: string): string[] {
+function storedList(name: RunRecord): string[] {
   const list = loadState(name);
   return Array.isArray(list) ? list : [];
 }

@@ -4,7 +4,7 @@ import { type NameSetting, nameSettings } from '../../host/names/name-service';
 import { resolvFile } from '../../host/names/resolver';
 import type { NicAddress } from '../../host/network/addresses';
 import { ipFamily } from '../../host/network/ip-address';
-import { PerResourceState } from '../../host/run-state';
+import { PerResourceState, runRecords } from '../../host/run-state';
 
 /** What the start of a virtual address chose and did, for later actions until the next boot. */
 export interface VipState {
@@ -24,7 +24,7 @@ export interface VipState {
   readonly holdMs?: number;
 }
 
-export const vipState = new PerResourceState<VipState>('vip', 'xcat-vip', { address: anyObject });
+export const vipState = new PerResourceState<VipState>(runRecords.virtualAddress, 'xcat-vip', { address: anyObject });
 
 /**
  * Returns the name resolution settings of an address. Earlier addresses of the same family, above all the main one, take precedence: their

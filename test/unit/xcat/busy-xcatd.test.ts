@@ -1,5 +1,6 @@
 import { type Test, test } from 'tap';
 import * as processes from '../../../lib/host/programs/processes';
+import { runRecords } from '../../../lib/host/run-state';
 import * as deadlines from '../../../lib/ocf/deadline';
 import { fakeClock } from '../fake-clock';
 
@@ -48,6 +49,7 @@ function silentXcatd(t: Test, changes = {}) {
   };
   const standstill = t.mockRequire('../../../lib/host/stall', {
     '../../../lib/host/run-state': {
+      runRecords,
       loadState: (name) => state.get(name),
       storeState: (name, value) => state.set(name, value),
       dropState: (name) => state.delete(name),

@@ -1,4 +1,4 @@
-import { deletePropertySet, putPropertySet } from '../../../cluster/property-set';
+import { deletePropertySet, propertySets, putPropertySet } from '../../../cluster/property-set';
 import { anyText, anything, fields, optional, requireValid } from '../../../host/files/json';
 import { run } from '../../../host/programs/run';
 import { Deadline } from '../../../ocf/deadline';
@@ -11,7 +11,6 @@ import { decrypt, deflateJson, encrypterFor, inflateJson, messageText, newKeys, 
 // writer's ACLs on property sets. It does not on node attributes: pacemaker-attrd accepts an update from any member of haclient, and writes
 // it to the CIB as the user who first used the attribute's name.
 
-const prefix = 'xcatha-relay';
 const toolMs = 15_000;
 /** The exit code of crm_attribute if there is no such attribute. */
 const noMatch = 105;
@@ -93,17 +92,17 @@ async function answerTo(message: string, work: (request: Buffer) => Promise<unkn
 }
 
 async function write(node: string, message: string): Promise<void> {
-  await putPropertySet(`${prefix}-${node}`, { message });
+  await putPropertySet(propertySets.relay(node), { message });
 }
 
 /** Deletes a node's message. Errors are ignored, since the active node cleans up leftovers. */
 async function remove(node: string): Promise<void> {
-  await deletePropertySet(`${prefix}-${node}`).catch(() => undefined);
+  await deletePropertySet(propertySets.relay(node)).catch(() => undefined);
 }
 
 /** Returns a node's message, or an empty string if it has none. @throws Failure `cluster-refused`. */
 async function read(node: string): Promise<string> {
-  const words = ['--type', 'crm_config', '--name', `${prefix}-${node}-message`, '--query', '--quiet'];
+  const words = ['--type', 'crm_config', '--name', `${propertySets.relay(node)}-message`, '--query', '--quiet'];
   const result = await run('crm_attribute', words, { timeoutMs: toolMs });
   if (result.code !== 0 && result.code !== noMatch) throw toolFailure('crm_attribute', result);
   return result.code === 0 ? result.stdout.trim() : '';

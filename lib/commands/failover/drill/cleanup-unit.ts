@@ -2,10 +2,11 @@ import { lockHolder } from '../../../host/lock';
 import { findProcesses } from '../../../host/programs/process-search';
 import { runOk } from '../../../host/programs/run';
 import { selfCommand } from '../../../host/programs/self';
+import { locks } from '../../../host/run-state';
 import { Deadline, waitUntil } from '../../../ocf/deadline';
 import { queryCib } from '../../../pacemaker/access';
 import { classifyMoves, clearMove, hasRecordedConstraint } from '../constraint';
-import { lockFile, withFailoverLock } from '../failover';
+import { withFailoverLock } from '../failover';
 
 // A drill may run unattended, and cannot clear its move constraint if it is killed. A transient unit outside the login session does that.
 
@@ -31,7 +32,7 @@ export async function startCleanupUnit(): Promise<void> {
 export async function cleanUpAfterDrill(log: (line: string) => void): Promise<void> {
   // The command that sets the constraint outlives a drill that is killed.
   const hasEnded = (): boolean =>
-    lockHolder(lockFile) === undefined &&
+    lockHolder(locks.failover) === undefined &&
     findProcesses((words) => /^crm_resource --(move|ban) /.test(words)).length === 0;
   await waitUntil(hasEnded, Deadline.in(Number.POSITIVE_INFINITY), 1000);
   if (!hasRecordedConstraint()) return;

@@ -1,5 +1,5 @@
 import { type Step, StepPlan } from '../../../changes/runner/step';
-import { deletePropertySet, readPropertySet } from '../../../cluster/property-set';
+import { deletePropertySet, propertySets, readPropertySet } from '../../../cluster/property-set';
 import type { OptionTexts } from '../../../options';
 import { queryCib } from '../../../pacemaker/access';
 import type { Cib } from '../../../pacemaker/cib';
@@ -8,11 +8,9 @@ import { optionKey, optionRowsHaving } from '../read-options';
 // Earlier releases registered the group with the last node. Until then, release e528c78 kept the first node's options in a property set,
 // under the keys of /etc/xcatha.conf. The values of a repeated option are numbered: fence-1, fence-2.
 
-export const pendingSetupId = 'xcatha-setup';
-
 /** The options in that set; undefined if the cluster has none. */
 export function readPendingOptions(cib: Cib): OptionTexts | undefined {
-  const values = readPropertySet(cib, pendingSetupId);
+  const values = readPropertySet(cib, propertySets.pendingOptions);
   if (!values) return undefined;
   return Object.fromEntries(
     optionRowsHaving('remembered').map(([name, row]) => {
@@ -33,12 +31,12 @@ export const deleteOldOptionsStep: Step = {
   title: () => 'the options that an earlier release left in the cluster are deleted',
 
   async check() {
-    if (!readPropertySet(await queryCib(), pendingSetupId)) return StepPlan.unneeded('there are none');
-    return StepPlan.todo(`delete the property set ${pendingSetupId}`);
+    if (!readPropertySet(await queryCib(), propertySets.pendingOptions)) return StepPlan.unneeded('there are none');
+    return StepPlan.todo(`delete the property set ${propertySets.pendingOptions}`);
   },
 
-  run: () => deletePropertySet(pendingSetupId),
+  run: () => deletePropertySet(propertySets.pendingOptions),
 
   /** Only the step of release e528c78, which wrote the set, leaves a memo. */
-  undo: () => deletePropertySet(pendingSetupId),
+  undo: () => deletePropertySet(propertySets.pendingOptions),
 };

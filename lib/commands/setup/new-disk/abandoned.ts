@@ -2,7 +2,7 @@ import { hasDiskMounts, unmountDisks } from '../../../changes/transfer/disk-copy
 import { deleteDiskConstraints, diskChangeXpath, nodeChangingDisk } from '../../../cluster/change/new-disk';
 import { mayTimerAct } from '../../../cluster/state/retry-conditions';
 import { lockHolder, withLock } from '../../../host/lock';
-import { lockFile } from '../../../journal/journal';
+import { locks } from '../../../host/run-state';
 import { queryCib, runTool, thisNode } from '../../../pacemaker/access';
 import { clusterState } from '../../../pacemaker/crm-mon';
 
@@ -15,8 +15,8 @@ const unmountMs = 20_000;
 export async function watchDiskChange(log: (line: string) => void): Promise<void> {
   const hasBegun =
     hasDiskMounts() || (await runTool('cibadmin', ['--query', '--xpath', diskChangeXpath], {})).code === 0;
-  if (!hasBegun || lockHolder(lockFile) !== undefined) return;
-  await withLock(lockFile, async () => {
+  if (!hasBegun || lockHolder(locks.setup) !== undefined) return;
+  await withLock(locks.setup, async () => {
     const cib = await queryCib();
     if (!(await mayTimerAct(cib, nodeChangingDisk(cib)))) await unmountDisks(unmountMs);
     else if (await endAbandonedChange())

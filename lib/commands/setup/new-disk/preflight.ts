@@ -5,7 +5,6 @@ import {
   dataSetOnNewDisk,
   entriesOf,
   mountDisk,
-  newDiskMount,
   reclaimablePaths,
   stagingName,
   unmountDisks,
@@ -15,6 +14,7 @@ import type { FileSystemRequest } from '../../../cluster/configuration/storage';
 import { readClusterStatus } from '../../../cluster/state/status';
 import { shortListText } from '../../../findings/finding';
 import { entryExists } from '../../../host/files/paths';
+import { runFiles } from '../../../host/run-state';
 import { blockDevice, isMountOf } from '../../../host/storage/block-device';
 import { freeSpace, type TreeSize } from '../../../host/storage/directory';
 import { readFileSystemIdentity } from '../../../host/storage/file-system-identity';
@@ -88,11 +88,11 @@ export async function examineContent(
   wanted: FileSystemRequest,
 ): Promise<Pick<DiskChange, 'size' | 'isNewer' | 'lastUse'>> {
   if (await hasNewerCopy(context, wanted))
-    return { size: undefined, isNewer: true, lastUse: await lastUseText(newDiskMount) };
+    return { size: undefined, isNewer: true, lastUse: await lastUseText(runFiles.newDiskMount) };
   const dataSet = dataSetOnNewDisk(context.set);
   const lastUse = dataSet && (await lastUseText(dataSet));
   const size = await totalSize([context.directory]);
-  const free = await freeSpace(newDiskMount, Deadline.in(queryMs));
+  const free = await freeSpace(runFiles.newDiskMount, Deadline.in(queryMs));
   const reused = await totalSize(reclaimablePaths(context));
   const expectedSpace = { bytes: free.bytes + reused.bytes, inodes: free.inodes && free.inodes + reused.inodes };
   const lack = await spaceProblem({ ...context, directory: wanted.device, expectedSpace }, size);
@@ -137,12 +137,12 @@ async function requireSeparateDisks(old: FileSystemRequest, disk: NewDisk, node:
 /** Whether the mounted new disk has a newer copy of the data than the shared directory. @throws Refusal if it has any other data. */
 export async function hasNewerCopy({ directory, set }: SetupContext, { device }: FileSystemRequest): Promise<boolean> {
   const deadline = Deadline.in(queryMs);
-  const names = entriesOf(newDiskMount);
-  const isUnfinished = names.includes(stagingName(set)) && !entryExists(recordsDirectory(newDiskMount));
+  const names = entriesOf(runFiles.newDiskMount);
+  const isUnfinished = names.includes(stagingName(set)) && !entryExists(recordsDirectory(runFiles.newDiskMount));
   if (names.length === 0 || isUnfinished) return false;
-  if ((await readManifest(newDiskMount, deadline))?.set !== set)
+  if ((await readManifest(runFiles.newDiskMount, deadline))?.set !== set)
     refuse(`${device} holds other data (${shortListText(names)}): give an empty file system`);
-  const [there, here] = [await readOwner(newDiskMount, deadline), await readOwner(directory, deadline)];
+  const [there, here] = [await readOwner(runFiles.newDiskMount, deadline), await readOwner(directory, deadline)];
   const isRefused = isOlderCopy(here, (await lastServed(deadline))?.generation ?? 0);
   // Unless it is refused, a copy without a generation is being served by an earlier release, or has been accepted on purpose.
   if (here?.generation === undefined && !isRefused && there?.generation !== undefined)

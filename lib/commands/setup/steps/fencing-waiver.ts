@@ -1,6 +1,6 @@
 import { type SetupContext, type Step, StepPlan } from '../../../changes/runner/step';
-import { hasWaiver, waiverId } from '../../../cluster/fencing/waiver';
-import { deletePropertySet, putPropertySet } from '../../../cluster/property-set';
+import { hasWaiver } from '../../../cluster/fencing/waiver';
+import { deletePropertySet, propertySets, putPropertySet } from '../../../cluster/property-set';
 import { queryCib } from '../../../pacemaker/access';
 
 /** Records an explicit --no-fencing, and withdraws that once the cluster has fencing. Like the registration, it is not rolled back. */
@@ -14,11 +14,13 @@ export const fencingWaiverStep: Step = {
     const isRecorded = hasWaiver(await queryCib());
     if (options.fencing && !isRecorded) return StepPlan.unneeded('it has fencing');
     if (!options.fencing && isRecorded) return StepPlan.done('--no-fencing is recorded');
-    return StepPlan.todo(`${isRecorded ? 'delete' : 'add'} the property set ${waiverId}`);
+    return StepPlan.todo(`${isRecorded ? 'delete' : 'add'} the property set ${propertySets.noFencing}`);
   },
 
   run: ({ context }) =>
-    context.options.fencing ? deletePropertySet(waiverId) : putPropertySet(waiverId, { accepted: 'true' }),
+    context.options.fencing
+      ? deletePropertySet(propertySets.noFencing)
+      : putPropertySet(propertySets.noFencing, { accepted: 'true' }),
 };
 
 /** On a registered group, the option may have been inferred from the cluster's property. */

@@ -4,8 +4,7 @@ import { type RemovalStep, type SetupContext, type Step, StepPlan } from '../../
 import { removeFromStorage } from '../../../changes/transfer/file-operations';
 import { leaveSharedDirectory } from '../../../changes/transfer/leaving';
 import { unpinStorage } from '../../../cluster/change/storage-pin';
-import { backupRunsId, lastBackupId } from '../../../cluster/last-backup';
-import { deleteDataSetProperties } from '../../../cluster/property-set';
+import { deleteDataSetProperties, propertySets } from '../../../cluster/property-set';
 import { extraVipsToRecord } from '../../../features/extra-vips/steps';
 import { discardOriginalFiles } from '../../../host/files/original-files';
 import { isActive, startTriggers, stopTrigger } from '../../../host/programs/units';
@@ -26,7 +25,6 @@ import { localSetId, writeLocalSetId } from '../../../xcat/records/local-data-se
 import { latestNodeList } from '../../../xcat/records/management-hosts';
 import { type NodeRecord, nodeRecordFile } from '../../../xcat/records/node-record';
 import { nightlyTimer } from '../../settings/nightly-backup';
-import { pendingSetupId } from '../compat/pending-options';
 import { planNightlyBackup } from '../nightly-backup';
 import { putNodeRecord } from '../node-records';
 import { recordedOptions } from '../resolve-options';
@@ -153,10 +151,10 @@ export const leaveDataSetStep: RemovalStep = {
     const { directory, journal } = context;
     if (await leaveSharedDirectory(context)) say(copyNotice(directory));
     await unpinStorage(context.node);
-    await deleteDataSetProperties(pendingSetupId, context.set);
-    await deleteDataSetProperties(backupRunsId, context.set);
+    await deleteDataSetProperties(propertySets.pendingOptions, context.set);
+    await deleteDataSetProperties(propertySets.backupRuns, context.set);
     // Without the storage, a restore may follow.
-    if (!context.withoutStorage) await deleteDataSetProperties(lastBackupId, context.set);
+    if (!context.withoutStorage) await deleteDataSetProperties(propertySets.lastBackup, context.set);
     await endDutiesOfMember();
     await clearFailedDrill(context.node);
     discardOriginalFiles();

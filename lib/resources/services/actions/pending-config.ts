@@ -1,4 +1,5 @@
 import { withLockOrTimeout } from '../../../host/lock';
+import { locks } from '../../../host/run-state';
 import type { SharedPath } from '../../../host/storage/shared-path';
 import { errorText } from '../../../ocf/failure';
 import type { Log } from '../../../ocf/log';
@@ -25,7 +26,7 @@ export function generateConfigurations(
   savedState: SavedState | undefined,
   context: RetryContext,
 ): Promise<ReadonlyMap<ServiceName, unknown>> {
-  return withLockOrTimeout('/run/xcatha-making.lock', context.deadline, async () => {
+  return withLockOrTimeout(locks.generateConfig, context.deadline, async () => {
     const problems = new Map<ServiceName, unknown>();
     for (const resource of startedState.resources()) {
       const state = startedState.recall(resource);

@@ -1,7 +1,7 @@
 import { announceIfSlow } from '../../../host/action-waits';
 import { anyText, ifValid } from '../../../host/files/json';
 import { identityOf, isAlive, type ProcessIdentity } from '../../../host/programs/processes';
-import { dropState, loadState, storeState } from '../../../host/run-state';
+import { dropState, loadState, runRecords, storeState } from '../../../host/run-state';
 import { hasStalled } from '../../../host/stall';
 import type { ActionContext } from '../../../ocf/agent';
 import type { Deadline } from '../../../ocf/deadline';
@@ -68,17 +68,15 @@ interface Retry {
   readonly text: string;
 }
 
-const name = 'retrying';
-
 /** Records what this process is retrying, for the status command; undefined clears it. Never throws, so that it cannot fail a start. */
 function recordRetry(text: string | undefined): void {
   // If /run is full, the message is in the system log anyway.
-  if (text === undefined) tryCall(() => dropState(name));
-  else tryCall(() => storeState(name, { process: identityOf(process.pid), text } satisfies Retry));
+  if (text === undefined) tryCall(() => dropState(runRecords.serviceRetry));
+  else tryCall(() => storeState(runRecords.serviceRetry, { process: identityOf(process.pid), text } satisfies Retry));
 }
 
 /** Describes what an agent on this node is retrying. Returns undefined if none is. */
 export function currentRetryText(): string | undefined {
-  const retry = ifValid<Retry>(loadState(name), { text: anyText });
+  const retry = ifValid<Retry>(loadState(runRecords.serviceRetry), { text: anyText });
   return retry?.process && isAlive(retry.process) ? retry.text : undefined;
 }

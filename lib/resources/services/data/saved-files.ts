@@ -1,6 +1,7 @@
 import { withLockOrTimeout } from '../../../host/lock';
 import { hostsFile } from '../../../host/names/hosts-file';
 import type { VirtualAddress } from '../../../host/network/virtual-address';
+import { locks } from '../../../host/run-state';
 import type { Deadline } from '../../../ocf/deadline';
 import type { Log } from '../../../ocf/log';
 import { readSite, type SiteTable } from '../../../xcat/client';
@@ -80,9 +81,6 @@ interface RoleFile {
   /** For a removal, on the node that keeps xCAT. Returns what to tell the administrator. */
   readonly makePermanent?: (savedState: SavedState, log: Log, virtual: readonly VirtualAddress[]) => Promise<string[]>;
 }
-
-/** Without it, a process that has read an older text could save it last. */
-const savingLock = '/run/xcatha-saving.lock';
 
 export const savedFiles: readonly RoleFile[] = [
   // First, because its removal makes room on a full disk.
@@ -186,7 +184,7 @@ export async function saveStateFiles(occasion: Occasion, node: ActiveNode): Prom
 
 function saveFinishedHosts({ site, savedState }: ActiveNode): Promise<unknown> {
   const { deadline } = savedState;
-  return withLockOrTimeout(savingLock, deadline, async () =>
+  return withLockOrTimeout(locks.saveFiles, deadline, async () =>
     saveHostsEntries(site, savedState, await readHostsWhenIdle(deadline)),
   );
 }
@@ -198,7 +196,7 @@ async function saveCurrentSite({ site: { master }, savedState }: ActiveNode): Pr
 }
 
 function saveFilesWithLock({ services, savedState }: ActiveNode): Promise<void> {
-  return withLockOrTimeout(savingLock, savedState.deadline, () => saveServiceFiles(services, savedState));
+  return withLockOrTimeout(locks.saveFiles, savedState.deadline, () => saveServiceFiles(services, savedState));
 }
 
 async function saveAllRootKeys({ savedState }: ActiveNode): Promise<void> {

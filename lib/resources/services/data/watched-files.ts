@@ -5,7 +5,7 @@ import { hostsFile } from '../../../host/names/hosts-file';
 import { reloadUnitsIfChanged } from '../../../host/programs/owned-units';
 import { escapeUnitPath, type Trigger } from '../../../host/programs/unit-files';
 import { startTriggers, stopTrigger } from '../../../host/programs/units';
-import { dropState, loadState, storeState } from '../../../host/run-state';
+import { dropState, loadState, runRecords, storeState } from '../../../host/run-state';
 import { readMounts, resolveMount } from '../../../host/storage/mounts';
 import type { Deadline } from '../../../ocf/deadline';
 import { tryCall } from '../../../ocf/failure';
@@ -30,10 +30,6 @@ import { startedState } from '../started-services';
 const mainUnit = 'xcatha-carry.path';
 /** The units of the other files, as a pattern for systemctl. */
 const otherUnits = 'xcatha-carry@*.path';
-/** In the run state: the files whose units have been started. */
-const watchedName = 'watched-files';
-/** In the run state: the stamps that the files had before they were last saved. */
-const stampsName = 'saved-stamps';
 
 /** A file on the shared storage needs no saving, and neither an agent nor systemd must access it, even through a link. */
 export function watchedFiles(): string[] {
@@ -62,14 +58,14 @@ export async function startWatching(deadline: Deadline): Promise<void> {
     .filter((path) => path !== hostsFile)
     .map((path): Trigger => `xcatha-carry@${escapeUnitPath(path)}.path`);
   await startTriggers([mainUnit, ...instances], deadline);
-  storeState(watchedName, files);
+  storeState(runRecords.watchedFiles, files);
 }
 
 /** Throws system errors. */
 export async function stopWatching(deadline: Deadline): Promise<void> {
   await stopTrigger(mainUnit, deadline, [otherUnits]);
-  dropState(watchedName);
-  dropState(stampsName);
+  dropState(runRecords.watchedFiles);
+  dropState(runRecords.savedStamps);
 }
 
 /** Whether this node has restored the saved state, and so has to keep it current. */
@@ -79,7 +75,7 @@ function isSavingHere(): boolean {
 
 /** Whether the active node lacks a file's unit: an earlier release has started the resource, or site.bindconf has changed. */
 export function hasOutdatedWatches(): boolean {
-  return isSavingHere() && JSON.stringify(loadState(watchedName)) !== JSON.stringify(watchedFiles());
+  return isSavingHere() && JSON.stringify(loadState(runRecords.watchedFiles)) !== JSON.stringify(watchedFiles());
 }
 
 /** Starts the missing units. A running path unit takes its new definition from the reload. @throws Failure as runOk; system errors. */
@@ -97,9 +93,9 @@ export function fileStamps(): string {
 
 /** `stamps` must have been taken before the files were read. Throws system errors. */
 export function recordAsSaved(stamps: string): void {
-  storeState(stampsName, stamps);
+  storeState(runRecords.savedStamps, stamps);
 }
 
 export function hasUnsavedFiles(): boolean {
-  return isSavingHere() && loadState(stampsName) !== fileStamps();
+  return isSavingHere() && loadState(runRecords.savedStamps) !== fileStamps();
 }

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { anyObject, anyText, ifValid } from '../../../host/files/json';
 import { withLockOrTimeout } from '../../../host/lock';
-import { bootId } from '../../../host/run-state';
+import { bootId, locks } from '../../../host/run-state';
 import type { SiteTable } from '../../../xcat/client';
 import type { SavedState } from '../../saved-state/saved-state';
 import type { ServiceName } from '../catalogue';
@@ -48,8 +48,7 @@ export function saveAcceptedConfig(
 ): Promise<void> {
   const interfaces = name === 'dhcpd' ? configuredInterfaces(Object.values(files), localInterfaces()) : {};
   const accepted: AcceptedConfig = { unit, boot: bootId(), digest, ...interfaces, files };
-  // A monitor and the unit's hook may save at the same time.
-  return withLockOrTimeout('/run/xcatha-accepting.lock', savedState.deadline, () =>
+  return withLockOrTimeout(locks.acceptConfig, savedState.deadline, () =>
     savedState.write(`accepted-${name}`, accepted),
   );
 }

@@ -1,4 +1,4 @@
-import { PerResourceState } from '../../../host/run-state';
+import { PerResourceState, runRecords } from '../../../host/run-state';
 import { type Problem, tryCall } from '../../../ocf/failure';
 import type { ServiceName } from '../catalogue';
 
@@ -28,7 +28,7 @@ type Notes = Readonly<Partial<Record<ServiceName, CachedDiagnosis>>> & {
   readonly reasons?: Readonly<Record<number, string | undefined>>;
 };
 
-const memory = new PerResourceState<Notes>('service-faults', 'xcat-services', {});
+const memory = new PerResourceState<Notes>(runRecords.diagnoses, 'xcat-services', {});
 
 export function diagnosesOf(resource: string): Notes {
   return memory.recall(resource) ?? {};

@@ -1,6 +1,6 @@
 import { listeningPorts } from '../../../host/network/ports';
 import { blockNfsAddress, nfsPort, unblockNfsAddress } from '../../../host/nfs/ports';
-import { dropState, loadState, storeState } from '../../../host/run-state';
+import { dropState, loadState, runRecords, storeState } from '../../../host/run-state';
 import type { ActionContext } from '../../../ocf/agent';
 import { errorText } from '../../../ocf/failure';
 import { isSetUp } from '../../../xcat/records/local-data-set';
@@ -11,8 +11,6 @@ import { xcatUsesNfs } from './service';
 
 // Drops NFS traffic to a virtual address while the address is on a node that does not export the shared data, so that clients wait instead
 // of getting errors. A failure here is only logged.
-
-const heldName = (ip: string): string => `nfs-hold+${ip}`;
 
 /** Blocks NFS on an address that is about to be added. The start of the network services unblocks it. */
 export async function blockUntilExported(ip: string, context: ActionContext): Promise<void> {
@@ -31,19 +29,19 @@ export function virtualIps(): string[] {
 }
 
 export function isNfsBlocked(ip: string): boolean {
-  return loadState(heldName(ip)) !== undefined;
+  return loadState(runRecords.nfsBlocked(ip)) !== undefined;
 }
 
 export async function blockNfsClients(ips: readonly string[], { deadline, log }: ActionContext): Promise<void> {
   const hold = async (ip: string) => {
     try {
-      storeState(heldName(ip), true);
+      storeState(runRecords.nfsBlocked(ip), true);
       await blockNfsAddress(ip, deadline);
     } catch (error) {
       log.warning(`NFS clients of ${ip} may get errors: ${errorText(error)}`);
       // nft may have timed out after it created the table.
       await unblockNfsAddress(ip, deadline).catch(() => undefined);
-      dropState(heldName(ip));
+      dropState(runRecords.nfsBlocked(ip));
     }
   };
   await Promise.all(ips.map(hold));
@@ -56,7 +54,7 @@ export async function releaseNfsClients(
 ): Promise<void> {
   const release = async (ip: string) => {
     await unblockNfsAddress(ip, deadline);
-    dropState(heldName(ip));
+    dropState(runRecords.nfsBlocked(ip));
   };
   const warn = (ip: string, error: unknown) => {
     const text = `NFS at ${ip} stays blocked: ${errorText(error)}`;

@@ -5,6 +5,7 @@ import { sortedUnique } from '../../../host/lists';
 import { withLockOrTimeout } from '../../../host/lock';
 import { type ClientRecord, clientRecordsFile, readClientRecords } from '../../../host/nfs/client-records';
 import { isInGracePeriod, lockHolders, lockHoldersDirectory } from '../../../host/nfs/lock-holders';
+import { locks } from '../../../host/run-state';
 import { Deadline } from '../../../ocf/deadline';
 import { openSavedState, type SavedState } from '../../saved-state/saved-state';
 import { startedState } from '../started-services';
@@ -42,7 +43,7 @@ export async function saveClients(savedState: SavedState): Promise<void> {
 
 /** Keeps the agent and the helper units from saving or changing the exports at the same time. */
 export function withNfsSaveLock<T>(deadline: Deadline, save: () => Promise<T>): Promise<T> {
-  return withLockOrTimeout('/run/xcatha-nfs.lock', deadline.within(5000), save);
+  return withLockOrTimeout(locks.nfs, deadline.within(5000), save);
 }
 
 /** Returns a function that saves the exports and clients if they have changed since its last call. It throws as saveClients. */

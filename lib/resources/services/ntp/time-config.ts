@@ -9,7 +9,7 @@ import { anyText, ifValid } from '../../../host/files/json';
 import { readLocalFile } from '../../../host/files/local-file';
 import { run } from '../../../host/programs/run';
 import { restartUnit } from '../../../host/programs/units';
-import { dropState, loadState, storeState } from '../../../host/run-state';
+import { dropState, loadState, runRecords, storeState } from '../../../host/run-state';
 import type { Deadline } from '../../../ocf/deadline';
 import { errorText } from '../../../ocf/failure';
 import type { Log } from '../../../ocf/log';
@@ -19,7 +19,7 @@ import { ntp } from './service';
 // makentp configures the time service of the node that it runs on, and only that configuration lets compute nodes query the time. It
 // replaces the next active node's own configuration until that node is passive again. The service itself runs on every node.
 
-/** In the saved state: `Saved`. In the run state: the text of this node's file when it was last saved or restored. */
+/** The name of `Saved` in the saved state. */
 const recordName = 'time-config';
 const overrideName = 'time-config-before';
 const restartMs = 20_000;
@@ -63,7 +63,7 @@ export async function restoreTimeConfig(savedState: SavedState, log: Log): Promi
     if (saved.text !== '' && saved.text !== readLocalFile(service.path))
       await install(saved, service, savedState.deadline, log);
   } finally {
-    storeState(recordName, readLocalFile(service.path) ?? '');
+    storeState(runRecords.timeConfig, readLocalFile(service.path) ?? '');
   }
 }
 
@@ -76,7 +76,7 @@ export async function skipTimeConfig(savedState: SavedState): Promise<boolean> {
   const saved = await readSaved(savedState);
   if (!service || !saved) return false;
   const text = readLocalFile(service.path) ?? '';
-  storeState(recordName, text);
+  storeState(runRecords.timeConfig, text);
   return saved.text !== '' && saved.text !== text;
 }
 
@@ -102,17 +102,17 @@ export async function saveTimeConfig(savedState: SavedState): Promise<void> {
   const service = timeService();
   if (!service) return;
   const text = readLocalFile(service.path) ?? '';
-  const before = loadState(recordName);
+  const before = loadState(runRecords.timeConfig);
   if (before === text) return;
   // If no start has recorded this node's file, it may be older than the saved one, and must not replace it.
   if (before === undefined && (!isFromMakentp(text) || (await readSaved(savedState)))) return;
   await savedState.write(recordName, { daemon: service.daemon, text: isFromMakentp(text) ? text : '' } satisfies Saved);
-  storeState(recordName, text);
+  storeState(runRecords.timeConfig, text);
 }
 
 /** Gives this node its own configuration back, and has the time service load it. Throws system errors. */
 export async function revertTimeConfig(deadline: Deadline, log: Log): Promise<void> {
-  dropState(recordName);
+  dropState(runRecords.timeConfig);
   if (!existsSync(overridesRecordPath(overrideName))) return;
   for (const path of await restoreOriginals(overrideName)) {
     log.warning(
@@ -130,7 +130,7 @@ export async function revertTimeConfig(deadline: Deadline, log: Log): Promise<vo
  */
 export async function makeTimeConfigPermanent(savedState: SavedState, log: Log): Promise<string[]> {
   await restoreTimeConfig(savedState, log);
-  dropState(recordName);
+  dropState(runRecords.timeConfig);
   return makeOverridesPermanent(overrideName);
 }
 

@@ -3,14 +3,14 @@ import { uptimeSeconds } from '../../../host/clock';
 import { failureCause, run, runOk } from '../../../host/programs/run';
 import { selfCommand } from '../../../host/programs/self';
 import { unitProcesses } from '../../../host/programs/unit-processes';
-import { loadState, storeState } from '../../../host/run-state';
+import { loadState, runRecords, storeState } from '../../../host/run-state';
 import type { ActionContext } from '../../../ocf/agent';
 import { Deadline } from '../../../ocf/deadline';
 import { errorText, succeeds, tryCall } from '../../../ocf/failure';
 import { nodeAttributes, noValue, readAttribute, setAttribute } from '../../../pacemaker/node-attributes';
 import { xcatdUnit } from '../../../xcat/layout';
 import { openSavedState, type SavedState } from '../../saved-state/saved-state';
-import { packagesStamp, readPackageRecord, recordName } from './record';
+import { packagesStamp, readPackageRecord } from './record';
 
 // When update.ts runs. A start runs it before xcatd, without mknb, which takes minutes. The compare timer of the active node starts a unit
 // for whatever remains.
@@ -28,7 +28,7 @@ interface LastAttempt {
 }
 
 function lastAttempt(): LastAttempt {
-  return loadState(recordName) ?? {};
+  return loadState(runRecords.packageUpdate) ?? {};
 }
 
 /** Tells `status` on all nodes. Never throws. */
@@ -38,7 +38,7 @@ async function recordAttempt(attempt: LastAttempt): Promise<void> {
     await succeeds(
       setAttribute(nodeAttributes.packagedFiles, problem ? Buffer.from(problem).toString('base64url') : noValue),
     );
-  tryCall(() => storeState(recordName, attempt));
+  tryCall(() => storeState(runRecords.packageUpdate, attempt));
 }
 
 /** Whether this host's packages have changed since they were last compared with the shared files. @throws Failure `storage-*`. */

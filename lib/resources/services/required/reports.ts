@@ -1,6 +1,6 @@
 import { anyText } from '../../../host/files/json';
 import { unitProcesses } from '../../../host/programs/unit-processes';
-import { PerResourceState } from '../../../host/run-state';
+import { PerResourceState, runRecords } from '../../../host/run-state';
 import type { ActionContext } from '../../../ocf/agent';
 import type { Deadline } from '../../../ocf/deadline';
 import { errorText, succeeds } from '../../../ocf/failure';
@@ -18,8 +18,7 @@ import { installedServices, writeServiceRecord } from './required-services';
 
 const attributeLimitMs = 3000;
 
-/** What each resource has last recorded: a monitor writes only when that has changed. */
-export const lastServiceReport = new PerResourceState<{ readonly text: string }>('recorded-services', 'xcat-services', {
+export const lastServiceReport = new PerResourceState<{ text: string }>(runRecords.reportedServices, 'xcat-services', {
   text: anyText,
 });
 

@@ -5,7 +5,7 @@ import { readLocalFile } from '../../../host/files/local-file';
 import { perlString } from '../../../host/programs/perl';
 import { callerVariable } from '../../../host/programs/run';
 import { selfCommand } from '../../../host/programs/self';
-import { runStateDirectory } from '../../../host/run-state';
+import { runRecords, runStateDirectory } from '../../../host/run-state';
 import { catalogue, type ServiceName, serviceNames } from '../catalogue';
 import { flushHookFile, refusalCode } from './flush-hook';
 
@@ -42,7 +42,7 @@ sub refusal {
     my ($command, $asks_xcatd) = @_;
     local ($!, $?, $_, $/);
     local $SIG{CHLD} = 'DEFAULT';
-    my @attached = glob(${perlString(`${runStateDirectory()}/shareddata*`)});
+    my @attached = glob(${perlString(`${runStateDirectory()}/${runRecords.attachedData}*`)});
     return if @attached && ($asks_xcatd || !$configures_service{$command});
     # An xcatd may outlive the removal.
     return if !-e __FILE__;

@@ -1,7 +1,7 @@
 import { perlString } from '../../../host/programs/perl';
+import { recordFile, runFiles, runRecords } from '../../../host/run-state';
 import { commandsUsingFiles } from '../../host-files/commands';
-import { fileTables, markPrefix } from '../../host-files/file-tables';
-import { reportFile } from '../../host-files/report';
+import { fileTables } from '../../host-files/file-tables';
 
 /** Perl for the module that xCAT's programs load, about the files that move with the management node. */
 export function filesHookText(): string {
@@ -13,13 +13,13 @@ my (%written_tables, $marks_tables);
 sub words_if_unsettled {
     my $message = shift;
     return if !$uses_files{ $message->{command}[0] } || !defined(($message->{_xcat_authname} || [])->[0]);
-    return if !-e ${perlString(reportFile())};
+    return if !-e ${perlString(recordFile(runRecords.unsettledFiles))};
     return [ grep { /^(--?[a-zA-Z]+|[a-z]+)$/ } map { s/=.*//sr } ref $message->{arg} ? @{ $message->{arg} } : () ];
 }
 
 sub mark_written_tables {
     local ($!, $_);
-    open(my $mark, '>', ${perlString(markPrefix())} . $_) for keys %written_tables;
+    open(my $mark, '>', ${perlString(runFiles.changedTable(''))} . $_) for keys %written_tables;
 }
 
 # Marks each table that names files when it has been written, and again when that has been committed.

@@ -6,6 +6,7 @@ import { perlString } from '../../../host/programs/perl';
 import { openFiles } from '../../../host/programs/processes';
 import { runOk } from '../../../host/programs/run';
 import { selfCommand } from '../../../host/programs/self';
+import { runFiles } from '../../../host/run-state';
 import type { Deadline } from '../../../ocf/deadline';
 import { configurationDirectory } from '../../../xcat/layout';
 import { makednsMark } from '../dns/main-files';
@@ -19,8 +20,6 @@ import { tftpHookText } from './tftp-hook';
 /** xcatd and every program that opens xCAT's tables load the modules in this directory. */
 export const flushHookFile = '/opt/xcat/lib/perl/xCAT_schema/xcatha.pm';
 const moduleDirectory = dirname(flushHookFile);
-/** On a full disk, a copy in memory is mounted over that directory. */
-const directoryCopy = '/run/xcatha-modules';
 
 /** With this exit code, `updateHosts` refuses a command, and prints why. */
 export const refusalCode = 75;
@@ -193,7 +192,7 @@ export async function installFlushHook(refused: readonly string[], deadline: Dea
     refused,
   });
   if (readLocalFile(flushHookFile) === text) return;
-  const copiedFile = join(directoryCopy, basename(flushHookFile));
+  const copiedFile = join(runFiles.moduleCopy, basename(flushHookFile));
   if (isCopyMounted()) return replaceFile(copiedFile, text);
   // An earlier module must stop refusing commands, even if the new one cannot be written.
   if (refused.length === 0) removeFile(flushHookFile);
@@ -201,23 +200,25 @@ export async function installFlushHook(refused: readonly string[], deadline: Dea
     await replaceFile(flushHookFile, text);
   } catch (error) {
     if (refused.length === 0) throw error;
-    rmSync(directoryCopy, { force: true, recursive: true });
-    await runOk('cp', ['--archive', `${moduleDirectory}/.`, directoryCopy], { deadline });
+    rmSync(runFiles.moduleCopy, { force: true, recursive: true });
+    await runOk('cp', ['--archive', `${moduleDirectory}/.`, runFiles.moduleCopy], { deadline });
     await replaceFile(copiedFile, text);
     // Read-only, because a module that the site adds to the copy would be lost.
-    await runOk('mount', ['--bind', '-o', 'ro', directoryCopy, moduleDirectory], { deadline });
+    await runOk('mount', ['--bind', '-o', 'ro', runFiles.moduleCopy, moduleDirectory], { deadline });
   }
 }
 
 /** @throws as runOk; system errors. */
 export async function removeFlushHook(deadline: Deadline): Promise<void> {
   if (isCopyMounted()) await runOk('umount', ['--lazy', moduleDirectory], { deadline });
-  rmSync(directoryCopy, { force: true, recursive: true });
+  rmSync(runFiles.moduleCopy, { force: true, recursive: true });
   removeFile(flushHookFile);
 }
 
 function isCopyMounted(): boolean {
-  const [copy, visible] = [directoryCopy, moduleDirectory].map((path) => statSync(path, { throwIfNoEntry: false }));
+  const [copy, visible] = [runFiles.moduleCopy, moduleDirectory].map((path) =>
+    statSync(path, { throwIfNoEntry: false }),
+  );
   return copy !== undefined && copy.dev === visible?.dev && copy.ino === visible.ino;
 }
 

@@ -1,31 +1,30 @@
 import { uptimeSeconds } from '../../../host/clock';
 import { perlString } from '../../../host/programs/perl';
-import { dropState, runStateDirectory, storeState } from '../../../host/run-state';
+import { dropState, recordFile, runRecords, storeState } from '../../../host/run-state';
 import { tryCall } from '../../../ocf/failure';
 import { harmlessCommand } from './harmless-commands';
 
 // Scripts that send one short request after another would keep a planned move waiting for ever. So the move has xcatd hold back new
 // requests for some seconds. A hold lapses unless its process lives and renews it.
 
-const stateName = 'request-hold';
 const lapseSeconds = 3;
 /** xcatd deletes it as soon as it is told to stop, and then waits for its requests. */
 const udpPidFile = '/var/run/xcat/udpservice.pid';
 
 /** Begins or renews the hold on this node. Never throws: if /run is full, the move can still wait. */
 export function renewHold(): void {
-  tryCall(() => storeState(stateName, [process.pid, Math.ceil(uptimeSeconds()) + lapseSeconds]));
+  tryCall(() => storeState(runRecords.requestHold, [process.pid, Math.ceil(uptimeSeconds()) + lapseSeconds]));
 }
 
 export function endHold(): void {
-  tryCall(() => dropState(stateName));
+  tryCall(() => dropState(runRecords.requestHold));
 }
 
 /** The part of xcatd's module (flush-hook.ts) that obeys the hold. */
 export function holdHookText(): string {
   return `sub is_hold_on {
     local ($!, $_, $/);
-    open(my $hold, '<', ${perlString(`${runStateDirectory()}/${stateName}.json`)}) or return;
+    open(my $hold, '<', ${perlString(recordFile(runRecords.requestHold))}) or return;
     open(my $uptime, '<', '/proc/uptime') or return;
     my ($holder, $end) = <$hold> =~ /\\d+/g;
     return <$uptime> < $end && kill(0, $holder);

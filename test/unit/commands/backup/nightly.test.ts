@@ -2,7 +2,7 @@ import { existsSync, mkdirSync, readdirSync, rmSync, symlinkSync, writeFileSync 
 import { dirname, join } from 'node:path';
 import { type Test, test } from 'tap';
 import { lastRunFailure } from '../../../../lib/cluster/last-backup';
-import { propertySetXml } from '../../../../lib/cluster/property-set';
+import { propertySets, propertySetXml } from '../../../../lib/cluster/property-set';
 import { deleteOldBackups, requireMounted } from '../../../../lib/commands/backup/destination';
 import { writeIndexAndChecksums } from '../../../../lib/commands/backup/format';
 import { isLeftToOwnJob, startOfNight } from '../../../../lib/commands/backup/nightly';
@@ -131,6 +131,7 @@ test('the advice after a failed run names the directory of that run', async (t) 
     let xml = '';
     const { recordBackupRun } = t.mockRequire('../../../../lib/cluster/last-backup', {
       '../../../../lib/cluster/property-set': {
+        propertySets,
         async putPropertySet(id, values) {
           xml = propertySetXml(id, values);
         },

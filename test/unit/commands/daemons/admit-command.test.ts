@@ -2,7 +2,7 @@ import { mkdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { type Test, test } from 'tap';
 import { runInternalCommand } from '../../../../lib/commands/daemons/internal-commands';
 import { takeLock } from '../../../../lib/host/lock';
-import { lockFile } from '../../../../lib/journal/journal';
+import { locks } from '../../../../lib/host/run-state';
 import { startedState } from '../../../../lib/resources/services/started-services';
 import { recordAttachedDataSet } from '../../../../lib/xcat/attached-data';
 import { machine } from '../../agents/machine';
@@ -69,7 +69,7 @@ for (const lock of ['/var/lib/dpkg/lock', '/var/lib/rpm/.rpm.lock', '/usr/lib/sy
 
 test('xcatha-setup may run xcatd on a passive node, but another terminal may run nothing meanwhile', async (t) => {
   passiveNode(t);
-  takeLock(lockFile);
+  takeLock(locks.setup);
   t.equal(await refusal('guard', 'xcatd', 'in-xcatd'), undefined);
   t.match(await refusal('guard', 'chtab'), 'passive');
 });

@@ -4,7 +4,7 @@ import { agent as vip } from '../../../../agents/xcat-vip';
 import { runDhcpCondition } from '../../../../lib/commands/daemons/dhcp-condition';
 import { runInternalCommand } from '../../../../lib/commands/daemons/internal-commands';
 import { takeLock } from '../../../../lib/host/lock';
-import { lockFile } from '../../../../lib/journal/journal';
+import { locks } from '../../../../lib/host/run-state';
 import { machine } from '../../agents/machine';
 import { recorded } from '../check/samples';
 
@@ -41,7 +41,7 @@ test('a mistyped parameter does not let a second DHCP server start', async (t) =
 const exceptions: Readonly<Record<string, (node: ReturnType<typeof passiveNode>) => unknown>> = {
   'the shared data is attached': () => symlinkSync('/shared/xcat/install', '/install'),
   'the node is not set up': () => rmSync(setFile),
-  'xcatha-setup is running': () => takeLock(lockFile),
+  'xcatha-setup is running': () => takeLock(locks.setup),
   'Pacemaker is stopped and disabled': (node) => node.systemd.end('pacemaker'),
   'the site runs DHCP itself': () => writeFileSync(cibFile, withExcept),
   'the CIB cannot be read': () => writeFileSync(cibFile, '<cib'),

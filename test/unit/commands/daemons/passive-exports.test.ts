@@ -3,7 +3,7 @@ import { type Test, test } from 'tap';
 import { runInternalCommand } from '../../../../lib/commands/daemons/internal-commands';
 import { configuredExports, currentExports } from '../../../../lib/host/exports';
 import { takeLock } from '../../../../lib/host/lock';
-import { lockFile } from '../../../../lib/journal/journal';
+import { locks } from '../../../../lib/host/run-state';
 import { machine } from '../../agents/machine';
 import { recorded } from '../check/samples';
 
@@ -83,7 +83,7 @@ const withPair = (after: string, name: string, value: string, set: string) =>
 for (const [situation, make] of Object.entries({
   'the shared data is attached': () => symlinkSync('/shared/xcat/install', '/install'),
   'the node is not set up': () => rmSync(setFile),
-  'xcatha-setup is running': () => takeLock(lockFile),
+  'xcatha-setup is running': () => takeLock(locks.setup),
   'the site runs the NFS server itself': () =>
     withPair('type="xcat-services">', 'except', 'nfs', 'instance_attributes'),
   'the cluster is in maintenance mode': () =>

@@ -1,6 +1,6 @@
 import { type Test, test } from 'tap';
 import { withLock } from '../../../../lib/host/lock';
-import { lockFile } from '../../../../lib/journal/journal';
+import { locks } from '../../../../lib/host/run-state';
 import { parseCib } from '../../../../lib/pacemaker/cib';
 
 const lib = '../../../../lib';
@@ -46,7 +46,7 @@ test('the timer ends a change whose command is gone, or whose node has left', as
 
 test('it leaves a change alone that may still be running', async (t) => {
   t.notOk(await isEnded(t, 'mn2'));
-  t.notOk(await withLock(lockFile, () => isEnded(t, 'mn1')));
+  t.notOk(await withLock(locks.setup, () => isEnded(t, 'mn1')));
 });
 
 test('it deletes nothing during maintenance, or if it is turned off', async (t) => {
