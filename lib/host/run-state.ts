@@ -154,7 +154,7 @@ export const runFiles = {
   newDiskMount: '/run/xcatha-new-disk',
   /** The mount point of the former shared disk, for the last pass of the copy. */
   oldDiskMount: '/run/xcatha-old-disk',
-  /** Its modification time is when the backup timer's last run began on this node. */
+  /** Names the process of the backup timer's last run on this node, as a lock does. Its modification time is when that run began. */
   nightlyBackup: '/run/xcatha-nightly-backup',
 } as const;
 
@@ -164,10 +164,8 @@ export const locks = {
   setup: '/run/xcatha-setup.lock',
   /** A move or a drill. */
   failover: '/run/xcatha-failover.lock',
-  /** A backup. */
+  /** A backup, by the command or the timer. */
   backup: '/run/xcatha-backup.lock',
-  /** The timer holds this one too. */
-  nightlyBackup: '/run/xcatha-nightly-backup.lock',
   /** The name files and the host name, which all virtual addresses of a node change. */
   names: '/run/xcatha-names.lock',
   /** The routes that give ssh to the nodes its source address. */

@@ -5,7 +5,7 @@ import type { StepIo } from '../../changes/runner/step';
 import { recordBackupInCluster, recordBackupRun } from '../../cluster/last-backup';
 import { lockHolder, withLock } from '../../host/lock';
 import { useSeparateProcessGroups } from '../../host/programs/run';
-import { locks } from '../../host/run-state';
+import { locks, runFiles } from '../../host/run-state';
 import { type Fact, valueIfKnown } from '../../inspection/fact';
 import type { Cluster } from '../../inspection/facts/cluster';
 import { type FactQueries, factQueries } from '../../inspection/queries';
@@ -88,8 +88,8 @@ function withoutRepeats(running: BackupIo): BackupIo {
 
 /** A site's script must not be refused because it happens to meet the timer. */
 async function awaitTimer({ say, stop }: BackupIo): Promise<void> {
-  if (lockHolder(locks.nightlyBackup) !== undefined) say('waiting for the nightly backup to end');
-  while (lockHolder(locks.nightlyBackup) !== undefined && !stop.aborted) await sleep(watchMs);
+  if (lockHolder(runFiles.nightlyBackup) !== undefined) say('waiting for the nightly backup to end');
+  while (lockHolder(runFiles.nightlyBackup) !== undefined && !stop.aborted) await sleep(watchMs);
 }
 
 /**

@@ -2,7 +2,8 @@ import { rmSync, statSync, writeFileSync } from 'node:fs';
 import { readBackupRuns, readLastBackup } from '../../cluster/last-backup';
 import { deletePropertySet, propertySets } from '../../cluster/property-set';
 import { uptimeSeconds } from '../../host/clock';
-import { lockHolder, withLock } from '../../host/lock';
+import { lockHolder } from '../../host/lock';
+import { identityOf } from '../../host/programs/processes';
 import { locks, runFiles } from '../../host/run-state';
 import { queryCluster } from '../../inspection/facts/cluster';
 import { Deadline } from '../../ocf/deadline';
@@ -51,14 +52,14 @@ export async function backUpIfDue(terminated: AbortSignal, say: (line: string) =
     return hasYielded || terminated.aborted;
   };
   if (mustYield()) return;
-  writeFileSync(runFiles.nightlyBackup, '');
   try {
+    writeFileSync(runFiles.nightlyBackup, JSON.stringify(identityOf(process.pid)));
     const settings = nightlySettings();
-    if (settings.isOn) await withLock(locks.nightlyBackup, () => backUpUnlessYielding(settings, mustYield, say));
+    if (settings.isOn) await backUpUnlessYielding(settings, mustYield, say);
     else await forgetEarlierFailure();
   } catch (error) {
     if (mustYield()) {
-      rmSync(runFiles.nightlyBackup);
+      rmSync(runFiles.nightlyBackup, { force: true });
       return say('the backup has given way to a stop or to xcatha-setup, and will be repeated');
     }
     say(`backup failed: ${errorText(error)}`);

@@ -8,6 +8,8 @@ import { writeIndexAndChecksums } from '../../../../lib/commands/backup/format';
 import { isLeftToOwnJob, startOfNight } from '../../../../lib/commands/backup/nightly';
 import { failedBackupFinding } from '../../../../lib/commands/check/backups';
 import { nightlySettings, ownBackupJobs } from '../../../../lib/commands/settings/nightly-backup';
+import { lockHolder } from '../../../../lib/host/lock';
+import { runFiles } from '../../../../lib/host/run-state';
 import { printedCommands } from '../../printed';
 import { clusterOf } from '../check/samples';
 
@@ -145,4 +147,27 @@ test('the advice after a failed run names the directory of that run', async (t) 
   t.strictSame(await advice(), ['xcatha-setup backup /var/backups/xcat']);
   write(t, '/etc/xcatha.conf', 'nightly-directory = /dev/shm/xcat', 0o600);
   t.strictSame(await advice(), [], 'a backup in memory would hide the problem');
+});
+
+test('a run of the timer names its process, for which the command waits, and is not repeated at once', async (t) => {
+  const lib = '../../../../lib';
+  const holders = [];
+  const { cib } = await clusterOf({});
+  const { backUpIfDue } = t.mockRequire(`${lib}/commands/backup/nightly`, {
+    [`${lib}/commands/backup/backup`]: {
+      async backUp() {
+        holders.push(lockHolder(runFiles.nightlyBackup));
+        throw new Error('full');
+      },
+      async recordFailure() {},
+    },
+    [`${lib}/inspection/facts/cluster`]: {
+      queryCluster: async () => ({ cib, node: 'mn1', situation: { activeNode: 'mn1', resources: [] } }),
+    },
+    [`${lib}/pacemaker/node-attributes`]: { nodeAttributes: {}, readAttribute: async () => new Map() },
+    [`${lib}/xcat/attached-data`]: { dataSetInUse: () => ({ since: -3600 }) },
+    [`${lib}/commands/settings/nightly-backup`]: { nightlySettings: () => ({ isOn: true }), ownBackupJobs: () => [] },
+  });
+  for (const _run of [1, 2]) await backUpIfDue(new AbortController().signal, () => {});
+  t.strictSame(holders, [process.pid]);
 });

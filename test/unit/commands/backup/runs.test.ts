@@ -1,4 +1,4 @@
-import { execFileSync } from 'node:child_process';
+import { execFileSync, spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import {
   appendFileSync,
@@ -25,7 +25,9 @@ import { findOldData } from '../../../../lib/commands/backup/restore/old-data';
 import { openSource, restoredPaths } from '../../../../lib/commands/backup/restore/source';
 import { findingText } from '../../../../lib/findings/finding';
 import * as archive from '../../../../lib/host/files/archive';
+import { identityOf } from '../../../../lib/host/programs/processes';
 import { setSelfCommand } from '../../../../lib/host/programs/self';
+import { runFiles } from '../../../../lib/host/run-state';
 import { Deadline } from '../../../../lib/ocf/deadline';
 import { savedStateDirectory } from '../../../../lib/resources/saved-state/saved-state';
 import { compiledProgram } from '../../support';
@@ -367,6 +369,14 @@ test('the timer refuses a directory in memory, and the command warns', async (t)
   t.strictSame(readdirSync(memory), []);
   await run({ destination: memory });
   t.match(warnings, [/is in memory.*copy this backup elsewhere/]);
+});
+
+test('the command waits until the process of the timer has ended', async (t) => {
+  const { run, made } = activeNode(t);
+  const timer = spawn('sleep', ['1']);
+  writeFiles('/', { [runFiles.nightlyBackup]: JSON.stringify(identityOf(timer.pid)) });
+  await run();
+  t.strictSame([timer.exitCode, made()], [0, ['whole']]);
 });
 
 test('an unusable backup deletes nothing, and is not repeated in the same night', async (t) => {
