@@ -119,8 +119,7 @@ const roles: Readonly<Record<string, Role>> = {
   async guard({ args: [command = '', where], say }) {
     return (await import('./admit-command.js')).admitCommand(command, where === 'in-xcatd', say);
   },
-  /** An xcatd that an earlier release has started does not say whether the command is makedns or makedhcp. */
-  async 'update-hosts'({ args: [command = 'makedns', ...words], say }) {
+  async 'update-hosts'({ args: [command = '', ...words], say }) {
     return (await import('./admit-command.js')).admitCommand(command, true, say, words);
   },
 

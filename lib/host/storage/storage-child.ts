@@ -41,8 +41,7 @@ export type ChildRequest =
 
 /** A file and what it is to hold. */
 interface NewText {
-  /** A daemon of an earlier release does not send it. */
-  readonly directory?: string;
+  readonly directory: string;
   readonly path: string;
   readonly text: string;
   readonly keepsTime?: boolean;
@@ -69,7 +68,7 @@ function thisNode(): string {
 }
 
 /** A request that hung on dead storage until its caller gave up must not be carried out when the storage comes back. */
-function write({ directory = '/', path, text, keepsTime }: NewText, expired: () => boolean): void {
+function write({ directory, path, text, keepsTime }: NewText, expired: () => boolean): void {
   // A shared directory that is gone must not come back as one that only root may enter.
   statSync(directory);
   mkdirSync(dirname(path), { recursive: true, mode: 0o700 });

@@ -15,7 +15,7 @@ import { findOwnersCommand, parseOwners } from './node-differences';
 
 /** What is on the shared directory. */
 export interface StorageFacts extends DirectoryFacts {
-  /** Where its file system is mounted. An active node with an earlier release does not report it. */
+  /** Where its file system is mounted. */
   readonly mountPoint?: string | undefined;
   /** The free space of that file system; 0 if there is no such directory. */
   readonly freeBytes: number;

@@ -26,8 +26,8 @@ export interface PassiveWrites {
   /** The first few files. */
   readonly files: readonly string[];
   readonly count: number;
-  /** Whether any of them is in /install or /tftpboot. Earlier releases do not say. */
-  readonly hasBootFiles?: boolean;
+  /** Whether any of them is in /install or /tftpboot. */
+  readonly hasBootFiles: boolean;
   /** Whether all directories have been searched since the boot or the last move. */
   readonly isSearched: boolean;
   /** What could not be searched or remembered, and why. */

@@ -127,7 +127,7 @@ export async function releaseStorage(
     if (!(hasPendingWrites(directory) && isInCluster())) {
       const [served] = await Promise.all([
         dataSet && servesXcat(dataSet.attachments, context) ? lastServed(deadline) : undefined,
-        // The next node may have an earlier release, which does not know the reserve.
+        // On a full disk, this makes room for replacing the owner record.
         dataSet && releaseReserve(directory, database, deadline, log),
       ]);
       const isReleased = await releaseWithGeneration(directory, served, context);

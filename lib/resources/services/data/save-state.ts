@@ -70,9 +70,9 @@ async function activeNode(deadline: Deadline): Promise<ActiveNode | undefined> {
 
 /**
  * Flushes everything that an xCAT command has written, so that it survives a power cut. The command waits for this (flush-hook.ts). Reports
- * a failure through `say`, and returns the exit code. An xcatd that was started under an earlier release names no `command`.
+ * a failure through `say`, and returns the exit code.
  */
-export async function flushAfterCommand(say: (line: string) => void, command?: string): Promise<number> {
+export async function flushAfterCommand(say: (line: string) => void, command: string | undefined): Promise<number> {
   try {
     await flushSharedData();
     // During a stop, the agent saves the local files.

@@ -21,7 +21,7 @@ export interface ManagedServices {
 }
 
 /**
- * Returns the management node's services as `activeNode` reports them. If no node is active, or it runs an earlier release, reads the
+ * Returns the management node's services as `activeNode` reports them. If no node is active, or it has not reported them, reads the
  * record in the shared `directory` if possible. Returns undefined if neither source is available. Never throws.
  */
 export async function managedServices(

@@ -74,11 +74,11 @@ sub flush_result {
     local $SIG{CHLD} = 'DEFAULT';
     my $failed = 'xcatha: a power cut may lose the result of this command';
     if ($writes_files{$command}) {
-        # This file may outlive xcatha, or a downgrade to a release that lacks the flush and exits with 2.
+        # This file may outlive xcatha.
         return if grep { m{^/} && !-e } @flush;
         open(my $child, '-|', @flush, $command) or return "$failed: $flush[0]: $!";
         my $cause = join(' ', split(' ', <$child>));
-        return close($child) || $? >> 8 == 2 ? () : "$failed: " . ($cause || "wait status $?");
+        return close($child) ? () : "$failed: " . ($cause || "wait status $?");
     }
     # SQLite commits by deleting its journal, and does not flush the deletion.
     return if (stat $tables)[9] < $began - 1;

@@ -76,7 +76,11 @@ test('xcatha-setup may run xcatd on a passive node, but another terminal may run
 
 test('makedns and makedhcp are refused while xcat-network is stopped, unless the site runs that service', async (t) => {
   activeNode(t, 'xcat-services');
-  for (const words of [['update-hosts'], ['update-hosts', 'makedhcp'], ['guard', 'makedns']])
+  for (const words of [
+    ['update-hosts', 'makedns'],
+    ['update-hosts', 'makedhcp'],
+    ['guard', 'makedns'],
+  ])
     t.match(await refusal(...words), /^75 xcat-network is stopped/, words.join(' '));
   t.equal(await refusal('guard', 'makegocons'), undefined);
   writeFileSync(cibFile, cibWith('xcatd,consoles,dhcpd'));

@@ -34,6 +34,9 @@ test("a shared file's bytes survive a read and a write", async (t) => {
   const path = join(directory, 'named.conf');
   writeFileSync(path, mixed);
   const text = await sharedStorage(directory, Deadline.in(20_000)).read(path);
-  t.equal(serveStorageRequest(JSON.stringify({ op: 'write', path, text, expires: Number.MAX_VALUE })), '{}');
+  t.equal(
+    serveStorageRequest(JSON.stringify({ op: 'write', directory: '/', path, text, expires: Number.MAX_VALUE })),
+    '{}',
+  );
   t.same(readFileSync(path), mixed);
 });

@@ -93,7 +93,7 @@ test('a child that has exited, or whose pid was reused, does not count as hung',
 test('an expired write request is not carried out, and leaves nothing behind', async (t) => {
   const shared = fixture(t);
   const path = join(shared, 'file');
-  t.match(serve({ op: 'write', path, text: 'late' }, uptimeSeconds() - 1), { error: /had expired/ });
+  t.match(serve({ op: 'write', directory: '/', path, text: 'late' }, uptimeSeconds() - 1), { error: /had expired/ });
   t.equal(readFileSync(path, 'utf8'), 'text');
   t.strictSame(readdirSync(shared), ['file']);
 });
@@ -101,9 +101,9 @@ test('an expired write request is not carried out, and leaves nothing behind', a
 test('a write replaces the file atomically, with mode 0600', async (t) => {
   const shared = fixture(t);
   const path = join(shared, 'deep', 'er', 'file');
-  t.strictSame(serve({ op: 'write', path, text: 'one' }), {});
+  t.strictSame(serve({ op: 'write', directory: '/', path, text: 'one' }), {});
   const { ino } = statSync(path);
-  t.strictSame(serve({ op: 'write', path, text: 'two' }), {});
+  t.strictSame(serve({ op: 'write', directory: '/', path, text: 'two' }), {});
   t.equal(readFileSync(path, 'utf8'), 'two');
   t.not(statSync(path).ino, ino);
   t.equal(statSync(path).mode & 0o777, 0o600);

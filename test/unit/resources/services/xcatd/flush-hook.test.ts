@@ -157,9 +157,8 @@ test('a flush that fails is an error of the command', async (t) => {
   t.strictSame(lines, ['client: data', 'flushed', error, 'client: serverdone']);
 });
 
-test('a module that is left after xcatha was removed or downgraded fails no command', async (t) => {
+test('a module that is left after xcatha was removed fails no command', async (t) => {
   t.strictSame(perl(t, 'nodeset', xcatd, { isRemoved: true }).lines, ['client: data', 'client: serverdone']);
-  t.strictSame(perl(t, 'nodeset', xcatd, { flush: 'exit 2' }).lines, ['client: data', 'flushed', 'client: serverdone']);
 });
 
 test('other commands wait only for the SQLite files, and only if those have changed', async (t) => {
