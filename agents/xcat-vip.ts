@@ -193,7 +193,7 @@ async function stop(values: StopParameters<typeof parameters>, context: ActionCo
   const early = { ...context, deadline: context.deadline.reserving(5000) };
   vipState.leave(context.instance);
   await rerouteSsh(early);
-  await revertVipNames(ip, hostname, early);
+  await revertVipNames(hostname, early);
   if (values.cut_connections) await resetConnections(ip, early);
   await takeDownAddress(ip, context);
   await releaseNfsClients([ip], context);

@@ -83,7 +83,6 @@ const base: readonly Package[] = [
       hostnamectl: { options: '--transient', commands: 'set-hostname' },
       journalctl: `-n -o -u --boot --grep --identifier --lines --no-pager --output=cat --output=short-unix --output-fields --since
         --sync --unit`,
-      resolvectl: { options: '', commands: 'dns' },
       systemctl: {
         options: `-s --full --job-mode=fail --job-mode=ignore-dependencies --job-mode=ignore-requirements --kill-who=main --no-block
           --no-legend --now --property --quiet`,

@@ -3,7 +3,6 @@ import { encodingProblem, lineWords, textLines } from '../files/text-file';
 import { ipFamily, sameIp } from '../network/ip-address';
 import { hostsFile, namesInLine, parseHosts, readHosts, withoutDomain } from './hosts-file';
 import {
-  isResolvedUpstream,
   parseNameservers,
   replaceResolvedLink,
   resolvConfManager,
@@ -37,10 +36,7 @@ export function nameSettings(ip: string, hostname: string | undefined, setNamese
   if (!setNameserver) return hosts;
   const keeper = resolvConfManager();
   const first = resolvSetting(ip);
-  const server =
-    keeper === resolvedUnit
-      ? { ...first, present: (text: string) => first.present(text) || isResolvedUpstream(ip) }
-      : { ...first, keeper };
+  const server = keeper === resolvedUnit ? first : { ...first, keeper };
   return [...hosts, server, nsswitchSetting()];
 }
 

@@ -5,7 +5,7 @@ import { dropInFiles, iniSetting } from '../files/ini-file';
 import { sameIp } from '../network/ip-address';
 import { runOk } from '../programs/run';
 import { unitProcesses } from '../programs/unit-processes';
-import { isManagedByResolved, isResolvedUpstream, parseNameservers, resolvedUnit, resolvFile } from './resolver';
+import { isManagedByResolved, parseNameservers, resolvedUnit, resolvFile } from './resolver';
 import { readLatin1 } from './text-block';
 
 // systemd-resolved must not learn the virtual address. xcatconfig makes its stub the forwarder of named, so every query would circle between
@@ -46,21 +46,4 @@ async function restartResolved(options: readonly string[], deadline: Deadline): 
   // Resets the count of starts. After five in quick succession, systemd would leave the unit stopped.
   await runOk('systemctl', ['reset-failed', resolvedUnit], limit);
   await runOk('systemctl', ['try-restart', ...options, resolvedUnit], limit);
-}
-
-/** Removes an address that the start of an earlier release gave to resolved, and keeps the other servers. @throws Failure as runOk. */
-export async function removeResolvedServer(ip: string, deadline: Deadline): Promise<void> {
-  if (!isResolvedUpstream(ip)) return;
-  const limit = { deadline, timeoutMs: 5000 };
-  for (const [nic, servers] of serversByLink((await runOk('resolvectl', ['dns'], limit)).stdout)) {
-    const others = servers.filter((server) => server !== ip);
-    if (others.length < servers.length)
-      await runOk('resolvectl', ['dns', nic, ...(others.length > 0 ? others : [''])], limit);
-  }
-}
-
-/** Parses the output of `resolvectl dns`, such as `Link 2 (eth0): 10.0.0.1 10.0.0.2`. A long list continues on indented lines. */
-export function serversByLink(text: string): Map<string, string[]> {
-  const links = text.replace(/\n\s+/g, ' ').matchAll(/^Link \d+ \((.+?)\):(.*)$/gm);
-  return new Map([...links].map(([, nic = '', servers = '']) => [nic, servers.match(/\S+/g) ?? []]));
 }

@@ -80,12 +80,6 @@ export function isManagedByResolved(): boolean {
   return resolvConfManager() === resolvedUnit || replacedLink() !== undefined;
 }
 
-/** Whether an earlier release has left the link in place, and made the address a server of systemd-resolved. Throws system errors. */
-export function isResolvedUpstream(ip: string): boolean {
-  if (resolvConfManager() !== resolvedUnit) return false;
-  return parseNameservers(readTextFile('/run/systemd/resolve/resolv.conf') ?? '').includes(ip);
-}
-
 /** Resolves host names to IPv4 addresses with this node's resolver. Unknown names are skipped. @throws Failure as runToEnd. */
 export async function resolveHosts(hosts: readonly string[], deadline: Deadline): Promise<string[]> {
   if (hosts.length === 0) return [];

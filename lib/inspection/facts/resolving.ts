@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { join } from 'node:path';
 import { listDir, readLocalFile } from '../../host/files/local-file';
-import { isResolvedUpstream, parseNameservers, resolvFile } from '../../host/names/resolver';
+import { parseNameservers, resolvFile } from '../../host/names/resolver';
 import type { NicAddress } from '../../host/network/addresses';
 import { sameIp } from '../../host/network/ip-address';
 import { askNameServer, askZonePrimary, type PrimaryAnswer } from '../../host/network/service-requests';
@@ -22,8 +22,6 @@ export interface DnsQueryFacts {
   readonly reachesNamed: boolean;
   /** The forwarders on this host that pass named's queries back to it. */
   readonly loops: readonly string[];
-  /** systemd-resolved has the virtual address, as earlier releases arranged. */
-  readonly isGivenToResolved: boolean;
 }
 
 export const dnsLoopRemedy =
@@ -48,7 +46,7 @@ export async function dnsQueryFacts(
   const isHere = (address: string) => /^(127\.|::1$)/.test(address) || held.some((one) => sameIp(one.ip, address));
   const loops = await findLoops(zone, parseForwarders(readNamedConf(site)).filter(isHere), deadline);
   const reachesNamed = await resolverReachesNamed(zone, deadline);
-  return { domain, reachesNamed, loops, isGivenToResolved: isResolvedUpstream(ip) };
+  return { domain, reachesNamed, loops };
 }
 
 /** xCAT's domain as named serves it at `ip`. Another server that names the same `primary` has its answer from named. */

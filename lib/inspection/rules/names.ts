@@ -102,17 +102,17 @@ function conflictFinding(conflicts: readonly HostsConflict[], isActive: boolean)
 }
 
 function resolvingFinding(ip: string, setNameserver: boolean, facts: DnsQueryFacts): Finding | undefined {
-  const { domain, loops, reachesNamed, isGivenToResolved } = facts;
+  const { domain, loops, reachesNamed } = facts;
   if (loops.length > 0) {
     return warning(
       `named forwards to ${listText(loops)}, which leads back to named, so queries for outside names can time out`,
-      isGivenToResolved ? restart : dnsLoopRemedy,
+      dnsLoopRemedy,
     );
   }
   if (reachesNamed || !setNameserver) return undefined;
   return warning(
     `this host does not get its answers for ${domain} from ${ip}`,
-    isGivenToResolved ? restart : 'look for "options rotate" in /etc/resolv.conf',
+    'look for "options rotate" in /etc/resolv.conf',
   );
 }
 

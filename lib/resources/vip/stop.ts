@@ -1,6 +1,6 @@
 import { restoreHostname, withNamesLock } from '../../host/names/hostname';
 import { undoNameEdits } from '../../host/names/name-service';
-import { removeResolvedDropIn, removeResolvedServer } from '../../host/names/resolved';
+import { removeResolvedDropIn } from '../../host/names/resolved';
 import { nicAddresses, removeAddress } from '../../host/network/addresses';
 import { resetTcpConnections } from '../../host/network/neighbours';
 import type { ActionContext } from '../../ocf/agent';
@@ -10,13 +10,12 @@ import { protectFromNetworkManagers } from './network-managers';
 import { isNameserver, vipHostnames, vipNameSettings, vipState } from './state';
 
 /** Restores the node's own names, except for the entries of its other virtual addresses. A failure is only logged. */
-export function revertVipNames(ip: string, hostname: string | undefined, context: ActionContext): Promise<void> {
+export function revertVipNames(hostname: string | undefined, context: ActionContext): Promise<void> {
   const { instance, deadline, log } = context;
   const warn = asWarning(log, "this node's name settings were not restored");
   return withNamesLock(deadline, async () => {
     const others = vipState.all(instance);
     await restoreHostname(hostname, deadline, vipHostnames(others)).catch(warn);
-    await removeResolvedServer(ip, deadline).catch(warn);
     await undoNameEdits(others.flatMap(vipNameSettings)).catch(warn);
     if (!others.some(isNameserver)) await removeResolvedDropIn(deadline).catch(warn);
     await protectFromNetworkManagers(others, context);

@@ -281,16 +281,3 @@ test('the servers in the configuration of systemd-resolved are not replaced', as
   t.strictSame([readLocalFile(resolvedDropIn), mn1.changes().includes(restart)], [undefined, false]);
   t.match(mn1.files()['/etc/resolv.conf'], /^nameserver 10\.0\.0\.100$/m);
 });
-
-test('an address that an earlier release gave to systemd-resolved is accepted until the stop removes it', async (t) => {
-  const resolvectl = (args: readonly string[]) => (args.length === 1 ? 'Link 2 (eth0): 10.0.0.100 10.0.0.53\n' : '');
-  const mn1 = withResolved(t, true, { programs: { resolvectl } });
-  await mn1.run(agent, 'start', parameters);
-  rmSync('/etc/resolv.conf');
-  symlinkSync(`..${stub}`, '/etc/resolv.conf');
-  t.match(await mn1.run(agent, 'monitor', parameters), { code: 190, reason: /resolv\.conf has lost/ });
-  writeFileSync('/run/systemd/resolve/resolv.conf', 'nameserver 10.0.0.100\nnameserver 10.0.0.53\n');
-  t.strictSame(await mn1.run(agent, 'monitor', parameters), success);
-  t.strictSame(await mn1.run(agent, 'stop', parameters), success);
-  t.ok(mn1.changes().includes('resolvectl dns eth0 10.0.0.53'));
-});

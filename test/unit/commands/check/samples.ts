@@ -132,7 +132,7 @@ export function record(node: string, changes: Partial<NodeRecord> = {}): NodeRec
   };
 }
 
-export const resolving = { domain: 'xl.test', reachesNamed: true, loops: [], isGivenToResolved: false };
+export const resolving = { domain: 'xl.test', reachesNamed: true, loops: [] };
 
 export const networkdLink = {
   nic: 'eth0',

@@ -1,7 +1,6 @@
 import { symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Test, test } from 'tap';
-import { serversByLink } from '../../../../lib/host/names/resolved';
 import { parseNameservers, resolvConfManager } from '../../../../lib/host/names/resolver';
 
 function managerOf(t: Test, text: string): string | undefined {
@@ -51,22 +50,4 @@ test('name servers are parsed from resolv.conf', async (t) => {
   t.strictSame(parseNameservers(text), ['10.0.0.1', 'fd00::1']);
   const skipped = ' nameserver 1.1.1.1\nNAMESERVER 1.1.1.2\nnameserver 1.1.1.3\r\nnameserver 1.1.1.4#x\n';
   t.strictSame(parseNameservers(`${skipped}nameserver 10.0.0.1 # x\r\n`), ['10.0.0.1'], 'only those that glibc takes');
-});
-
-test("the servers of each interface are parsed from resolvectl's output", async (t) => {
-  const text = `Global: 10.0.0.1
-Link 2 (eth0): 10.0.0.53 fd00::53
-Link 3 (eth0.100):
-Link 4 (bond0): 10.1.0.1:5353#name 10.1.0.2
-                10.1.0.3
-Link 5 (lo):`;
-  t.strictSame(
-    [...serversByLink(text)],
-    [
-      ['eth0', ['10.0.0.53', 'fd00::53']],
-      ['eth0.100', []],
-      ['bond0', ['10.1.0.1:5353#name', '10.1.0.2', '10.1.0.3']],
-      ['lo', []],
-    ],
-  );
 });
