@@ -14,7 +14,7 @@ export const propertySets = {
   noFencing: 'xcatha-no-fencing',
   /** The last good backup. A restore needs it, so it stays after `remove --without-storage`, and may then be of another data set. */
   lastBackup: 'xcatha-backup',
-  /** The timer's last run and the last failure, which may precede any backup. They end with the data set, so they are not in `lastBackup`. */
+  /** The timer's last run and the last failure, which may precede any backup. Unlike `lastBackup`, they end with the data set. */
   backupRuns: 'xcatha-backup-runs',
   /** The request of a node's set-up to the active node, or the answer. */
   relay: (node: string) => `xcatha-relay-${node}`,

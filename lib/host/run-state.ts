@@ -4,8 +4,8 @@ import { tryCall, withPathInErrors } from '../ocf/failure';
 import { type FieldTypes, ifValid } from './files/json';
 import { listDir } from './files/local-file';
 
-// What xcatha keeps below /run, until the next boot. A node that is upgraded while it is active still has the state of the last release, and
-// may run its daemons, so a name never changes.
+// What xcatha keeps below /run, until the next boot. A node that is upgraded while it is active still has the state of the last release,
+// and may run its daemons, so a name never changes.
 
 /** The name of a JSON file in `runStateDirectory`. Only `runRecords` makes one. */
 export type RunRecord = string & { readonly isRunRecord: true };

@@ -98,7 +98,7 @@ export function areWaitingForIoOrCpu(subject: string, pids: readonly number[]): 
   return !recordStall(subject, held.map((pid) => `${pid}:${cpuAndIo(pid)}`).join()).isTooLong;
 }
 
-/** Returns and deletes the error that the heartbeat's child has left. The end of an abandoned child is progress only if it has left none. */
+/** Returns and deletes the error of the heartbeat's child. The end of an abandoned child is progress only if it has left none. */
 export function takeChildError(directory: string): string | undefined {
   const error = readLocalFile(runFiles.heartbeatErrors(directory));
   if (error !== undefined) rmSync(runFiles.heartbeatErrors(directory), { force: true });

@@ -152,6 +152,7 @@ test('the advice after a failed run names the directory of that run', async (t) 
 test('a run of the timer names its process, for which the command waits, and is not repeated at once', async (t) => {
   const lib = '../../../../lib';
   const holders = [];
+  mkdirSync('/run', { recursive: true });
   const { cib } = await clusterOf({});
   const { backUpIfDue } = t.mockRequire(`${lib}/commands/backup/nightly`, {
     [`${lib}/commands/backup/backup`]: {
@@ -168,6 +169,6 @@ test('a run of the timer names its process, for which the command waits, and is 
     [`${lib}/xcat/attached-data`]: { dataSetInUse: () => ({ since: -3600 }) },
     [`${lib}/commands/settings/nightly-backup`]: { nightlySettings: () => ({ isOn: true }), ownBackupJobs: () => [] },
   });
-  for (const _run of [1, 2]) await backUpIfDue(new AbortController().signal, () => {});
+  for (const _run of [1, 2]) await backUpIfDue(new AbortController().signal, (line) => t.comment(line));
   t.strictSame(holders, [process.pid]);
 });
