@@ -143,7 +143,7 @@ export function descriptions(node?: string, changes: Partial<HostDescription> = 
   return { known: new Map(['mn1', 'mn2'].map((name) => [name, description(name, name === node ? changes : {})])) };
 }
 
-export const resolving = { domain: 'xl.test', reachesNamed: true, loops: [], isGivenToResolved: false };
+export const resolving = { domain: 'xl.test', reachesNamed: true, loops: [] };
 
 export const networkdLink = {
   nic: 'eth0',
