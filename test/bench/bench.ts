@@ -13,7 +13,6 @@ import { measureFlushing } from './flushing';
 import { measureForgottenShell } from './forgotten-shell';
 import { measureLargeHostsFile } from './hosts-file';
 import { measureMonitors, monitorReport } from './monitors';
-import { measureVerdicts } from './verdicts';
 import { measureMovingFiles } from './moving-files';
 import { type DiskChange, diskChangeReport, measureDiskChanges } from './new-disk';
 import { devicePair, labPair, type Pair, quickStartPair, type Recipe } from './pairs';
@@ -26,6 +25,7 @@ import { defineStormNodes, measureStorms } from './storm';
 import { allTimings, type Storm, stormReport } from './storm-report';
 import { measureTableRestore } from './tables';
 import { type Extent, measureTakeovers } from './takeovers';
+import { measureVerdicts } from './verdicts';
 
 /**
  * Compares xcatha with the stock agents: the cost of monitors, how long a takeover keeps clients waiting, and what it does to booting

@@ -26,9 +26,9 @@ export async function measureVerdicts(site: Site, rounds: number): Promise<Repor
   const becomes = async (state: string) => {
     // The attribute is cheaper to ask than `status`, which would compete with the test.
     const isShown = async () =>
-      (await active.exec(['attrd_updater', '--query', '--name', 'xcatha-ready', '--node', passive.name])).stdout.includes(
-        state === 'ready' ? '"yes"' : '"no:',
-      );
+      (
+        await active.exec(['attrd_updater', '--query', '--name', 'xcatha-ready', '--node', passive.name])
+      ).stdout.includes(state === 'ready' ? '"yes"' : '"no:');
     await waitUntil(isShown, limit, state);
     if ((await status(active)).state !== state) throw new Error(`status does not say ${state}`);
   };
@@ -66,6 +66,13 @@ export async function measureVerdicts(site: Site, rounds: number): Promise<Repor
     const judgement = judgeAbsolute(times[row], most);
     return { judgement, cells: [what, seconds(times[row]), `≤ ${most} s`, verdictCell(judgement)] };
   });
-  const table = markdownTable('lrrl', ['on an idle pair', 'time', 'limit', 'result'], rows.map(({ cells }) => cells));
-  return { text: `### How current the verdicts are\n\n${table}`, passed: !rows.some(({ judgement }) => isFailure(judgement)) };
+  const table = markdownTable(
+    'lrrl',
+    ['on an idle pair', 'time', 'limit', 'result'],
+    rows.map(({ cells }) => cells),
+  );
+  return {
+    text: `### How current the verdicts are\n\n${table}`,
+    passed: !rows.some(({ judgement }) => isFailure(judgement)),
+  };
 }

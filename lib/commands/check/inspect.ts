@@ -109,7 +109,11 @@ async function gatherPublishedFacts(site: FactQueries) {
   const answers = await trackWait('the reports of the nodes', ask).catch(() => undefined);
   const deadline = Deadline.in(gatherTimeoutMs);
   const { descriptions } = hostFactQueries(site, deadline);
-  return runQueries({ descriptions, ...comparisonFactQueries(site, deadline), ...verdictFactQueries(site, deadline, answers) });
+  return runQueries({
+    descriptions,
+    ...comparisonFactQueries(site, deadline),
+    ...verdictFactQueries(site, deadline, answers),
+  });
 }
 
 /** Runs every check on the gathered facts, in the order of `checkGroups`. Never throws. */

@@ -13,11 +13,11 @@ import { parentDirs } from '../../host/files/paths';
 import { shellWord } from '../../host/programs/shell-word';
 import { NotApplicable } from '../../inspection/fact';
 import { isChangedByMasking } from '../../ocf/secrets';
+import type { ReadError } from '../../pacemaker/attribute-records';
 import type { PassiveWrites } from './listing';
 import type { Pair } from './pair';
 import { passiveWritesFile } from './passive-writes';
 import type { Header } from './report';
-import type { ReadError } from '../../pacemaker/attribute-records';
 
 /** For `status`, which reads only the heads of the nodes' reports. */
 export function ownWritesNotes(heads: ReadonlyMap<string, Header | ReadError>): Finding[] {

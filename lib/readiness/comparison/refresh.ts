@@ -129,7 +129,10 @@ async function refresh(cause: Cause, deadline: Deadline): Promise<Listing | unde
       JSON.stringify([former.noticed, former.scopeDue, former.allTablesDue, former.ownCopy, former.ignoredByOthers]);
   if (isCurrent && cause === 'timer' && uptimeSeconds() < state.measurementDue) return undefined;
 
-  const [measured] = await Promise.all([listHost({ isActive, scope: state.scope, ignoredByOthers }, key, deadline), describe(deadline)]);
+  const [measured] = await Promise.all([
+    listHost({ isActive, scope: state.scope, ignoredByOthers }, key, deadline),
+    describe(deadline),
+  ]);
   const { ignored, scope } = measured;
   const ownCopy = ignored.join() === former.ignored.join() ? searched : await search(ignored);
   const listing: Listing = {

@@ -49,7 +49,11 @@ async function showAndClear(t: Test, damages: readonly Damage[], active: LabNode
     'nothing else',
   );
   t.match(await attributes(active), [new RegExp(`^${passive.name} no: .*standby-`)]);
-  t.match((await active.exec(['xcatha-setup', 'check'], { timeoutMs: limitMs })).stdout, /warning +nodes-ready /, 'check shows it too');
+  t.match(
+    (await active.exec(['xcatha-setup', 'check'], { timeoutMs: limitMs })).stdout,
+    /warning +nodes-ready /,
+    'check shows it too',
+  );
   const move = await active.exec(['xcatha-failover', '--deactivate', '--force', '--dry-run']);
   t.match(move, { code: 0, stderr: `${passive.name} is not ready` }, 'a move warns');
   for (const { onActive, undo } of damages.toReversed())

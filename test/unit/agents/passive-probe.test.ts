@@ -29,9 +29,6 @@ test('it reports what it knows, and writes nothing to the disk', async (t) => {
     return undefined;
   };
   t.match(await probe(t, attrd_updater), { code: 7 });
-  t.strictSame(updates.sort(), [
-    'xcatha-flushed-shared --update=this-boot/0',
-    'xcatha-generation --update=our-set/8',
-  ]);
+  t.strictSame(updates.sort(), ['xcatha-flushed-shared --update=this-boot/0', 'xcatha-generation --update=our-set/8']);
   t.notOk(existsSync('/var/lib/xcatha/generation'));
 });

@@ -50,7 +50,9 @@ async function node(t: Test) {
           ? `#priority,name,host,rule\n1,root,,allow\n${world.rules}`
           : '#key,value\nmaster,10.0.0.1\nxcatdport,3001\nxcatiport,3002\n',
       attrd_updater: ([, name]) =>
-        name === 'xcatha-test-verdict' ? ` host="mn2" value="${sealedRecord(name, { at: world.passiveClock / 1000 })}"` : '',
+        name === 'xcatha-test-verdict'
+          ? ` host="mn2" value="${sealedRecord(name, { at: world.passiveClock / 1000 })}"`
+          : '',
     },
   });
   const run = (action: 'start' | 'stop' | 'monitor') => mn1.run(agent, action, { services: 'xcatd' }, 10);

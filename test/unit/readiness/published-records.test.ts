@@ -1,13 +1,13 @@
 import { chmodSync } from 'node:fs';
-import { publishRecord } from '../../../lib/pacemaker/attribute-records';
-import { type Attribute, nodeAttributes } from '../../../lib/pacemaker/node-attributes';
-import { attributeStore, minute } from './comparison/hosts';
 import { type Test, test } from 'tap';
 import { Deadline } from '../../../lib/ocf/deadline';
+import { publishRecord } from '../../../lib/pacemaker/attribute-records';
+import { type Attribute, nodeAttributes } from '../../../lib/pacemaker/node-attributes';
 import { readinessFactQueries } from '../../../lib/readiness/facts';
 import { readVerdicts } from '../../../lib/readiness/messages';
 import { type Requirements, readRequirements } from '../../../lib/readiness/requirements';
 import { machine } from '../agents/machine';
+import { attributeStore, minute } from './comparison/hosts';
 
 // In a cluster without a key, every member of haclient can publish a record.
 
@@ -52,7 +52,16 @@ test('ldd is not run on a program that another user could have placed', async (t
 
 test('published readiness results with an invalid field are ignored', async (t) => {
   const publish = publisher(t, nodeAttributes.testVerdict);
-  const verdict = { boot: 'b', uptime: 1, at: 1, isCompared: true, stateIds: [], reasons: [], remarks: [], blocked: [] };
+  const verdict = {
+    boot: 'b',
+    uptime: 1,
+    at: 1,
+    isCompared: true,
+    stateIds: [],
+    reasons: [],
+    remarks: [],
+    blocked: [],
+  };
   t.equal((await readVerdicts(await publish(verdict))).size, 1);
   t.equal((await readVerdicts(await publish({ ...verdict, reasons: [null] }))).size, 0);
 });

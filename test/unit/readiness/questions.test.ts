@@ -7,7 +7,8 @@ import { machine } from '../agents/machine';
 import { attributeStore, minute } from './comparison/hosts';
 
 /** The header of a host with release 0.12.0 and the key below. */
-const headerOfLastRelease = 'hsDO0iCGzvO3S6MgYp3Q7NmxnFsZNr4aoGVt8wp6LO1CeOWU18qImlcK7iwtcOc2V2oCu7sUZF-_UNX1eTYqackhDFMKYN3tDlp_44mLrGMzPQ';
+const headerOfLastRelease =
+  'hsDO0iCGzvO3S6MgYp3Q7NmxnFsZNr4aoGVt8wp6LO1CeOWU18qImlcK7iwtcOc2V2oCu7sUZF-_UNX1eTYqackhDFMKYN3tDlp_44mLrGMzPQ';
 
 /** The node mn1, which asks itself. `asked` has the details of each question that reached its handler. */
 function node(t: Test, handle = async (_details) => ({ at: 7 })) {
@@ -22,7 +23,9 @@ function node(t: Test, handle = async (_details) => ({ at: 7 })) {
 const question = { id: 'a', to: ['mn1'], name: 'requirements', details: { occasion: 'move' } };
 
 test('a node gets the answer, or the error, of the handler', async (t) => {
-  const { asked, respond } = node(t, async ({ address }) => (address ? Promise.reject(new Error('no\nroute')) : { at: 7 }));
+  const { asked, respond } = node(t, async ({ address }) =>
+    address ? Promise.reject(new Error('no\nroute')) : { at: 7 },
+  );
   const responder = respond();
   t.strictSame(await ask('mn1', 'requirements', { occasion: 'move' }, minute()), { at: 7 });
   const failing = ask('mn1', 'requirements', { occasion: 'move', address: '10.0.0.2' }, minute());
@@ -60,5 +63,8 @@ test('a node with another release is not asked, and one that does not answer is 
   const { values } = node(t);
   values.set('xcatha-listing', new Map([['mn2', headerOfLastRelease]]));
   await t.rejects(ask('mn2', 'target', {}, minute()), /^mn2 runs another release of xcatha$/);
-  t.strictSame([...(await askNodes(['mn3'], 'target', {}, Deadline.in(0)))], [['mn3', { why: 'mn3 has not answered' }]]);
+  t.strictSame(
+    [...(await askNodes(['mn3'], 'target', {}, Deadline.in(0)))],
+    [['mn3', { why: 'mn3 has not answered' }]],
+  );
 });

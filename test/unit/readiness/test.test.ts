@@ -350,7 +350,8 @@ test('a readiness result is valid until it expires, and a missing one is reporte
 
 test('a command does not rely on the verdict of a node that has not answered, or runs another release', async (t) => {
   const cluster = await clusterOf();
-  const judged = (more) => judgeReadiness(cluster, lossForecast(cluster), { verdicts: new Map([['mn1', good]]), ...more }, 10)[0];
+  const judged = (more) =>
+    judgeReadiness(cluster, lossForecast(cluster), { verdicts: new Map([['mn1', good]]), ...more }, 10)[0];
   const answering = (answer) => judged({ answers: new Map([['mn1', answer]]) });
   t.match(answering({ known: { isTested: true } }), { state: 'ready' });
   t.match(answering({ known: { isTested: false } }), { state: 'untested' });

@@ -414,7 +414,9 @@ test("the refusal of a site's job is recorded, unless another backup is running"
 test("the command exits with 1 if a directory did not fit, but not for images or the site's exclusions", async (t) => {
   const exitCodeWith = async (leftOut: object) => {
     const { addBackupCommand } = t.mockRequire(`${lib}/commands/cli/backup`, {
-      [`${lib}/commands/backup/backup`]: { backUp: async () => ({ path: '/b/1', leftOut: [{ path: '/a', bytes: 1, ...leftOut }] }) },
+      [`${lib}/commands/backup/backup`]: {
+        backUp: async () => ({ path: '/b/1', leftOut: [{ path: '/a', bytes: 1, ...leftOut }] }),
+      },
       [`${lib}/commands/cli/terminal`]: { print() {}, printToStderr() {} },
       [`${lib}/host/syslog`]: { openSyslog: () => () => {} },
     });

@@ -12,7 +12,15 @@ async function runCompare(t: Test, isActive: boolean, work = async (_name: strin
   const [called, said]: string[][] = [[], []];
   const recording = (...names: string[]) =>
     Object.fromEntries(
-      names.map((name) => [name, (...args) => called.push(name) && work(name, args.find((one) => one?.remaining))]),
+      names.map((name) => [
+        name,
+        (...args) =>
+          called.push(name) &&
+          work(
+            name,
+            args.find((one) => one?.remaining),
+          ),
+      ]),
     );
   const { runDuties } = t.mockRequire(`${lib}/commands/daemons/duties`, {
     // The module that the fake clock has patched, not a fresh copy.
@@ -33,7 +41,13 @@ async function runCompare(t: Test, isActive: boolean, work = async (_name: strin
 test('each node does the duties of its role', async (t) => {
   const first = ['isQuestionWaiting', 'maintainDiskGuard'];
   t.strictSame((await runCompare(t, false)).called, [...first, 'withdrawStaleExports', 'reportAndTest']);
-  t.strictSame((await runCompare(t, true)).called, [...first, 'announceTakeover', 'reportAndTest', 'watchVerdicts', 'serveRequests']);
+  t.strictSame((await runCompare(t, true)).called, [
+    ...first,
+    'announceTakeover',
+    'reportAndTest',
+    'watchVerdicts',
+    'serveRequests',
+  ]);
 });
 
 test('a duty that fails is logged, and the later ones still run', async (t) => {
