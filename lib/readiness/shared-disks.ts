@@ -11,10 +11,11 @@ import {
   isSameDevice,
   lowerDevices,
   stackedDevices,
+  storageMounts,
 } from '../host/storage/block-device';
 import { bytesText } from '../host/storage/directory';
 import { fileSystemBytes, listPhysicalVolumes, readFileSystemIdentity } from '../host/storage/file-system-identity';
-import { mountAt, readMounts, resolveSymlinks } from '../host/storage/mounts';
+import { readMounts } from '../host/storage/mounts';
 import type { Cluster } from '../inspection/facts/cluster';
 import type { Deadline } from '../ocf/deadline';
 import { errorText, Failure } from '../ocf/failure';
@@ -101,9 +102,9 @@ function providerTypes(cib: Cib, id: string): string[] {
     .flatMap(({ attributes: { provider, type = '' } }) => (provider === 'xcat' || type === 'Filesystem' ? [] : type));
 }
 
-/** The Filesystem agent would take any mount at its directory for the shared disk. */
+/** A second mount at another directory is left to deviceFinding, which first verifies that the device is the shared disk. */
 function mountPointFault({ directory }: ExclusiveMount): Finding | undefined {
-  const mount = mountAt(readMounts(), resolveSymlinks(readMounts(), directory));
+  const [mount] = storageMounts(readMounts(), { directory });
   return (
     mount &&
     problem(

@@ -234,7 +234,7 @@ async function checkDevice(member: Member, filesystem: FileSystemRequest): Promi
   if (peerMount) problems.add(peerMountProblem(directory, peerMount, cluster.node));
   else if (!registered || isBannedEverywhere(cluster.cib) || isUnmanagedMount)
     problems.add(...mountProblems(filesystem, directory, mounts));
-  else if (banned.includes(cluster.node)) problems.add(secondMountProblem(directory, mounts));
+  else if (banned.includes(cluster.node)) problems.add(secondMountProblem(directory, mounts, filesystem.device));
   if (relayed) problems.add(...absentDeviceProblems(filesystem));
 }
 

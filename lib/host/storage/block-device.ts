@@ -2,9 +2,10 @@ import { closeSync, constants, existsSync, openSync, realpathSync, statSync } fr
 import { basename, join } from 'node:path';
 import { tryCall } from '../../ocf/failure';
 import { listDir, listPaths, readLocalFile } from '../files/local-file';
+import { trimSlash } from '../files/paths';
 import { allProcesses, openFiles, programName } from '../programs/processes';
 import { runOk } from '../programs/run';
-import { type Mount, readMounts } from './mounts';
+import { isClusterFileSystem, type Mount, mountAt, readMounts, resolveSymlinks } from './mounts';
 
 /** A disk, a partition or a logical volume. */
 export interface BlockDevice {
@@ -18,7 +19,7 @@ export interface BlockDevice {
 }
 
 /** major:minor of a block device; undefined for any other file. Throws system errors. */
-export function majorMinor(path: string): string | undefined {
+function majorMinor(path: string): string | undefined {
   const stats = statSync(path, { bigint: true });
   if (!stats.isBlockDevice()) return undefined;
   const { rdev } = stats;
@@ -39,9 +40,43 @@ export function isSameDevice(path: string, { numbers }: BlockDevice): boolean {
   return tryCall(() => majorMinor(path)) === numbers;
 }
 
-/** Whether a mount is of the file system on a device. Btrfs has numbers of its own in the mount table. */
+/** Whether a mount is of the file system on a device. */
 export function isMountOf(mount: Mount, device: BlockDevice): boolean {
-  return mount.type === 'btrfs' ? isSameDevice(mount.source, device) : mount.device === device.numbers;
+  if (mount.type !== 'btrfs') return mount.device === device.numbers;
+  // The mount table gives Btrfs numbers of its own, and names only one of the devices that it spans.
+  return isSameDevice(mount.source, device) || isSameBtrfs(mount.source, device);
+}
+
+function isSameBtrfs(path: string, { numbers }: BlockDevice): boolean {
+  const other = tryCall(() => majorMinor(path));
+  return listPaths('/sys/fs/btrfs').some((fileSystem) => {
+    const members = listPaths(`${fileSystem}/devices`).map((member) => readLocalFile(`${member}/dev`)?.trim());
+    return other !== undefined && members.includes(other) && members.includes(numbers);
+  });
+}
+
+/**
+ * Whether a mount shows other storage than `configured`, the device or NFS export of a Filesystem resource. False where that is unknown:
+ * for an image file, a link that udev has removed, or a cluster file system, whose source the kernel may rewrite.
+ */
+export function isWrongDevice(mount: Mount, configured: string): boolean {
+  const device = blockDevice(configured);
+  if (device) return !isMountOf(mount, device);
+  const isExport = /^[^/]+:\//.test(configured) && !isClusterFileSystem(mount.type);
+  return isExport && trimSlash(mount.source) !== trimSlash(configured);
+}
+
+/**
+ * The mounts that count as a second mount of shared storage, unless the cluster has made them: whatever is at its `directory`, which the
+ * Filesystem agent would take for its own, and then those of its `device` anywhere. Omit what is unknown.
+ */
+export function storageMounts(
+  mounts: readonly Mount[],
+  { directory, device }: { readonly directory?: string; readonly device?: BlockDevice | undefined },
+): Mount[] {
+  const atDirectory = directory === undefined ? undefined : mountAt(mounts, resolveSymlinks(mounts, directory));
+  const ofDevice = mounts.filter((mount) => mount !== atDirectory && device && isMountOf(mount, device));
+  return atDirectory ? [atDirectory, ...ofDevice] : ofDevice;
 }
 
 /** Finds a persistent name in /dev/disk/by-id, because kernel names depend on the order in which disks are detected. */
@@ -79,7 +114,7 @@ export function isMultipathMember({ numbers }: BlockDevice): boolean {
 /** As inUseText, but only for a mount of the host, swap space and partitions. It does not open the device. */
 export function hostUseText(device: BlockDevice): string | undefined {
   const sysfs = `/sys/dev/block/${device.numbers}`;
-  const mount = readMounts().find((one) => isMountOf(one, device));
+  const [mount] = storageMounts(readMounts(), { device });
   if (mount) return `is mounted at ${mount.mountPoint}`;
   const swaps = (readLocalFile('/proc/swaps') ?? '').split('\n').map((line) => line.split(/\s/)[0] ?? '');
   if (swaps.some((path) => path.startsWith('/dev/') && isSameDevice(path, device))) return 'is in use as swap space';

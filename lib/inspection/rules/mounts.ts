@@ -5,7 +5,7 @@ import type { PeerMount } from '../../cluster/state/storage';
 import { type Finding, problem } from '../../findings/finding';
 import { type Command, onlyIf, type Remedy, remedy } from '../../findings/remedy';
 import { shellWord } from '../../host/programs/shell-word';
-import { majorMinor } from '../../host/storage/block-device';
+import { blockDevice, isWrongDevice, storageMounts } from '../../host/storage/block-device';
 import type { DirectoryFacts } from '../../host/storage/directory';
 import { isNfs, type Mount, mountAt } from '../../host/storage/mounts';
 import { type Cib, filesystemResources } from '../../pacemaker/cib';
@@ -63,10 +63,12 @@ export function absentDeviceProblems({ device }: FileSystemRequest): Finding[] {
 }
 
 /** A node that joins a running pair must not have the file system mounted: Pacemaker would find it active twice, and restart everything. */
-export function secondMountProblem(directory: string, mounts: readonly Mount[]): Finding | undefined {
-  if (!mountAt(mounts, directory)) return undefined;
+export function secondMountProblem(directory: string, mounts: readonly Mount[], device: string): Finding | undefined {
+  const [mount] = storageMounts(mounts, { directory, device: blockDevice(device) });
+  if (!mount) return undefined;
+  const place = mount.mountPoint === directory ? directory : `${mount.source} (at ${mount.mountPoint})`;
   return problem(
-    `${directory} is mounted here, but the cluster mounts it on the active node`,
+    `${place} is mounted here, but the cluster mounts it on the active node`,
     'unmount it at once: this node joins without it',
   );
 }
@@ -87,17 +89,15 @@ function agentProblems(): Finding[] {
 }
 
 /** Why the cluster could not mount the device, or would mount other data than the set-up works on. */
-function deviceProblem(device: string, { source, mountPoint, device: mounted }: Mount): Finding | undefined {
-  if (!device.startsWith('/dev/')) return undefined;
-  if (!existsSync(device)) {
+function deviceProblem(device: string, mount: Mount): Finding | undefined {
+  const { source, mountPoint } = mount;
+  if (device.startsWith('/dev/') && !existsSync(device)) {
     return problem(
       `${mountPoint} is mounted from ${source}, and this node has no ${device}`,
       'correct --device (for a new label or UUID, udevadm trigger makes the link)',
     );
   }
-  const numbers = majorMinor(device);
-  // Btrfs, which may span several devices, is listed under the major number 0.
-  if (numbers === undefined || numbers === mounted || mounted.startsWith('0:')) return undefined;
+  if (!isWrongDevice(mount, device)) return undefined;
   return problem(
     `${mountPoint} is mounted from ${source}, and --device ${device} is another device`,
     'mount the right one, or correct it',

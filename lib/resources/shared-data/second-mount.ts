@@ -1,6 +1,6 @@
 import { run } from '../../host/programs/run';
 import { loadState, storeState } from '../../host/run-state';
-import { blockDevice, isMountOf } from '../../host/storage/block-device';
+import { blockDevice, storageMounts } from '../../host/storage/block-device';
 import { singleNodeMount } from '../../host/storage/disk-holders';
 import { isSingleNodeFileSystem, readMounts } from '../../host/storage/mounts';
 import type { ActionContext } from '../../ocf/agent';
@@ -17,7 +17,6 @@ import {
   type XmlElement,
 } from '../../pacemaker/cib';
 import { nodeAttributes, noValue, setAttribute } from '../../pacemaker/node-attributes';
-import { hostMountAt } from './disk-record';
 
 // A disk that a host has mounted outside the cluster. Its cache knows nothing of what the other host writes meanwhile, and the Filesystem
 // agent would take such a mount for its own.
@@ -27,12 +26,11 @@ const queryMs = 5000;
 const toleranceSeconds = 2;
 const stateName = 'mount-verdict';
 
-/** Where this host has mounted the disk of the shared directory. */
+/** Where this host has mounted the disk of the shared directory. A file system that a second mount cannot damage is left out. */
 export function diskMountPoints(cib: Cib, directory: string): string[] {
   const mounts = filesystemResources(cib, directory).flatMap((resource) => {
-    const { device: path = '', directory: mountPoint = '' } = nvpairValues(resource, 'instance_attributes');
-    const device = blockDevice(path);
-    return [hostMountAt(mountPoint) ?? [], readMounts().filter((mount) => device && isMountOf(mount, device))].flat();
+    const { device = '', directory: mountPoint = '' } = nvpairValues(resource, 'instance_attributes');
+    return storageMounts(readMounts(), { directory: mountPoint, device: blockDevice(device) });
   });
   return [...new Set(mounts.filter(isSingleNodeFileSystem).map(({ mountPoint }) => mountPoint))];
 }

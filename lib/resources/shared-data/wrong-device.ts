@@ -1,6 +1,6 @@
 import { trimSlash } from '../../host/files/paths';
-import { blockDevice, isMountOf } from '../../host/storage/block-device';
-import { isNfs, type Mount, readMounts, resolveMount, resolveSymlinks } from '../../host/storage/mounts';
+import { isWrongDevice } from '../../host/storage/block-device';
+import { readMounts, resolveMount, resolveSymlinks } from '../../host/storage/mounts';
 import { type Cib, filesystemResources, nvpairValues } from '../../pacemaker/cib';
 
 // The Filesystem agent's monitor accepts any mount at its directory, but its next start mounts the configured device.
@@ -13,13 +13,6 @@ export function wrongDeviceText(cib: Cib, directory: string): string | undefined
     .map((resource) => nvpairValues(resource, 'instance_attributes'))
     .filter(({ directory: mountPoint = '' }) => resolveSymlinks(mounts, trimSlash(mountPoint)) === mount?.mountPoint)
     .map(({ device = '' }) => device);
-  if (!mount || devices.length === 0 || !devices.every((device) => isOtherDevice(device, mount))) return undefined;
+  if (!mount || devices.length === 0 || !devices.every((device) => isWrongDevice(mount, device))) return undefined;
   return `${mount.mountPoint} is mounted from ${mount.source}, but the next move mounts ${devices[0]}`;
-}
-
-/** False where that is unknown, as for an image file or a link that udev has removed. */
-function isOtherDevice(path: string, mount: Mount): boolean {
-  const device = blockDevice(path);
-  if (device) return !isMountOf(mount, device);
-  return /^[^/]+:\//.test(path) && !(isNfs(mount.type) && trimSlash(mount.source) === trimSlash(path));
 }

@@ -6,13 +6,14 @@ import { printed } from '../../support';
 
 const xfs = { device: '/dev/null', type: 'xfs', options: 'noatime' };
 const nfs = { device: 'filer:/xcat', type: 'nfs' };
-const mounted = (type: string) => parseMounts(`36 35 98:0 / /shared rw - ${type} /dev/mapper/xcat rw\n`);
+const mounted = (type: string, source = '/dev/mapper/xcat') =>
+  parseMounts(`36 35 98:0 / /shared rw - ${type} ${source} rw\n`);
 /** Ignores whether resource-agents is installed on the test machine. */
 const ofMount = (problems: readonly string[]) => problems.filter((text) => !text.includes('resource-agents'));
 
 test('the file system of --device must be mounted manually before the set-up', async (t) => {
   t.same(ofMount(printed(mountProblems)(xfs, '/shared', mounted('xfs'))), []);
-  t.same(ofMount(printed(mountProblems)(nfs, '/shared', mounted('nfs4'))), []);
+  t.same(ofMount(printed(mountProblems)(nfs, '/shared', mounted('nfs4', nfs.device))), []);
   t.match(ofMount(printed(mountProblems)(xfs, '/shared', [])), [
     /^nothing is mounted at \/shared: .* one node at a time, if .* then mount -t xfs -o noatime \/dev\/null \/shared; else /,
   ]);
