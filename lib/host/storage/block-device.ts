@@ -56,8 +56,8 @@ function isSameBtrfs(path: string, { numbers }: BlockDevice): boolean {
 }
 
 /**
- * Whether a mount shows other storage than `configured`, the device or NFS export of a Filesystem resource. False where that is unknown: for
- * an image file, a link that udev has removed, or a cluster file system, whose source the kernel may rewrite.
+ * Whether a mount shows other storage than `configured`, the device or NFS export of a Filesystem resource. False where that is unknown:
+ * for an image file, a link that udev has removed, or a cluster file system, whose source the kernel may rewrite.
  */
 export function isWrongDevice(mount: Mount, configured: string): boolean {
   const device = blockDevice(configured);
