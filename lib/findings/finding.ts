@@ -20,6 +20,8 @@ export interface Observation {
   readonly count?: number;
   /** What follows from it. It is printed below the items, so that a remedy begins with an action. */
   readonly effect?: string;
+  /** What makes two findings the same, however they are worded: see `identity`. By default it is the evidence, before any rewording. */
+  readonly identity?: string;
 }
 
 /** The result of a rule. The set-up and failover refuse because of it; `check` and `status` print it. */
@@ -100,6 +102,28 @@ export function partsOf<T extends Partial<Finding>>(finding: T): readonly (T | F
   return finding.parts ?? [finding];
 }
 
+/** The identity of a finding that has more than one wording: the id of its check, and what it is about, such as a node or a constraint. */
+export function identity(id: string, subject: string): string {
+  return `${id} ${subject}`;
+}
+
+/** Leaves out each finding that says nothing beyond those that are `reported` and those before it. Merged ones count by their parts. */
+export function withoutRepeats<T extends Observation>(
+  findings: readonly T[],
+  reported: readonly Observation[] = [],
+): T[] {
+  const seen = new Set(reported.flatMap(identitiesOf));
+  return findings.filter((finding) => {
+    const fresh = identitiesOf(finding).filter((one) => !seen.has(one));
+    for (const one of fresh) seen.add(one);
+    return fresh.length > 0;
+  });
+}
+
+function identitiesOf(finding: Observation & Pick<Finding, 'parts'>): string[] {
+  return finding.parts?.length ? finding.parts.flatMap(identitiesOf) : [finding.identity ?? finding.evidence];
+}
+
 /** Puts a finding under a heading, such as its consequence. */
 export function addHeading(heading: string, finding: Finding): Finding {
   const whole = reworded(finding, (text) => `${heading}: ${text}`);
@@ -107,13 +131,13 @@ export function addHeading(heading: string, finding: Finding): Finding {
   return { ...finding, evidence: whole.evidence, summary: heading };
 }
 
-/** Changes the evidence, and what is printed first in its place. */
+/** Changes the evidence, and what is printed first in its place, but not the identity. */
 export function reworded<T extends Message>(message: T, change: (text: string) => string): T {
   if (typeof message === 'string') return change(message) as T;
   const finding = toObservation(message);
   const { evidence, summary, parts: [first, ...rest] = [] } = finding;
   const printed = summary ? { summary: change(summary) } : first && { parts: [reworded(first, change), ...rest] };
-  return { ...finding, evidence: change(evidence), ...printed } as T;
+  return { identity: evidence, ...finding, evidence: change(evidence), ...printed } as T;
 }
 
 /** Adds steps to the remedy of a message. */

@@ -1,4 +1,4 @@
-import { ageText, type Finding, unknown } from '../findings/finding';
+import { ageText, type Finding, unknown, withoutRepeats } from '../findings/finding';
 import { remedy } from '../findings/remedy';
 import type { Check } from '../inspection/check';
 import { NotApplicable, type QueryTable } from '../inspection/fact';
@@ -28,12 +28,12 @@ export async function reasonsNotReady<Known>(
     ...Object.entries(readinessRules),
   ];
   const answers = new Map<PropertyKey, unknown>();
-  const reasons = new Map<string, Finding>();
+  const reasons: Finding[] = [];
   for (const [id, rule] of rules) {
-    for (const finding of await evaluateRule(rule, questions as QueryTable<Known & TestFacts>, answers))
-      reasons.set(finding.evidence, reasons.get(finding.evidence) ?? { ...finding, id });
+    const found = await evaluateRule(rule, questions as QueryTable<Known & TestFacts>, answers);
+    reasons.push(...found.map((finding) => ({ ...finding, id })));
   }
-  return [...reasons.values()];
+  return withoutRepeats(reasons);
 }
 
 /**

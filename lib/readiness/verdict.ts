@@ -1,6 +1,6 @@
 import { isFencingLeftOff } from '../cluster/fencing/waiver';
 import { endedOperations } from '../cluster/state/history';
-import { ageText, type Finding, warning } from '../findings/finding';
+import { ageText, type Finding, mergeFindings, partsOf, warning, withoutRepeats } from '../findings/finding';
 import { type Remedy, remedy } from '../findings/remedy';
 import { type Cluster, passiveNodes } from '../inspection/facts/cluster';
 import type { Simulation } from '../inspection/placement/simulation';
@@ -43,14 +43,14 @@ export function judgeReadiness(cluster: Cluster, forecast: Simulation, published
     const tested = withDrill(readinessByVerdict(cluster, node, published, now), failedDrillFinding(cluster.cib, node));
     const obstacles = [...unfenced, ...leftOff, ...takeoverObstacles(cluster, forecast, node)];
     if (obstacles.length === 0) return tested;
-    const unfit = obstacles.map(({ severity, evidence, remedy = '' }) => ({
+    const unfit = partsOf(mergeFindings(...obstacles)).map(({ severity, evidence, identity, remedy = '' }) => ({
       id: 'cluster-nodes',
       severity,
       evidence,
+      ...(identity && { identity }),
       remedy,
     }));
-    const isNew = ({ evidence }: Finding) => !unfit.some((one) => one.evidence === evidence);
-    const found = tested.state === 'not-ready' ? tested.reasons.filter(isNew) : [];
+    const found = tested.state === 'not-ready' ? withoutRepeats(tested.reasons, unfit) : [];
     return { ...tested, state: 'not-ready', reasons: [...unfit, ...found], remarks: [] };
   });
 }

@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
 import { awaitJoin } from '../../cluster/state/joining';
-import { adviceText, distinct, type Finding, findingText, partsOf, severities } from '../../findings/finding';
+import { adviceText, distinct, type Finding, partsOf, severities, withoutRepeats } from '../../findings/finding';
 import { localClusterShell } from '../../findings/remedy';
 import { render, wrap } from '../../findings/render';
 import { valueIfKnown } from '../../inspection/fact';
@@ -69,18 +69,18 @@ export function describeResults(results: readonly Row[], terminal: Terminal, sho
     if (own.length === 0) return [];
     return [
       coloured(terminal, 'bold', heading),
-      ...own.flatMap((result) => resultLines(withoutRepeats(result, results), terminal, shown)),
+      ...own.flatMap((result) => resultLines(withReferences(result, results), terminal, shown)),
     ];
   });
   return `${[...lines, ...(lines.length > 0 ? [''] : []), summary(results, terminal)].join('\n')}\n`;
 }
 
 /** Replaces each part that another check reports with a reference to that check. */
-function withoutRepeats(result: Row, all: readonly Row[]): Row {
+function withReferences(result: Row, all: readonly Row[]): Row {
   const faults = all.filter(({ state }) => state === 'warning' || state === 'problem');
+  const ownParts = (one: Row) => partsOf(one).filter(({ sameAs }) => !sameAs);
   const parts = partsOf(result).map((part) => {
-    const saysIt = (one: Row) =>
-      partsOf(one).some((other) => !other.sameAs && findingText(other) === findingText(part));
+    const saysIt = (one: Row) => withoutRepeats([part], ownParts(one)).length === 0;
     const first = faults.find(({ id }) => id === part.sameAs) ?? faults.find(saysIt) ?? result;
     return first === result ? part : { severity: part.severity, evidence: `see ${first.id}` };
   });

@@ -1,6 +1,15 @@
 import type { Command } from 'commander';
 import { isInTransition } from '../../cluster/state/status';
-import { adviceText, ageText, type Finding, findingText, listText, partsOf, severities } from '../../findings/finding';
+import {
+  adviceText,
+  ageText,
+  type Finding,
+  findingText,
+  listText,
+  partsOf,
+  severities,
+  withoutRepeats,
+} from '../../findings/finding';
 import { render } from '../../findings/render';
 import {
   type DegradedReport,
@@ -163,7 +172,7 @@ function readinessFinding(readiness: Readiness, notes: readonly Finding[]): Find
   const { node, state, reasons, remarks } = readiness;
   const verdict = [readinessText(readiness), ...remarks].join('; ');
   if (reasons.length === 0) return finding(state === 'ready' && remarks.length === 0 ? 'ok' : 'unknown', verdict);
-  const others = reasons.filter(({ evidence }) => !notes.some((note) => note.evidence.includes(evidence)));
+  const others = withoutRepeats(reasons, notes);
   if (others.length === 0) return finding('warning', `a takeover by ${node} is blocked (see the note)`);
   return finding('warning', `${node} ${stateTexts[state]}: ${reasonsText(others)} ${pointerToCheckCommand}`);
 }
@@ -261,7 +270,7 @@ export function statusAsJson(report: StatusReport): string {
     readiness: report.readiness.map(({ reasons, ...one }) => ({
       ...one,
       reasons: reasons.map((reason) => {
-        const { remedy, parts, summary, effect, ...kept } = reason;
+        const { remedy, parts, summary, effect, identity, ...kept } = reason;
         return { ...kept, advice: remedy && adviceText(reason) };
       }),
     })),

@@ -4,7 +4,7 @@ import { drbdClones, promotionScore } from '../../cluster/state/drbd';
 import { moveConstraints } from '../../cluster/state/group';
 import { failCounts } from '../../cluster/state/history';
 import { idsBannedByProbe, requiredPrimitiveIds } from '../../cluster/state/probes';
-import { type Finding, listText, problem, warning } from '../../findings/finding';
+import { type Finding, identity, listText, problem, warning } from '../../findings/finding';
 import { crmMonCommand, type Remedy, remedy } from '../../findings/remedy';
 import { ReturnCode } from '../../ocf/return-codes';
 import {
@@ -171,7 +171,11 @@ function locations(cib: Cib, node: string): PossibleCause[] {
       const move = moves.find(({ id }) => id === constraint.attributes.id);
       const evidence = locationText(cib, constraint, node);
       const finding = move
-        ? { ...warning(evidence, { clear: move.resource }), id: 'group-constraints' }
+        ? {
+            ...warning(evidence, { clear: move.resource }),
+            id: 'group-constraints',
+            identity: identity('group-constraints', move.id),
+          }
         : (missingPing(cib, constraint, node) ?? problem(evidence, locationAdvice(constraint, node)));
       return { elements: [constraint], finding };
     });

@@ -1,6 +1,6 @@
 import { groupFailures } from '../../cluster/state/failures';
 import { isBannedEverywhere } from '../../cluster/state/group';
-import { distinct, type Finding, problem, warning } from '../../findings/finding';
+import { type Finding, problem, warning, withoutRepeats } from '../../findings/finding';
 import { remedy } from '../../findings/remedy';
 import { fencingSetting } from '../../pacemaker/cib';
 import { readFencing } from '../../pacemaker/fencing/topology';
@@ -40,7 +40,7 @@ export function startObstacles(cluster: Cluster, forecast: Forecast): Finding[] 
   if (startsOn !== undefined) return [pendingStartFinding(startsOn)];
   const named = causes.filter((cause) => !isFailedAction(cluster, cause)).map(({ finding }) => finding);
   const isExplained = named.length > 0 || isStoppedByFailures(cluster, forecast);
-  return [...(isExplained ? distinct(named) : remainingObstacles(cluster)), ...unfit];
+  return [...(isExplained ? withoutRepeats(named) : remainingObstacles(cluster)), ...unfit];
 }
 
 function isFailedAction(cluster: Cluster, { failedResource }: PossibleCause): boolean {

@@ -5,7 +5,7 @@ import { type MoveConstraint, movesInEffect } from '../../../cluster/state/group
 import { ungroupedResourceIds } from '../../../cluster/state/missing';
 import type { FailedAction } from '../../../cluster/state/status';
 import { unitFindings } from '../../../features/units/checks';
-import { addHeading, distinct, type Finding, mergeFindings } from '../../../findings/finding';
+import { addHeading, type Finding, identity, mergeFindings, withoutRepeats } from '../../../findings/finding';
 import { remedy } from '../../../findings/remedy';
 import { valueIfKnown } from '../../../inspection/fact';
 import { type Cluster, isGroupInTransition } from '../../../inspection/facts/cluster';
@@ -82,7 +82,7 @@ function clusterNotes(cluster: Cluster, found: StatusFacts): Note[] {
   ];
   const stuck = whyNoSuccessor(cluster, found, general);
   const stopped = whyNotRunning(cluster, found);
-  const moves = movesInEffect(cluster.cib).filter(({ id }) => !stopped.some(({ evidence }) => evidence.includes(id)));
+  const moves = movesInEffect(cluster.cib).map((constraint) => moveNote(constraint, cluster));
   return [
     ...deletionNotes(cluster, found),
     ...general,
@@ -92,7 +92,7 @@ function clusterNotes(cluster: Cluster, found: StatusFacts): Note[] {
     ...unitFindings(cluster),
     ...stopped,
     ...(isStorageGivenUp(cluster, found) ? [lostStorageFinding(found.lastBackup)] : []),
-    ...moves.map((constraint) => moveNote(constraint, cluster)),
+    ...withoutRepeats(moves, stopped),
     stuck,
     ...storageNotes(cluster, stuck ? [stuck] : stopped),
     ...confirmationNotes(cluster),
@@ -124,10 +124,7 @@ function whyNotRunning(cluster: Cluster, found: StatusFacts): Note[] {
   };
   const refusal = olderDataFinding(cluster, found.settings?.directory);
   const failures = isStoppedByFailures(cluster, startForecast) ? [refusal ?? givenUp] : [];
-  return distinct<Note>(
-    [...failures, ...startObstacles(cluster, startForecast), ...probes],
-    ({ evidence }) => evidence,
-  );
+  return withoutRepeats<Note>([...failures, ...startObstacles(cluster, startForecast), ...probes]);
 }
 
 function isStorageGivenUp(cluster: Cluster, { startForecast }: StatusFacts): boolean {
@@ -141,9 +138,8 @@ function isStorageGivenUp(cluster: Cluster, { startForecast }: StatusFacts): boo
 function whyNoSuccessor(cluster: Cluster, { forecast }: StatusFacts, said: readonly Note[]): Finding | undefined {
   const { activeNode } = cluster.situation;
   if (activeNode === undefined || !forecast) return undefined;
-  const isNew = ({ evidence }: Finding) => !said.some((note) => note.evidence === evidence);
   const { fit, why } = failoverTargets(cluster, activeNode, (node) =>
-    takeoverObstacles(cluster, forecast, node).filter(isNew),
+    withoutRepeats(takeoverObstacles(cluster, forecast, node), said),
   );
   if (fit.length > 0) return undefined;
   const verdict = why.severity === 'unknown' ? 'may be unable to fail over' : 'cannot fail over';
@@ -163,9 +159,7 @@ function storageNotes(cluster: Cluster, said: readonly Note[]): Note[] {
     const texts = starting.map(({ id, role, nodes }) => `${id} is ${role.toLowerCase()} on ${nodes.join(' and ')}`);
     return [{ evidence: `it starts when its storage is up: ${texts.join(', ')}` }];
   }
-  const findings = onlineReplicaFindings(cluster).filter(
-    ({ evidence }) => !said.some((note) => note.evidence.includes(evidence)),
-  );
+  const findings = withoutRepeats(onlineReplicaFindings(cluster), said);
   return findings.length > 0 ? [mergeFindings(...findings)] : [];
 }
 
@@ -190,7 +184,8 @@ function fencingGaps({ cib, clusterNodes }: Cluster, { corosync = '', fenceTrait
 function moveNote({ id, resource, way, node, ends }: MoveConstraint, cluster: Cluster): Note {
   const effect = way === 'to' ? `holds ${resource} on ${node}` : `bans ${resource} from ${node}`;
   const evidence = `${id} ${effect}${ends === undefined ? '' : ` until ${localTimeText(ends)}`}`;
+  const note = { evidence, identity: identity('group-constraints', id) };
   if (isGroupInTransition(cluster))
-    return { evidence: way === 'to' ? `a move to ${node} is under way (${id})` : evidence };
-  return { evidence, remedy: remedy`to let it run anywhere again, ${{ clear: resource }}` };
+    return way === 'to' ? { ...note, evidence: `a move to ${node} is under way (${id})` } : note;
+  return { ...note, remedy: remedy`to let it run anywhere again, ${{ clear: resource }}` };
 }

@@ -13,7 +13,7 @@ import type { LastMove } from './last-move';
 export type GroupState = 'running' | 'partly' | 'stopped' | 'unregistered' | 'unknown';
 
 /** Something that blocks the cluster, and what to do about it. */
-export interface Note extends Pick<Finding, 'evidence' | 'remedy'> {
+export interface Note extends Pick<Finding, 'evidence' | 'identity' | 'remedy'> {
   /** It says what to do about a group that is not registered. */
   readonly explainsAbsence?: boolean;
 }
