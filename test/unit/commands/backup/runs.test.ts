@@ -28,7 +28,7 @@ import * as archive from '../../../../lib/host/files/archive';
 import { identityOf } from '../../../../lib/host/programs/processes';
 import { setSelfCommand } from '../../../../lib/host/programs/self';
 import { runFiles } from '../../../../lib/host/run-state';
-import { Deadline } from '../../../../lib/ocf/deadline';
+import { Deadline, sleep } from '../../../../lib/ocf/deadline';
 import { savedStateDirectory } from '../../../../lib/resources/saved-state/saved-state';
 import { compiledProgram } from '../../support';
 import { livedInFiles, writeFiles } from './lived-in-files';
@@ -372,11 +372,15 @@ test('the timer refuses a directory in memory, and the command warns', async (t)
 });
 
 test('the command waits until the process of the timer has ended', async (t) => {
-  const { run, made } = activeNode(t);
-  const timer = spawn('sleep', ['1']);
+  const { destination, run, made } = activeNode(t);
+  const timer = spawn('sleep', ['60']);
   writeFiles('/', { [runFiles.nightlyBackup]: JSON.stringify(identityOf(timer.pid)) });
-  await run();
-  t.strictSame([timer.exitCode, made()], [0, ['whole']]);
+  const running = run();
+  await sleep(1000);
+  t.notOk(existsSync(destination), 'nothing is written meanwhile');
+  timer.kill();
+  await running;
+  t.strictSame(made(), ['whole']);
 });
 
 test('an unusable backup deletes nothing, and is not repeated in the same night', async (t) => {
