@@ -23,11 +23,10 @@ export async function answerRequirements(
   const settings = await site.settings();
   if (!cluster || !settings || cluster.situation.activeNode !== cluster.node)
     throw new Error('the management node does not run');
-  // If the listing fails, so does the timer's, which logs that.
-  await succeeds(refreshReport(occasion, deadline));
+  const isListed = await succeeds(refreshReport(occasion, deadline));
   const needs = await publishRequirements(settings, cluster.cib, occasion, deadline);
   if (address) await sendProbes(address, probedPorts(needs), deadline);
-  return { at: Date.now() / 1000 };
+  return { at: Date.now() / 1000, isListed };
 }
 
 /** Corrects the public attribute of nodes whose tests have stopped, because they cannot. @throws Failure as queryCluster. */

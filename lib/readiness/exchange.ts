@@ -6,11 +6,11 @@ import { Deadline } from '../ocf/deadline';
 import { compareTimer } from './comparison/refresh';
 import { readHeaders, reportKey } from './comparison/report';
 import { readVerdicts } from './messages';
-import { type Answer, askNodes, unreachableNodes } from './questions';
+import { type Answer, askNodes, type Occasion, unreachableNodes } from './questions';
 import { judgeReadiness, type Readiness, type Verdicts } from './verdict';
 
 /** How long a command waits for a node that is working on its report. A move may be urgent. */
-const reportMs = { move: 60_000, check: 150_000 };
+const reportMs = { timer: 10_000, move: 60_000, check: 150_000 };
 const toolMs = 15_000;
 
 /** By node, its answer to the question `report`. */
@@ -19,7 +19,7 @@ export type ReportAnswers = ReadonlyMap<string, Fact<Answer<'report'>>>;
 /** Has every node that is set up and online publish its report, and its verdict if it is passive. @throws Failure as runOk. */
 export async function askForReports(
   { node: own, situation: { nodes, activeNode } }: Cluster,
-  occasion: keyof typeof reportMs,
+  occasion: Occasion,
 ): Promise<ReportAnswers> {
   const headers = await readHeaders(reportKey(), Deadline.in(toolMs));
   const others = nodes
@@ -27,8 +27,7 @@ export async function askForReports(
     .map(({ name }) => name);
   const deadline = Deadline.in(reportMs[occasion]);
   const answers = await askNodes(others, 'report', { occasion }, deadline);
-  // A node that tests itself asks the active one.
-  if (activeNode === undefined || [...answers.values()].some((one) => valueIfKnown(one)?.isTested)) return answers;
+  if (activeNode === undefined || [...answers.values()].some((one) => valueIfKnown(one)?.isActiveListed)) return answers;
   return new Map([...answers, ...(await askNodes([activeNode], 'report', { occasion }, deadline))]);
 }
 

@@ -34,12 +34,12 @@ export type Occasion = TypeOf<typeof occasion>;
 
 /** All questions, with the shapes of their details and answers. commands/daemons/answers.ts has their handlers. */
 const questions = {
-  /** Publish your report again and, if you are passive, your verdict. */
-  report: { details: fields({ occasion }), answer: fields({ isTested: flag }) },
+  /** Publish your report again and, if you are passive, your verdict. A test also has the active node publish its report. */
+  report: { details: fields({ occasion }), answer: fields({ isTested: flag, isActiveListed: optional(flag) }) },
   /** To the active node: publish your report and requirements, and send packets that test the firewall at `address`. */
   requirements: {
     details: fields({ occasion, address: optional(textThat(isIPv4)) }),
-    answer: fields({ at: number }),
+    answer: fields({ at: number, isListed: flag }),
   },
   /** To the target of a move: which services are installed, and is the disk of the shared directory mounted? */
   target: {

@@ -18,7 +18,7 @@ import { readStateIds } from './comparison/report';
 import { type ExchangeResult, readinessFactQueries } from './facts';
 import { pendingComparisonResult, reasonsNotReady, type TestFacts } from './judge';
 import { needsRetest, publishVerdict, type Verdict } from './messages';
-import { ask, type Occasion } from './questions';
+import { type Answer, ask, type Occasion } from './questions';
 import { probedPorts, readRequirements, unknownRequirements } from './requirements';
 import { portsClosedOnBoth } from './web-server';
 
@@ -36,7 +36,7 @@ interface Checks<Known> {
 
 /**
  * Tests this passive node and publishes the verdict. Does nothing unless the group runs on another node, or while xcatha-setup runs here,
- * because the findings would describe a transient state. Returns whether it has tested. @throws Failure as runOk.
+ * because the findings would describe a transient state. @throws Failure as runOk.
  */
 export async function testReadiness<Known>(
   { allFactQueries, allChecks }: Checks<Known>,
@@ -44,20 +44,21 @@ export async function testReadiness<Known>(
   occasion: Occasion,
   say: (line: string) => void,
   deadline: Deadline,
-): Promise<boolean> {
+): Promise<Answer<'report'>> {
+  const untested = { isTested: false };
   if (!last && occasion === 'timer') await awaitActiveNode(deadline);
   const uptime = uptimeSeconds();
   const site = allFactQueries(deadline);
   const cluster = valueIfKnown(await site.cluster());
   const settings = await site.settings();
   const activeNode = cluster?.situation.activeNode;
-  if (!cluster || !settings || activeNode === undefined || activeNode === cluster.node) return false;
+  if (!cluster || !settings || activeNode === undefined || activeNode === cluster.node) return untested;
   const own = hostIpInSubnet({ ...settings, nic: undefined }, valueIfKnown(await site.addresses()) ?? [])?.ip;
   const parties = { activeNode, own, virtual: settings.ip };
-  const { remarks, activeAt, closedPorts, ...found } = await exchange(parties, last, occasion, deadline);
+  const { remarks, activeAt, closedPorts, isActiveListed, ...found } = await exchange(parties, last, occasion, deadline);
   const unansweredSince = activeAt === undefined ? (last?.unansweredSince ?? uptime) : undefined;
   const exchanged = { ...found, unansweredSeconds: uptime - (unansweredSince ?? uptime) };
-  if (dataSetInUse() || (await site.atWork()) !== undefined) return false;
+  if (dataSetInUse() || (await site.atWork()) !== undefined) return untested;
   // The active node has listed itself before it answered, so this listing has the same scope.
   const listed = await fact(() => refreshReport(occasion, deadline))();
   const stateIds = await readStateIds(deadline);
@@ -67,7 +68,7 @@ export async function testReadiness<Known>(
   const faults = await reasonsNotReady(questions, allChecks);
   const compared = valueIfKnown(await comparison());
   const diskRemarks = valueIfKnown(await questions.disks())?.remarks ?? [];
-  if ((await readClusterStatus({ deadline })).activeNode !== activeNode) return false;
+  if ((await readClusterStatus({ deadline })).activeNode !== activeNode) return untested;
   const { blocked } = exchanged;
   const pending = compared ? whyComparisonPending(compared, cluster.node, activeNode) : [];
   const progress = pendingComparisonResult(pending, uptime, last?.uncomparedSince);
@@ -88,7 +89,7 @@ export async function testReadiness<Known>(
   };
   await publishVerdict(verdict, deadline);
   await announceResult(verdict, last, say);
-  return true;
+  return { isTested: true, isActiveListed };
 }
 
 /** Updates the public attribute, and logs the result if other rules fail than in the last test. */
@@ -126,7 +127,7 @@ interface Parties {
 }
 
 /** What the exchange gives the rules, and what goes into the verdict as it is. */
-type Exchanged = ExchangeResult & Pick<Verdict, 'activeAt' | 'remarks' | 'closedPorts'>;
+type Exchanged = ExchangeResult & Pick<Verdict, 'activeAt' | 'remarks' | 'closedPorts'> & Pick<Answer<'report'>, 'isActiveListed'>;
 
 /** Asks the active node to publish its requirements and its time, and to send packets that test this node's firewall. */
 async function exchange(
@@ -171,6 +172,7 @@ async function exchange(
       closedPorts: closed,
       clockAhead,
       activeAt,
+      isActiveListed: answer?.isListed,
       remarks: [
         ...untestedRemarks(activeNode, obstacle, unknownRequirements(needs)),
         ...untested.map(

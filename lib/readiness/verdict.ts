@@ -15,6 +15,8 @@ import { needsRetest, staleSeconds, type Verdict } from './messages';
 /** A node's first verdict is due this long after it has joined the cluster or the group has started, in seconds. */
 const firstVerdictSeconds = 300;
 
+const notNowRemark = 'it cannot test itself now, as during xcatha-setup or a move';
+
 /** Whether a passive node can take over, by its last test and by the state of the cluster. */
 export interface Readiness {
   readonly node: string;
@@ -83,9 +85,10 @@ function readinessByVerdict(cluster: Cluster, node: string, published: Verdicts,
     const reasons = [{ ...warning(answer.why, timerAdvice(node)), id: 'nodes-reporting' }, ...(verdict?.reasons ?? [])];
     return { node, state: verdict ? 'stale' : 'untested', ageSeconds, reasons, remarks: [] };
   }
-  if (answer?.known.isTested === false) return untested(node, ['xcatha-setup or a move is under way']);
-  if (verdict && ageSeconds !== undefined && ageSeconds < staleSeconds)
-    return byCurrentVerdict(node, verdict, ageSeconds);
+  if (verdict && ageSeconds !== undefined && ageSeconds < staleSeconds) {
+    const isUnconfirmed = answer?.known.isTested === false && verdict.reasons.length === 0;
+    return isUnconfirmed ? untested(node, [notNowRemark]) : byCurrentVerdict(node, verdict, ageSeconds);
+  }
   const since = passiveSince(cluster, node);
   if (Math.abs(now - (since ?? now)) < firstVerdictSeconds)
     return untested(node, ['its first test has not finished yet']);
@@ -138,13 +141,13 @@ function unreachableFinding(why: string): Finding {
 }
 
 /** The finding for a node without a current verdict. `aheadSeconds`: how far in the future its last one is dated. */
-function notReportingFinding(node: string, isTimerActive?: boolean, aheadSeconds?: number): Finding {
+export function notReportingFinding(node: string, isTimerActive?: boolean, aheadSeconds?: number): Finding {
   const found = (evidence: string, advice: Remedy) => ({ ...warning(evidence, advice), id: 'nodes-reporting' });
   if (isTimerActive === false)
     return found(`${compareTimer} does not run on ${node}`, { command: `systemctl start ${compareTimer}`, host: node });
   if (aheadSeconds) {
     const evidence = `the verdict of ${node} is dated ${ageText(aheadSeconds)} in the future, as after a clock is set back`;
-    return found(evidence, remedy`to test again: ${{ command: 'xcatha-setup check' }}`);
+    return found(evidence, remedy`run xcatha-setup check for a new one; if none comes, ${timerAdvice(node)}`);
   }
   const although = isTimerActive ? `, although ${compareTimer} is active` : '';
   return found(`the verdict of ${node} is late${although}`, timerAdvice(node));

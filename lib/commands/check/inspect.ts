@@ -109,9 +109,11 @@ async function gatherPublishedFacts(site: FactQueries) {
   const answers = await trackWait('the reports of the nodes', ask).catch(() => undefined);
   const deadline = Deadline.in(gatherTimeoutMs);
   const { descriptions } = hostFactQueries(site, deadline);
+  // If a passive node does not answer, its readiness says so.
+  const ofActive = answers?.get(cluster?.situation.activeNode ?? '');
   return runQueries({
     descriptions,
-    ...comparisonFactQueries(site, deadline),
+    ...comparisonFactQueries(site, deadline, ofActive && 'why' in ofActive ? ofActive.why : undefined),
     ...verdictFactQueries(site, deadline, answers),
   });
 }

@@ -118,7 +118,7 @@ async function preparePlan<Plan extends Pick<FailoverPlan, 'parameters' | 'stops
 ): Promise<Plan & { readonly warnings: readonly Message[] }> {
   const makeCheckedPlan = async (isRepeated: boolean): Promise<Plan> => {
     const made = await makePlan(isRepeated);
-    if (made.stops && !options.force && pacemakerRuns()) await requireSameSources();
+    if (made.stops && !options.force && pacemakerRuns()) await requireSameSources(isRepeated);
     return made;
   };
   let plan = await makeCheckedPlan(false);

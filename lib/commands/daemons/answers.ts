@@ -5,7 +5,7 @@ export function questionHandlers(say: (line: string) => void): Handlers {
   return {
     async report({ occasion }, _asker, deadline) {
       const { reportAndTest } = await import('./readiness-duties.js');
-      return { isTested: await reportAndTest(occasion, say, deadline) };
+      return reportAndTest(occasion, say, deadline);
     },
 
     async requirements(details, _asker, deadline) {

@@ -68,9 +68,9 @@ const roles: Readonly<Record<string, Role>> = {
     const { answerQuestions } = await import('../../readiness/questions.js');
     await answerQuestions((await import('./answers.js')).questionHandlers(say));
   },
-  /** With `--saved`, xcatha-clients has just saved the files that move. */
+  /** With `--now`, xcatha-clients has just saved the files that move. */
   async compare({ args, say }) {
-    if (args[0] !== '--saved') return (await import('./duties.js')).runDuties('compare', say);
+    if (args[0] !== '--now') return (await import('./duties.js')).runDuties('compare', say);
     await (await import('../../readiness/comparison/refresh.js')).refreshReport('saved');
   },
   async disk() {

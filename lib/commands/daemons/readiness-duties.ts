@@ -1,16 +1,18 @@
+import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { uptimeSeconds } from '../../host/clock';
 import { withLockOrTimeout } from '../../host/lock';
 import { bootId } from '../../host/run-state';
 import type { Deadline } from '../../ocf/deadline';
-import { succeeds } from '../../ocf/failure';
+import { succeeds, tryCall } from '../../ocf/failure';
 import { loadCached, saveCached, stateDirectory } from '../../readiness/cache';
 import { refreshReport } from '../../readiness/comparison/refresh';
 import { readStateIds } from '../../readiness/comparison/report';
 import { needsRetest, readVerdicts, staleSeconds, type Verdict, withdrawReadiness } from '../../readiness/messages';
-import { askNodes, type Occasion } from '../../readiness/questions';
+import { type Answer, askNodes, type Occasion } from '../../readiness/questions';
 import { learnGeneration } from '../../resources/shared-data/generation';
 import { dataSetInUse } from '../../xcat/attached-data';
+import { isSetUp } from '../../xcat/records/local-data-set';
 
 // When the readiness test runs. Usually nothing is due, and its code is not loaded.
 
@@ -20,28 +22,31 @@ const periodSeconds = { ready: 240, notReady: 100 };
 const noticeMs = 1000;
 
 /**
- * Publishes this node's report and, on a passive node, its verdict. For the timer it does only what is due. Returns whether it has tested.
+ * Publishes this node's report and, on a passive node, its verdict. For the timer it does only what is due.
  * @throws Failure as runOk; system errors.
  */
 export async function reportAndTest(
   occasion: Occasion,
   say: (line: string) => void,
   deadline: Deadline,
-): Promise<boolean> {
+): Promise<Answer<'report'>> {
+  const untested = { isTested: false };
+  if (!isSetUp()) return untested;
   const testIfDue = async () => {
     const knewNewerData = await learnGeneration();
     if (occasion === 'timer') await succeeds(refreshReport(occasion, deadline));
     const last = [...(await readVerdicts(deadline)).values()].find(({ boot }) => boot === bootId());
     const isDue = async () => isReadinessTestDue(last, await readStateIds(deadline), uptimeSeconds());
-    if (occasion === 'timer' && !knewNewerData && !(await isDue())) return false;
+    if (occasion === 'timer' && !knewNewerData && !(await isDue())) return untested;
     const checks = await import('../check/inspect.js');
     return (await import('../../readiness/test.js')).testReadiness(checks, last, occasion, say, deadline);
   };
   // Two tests at a time would share the firewall's probe table.
   const lockFile = join(stateDirectory, 'test.lock');
-  const isTested = !dataSetInUse() && (await withLockOrTimeout(lockFile, deadline, testIfDue));
-  if (!isTested && (occasion !== 'timer' || dataSetInUse())) await refreshReport(occasion, deadline);
-  return isTested;
+  tryCall(() => mkdirSync(stateDirectory, { recursive: true, mode: 0o700 }));
+  const answer = dataSetInUse() ? untested : await withLockOrTimeout(lockFile, deadline, testIfDue);
+  if (!answer.isTested && (occasion !== 'timer' || dataSetInUse())) await refreshReport(occasion, deadline);
+  return answer;
 }
 
 /** `stateIds` are those of this node and the active one. */

@@ -1,6 +1,8 @@
 import { addHeading, toFailure } from '../../findings/finding';
 import { queryCluster } from '../../inspection/facts/cluster';
 import { Deadline } from '../../ocf/deadline';
+import { succeeds } from '../../ocf/failure';
+import { askForReports } from '../../readiness/exchange';
 import { readComparison, staleSeconds } from '../../readiness/comparison/facts';
 import { synclistFinding, templateFinding } from '../../readiness/comparison/file-findings';
 import { makePair } from '../../readiness/comparison/pair';
@@ -13,15 +15,17 @@ const refusals = [
 ] as const;
 
 /**
- * Refuses a move after which a source of a synclist or a template would be in conflict, by the reports that its plan has asked for. What
- * could not be compared does not stop it. @throws Failure `synclists-differ`, `templates-differ`.
+ * Refuses a move after which a source of a synclist or a template would be in conflict, by the reports that its plan has asked for. If
+ * they `mayBeOld`, the nodes first list what has changed. What could not be compared does not stop it.
+ * @throws Failure `synclists-differ`, `templates-differ`.
  */
-export async function requireSameSources(): Promise<void> {
+export async function requireSameSources(mayBeOld: boolean): Promise<void> {
   const deadline = Deadline.in(clusterMs);
   const cluster = await queryCluster({ deadline });
   const { node, situation } = cluster;
   const { activeNode } = situation;
   if (activeNode === undefined) return;
+  if (mayBeOld) await succeeds(askForReports(cluster, 'timer'));
   const listings = await readComparison(cluster, deadline).catch(() => undefined);
   const own = listings?.own && { ...listings.own, node };
   if (!own?.scope.tables) return;

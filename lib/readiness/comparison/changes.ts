@@ -69,7 +69,9 @@ async function lookForChangedFiles(
   const skipped = [...mayHang(scope), ...scope.following, ...(scope.mounted ?? [])];
   const named = [...(scope.tables?.sources ?? []), ...configuredScopePaths(scope)].map(withoutWildcards);
   const trees = outermostPaths(['/etc', xcatRoot, ...named].filter((path) => path !== '' && !isBelow(path, skipped)));
-  const isNewer = ['-newerct', `@${(last.lookedAt - clockSlackMs) / 1000}`, '-print', '-quit'];
+  const after = (ms: number) => ['-newerct', `@${ms / 1000}`];
+  // After the clock was set back, a file would be newer at every look.
+  const isNewer = [...after(last.lookedAt - clockSlackMs), '!', ...after(lookedAt + lookMs), '-print', '-quit'];
   const find = (words: readonly string[]) => run('find', ['-H', ...words, ...isNewer], { deadline, timeoutMs: lookMs });
   const results = await Promise.all([
     find([...trees, ...pruneArguments(skipped)]),

@@ -30,7 +30,8 @@ export interface NodeListings {
 
 export type ComparisonFacts = Facts & Results<ReturnType<typeof comparisonFactQueries>>;
 
-export function comparisonFactQueries(site: FactQueries, deadline: Deadline) {
+/** `whyOutdated`: the active node was asked for a new report, and has not published one. */
+export function comparisonFactQueries(site: FactQueries, deadline: Deadline, whyOutdated?: string) {
   return {
     /** What the nodes report of the files and settings that stay on each. */
     comparison: factWrappers(site).ofSetup(async (): Promise<NodeListings> => {
@@ -38,6 +39,7 @@ export function comparisonFactQueries(site: FactQueries, deadline: Deadline) {
       if (role === 'plain' || !isSetUp()) throw new NotApplicable('this node is not set up');
       const cluster = valueIfKnown(await site.cluster());
       if (!cluster) throw new NotApplicable('the nodes report through the cluster, which does not answer');
+      if (whyOutdated) throw new Error(`${whyOutdated}; see systemctl status ${compareTimer} xcatha-answer there`);
       const listings = await readComparison(cluster, deadline);
       const { tablesError } = listings.own ?? {};
       // If xcatd answers nothing, xcatd-answers reports that.

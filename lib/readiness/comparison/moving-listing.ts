@@ -18,6 +18,9 @@ import { type Header, readListing } from './report';
 
 // The part of a host's listing that is about the files which move.
 
+/** An xcatd that hangs must not hold up a move. */
+export const tablesMs = 5000;
+
 /** The management node's files, as of this node's last listing. */
 function knownSavedFiles(): SavedListing | undefined {
   return loadCached<SavedListing>('saved-files') ?? undefined;
@@ -39,7 +42,7 @@ export async function listSavedFiles(
 ): Promise<{ readonly savedFiles: SavedListing | undefined; readonly hasUnsettledSources: boolean }> {
   await succeeds(keepEqualEdits(others, key, deadline));
   // A table may have been changed without xCAT, or by an xcatd that has run since before the upgrade of xcatha.
-  if (isForCommand) await succeeds(copyFileTables(['osimage', 'linuximage'], deadline));
+  if (isForCommand) await succeeds(copyFileTables(['osimage', 'linuximage'], deadline.within(tablesMs)));
   if (isForCommand || !readLastRun()?.listing) await settleInChild('save', deadline);
   const { unsettled, failure } = readReport();
   const savedFiles = failure ? undefined : readLastRun()?.listing;

@@ -29,7 +29,7 @@ import type { Occasion } from '../questions';
 import { noticeChanges } from './changes';
 import { globMatcher } from './compared-paths';
 import { hasUnreadFiles, type Listing, type PassiveWrites } from './listing';
-import { listPassiveFiles, listSavedFiles, rememberSavedFiles } from './moving-listing';
+import { listPassiveFiles, listSavedFiles, rememberSavedFiles, tablesMs } from './moving-listing';
 import { findPassiveWrites, resetPassiveWrites } from './passive-writes';
 import {
   type Header,
@@ -205,7 +205,7 @@ async function withOwnScope(
 ): Promise<State> {
   const now = uptimeSeconds();
   const { scope } = state;
-  const limit = deadline.within(deadline.remaining() / 2);
+  const limit = deadline.within(cause === 'move' ? tablesMs : deadline.remaining() / 2);
   // The saved files change with the tables that name files.
   const isDue = isCommand(cause) || !scope.tables || now >= state.scopeDue || filesId !== scope.filesId;
   const virtual = virtualAddressesHere().map(({ ip }) => ip);

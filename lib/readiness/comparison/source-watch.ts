@@ -97,7 +97,7 @@ async function listWhenDue(listing: { isDue: boolean }, stop: AbortSignal): Prom
     const began = performance.now();
     if (listing.isDue) {
       listing.isDue = false;
-      const [program = '', ...args] = selfCommand(['compare', '--saved']);
+      const [program = '', ...args] = selfCommand(['compare', '--now']);
       await succeeds(run(program, args, { timeoutMs: workMs, stop }));
     }
     pauseMs = (performance.now() - began) * pauseFactor.listing;

@@ -1,6 +1,6 @@
 import { type Test, test } from 'tap';
 import { Deadline } from '../../../lib/ocf/deadline';
-import { encodedRecord } from '../../../lib/pacemaker/attribute-records';
+import { sealedRecord } from '../../../lib/pacemaker/attribute-records';
 import { knownHosts } from '../../../lib/readiness/description';
 import { record } from '../commands/check/samples';
 
@@ -54,7 +54,7 @@ test('with 10,000 accounts a description is small, and still has those that bear
   const accounts = { users: many, groups: many };
   const { description } = await described(t, { accounts, owners: [9000, 20_000], ofActive: { user7000: 20_000 } });
   t.has(description.accounts.users, { user8000: 9000, user7000: 8000 });
-  t.ok(encodedRecord(description).length < 8000);
+  t.ok(sealedRecord('xcatha-description', description).length < 8000);
 });
 
 test('a passive host looks for the PostgreSQL that the active node has now, not for that of its record', async (t) => {

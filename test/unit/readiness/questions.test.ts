@@ -10,8 +10,10 @@ import { attributeStore, minute } from './comparison/hosts';
 const headerOfLastRelease =
   'hsDO0iCGzvO3S6MgYp3Q7NmxnFsZNr4aoGVt8wp6LO1CeOWU18qImlcK7iwtcOc2V2oCu7sUZF-_UNX1eTYqackhDFMKYN3tDlp_44mLrGMzPQ';
 
+const answer = { at: 7, isListed: true };
+
 /** The node mn1, which asks itself. `asked` has the details of each question that reached its handler. */
-function node(t: Test, handle = async (_details) => ({ at: 7 })) {
+function node(t: Test, handle = async (_details) => answer) {
   const { values, on } = attributeStore();
   const files = { '/etc/corosync/authkey': 'of the cluster' };
   machine(t, { files, programs: { attrd_updater: on('mn1'), crm_node: () => 'mn1' } });
@@ -24,10 +26,10 @@ const question = { id: 'a', to: ['mn1'], name: 'requirements', details: { occasi
 
 test('a node gets the answer, or the error, of the handler', async (t) => {
   const { asked, respond } = node(t, async ({ address }) =>
-    address ? Promise.reject(new Error('no\nroute')) : { at: 7 },
+    address ? Promise.reject(new Error('no\nroute')) : answer,
   );
   const responder = respond();
-  t.strictSame(await ask('mn1', 'requirements', { occasion: 'move' }, minute()), { at: 7 });
+  t.strictSame(await ask('mn1', 'requirements', { occasion: 'move' }, minute()), answer);
   const failing = ask('mn1', 'requirements', { occasion: 'move', address: '10.0.0.2' }, minute());
   await Promise.all([responder.then(respond), t.rejects(failing, /^on mn1: no route$/)]);
   t.equal(asked.length, 2);

@@ -355,6 +355,8 @@ test('a command does not rely on the verdict of a node that has not answered, or
   const answering = (answer) => judged({ answers: new Map([['mn1', answer]]) });
   t.match(answering({ known: { isTested: true } }), { state: 'ready' });
   t.match(answering({ known: { isTested: false } }), { state: 'untested' });
+  const faulty = { verdicts: new Map([['mn1', { ...good, reasons: [fault] }]]) };
+  t.match(judged({ ...faulty, answers: new Map([['mn1', { known: { isTested: false } }]]) }), { state: 'not-ready' });
   t.match(answering({ why: 'mn1 has not answered' }), { state: 'stale', reasons: [{ evidence: 'not answered' }] });
   t.match(judged({ unreachable: new Map([['mn1', 'mn1 runs another release of xcatha']]) }), {
     state: 'untested',

@@ -15,7 +15,7 @@ const toolMs = 15_000;
 /** The exit code of crm_attribute if there is no such attribute. */
 const noMatch = 105;
 const pollMs = 2000;
-/** The active node polls when xcatha-compare.service starts. That may run for 180 s, and starts again 30 s later. */
+/** The active node polls when xcatha-compare.service starts. That may run for 180 s, and starts again 20 s later. */
 const answerMs = 240_000;
 /** A set-up sends several requests in a row, so the active node keeps polling for a while, within its unit's timeout. */
 const lingerMs = 20_000;

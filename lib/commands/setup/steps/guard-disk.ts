@@ -15,7 +15,7 @@ import {
 } from '../../../resources/shared-data/disk-guard';
 
 const guardMs = 30_000;
-/** xcatha-compare may run for 180 s, and starts again 30 s later. */
+/** xcatha-compare may run for 180 s, and starts again 20 s later. */
 const otherNodesMs = 240_000;
 
 /** There is nothing to undo: the guard follows the registration, which is not rolled back either. */
