@@ -148,7 +148,7 @@ export const runFiles = {
   tftpDirectory: '/run/xcatha-tftp',
   /** On a full disk, a copy of xCAT's directory of schema modules, which is mounted over the original. */
   moduleCopy: '/run/xcatha-modules',
-  /** The records and the lock of the readiness test and the comparison of the hosts (readiness/cache.ts). */
+  /** The records of the readiness test and the comparison of the hosts (readiness/cache.ts). */
   comparisonDirectory: '/run/xcatha-compare',
   /** The mount point of the disk that the shared data is copied to. */
   newDiskMount: '/run/xcatha-new-disk',
@@ -182,6 +182,10 @@ export const locks = {
   nfs: '/run/xcatha-nfs.lock',
   /** Settling or copying the files that xCAT reads. */
   hostFiles: () => inRunState('host-files.lock'),
+  /** Listing this host. */
+  listing: '/run/xcatha-compare/lock',
+  /** The readiness test. Two at a time would share the table that records the firewall's probes. */
+  readinessTest: '/run/xcatha-readiness.lock',
 } as const;
 
 /** The directory for the state that agents keep between actions. HA_RSCTMP is in memory, so it needs no disk and is cleared at boot. */

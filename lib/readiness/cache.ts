@@ -3,9 +3,10 @@ import { uptimeSeconds } from '../host/clock';
 import { replaceFile } from '../host/files/atomic-file';
 import { tryParseJson } from '../host/files/json';
 import { readLocalFile } from '../host/files/local-file';
+import { runFiles } from '../host/run-state';
 
 /** Only root can read it. */
-export const stateDirectory = '/run/xcatha-compare';
+export const stateDirectory = runFiles.comparisonDirectory;
 
 /** A result is kept this many times as long as it took, so that each costs at most 0.1% of a core. */
 const pauseFactor = 1000;

@@ -27,7 +27,8 @@ export async function askForReports(
     .map(({ name }) => name);
   const deadline = Deadline.in(reportMs[occasion]);
   const answers = await askNodes(others, 'report', { occasion }, deadline);
-  if (activeNode === undefined || [...answers.values()].some((one) => valueIfKnown(one)?.isActiveListed)) return answers;
+  if (activeNode === undefined || [...answers.values()].some((one) => valueIfKnown(one)?.isActiveListed))
+    return answers;
   return new Map([...answers, ...(await askNodes([activeNode], 'report', { occasion }, deadline))]);
 }
 

@@ -1,4 +1,5 @@
 import { randomUUID } from 'node:crypto';
+import { statSync } from 'node:fs';
 import {
   anyText,
   anything,
@@ -17,8 +18,8 @@ import {
 import { absolutePath, matching, safeName, textLine } from '../host/files/text-validators';
 import { isIPv4 } from '../host/network/ip-address';
 import { type Fact, fact, valueOrSkip } from '../inspection/fact';
-import { Deadline, pollUntil, sleep } from '../ocf/deadline';
-import { errorText, succeeds } from '../ocf/failure';
+import { Deadline, sleep, waitUntil } from '../ocf/deadline';
+import { errorText, succeeds, tryCall } from '../ocf/failure';
 import { thisNode } from '../pacemaker/access';
 import { keyFromCorosync, publishRecord, readRecords } from '../pacemaker/attribute-records';
 import { nodeAttributes, noValue, setAttribute } from '../pacemaker/node-attributes';
@@ -83,6 +84,10 @@ type Question = TypeOf<typeof questionShape>;
 const replyShape = fields({ id: safeName, answer: anything, error: optional(textLine) });
 type Reply = TypeOf<typeof replyShape>;
 
+/** The file that xcatha-answer.path watches. */
+const pacemakerLog = '/var/log/pacemaker/pacemaker.log';
+/** Between two queries of an attribute, each of which takes a process. */
+const shortestPauseMs = 200;
 const toolMs = 15_000;
 /** The time in which a node takes up a question, even if only its timer starts the responder. */
 const takeUpMs = 35_000;
@@ -148,10 +153,22 @@ async function awaitReplies(question: Question, deadline: Deadline, stop?: Abort
       for (const reply of all.filter(({ id }) => id === question.id)) replies.set(node, reply);
     return stop?.aborted || ((isTakenUp() || takeUp.passed()) && [...replies.values()].every(isFinal));
   };
-  await pollUntil(isOver, Boolean, deadline, 150);
+  const pause = logWatch();
+  while (!(await isOver()) && !deadline.passed()) await pause();
   // A question that stays is answered late, which does no harm.
   if (isTakenUp()) await succeeds(setAttribute(nodeAttributes.question, noValue));
   return replies;
+}
+
+/** Returns a function that waits until Pacemaker has logged something since its last call, or else for a second. */
+function logWatch(): () => Promise<void> {
+  const size = () => tryCall(() => statSync(pacemakerLog).size);
+  let seen = size();
+  return async () => {
+    await sleep(shortestPauseMs);
+    await waitUntil(() => size() !== seen, Deadline.in(1000 - shortestPauseMs), 50);
+    seen = size();
+  };
 }
 
 function isFinal({ answer, error }: Reply): boolean {
@@ -186,6 +203,7 @@ const keptReplies = 8;
 export async function answerQuestions(handlers: Handlers): Promise<void> {
   const [linger, accepting] = [Deadline.in(lingerMs), Deadline.in(acceptingMs)];
   const working = new Set<Promise<void>>();
+  const pause = logWatch();
   let own: Responder | undefined;
   do {
     for (const [asker, question] of await readQuestions()) {
@@ -195,7 +213,7 @@ export async function answerQuestions(handlers: Handlers): Promise<void> {
       const work = own.answer(question, asker, handlers).finally(() => working.delete(work));
       working.add(work);
     }
-    await sleep(200);
+    await pause();
   } while ((working.size > 0 || !linger.passed()) && !accepting.passed());
   await Promise.all(working);
 }

@@ -55,7 +55,12 @@ export async function testReadiness<Known>(
   if (!cluster || !settings || activeNode === undefined || activeNode === cluster.node) return untested;
   const own = hostIpInSubnet({ ...settings, nic: undefined }, valueIfKnown(await site.addresses()) ?? [])?.ip;
   const parties = { activeNode, own, virtual: settings.ip };
-  const { remarks, activeAt, closedPorts, isActiveListed, ...found } = await exchange(parties, last, occasion, deadline);
+  const { remarks, activeAt, closedPorts, isActiveListed, ...found } = await exchange(
+    parties,
+    last,
+    occasion,
+    deadline,
+  );
   const unansweredSince = activeAt === undefined ? (last?.unansweredSince ?? uptime) : undefined;
   const exchanged = { ...found, unansweredSeconds: uptime - (unansweredSince ?? uptime) };
   if (dataSetInUse() || (await site.atWork()) !== undefined) return untested;
@@ -127,7 +132,9 @@ interface Parties {
 }
 
 /** What the exchange gives the rules, and what goes into the verdict as it is. */
-type Exchanged = ExchangeResult & Pick<Verdict, 'activeAt' | 'remarks' | 'closedPorts'> & Pick<Answer<'report'>, 'isActiveListed'>;
+type Exchanged = ExchangeResult &
+  Pick<Verdict, 'activeAt' | 'remarks' | 'closedPorts'> &
+  Pick<Answer<'report'>, 'isActiveListed'>;
 
 /** Asks the active node to publish its requirements and its time, and to send packets that test this node's firewall. */
 async function exchange(

@@ -145,7 +145,7 @@ test('programs are started by lib/host alone', async (t) => {
 
 test("xcatha's paths below /run are named only in their tables", async (t) => {
   const naming = shipped.filter((file) => /\/run\/(xcatha|resource-agents)/.test(sourceOf(file)));
-  t.strictSame(naming, ['lib/host/run-state.ts', 'lib/readiness/cache.ts']);
+  t.strictSame(naming, ['lib/host/run-state.ts']);
 });
 
 /** All that is loaded as soon as the executable runs this agent: source files by their path, everything else by its name. */

@@ -1,11 +1,9 @@
-import { mkdirSync } from 'node:fs';
-import { join } from 'node:path';
 import { uptimeSeconds } from '../../host/clock';
 import { withLockOrTimeout } from '../../host/lock';
-import { bootId } from '../../host/run-state';
+import { bootId, locks } from '../../host/run-state';
 import type { Deadline } from '../../ocf/deadline';
-import { succeeds, tryCall } from '../../ocf/failure';
-import { loadCached, saveCached, stateDirectory } from '../../readiness/cache';
+import { succeeds } from '../../ocf/failure';
+import { loadCached, saveCached } from '../../readiness/cache';
 import { refreshReport } from '../../readiness/comparison/refresh';
 import { readStateIds } from '../../readiness/comparison/report';
 import { needsRetest, readVerdicts, staleSeconds, type Verdict, withdrawReadiness } from '../../readiness/messages';
@@ -41,10 +39,7 @@ export async function reportAndTest(
     const checks = await import('../check/inspect.js');
     return (await import('../../readiness/test.js')).testReadiness(checks, last, occasion, say, deadline);
   };
-  // Two tests at a time would share the firewall's probe table.
-  const lockFile = join(stateDirectory, 'test.lock');
-  tryCall(() => mkdirSync(stateDirectory, { recursive: true, mode: 0o700 }));
-  const answer = dataSetInUse() ? untested : await withLockOrTimeout(lockFile, deadline, testIfDue);
+  const answer = dataSetInUse() ? untested : await withLockOrTimeout(locks.readinessTest, deadline, testIfDue);
   if (!answer.isTested && (occasion !== 'timer' || dataSetInUse())) await refreshReport(occasion, deadline);
   return answer;
 }

@@ -2,10 +2,10 @@ import { addHeading, toFailure } from '../../findings/finding';
 import { queryCluster } from '../../inspection/facts/cluster';
 import { Deadline } from '../../ocf/deadline';
 import { succeeds } from '../../ocf/failure';
-import { askForReports } from '../../readiness/exchange';
 import { readComparison, staleSeconds } from '../../readiness/comparison/facts';
 import { synclistFinding, templateFinding } from '../../readiness/comparison/file-findings';
 import { makePair } from '../../readiness/comparison/pair';
+import { askForReports } from '../../readiness/exchange';
 
 const clusterMs = 30_000;
 

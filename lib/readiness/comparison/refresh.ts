@@ -1,11 +1,10 @@
 import { mkdirSync, rmSync, statSync } from 'node:fs';
-import { join } from 'node:path';
 import { uptimeSeconds } from '../../host/clock';
 import { isBelow } from '../../host/files/paths';
 import { withLockOrTimeout } from '../../host/lock';
 import { unitProcesses } from '../../host/programs/unit-processes';
 import { stopTrigger } from '../../host/programs/units';
-import { bootId } from '../../host/run-state';
+import { bootId, locks } from '../../host/run-state';
 import { detachedPaths } from '../../host/storage/shared-path';
 import { type Fact, fact, valueIfKnown } from '../../inspection/fact';
 import { Journal, journalFile } from '../../journal/journal';
@@ -89,7 +88,7 @@ export async function refreshReport(cause: Cause, latest = Deadline.in(limitMs))
   if (!isSetUp()) return undefined;
   mkdirSync(stateDirectory, { recursive: true, mode: 0o700 });
   const deadline = latest.within(cause === 'check' ? checkLimitMs : limitMs);
-  return withLockOrTimeout(join(stateDirectory, 'lock'), deadline.within(limitMs / 2), () => refresh(cause, deadline));
+  return withLockOrTimeout(locks.listing, deadline.within(limitMs / 2), () => refresh(cause, deadline));
 }
 
 async function refresh(cause: Cause, deadline: Deadline): Promise<Listing | undefined> {
