@@ -61,12 +61,17 @@ test('a copy into /install holds a move up, and an editor, a log and an open fil
   await openShell(mn2, 'editor', '/install', 'vi notes');
   await openShell(mn2, 'open-file', '/install', 'exec 3>open');
   await openShell(mn2, 'log', '/install', 'while sleep 0.1; do head -c 20K /dev/zero; done >>log');
-  await openShell(mn2, 'copy', '/', 'rsync --bwlimit=300 /srv/media /install/');
-  const waitsForCopy = /is running 1 command: rsync writing \S*\/install\/\.media/;
+  // The copy lasts until the move waits for it, however long the move takes to plan.
+  const trickle = 'until [ -e /run/copy-the-rest ]; do head -c 64K /dev/zero; sleep 0.5; done';
+  await openShell(mn2, 'copy', '/', `{ ${trickle}; cat /srv/media; } | dd of=/install/media status=none`);
+  const waitsForCopy = /is running 1 command: dd writing \S*\/install\/media/;
   const isSeen = async () => waitsForCopy.test((await shell(mn2, 'xcatha-failover -d --dry-run')).stdout);
   await waitUntil(isSeen, 120_000, 'the active node names the copy');
-  t.match(await shell(mn1, 'xcatha-failover -a'), { code: 0, stdout: waitsForCopy });
-  t.equal(await mn1.run(['stat', '-c', '%s', '/install/media']), `${10 * 1024 * 1024}\n`);
+  const move = await startWaiting(mn1, 'xcatha-failover -a', waitsForCopy);
+  await mn2.writeFile('/run/copy-the-rest', '');
+  t.match(await move.ended, { code: 0, stdout: waitsForCopy });
+  const digest = async (node: LabNode, file: string) => (await shell(node, `tail -c 10M ${file} | sha256sum`)).stdout;
+  t.equal(await digest(mn1, '/install/media'), await digest(mn2, '/srv/media'));
   await mn2.exec(['systemctl', 'kill', '--signal=KILL', 'editor', 'open-file', 'log', 'copy']);
   await site.move('mn2');
 });
