@@ -138,9 +138,9 @@ test('the command that status prints returns to the old disk', async (t) => {
 
 test('--device keeps the data whole that a mistaken acceptance has given up', async (t) => {
   const host = await site.waitActive();
-  const output = await type(host, `xcatha-setup --device ${newDisk} --yes`);
-  t.comment(output);
-  t.match(output.replace(/\s+/g, ' '), /set aside the data on \/dev\/new \(last served by mn\d at \d{4}-/);
+  const plan = await type(host, `xcatha-setup --device ${newDisk} --dry-run`);
+  t.match(plan.replace(/\s+/g, ' '), /set aside the data on \/dev\/new \(last served by mn\d at \d{4}-/);
+  t.match(await type(host, `xcatha-setup --device ${newDisk} --yes`), 'before-copy');
   t.notOk((await nodesOn(host)).includes('newer'));
   const kept = `cd ${directory}/before-copy.* && test ! -e .xcatha/owner.reserve && test -e .xcatha/manifest.json`;
   t.match(await type(host, `${kept} && grep -l newer etc/xcat/nodelist.*`), 'nodelist');

@@ -107,6 +107,7 @@ async function changeDisk(change: DiskChange, awaitRequests: RequestWait, io: St
   let isRegistered = false;
   try {
     if (size) await copyWhileServing(change, io);
+    if (size && change.lastUse) io.say(`the data that ${wanted.device} had is kept there, in before-copy.TIME`);
     await awaitRequests(io);
     await stopDisk(context.node, io);
     if (size) await finishDiskCopy(old, context, io);
