@@ -39,7 +39,10 @@ export function fileProblem(name: string, store: Store, obstacle: Obstacle): Uns
 }
 
 /** `distributed` has the account files that a synclist names. */
-export function accountProblem({ name, reason, files, kind }: AccountConflict, distributed: readonly string[]): Unsettled {
+export function accountProblem(
+  { name, reason, files, kind }: AccountConflict,
+  distributed: readonly string[],
+): Unsettled {
   const sources = files.filter((file) => distributed.includes(file));
   const where = sources.length > 0 ? ` in ${sources.join(' and ')}` : '';
   return {
