@@ -81,7 +81,7 @@ const questionShape = fields({
 type Question = TypeOf<typeof questionShape>;
 
 /** A reply without `answer` and `error` says that the node is working on the question. */
-const replyShape = fields({ id: safeName, answer: anything, error: optional(textLine) });
+const replyShape = fields({ id: safeName, answer: anything, error: optional(anyText) });
 type Reply = TypeOf<typeof replyShape>;
 
 /** The file that xcatha-answer.path watches. */
@@ -111,7 +111,7 @@ export async function askNodes<N extends Name>(
   const replies = to.length > 0 ? await awaitReplies(question, deadline, stop) : new Map<string, Reply>();
   const answerOf = (node: string): Answer<N> => {
     const { answer, error } = replies.get(node) ?? {};
-    if (error !== undefined) throw new Error(`on ${node}: ${error}`);
+    if (error !== undefined) throw new Error(`on ${node}: ${error.replace(/\p{Cc}+/gu, ' ')}`);
     if (answer === undefined) throw new Error(obstacles.get(node) ?? `${node} has not answered`);
     return requireValid(answer, questions[name].answer as Validator<Answer<N>>, `the answer of ${node}`);
   };
@@ -246,7 +246,7 @@ class Responder {
       const valid = requireValid<unknown>(details, questions[name].details, 'the question');
       await this.publish({ id, answer: await handlers[name](valid as never, asker, Deadline.in(workMs)) });
     } catch (error) {
-      await succeeds(this.publish({ id, error: errorText(error).replace(/\p{Cc}+/gu, ' ') }));
+      await succeeds(this.publish({ id, error: errorText(error) }));
     }
   }
 

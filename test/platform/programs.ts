@@ -157,7 +157,7 @@ const network: readonly Package[] = [
     },
   },
   { checkedIn: 'iputils 20180629', programs: { arping: '-A -D -I -U -c -w', ping: '-I -c -i -n -w' } },
-  { checkedIn: 'nftables 0.9.3', programs: { nft: '--file --json' } },
+  { checkedIn: 'nftables 0.9.3', programs: { nft: '--file --json --stateless' } },
   {
     checkedIn: 'firewalld 0.9.11',
     programs: { 'firewall-cmd': '--get-default-zone --info-service --list-all-zones --permanent' },

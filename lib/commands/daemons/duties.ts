@@ -14,9 +14,17 @@ interface Duty {
   readonly run: (say: Say, deadline: Deadline) => Promise<unknown>;
 }
 
-/** In their order. In maintenance mode, a duty runs as always unless its comment says otherwise. */
-const duties = {
-  compare: {
+interface TimerRun {
+  /** Less than the TimeoutStartSec of its service. */
+  readonly runMs: number;
+  /** In their order. */
+  readonly duties: Readonly<Record<string, Duty>>;
+}
+
+/** In maintenance mode, these run as always, unless a comment says otherwise. */
+export const compareRun: TimerRun = {
+  runMs: 170_000,
+  duties: {
     /** Starts the responder, if xcatha-answer.path has not. */
     questions: {
       role: 'any',
@@ -78,9 +86,12 @@ const duties = {
       },
     },
   },
+};
 
-  /** None of these changes the cluster in maintenance mode (cluster/state/retry-conditions.ts). */
-  retry: {
+/** None of these changes the cluster in maintenance mode (cluster/state/retry-conditions.ts). */
+export const retryRun: TimerRun = {
+  runMs: 110_000,
+  duties: {
     'change of the shared disk': {
       role: 'any',
       run: async (say) => (await import('../setup/new-disk/abandoned.js')).watchDiskChange(say),
@@ -94,15 +105,12 @@ const duties = {
       run: async (say) => (await import('./resume-monitors.js')).resumeMonitors(say),
     },
   },
-} satisfies Record<string, Record<string, Duty>>;
-
-/** Less than the TimeoutStartSec of each timer's service. */
-const runMs = { compare: 170_000, retry: 110_000 };
+};
 
 /** One run of xcatha-compare.timer or xcatha-retry.timer. A duty that fails is logged, and does not keep the others from running. */
-export async function runDuties(timer: keyof typeof duties, say: Say): Promise<void> {
-  const whole = Deadline.in(runMs[timer]);
-  for (const [name, { role, budgetMs = runMs[timer], run }] of Object.entries<Duty>(duties[timer])) {
+export async function runDuties({ runMs, duties }: TimerRun, say: Say): Promise<void> {
+  const whole = Deadline.in(runMs);
+  for (const [name, { role, budgetMs = runMs, run }] of Object.entries(duties)) {
     if (role !== 'any' && role !== (dataSetInUse() ? 'active' : 'passive')) continue;
     await run(say, whole.within(budgetMs)).catch((error: unknown) => say(`${name}: ${errorText(error)}`));
   }

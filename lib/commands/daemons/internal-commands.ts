@@ -70,8 +70,12 @@ const roles: Readonly<Record<string, Role>> = {
   },
   /** With `--now`, xcatha-clients has just saved the files that move. */
   async compare({ args, say }) {
-    if (args[0] !== '--now') return (await import('./duties.js')).runDuties('compare', say);
-    await (await import('../../readiness/comparison/refresh.js')).refreshReport('saved');
+    if (args[0] === '--now') {
+      await (await import('../../readiness/comparison/refresh.js')).refreshReport('saved');
+      return;
+    }
+    const { compareRun, runDuties } = await import('./duties.js');
+    await runDuties(compareRun, say);
   },
   async disk() {
     const { Deadline } = await import('../../ocf/deadline.js');
@@ -90,7 +94,8 @@ const roles: Readonly<Record<string, Role>> = {
     await (await import('../backup/nightly.js')).backUpIfDue(stop.signal, say);
   },
   async retry({ say }) {
-    await (await import('./duties.js')).runDuties('retry', say);
+    const { retryRun, runDuties } = await import('./duties.js');
+    await runDuties(retryRun, say);
   },
   async ssh() {
     await (await import('../../resources/services/ssh.js')).loadSshNftRules();

@@ -31,7 +31,7 @@ test('a node gets the answer, or the error, of the handler', async (t) => {
   const responder = respond();
   t.strictSame(await ask('mn1', 'requirements', { occasion: 'move' }, minute()), answer);
   const failing = ask('mn1', 'requirements', { occasion: 'move', address: '10.0.0.2' }, minute());
-  await Promise.all([responder.then(respond), t.rejects(failing, /^on mn1: no route$/)]);
+  await Promise.all([responder.then(respond), t.rejects(failing, /^on mn1: no; route$/)]);
   t.equal(asked.length, 2);
 });
 

@@ -428,7 +428,7 @@ test("the command exits with 1 if a directory did not fit, but not for images or
     addBackupCommand(program);
     await program.parseAsync(['backup', '/b'], { from: 'user' });
     const code = process.exitCode ?? 0;
-    process.exitCode = undefined;
+    process.exitCode = 0;
     return code;
   };
   t.capture(process, 'getuid', () => 0);

@@ -131,9 +131,10 @@ for (const [answer, code, stdout] of [
 
 test('a question that nobody answers in five minutes is a no, and the message names --yes', async (t) => {
   const command = start(t, onTerminal('hurried'));
-  await command.waitFor('exit');
+  // Node discards the output of a child that ends before anything reads it.
+  const { stdout } = await command.finish();
   t.match(command.events(), /^planning.*\nexit 2\n$/);
-  t.match((await command.finish()).stdout, /\[y\/N\] \r\n.*no answer in 5 minutes: nothing was changed.*add --yes/s);
+  t.match(stdout, /\[y\/N\] \r\n.*no answer in 5 minutes: nothing was changed.*add --yes/s);
 });
 
 /** Runs a shell line on a terminal. */

@@ -18,7 +18,10 @@ const scope = { directory: '/shared', shared: ['/install'], following: ['/etc/ho
 async function host(t: Test) {
   const world = { newer: '', rules: 'table inet site {\n}\n', searches: [] as string[][] };
   const find = (args: string[]) => world.searches.push(args) && world.newer;
-  machine(t, { files: { '/proc/net/route': 'none' }, programs: { find, nft: () => world.rules, ss: () => '' } });
+  machine(t, {
+    files: { '/proc/net/route': 'none', '/usr/sbin/nft': '' },
+    programs: { find, nft: () => world.rules, ss: () => '' },
+  });
   mkdirSync(stateDirectory, { recursive: true });
   const look = async () => JSON.stringify(await noticeChanges(scope, false, true, minute()));
   let last = await look();

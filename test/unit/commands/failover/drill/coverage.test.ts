@@ -1,17 +1,22 @@
 import { type Test, test } from 'tap';
 import { describeDrill } from '../../../../../lib/commands/cli/drill';
-import { servicesToTest } from '../../../../../lib/commands/failover/drill/coverage';
 import { Deadline } from '../../../../../lib/ocf/deadline';
+import * as managedServices from '../../../../../lib/resources/services/required/managed-services';
+import * as requiredServices from '../../../../../lib/resources/services/required/required-services';
 import { machine } from '../../../agents/machine';
 
+const lib = '../../../../../lib';
 const withUnits = (names: string) => names.split(' ').map((name) => ({ name, unit: name }));
 
 /** The coverage on mn2, where the plan has xcatd and TFTP. */
 function coverage(t: Test, running: string, expected: string | undefined, except = '') {
-  const attrd_updater = ([, attribute = '']: readonly string[]) => {
-    const names = attribute.includes('running') ? running : 'xcatd named conserver goconserver nfs ntp';
-    return `value="${withUnits(names).map(({ name, unit }) => `${name}:${unit}`)}"`;
-  };
+  const attrd_updater = () => `value="${withUnits(running).map(({ name, unit }) => `${name}:${unit}`)}"`;
+  const services = withUnits('xcatd named conserver goconserver nfs ntp');
+  const { servicesToTest } = t.mockRequire(`${lib}/commands/failover/drill/coverage`, {
+    [`${lib}/readiness/questions`]: { ask: async () => ({ services }) },
+    [`${lib}/resources/services/required/managed-services`]: managedServices,
+    [`${lib}/resources/services/required/required-services`]: requiredServices,
+  });
   const record = expected && JSON.stringify({ expected: withUnits(expected) });
   const files = record ? { '/shared/.xcatha/luggage/resource-xcat-services.json': record } : {};
   machine(t, { files, programs: { attrd_updater } });
