@@ -66,7 +66,7 @@ export function startRecordingProbes(
 
 /** nft's listing of all rules, without those that record the probes. */
 export function withoutProbeTable(ruleset: string): string {
-  return ruleset.replace(new RegExp(`^table ${table} \\{$.*?^\\}\\n?`, 'ms'), '');
+  return ruleset.replace(new RegExp(`^table ${table} \\{$.*?^\\}\\n?`, 'ms'), '').trim();
 }
 
 /** Never throws. */
