@@ -107,7 +107,6 @@ async function changeDisk(change: DiskChange, awaitRequests: RequestWait, io: St
   let isRegistered = false;
   try {
     if (size) await copyWhileServing(change, io);
-    if (size && change.lastUse) io.say(`the data that ${wanted.device} had is kept there, in before-copy.TIME`);
     await awaitRequests(io);
     await stopDisk(context.node, io);
     if (size) await finishDiskCopy(old, context, io);
@@ -138,11 +137,12 @@ async function changeDisk(change: DiskChange, awaitRequests: RequestWait, io: St
   for (const fault of await askAboutNewDisk(disk, others, io.stop)) io.warn(fault);
 }
 
-async function copyWhileServing({ context, wanted }: DiskChange, io: StepIo): Promise<void> {
+async function copyWhileServing({ context, wanted, lastUse }: DiskChange, io: StepIo): Promise<void> {
   await mountDisk(wanted);
   // The journal may have held more than the preflight saw.
   if (await hasNewerCopy(context, wanted)) throw new Error(`${wanted.device} holds newer data: run the command again`);
   await preCopyDisk(wanted, context, io);
+  if (lastUse) io.say(`the data that ${wanted.device} had is kept there, in before-copy.TIME`);
 }
 
 /** Returns once no node has the old disk mounted. */

@@ -419,7 +419,7 @@ test("the command exits with 1 if a directory did not fit, but not for images or
   const exitCodeWith = async (leftOut: object) => {
     const { addBackupCommand } = t.mockRequire(`${lib}/commands/cli/backup`, {
       [`${lib}/commands/backup/backup`]: {
-        backUp: async () => ({ path: '/b/1', leftOut: [{ path: '/a', bytes: 1, ...leftOut }] }),
+        backUp: async () => ({ path: '/b/1', leftOut: [{ path: '/a', reason: 'a reason', bytes: 1, ...leftOut }] }),
       },
       [`${lib}/commands/cli/terminal`]: { print() {}, printToStderr() {} },
       [`${lib}/host/syslog`]: { openSyslog: () => () => {} },
