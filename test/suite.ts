@@ -42,6 +42,10 @@ export const otherDistributions: readonly string[] = [
 /** The files that only `make test-all` runs. */
 export const extended: readonly string[] = [
   ...otherDistributions,
+  // CI has no time for these.
+  'cluster/ordinary-day',
+  'cluster/outcomes',
+  'cluster/replacement',
   // Variations of what other files cover.
   'sweep/setup',
   'conformance/vip-addresses',
