@@ -65,7 +65,7 @@ export async function stuckProcesses(node: LabNode): Promise<string[]> {
   let stuck: string[] | undefined;
   for (let look = 0; look < 4 && stuck?.length !== 0; look++) {
     if (stuck) await new Promise((resolve) => setTimeout(resolve, 200));
-    const listed = (await node.run(['ps', '-eo', 'stat=,pid=,comm=']))
+    const listed = (await node.run(['ps', '-eo', 'stat=,pid=,comm=,unit:40=']))
       .split('\n')
       .filter((line) => line.startsWith('D') || isLeftWaiting(line));
     stuck = stuck?.filter((line) => listed.includes(line)) ?? listed;

@@ -219,7 +219,7 @@ function limits(action: FaultAction): { timeoutMs: number } {
 
 /** Counts only the agents' children, since the daemons block on the storage too. */
 async function atMostOneStuck(t: Test, { node }: AgentNode, what: string): Promise<void> {
-  const stuck = (await stuckProcesses(node)).filter((line) => !/[ [](xcatd|dhcpd|named)/.test(line));
+  const stuck = (await stuckProcesses(node)).filter((line) => !/[ [](xcatd|dhcpd|named|xcatha-clients)/.test(line));
   t.ok(stuck.length <= 1, `${what}: at most one child waits for the storage: ${stuck.join('; ')}`);
 }
 
