@@ -2,12 +2,14 @@
 
 PREFIX      ?= /usr
 DESTDIR     ?=
-# bun: one self-contained executable (x86-64, aarch64). node: a single-file script for Node 20.19 or later, for the other architectures.
+# bun: one self-contained executable (x86-64, aarch64). node: a single-file script for Node 26 or later, for the other architectures.
 RUNTIME     ?= bun
 # The path of Node in a RUNTIME=node build. It must be absolute, because Pacemaker runs agents with a minimal PATH.
 INTERPRETER ?= /usr/bin/node
 
 BIN       := node_modules/.bin
+# $(BIN)/tsc may be that of TypeScript 6, whose parser some tests use.
+TSC       := node_modules/typescript/bin/tsc
 SOURCES   := $(shell find xcatha.ts agents lib packaging -name '*.ts')
 TESTS     := $(shell find test -name '*.ts')
 PROGRAM   := build/$(RUNTIME)/xcatha
@@ -148,7 +150,7 @@ node_modules: package-lock.json
 # Without isolatedModules, the compiler would still work out most types, to look for constants that it can inline.
 build/js/.stamp: node_modules tsconfig.json tsconfig.build.json package.json $(SOURCES) $(TESTS)
 	@$(CHECK_NODE)
-	$(BIN)/tsc -p tsconfig.build.json
+	$(TSC) -p tsconfig.build.json
 	@touch $@
 
 # The unit tests load execa from this bundle, which is faster (test/runner/module-cache.ts).
@@ -178,7 +180,7 @@ build/xcat-double.stamp: node_modules $(shell find test/xcat-double -type f 2>/d
 
 lint: node_modules ## check formatting and lint rules of all code, and the types of the shipped source
 	$(BIN)/biome check --error-on-warnings .
-	$(BIN)/tsc -p .
+	$(TSC) -p .
 
 format: node_modules ## rewrite the sources in the project's format
 	$(BIN)/biome check --write .

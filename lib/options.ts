@@ -19,16 +19,7 @@ import type { FormerAddress } from './xcat/references/addressing';
 
 /** A command, as the option table names it. `setup` and `failover` are the programs without a subcommand. */
 export type CommandName =
-  | 'setup'
-  | 'generate'
-  | 'rollback'
-  | 'retire'
-  | 'remove'
-  | 'backup'
-  | 'restore'
-  | 'check'
-  | 'status'
-  | 'failover';
+  'setup' | 'generate' | 'rollback' | 'retire' | 'remove' | 'backup' | 'restore' | 'check' | 'status' | 'failover';
 
 /** A row of the option table. Each command that accepts the option has a key with its help text. */
 export interface OptionRow extends Partial<Record<CommandName, string>> {

@@ -9,8 +9,7 @@ export class NotApplicable extends Error {}
  * is the error, if it was a Failure.
  */
 export type Fact<T> =
-  | { readonly known: T }
-  | { readonly why: string; readonly applies?: false; readonly failure?: Failure };
+  { readonly known: T } | { readonly why: string; readonly applies?: false; readonly failure?: Failure };
 
 /** Returns the value of a fact. @throws NotApplicable, which skips the check, or Error, which makes its result unknown. */
 export function valueOrSkip<T>(fact: Fact<T>): T {

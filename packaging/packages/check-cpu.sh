@@ -13,6 +13,6 @@ done
 cat >&2 <<END
 xcatha: the executable needs an x86-64-v2 processor, and this one lacks:$missing. Nothing was installed or replaced.
 xcatha: in a virtual machine, choose a CPU model other than qemu64 or kvm64, such as "host" or Nehalem.
-xcatha: or use the build for Node 20.19 or later: run "make deb RUNTIME=node" (or rpm) on a newer machine, and install that package here.
+xcatha: or use the build for Node 26 or later: run "make deb RUNTIME=node" (or rpm) on a newer machine, and install that package here.
 END
 exit 1

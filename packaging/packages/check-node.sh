@@ -11,11 +11,8 @@ if [ $# -gt 0 ]; then
 fi
 cat >&2 <<END
 xcatha: building needs Node $needed or later with npm, and this machine has ${found:-none}. Nothing was built or installed. To get it:
-  Enterprise Linux 8 and 9:  dnf module reset nodejs && dnf module install nodejs:22
-  Ubuntu 22.04 and 24.04:    snap install node --classic --channel=22
-  SLES 15:                   zypper install nodejs22 npm22
-  later releases:            the packages nodejs and npm
-  any Linux:                 unpack an archive from https://nodejs.org, and put its bin directory first in PATH
+  any Linux:  unpack an archive from https://nodejs.org, and put its bin directory first in PATH
+  Ubuntu:     snap install node --classic --channel=$needed
 xcatha: or run "make rpm" or "make deb" on another machine: the package needs no Node.
 END
 exit 1

@@ -102,12 +102,12 @@ const needs: readonly Dependency[] = [
 /** The additional dependencies of each runtime. rpm detects the executable's shared libraries itself. */
 const runtimeNeeds: Readonly<Record<Runtime, readonly Dependency[]>> = {
   bun: [{ what: 'the C library', deb: 'libc6', rpm: 'glibc' }],
-  // Require nodejs(engine): Red Hat's nodejs package has an epoch, so any version of it would satisfy `nodejs >= 20`.
+  // Require nodejs(engine): Red Hat's nodejs package has an epoch, so any version of it would satisfy `nodejs >= 26`.
   node: [
     {
       what: 'Node',
       deb: `nodejs (>= ${oldestNode})`,
-      rpm: `(nodejs(engine) >= ${oldestNode} or nodejs20 >= ${oldestNode} or nodejs22)`,
+      rpm: `(nodejs(engine) >= ${oldestNode} or nodejs${oldestNode})`,
     },
   ],
 };

@@ -304,7 +304,7 @@ async function beginMove({ site, active, passive }: Scene): Promise<InjectedFaul
 /** Waits until the cluster has finished a move or given up on it, for 40 s at most. It is also idle for a moment between two transitions. */
 async function waitForMove(site: Site): Promise<void> {
   const deadline = performance.now() + 40_000;
-  for (let idlePolls = 0; idlePolls < 2 && performance.now() < deadline; ) {
+  for (let idlePolls = 0; idlePolls < 2 && performance.now() < deadline;) {
     await sleep(1000);
     idlePolls = (await isIdle(site)) ? idlePolls + 1 : 0;
   }

@@ -3,7 +3,7 @@ import type { Profile } from './profile';
 /** What every node has, whatever its distribution: an operating system and the tools that tests use. */
 export const base = words(`
   systemd systemd-sysv dbus iproute2 iputils-arping iputils-ping procps hostname kmod nftables psmisc lsof strace less
-  vim-tiny ca-certificates curl wget bc net-tools python3 rsync acl attr fuse3 e2fsprogs openssl`);
+  vim-tiny ca-certificates curl wget bc net-tools python3 rsync acl attr fuse3 e2fsprogs openssl libatomic1`);
 
 /** The cluster's software, without a shell for administrators. */
 export const cluster = words('pacemaker corosync pacemaker-cli-utils resource-agents libxml2-utils');

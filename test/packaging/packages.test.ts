@@ -45,7 +45,7 @@ test('the packages for Node are for all architectures, and the same each time th
   const sum = (file: string) => createHash('sha256').update(readFileSync(file)).digest('hex');
   const all = await makePackage('deb', 'node');
   t.match(basename(all), /^xcatha_[\d.]+-\d{14}\.\d+_all\.deb$/);
-  t.match(await run('dpkg-deb', ['--field', all, 'Depends']), /pacemaker, .*rsync, .*nodejs \(>= 20\.19\)/);
+  t.match(await run('dpkg-deb', ['--field', all, 'Depends']), /pacemaker, .*rsync, .*nodejs \(>= 26\)/);
   const files = (await run('dpkg-deb', ['--contents', all])).split('\n');
   for (const path of wanted)
     t.ok(
@@ -70,7 +70,7 @@ test('the packages for Node are for all architectures, and the same each time th
   for (const need of ['pacemaker', 'corosync', 'resource-agents', '(iproute or iproute2)', 'iputils', 'rsync'])
     t.ok(needs.includes(need), `it needs ${need}`);
   t.ok(
-    needs.some((need) => need.includes('nodejs(engine) >= 20.19')),
+    needs.some((need) => need.includes('nodejs(engine) >= 26')),
     'it needs Node',
   );
   const scripts = await run('rpm', ['-qp', '--scripts', noarch]);

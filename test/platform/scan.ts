@@ -1,5 +1,5 @@
 import { basename } from 'node:path';
-import ts from 'typescript';
+import ts from '@typescript/typescript6';
 import { isListedDirective } from './directives';
 import { isListed, programs, wordsOf } from './programs';
 

@@ -6,7 +6,7 @@ import { Script } from 'node:vm';
 // Preloaded into every unit test, and into each Node process that it starts. Most of these processes would spend more time on finding and
 // compiling the same modules than on their test. So the first one that loads a module leaves both results in the directory MODULE_CACHE,
 // which lasts for one run. Every process still runs each module itself, so tests share no state.
-// Node has a cache of compiled code only since version 22, and none of paths.
+// Node's own cache holds compiled code, but no paths.
 
 interface CachedModule {
   readonly source: string;

@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { preProcessFile } from '@typescript/typescript6';
 import { test } from 'tap';
-import { preProcessFile } from 'typescript';
 import { sourceTree } from './support';
 
 /** The tree of docs/design.md. A folder imports only from the lines below its own. */

@@ -3,7 +3,7 @@ import { run } from '../lab/host';
 import { ensureCached, type ImageOptions } from '../lab/image';
 import { cacheDirectory } from '../lab/paths';
 
-/** Returns a directory of the lab's cache with these packages of conda-forge, such as `nodejs=22`. They are installed on first use. */
+/** Returns a directory of the lab's cache with these packages of conda-forge, such as `postgresql=13`. They are installed on first use. */
 export async function ensureCondaTree(packages: readonly string[], options: ImageOptions): Promise<string> {
   const tree = join(cacheDirectory(), 'conda', packages.join('+').replaceAll('=', '-'));
   const install = (partial: string) => installCondaPackages(packages, partial, tree);

@@ -81,13 +81,9 @@ test(`glibc ${runtimes.glibc}`, async (t) => {
   await answersAsNative(t, { ...native, launcher });
 });
 
-for (const version of runtimes.node) {
-  test(`Node ${version}`, async (t) => {
-    const node = join(await ensureCondaTree([`nodejs=${version}`], { log }), 'bin/node');
-    t.match(await run(node, ['--version']), `v${version}.`);
-    await answersAsNative(t, { root: join(sourceTree, 'build/root-node'), launcher: [node] });
-  });
-}
+test('Node', async (t) => {
+  await answersAsNative(t, { root: join(sourceTree, 'build/root-node'), launcher: [process.execPath] });
+});
 
 test('aarch64, under qemu-user', async (t) => {
   await ensurePrograms({ 'qemu-aarch64': 'qemu-user' }, log);

@@ -35,6 +35,4 @@ export const shellSuites = { oldest: 'bullseye', newest: 'testing' } as const;
 export const runtimes = {
   /** That of Enterprise Linux 8. */
   glibc: '2.28',
-  /** For RUNTIME=node. */
-  node: ['22', '24'],
 } as const;

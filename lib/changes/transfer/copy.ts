@@ -47,7 +47,7 @@ export async function killOrphanCopies(place: string): Promise<void> {
 export async function preCopy(copies: readonly CopyJob[], { progress, stop }: CopyIo): Promise<void> {
   const trees = copies.filter(({ from }) => isDirectory(from));
   const flush = (paths: string[]) => runOk('sync', ['--file-system', ...paths], { timeoutMs: copyMs, stop });
-  for (let beforeMs = Number.POSITIVE_INFINITY; trees.length > 0; ) {
+  for (let beforeMs = Number.POSITIVE_INFINITY; trees.length > 0;) {
     const began = performance.now();
     // A write to a mapped file changes its times only if the page is not dirty yet.
     await flush(trees.map(({ from }) => from));

@@ -145,7 +145,7 @@ function openControllingTerminal(): number | undefined {
 }
 
 async function writeOrDrop(descriptor: number, text: string): Promise<void> {
-  for (let rest = Buffer.from(text); rest.length > 0; ) {
+  for (let rest = Buffer.from(text); rest.length > 0;) {
     try {
       rest = rest.subarray((await promisify(write)(descriptor, rest)).bytesWritten);
     } catch (error) {

@@ -30,7 +30,7 @@ const withoutBrackets = new RegExp(`(?:[^"#/[\\]]+|${quoted.source}|${comment.so
 /** The position of the `]` of a list whose entries begin at `from`, or else the end of the text. Much faster than reading its tokens. */
 export function endOfList(content: string, from: number): number {
   let depth = 1;
-  for (let at = from; at < content.length; ) {
+  for (let at = from; at < content.length;) {
     withoutBrackets.lastIndex = at;
     withoutBrackets.test(content);
     at = withoutBrackets.lastIndex;

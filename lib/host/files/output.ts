@@ -9,7 +9,7 @@ const pauseMs = 5;
  * silently lose output on a full disk. Throws system errors, including EPIPE.
  */
 export function writeFully(descriptor: number, text: string): void {
-  for (let rest = Buffer.from(text); rest.length > 0; ) {
+  for (let rest = Buffer.from(text); rest.length > 0;) {
     try {
       rest = rest.subarray(writeSync(descriptor, rest));
     } catch (error) {

@@ -21,7 +21,7 @@ function filledFile(path: string, text: string): number {
   try {
     const bytes = Buffer.from(text === '' ? ' ' : text);
     // A write that only partly fits succeeds; the next one reports ENOSPC.
-    for (let at = 0; at < bytes.length; ) at += writeSync(file, bytes, at, bytes.length - at, at);
+    for (let at = 0; at < bytes.length;) at += writeSync(file, bytes, at, bytes.length - at, at);
     if (text === '') ftruncateSync(file);
     return file;
   } catch (error) {

@@ -87,7 +87,7 @@ const ticklers = ['/usr/libexec', '/usr/lib', '/usr/lib64'].map((directory) => `
 export async function sendTickleAcks(connections: readonly TcpConnection[]): Promise<void> {
   const program = ticklers.find((path) => existsSync(path));
   if (program === undefined) throw new Error('tickle_tcp of the package resource-agents is not installed');
-  for (let rest = connections; rest.length > 0; ) {
+  for (let rest = connections; rest.length > 0;) {
     const result = await run(program, [], { input: `${rest.join('\n')}\n`, timeoutMs: 5000 });
     if (result.code === 0) return;
     // It gives up at the first peer that it cannot send to.

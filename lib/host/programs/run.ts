@@ -113,7 +113,9 @@ export async function run(program: string, args: readonly string[], options: Run
   if (stop?.aborted) terminate();
   stop?.addEventListener('abort', terminate);
 
-  const drained = new Promise((resolve) => child.once('exit', () => setTimeout(resolve, drainMs).unref()));
+  const drained = new Promise((resolve) =>
+    child.nodeChildProcess.once('exit', () => setTimeout(resolve, drainMs).unref()),
+  );
   const running: RunningCommand = { command, pid: child.pid, timeoutMs, ended: Promise.race([child, drained]) };
   const hasEnded = (await waitOneTimeout(running, deadline)) || (await waitWhileHeldUp(running, deadline));
   const timedOut = !hasEnded;
@@ -230,8 +232,8 @@ export function runBlocking(
   args: readonly string[],
   timeoutMs: number,
 ): Pick<CommandResult, 'stdout' | 'timedOut'> {
-  // Loaded only when needed. Node 21 and 22.0 to 22.2 lack process.getBuiltinModule.
-  const { spawnSync }: typeof import('node:child_process') = require('node:child_process');
+  // Loaded only when needed.
+  const { spawnSync } = process.getBuiltinModule('node:child_process');
   const { stdout, error } = spawnSync(program, args, {
     cwd: '/',
     env: plainEnvironment,

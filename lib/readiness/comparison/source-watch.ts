@@ -46,7 +46,7 @@ async function saveOnChange(listing: { isDue: boolean }, stop: AbortSignal): Pro
   let savedStamps: string | undefined;
   let retry: Deadline | undefined;
   const recentSharedStamps = sharedStampCache();
-  for (let pauseMs = watchPeriodMs; await sleep(pauseMs, stop); ) {
+  for (let pauseMs = watchPeriodMs; await sleep(pauseMs, stop);) {
     if (!hasStarted()) {
       savedStamps = undefined;
       continue;
@@ -93,7 +93,7 @@ async function sharedStamps(paths: readonly string[]): Promise<string> {
 }
 
 async function listWhenDue(listing: { isDue: boolean }, stop: AbortSignal): Promise<void> {
-  for (let pauseMs = 0; await sleep(Math.max(watchPeriodMs / 4, pauseMs), stop); ) {
+  for (let pauseMs = 0; await sleep(Math.max(watchPeriodMs / 4, pauseMs), stop);) {
     const began = performance.now();
     if (listing.isDue) {
       listing.isDue = false;
@@ -106,7 +106,7 @@ async function listWhenDue(listing: { isDue: boolean }, stop: AbortSignal): Prom
 
 async function readTablesWhenAged(stop: AbortSignal): Promise<void> {
   const stopped = once(stop, 'abort');
-  for (let pauseMs = watchPeriodMs; await sleep(pauseMs, stop); ) {
+  for (let pauseMs = watchPeriodMs; await sleep(pauseMs, stop);) {
     if (!hasStarted()) continue;
     // The unit's stop must not wait for xcatd.
     await Promise.race([succeeds(copyFileTables(agedTables(), Deadline.in(workMs))), stopped]);

@@ -63,6 +63,7 @@ async function bootTargets(directories: SiteDirectories, deadline: Deadline): Pr
     const path = servedPath(name, directories);
     if (path === undefined) return;
     const { namedBy = file, count = 0 } = targets.get(path) ?? {};
+    // biome-ignore lint/complexity/useMathMinMax: these are texts, for which Math.min gives NaN
     targets.set(path, { path, namedBy: file < namedBy ? file : namedBy, count: count + 1 });
   });
   const flags = ['--recursive', '--with-filename', '--null', '-I', '--only-matching', '--ignore-case', '--perl-regexp'];

@@ -31,12 +31,6 @@ function nodeWith(t: Test, files: Readonly<Record<string, string>>, loaded: stri
   return questions;
 }
 
-test('systemd is also asked on a Node without process.getBuiltinModule', async (t) => {
-  t.intercept(process, 'getBuiltinModule', { value: undefined });
-  nodeWith(t, script, generated);
-  t.ok(installedUnit([dhcpd]));
-});
-
 for (const [moment, files] of [
   ['missing', script],
   ['still empty', { ...script, [generated]: '' }],

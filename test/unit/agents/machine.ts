@@ -22,10 +22,7 @@ import { Systemd, type Units } from './systemd';
 export type Program = (args: readonly string[], input: string, env?: Environment) => Answer;
 type Environment = Readonly<Record<string, string>>;
 type Answer =
-  | string
-  | { readonly code?: number; readonly stdout?: string; readonly stderr?: string }
-  | undefined
-  | null;
+  string | { readonly code?: number; readonly stdout?: string; readonly stderr?: string } | undefined | null;
 
 /** The files, programs and units that a machine has in addition to the defaults. */
 export interface MachineOptions {

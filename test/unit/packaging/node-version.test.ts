@@ -24,7 +24,7 @@ for (const target of ['build', 'install', 'deb', 'rpm', 'npm-tree']) {
   test(`make ${target} refuses an old Node first, and says how to get a newer one`, async (t) => {
     const { status, output, made } = make(t, 'echo v16.20.2', target);
     t.same([status, made], [2, []]);
-    t.match(output, /needs Node 20\.19 or later with npm, and this machine has v16\.20\.2.*dnf module.*snap.*zypper/s);
+    t.match(output, /needs Node 26 or later with npm, and this machine has v16\.20\.2.*nodejs\.org.*--channel=26/s);
     t.notMatch(output, 'npm was run');
   });
 }
@@ -32,8 +32,8 @@ for (const target of ['build', 'install', 'deb', 'rpm', 'npm-tree']) {
 const outcomes = {
   'exit 127': 'this machine has none',
   'echo v8.17.0': 'this machine has v8.17.0',
-  'echo v20.9.0': 'this machine has v20.9.0',
-  'echo v20.19.0': 'npm was run',
+  'echo v25.9.0': 'this machine has v25.9.0',
+  'echo v26.0.0': 'npm was run',
   'echo v100.0.0': 'npm was run',
 };
 for (const [node, outcome] of Object.entries(outcomes))
@@ -41,7 +41,7 @@ for (const [node, outcome] of Object.entries(outcomes))
     t.match(make(t, node, 'build').output, outcome));
 
 const minimum = engines.node.replace('>=', '');
-const interpreters = { 'v18.20.4': false, 'v20.9.0': false, 'v20.15.1': false, 'v20.19.0': true, 'v100.0.0': true };
+const interpreters = { 'v8.17.0': false, 'v20.19.0': false, 'v25.9.0': false, 'v26.0.0': true, 'v100.0.0': true };
 
 test('an installation with RUNTIME=node requires the same version of its interpreter', async (t) => {
   const top = t.testdir({ node: '', xcatha: '' });
@@ -76,7 +76,7 @@ test('xcatha-install requires the same version', async (t) => {
 
 test('the packages require that version, and the pages and scripts name no other', async (t) => {
   t.ok(dependencies('node', 'deb').includes(`nodejs (>= ${minimum})`));
-  t.match(dependencies('node', 'rpm').join(), `nodejs(engine) >= ${minimum} or nodejs20 >= ${minimum} or`);
+  t.match(dependencies('node', 'rpm').join(), `nodejs(engine) >= ${minimum} or nodejs${minimum})`);
   const texts = ['docs', 'packaging']
     .flatMap((top) => filesBelow(join(sourceTree, top)).map((name) => join(top, name)))
     .concat('README.md', 'CONTRIBUTING.md', 'Makefile')

@@ -90,7 +90,7 @@ test('an interpreter that Pacemaker could not run is refused', async (t) => {
   t.throws(() => chooseInterpreter(closed), /cannot be run by other users/);
   t.throws(() => chooseInterpreter('node'), /not an absolute path/);
   t.throws(() => chooseInterpreter('/no/node'), /does not exist/);
-  t.throws(() => chooseInterpreter('/bin/true'), /is not Node 20\.19 or later/);
+  t.throws(() => chooseInterpreter('/bin/true'), /is not Node 26 or later/);
 });
 
 test('a global installation from a git URL outlives the clone, the first time and as an upgrade', async (t) => {

@@ -1,4 +1,4 @@
-import ts from 'typescript';
+import ts from '@typescript/typescript6';
 
 // Finds what the source inserts into a printed command without quoting it.
 

@@ -1,6 +1,6 @@
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import ts from 'typescript';
+import ts from '@typescript/typescript6';
 import { sourceTree } from '../support';
 
 // Finds the commands that delete or overwrite something in the texts of a source file or page.

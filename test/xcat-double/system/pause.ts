@@ -18,7 +18,7 @@ export async function pause(milliseconds: number, doing?: 'loading'): Promise<vo
 export function work(milliseconds: number): void {
   const begin = process.cpuUsage();
   const end = milliseconds * factor('pauses') * factor('growth') * 1000;
-  for (let used = 0; used < end; ) {
+  for (let used = 0; used < end;) {
     const { user, system } = process.cpuUsage(begin);
     used = user + system;
   }

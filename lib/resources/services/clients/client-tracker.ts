@@ -75,7 +75,7 @@ async function trackConnections(
   const isSaved = saveReporter('open connections', say);
   let saved: string | undefined;
   let savedCounts = '';
-  for (let isLast = false; ; ) {
+  for (let isLast = false; ;) {
     const counts = `${acceptedConnectionCount()} ${inherited().length}`;
     let scanMs = 0;
     if (counts !== savedCounts || isLast) {

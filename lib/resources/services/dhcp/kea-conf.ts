@@ -57,7 +57,7 @@ export function keaValuesWithoutReservations(text: string): KeaValue[] {
 }
 
 function* tokensOutsideReservations(text: string): Generator<Token> {
-  for (let from: number | undefined = 0; from !== undefined; ) {
+  for (let from: number | undefined = 0; from !== undefined;) {
     const offset: number = from;
     from = undefined;
     let key = '';
