@@ -26,7 +26,7 @@ export async function testFenceValues(t: Test, lab: Lab): Promise<void> {
 
   for (const format of formats) {
     await t.test(`any value arrives intact through ${format}, or is refused`, async (t) => {
-      const arrives = fc.asyncProperty(fc.array(value, { minLength: perLoad, maxLength: perLoad }), async (values) => {
+      const arrives = fc.property(fc.array(value, { minLength: perLoad, maxLength: perLoad }), async (values) => {
         const accepted = values.filter((one) => valueProblem(modelWith([one]), format) === undefined);
         const stored = await storedValues(node, format, accepted);
         t.same(

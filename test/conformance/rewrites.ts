@@ -18,7 +18,7 @@ for (const server of servers) {
   const file = { server, path: paths[server] };
 
   test(`${server} accepts the rewritten sample in any spelling`, async (t) => {
-    for (const text of fc.sample(spellings(server), { seed: 49, numRuns: 5 })) {
+    for (const text of await fc.sample(spellings(server), { seed: 49, numRuns: 5 })) {
       writeFileSync(file.path, rewritten(server, text), 'latin1');
       t.equal(await checkConfiguration(file, deadline), 'accepted');
     }

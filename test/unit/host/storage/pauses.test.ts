@@ -213,5 +213,5 @@ test('a stall exceeds its limit if and only if there was no progress for stall_t
       return isPossible && hasStalled('subject') === isTooLong;
     });
   });
-  t.doesNotThrow(() => fc.assert(holds, { seed: 1 }));
+  await t.resolves(fc.assert(holds, { seed: 1 }));
 });

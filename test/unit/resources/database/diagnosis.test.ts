@@ -41,7 +41,7 @@ function rule(
       fc.pre(Boolean(applies(facts)));
       return Boolean(holds(resultOf(facts), facts));
     });
-    t.doesNotThrow(() => fc.assert(property, { seed, numRuns: 500 }));
+    await t.resolves(fc.assert(property, { seed, numRuns: 500 }));
   });
 }
 
@@ -110,7 +110,8 @@ rule(
 );
 
 test('every row of the decision table is reachable, and gives exactly its listed exit reasons', async (t) => {
-  const diagnoses = fc.sample(anyFacts, { seed, numRuns: 5000 }).flatMap((facts) => diagnoseDatabase(facts) ?? []);
+  const samples = await fc.sample(anyFacts, { seed, numRuns: 5000 });
+  const diagnoses = samples.flatMap((facts) => diagnoseDatabase(facts) ?? []);
   for (const row of diagnosisTable) {
     const given = [...new Set(diagnoses.filter((diagnosis) => diagnosis.row === row).map(({ id }) => id))];
     t.strictSame(given.sort(), (row.ids.length > 0 ? row.ids : evidence).toSorted(), row.when);

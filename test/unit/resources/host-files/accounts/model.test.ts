@@ -131,7 +131,7 @@ class Model {
 
 test('under edits on both hosts, moves and crashes, no deleted account comes back and nothing unknown is lost', async (t) => {
   const directory = t.testdir();
-  const property = fc.asyncProperty(history, async (events) => {
+  const property = fc.property(history, async (events) => {
     const model = new Model(directory);
     await model.settle(model.active);
     for (const event of events) {

@@ -6,10 +6,6 @@ import { goconserverSettings } from '../../../../../lib/resources/services/data/
 import { replaceHostsInText } from '../../../../../lib/resources/services/data/settings';
 import { hosts, remark, rewritten, servers, spellings, tokensOfSample, vip } from './rewrite-samples';
 
-const holds =
-  <T extends [unknown]>(property: fc.IProperty<T>) =>
-  () =>
-    fc.assert(property, { seed: 49, numRuns: 200 });
 const words = (content: string) => Array.from(tokenize(content), ({ text }) => text.toLowerCase()).join(' ');
 
 for (const server of servers) {
@@ -21,16 +17,19 @@ for (const server of servers) {
 
   test(`${server}: layout, comments and letter case change no result`, async (t) => {
     const always = (is: (after: string, before: string) => boolean) =>
-      holds(fc.property(spellings(server), (text) => is(rewritten(server, text), text)));
-    t.doesNotThrow(
+      fc.assert(
+        fc.property(spellings(server), (text) => is(rewritten(server, text), text)),
+        { seed: 49, numRuns: 200 },
+      );
+    await t.resolves(
       always((after) => words(after) === expected),
       'the statements are the same',
     );
-    t.doesNotThrow(
+    await t.resolves(
       always((after, before) => after.split(remark).length === before.split(remark).length),
       'all comments stay',
     );
-    t.doesNotThrow(
+    await t.resolves(
       always((after) => rewritten(server, after) === after),
       'a second rewrite changes nothing',
     );
