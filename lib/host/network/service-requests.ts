@@ -91,7 +91,7 @@ export async function askNameServer(
   try {
     return (await queryDns(server, (resolver) => resolver.resolve4(`${name}.`), limitMs, deadline)) ?? 'silent';
   } catch (error) {
-    return ['ENOTFOUND', 'ENODATA'].includes(dnsErrorName(error)) ? [] : noDnsAnswer(error);
+    return ['ENOTFOUND', 'ENODATA'].includes(errnoName(error) ?? '') ? [] : noDnsAnswer(error);
   }
 }
 
@@ -111,12 +111,7 @@ export async function askZonePrimary(
 }
 
 function noDnsAnswer(error: unknown): NoDnsAnswer {
-  return dnsErrorName(error) === 'ETIMEOUT' ? 'silent' : 'refused';
-}
-
-/** Bun puts a prefix before Node's names. */
-function dnsErrorName(error: unknown): string {
-  return (errnoName(error) ?? '').replace(/^DNS_/, '');
+  return errnoName(error) === 'ETIMEOUT' ? 'silent' : 'refused';
 }
 
 /** Returns the answer to `query`, or undefined if none arrives within the limit. @throws the resolver's error. */

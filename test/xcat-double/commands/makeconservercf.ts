@@ -5,7 +5,7 @@ import { terminal } from '../protocol/output';
 import { conserverCf, consoles } from '../services/conserver-cf';
 import { isActive, systemctl } from '../services/service';
 import { isLocal } from '../system/addresses';
-import { type ConnectFailure, connectFailureTexts, explainConnectFailure } from '../system/connect-failure';
+import { type ConnectFailure, connectFailureTexts } from '../system/connect-failure';
 import { run } from '../system/run';
 import type { Context } from './command';
 
@@ -52,12 +52,11 @@ async function takeOverFromGoconserver(output: Context['output']): Promise<boole
 
 function tryToReach(host: string): Promise<ConnectFailure | undefined> {
   return new Promise((resolve) => {
-    const begin = Date.now();
     const socket = connect({ host, port: 3001 });
     socket.on('connect', () => {
       socket.destroy();
       resolve(undefined);
     });
-    socket.on('error', () => void explainConnectFailure(host, Date.now() - begin).then(resolve));
+    socket.on('error', ({ code }) => resolve(code in connectFailureTexts ? code : 'ECONNREFUSED'));
   });
 }

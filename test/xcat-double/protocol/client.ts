@@ -1,7 +1,7 @@
 import { constants } from 'node:os';
 import { connect, type TLSSocket } from 'node:tls';
 import { runInThisProcess } from '../commands/bypass';
-import { connectFailureTexts, explainConnectFailure } from '../system/connect-failure';
+import { connectFailureTexts } from '../system/connect-failure';
 import { credentialDirectory, readClientCredentials } from './credentials';
 import { ABORT, decodeAnswer, END_OF_ANSWER, encodeRequest, type Request } from './message';
 import { printAnswer, terminal, type Writer } from './output';
@@ -37,7 +37,6 @@ export class ConnectionFailure extends Error {
 
 function converse(server: string, request: Request, write: Writer): Promise<number> {
   return new Promise((resolve, reject) => {
-    const begin = Date.now();
     const socket = open(server, write);
     let heard = false;
     let isComplete = false;
@@ -67,7 +66,7 @@ function converse(server: string, request: Request, write: Writer): Promise<numb
     });
     socket.on('close', () => {
       if (isComplete) return resolve(code);
-      if (!heard) return void describeFailure(server, failure, Date.now() - begin).then(reject);
+      if (!heard) return reject(describeFailure(failure));
       write.err('ERROR/WARNING: communication with the xCAT server seems to have been ended prematurely\n');
       resolve(1);
     });
@@ -106,16 +105,11 @@ function warnOfMissingCredentials(): string {
   );
 }
 
-async function describeFailure(
-  server: string,
-  error: NodeJS.ErrnoException | undefined,
-  elapsed: number,
-): Promise<ConnectionFailure> {
+function describeFailure(error: NodeJS.ErrnoException | undefined): ConnectionFailure {
   const code = error?.code ?? '';
-  if (code === 'ECONNREFUSED') {
-    const reason = await explainConnectFailure(server.replace(/:.*/, ''), elapsed);
-    const text = `IO::Socket::INET: connect: ${connectFailureTexts[reason]} ${CONNECT_LINE}`;
-    return new ConnectionFailure(text, constants.errno[reason]);
+  if (code in connectFailureTexts) {
+    const text = `IO::Socket::INET: connect: ${connectFailureTexts[code]} ${CONNECT_LINE}`;
+    return new ConnectionFailure(text, constants.errno[code]);
   }
   if (error?.syscall === 'getaddrinfo') {
     return new ConnectionFailure(`IO::Socket::INET: Bad hostname ${CONNECT_LINE}`, constants.errno.EINVAL);

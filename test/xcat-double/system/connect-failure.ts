@@ -16,7 +16,7 @@ export const connectFailureTexts: Readonly<Record<ConnectFailure, string>> = {
 const SYN_GIVEN_UP = 10_000;
 
 /**
- * Returns the real errno of a failed connect that took this long (ms). Bun calls all of them ECONNREFUSED; the kernel still
+ * Returns the real errno of a failed connect that took this long (ms). Bun's SQL client does not give it; the kernel still
  * knows whether there is a route, and whether the neighbour ever answered.
  */
 export async function explainConnectFailure(host: string, elapsed: number): Promise<ConnectFailure> {
