@@ -1,7 +1,7 @@
 import type { Test } from 'tap';
 import type { LabNode } from '../../lab';
 import { sharedDirectory, succeeds } from '../agent-node';
-import { agent, data, mounted, type Scene, ways } from './stage';
+import { agent, data, mounted, recordOfOtherNode, type Scene, ways } from './stage';
 
 // Mounts below the data, and a disk without room.
 
@@ -43,7 +43,7 @@ export async function fullWithoutReserve(t: Test, { agents, node }: Scene): Prom
   await node.run(['rsync', '-a', '--exclude=/.xcatha/owner.*', `${sharedDirectory}/`, directory]);
   for (const state of ['held', 'released']) {
     await node.run(['rm', '-f', `${records}/owner.alive.mn1`]);
-    await node.writeFile(`${records}/owner.json`, JSON.stringify({ node: 'mn2', boot: 'b', claim: 'c', state }));
+    await node.writeFile(`${records}/owner.json`, await recordOfOtherNode(node, state));
     await node.writeFile(`${records}/owner.alive.mn2`, '1');
     await fill(node, directory);
     succeeds(t, await agents.call(agent, 'start', parameters), `a record that is ${state}`);

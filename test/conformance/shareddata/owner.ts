@@ -1,14 +1,12 @@
 import type { Test } from 'tap';
 import { ends, succeeds } from '../agent-node';
-import { agent, data, owner, type Scene, sign } from './stage';
+import { agent, data, owner, recordOfOtherNode, type Scene, sign } from './stage';
 
 // The owner record: who holds the data, and who may take it.
 
-const stranger = { node: 'mn2', boot: 'another boot', claim: 'a-claim', state: 'held' };
-
 export async function otherOwner(t: Test, { agents, node }: Scene): Promise<void> {
-  const write = (record: object) => node.writeFile(owner, JSON.stringify(record), 0o600);
-  await write(stranger);
+  const write = async (state: string) => node.writeFile(owner, await recordOfOtherNode(node, state), 0o600);
+  await write('held');
   let beats = 0;
   const heart = setInterval(() => void node.writeFile(sign('mn2'), `${++beats}`, 0o600), 300);
   const refused = await agents.call(agent, 'start', { ...data, owner_timeout: '10s' });
@@ -18,7 +16,7 @@ export async function otherOwner(t: Test, { agents, node }: Scene): Promise<void
   succeeds(t, await agents.call(agent, 'stop', data));
   t.match(JSON.parse(await node.readFile(owner)), { node: 'mn2', state: 'held' }, 'stop leaves it alone');
 
-  await write(stranger);
+  await write('held');
   const short = await agents.call(agent, 'start', { ...data, owner_timeout: '60s' });
   ends(t, short, 1, 'owned', 'the operation timeout is shorter than owner_timeout');
   t.match(short.reason, /owner_timeout/);
@@ -28,7 +26,7 @@ export async function otherOwner(t: Test, { agents, node }: Scene): Promise<void
   t.equal((await node.exec(['test', '-e', sign('mn2')])).code, 1, "the former owner's heartbeat file is removed");
   succeeds(t, await agents.call(agent, 'stop', data));
 
-  await write({ ...stranger, state: 'released' });
+  await write('released');
   // The call has 20 s: it could not wait for this owner_timeout.
   const followed = await agents.call(agent, 'start', { ...data, owner_timeout: '60s' });
   succeeds(t, followed, 'at once when it has released');
@@ -41,7 +39,7 @@ export async function lostOwner(t: Test, { agents, node }: Scene): Promise<void>
   const life = await node.readFile(sign('mn1'));
   await node.run(['rm', sign('mn1')]);
   ends(t, await agents.monitor(agent, data), 1, 'owner-lost', 'the heartbeat file is missing');
-  await node.writeFile(owner, JSON.stringify(stranger), 0o600);
+  await node.writeFile(owner, await recordOfOtherNode(node, 'held'), 0o600);
   const taken = await agents.monitor(agent, data);
   ends(t, taken, 1, 'owner-lost', 'another node took it');
   t.match(taken.reason, /held by node mn2/);

@@ -26,6 +26,13 @@ export async function mountData(node: LabNode): Promise<void> {
   await node.run(['mount', '--make-private', mounted]);
 }
 
+/** The owner record that mn2 writes when it takes the current data after this node. */
+export async function recordOfOtherNode(node: LabNode, state: string): Promise<string> {
+  const { stdout } = await node.exec(['cat', '/var/lib/xcatha/generation']);
+  const generation = Number(stdout.split('/')[1] ?? 0) + 1;
+  return JSON.stringify({ node: 'mn2', boot: 'another boot', claim: 'a-claim', state, generation });
+}
+
 export async function unmountData(node: LabNode): Promise<void> {
   await node.run(['umount', mounted]);
 }
