@@ -19,10 +19,10 @@ const parts: Readonly<Record<string, string>> = {
   'top directories': 'find / /root /var/lib -maxdepth 1 -printf "%p %y %m %l\\n" | sort',
   "xCAT's directories": `find /install /etc/xcat /root/.xcat /tftpboot -xdev \\( ${whatIsThere} \\) | sort`,
   mounts: 'cut -d" " -f4,5 /proc/self/mountinfo | sort',
-  // Each start and stop raises the generation. xcatha-clients fills the two caches at any time, and a dead process's lock holds nothing.
+  // Each start and stop raises the generation. xcatha-clients fills the caches at any time, and a dead process's lock holds nothing.
   // Whether xcatd was slow to answer depends on the machine's load.
   'what is remembered': `find /run/resource-agents /var/lib/xcatha -type f ! -name "*generation*" ! -name "*host-file-readings*" ! -name "*file-tables*" \
-      ! -name "*.lock" ! -name "standstill+xcatd*" -exec sha256sum {} + | sort`,
+      ! -name "*ssh-networks*" ! -name "*.lock" ! -name "standstill+xcatd*" -exec sha256sum {} + | sort`,
   'drop-ins': 'find /run/systemd/system -printf "%p %y\\n" | sort',
   units:
     'systemctl show -p Id -p ActiveState -p Restart -p DropInPaths -p NeedDaemonReload xcatd named isc-dhcp-server conserver-server apache2 xcatha-flush | sed s/=failed/=inactive/',
