@@ -29,12 +29,14 @@ sub mark_changed_tables {
     for my $name (qw(addAttribs setAttribs setAttribsWhere setNodesAttribs delEntries commit)) {
         my $method = xCAT::Table->can($name) or next;
         *{"xCAT::Table::$name"} = sub {
-            my $table = $_[0]{tabname};
+            # The method shifts its object off the same @_.
+            my $self = $_[0];
+            my $table = $self->{tabname};
             $written_tables{$table} = 1 if $name ne 'commit' && $names_files{$table};
             return &$method if !%written_tables;
             my @result = wantarray ? &$method : scalar &$method;
             mark_written_tables();
-            %written_tables = () if $name eq 'commit' || $_[0]{autocommit};
+            %written_tables = () if $name eq 'commit' || $self->{autocommit};
             return wantarray ? @result : $result[0];
         };
     }

@@ -179,3 +179,11 @@ test('programs that bypass xcatd flush when they exit, and keep their exit code'
 test('the flush is told which command has run', async (t) => {
   t.match(perl(t, 'makehosts', xcatd, { flush: 'echo after $0 >&2' }).lines.join(), 'after makehosts');
 });
+
+test('a write to a table that names files returns its result, whatever its arguments', async (t) => {
+  const program = `package xCAT::Table;
+    sub commit {}
+    sub delEntries { my $self = shift; 'deleted' }
+    print bless({ tabname => 'linuximage', autocommit => 1 })->delEntries([{ imagename => 'gpu' }]);`;
+  t.match(JSON.stringify(perl(t, 'rmdef', program)), 'deleted');
+});
