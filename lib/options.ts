@@ -338,6 +338,10 @@ export const optionTable = {
     repeats: true,
     problem: (text: string) => (/^\/+[^/]/.test(text) ? undefined : 'must be an absolute path other than /'),
   },
+  replace: {
+    flags: '--replace',
+    restore: 'stop the management node, set its present data aside on the same storage, restore, and start it again',
+  },
   tables: {
     flags: '--tables',
     restore: "on the active node of a running pair: replace only xCAT's tables, after saving the present ones",
@@ -465,8 +469,21 @@ export interface RestoreRequest {
   readonly kept: readonly string[];
   /** The records of the nodes that are still set up. */
   readonly records: readonly NodeRecord[];
-  /** Only in a dry run: what has to be done first. The plan is for the time after that, when the storage has no data set. */
+  /** What --replace moves out of the way. */
+  readonly aside?: DataAside | undefined;
+  /** Set if the source is what an earlier restore has set aside. */
+  readonly earlier?: DataAside | undefined;
+  /** The plan is for the time when the management node has stopped, and the storage has no data set. */
+  readonly isPreview?: boolean | undefined;
+  /** Only in a dry run: why the restore would be refused. */
   readonly obstacle?: Finding | undefined;
+}
+
+export interface DataAside {
+  /** A directory in the shared directory. */
+  readonly place: string;
+  /** Relative to either of them, with a leading slash. */
+  readonly paths: readonly string[];
 }
 
 type RecordedOptions = {

@@ -41,7 +41,7 @@ export function setupFactQueries(deadline: Deadline, request: SetupOptions) {
   }));
   return {
     ...site,
-    storage: request.restore?.obstacle ? fact(() => emptyStorageFacts(request.directory, deadline)) : site.storage,
+    storage: request.restore?.isPreview ? fact(() => emptyStorageFacts(request.directory, deadline)) : site.storage,
     ownCfgloc: once(() => readLocalFile(cfglocFile) ?? null),
     ownEngine,
     inventory: once(async () => localInventory(await ownEngine(), deadline)),

@@ -20,6 +20,8 @@ export type StepId =
   | 'data'
   | `retire-${'copy' | 'references' | 'services' | 'stop' | 'last-copy' | 'cluster' | 'paths' | 'units' | 'start' | 'listeners' | 'ssh' | 'records'}`
   | 'stop-group'
+  | 'set-aside'
+  | 'put-back'
   | 'restore-files'
   | 'restore-local'
   | 'restore-missing'

@@ -1,4 +1,4 @@
-import { test } from 'tap';
+import { type Test, test } from 'tap';
 import type { LabNode } from '../lab';
 import { commandsMatching } from '../lab/command-lines';
 import { waitUntil } from '../lab/processes';
@@ -9,12 +9,11 @@ import {
   createSiteData,
   freshSite,
   guideCommands,
+  killRestore,
   limit,
-  moveAsideCommand,
+  returnCommand,
   runNightlyJob,
-  stepsOf,
   type,
-  waitStopped,
 } from './support/backup-steps';
 import { deviceChoices, setUpOnDevice } from './support/device-pair';
 import { guideBlocks } from './support/guide-commands';
@@ -41,7 +40,8 @@ test('a pair on a shared disk goes back to its newest backup', async (t) => {
   await site.xcat(mn1, 'rmdef', 'cn7');
   await type(mn1, 'rm /etc/xcat/mark; echo media >/install/media');
 
-  const [dryRun = '', stop = '', restore = ''] = guideCommands('Damaged data on a healthy disk');
+  const [dryRun = '', replace = ''] = guideCommands('Damaged data on a healthy disk');
+  const restore = `xcatha-setup restore ${backups}`;
   const isMounted = async (node: LabNode) => (await node.exec(['mountpoint', '-q', directory])).code === 0;
   const takeNewest = async () => {
     await type(mn2, `cp -a ${newest} /shared/`);
@@ -57,34 +57,53 @@ test('a pair on a shared disk goes back to its newest backup', async (t) => {
     await takeNewest();
   });
 
-  await t.test('damaged data is restored without formatting', async (t) => {
-    const preview = await shell(mn1, `${dryRun} 2>&1`);
-    t.comment(preview.stdout);
-    t.match(preview, { code: 2, stdout: /extract xcat\.tar.*this plan cannot run yet.*crm resource stop g-xcat/s });
-    const moveAside = moveAsideCommand(preview.stdout);
-    t.match(await shell(mn1, moveAside), { code: 1, stdout: /^not done/ }, 'not while the group runs');
+  await t.test('a running pair is restored only with --replace', async (t) => {
+    const refused = await shell(mn1, `${restore} 2>&1`);
+    t.comment(refused.stdout);
+    t.match(refused, { code: 2, stdout: /never overwrites data.*--tables.*--replace/s });
+    t.ok(refused.stdout.trimEnd().split('\n').length <= 10, 'the refusal fits in ten lines');
+    const plan = await shell(mn1, dryRun);
+    t.comment(plan.stderr + plan.stdout);
+    t.match(plan, { code: 0, stdout: /^.*\n +the management node goes down, and back to .*\d\d:\d\d\n.*--tables/ });
     t.match(await site.xcat(mn1, 'lsxcatd', '-d'), 'dbengine');
+  });
 
-    await type(mn1, stop);
-    await waitStopped(mn1);
-    t.match(await shell(mn2, moveAside), { code: 1, stdout: /^not done/ }, 'not on the other host');
-    await type(mn1, moveAside);
-    t.match(await shell(mn1, moveAside), { code: 1, stdout: /^not done/ }, 'not twice');
-    t.match(await type(mn1, `ls -A ${directory}`), /^before-restore\.\w+\ninstall\nlost\+found\ntftpboot\n$/);
-    const plan = await type(mn1, dryRun);
-    t.comment(plan);
-    t.same(stepsOf(preview.stdout), stepsOf(plan), 'the plan was whole while the pair ran');
+  const assertDamaged = async (t: Test) => {
+    await site.waitActive('mn1');
+    t.notMatch(await site.xcat(mn1, 'nodels'), 'cn7', 'the pair runs on the data from before the restore');
+    t.notMatch(await type(mn1, 'cibadmin --query --scope constraints'), 'keeps', 'and may move');
+  };
 
-    t.comment(await type(mn1, restore));
-    const active = await site.waitActive();
-    await assertRestored(t, site, active, before);
-    t.equal(await type(active, 'cat /etc/xcat/mark /install/media'), 'newest\nmedia\n');
+  await t.test('a killed restore is rolled back to the old data', async (t) => {
+    // This leaves target-role=Started on the member, and the preference would take the disk from a stopped group.
+    await type(mn1, 'crm_resource -r xcat-vip --force --meta --set-parameter target-role --parameter-value Started');
+    await type(mn1, 'crm configure location prefer g-xcat 50: mn2');
+    // The journal still has the steps of the set-up, so only one of the restore's own can be awaited.
+    await killRestore(mn1, 'restore-missing', '--replace');
+    await type(mn1, 'crm configure delete prefer');
+    t.match(await type(mn1, 'xcatha-setup rollback'), 'rolling back: setting the present data aside');
+    await assertDamaged(t);
+    t.notMatch(await type(mn1, `ls ${directory}`), 'before-restore');
+  });
+
+  await t.test('damaged data is restored by one command, and another returns to it', async (t) => {
+    const output = await type(mn1, replace);
+    t.comment(output);
+    await assertRestored(t, site, await site.waitActive('mn1'), before);
+    t.equal(await type(mn1, 'cat /etc/xcat/mark /install/media'), 'newest\nmedia\n');
+
+    const returned = await type(mn1, returnCommand(output));
+    t.comment(returned);
+    await assertDamaged(t);
+    t.match(await shell(mn1, returnCommand(output)), { code: 2, stderr: /holds no data/ }, 'not twice');
+    await type(mn1, returnCommand(returned));
+    t.match(await site.xcat(await site.waitActive('mn1'), 'nodels'), 'cn7', 'the restored data was kept too');
   });
 
   await t.test('the newest backup is known after a new file system and a restart of the cluster', async (t) => {
     const stopDisk = guideBlocks('storage.md', 'Working on the disk by hand')[0]?.join('; ');
     const startDisk = guideCommands('A new file system on a destroyed disk');
-    await type(mn1, `rm -r ${newest}; ${stop}; ${stopDisk}`);
+    await type(mn1, `rm -r ${newest}; crm resource stop g-xcat; ${stopDisk}`);
     await waitUntil(async () => !(await isMounted(mn1)) && !(await isMounted(mn2)), 300_000, 'it is unmounted');
     await Promise.all([mn1, mn2].map((node) => type(node, 'systemctl stop pacemaker')));
     await type(mn1, 'mkfs.ext4 -qF /shared/disk');

@@ -9,7 +9,6 @@ import {
   guideCommands,
   killRestore,
   limit,
-  moveAsideCommand,
   stepsOf,
   type,
   waitStopped,
@@ -33,37 +32,31 @@ test('damaged data on storage that both hosts mount is restored', async (t) => {
   await type(mn2, 'xcatha-setup');
   await type(mn1, `echo later | tee /srv/site/state /var/added/state /install/later ${directory}/var/own`);
 
-  const [dryRun = '', stop = '', restore = ''] = guideCommands('Damaged data on a healthy disk');
+  const [dryRun = '', restore = ''] = guideCommands('Damaged data on a healthy disk');
   await type(mn1, 'crm configure property maintenance-mode=true');
   const inMaintenance = await shell(mn1, dryRun);
   t.comment(inMaintenance.stdout);
   t.match(inMaintenance, {
     code: 2,
-    stdout: /extract install\.tar.*stop g-xcat.*maintenance-mode=false.*before-restore/s,
+    stdout: /stop g-xcat.*before-restore.*extract install\.tar.*maintenance-mode=false/s,
   });
   t.notMatch(inMaintenance.stdout, 'when the work is done');
   const asJson = await mn2.exec(['sh', '-c', `${dryRun} --json`], limit);
   t.equal(asJson.code, 2);
   t.match(JSON.stringify(JSON.parse(asJson.stdout)), 'restore-files', 'the passive node shows the plan too');
 
-  await type(mn1, `${stop}; crm configure property maintenance-mode=false`);
+  await type(mn1, `crm resource stop g-xcat; crm configure property maintenance-mode=false`);
   await waitStopped(mn1);
   await type(mn1, `echo damaged >${directory}/.xcatha/manifest.json`);
-  const preview = await shell(mn2, dryRun);
-  t.comment(preview.stdout);
-  t.equal(preview.code, 2);
-  const moveAside = moveAsideCommand(preview.stdout);
-  await type(mn2, moveAside);
-  const plan = await type(mn2, dryRun);
-  t.comment(plan);
-  t.same(stepsOf(preview.stdout), stepsOf(plan), 'also with a damaged manifest');
+  t.match(stepsOf(await type(mn2, dryRun)).join(), 'is set aside [to do]', 'also with a damaged manifest');
 
-  await killRestore(mn2, 'links');
-  for (const node of [mn1, mn2]) t.equal((await shell(node, moveAside)).code, 1, `not again on ${node.name}`);
+  await killRestore(mn2, 'links', '--replace');
   t.match(await shell(mn1, restore), { code: 2, stdout: /restore on mn2 has not finished/ });
   await type(mn2, restore);
   const active = await site.waitActive();
   await assertRestored(t, site, active, before);
   t.equal(await type(active, `cat /srv/site/state /var/added/state ${directory}/var/own`), 'saved\nlater\nlater\n');
   t.equal(await type(active, `test ! -e /install/later && cat ${directory}/before-restore.*/install/later`), 'later\n');
+  const back = await shell(active, `xcatha-setup restore ${directory}/before-restore.* --replace`);
+  t.match(back, { code: 2, stdout: /has no usable manifest/ }, 'there is no return to data that cannot start');
 });

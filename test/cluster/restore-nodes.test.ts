@@ -1,17 +1,7 @@
 import { type Test, test } from 'tap';
 import type { LabNode } from '../lab';
 import { defineImage, image } from './sites/diskless-image';
-import {
-  backups,
-  freshSite,
-  killRestore,
-  limit,
-  loseStorage,
-  moveAsideCommand,
-  restoreInPlace,
-  type,
-  waitStopped,
-} from './support/backup-steps';
+import { backups, freshSite, killRestore, limit, loseStorage, restoreInPlace, type } from './support/backup-steps';
 import type { EngineName } from './support/databases';
 import { backUp, printedCommands, restoreTables } from './support/table-steps';
 
@@ -124,12 +114,9 @@ test('a restore erases no compute node', async (t) => {
   });
 
   await t.test('from a dump, on a healthy disk whose boot files stay', async (t) => {
-    await type(holder, 'crm resource stop g-xcat');
-    await waitStopped(holder);
-    const restore = 'xcatha-setup restore /root/dump';
+    const restore = 'xcatha-setup restore /root/dump --replace';
     const preview = await holder.exec(['sh', '-c', `exec 2>&1; ${restore} --dry-run`], limit);
     t.match(preview.stdout, "nodeset 'store[1-3],win1' osimage=disk");
-    await type(holder, moveAsideCommand(preview.stdout));
     const output = await type(holder, restore);
     if (holder.name !== 'mn2') await site.setUp('mn2');
     active = await site.waitActive();

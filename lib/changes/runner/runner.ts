@@ -20,7 +20,12 @@ import {
 export interface CheckedStep<AStep> {
   readonly step: AStep;
   readonly finding: StepPlan;
+  /** It belongs to another part of the same run. It is counted, and rolled back with the others. */
+  readonly isSkipped?: boolean;
 }
+
+/** What the steps of any journaled run have. */
+export type RunContext = Pick<SetupContext, 'options' | 'node' | 'directory' | 'journal' | 'hold'>;
 
 /** One line of a command's progress. */
 interface Stage {
@@ -83,9 +88,9 @@ export function plannedWarnings(checked: readonly CheckedStep<unknown>[]): Messa
  * @throws SetupFailure if a step failed; Interrupted if `stop` was signalled, in which case completed steps remain; Error if all steps
  * succeeded but the journal cannot be written; FollowUpFailure if the last step throws one.
  */
-export async function performPlan(
-  checked: readonly CheckedStep<Step>[],
-  context: SetupContext,
+export async function performPlan<Context extends RunContext>(
+  checked: readonly CheckedStep<Step<unknown, Context>>[],
+  context: Context,
   reporter: Reporter,
   stop: AbortSignal,
 ): Promise<void> {
@@ -111,9 +116,7 @@ async function completeJournal(journal: Journal): Promise<void> {
  * Like performPlan, but leaves the run unfinished in the journal. Unless `mayUndo` is set, a failure rolls nothing back, because later
  * steps depend on these.
  */
-export async function performSteps<
-  Context extends Pick<SetupContext, 'options' | 'node' | 'directory' | 'journal' | 'hold'>,
->(
+export async function performSteps<Context extends RunContext>(
   checked: readonly CheckedStep<Step<unknown, Context>>[],
   context: Context,
   reporter: Reporter,
@@ -205,13 +208,13 @@ async function runInOrder<Context, AStep extends { title(context: Context): stri
   const running: StepIo = { ...outputOf(reporter), stop };
   const total = checked.filter(({ finding }) => finding.state !== 'unneeded').length;
   let number = 0;
-  for (const { step, finding } of checked) {
+  for (const { step, finding, isSkipped } of checked) {
     if (stop.aborted) throw await ended();
     if (finding.state !== 'unneeded') number++;
+    if (isSkipped) continue;
     const stage = { number, total, title: step.title(context), stop, showsError: true };
     if (finding.state !== 'todo') {
-      reporter.begin(stage.number, stage.total, stage.title);
-      reporter.end(finding.state === 'done' ? 'already' : 'unneeded', skipReason(finding));
+      showWithoutWork(reporter, stage, finding);
       continue;
     }
     for (const warning of finding.warnings ?? []) reporter.warn(warning);
@@ -221,6 +224,11 @@ async function runInOrder<Context, AStep extends { title(context: Context): stri
       throw await ended(step, error);
     }
   }
+}
+
+function showWithoutWork(reporter: Reporter, { number, total, title }: Stage, finding: StepPlan): void {
+  reporter.begin(number, total, title);
+  reporter.end(finding.state === 'done' ? 'already' : 'unneeded', skipReason(finding));
 }
 
 /**

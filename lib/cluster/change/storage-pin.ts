@@ -7,8 +7,8 @@ import { readClusterStatus } from '../state/status';
 import { isPromotable, nodesRunning, usesMasterRole } from '../state/storage';
 import { deleteElements } from './draft';
 
-// The group's stickiness is what holds its storage on the active node. Once a removal has stopped the group, any preference, or just
-// balancing, would move the storage away from the copy. A location constraint keeps it there meanwhile, and still lets it fail over.
+// The group's stickiness is what holds its storage on the active node. Once a removal or a restore has stopped the group, any
+// preference, or just balancing, would move the storage away. A location constraint keeps it there meanwhile, and still lets it fail over.
 
 const idPrefix = 'xcatha-remove-keeps-';
 

@@ -6,6 +6,8 @@ import { hasOnlyTables } from '../backup/format';
 import { postponeNightlyBackup } from '../backup/nightly';
 import { chooseSource } from '../backup/restore/choice';
 import { restoreOptions } from '../backup/restore/request';
+import { isPlaceAside } from '../backup/restore/set-aside';
+import type { RestoreSource } from '../backup/restore/source';
 import { ChangeRunner } from './change-runner';
 import { addOptions, addSubcommand, explicitOptions } from './command';
 import { groupSetupOptions } from './help-groups';
@@ -18,8 +20,9 @@ Examples:
     xcatha-setup restore /var/backups/xcat --tables --dry-run
     xcatha-setup restore /var/backups/xcat --tables
     xcatha-setup restore /var/backups/xcat --tables --only-nodes 'cn[01-20],gpu'
-  After damage to the shared data, or its loss; the dry run says what has to be done first:
-    xcatha-setup restore /var/backups/xcat --dry-run
+  After damage to the shared data, on the active node; the present data is set aside:
+    xcatha-setup restore /var/backups/xcat --replace
+  Onto empty storage, or on new hosts:
     xcatha-setup restore /var/backups/xcat
 
 The other options are those of the set-up. They are needed only on new hosts, for what neither the backup nor the cluster has: fencing,
@@ -35,7 +38,10 @@ export function addRestoreCommand(program: Command): void {
     'restore',
     "bring back xCAT's tables, or the whole management node, from a backup",
   )
-    .argument('<directory>', 'a backup, a directory of backups (the newest is used), or the output of dumpxCATdb')
+    .argument(
+      '<directory>',
+      'a backup, a directory of backups (the newest is used), the output of dumpxCATdb, or what --replace has set aside',
+    )
     .addHelpText('after', help);
   groupSetupOptions(addOptions(command, 'setup'), 'Taken from the backup or the cluster, unless given:');
   // A restore cannot change the address.
@@ -54,7 +60,9 @@ export function addRestoreCommand(program: Command): void {
 async function restore(driver: ChangeRunner, directory: string, given: OptionTexts, stop: AbortSignal): Promise<void> {
   if (given.onlyNodes || given.onlyTables) throw new Refusal(['--only-nodes and --only-tables need --tables']);
   const { say } = driver.session;
-  const source = await chooseSource(directory, stop, say);
+  const source: RestoreSource = isPlaceAside(directory)
+    ? { path: directory }
+    : await chooseSource(directory, stop, say);
   if (source.backup && hasOnlyTables(source.backup))
     throw new Refusal([`${source.path} has only xCAT's tables: restore it with --tables`]);
   await performSetup(driver, await restoreOptions(source, given, say, stop));

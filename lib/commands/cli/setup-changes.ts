@@ -17,6 +17,7 @@ import type { SetupOptions } from '../../options';
 import { dataSetInUse } from '../../xcat/attached-data';
 import { installCommand } from '../../xcat/installation';
 import { setupOrRestorePlan } from '../backup/restore/plan';
+import { performReplacement } from '../backup/restore/replacement';
 import { awaitRequests } from '../failover/running-requests';
 import { prepareDiskChange } from '../setup/new-disk/change';
 import { refuseChangeOfSiteDisk } from '../setup/new-disk/site-resource';
@@ -25,11 +26,13 @@ import { type AffectedDir, affectedDirs, dirsAffectedByStop } from './caller-dir
 import { type ChangeRunner, type PlannedChange, withRequestWait } from './change-runner';
 import { firstStepAsJson, outcomeAsJson, planAsJson, runAsJson } from './json';
 import { confirmationPrompt, describePlan, planLines } from './plan';
+import { returnAdvice, returnToEarlierData } from './restore-earlier';
 import { formatMessage, proseWidth } from './terminal';
 
 /** Plans and runs a set-up or a restore. The dry run of a restore that cannot begin yet shows its plan, and is then refused. */
 export async function performSetup(driver: ChangeRunner, options: SetupOptions): Promise<void> {
   const obstacle = options.restore?.obstacle;
+  const planAndRun = options.restore?.earlier ? returnToEarlierData : planAndRunSetup;
   if (!obstacle) return planAndRun(driver, options);
   await planAndRun(driver, options).catch((error: unknown) => {
     if (!(error instanceof Refusal)) throw error;
@@ -43,7 +46,7 @@ export async function performSetup(driver: ChangeRunner, options: SetupOptions):
  * The steps can only be planned once xCAT is installed and the shared directory is mounted, so each of those may come first as a change of
  * its own. A dry run then shows only that.
  */
-async function planAndRun(driver: ChangeRunner, options: SetupOptions): Promise<void> {
+async function planAndRunSetup(driver: ChangeRunner, options: SetupOptions): Promise<void> {
   const { session } = driver;
   const prepare = (one: SetupOptions) =>
     prepareSetup(one, setupOrRestorePlan, session.log, session.catchInterruptions());
@@ -112,12 +115,13 @@ function preliminaryStep(step: PreparationStep, { directory, restore }: SetupOpt
 
 async function runSteps(driver: ChangeRunner, prepared: PreparedSetup): Promise<void> {
   const { checked, context } = prepared;
-  const { stdout } = driver.session;
+  const { stdout, log } = driver.session;
+  const { restore } = context.options;
   const next = `\n${remedyLines(nextSteps(prepared), { label: 'Next: ', width: proseWidth(stdout) }).join('\n')}\n`;
-  const awaitsRequests = !context.options.restore && checked.some(stopsXcatd);
-  const steps = awaitsRequests ? checked.map(withRequestWait) : checked;
+  const awaitsRequests = restore ? restore.isPreview === true : checked.some(stopsXcatd);
+  const steps = awaitsRequests && !restore ? checked.map(withRequestWait) : checked;
   await driver.carryOut({
-    name: context.options.restore ? 'the restore' : 'the set-up',
+    name: restore ? 'the restore' : 'the set-up',
     plan:
       describePlan(planLines(checked, context)) +
       prepared.notes.map((note) => formatMessage(toObservation(note), '   note: ', stdout)).join(''),
@@ -125,11 +129,14 @@ async function runSteps(driver: ChangeRunner, prepared: PreparedSetup): Promise<
     switches: switchedPaths(prepared),
     awaitsRequests,
     question: questionOf(prepared),
-    mayRunUnattended: !context.options.restore && !checked.some(({ finding }) => finding.stopsServices),
+    mayRunUnattended: !restore && !checked.some(({ finding }) => finding.stopsServices),
     nothingToDo: hasWork(checked) ? undefined : `nothing to do: ${context.node} is set up\n${next}`,
     opening: `${nodeRoleText(context)} of the management node ${context.hostname} (${context.address.ip})`,
     // With nothing to do, this still completes the journal of a run that was killed after its last step.
-    run: (reporter, stop) => performPlan(steps, context, reporter, stop),
+    run: (reporter, stop) =>
+      restore?.isPreview
+        ? performReplacement(prepared, log, reporter, stop)
+        : performPlan(steps, context, reporter, stop),
     planAsJson: (warnings) => planAsJson({ ...prepared, warnings }),
     result: {
       ids: checked.map(({ step }) => step.id),
@@ -141,7 +148,8 @@ async function runSteps(driver: ChangeRunner, prepared: PreparedSetup): Promise<
 
 function switchedPaths({ context }: PreparedSetup): AffectedDir[] {
   const { options, mode, newShares, newNetmasks } = context;
-  if (options.former || newNetmasks.includes(vip.name)) return dirsAffectedByStop('pacemaker');
+  if (options.former || options.restore?.isPreview || newNetmasks.includes(vip.name))
+    return dirsAffectedByStop('pacemaker');
   if (mode !== 'create') return affectedDirs('left-behind', newShares);
   // An interrupted run may have left the data attached.
   if (dataSetInUse()) return dirsAffectedByStop('command');
@@ -165,7 +173,7 @@ function nextSteps({ context }: PreparedSetup): Remedy {
   const names = isSecondHostUnknown(context) ? 'the second management host' : nodesNotSetUp(context).join(', ');
   if (context.options.restore && context.registered) {
     const watch = remedy`the cluster starts the management node; watch it with ${{ command: 'xcatha-setup status' }}`;
-    return [watch, names && `then run xcatha-setup on ${names}`];
+    return [watch, names && `then run xcatha-setup on ${names}`, returnAdvice(context.options.restore)];
   }
   if (isAwaitingNodes(context)) {
     return [

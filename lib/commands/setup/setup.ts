@@ -11,6 +11,7 @@ import {
   undoSteps,
 } from '../../changes/runner/runner';
 import type { PreparationStep, SetupContext, Step } from '../../changes/runner/step';
+import { unpinStorage } from '../../cluster/change/storage-pin';
 import { tablesNotUpdatedWarning } from '../../features/extra-vips/steps';
 import { listText, type Message, warning } from '../../findings/finding';
 import { remedy, rollbackCmd } from '../../findings/remedy';
@@ -239,14 +240,19 @@ export function unfinishedSteps(planOf: PlanBuilder): string[] | undefined {
 
 /**
  * Marks a run as complete if it was killed between its last step and recording that. The management node uses its data by now, so only a
- * removal may take it away. The last step that counts is "join" on the first node, "register" on the others, and "deactivate" for a
- * restore, whose data a registered group can use from then on. A dry run does this too, since it only records what is already true.
+ * removal may take it away. The last step that counts is "join" on the first node, "register" on the others, and "deactivate" or
+ * "put-back" for a restore, whose data a registered group can use from then on. A dry run does this too, since it only records what is
+ * already true.
  */
 export async function closeFinishedRun(planOf: PlanBuilder): Promise<void> {
   const journal = journalHere(planOf);
-  if (!journal?.unfinished || !journal.isDone(journal.options.restore ? 'deactivate' : 'join')) return;
+  if (!journal?.unfinished) return;
+  const { restore } = journal.options;
+  if (!(restore ? journal.isDone('deactivate') || journal.isDone('put-back') : journal.isDone('join'))) return;
   if (journal.mode !== 'create' && !journal.entry('register')) return;
-  if (await isManagedByCluster(journal)) await journal.complete();
+  if (!(await isManagedByCluster(journal))) return;
+  if (journal.entry('stop-group')) await unpinStorage(journal.node);
+  await journal.complete();
 }
 
 /** @throws Refusal where an interrupted run must not be rolled back. */

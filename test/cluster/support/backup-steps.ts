@@ -110,9 +110,9 @@ export async function loseStorage(site: Site, node: LabNode): Promise<void> {
 }
 
 /** Starts a restore, and kills it as soon as a step has begun. */
-export async function killRestore(node: LabNode, step: string): Promise<void> {
+export async function killRestore(node: LabNode, step: string, options = ''): Promise<void> {
   const begun = `grep -qs '"step": "${step}"' /var/lib/xcatha/journal.json`;
-  const restore = `xcatha-setup restore ${backups}`;
+  const restore = `xcatha-setup restore ${backups} ${options}`;
   await type(node, `${restore} & while kill -0 $! && ! ${begun}; do sleep 0.05; done; kill -9 $!`);
 }
 
@@ -124,10 +124,10 @@ export async function restoreInPlace(node: LabNode, beforeRestore = async () => 
   return type(node, commands.at(-1) ?? '');
 }
 
-/** The command in a refusal that moves the old data aside. */
-export function moveAsideCommand(output: string): string {
-  const [command] = commandsMatching(output, /before-restore/);
-  if (command === undefined) throw new Error(`no command moves the old data aside: ${output}`);
+/** The command with which a restore ends, and which returns to the data that it has set aside. */
+export function returnCommand(output: string): string {
+  const [command] = commandsMatching(output, /xcatha-setup restore .*before-restore/s);
+  if (command === undefined) throw new Error(`no command returns to the old data: ${output}`);
   return command;
 }
 

@@ -89,8 +89,13 @@ export const harmless: Readonly<Record<string, Readonly<Record<string, readonly 
     'lib/commands/backup/restore/choice.ts': ['rsync -as --ignore-existing'],
   },
   'unit/commands/backup/restore/old-data runs it as printed': {
-    'lib/commands/backup/restore/old-data.ts': ['mv … …', 'mv … "$old"'],
     'lib/commands/backup/restore/rules.ts': ['rsync -aR --no-implied-dirs --ignore-existing'],
+  },
+  'It shows its plan, asks, and keeps the data that it replaces; cluster/restore-device runs it as printed': {
+    'lib/commands/cli/restore.ts': ['--replace'],
+    'lib/commands/backup/restore/rules.ts': ['--replace'],
+    'lib/commands/backup/restore/set-aside.ts': ['--replace'],
+    'docs/guide/backup.md': ['--replace'],
   },
   'It only has the kernel read the size of a disk': { 'docs/guide/storage.md': ['>/sys/block/sdb/device/rescan'] },
   'It only notes a choice, and the replaced file is kept; cluster/one-host runs it as printed': {

@@ -37,9 +37,9 @@ export function restoreDetails({ options }: SetupContext): RestoreDetails {
   return options.restore as RestoreDetails;
 }
 
-/** Whether a dry run plans for the time when the management node has stopped, and the old data has been moved aside. */
+/** Whether the plan is for the time when the management node has stopped, and the old data has been set aside. */
 export function isPreview(context: SetupContext): boolean {
-  return restoreDetails(context).obstacle !== undefined;
+  return restoreDetails(context).isPreview === true;
 }
 
 /** Returns the context restricted to the paths that are copied from this node. */

@@ -18,9 +18,10 @@ import { planAttributes } from '../../setup/steps/attributes';
 import { restoredSite } from './boot-files';
 import { disarmTablesStep } from './disarm-tables';
 import { copyLocalDataStep, isPreview, localPathsContext, restoreDetails, restoreFilesStep } from './files';
-import { lostResourceWarnings, startGroupStep, stopGroupStep } from './group';
+import { type GroupContext, lostResourceWarnings, startGroupStep, stopGroupStep } from './group';
 import { restoreLocalFilesStep } from './local-files';
 import { listMissingFilesStep, missingDataWarnings } from './missing-data';
+import { putBackStep, setAsideStep } from './set-aside';
 import { dumpTableReader, loadCsvStep, loadDumpStep, matchesBackupVersions } from './tables';
 
 // A server's dump is loaded into a copy of the node's own data directory, which fits the installed version. A registered pair keeps its
@@ -47,7 +48,7 @@ async function unlessUsed(plan: StepPlan, { journal }: SetupContext): Promise<St
 /** The steps that replace set-up steps in a restore. */
 const variants: Partial<Record<StepId, (step: Step) => readonly Step[]>> = {
   // Until it is stopped, the group itself may hold the address.
-  'vip-free': (step) => [onlyIf(isNewPair, step), stopGroupStep],
+  'vip-free': (step) => [onlyIf(isNewPair, step), stopGroupStep, setAsideStep],
   // Little is copied, and "data" does that.
   'pre-copy': () => [],
   data: () => [copyLocalDataStep, restoreFilesStep, restoreLocalFilesStep],
@@ -78,9 +79,19 @@ export const restorePlan: readonly Step[] = [
   startGroupStep,
 ];
 
+/** Exchanges the present data for what an earlier restore has set aside. */
+export const returnPlan: readonly Step<unknown, GroupContext>[] = [
+  stopGroupStep,
+  setAsideStep,
+  putBackStep,
+  startGroupStep,
+];
+
 /** Chooses between a set-up and a restore. Every command that may meet an interrupted run has to know both. */
-export const setupOrRestorePlan: PlanBuilder = ({ restore, former }) =>
-  restore ? { steps: restorePlan, warnings: restoreWarnings } : { steps: former ? addressChangePlan : setupPlan };
+export const setupOrRestorePlan: PlanBuilder = ({ restore, former }) => {
+  if (!restore) return { steps: former ? addressChangePlan : setupPlan };
+  return restore.earlier ? { steps: returnPlan } : { steps: restorePlan, warnings: restoreWarnings };
+};
 
 /**
  * Corrects the result of the step "database", which checked this node's own server. The restored server has yet to admit the service nodes,
@@ -120,7 +131,7 @@ function withSavedKeys(step: Step): Step[] {
 
 const otherDatabasesWarning = warning(
   "not restored: the other databases in the pair's database server, such as Slurm's",
-  'if that server still runs, dump them before you stop the group, and load them afterwards',
+  'if that server still runs, dump them before the restore, and load them afterwards',
 );
 
 /** The pair's data hides this node's own xCAT, so a plan that is made before the stop cannot tell whether the tables are migrated. */

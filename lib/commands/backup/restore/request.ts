@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { errorToRefusal, Refusal } from '../../../changes/runner/refusal';
+import { errorToRefusal, Refusal, refuse } from '../../../changes/runner/refusal';
 import { existsOnStorage } from '../../../changes/transfer/file-operations';
 import { groupId } from '../../../cluster/configuration/model';
 import { shareddata } from '../../../cluster/configuration/resources';
@@ -21,7 +21,7 @@ import { dumpTools } from '../../../resources/database/server-dumps';
 import { readOwner } from '../../../resources/shared-data/owner';
 import { dataSetInUse } from '../../../xcat/attached-data';
 import { standardPaths } from '../../../xcat/layout';
-import { manifestFile } from '../../../xcat/records/manifest';
+import { manifestFile, readManifest } from '../../../xcat/records/manifest';
 import { completeOptions, type InheritedOptions, inheritedOptionsText } from '../../setup/inherited-options';
 import { optionKey, optionRowsHaving, readOptions } from '../../setup/read-options';
 import { closeFinishedRun } from '../../setup/setup';
@@ -35,8 +35,8 @@ import {
   restoreObstacle,
   unfinishedStopProblem,
   unmountedProblem,
-  withPlanFirst,
 } from './rules';
+import { isPlaceAside, newPlaceAside, readDataAside } from './set-aside';
 import type { RestoreDetails, RestoreSource } from './source';
 
 // A restore is a set-up of the first node whose data comes from a backup. This turns its command line into the options of that set-up.
@@ -109,17 +109,15 @@ async function otherOptions(
 
 /** Returns what an interrupted restore determined. The set-up refuses to resume it with a different source. @throws as examine. */
 async function resume(source: RestoreSource, options: SetupOptions, journal: Journal): Promise<RestoreDetails> {
-  const site = factQueries(Deadline.in(factsMs), options);
-  const cluster = requiredCluster(await site.cluster());
-  const storage = requiredValue(await site.storage());
+  const begun = journal.options.restore as RestoreDetails | undefined;
+  if (begun?.path !== source.path) return { shares: [], kept: [], records: [], ...source };
+  const { ownFileSystem } = await directoryFacts(options.directory, Deadline.in(factsMs));
   // The node may have rebooted since.
-  if (storage.ownFileSystem !== undefined && (options.drbd === undefined || registeredParameters(cluster.cib))) {
+  if (ownFileSystem !== undefined && (options.drbd === undefined || registeredParameters((await clusterNow()).cib))) {
     const advice = 'have it mounted on this node again, then continue';
-    throw new Refusal([
-      `a run was interrupted, and ${options.directory} is on ${storage.ownFileSystem} now: ${advice}`,
-    ]);
+    throw new Refusal([`a run was interrupted, and ${options.directory} is on ${ownFileSystem} now: ${advice}`]);
   }
-  return { shares: [], kept: [], records: [], ...(journal.options.restore as RestoreDetails | undefined), ...source };
+  return { ...begun, ...source, isPreview: begun.aside !== undefined && !journal.isDone('set-aside') };
 }
 
 /** In a dry run, an obstacle is returned instead of thrown, so that the plan can be read first. @throws Refusal; Failure `storage-*`. */
@@ -130,21 +128,14 @@ async function examine(
   stop: AbortSignal,
 ): Promise<RestoreDetails> {
   const { path, backup } = source;
-  const { directory, database } = options;
+  const { directory, replace } = options;
   const { ownFileSystem, hasManifest, ...held } = await examineStorage(directory);
-  const stillAttached = ownFileSystem === undefined && !hasManifest ? await awaitFailure() : undefined;
-  const deadline = Deadline.in(factsMs);
-  const site = factQueries(deadline, options);
-  const cluster = requiredCluster(await site.cluster());
-  const registered = registeredParameters(cluster.cib)?.[shareddata.name];
-  const set = requiredValue(await site.ownSet()) ?? (registered && backup?.set);
-  const finish = remedy`finish it with ${{ command: 'xcatha-setup remove --without-storage' }}`;
-  if (requiredValue(await site.removing()))
-    throw new Refusal([warning('a removal on this node was interrupted', finish)]);
-
-  const standard = standardPaths(database);
-  const shares = sharesAfterRestore(registered, backup).filter((share) => !standard.includes(share));
-  const oldData = await findOldData(source, { directory, standard, shares }, deadline);
+  const stillAttached = ownFileSystem === undefined && !hasManifest && !replace ? await awaitFailure() : undefined;
+  const { cluster, standard, problems, ...ofPair } = await examinePair(source, options);
+  const isReturn = isPlaceAside(path) && ownFileSystem === undefined;
+  const earlier = isReturn ? await readDataAside(path, directory) : undefined;
+  const paths = { directory, standard, shares: ofPair.shares, returning: earlier?.paths };
+  const oldData = await findOldData(source, paths, Deadline.in(factsMs));
   const target: RestoreTarget = {
     options,
     cluster,
@@ -155,18 +146,44 @@ async function examine(
     unfinishedOn: held.unfinishedOn === cluster.node ? undefined : held.unfinishedOn,
     oldData,
   };
-  const unmounted = unmountedProblem(target);
-  const problems: Message[] = unmounted ? [unmounted] : [];
-  problems.push(...(await backupProblems(source, options, site.versions)));
+  refuse(unmountedProblem(target), ...problems, earlier && (await returnProblem(path, ofPair.set)));
+  const obstacle = restoreObstacle(target) ?? stillAttached;
+  if (!isDryRun) refuse(obstacle);
+
+  const { inTheWay, kept } = oldData;
+  const isPreview = replace || obstacle !== undefined;
+  const aside = isPreview ? { place: newPlaceAside(directory), paths: inTheWay } : undefined;
+  return { ...(await withMediaSource(source, kept, stop)), ...ofPair, kept, aside, earlier, isPreview, obstacle };
+}
+
+/** What does not depend on the storage: the pair's data set, paths and nodes, and why the source does not fit. @throws Refusal. */
+async function examinePair(source: RestoreSource, options: SetupOptions) {
+  const { backup } = source;
+  const { directory, database } = options;
+  const site = factQueries(Deadline.in(factsMs), options);
+  const cluster = requiredCluster(await site.cluster());
+  const registered = registeredParameters(cluster.cib)?.[shareddata.name];
+  const set = requiredValue(await site.ownSet()) ?? (registered && backup?.set);
+  const finish = remedy`finish it with ${{ command: 'xcatha-setup remove --without-storage' }}`;
+  if (requiredValue(await site.removing()))
+    throw new Refusal([warning('a removal on this node was interrupted', finish)]);
+
+  const standard = standardPaths(database);
+  const shares = sharesAfterRestore(registered, backup).filter((share) => !standard.includes(share));
+  const records = registered && set ? (backup?.records ?? []).map((record) => ({ ...record, set, directory })) : [];
+  const problems = await backupProblems(source, options, site.versions);
   if (registered && set === undefined)
     problems.push(`${cluster.node} is not set up: run this on a node of ${groupId} that is`);
-  // Nobody is told to stop the management node for a restore that would then be refused.
-  if (problems.length > 0) throw new Refusal(problems);
-  const obstacle = restoreObstacle(target) ?? stillAttached;
-  if (obstacle && !isDryRun) throw new Refusal([withPlanFirst(obstacle)]);
+  return { cluster, standard, problems, set, shares, records };
+}
 
-  const records = registered && set ? (backup?.records ?? []).map((record) => ({ ...record, set, directory })) : [];
-  return { ...(await withMediaSource(source, oldData.kept, stop)), set, shares, kept: oldData.kept, records, obstacle };
+/** The cluster starts only the data set that its nodes have joined. */
+async function returnProblem(place: string, ownSet: string | undefined): Promise<string | undefined> {
+  const manifest = await readManifest(place, Deadline.in(factsMs)).catch(() => undefined);
+  if (!manifest) return `${place} has no usable manifest, so the cluster could not start on it`;
+  return manifest.set === ownSet
+    ? undefined
+    : `${place} holds data set ${manifest.set}, which is not that of this pair`;
 }
 
 /** Unlike storageFacts, this accepts damaged records: they may be the reason for the restore. @throws Failure `storage-*`. */

@@ -4,21 +4,21 @@ import { disabledResourceIds, hasDiskResource, registeredParameters } from '../.
 import { isStarted } from '../../../cluster/state/status';
 import { filesystemIdChains } from '../../../cluster/state/storage';
 import { readDrbdRecord } from '../../../features/drbd/record';
-import { type Finding, listText, problem } from '../../../findings/finding';
-import { crmMonCommand, type Remedy, remedy } from '../../../findings/remedy';
+import { type Finding, problem } from '../../../findings/finding';
+import { type Command, crmMonCommand, type Remedy, remedy } from '../../../findings/remedy';
 import { shellWord } from '../../../host/programs/shell-word';
 import type { Cluster } from '../../../inspection/facts/cluster';
 import { manageRemedy } from '../../../inspection/placement/unmanaged';
 import { incompleteStopFinding } from '../../../inspection/rules/incomplete-stop';
 import type { SetupOptions } from '../../../options';
-import { moveAsideCommand, type OldData } from './old-data';
+import type { OldData } from './old-data';
 
-// Whether a restore may begin: this node sees the storage, the management node has stopped, and no old data is in the way.
+// Whether a restore may begin: this node sees the storage, and either no old data is in the way or --replace is given.
 
 const destroyedStorageGuide = '"Destroyed storage" in docs/guide/backup.md';
 
 export interface RestoreTarget {
-  readonly options: Pick<SetupOptions, 'directory' | 'drbd' | 'after'>;
+  readonly options: Pick<SetupOptions, 'directory' | 'drbd' | 'after' | 'replace'>;
   readonly cluster: Cluster;
   /** The path of the backup or dump. */
   readonly source: string;
@@ -33,44 +33,32 @@ export interface RestoreTarget {
   readonly oldData: OldData;
 }
 
-/** What has to be done before a restore on this node. None of it changes the plan. */
+/** Why a restore may not begin on this node. None of it changes the plan. */
 export function restoreObstacle(target: RestoreTarget): Finding | undefined {
-  const { cluster, oldData } = target;
-  const { identity } = oldData;
-  if (!identity) return groupRunningProblem(cluster) ?? unmanagedProblem(cluster);
-  return unfinishedStopProblem(cluster) ?? oldDataProblem(target, { ...oldData, identity });
-}
-
-/** For a run that has shown no plan, which may yet refuse the restore: nobody should learn that during the outage. */
-export function withPlanFirst(obstacle: Finding): Finding {
-  return { ...obstacle, remedy: ['read the plan with --dry-run first', obstacle.remedy ?? []] };
-}
-
-function oldDataProblem(
-  { options: { directory }, cluster, set, unfinishedOn }: RestoreTarget,
-  oldData: Required<OldData>,
-): Finding {
-  const { cib } = cluster;
-  const isRegistered = registeredParameters(cib) !== undefined;
-  const mayStart = isRegistered && !disabledResourceIds(cib).includes(groupId);
-  const staying = oldData.kept.length > 0 ? `, which leaves ${listText(oldData.kept)} in place` : '';
-  const moving = remedy`move the old data aside${staying}: ${moveAsideCommand(directory, oldData, isRegistered)}`;
-  const steps = [
-    mayStart ? remedy`stop the management node: ${{ stop: groupId }}` : [],
-    manageAdvice(cluster),
-    mayStart ? remedy`wait until this shows all of ${groupId} as stopped: ${crmMonCommand}` : [],
-    isRegistered ? moving : remedy`if no other host uses it, ${moving}`,
-    'then run the restore',
-  ];
-  if (unfinishedOn !== undefined)
+  const { cluster, oldData, options, unfinishedOn } = target;
+  const isPeerThere = cluster.situation.nodes.some(({ name, online }) => name === unfinishedOn && online);
+  if (unfinishedOn !== undefined && (isPeerThere || !options.replace))
     return problem(
-      `a set-up or restore on ${unfinishedOn} has not finished writing to ${directory}`,
-      remedy`finish it or roll it back there; only if that host is lost, ${steps}`,
+      `a set-up or restore on ${unfinishedOn} has not finished writing to ${options.directory}`,
+      'finish it or roll it back there; only if that host is lost, add --replace',
     );
+  if (options.replace) return unmanagedProblem(cluster);
+  if (oldData.inTheWay.length > 0) return oldDataProblem(target);
+  return groupRunningProblem(cluster) ?? unmanagedProblem(cluster);
+}
+
+export function replaceCommand(source: string): Command {
+  return { command: `xcatha-setup restore ${shellWord(source)} --replace` };
+}
+
+function oldDataProblem({ options: { directory }, cluster, set, source }: RestoreTarget): Finding {
   const held = set === undefined ? "xCAT's data" : `data set ${set}`;
+  const evidence = `${directory} holds ${held}, and a restore never overwrites data`;
+  if (!registeredParameters(cluster.cib))
+    return problem(evidence, 'if no other host uses it, add --replace, which sets it aside');
   return problem(
-    `${directory} holds ${held}, and a restore never overwrites data`,
-    remedy`to go back to the backup, ${steps}`,
+    evidence,
+    remedy`for a mistake in the tables, add --tables; to stop the management node, set its data aside and restore everything: ${replaceCommand(source)}`,
   );
 }
 
@@ -79,7 +67,7 @@ export function groupRunningProblem(cluster: Cluster): Finding | undefined {
   const data = cluster.situation.resources.find(({ id }) => id === shareddata.name);
   if (!data || !isStarted(data) || disabledResourceIds(cluster.cib).includes(groupId)) return undefined;
   return problem(`the management node runs on ${data.nodes.join(', ')} with its data`, [
-    remedy`if that data is lost, stop it first: ${{ stop: groupId }}`,
+    'if that data is lost, add --replace',
     manageAdvice(cluster),
   ]);
 }

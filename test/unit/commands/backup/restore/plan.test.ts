@@ -5,7 +5,6 @@ import {
   type RestoreTarget,
   restoreObstacle,
   unmountedProblem,
-  withPlanFirst,
 } from '../../../../../lib/commands/backup/restore/rules';
 import { setupOptionsForRestore } from '../../../../../lib/commands/backup/running-pair';
 import { canonicalCommandLine, readOptions } from '../../../../../lib/commands/setup/read-options';
@@ -203,7 +202,7 @@ test("a restore from a dump says that the server's other databases do not come b
 });
 
 test('the early plan of a restore from a dump asks for the password that the run may need', async (t) => {
-  const early = { ...restore, obstacle: 'the group runs' };
+  const early = { ...restore, isPreview: true };
   const warningsOf = (database, changes) =>
     restoreWarnings(sampleContext(join(t.testdirName, 'journal'), { database, options: { ...options, ...changes } }))
       .map(findingText)
@@ -225,50 +224,29 @@ const stop = withRole('g-xcat', 'Stopped');
 const stopped = (text: string) =>
   text.replaceAll('role="Started"', 'role="Stopped"').replaceAll(/<node [^>]*cached[^>]*>/g, '');
 const unmanaged = (text: string) => text.replaceAll('managed="true"', 'managed="false"');
-const identity = { path: '/.xcatha/manifest.json', value: '12:1798761600' };
-const withData = { set: 's', oldData: { inTheWay: ['/.xcatha', '/etc'], kept: ['/install', '/tftpboot'], identity } };
+const withData = { set: 's', oldData: { inTheWay: ['/.xcatha', '/etc/xcat'], kept: ['/install', '/tftpboot'] } };
+const replacing = { options: { ...target.options, replace: true } };
 
 async function obstacle(edits: Parameters<typeof clusterOf>[0], changes: Partial<RestoreTarget> = withData) {
   return printed(restoreObstacle)({ ...target, cluster: await clusterOf(edits), ...changes });
 }
 
-test('a restore advises moving the old data aside only for when no member can have it attached', async (t) => {
-  t.match(
-    await obstacle({}),
-    /stop the management node: .*; wait until .* stopped: crm_mon.*; move the old data aside/,
-  );
-  t.match(await obstacle({ mon: stopped }), 'stop the management node', 'the cluster may start it');
-  const restarted = (text: string) => withRole('xcat-vip', 'Started')(withRole('xcat-shareddata', 'Started')(text));
-  const outlasting = await obstacle({ cib: (text) => restarted(stop(text)) });
-  t.match(outlasting, /^the stop of g-xcat is incomplete/);
-  const stopping = await obstacle({ cib: stop });
-  t.match(stopping, /^g-xcat has not stopped yet, and mn2 may still have the data attached.*crm_mon/);
-  const unstoppable = await obstacle({ cib: stop, mon: unmanaged });
-  t.match(unstoppable, /^Pacemaker does not manage g-xcat, so it cannot stop/);
-  for (const text of [outlasting, stopping, unstoppable]) t.notMatch(text, 'aside');
-  t.match(
-    await obstacle({ cib: stop, mon: stopped }),
-    /to go back to the backup, move the old data aside, which leaves \/install and \/tftpboot in place/,
-  );
-});
-
-test('without --dry-run, the advice has the plan before the outage', async (t) => {
-  const cluster = await clusterOf({});
-  for (const data of [withData, {}])
-    t.match(
-      printed(withPlanFirst)(restoreObstacle({ ...target, cluster, ...data })),
-      /^[^:]+: read the plan with --dry-run first; .*crm resource stop g-xcat/,
-    );
+test('old data is refused without --replace, whether or not the group runs', async (t) => {
+  for (const edits of [{}, { cib: stop }, { cib: stop, mon: stopped }]) {
+    t.match(await obstacle(edits), /never overwrites data: .*--tables.*xcatha-setup restore \/backups\/\S+ --replace/);
+    t.equal(await obstacle(edits, { ...withData, ...replacing }), undefined);
+  }
 });
 
 test('without old data, only a running or unmanaged group is an obstacle', async (t) => {
   t.equal(await obstacle({ mon: stopped }, {}), undefined);
-  t.match(await obstacle({}, {}), /runs on mn2 with its data/);
+  t.match(await obstacle({}, {}), /runs on mn2 with its data: if that data is lost, add --replace/);
+  t.equal(await obstacle({}, replacing), undefined);
 });
 
 test('in maintenance, a restore says to end it first', async (t) => {
   for (const edits of [{ mon: unmanaged }, { cib: stop, mon: (text: string) => unmanaged(stopped(text)) }])
-    for (const data of [withData, {}]) {
+    for (const data of [{ ...withData, ...replacing }, {}]) {
       const text = await obstacle(edits, data);
       t.match(text, /to let the cluster stop and start g-xcat for the restore, crm resource manage/);
       t.notMatch(text, 'when the work is done');
@@ -276,8 +254,15 @@ test('in maintenance, a restore says to end it first', async (t) => {
 });
 
 test("another node's unfinished restore is not taken for old data", async (t) => {
+  const refusal =
+    /restore on mn1 has not finished .*: finish it or roll it back there; only if that host is lost, add --replace/;
+  const begun = { ...withData, unfinishedOn: 'mn1' };
+  const lost = (text: string) => stopped(text).replace(/(<node name="mn1" [^>]*?)online="true"/, '$1online="false"');
+  t.match(await obstacle({ cib: stop, mon: lost }, begun), refusal);
   t.match(
-    await obstacle({ cib: stop, mon: stopped }, { ...withData, unfinishedOn: 'mn1' }),
-    /restore on mn1 has not finished .*: finish it or roll it back there; only if that host is lost, move the old data/,
+    await obstacle({ cib: stop, mon: stopped }, { ...begun, ...replacing }),
+    refusal,
+    'while that host is online',
   );
+  t.equal(await obstacle({ cib: stop, mon: lost }, { ...begun, ...replacing }), undefined);
 });

@@ -18,6 +18,7 @@ async function restore(t: Test, { runToolOk = succeed, enableGroup = succeed }) 
     [`${lib}/changes/runner/refusal`]: refusal,
     [`${lib}/pacemaker/access`]: { runToolOk },
     [`${lib}/cluster/change/resource-settings`]: { enableGroup },
+    [`${lib}/cluster/change/storage-pin`]: { unpinStorage: succeed },
   });
   const dataStep = {
     id: 'restore-files',
