@@ -473,10 +473,17 @@ export interface RestoreRequest {
   readonly aside?: DataAside | undefined;
   /** Set if the source is what an earlier restore has set aside. */
   readonly earlier?: DataAside | undefined;
+  /** Set if --device names a new disk for a registered pair. */
+  readonly disk?: ReplacedDisk | undefined;
   /** The plan is for the time when the management node has stopped, and the storage has no data set. */
   readonly isPreview?: boolean | undefined;
   /** Only in a dry run: why the restore would be refused. */
   readonly obstacle?: Finding | undefined;
+}
+
+export interface ReplacedDisk {
+  readonly old: FileSystemRequest;
+  readonly wanted: FileSystemRequest;
 }
 
 export interface DataAside {

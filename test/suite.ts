@@ -83,6 +83,7 @@ export const extended: readonly string[] = [
   ...['postgresql', 'mariadb'].map((name) => `cluster/restore-formats-${name}`),
   'cluster/restore-tftp',
   'cluster/restore-move',
+  'cluster/restore-lost-disk',
   // Further sites to adopt and remove, beside that of cluster/adoption.
   'cluster/after-fence',
   'cluster/database-files',

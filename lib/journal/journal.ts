@@ -19,6 +19,7 @@ export type StepId =
   | 'vip'
   | 'data'
   | `retire-${'copy' | 'references' | 'services' | 'stop' | 'last-copy' | 'cluster' | 'paths' | 'units' | 'start' | 'listeners' | 'ssh' | 'records'}`
+  | 'restore-disk'
   | 'stop-group'
   | 'set-aside'
   | 'put-back'

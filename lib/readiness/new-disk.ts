@@ -21,10 +21,16 @@ export async function newDiskFault(disk: NewDisk, activeNode: string): Promise<s
   return finding && findingText(finding);
 }
 
-/** Returns the faults of these nodes. No answer is a fault too. @throws Failure as runOk. */
-export async function askAboutNewDisk(disk: NewDisk, nodes: readonly string[], stop?: AbortSignal): Promise<string[]> {
+/** Returns the faults of these nodes. No answer is a fault too, unless it goes to `onSilence`. @throws Failure as runOk. */
+export async function askAboutNewDisk(
+  disk: NewDisk,
+  nodes: readonly string[],
+  stop?: AbortSignal,
+  onSilence?: (node: string) => void,
+): Promise<string[]> {
   return [...(await askNodes(nodes, 'newDisk', disk, Deadline.in(answerMs), stop))].flatMap(([node, answer]) => {
-    if ('why' in answer) return `${answer.why}: run xcatha-setup check on ${node}`;
-    return answer.known.fault === undefined ? [] : `on ${node}, ${answer.known.fault}`;
+    if ('known' in answer) return answer.known.fault === undefined ? [] : `on ${node}, ${answer.known.fault}`;
+    onSilence?.(node);
+    return onSilence ? [] : `${answer.why}: run xcatha-setup check on ${node}`;
   });
 }

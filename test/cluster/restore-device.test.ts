@@ -102,7 +102,7 @@ test('a pair on a shared disk goes back to its newest backup', async (t) => {
 
   await t.test('the newest backup is known after a new file system and a restart of the cluster', async (t) => {
     const stopDisk = guideBlocks('storage.md', 'Working on the disk by hand')[0]?.join('; ');
-    const startDisk = guideCommands('A new file system on a destroyed disk');
+    const startDisk = ['crm resource start fs-xcat', 'crm resource cleanup fs-xcat'];
     await type(mn1, `rm -r ${newest}; crm resource stop g-xcat; ${stopDisk}`);
     await waitUntil(async () => !(await isMounted(mn1)) && !(await isMounted(mn2)), 300_000, 'it is unmounted');
     await Promise.all([mn1, mn2].map((node) => type(node, 'systemctl stop pacemaker')));

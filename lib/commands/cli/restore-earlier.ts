@@ -1,11 +1,9 @@
-import { OwnerLease } from '../../changes/runner/owner-lease';
 import { checkPlan, performPlan } from '../../changes/runner/runner';
 import { type Remedy, remedy } from '../../findings/remedy';
 import { remedyLines } from '../../findings/render';
-import { Journal } from '../../journal/journal';
 import type { RestoreRequest, SetupOptions } from '../../options';
-import { thisNode } from '../../pacemaker/access';
 import { returnPlan } from '../backup/restore/plan';
+import { groupContext } from '../backup/restore/replacement';
 import { replaceCommand } from '../backup/restore/rules';
 import { dirsAffectedByStop } from './caller-directories';
 import type { ChangeRunner } from './change-runner';
@@ -20,14 +18,7 @@ export function returnAdvice({ aside }: Pick<RestoreRequest, 'aside'> = {}): Rem
 
 /** Runs `xcatha-setup restore before-restore.TIME --replace`. That data is complete, so it needs none of the set-up's steps. */
 export async function returnToEarlierData(driver: ChangeRunner, options: SetupOptions): Promise<void> {
-  const { directory, restore } = options;
-  const node = await thisNode();
-  const last = Journal.read();
-  const journal = last?.unfinished
-    ? last
-    : Journal.begin({ options, mode: 'create', node, set: restore?.set ?? '' }, last);
-  const hold = new OwnerLease(directory, node, driver.session.log);
-  const context = { options, node, directory, journal, hold, registered: true };
+  const context = await groupContext(options, driver.session.log);
   const checked = await checkPlan(returnPlan, context);
   const lines = planLines(checked, context);
   await driver.carryOut({
@@ -38,7 +29,7 @@ export async function returnToEarlierData(driver: ChangeRunner, options: SetupOp
     question: confirmationPrompt,
     run: (reporter, stop) => performPlan(checked, context, reporter, stop),
     closing: 'the cluster starts the management node',
-    ...removalJson(node, lines),
+    ...removalJson(context.node, lines),
   });
-  driver.conclude(`${remedyLines(returnAdvice(restore), {}).join('\n')}\n`);
+  driver.conclude(`${remedyLines(returnAdvice(options.restore), {}).join('\n')}\n`);
 }

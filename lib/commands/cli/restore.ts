@@ -22,7 +22,9 @@ Examples:
     xcatha-setup restore /var/backups/xcat --tables --only-nodes 'cn[01-20],gpu'
   After damage to the shared data, on the active node; the present data is set aside:
     xcatha-setup restore /var/backups/xcat --replace
-  Onto empty storage, or on new hosts:
+  After the loss of the shared disk, with an empty file system on a new one:
+    xcatha-setup restore /var/backups/xcat --device /dev/mapper/new
+  Onto other empty storage, or on new hosts:
     xcatha-setup restore /var/backups/xcat
 
 The other options are those of the set-up. They are needed only on new hosts, for what neither the backup nor the cluster has: fencing,
@@ -51,19 +53,28 @@ export function addRestoreCommand(program: Command): void {
     const given = explicitOptions(command);
     return ChangeRunner.run(program.name(), given, async (driver) => {
       if (given.tables) refuseSetupOptions(command);
-      const work = given.tables ? restoreTables : restore;
-      return driver.exclusively((stop) => work(driver, path, given, stop).finally(postponeNightlyBackup));
+      // A configuration file may still name a former disk.
+      const mayChangeDisk = command.getOptionValueSource('device') === 'cli';
+      const work = (stop: AbortSignal) =>
+        given.tables ? restoreTables(driver, path, given, stop) : restore(driver, path, given, mayChangeDisk, stop);
+      return driver.exclusively((stop) => work(stop).finally(postponeNightlyBackup));
     });
   });
 }
 
-async function restore(driver: ChangeRunner, directory: string, given: OptionTexts, stop: AbortSignal): Promise<void> {
+async function restore(
+  driver: ChangeRunner,
+  directory: string,
+  given: OptionTexts,
+  mayChangeDisk: boolean,
+  stop: AbortSignal,
+): Promise<void> {
   if (given.onlyNodes || given.onlyTables) throw new Refusal(['--only-nodes and --only-tables need --tables']);
   const { say } = driver.session;
   const source: RestoreSource = isPlaceAside(directory)
     ? { path: directory }
-    : await chooseSource(directory, stop, say);
+    : await chooseSource(directory, stop, say, { withStorage: !mayChangeDisk });
   if (source.backup && hasOnlyTables(source.backup))
     throw new Refusal([`${source.path} has only xCAT's tables: restore it with --tables`]);
-  await performSetup(driver, await restoreOptions(source, given, say, stop));
+  await performSetup(driver, await restoreOptions(source, given, say, stop, mayChangeDisk));
 }

@@ -17,7 +17,7 @@ import type { SetupOptions } from '../../options';
 import { dataSetInUse } from '../../xcat/attached-data';
 import { installCommand } from '../../xcat/installation';
 import { setupOrRestorePlan } from '../backup/restore/plan';
-import { performReplacement } from '../backup/restore/replacement';
+import { pendingDiskStep, performReplacement } from '../backup/restore/replacement';
 import { awaitRequests } from '../failover/running-requests';
 import { prepareDiskChange } from '../setup/new-disk/change';
 import { refuseChangeOfSiteDisk } from '../setup/new-disk/site-resource';
@@ -48,7 +48,8 @@ export async function performSetup(driver: ChangeRunner, options: SetupOptions):
  */
 async function planAndRunSetup(driver: ChangeRunner, options: SetupOptions): Promise<void> {
   const { session } = driver;
-  const prepare = (one: SetupOptions) =>
+  const prepare = async (one: SetupOptions) =>
+    (await pendingDiskStep(one, session.log)) ??
     prepareSetup(one, setupOrRestorePlan, session.log, session.catchInterruptions());
   // A file that still names the former disk must not take the pair back there.
   const mayChangeDisk = options.onCommandLine?.includes('device');

@@ -103,6 +103,7 @@ export const harmless: Readonly<Record<string, Readonly<Record<string, readonly 
   },
   'It asks before it overwrites': { 'docs/guide/local-state.md': ['cp -ai /root/xcat-before.'] },
   'The program itself refuses what is in use': {
+    'docs/guide/backup.md': ['mkfs.ext4 /dev/mapper/new'],
     'docs/guide/drbd.md': ['drbdadm create-md'],
     'docs/guide/removal.md': ['xcatha-install --remove'],
   },

@@ -31,13 +31,13 @@ export async function chooseSource(
   given: string,
   stop: AbortSignal,
   say: (text: string) => void,
-  withPieces = true,
+  { withPieces = true, withStorage = true } = {},
 ): Promise<RestoreSource> {
   await awaitJoin(say);
   try {
     refuseMissingUndoCopy(given);
     const cib = await queryCib();
-    const { last, warnings } = await lastBackupOfPair(cib);
+    const { last, warnings } = await lastBackupOfPair(cib, withStorage);
     if (basename(given) !== basename(last?.path ?? '')) await refuseAbsentBackup(given, cib);
     if (last && !isBackup(given)) await refuseWithoutLastBackup(given, last);
     warnings.push(...skippedBackupWarnings(given));
@@ -77,8 +77,11 @@ function refuseMissingUndoCopy(given: string): void {
 }
 
 /** Damaged storage may be the reason for the restore, so a record that cannot be read is only a warning. */
-async function lastBackupOfPair(cib: Cib): Promise<{ last: LastBackup | undefined; warnings: string[] }> {
-  const directory = registeredParameters(cib)?.[shareddata.name]?.directory;
+async function lastBackupOfPair(
+  cib: Cib,
+  withStorage: boolean,
+): Promise<{ last: LastBackup | undefined; warnings: string[] }> {
+  const directory = withStorage ? registeredParameters(cib)?.[shareddata.name]?.directory : undefined;
   const warnings: string[] = [];
   const last = await readLastBackup(cib, directory, Deadline.in(recordMs), undefined, (error) => {
     const cause = `the record on the storage cannot be read: ${errorText(error)}`;

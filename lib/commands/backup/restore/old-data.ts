@@ -17,7 +17,7 @@ export interface OldData {
   readonly kept: readonly string[];
 }
 
-interface DataSetPaths {
+export interface DataSetPaths {
   readonly directory: string;
   /** xCAT's standard paths. */
   readonly standard: readonly string[];

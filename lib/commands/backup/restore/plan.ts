@@ -20,6 +20,7 @@ import { disarmTablesStep } from './disarm-tables';
 import { copyLocalDataStep, isPreview, localPathsContext, restoreDetails, restoreFilesStep } from './files';
 import { type GroupContext, lostResourceWarnings, startGroupStep, stopGroupStep } from './group';
 import { restoreLocalFilesStep } from './local-files';
+import { replaceDiskStep } from './lost-disk';
 import { listMissingFilesStep, missingDataWarnings } from './missing-data';
 import { putBackStep, setAsideStep } from './set-aside';
 import { dumpTableReader, loadCsvStep, loadDumpStep, matchesBackupVersions } from './tables';
@@ -75,6 +76,7 @@ const variants: Partial<Record<StepId, (step: Step) => readonly Step[]>> = {
 
 /** The set-up of a first node, with the data of a backup. Where the group is registered, it is stopped first and started last. */
 export const restorePlan: readonly Step[] = [
+  replaceDiskStep,
   ...setupPlan.flatMap((step) => variants[step.id]?.(step) ?? [step]),
   startGroupStep,
 ];

@@ -3,10 +3,11 @@ import { errorToRefusal, Refusal, refuse } from '../../../changes/runner/refusal
 import { existsOnStorage } from '../../../changes/transfer/file-operations';
 import { groupId } from '../../../cluster/configuration/model';
 import { shareddata } from '../../../cluster/configuration/resources';
+import { parseFileSystem } from '../../../cluster/configuration/storage';
 import { registeredParameters } from '../../../cluster/state/group';
 import { filterInstalledUnits } from '../../../features/units/preflight';
 import { type Finding, type Message, toObservation, warning } from '../../../findings/finding';
-import { remedy } from '../../../findings/remedy';
+import { remedy, rollbackCmd } from '../../../findings/remedy';
 import { trimSlash } from '../../../host/files/paths';
 import { directoryFacts } from '../../../host/storage/directory';
 import { type Fact, requiredValue } from '../../../inspection/fact';
@@ -16,7 +17,7 @@ import { factQueries } from '../../../inspection/queries';
 import { Journal } from '../../../journal/journal';
 import { Deadline, waitUntil } from '../../../ocf/deadline';
 import { wordsOf } from '../../../ocf/parameters';
-import type { OptionTexts, SetupOptions } from '../../../options';
+import type { OptionTexts, ReplacedDisk, SetupOptions } from '../../../options';
 import { dumpTools } from '../../../resources/database/server-dumps';
 import { readOwner } from '../../../resources/shared-data/owner';
 import { dataSetInUse } from '../../../xcat/attached-data';
@@ -26,6 +27,7 @@ import { completeOptions, type InheritedOptions, inheritedOptionsText } from '..
 import { optionKey, optionRowsHaving, readOptions } from '../../setup/read-options';
 import { closeFinishedRun } from '../../setup/setup';
 import type { BackupIndex } from '../format';
+import { examineEmptyDisk, replacedDisk } from './lost-disk';
 import { withMediaSource } from './media';
 import { findOldData } from './old-data';
 import { setupOrRestorePlan } from './plan';
@@ -44,28 +46,37 @@ import type { RestoreDetails, RestoreSource } from './source';
 const factsMs = 60_000;
 const failureMs = 120_000;
 
-/** Returns the set-up options for a restore. `say` is told which options were filled in. @throws Refusal. */
+/**
+ * Returns the set-up options for a restore. `say` is told which options were filled in. Only with `mayChangeDisk` does --device replace the
+ * pair's disk. @throws Refusal.
+ */
 export async function restoreOptions(
   source: RestoreSource,
   given: OptionTexts,
   say: (message: Message) => void,
   stop: AbortSignal,
+  mayChangeDisk = false,
 ): Promise<SetupOptions> {
   try {
     const cluster = await clusterNow();
     // Somebody has started the group on the complete data of a restore that was killed at its end.
     if (groupRunningProblem(cluster)) await closeFinishedRun(setupOrRestorePlan);
-    const { texts, taken } = await completeOptions(given, await otherOptions(source, given, cluster));
+    const journal = Journal.read();
+    const disk = mayChangeDisk && !journal?.unfinished ? await replacedDisk(given, cluster) : undefined;
+    const ofDisk = disk && diskOptions(disk);
+    const { texts, taken } = await completeOptions({ ...given, ...ofDisk }, await otherOptions(source, given, cluster));
     for (const one of taken) say(toObservation(inheritedOptionsText(one)));
     const options = readOptions(texts, given);
-    const journal = Journal.read();
-    const restore = journal?.unfinished
-      ? await resume(source, options, journal)
-      : await examine(source, options, Boolean(given.dryRun), stop);
-    return { ...options, restore };
+    if (journal?.unfinished) return await resume(source, options, journal, mayChangeDisk);
+    if (disk) return { ...options, restore: await examineForNewDisk(source, options, disk, stop) };
+    return { ...options, restore: await examine(source, options, Boolean(given.dryRun), stop) };
   } catch (error) {
     throw errorToRefusal(error);
   }
+}
+
+function diskOptions({ wanted: { device, type, options } }: ReplacedDisk) {
+  return { device, fstype: type, ...(options && { mountOptions: options }) };
 }
 
 async function clusterNow(): Promise<Cluster> {
@@ -108,16 +119,52 @@ async function otherOptions(
 }
 
 /** Returns what an interrupted restore determined. The set-up refuses to resume it with a different source. @throws as examine. */
-async function resume(source: RestoreSource, options: SetupOptions, journal: Journal): Promise<RestoreDetails> {
+async function resume(
+  source: RestoreSource,
+  options: SetupOptions,
+  journal: Journal,
+  isDeviceGiven: boolean,
+): Promise<SetupOptions> {
   const begun = journal.options.restore as RestoreDetails | undefined;
-  if (begun?.path !== source.path) return { shares: [], kept: [], records: [], ...source };
-  const { ownFileSystem } = await directoryFacts(options.directory, Deadline.in(factsMs));
-  // The node may have rebooted since.
-  if (ownFileSystem !== undefined && (options.drbd === undefined || registeredParameters((await clusterNow()).cib))) {
-    const advice = 'have it mounted on this node again, then continue';
-    throw new Refusal([`a run was interrupted, and ${options.directory} is on ${ownFileSystem} now: ${advice}`]);
-  }
-  return { ...begun, ...source, isPreview: begun.aside !== undefined && !journal.isDone('set-aside') };
+  if (begun?.path !== source.path) return { ...options, restore: { shares: [], kept: [], records: [], ...source } };
+  const isPreview = begun.aside !== undefined && !journal.isDone('set-aside');
+  const restore = { ...source, ...begun, isPreview };
+  const { device } = begun.disk?.wanted ?? {};
+  if (device !== undefined && isDeviceGiven && parseFileSystem(options)?.device !== device)
+    refuse(warning(`a restore onto ${device} was interrupted`, remedy`give that disk, or first run ${rollbackCmd}`));
+  if (!begun.disk || journal.isDone('restore-disk')) await requireStillMounted(options);
+  // The configuration file may name the old disk.
+  return { ...options, ...(begun.disk && diskOptions(begun.disk)), restore };
+}
+
+/** The node may have rebooted since the run was interrupted. @throws Refusal. */
+async function requireStillMounted({ directory, drbd }: SetupOptions): Promise<void> {
+  const { ownFileSystem } = await directoryFacts(directory, Deadline.in(factsMs));
+  if (ownFileSystem === undefined || (drbd !== undefined && !registeredParameters((await clusterNow()).cib))) return;
+  const advice = 'have it mounted on this node again, then continue';
+  refuse(`a run was interrupted, and ${directory} is on ${ownFileSystem} now: ${advice}`);
+}
+
+/** @throws Refusal; Failure. */
+async function examineForNewDisk(
+  source: RestoreSource,
+  options: SetupOptions,
+  disk: ReplacedDisk,
+  stop: AbortSignal,
+): Promise<RestoreDetails> {
+  if (isPlaceAside(source.path)) refuse('--device needs a backup or a dump');
+  // While the old data is attached, a question about the database server could hang on it.
+  const { cluster, standard, problems, set, shares, records } = await examinePair(source, options, !dataSetInUse());
+  refuse(...problems);
+  const paths = { directory: options.directory, standard, shares };
+  const { kept, warnings } = await examineEmptyDisk(disk.wanted, source, paths, cluster, stop);
+  const completed = await withMediaSource(
+    { ...source, warnings: [...(source.warnings ?? []), ...warnings] },
+    kept,
+    stop,
+  );
+  const moved = records.map((record) => ({ ...record, filesystem: disk.wanted }));
+  return { ...completed, set, shares, kept, records: moved, disk };
 }
 
 /** In a dry run, an obstacle is returned instead of thrown, so that the plan can be read first. @throws Refusal; Failure `storage-*`. */
@@ -157,7 +204,7 @@ async function examine(
 }
 
 /** What does not depend on the storage: the pair's data set, paths and nodes, and why the source does not fit. @throws Refusal. */
-async function examinePair(source: RestoreSource, options: SetupOptions) {
+async function examinePair(source: RestoreSource, options: SetupOptions, asksServer = true) {
   const { backup } = source;
   const { directory, database } = options;
   const site = factQueries(Deadline.in(factsMs), options);
@@ -171,7 +218,7 @@ async function examinePair(source: RestoreSource, options: SetupOptions) {
   const standard = standardPaths(database);
   const shares = sharesAfterRestore(registered, backup).filter((share) => !standard.includes(share));
   const records = registered && set ? (backup?.records ?? []).map((record) => ({ ...record, set, directory })) : [];
-  const problems = await backupProblems(source, options, site.versions);
+  const problems = await backupProblems(source, options, asksServer ? site.versions : undefined);
   if (registered && set === undefined)
     problems.push(`${cluster.node} is not set up: run this on a node of ${groupId} that is`);
   return { cluster, standard, problems, set, shares, records };
@@ -212,11 +259,11 @@ function sharesAfterRestore(
 async function backupProblems(
   source: RestoreSource,
   options: SetupOptions,
-  versions: () => Promise<Fact<Versions>>,
+  versions: (() => Promise<Fact<Versions>>) | undefined,
 ): Promise<string[]> {
   const { backup } = source;
   if (!backup) return [];
-  const ofDump = backup.database === options.database ? await dumpVersionProblems(source, versions) : [];
+  const ofDump = versions && backup.database === options.database ? await dumpVersionProblems(source, versions) : [];
   return [...differences(backup, options), ...ofDump];
 }
 

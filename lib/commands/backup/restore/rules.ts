@@ -1,5 +1,6 @@
 import { diskId, groupId } from '../../../cluster/configuration/model';
 import { shareddata } from '../../../cluster/configuration/resources';
+import { deviceToGuard } from '../../../cluster/state/disk';
 import { disabledResourceIds, hasDiskResource, registeredParameters } from '../../../cluster/state/group';
 import { isStarted } from '../../../cluster/state/status';
 import { filesystemIdChains } from '../../../cluster/state/storage';
@@ -130,8 +131,11 @@ export function unmountedProblem({
   }
   const starts = [...(hasDiskResource(cib) ? [diskId] : []), resource].map((id) => ({ start: id }));
   const destroyed = readDrbdRecord(cib) ? 'the file system or both DRBD disks are' : 'the file system is';
+  const otherwise = deviceToGuard(cib)
+    ? 'if the disk is lost, add --device with a new one'
+    : `only if ${destroyed} beyond repair, see ${destroyedStorageGuide}`;
   return problem(
     `${evidence}, and ${resource} does not run`,
-    remedy`have the cluster mount it: ${starts} ${{ cleanup: resource }}; then restore on the node where it starts; only if ${destroyed} beyond repair, see ${destroyedStorageGuide}`,
+    remedy`have the cluster mount it: ${starts} ${{ cleanup: resource }}; then restore on the node where it starts; ${otherwise}`,
   );
 }

@@ -53,7 +53,10 @@ export async function prepareDiskChange(
     const guide = 'see "Moving to other storage" in the guide to storage';
     if (!deviceToGuard(await queryCib())) refuse(`--device replaces only a disk that ${diskId} guards: ${guide}`);
     const [holder] = await nodesRunning(filesystemId);
-    if (!holder) refuse(`${filesystemId} does not run: start it or, if ${old.device} is lost, restore a backup`);
+    if (!holder)
+      refuse(
+        `${filesystemId} does not run: start it or, if ${old.device} is lost, give --device to xcatha-setup restore`,
+      );
     if (holder !== (await thisNode()))
       refuse(`the disk can only be changed where it is mounted: run this on ${holder}`);
     const { device, fstype, mountOptions, ...rest } = options;
@@ -73,7 +76,7 @@ function otherChangesRefusal(steps: readonly { readonly finding: StepPlan }[]): 
   ]);
 }
 
-async function nodesRunning(resource: string): Promise<readonly string[]> {
+export async function nodesRunning(resource: string): Promise<readonly string[]> {
   return (await readClusterStatus()).allResources.find(({ id }) => id === resource)?.nodes ?? [];
 }
 

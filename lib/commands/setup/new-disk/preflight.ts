@@ -58,28 +58,40 @@ export async function examineNewDisk(
   const { node, directory, records, stop } = context;
   const others = records.map((record) => record.node).filter((name) => name !== node);
   await requireRestartable(others);
-  const device = wanted.device.startsWith('/dev/') ? blockDevice(wanted.device) : undefined;
-  if (!device) throw new Refusal([`${wanted.device} is no block device on ${node}: correct --device, or connect it`]);
-  const { type, uuid } = await readFileSystemIdentity(device, Deadline.in(queryMs));
-  if (!uuid) throw new Refusal([`${wanted.device} has no file system: check that it is the new disk, and make one`]);
-  if (type !== wanted.type) refuse(`${wanted.device} holds ${type}, not ${wanted.type}: correct --device or --fstype`);
+  const { device, uuid } = await identifyDisk(wanted, node);
   const disk = { directory, device: wanted.device, fstype: wanted.type, uuid, bytes: device.bytes };
   const mounted = hostMountAt(directory);
   const needsCopy = !(mounted && isMountOf(mounted, device));
   if (needsCopy) await requireSeparateDisks(old, disk, node);
   refuse(...(await trackWait(`the answer of ${others.join(', ')}`, () => askAboutNewDisk(disk, others, stop))));
   if (!needsCopy) return { context, old, wanted, disk, others, size: undefined };
+  const content = await withDiskMounted(wanted, () => examineContent(context, wanted));
+  return { context, old, wanted, disk, others, ...content };
+}
 
+/** Finds the file system on a new disk, which must have this `type` if one is given. @throws Refusal; Failure. */
+export async function identifyDisk(
+  wanted: { readonly device: string; readonly type: string | undefined },
+  node: string,
+) {
+  const device = wanted.device.startsWith('/dev/') ? blockDevice(wanted.device) : undefined;
+  if (!device) throw new Refusal([`${wanted.device} is no block device on ${node}: correct --device, or connect it`]);
+  const { type, uuid } = await readFileSystemIdentity(device, Deadline.in(queryMs));
+  if (!type || !uuid)
+    throw new Refusal([`${wanted.device} has no file system: check that it is the new disk, and make one`]);
+  if (type !== (wanted.type ?? type))
+    refuse(`${wanted.device} holds ${type}, not ${wanted.type}: correct --device or --fstype`);
+  return { device, type, uuid };
+}
+
+/** Runs `look` while the disk is mounted at runFiles.newDiskMount, and writes nothing to it. */
+export async function withDiskMounted<T>(wanted: FileSystemRequest, look: () => Promise<T>): Promise<T> {
   // Even a read-only mount would replay the journal. Without one, ext4 rejects options such as data=.
   await mountDisk(
     { ...wanted, options: undefined },
     /^(ext[34]|xfs)$/.test(wanted.type) ? ['ro', 'norecovery'] : ['ro'],
   );
-  try {
-    return { context, old, wanted, disk, others, ...(await examineContent(context, wanted)) };
-  } finally {
-    await unmountDisks();
-  }
+  return look().finally(unmountDisks);
 }
 
 /** Decides what becomes of the content of the mounted new disk. @throws Refusal. */
