@@ -132,7 +132,7 @@ const base: readonly Package[] = [
     programs: {
       rsync: `-AX -aHS --backup --backup-dir --checksum --copy-links --delete --delete-before --dry-run --existing --files-from --filter --force
         --from0 --ignore-existing --ignore-missing-args --info=progress2 --inplace --itemize-changes --modify-window --no-inc-recursive --no-sparse
-        --numeric-ids --omit-dir-times --stats`,
+        --numeric-ids --omit-dir-times --rsh -s --stats`,
     },
   },
   {

@@ -88,9 +88,6 @@ export const harmless: Readonly<Record<string, Readonly<Record<string, readonly 
   'It only adds files; unit/commands/backup/restore/choice runs it as printed': {
     'lib/commands/backup/restore/choice.ts': ['rsync -as --ignore-existing'],
   },
-  'unit/commands/backup/restore/old-data runs it as printed': {
-    'lib/commands/backup/restore/rules.ts': ['rsync -aR --no-implied-dirs --ignore-existing'],
-  },
   'It shows its plan, asks, and keeps the data that it replaces; cluster/restore-device runs it as printed': {
     'lib/commands/cli/restore.ts': ['--replace'],
     'lib/commands/backup/restore/rules.ts': ['--replace'],

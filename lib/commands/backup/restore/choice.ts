@@ -5,7 +5,7 @@ import { shareddata } from '../../../cluster/configuration/resources';
 import { readLastBackup } from '../../../cluster/last-backup';
 import { registeredParameters } from '../../../cluster/state/group';
 import { awaitJoin } from '../../../cluster/state/joining';
-import { problem } from '../../../findings/finding';
+import { type Finding, problem } from '../../../findings/finding';
 import { type Remedy, remedy } from '../../../findings/remedy';
 import { shellWord } from '../../../host/programs/shell-word';
 import { trackWait } from '../../../host/waiting';
@@ -16,15 +16,19 @@ import { type Cib, clusterNodes } from '../../../pacemaker/cib';
 import type { LastBackup } from '../../../xcat/records/last-backup';
 import { backupNamePattern, isBackup, listBackups, listUnusableBackups, missingPieces } from '../format';
 import { dumpedTables } from './csv-dump';
+import { fetchBackup } from './fetch';
 import { openSource, type RestoreSource } from './source';
 
 // Which backup is restored. With a local destination, each host has only the backups that it made while it was active.
 
 const recordMs = 15_000;
 
+/** Copies a backup from its host into a directory. Returns why that has failed, if it has. */
+type Fetch = (backup: Pick<LastBackup, 'node' | 'path'>, directory: string) => Promise<string | undefined>;
+
 /**
  * Opens and verifies the backup or dump that `given` names, or the newest backup in that directory. A directory is refused unless it has
- * the pair's last backup. An older backup that is named only gets a warning, since the other host may be gone for good.
+ * the pair's last backup, or that can be fetched. An older backup that is named only gets a warning, since the other host may be gone.
  * @throws Refusal, also if the cluster does not answer.
  */
 export async function chooseSource(
@@ -38,8 +42,13 @@ export async function chooseSource(
     refuseMissingUndoCopy(given);
     const cib = await queryCib();
     const { last, warnings } = await lastBackupOfPair(cib, withStorage);
-    if (basename(given) !== basename(last?.path ?? '')) await refuseAbsentBackup(given, cib);
-    if (last && !isBackup(given)) await refuseWithoutLastBackup(given, last);
+    const fetch: Fetch = (backup, directory) =>
+      fetchBackup(backup, directory, stop).then(
+        () => void say(`fetched ${backup.path} from ${backup.node}`),
+        (error: unknown) => `it cannot be fetched from ${backup.node}: ${errorText(error)}`,
+      );
+    if (basename(given) !== basename(last?.path ?? '')) await requireNamedBackup(given, cib, fetch);
+    if (last && !isBackup(given)) await requireLastBackup(given, last, fetch);
     warnings.push(...skippedBackupWarnings(given));
     const source = await trackWait(`the verification of ${given}`, () => openSource(given, stop, withPieces));
     const { path, backup } = source;
@@ -91,10 +100,11 @@ async function lastBackupOfPair(
 }
 
 /** No other backup can stand in for one that was named. Only the last one's host is recorded. @throws Refusal. */
-async function refuseAbsentBackup(path: string, cib: Cib): Promise<void> {
+async function requireNamedBackup(path: string, cib: Cib, fetch: Fetch): Promise<void> {
   if (existsSync(path) || !backupNamePattern.test(basename(path))) return;
   const self = await thisNode();
   const others = clusterNodes(cib).filter((node) => node !== self);
+  for (const node of others) if ((await fetch({ node, path }, dirname(path))) === undefined) return;
   const advice = others.map((node) => remedy`if ${node} has it, ${fetchAdvice(undefined, { node, path })}`);
   throw new Refusal([problem(`there is no backup at ${path} on ${self}`, advice)]);
 }
@@ -104,20 +114,26 @@ function lastBackupText({ node, path, created }: LastBackup): string {
 }
 
 /** Compares only names, which sort by time, so that nobody waits for the verification of a backup that is then refused. @throws Refusal. */
-async function refuseWithoutLastBackup(given: string, last: LastBackup): Promise<void> {
-  const isDirectory = tryCall(() => statSync(given).isDirectory()) ?? false;
+async function requireLastBackup(given: string, last: LastBackup, fetch: Fetch): Promise<void> {
+  const isDirectory = tryCall(() => statSync(given).isDirectory());
   const [newest] = isDirectory ? listBackups(given) : [];
   if (newest !== undefined && basename(newest) >= basename(last.path)) return;
   if (newest === undefined && isDirectory && dumpedTables(given).size > 0) return;
 
   const isWrittenHere = last.node === (await thisNode());
+  const place = given === last.path ? dirname(given) : given;
+  const mayFetch = !isWrittenHere && (place === dirname(last.path) || newest !== undefined);
+  const failure = mayFetch ? await fetch(last, place) : undefined;
+  if (mayFetch && failure === undefined) return;
+  const about = [lastBackupText(last), failure].filter(Boolean).join('; ');
   const toLast = isWrittenHere ? ownBackupAdvice(given, last) : fetchAdvice(isDirectory ? given : undefined, last);
-  if (newest === undefined)
-    throw new Refusal([
-      problem(`there is no backup at ${given}; the last one is known: ${lastBackupText(last)}`, toLast),
-    ]);
+  throw new Refusal([lackProblem(given, newest, about, toLast)]);
+}
+
+function lackProblem(given: string, newest: string | undefined, about: string, toLast: Remedy): Finding {
+  if (newest === undefined) return problem(`there is no backup at ${given}; the last one is known: ${about}`, toLast);
   const toOlder = `if it is lost, or you want the older one, give ${newest} in place of the directory`;
-  throw new Refusal([problem(`${given} lacks the newest backup: ${lastBackupText(last)}`, [toLast, toOlder])]);
+  return problem(`${given} lacks the newest backup: ${about}`, [toLast, toOlder]);
 }
 
 function ownBackupAdvice(given: string, { path }: LastBackup): Remedy {

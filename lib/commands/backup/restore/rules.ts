@@ -101,13 +101,7 @@ function manageAdvice(cluster: Cluster): Remedy {
 }
 
 /** Refuses a restore into a directory on this node's own disk. Storage that is not mounted may well be healthy. */
-export function unmountedProblem({
-  options,
-  cluster,
-  source,
-  ownFileSystem,
-  hadDrbd,
-}: RestoreTarget): Finding | undefined {
+export function unmountedProblem({ options, cluster, ownFileSystem, hadDrbd }: RestoreTarget): Finding | undefined {
   const { directory, drbd, after } = options;
   const { cib, situation } = cluster;
   const isRegistered = registeredParameters(cib) !== undefined;
@@ -122,13 +116,7 @@ export function unmountedProblem({
   const [node] = situation.allResources
     .filter((status) => status.id === resource && isStarted(status))
     .flatMap((status) => status.nodes);
-  if (node !== undefined) {
-    const copy = {
-      command: `rsync -aR --no-implied-dirs --ignore-existing ${shellWord(source)} ${shellWord(`${node}:/`)}`,
-    };
-    const advice = remedy`${resource} has mounted the storage on ${node}: run this there; if ${node} lacks this backup, first copy it: ${copy}`;
-    return problem(evidence, advice);
-  }
+  if (node !== undefined) return problem(evidence, `${resource} has mounted the storage on ${node}: run this there`);
   const starts = [...(hasDiskResource(cib) ? [diskId] : []), resource].map((id) => ({ start: id }));
   const destroyed = readDrbdRecord(cib) ? 'the file system or both DRBD disks are' : 'the file system is';
   const otherwise = deviceToGuard(cib)

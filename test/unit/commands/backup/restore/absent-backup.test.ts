@@ -18,6 +18,7 @@ function pair(t: Test, read: () => Promise<unknown>) {
   });
   const { chooseSource } = t.mockRequire(`${lib}/commands/backup/restore/choice`, {
     [`${lib}/changes/runner/refusal`]: refusal,
+    [`${lib}/commands/backup/restore/fetch`]: { fetchBackup: () => Promise.reject(new Error('no ssh')) },
     [`${lib}/cluster/last-backup`]: lastBackup,
     [`${lib}/cluster/state/joining`]: { awaitJoin: async () => {} },
     [`${lib}/pacemaker/access`]: { queryCib: async () => (await clusterOf({})).cib, thisNode: async () => 'mn1' },

@@ -1,11 +1,12 @@
 import { execFileSync } from 'node:child_process';
-import { cpSync, mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { cpSync, mkdirSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { basename, join } from 'node:path';
 import { type Test, test } from 'tap';
 import * as refusal from '../../../../../lib/changes/runner/refusal';
 import * as propertySets from '../../../../../lib/cluster/property-set';
 import { backupName, writeIndexAndChecksums } from '../../../../../lib/commands/backup/format';
 import { findingText } from '../../../../../lib/findings/finding';
+import * as programs from '../../../../../lib/host/programs/run';
 import { Deadline } from '../../../../../lib/ocf/deadline';
 import { newArchiveDirectory } from '../../../../../lib/resources/services/data/directories';
 import type { LastBackup } from '../../../../../lib/xcat/records/last-backup';
@@ -40,7 +41,17 @@ async function pair(t: Test) {
   });
   const edit = (text: string) =>
     text.replace('</crm_config>', `${properties}$&`).replaceAll('/shared/xcat', join(top, 'shared'));
+  const setSsh = (script: string) => writeFileSync(join(top, 'ssh'), `#!/bin/sh\n${script}\n`, { mode: 0o755 });
+  setSsh('echo Permission denied >&2; exit 255');
+  const env = { PATH: `${top}:/usr/bin:/bin` };
+  const fetch = t.mockRequire(`${lib}/commands/backup/restore/fetch`, {
+    [`${lib}/host/programs/run`]: {
+      ...programs,
+      run: (name, words, options) => programs.run(name, words, { ...options, env }),
+    },
+  });
   const { chooseSource } = t.mockRequire(`${lib}/commands/backup/restore/choice`, {
+    [`${lib}/commands/backup/restore/fetch`]: fetch,
     [`${lib}/changes/runner/refusal`]: refusal,
     [`${lib}/cluster/state/joining`]: { awaitJoin: async () => {} },
     [`${lib}/pacemaker/access`]: {
@@ -55,6 +66,8 @@ async function pair(t: Test) {
     there,
     older: await makeBackup(here, 'mn1', 1),
     choose,
+    /** Puts this machine in the place of mn2. */
+    allowSsh: () => setSsh('while [ "$1" = -o ]; do shift 2; done; [ "$1" = mn2 ] && shift && exec sh -c "$*"'),
     refusalOf: (given: string) =>
       choose(given).then(
         () => t.fail(`${given} is accepted`),
@@ -79,13 +92,26 @@ test('a directory without the newest backup is refused, and accepted after the p
   const newer = await makeBackup(there, 'mn2', 2);
   await recordInCluster(newer);
   const refused = await refusalOf(here);
-  t.equal(refused.evidence, `${here} lacks the newest backup: mn2 wrote ${newer.path} at ${newer.created}`);
+  t.match(refused.evidence, `${here} lacks the newest backup: mn2 wrote ${newer.path} at ${newer.created}; `);
+  t.match(refused.evidence, /it cannot be fetched from mn2: .*Permission denied/);
+  t.strictSame(readdirSync(here), [basename(older.path)]);
   t.match(findingText(refused), `if it is lost, or you want the older one, give ${older.path}`);
   const [command] = printedCommands(refused);
   paste(top, command);
   paste(top, command);
   t.hasStrict(await choose(here), { backup: { created: newer.created } });
   t.strictSame((await choose(here)).warnings, []);
+});
+
+test("the newest backup is fetched where root's ssh allows that, but not in place of a named one", async (t) => {
+  const { here, there, older, choose, allowSsh, recordInCluster } = await pair(t);
+  const newer = await makeBackup(there, 'mn2', 2);
+  await recordInCluster(newer);
+  allowSsh();
+  t.equal((await choose(older.path)).path, older.path);
+  t.strictSame(readdirSync(here), [basename(older.path)]);
+  t.hasStrict(await choose(here), { path: join(here, basename(newer.path)), backup: { created: newer.created } });
+  t.strictSame(readdirSync(here), [basename(older.path), basename(newer.path)]);
 });
 
 test('a host that has no backups is told how to fetch the last one', async (t) => {

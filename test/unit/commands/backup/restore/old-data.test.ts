@@ -1,10 +1,7 @@
 import { type Test, test } from 'tap';
 import { findOldData } from '../../../../../lib/commands/backup/restore/old-data';
-import { unmountedProblem } from '../../../../../lib/commands/backup/restore/rules';
 import { Deadline } from '../../../../../lib/ocf/deadline';
-import { printedCommands } from '../../../printed';
 import { Hosts } from '../../../printed-commands/hosts';
-import { clusterOf } from '../../check/samples';
 
 const standard = ['/install', '/tftpboot', '/etc/xcat', '/root/.xcat', '/var/lib/pgsql'];
 const nightly = { 'xcat.tar': ['/etc/xcat', '/root/.xcat', '/var/lib/dhcp', '/.xcatha/luggage'] };
@@ -58,21 +55,4 @@ test('only what the backup replaces is in the way', async (t) => {
 test('nothing is in the way on new storage, or after a rollback', async (t) => {
   const { found } = await storageWith(t, ['lost+found/1', '.xcatha/luggage/hosts', 'install/own'], nightly);
   t.strictSame(found, { inTheWay: [], kept: ['/install'] });
-});
-
-test('the node without the storage prints a command that takes its backup to the other node', async (t) => {
-  const filesystem = `<primitive id="fs-xcat" class="ocf" provider="heartbeat" type="Filesystem">
-    <instance_attributes id="fs"><nvpair id="fs-directory" name="directory" value="/shared/xcat"/></instance_attributes></primitive>`;
-  const status = '<resource id="fs-xcat" role="Started" managed="true" failed="false"><node name="mn1"/></resource>';
-  const cluster = await clusterOf({
-    cib: (text) => text.replace('</resources>', `${filesystem}$&`),
-    mon: (text) => text.replace('</resources>', `${status}$&`),
-  });
-  const source = '/var/backups/xcat/xcatha-20270102T030000Z';
-  const target = { options: { directory: '/shared/xcat' }, cluster, source, ownFileSystem: 'the root file system' };
-  const [command] = printedCommands(unmountedProblem(target as never));
-  const hosts = new Hosts(t);
-  hosts.write({ [`mn2${source}/xcat.tar`]: 'newest' });
-  for (const time of ['first', 'second']) t.strictSame(hosts.paste('mn2', command), { status: 0, output: '' }, time);
-  t.equal(hosts.files()[`mn1${source}/xcat.tar`], 'newest');
 });
