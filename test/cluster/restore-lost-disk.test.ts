@@ -24,6 +24,11 @@ const registered = async (node: LabNode) => (await type(node, 'crm_resource -r f
 const constraints = (node: LabNode) => type(node, 'cibadmin --query --scope constraints');
 const commandsFor = (path: string) => guideCommands('A lost disk').map((line) => line.replace('/dev/mapper/new', path));
 
+const image = '/install/netboot/gpu';
+const makeImage = `mkdir -p ${image}/rootimg; touch ${image}/rootimg/file ${image}/rootimg.cpio.gz /install/gpu.pkglist
+  chtab imagename=gpu osimage.provmethod=netboot
+  chtab imagename=gpu linuximage.pkglist=/install/gpu.pkglist linuximage.rootimgdir=${image}`;
+
 test('a pair whose disk is lost is restored onto a new one', async (t) => {
   const words = ['--device', oldPath, '--fstype', 'ext4', '--serve-at-once'];
   const choices = { directory, words, engine: 'postgresql', movedBy: 'setup' } as const;
@@ -40,6 +45,7 @@ test('a pair whose disk is lost is restored onto a new one', async (t) => {
   for (const node of [mn1, mn2]) await site.setUp(node.name);
   await site.waitActive('mn1');
   const before = await createSiteData(site, mn1);
+  await site.xcat(mn1, 'sh', '-ec', makeImage);
   t.same(await runNightlyJob(mn1), { code: 0, output: '' });
   await type(mn1, `cp -a ${backups} /shared/backups`);
   await type(mn2, `cp -a /shared/backups ${backups}`);
@@ -76,6 +82,10 @@ test('a pair whose disk is lost is restored onto a new one', async (t) => {
     await waitUntil(async () => /Failed Resource Actions/.test(await failures()), 300_000, 'it cannot be mounted');
     t.comment(await type(mn2, restore));
     const active = await site.waitActive();
+    const status = async () => (await shell(active, 'xcatha-setup status')).stdout;
+    t.match(await status(), /not packed since the restore.*packimage gpu/s);
+    await type(active, `touch ${image}/rootimg.cpio.gz`);
+    t.notMatch(await status(), 'packimage');
     await assertRestored(t, site, active, before);
     t.equal(await constraints(mn1), usual);
     await site.move(site.other(active).name);

@@ -150,12 +150,14 @@ test('a pair is backed up, and restored after the loss of its storage', async (t
       await killRestore(mn2, 'restore-files');
       planned = JSON.parse(await mn2.run(['xcatha-setup', 'restore', backups, '--dry-run', '--json'], limit)).warnings;
     });
-    const repeated = output.slice(output.indexOf('finished with')).match(/(?<= s warning: ).*/g);
-    // The end of the run names each warning without its remedy.
+    const printed = output
+      .split(/^.*?warning: /m)
+      .slice(1)
+      .map((text) => text.replace(/\s+/g, ' ').slice(0, 30));
     t.same(
-      repeated,
-      planned.map((text, at) => text.slice(0, repeated?.[at]?.length)),
-      'the plan had all warnings',
+      printed,
+      planned.map((text) => text.slice(0, 30)),
+      'the plan had all warnings, and each is printed once',
     );
     t.match(
       output,

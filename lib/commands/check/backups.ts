@@ -1,5 +1,5 @@
 import { type FailedBackup, lastRunFailure } from '../../cluster/last-backup';
-import { ageText, type Finding, ok, unknown, warning } from '../../findings/finding';
+import { ageText, type Finding, ok, shortListText, unknown, warning } from '../../findings/finding';
 import { remedy } from '../../findings/remedy';
 import { shellWord } from '../../host/programs/shell-word';
 import { isActive } from '../../host/programs/units';
@@ -104,4 +104,16 @@ export function lostStorageFinding(last: LastBackup | undefined): Finding {
     `${evidence}; the last backup is ${last.path} on ${last.node}`,
     remedy`check its connection and its file system; if its data is lost, see what a restore needs ${plan}`,
   );
+}
+
+/** The reminder of the images that a restore could not bring back. */
+export function unpackedImageFindings(names: readonly string[]): Finding[] {
+  if (names.length === 0) return [];
+  const command = `packimage ${shellWord(names[0] ?? '')}`;
+  return [
+    warning(
+      `not packed since the restore, so nodes boot an older image or none: ${shortListText(names)}`,
+      remedy`pack each on the active node, with your usual options, and repeat nodeset for its nodes: ${{ command }}`,
+    ),
+  ];
 }

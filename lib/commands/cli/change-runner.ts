@@ -25,6 +25,8 @@ export interface PlannedChange {
   readonly warnings?: readonly Message[];
   /** Those of the warnings that are acted on after the change. A run shows their remedies at its end. */
   readonly afterwards?: readonly Message[];
+  /** The end of the run does not name its warnings again. */
+  readonly warnsOnce?: boolean;
   readonly switches?: readonly AffectedDir[];
   /** Before anything is changed, xCAT's running requests are waited for. */
   readonly awaitsRequests?: boolean;
@@ -202,7 +204,7 @@ export class ChangeRunner {
     progress.expectWarnings(warnings);
     await change.run(progress, session.catchInterruptions());
     // Only a change that is confirmed has a plan and steps that scroll its warnings away.
-    if (change.question !== undefined) progress.repeatWarnings(change.afterwards);
+    if (change.question !== undefined && !change.warnsOnce) progress.repeatWarnings(change.afterwards);
     if (change.closing) progress.line(change.closing);
   }
 

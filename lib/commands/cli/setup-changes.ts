@@ -102,6 +102,7 @@ function preliminaryStep(step: PreparationStep, { directory, restore }: SetupOpt
     name: restore ? 'the restore' : 'the set-up',
     plan: `${describePlan([step])}${rest}\n`,
     warnings,
+    warnsOnce: restore !== undefined,
     switches: finding.stopsServices ? dirsAffectedByStop('pacemaker') : [],
     question: finding.state === 'todo' ? 'Run this step?' : undefined,
     mayRunUnattended: !restore && !finding.stopsServices,
@@ -127,6 +128,7 @@ async function runSteps(driver: ChangeRunner, prepared: PreparedSetup): Promise<
       describePlan(planLines(checked, context)) +
       prepared.notes.map((note) => formatMessage(toObservation(note), '   note: ', stdout)).join(''),
     warnings: prepared.warnings,
+    warnsOnce: restore !== undefined,
     switches: switchedPaths(prepared),
     awaitsRequests,
     question: questionOf(prepared),

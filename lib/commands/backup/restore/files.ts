@@ -22,10 +22,11 @@ import { dataSetInUse } from '../../../xcat/attached-data';
 import { recordsDirectory } from '../../../xcat/layout';
 import { manifestFile } from '../../../xcat/records/manifest';
 import { nodeRecordFile } from '../../../xcat/records/node-record';
+import { unpackedImagesFile } from '../../../xcat/records/unpacked-images';
 import { copyDataStep, type DataUndo, isDataCreatedHere, newManifest } from '../../setup/steps/data';
 import { pieceKey } from '../format';
 import { keptBootFileWarnings, renewBootFiles } from './boot-files';
-import { removeTree, restoreMedia } from './media';
+import { removeTree, restoreMedia, unpackedImages } from './media';
 import { archiveSize, type RestoreDetails, restoredPaths, unpackArchive } from './source';
 
 // The files of a restored data set: those of the backup, and this node's own in place of what the backup lacks.
@@ -149,6 +150,7 @@ export const restoreFilesStep: Step<FilesMemo> = {
     await removeStaging(staging);
     for (const record of restore.records)
       await nodeRecordFile(directory, record.node).write(record, Deadline.in(storageAccessMs));
+    await unpackedImagesFile(directory).write(unpackedImages(restore), Deadline.in(storageAccessMs));
     await flushStorage(directory);
     await manifestFile(directory).write({ ...newManifest(context), unfinishedOn: node }, Deadline.in(storageAccessMs));
   },
@@ -158,6 +160,7 @@ export const restoreFilesStep: Step<FilesMemo> = {
     if (!(await isDataCreatedHere({ directory, node, moved: placed }))) return;
     // Remove the manifest first, so that nothing starts on the partial data that a killed rollback leaves.
     await removeFromStorage(manifestFile(directory).path);
+    await removeFromStorage(unpackedImagesFile(directory).path);
     const wasAttached = (await readOwner(directory, Deadline.in(storageAccessMs)))?.byCluster;
     if (dataSetInUse()) throw new Error(`${directory} is still attached`);
     if (wasAttached) await setAside(directory, placed, warn);

@@ -1,4 +1,4 @@
-import { dirname } from 'node:path';
+import { basename, dirname } from 'node:path';
 import { existsOnStorage, makeParents, moveTree } from '../../../changes/transfer/file-operations';
 import { type Finding, warning } from '../../../findings/finding';
 import { remedy } from '../../../findings/remedy';
@@ -7,6 +7,7 @@ import { isBelow } from '../../../host/files/paths';
 import { runOk } from '../../../host/programs/run';
 import { shellWord } from '../../../host/programs/shell-word';
 import { errorText, tryCall } from '../../../ocf/failure';
+import type { UnpackedImage } from '../../../xcat/records/unpacked-images';
 import {
   type BackupIndex,
   covers,
@@ -27,6 +28,17 @@ import { type RestoreDetails, type RestoreSource, type Supplement, unpackArchive
 function lackingPaths({ backup, kept }: Pick<RestoreDetails, 'backup' | 'kept'>): ExcludedPath[] {
   const { trees = [], leftOut = [] } = backup?.siteFiles ?? {};
   return leftOut.filter(({ path, isReproducible }) => isReproducible && isBelow(path, trees) && !isBelow(path, kept));
+}
+
+/** The images whose packed form the backup has left out. */
+export function unpackedImages(restore: Pick<RestoreDetails, 'backup' | 'kept'>): UnpackedImage[] {
+  const images = new Map<string, string>();
+  for (const { path, reason, packedImage } of lackingPaths(restore)) {
+    // Only the reason names an image whose root is left out too.
+    const name = packedImage ?? /^image (.+) \(genimage/.exec(reason)?.[1];
+    if (name !== undefined && basename(path).startsWith('rootimg.')) images.set(name, dirname(path));
+  }
+  return [...images].map(([name, directory]) => ({ name, directory }));
 }
 
 /** Whether a path is outside all that a backup has left out, for whatever reason. */

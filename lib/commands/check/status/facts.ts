@@ -30,6 +30,7 @@ import { updateProblem } from '../../../resources/services/packaged-files/schedu
 import { dataSetInUse } from '../../../xcat/attached-data';
 import { unbootedNodes } from '../../../xcat/client';
 import type { LastBackup } from '../../../xcat/records/last-backup';
+import { imagesToPack } from '../../../xcat/records/unpacked-images';
 import { withFullExitReasons } from '../full-exit-reasons';
 import { findStuckBoots, type StuckBoots } from '../stuck-boots';
 import { type LastMove, publishedMoves } from './last-move';
@@ -78,6 +79,8 @@ export interface StatusFacts extends Results<ReturnType<typeof commonQueries>> {
   readonly sources?: Fact<readonly Finding[]>;
   /** Why the shared files are older than the active node's packages. */
   readonly outdatedFiles?: Fact<Finding | undefined>;
+  /** The images that have not been packed since a restore. Only a node that has the storage knows them. */
+  readonly imagesToPack?: Fact<readonly string[]>;
   /** The cluster's log on this node. */
   readonly log: ClusterLog;
   /** How the group last came to each node, as that node has published it. */
@@ -115,6 +118,10 @@ export async function statusFacts({ withBoots = false } = {}): Promise<StatusFac
       return valueIfKnown(await cluster()) ? unsettledElsewhere(reportKey(), deadline) : [];
     }),
     outdatedFiles: fact(async () => updateProblem(valueIfKnown(await cluster())?.situation.activeNode, deadline)),
+    imagesToPack: fact(async () => {
+      const directory = valueIfKnown(await storage())?.manifest && (await registered())?.directory;
+      return directory ? imagesToPack(directory, deadline.within(backupRecordMs)) : [];
+    }),
     log,
     moves: once(async () => valueIfKnown(await cluster()) && publishedMoves(deadline)),
     stuckBoots: fact(async () => {

@@ -37,7 +37,7 @@ import { readFencing } from '../../../pacemaker/fencing/topology';
 import { localTimeText } from '../../../pacemaker/time';
 import { packagesText } from '../../../resources/services/required/required-services';
 import { wrongDeviceText } from '../../../resources/shared-data/wrong-device';
-import { lostStorageFinding } from '../backups';
+import { lostStorageFinding, unpackedImageFindings } from '../backups';
 import type { StatusFacts } from './facts';
 import type { Note } from './report';
 
@@ -56,6 +56,7 @@ export function statusNotes(found: StatusFacts): Note[] {
     ...((found.sources && valueIfKnown(found.sources)) ?? []),
     ...(found.ownWrites ?? []),
     ...[(found.outdatedFiles && valueIfKnown(found.outdatedFiles)) ?? []].flat(),
+    ...unpackedImageFindings((found.imagesToPack && valueIfKnown(found.imagesToPack)) ?? []),
   ];
 }
 
