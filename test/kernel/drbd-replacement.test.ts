@@ -1,5 +1,12 @@
 import { test } from 'tap';
-import { assertRestored, createSiteData, guideCommands, runNightlyJob, type } from '../cluster/support/backup-steps';
+import {
+  assertRestored,
+  createSiteData,
+  guideCommands,
+  returnCommand,
+  runNightlyJob,
+  type,
+} from '../cluster/support/backup-steps';
 import { newcomer } from '../cluster/support/replacement-steps';
 import { blankPair, rejoin, setUpReplicated, waitPromotable, waitReplicated } from './drbd-pair';
 import { replaceHost } from './replacement';
@@ -32,5 +39,13 @@ test('a pair on DRBD recovers from the loss of each host in turn, and of its fil
     await type(second, 'set -e; mkfs.ext4 -qF /dev/drbd0; crm resource start fs-xcat; crm_resource --wait');
     for (const command of commands) t.comment(await type(second, command));
     await assertRestored(t, site, await site.waitActive(second.name), before);
+  });
+
+  await t.test('the running pair goes back to that backup, and returns', async (t) => {
+    await type(second, 'touch /etc/xcat/newer');
+    const output = await type(second, guideCommands('Damaged data on a healthy disk').at(-1) ?? '');
+    t.notMatch(await type(await site.waitActive(second.name), 'ls /etc/xcat'), 'newer');
+    await type(second, returnCommand(output));
+    t.match(await type(await site.waitActive(second.name), 'ls /etc/xcat'), 'newer');
   });
 });

@@ -1,8 +1,10 @@
 import { setTimeout as setFileTimeout } from 'tap';
+import { SanDisk } from '../cluster/support/san-disk';
 import { Site } from '../cluster/support/site';
 import { type AgentNode, agentNode, runtimes } from '../conformance/agent-node';
 import { databaseNames, sweptDatabase } from './databases';
 import { FirstNode, type SweepTarget } from './ground';
+import { NewDiskNode, ReplacingNode, replacingCalls } from './replacing-nodes';
 import { isClean, summary } from './report';
 import { RestoringNode } from './restoring-node';
 import { sweepAll } from './run';
@@ -33,6 +35,8 @@ async function main(): Promise<number> {
       agent === '' ? name !== 'xcat-vip' || engine === engines[0] : name === agent;
     await sweepAgents(isChosen, engine, stages);
     if (isSetup || agent === '') await sweepSetup(agent, engine, stages);
+    for (const which of ['replace', 'new-disk'])
+      if (agent === which || agent === '') await sweepReplacement(which, engine, stages);
   }
   const { results } = stages;
   for (const line of summary(results)) say(line);
@@ -47,17 +51,8 @@ async function sweepSetup(which: string, engine: DatabaseName, stages: Stages): 
     words: staysOnFirst,
   });
   const extent: Extent = { ...sampled(sampleSizes.setup), points: 'each' };
-  const sweepOn = async (name: string, target: SweepTarget, ways: readonly Recovery[] = recoveries) => {
-    const sweep = new SetupSweep(site, target);
-    const asked = chosen('AFTER', restoreRecoveries).filter((one) => ways.includes(one));
-    // In the sample, the recoveries alternate from point to point.
-    for (const after of isFull || process.env.AFTER ? asked : [undefined]) {
-      for (const mode of chosen('MODE', modes)) {
-        const stage = [name, mode, after].filter(Boolean).join(', ');
-        await stages.run(stage, engine, (report) => sweep.run([mode], extent, after, report));
-      }
-    }
-  };
+  const sweepOn = (name: string, target: SweepTarget, ways?: readonly Recovery[]) =>
+    sweepStages(name, new SetupSweep(site, target), extent, engine, stages, ways);
   try {
     await site.setStandby(site.lab.node('mn1'), 'on');
     if (which === '' || which === 'setup') await sweepOn('setup', new FirstNode(site));
@@ -76,6 +71,53 @@ async function sweepSetup(which: string, engine: DatabaseName, stages: Stages): 
     await sweepOn('restore', new RestoringNode(site), restoreRecoveries);
   } finally {
     await site.lab.down();
+  }
+}
+
+/** Sweeps `restore --replace` or `restore --device`. The sample is taken from the steps that these options add. */
+async function sweepReplacement(which: string, engine: DatabaseName, stages: Stages): Promise<void> {
+  const hasDisks = which === 'new-disk';
+  const site = await Site.fresh(labOf(`sweep-${which}`), say, {
+    ...(engine !== 'sqlite' && { engine, movedBy: 'setup' }),
+    ...(hasDisks && NewDiskNode.choices),
+    words: [...staysOnFirst, ...(hasDisks ? NewDiskNode.choices.words : [])],
+  });
+  const disks: SanDisk[] = [];
+  try {
+    if (hasDisks) {
+      for (const path of [SanDisk.path, NewDiskNode.path]) disks.push(await SanDisk.attach(site.lab, path));
+      for (const node of site.lab.nodes) await node.run(['mkdir', '-p', site.directory]);
+      await site.lab.node('mn1').run(['mount', SanDisk.path, site.directory]);
+    }
+    for (const { name } of site.lab.nodes) await site.setUp(name);
+    const sweep = new SetupSweep(site, hasDisks ? new NewDiskNode(site) : new ReplacingNode(site));
+    const extent: Extent = {
+      ...sampled(sampleSizes.setup),
+      points: 'each',
+      ...(!isFull && { matching: replacingCalls }),
+    };
+    await sweepStages(which, sweep, extent, engine, stages);
+  } finally {
+    await site.lab.down();
+    for (const disk of disks) await disk.detach();
+  }
+}
+
+async function sweepStages(
+  name: string,
+  sweep: SetupSweep,
+  extent: Extent,
+  engine: DatabaseName,
+  stages: Stages,
+  ways: readonly Recovery[] = recoveries,
+): Promise<void> {
+  const asked = chosen('AFTER', restoreRecoveries).filter((one) => ways.includes(one));
+  // In the sample, the recoveries alternate from point to point.
+  for (const after of isFull || process.env.AFTER ? asked : [undefined]) {
+    for (const mode of chosen('MODE', modes)) {
+      const stage = [name, mode, after].filter(Boolean).join(', ');
+      await stages.run(stage, engine, (report) => sweep.run([mode], extent, after, report));
+    }
   }
 }
 

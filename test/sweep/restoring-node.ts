@@ -23,15 +23,24 @@ export class RestoringNode extends SecondNode {
   override async save(): Promise<void> {
     const { site, node } = this;
     const active = await site.waitActive('mn1');
-    const copy = `${site.directory}-backups`;
+    const copy = '/shared/xcat-backups';
     this.#tables = (await tablesOf(site, active)).join('\n');
     await active.run(['xcatha-setup', 'backup', backups], limit);
     await active.run(['cp', '-aT', backups, copy]);
     await node.run(['mv', '-T', copy, backups]);
     await node.run(['crm', '--wait', 'resource', 'stop', 'g-xcat'], limit);
-    await node.run(['find', site.directory, '-mindepth', '1', '-delete']);
+    await this.damage();
     await super.save();
     await node.run(['rsync', '-aHAX', `${site.directory}/`, savedShared], limit);
+  }
+
+  /** What has happened to the storage since the backup. */
+  protected async damage(): Promise<void> {
+    await this.node.run(['find', this.site.directory, '-mindepth', '1', '-delete']);
+  }
+
+  protected listData(): Promise<string> {
+    return this.node.run(['ls', this.site.directory]);
   }
 
   /** In order, as an administrator would: agents that find their data gone would have to be fenced. */
@@ -45,7 +54,7 @@ export class RestoringNode extends SecondNode {
 
   /** A cleanup leaves its time in the configuration, and an option that is deleted leaves its empty set. */
   override async snapshot(): Promise<string> {
-    const data = await this.node.run(['ls', this.site.directory]);
+    const data = await this.listData();
     const own = (await super.snapshot()).split('\n').filter((line) => !/last-lrm-refresh|meta_attributes/.test(line));
     return [...own, data].join('\n');
   }
