@@ -373,6 +373,11 @@ export const optionTable = {
     failover:
       'move even if the target node lacks the package of a service, the shared disk is full, a degraded resource could not start again, the simulated move has no result or would be undone at once, templates or the sources of a synclist are in conflict, or xCAT requests or copies are running, even an rflash; drill even if the passive node is not ready',
   },
+  keepAddress: {
+    flags: '--keep-address',
+    remove:
+      "the host that gets the data keeps the virtual addresses and the host name, so that xCAT's tables, DNS, DHCP and the compute nodes need no change",
+  },
   withoutStorage: {
     flags: '--without-storage',
     remove:

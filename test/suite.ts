@@ -90,6 +90,7 @@ export const extended: readonly string[] = [
   'cluster/dhcp',
   'cluster/host-edits',
   'cluster/hosts-lines',
+  'cluster/keep-address',
   'cluster/local-state',
   'cluster/nodes',
   'cluster/old-address',

@@ -162,7 +162,10 @@ const network: readonly Package[] = [
     checkedIn: 'firewalld 0.9.11',
     programs: { 'firewall-cmd': '--get-default-zone --info-service --list-all-zones --permanent' },
   },
-  { checkedIn: 'NetworkManager 1.40.16', programs: { nmcli: { options: '', commands: 'reload' } } },
+  {
+    checkedIn: 'NetworkManager 1.40.16',
+    programs: { nmcli: { options: '--fields --terse', commands: 'reload status' } },
+  },
 ];
 
 const cluster: readonly Package[] = [

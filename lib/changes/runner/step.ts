@@ -9,6 +9,7 @@ import type { AttachMode, SharedPath } from '../../host/storage/shared-path';
 import type { Inventory } from '../../inspection/facts/local-xcat';
 import type { Versions } from '../../inspection/facts/versions';
 import type { Journal, SetupMode, StepId } from '../../journal/journal';
+import type { KeptAddress } from '../../journal/removal-progress';
 import type { ResolvedOptions, SetupOptions } from '../../options';
 import type { OwnerRecord } from '../../resources/shared-data/owner';
 import type { DatabaseEngine } from '../../xcat/layout';
@@ -191,6 +192,8 @@ export interface RemovalContext extends NodeContext {
   readonly peerMount?: PeerMount | undefined;
   /** The storage is lost: nothing is read from the shared directory, or written there. */
   readonly withoutStorage?: boolean;
+  /** Set if this node keeps the virtual addresses (--keep-address), so that nothing has to name its own. */
+  readonly kept?: readonly KeptAddress[] | undefined;
 }
 
 /** What a running step uses to report progress and to notice an interruption. */

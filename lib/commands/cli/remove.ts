@@ -1,4 +1,5 @@
 import type { Command } from 'commander';
+import { Refusal } from '../../changes/runner/refusal';
 import { checkPlan, performRemoval, plannedWarnings, stopsXcatd } from '../../changes/runner/runner';
 import { attachmentPaths, type RemovalContext } from '../../changes/runner/step';
 import { Journal } from '../../journal/journal';
@@ -37,13 +38,16 @@ function undo(driver: ChangeRunner): Promise<void> {
   return driver.carryOut(unfinished ? rollback(unfinished) : noChange('nothing to do: there is no interrupted run\n'));
 }
 
-async function remove(driver: ChangeRunner, { dryRun, withoutStorage }: Options): Promise<void> {
+async function remove(driver: ChangeRunner, options: Options): Promise<void> {
+  const { dryRun, withoutStorage, keepAddress } = options;
+  if (keepAddress && withoutStorage)
+    throw new Refusal(["--keep-address needs the pair's data, which --without-storage gives up: use only one of them"]);
   const unfinished = unfinishedSteps(setupOrRestorePlan);
   if (unfinished) await driver.carryOut(rollback(unfinished));
   // The rest cannot be planned before the rollback.
   if (unfinished && dryRun) return;
-  const context = await prepareRemoval(driver.session.log, withoutStorage);
-  if (context) await driver.carryOut(await removal(context));
+  const context = await prepareRemoval(driver.session.log, options);
+  if (context) await driver.carryOut(await removal(context, options));
   else await driver.carryOut(noChange(`${unfinished ? 'done' : 'nothing to do'}: this node is not set up\n`));
 }
 
@@ -80,12 +84,14 @@ function switchedByRollback(journal: Journal | undefined): AffectedDir[] {
   return journal?.entry('links') ? dirsAffectedByStop('command') : [];
 }
 
-async function removal(context: RemovalContext): Promise<PlannedChange> {
+async function removal(context: RemovalContext, { keepAddress }: Options): Promise<PlannedChange> {
   const { node, withoutStorage, takesData, isElsewhere, others } = context;
   const checked = await checkPlan(removalPlan, context);
   const lines = planLines(checked, context);
   const manualCleanup = await manualCleanupWarnings(context);
   const replaced = takesData ? attachmentPaths(context) : [];
+  const notKept =
+    keepAddress && !takesData ? [`--keep-address has no effect on ${node}, which does not get the data`] : [];
   const isLast = isElsewhere && others.length <= 1;
   const command = `xcatha-setup remove${withoutStorage ? ' --without-storage' : ''}`;
   // On lost storage, a request would never end.
@@ -94,7 +100,12 @@ async function removal(context: RemovalContext): Promise<PlannedChange> {
   return {
     name: 'the removal',
     plan: describePlan(lines),
-    warnings: [...(withoutStorage ? dataLossLines(context) : []), ...plannedWarnings(checked), ...manualCleanup],
+    warnings: [
+      ...notKept,
+      ...(withoutStorage ? dataLossLines(context) : []),
+      ...plannedWarnings(checked),
+      ...manualCleanup,
+    ],
     afterwards: manualCleanup,
     switches: dataSetInUse() ? dirsAffectedByStop('pacemaker') : affectedDirs('left-behind', replaced),
     awaitsRequests,

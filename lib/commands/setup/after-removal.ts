@@ -6,13 +6,14 @@ import { Deadline } from '../../ocf/deadline';
 import { certificateFacts } from '../../xcat/certificates';
 import { readTable } from '../../xcat/client';
 import { untrustedNames } from '../../xcat/tables';
+import { bootAddressWarning } from './kept-address/boot-advice';
 
 /** The job is two words, which echo joins, so that the command can be printed on short lines. */
 const dumpJob = `echo '0 3 * * * root umask 077 && . /etc/profile.d/xcat.sh &&' 'dumpxCATdb -p /var/backups/xcat-tables' >/etc/cron.d/xcat-single-host`;
 
 /** Warns of what was made for the pair, and that only the administrator can change for a single host. */
 export async function manualCleanupWarnings(context: RemovalContext): Promise<Finding[]> {
-  const { takesData, others, manifest, directory } = context;
+  const { takesData, others, manifest, directory, kept } = context;
   const jobs = findJobFiles((text) => /^[^#\n]*(\bxcatha-setup\b.*\s(backup|check|status)\b|--is-active)/m.test(text));
   const advice = `delete those jobs${takesData ? ', or take xcatha-failover --is-active out of those that you still need' : ''}`;
   const ofJobs = jobs.length > 0 ? [warning(itemList('files with jobs that work only on a pair', jobs), advice)] : [];
@@ -32,6 +33,7 @@ export async function manualCleanupWarnings(context: RemovalContext): Promise<Fi
     ...(await trustedAmong(others)).map((node) =>
       warning(`xCAT's policy table still trusts ${node}`, trustAdvice(node)),
     ),
+    ...(kept ? [await bootAddressWarning(kept, Deadline.in(30_000))] : []),
   ];
 }
 

@@ -4,6 +4,7 @@ import { extraVipsStep } from '../../features/extra-vips/steps';
 import { sharesStep } from '../../features/shares/steps';
 import { restoreUnitLinksStep, unitsStep } from '../../features/units/steps';
 import { deleteOldOptionsStep } from './compat/pending-options';
+import { keepAddressStep, keepHostnameStep } from './kept-address/steps';
 import { attachStep, deactivateStep, duplicateAddressStep, removeLeftoversStep, vipStep } from './steps/activation';
 import { hostsEntryStep } from './steps/address-change';
 import { attributesStep, readdressXcatStep } from './steps/attributes';
@@ -79,6 +80,7 @@ export const removalPlan: readonly RemovalStep[] = [
   removeDiskGuardStep,
   removeLeftoversStep,
   copyBackStep,
+  keepAddressStep,
   readdressXcatStep,
   restoreLocalConfigStep,
   keepServicesRunningStep,
@@ -87,5 +89,6 @@ export const removalPlan: readonly RemovalStep[] = [
   removeSshKeysStep,
   removeDrbdStep,
   awaitOtherGuardsStep,
+  keepHostnameStep,
   leaveDataSetStep,
 ];

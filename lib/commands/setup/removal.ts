@@ -29,20 +29,24 @@ import { Deadline } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
 import type { Log } from '../../ocf/log';
 import { wordsOf } from '../../ocf/parameters';
+import type { Options } from '../../options';
 import { type Cib, nvpairValues, primitives } from '../../pacemaker/cib';
 import { sharedServiceDirectories } from '../../resources/services/data/directories';
 import { attachedPaths } from '../../xcat/attached-data';
 import { standardPaths, toSharedPaths } from '../../xcat/layout';
 import type { Manifest } from '../../xcat/records/manifest';
+import { keptAddresses } from './kept-address/preflight';
 
 const preflightMs = 60_000;
+
+type Choices = Pick<Options, 'withoutStorage' | 'keepAddress'>;
 
 /**
  * Checks that the set-up of this node can be removed, without changing anything. Returns undefined if the node is not set up. @throws
  * Refusal.
  */
-export function prepareRemoval(log: Log, withoutStorage = false): Promise<RemovalContext | undefined> {
-  return contextOf(log, withoutStorage).catch((error: unknown) => {
+export function prepareRemoval(log: Log, choices: Choices): Promise<RemovalContext | undefined> {
+  return contextOf(log, choices).catch((error: unknown) => {
     if (!(error instanceof Failure)) throw error;
     const isOfStorage = /^(storage-|bad-manifest$)/.test(error.id);
     throw isOfStorage ? new Refusal([problem(error.message, lostStorageAdvice)]) : errorToRefusal(error);
@@ -67,7 +71,10 @@ export function dataLossLines({ node, directory, set, journal }: RemovalContext)
   ];
 }
 
-async function contextOf(log: Log, withoutStorage: boolean): Promise<RemovalContext | undefined> {
+async function contextOf(
+  log: Log,
+  { withoutStorage, keepAddress = false }: Choices,
+): Promise<RemovalContext | undefined> {
   const deadline = Deadline.in(preflightMs);
   const journal = Journal.read();
   const site = factQueries(deadline, journal?.options);
@@ -85,7 +92,9 @@ async function contextOf(log: Log, withoutStorage: boolean): Promise<RemovalCont
   const others = clusterNodes.filter((name) => name !== node);
   const common = { node, others, directory, set, database, ip, journal, hold: new OwnerLease(directory, node, log) };
   const survey = { common, main: { ip, hostname }, cluster, site, deadline };
-  return withoutStorage ? contextWithoutStorage(survey) : contextWithStorage(survey);
+  if (withoutStorage) return contextWithoutStorage(survey);
+  const context = await contextWithStorage(survey);
+  return { ...context, kept: await keptAddresses(context, keepAddress, cluster.cib, deadline) };
 }
 
 /** What is known before the shared directory is read. */

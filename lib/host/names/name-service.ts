@@ -42,10 +42,19 @@ export function nameSettings(ip: string, hostname: string | undefined, setNamese
 
 /** The address's entry in /etc/hosts. It goes at the top, because the first matching entry wins. */
 export function hostsSetting(ip: string, hostname: string, path = hostsFile): NameSetting {
-  const short = withoutDomain(hostname);
-  const line = short === hostname ? `${ip} ${hostname}` : `${ip} ${hostname} ${short}`;
   const present = (text: string) => namesAddress(text, ip, hostname);
-  return { where: path, what: `the entry of ${hostname}`, edited: addingLine(line, present), present };
+  return {
+    where: path,
+    what: `the entry of ${hostname}`,
+    edited: addingLine(hostsEntry(ip, hostname), present),
+    present,
+  };
+}
+
+/** The line of /etc/hosts for an address. */
+export function hostsEntry(ip: string, hostname: string): string {
+  const short = withoutDomain(hostname);
+  return short === hostname ? `${ip} ${hostname}` : `${ip} ${hostname} ${short}`;
 }
 
 /** Makes the address the first name server. Only other virtual addresses may precede it. */

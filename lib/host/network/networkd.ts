@@ -19,6 +19,8 @@ const dropInName = 'zz-xcatha.conf';
 /** How systemd-networkd treats the virtual addresses of an interface that it manages. */
 export interface NetworkdLink {
   readonly nic: string;
+  /** Its .network file. */
+  readonly file: string;
   /** Whether its configuration keeps them now. */
   readonly keeps: boolean;
   /** xcatha's drop-in for the interface, and the line in it that keeps them. */
@@ -41,7 +43,7 @@ export function networkdLink(nic: string): NetworkdLink | undefined {
   // `static` changes the least, but would override a setting or a default that keeps DHCP leases.
   const setting = `KeepConfiguration=${isOn('KeepConfiguration') || isOn('DHCP') ? 'yes' : 'static'}`;
   const keeps = /^(1|y|yes|t|true|on|static)$/i.test(iniSetting(files, 'Network', 'KeepConfiguration')?.value ?? '');
-  return { nic, keeps, dropIn, setting };
+  return { nic, file, keeps, dropIn, setting };
 }
 
 /** Writes drop-ins for the interfaces of these addresses, and removes those of other interfaces. Throws system errors. */

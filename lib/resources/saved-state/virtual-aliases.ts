@@ -75,8 +75,8 @@ export interface AliasHandover {
 }
 
 /**
- * For a removal, after which nothing answers at the `virtual` addresses. The aliases of the first one go to site.master, which is the
- * host's by then. Those of another go to the host's address in that network, if it has one.
+ * For a removal. The aliases of the first `virtual` address go to site.master, which is the host's by then. Those of another go to the
+ * host's address in that network, if it has one and has not kept the virtual one.
  * @throws Failure `storage-*`; as nicAddresses.
  */
 export async function aliasHandover(
@@ -99,7 +99,8 @@ export async function aliasHandover(
     const changed = entriesFor(ip, text).filter(({ names }) => names.some(leaves));
     hidden.push(...linesOf(changed));
     restored.push(...linesOf(filterNames(changed, ({ name }) => !leaves(name))));
-    const successor = isMain ? site.master : (hostIpInSubnet({ ip }, held)?.ip ?? ip);
+    const own = held.find((one) => one.ip === ip) ?? hostIpInSubnet({ ip }, held);
+    const successor = isMain ? site.master : (own?.ip ?? ip);
     lines.push(...linesWithNames(successor, aliases));
   }
   return { release: { hidden, restored }, lines };

@@ -54,7 +54,10 @@ const maxClients = 250_000;
 const exemptPorts = '{ 53, 123 }';
 
 /** Makes UDP services reply from `ip` to requests that were sent to it. Does nothing without nft; a failure is only logged. */
-export async function fixUdpReplySource(ip: string, { deadline, log }: ActionContext): Promise<void> {
+export async function fixUdpReplySource(
+  ip: string,
+  { deadline, log }: Pick<ActionContext, 'deadline' | 'log'>,
+): Promise<void> {
   const [header, type] = ipFamily(ip) === 6 ? ['ip6', 'ipv6_addr'] : ['ip', 'ipv4_addr'];
   const request = `udp dport < ${firstDynamicPort} udp dport != ${exemptPorts} udp sport != ${exemptPorts}`;
   const client = `@clients { ${header} saddr . udp sport . udp dport }`;

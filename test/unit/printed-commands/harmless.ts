@@ -108,6 +108,9 @@ export const harmless: Readonly<Record<string, Readonly<Record<string, readonly 
     'lib/commands/setup/after-removal.ts': ['>/etc/cron.d/xcat-single-host', 'chtab -d …'],
     'docs/guide/removal.md': ['>/etc/cron.d/xcat-single-host', 'chtab -d name=mn2,rule=trusted'],
   },
+  'It writes a file of its own; unit/commands/setup/kept-address runs it as printed': {
+    'lib/commands/setup/kept-address/boot-advice.ts': ['echo … >…', '|| rm …'],
+  },
   'unit/xcat/references/running-nodes runs it as printed': {
     'lib/xcat/references/running-nodes.ts': ['cp --parents … $old', 'sed -i --follow-symlinks -E …'],
   },

@@ -32,6 +32,7 @@ import { Deadline } from '../../../ocf/deadline';
 import { hostsRecord } from '../../../resources/saved-state/hosts-entries';
 import { keyOverridesPath } from '../../../resources/saved-state/root-keys';
 import { nodeOwnerId, releaseOwnership } from '../../../resources/shared-data/owner';
+import { vipState } from '../../../resources/vip/state';
 import { attachedPaths } from '../../../xcat/attached-data';
 import type { DatabaseEngine } from '../../../xcat/layout';
 import { manifestFile } from '../../../xcat/records/manifest';
@@ -241,8 +242,10 @@ interface Leftover {
   readonly isSetAside?: boolean;
 }
 
-async function findLeftovers({ attachments, ip }: RemovalContext): Promise<Leftover[]> {
-  const addresses = await nicAddresses(Deadline.in(hostOperationMs));
+async function findLeftovers({ attachments, ip, kept }: RemovalContext): Promise<Leftover[]> {
+  // An interrupted run of --keep-address may have added the address, which xcat-vip then has no record of.
+  const isKept = kept !== undefined && vipState.recall(xcatVip.name) === undefined;
+  const addresses = isKept ? [] : await nicAddresses(Deadline.in(hostOperationMs));
   const attached = attachments.filter((attachment) => sharedPathState(attachment) === 'attached');
   const aside = attachments.map(({ path }) => originalPath(path)).filter((path) => existsSync(path));
   const edited = nameFiles.filter((path) => hasBlocks(readLocalFile(path) ?? ''));

@@ -26,6 +26,7 @@ import { nicAddresses } from '../../../host/network/addresses';
 import { releaseUnits } from '../../../host/programs/owned-units';
 import { readAddressing, readPairNetwork } from '../../../inspection/facts/host-addresses';
 import { readLocalTable } from '../../../inspection/facts/local-xcat';
+import { hasCopiedAll } from '../../../journal/removal-progress';
 import { startXcatd } from '../../../local-services';
 import { Deadline } from '../../../ocf/deadline';
 import { errorText } from '../../../ocf/failure';
@@ -195,13 +196,15 @@ function unsharedExports({ changes, shared, addressing }: StaleReferences): stri
   return [...new Set(unshared.map(([, , top = '']) => top))];
 }
 
-/** Makes xCAT use this node's own data and addresses again, wherever a virtual address was set. */
+/** Starts xCAT on this node's own data. Unless the node keeps the virtual addresses, its own replace them wherever one was set. */
 export const readdressXcatStep: RemovalStep = {
   id: 'own-xcat',
-  title: ({ node, ip }) => `xCAT uses the address of ${node} instead of ${ip}`,
+  title: ({ node, ip, kept }) =>
+    kept ? `xCAT runs on ${node}, at ${ip} as before` : `xCAT uses the address of ${node} instead of ${ip}`,
 
   async check(context) {
     if (!context.takesData) return checkOldTables(context);
+    if (context.kept) return StepPlan.todo('start xcatd; its tables, boot files and database access stay as they are');
     const addressing = await localHostAddressing(context, {});
     if (addressing === undefined) return StepPlan.impossible(noOwnAddress(context));
     const { database } = context;
@@ -217,6 +220,10 @@ export const readdressXcatStep: RemovalStep = {
       'start xcatd',
       `site.master, the servers in other tables and the boot files: ${addressing.master}`,
       ...ofNodes,
+      // Once the data is copied, it may be too late for that.
+      ...(hasCopiedAll(context)
+        ? []
+        : [`to leave the tables and nodes as they are, add --keep-address: ${context.node} then keeps ${context.ip}`]),
     );
     return { ...plan, warnings: [abandonedWarning(context), ...(ofNodes.length > 0 ? [runningNodesWarning] : [])] };
   },
@@ -224,10 +231,10 @@ export const readdressXcatStep: RemovalStep = {
   async run(work) {
     const { context } = work;
     if (!context.takesData) return restoreOldTables(context);
-    const { database } = context;
-    await useLocalhost(context);
+    const { database, kept } = context;
+    if (!kept) await useLocalhost(context);
     await startXcatd(database);
-    await correctReferences(() => virtualReferences(context), work);
+    if (!kept) await correctReferences(() => virtualReferences(context), work);
     // The database was started with the cluster's unit settings; systemd controls it from now on.
     await releaseUnits(databaseFor(database).runningUnits(), Deadline.in(unitMs));
   },

@@ -134,7 +134,7 @@ export const copyBackStep: RemovalStep = {
     const earlierProgress = readCopyProgress(set, context.claim);
     await hold.take();
     const claim = (await readOwner(directory, Deadline.in(hostOperationMs)))?.claim ?? '';
-    let copied = await writeCopyProgress({ ...earlierProgress, claim });
+    let copied = await writeCopyProgress({ ...earlierProgress, claim, kept: context.kept });
     const attached = attachments.find((attachment) => sharedPathState(attachment) === 'attached');
     if (attached) throw new Error(`${attached.path} is still attached to ${attached.source}`);
     const uncollected = attachments.filter(({ path }) => unmergedFilesText(path) !== undefined);

@@ -28,19 +28,19 @@ const renewMs = 2 * 3600_000;
 
 /**
  * On the node that gets the data, keeps xCAT in service: host names and root's ssh key stay, and the management node's services are started
- * and enabled at boot. DNS, DHCP and consoles keep their configuration, with this node's addresses. Failures are only warnings, since xCAT
+ * and enabled at boot. DNS, DHCP and consoles keep their configuration, with the addresses that this node has afterwards. Failures are only warnings, since xCAT
  * itself works anyway.
  */
 export const keepServicesRunningStep: RemovalStep = {
   id: 'own-services',
-  title: ({ node }) => `DNS, DHCP and consoles use the address of ${node}`,
+  title: ({ node, kept }) => `DNS, DHCP and consoles ${kept ? 'run on' : 'use the address of'} ${node}`,
 
   async check(context) {
     if (!context.takesData) return StepPlan.unneeded('xCAT does not stay on this node');
     return StepPlan.todo(
       'keep the /etc/hosts entries, the configuration of makentp, and the root ssh key that compute nodes accept',
       'back up any file that loses content as NAME.xcatha-before',
-      'keep the configuration, zones and leases of DNS, DHCP and consoles, and replace the virtual addresses in them',
+      `keep the configuration, zones and leases of DNS, DHCP and consoles${context.kept ? '' : ', and replace the virtual addresses in them'}`,
       ...(await remainingMentions(context).catch((error: unknown) => [
         `look there for other mentions of them: ${errorText(error)}`,
       ])),
@@ -74,7 +74,7 @@ export const keepServicesRunningStep: RemovalStep = {
 
 /** The settings that will still name a virtual address. They can be read only while the shared data is attached. */
 async function remainingMentions(context: RemovalContext): Promise<string[]> {
-  if (!dataSetInUse()) return [];
+  if (context.kept || !dataSetInUse()) return [];
   const site = await readSavedSite(savedStateIn(context.directory, Deadline.in(serviceOperationMs)));
   const addressing = await localHostAddressing(context, { site: [{ key: 'domain', value: site.domain ?? '' }] });
   return addressing ? runningServiceConfigs(site).flatMap((one) => hostMentionPlan(one, addressing.exchange)) : [];
@@ -91,7 +91,7 @@ function ranBefore({ name, units }: ServiceInstance, context: RemovalContext): b
   );
 }
 
-/** Starts a service under this node's own address and without the cluster. Unit settings that the cluster applied are made permanent. */
+/** Starts a service without the cluster. Unit settings that the cluster applied are made permanent. */
 async function startStandalone(
   service: NonXcatdService,
   site: SiteTable,
@@ -107,14 +107,17 @@ async function startStandalone(
     const settings = catalogue[service.name].settings?.(unitDefinition(unit)) ?? [];
     if (settings.length > 0) say(`${unit} is configured for xCAT in ${await installDropIn(unit, settings, deadline)}`);
   }
-  const isDns = service.name === 'named';
-  if (isDns) await correctDnsConfiguration(site, deadline);
-  const addressing = await localHostAddressing(context, { site: [{ key: 'domain', value: site.domain ?? '' }] });
+  const changesDns = service.name === 'named' && !context.kept;
+  if (changesDns) await correctDnsConfiguration(site, deadline);
+  const addressing =
+    !context.kept && (await localHostAddressing(context, { site: [{ key: 'domain', value: site.domain ?? '' }] }));
   if (addressing) await readdressDaemon(main, site, addressing.exchange, deadline);
   const basis = configuration?.state === 'unused' ? 'madeAnew' : 'asItIs';
   const running = await startService(service, site, basis, { deadline, log: noLog, retries: 1, retryDelayMs: 0 });
   await enableAtBoot(running?.units ?? [], deadline);
   const failures =
-    isDns && running ? await updateVipRecords(site, deadline, [context.journal.options.hostname ?? []].flat()) : [];
+    changesDns && running
+      ? await updateVipRecords(site, deadline, [context.journal.options.hostname ?? []].flat())
+      : [];
   for (const failure of failures) warn(`DNS was not updated: ${failure}`);
 }

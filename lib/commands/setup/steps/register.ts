@@ -29,7 +29,7 @@ import { localUnitStates } from '../../../features/units/resources';
 import { addHeading, mergeFindings, toMessage } from '../../../findings/finding';
 import { stepTextWidth, wrap } from '../../../findings/render';
 import { restartObstacles } from '../../../inspection/rules/takeover-obstacles';
-import { lastCopyProgress, writeCopyProgress } from '../../../journal/removal-progress';
+import { lastCopyProgress, recordKeptAddresses, writeCopyProgress } from '../../../journal/removal-progress';
 import { Deadline, waitUntil } from '../../../ocf/deadline';
 import { errorText } from '../../../ocf/failure';
 import type { OptionName } from '../../../options';
@@ -244,6 +244,7 @@ export const removeGroupStep: RemovalStep = {
       await addToManifest(directory, linked, Deadline.in(queryMs));
       await writeCopyProgress(lastCopyProgress(set) ?? { set, paths: [], services, units });
     }
+    await recordKeptAddresses(context);
     if (context.takesData) await pinStorage(context.node);
     const { removed, backup } = await unregister({ stopBy: Deadline.in(settleMs) });
     const text = `removed from the cluster: ${removed.join(', ')}\nbackup of the previous CIB: ${backup ?? 'none needed'}`;

@@ -3,6 +3,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { isActiveHere } from '../../../changes/runner/membership';
 import {
   plannedAddresses,
+  type RemovalContext,
   type RemovalStep,
   type SetupContext,
   type Step,
@@ -98,13 +99,23 @@ function addressesOf(context: SetupContext): string[] {
   return plannedAddresses(context).map(({ ip }) => ip);
 }
 
+/** For a host that keeps the virtual address, at which clients know the keys of the first node. */
+async function changedKeyWarnings({ node, ip, directory }: RemovalContext): Promise<string[]> {
+  const deadline = Deadline.in(sshSetupMs);
+  const saved = await savedHostKeys(savedStateIn(directory, deadline));
+  const own = await localHostKeys(deadline).catch(() => undefined);
+  if (!saved || isDeepStrictEqual(saved.keys, own?.keys)) return [];
+  return [`ssh to ${ip} will get the host key of ${node}, so clients will report a changed key`];
+}
+
 export const removeSshKeysStep: RemovalStep = {
   id: 'remove-ssh',
   title: ({ node }) => `${node} has only its own ssh host keys`,
 
-  async check() {
+  async check(context) {
     if (!existsSync(sshDirectory)) return StepPlan.unneeded('the set-up installed no other keys');
-    return StepPlan.todo(`systemctl disable --now ${sshSocket}`, `remove ${sshDirectory}`);
+    const plan = StepPlan.todo(`systemctl disable --now ${sshSocket}`, `remove ${sshDirectory}`);
+    return { ...plan, warnings: context.kept ? await changedKeyWarnings(context) : [] };
   },
 
   async run({ context: { takesData, manifest, directory } }) {

@@ -136,7 +136,7 @@ async function waitsOf(t: Test, words: string[], finding: object = { stopsXcatd:
     },
     [`${lib}/commands/setup/after-removal`]: { manualCleanupWarnings: async () => [] },
     [`${lib}/commands/setup/removal`]: {
-      prepareRemoval: async (_log, withoutStorage) => ({ ...context, withoutStorage }),
+      prepareRemoval: async (_log, { withoutStorage }) => ({ ...context, withoutStorage }),
       dataLossLines: () => [],
     },
     [`${lib}/commands/setup/retire/plan`]: { prepareRetirement: async () => ({ context, checked }) },

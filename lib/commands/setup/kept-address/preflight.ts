@@ -1,0 +1,44 @@
+import { Refusal } from '../../../changes/runner/refusal';
+import type { RemovalContext } from '../../../changes/runner/step';
+import { vip } from '../../../cluster/configuration/resources';
+import { registeredAddresses } from '../../../cluster/state/colocated';
+import { problem } from '../../../findings/finding';
+import { remedy } from '../../../findings/remedy';
+import { resolveInterface } from '../../../host/network/add-address';
+import { nicAddresses } from '../../../host/network/addresses';
+import { kernelNicName } from '../../../host/network/interfaces';
+import { hasCopiedAll, type KeptAddress, lastCopyProgress } from '../../../journal/removal-progress';
+import type { Deadline } from '../../../ocf/deadline';
+import type { Cib } from '../../../pacemaker/cib';
+
+/**
+ * The virtual addresses that this node keeps, the main one first. A removal that was begun with --keep-address continues with it, because
+ * it would otherwise rewrite the tables. @throws Refusal; Failure as resolveInterface.
+ */
+export async function keptAddresses(
+  context: RemovalContext,
+  isAsked: boolean,
+  cib: Cib,
+  deadline: Deadline,
+): Promise<readonly KeptAddress[] | undefined> {
+  const { takesData, set, virtual, journal } = context;
+  if (!takesData) return undefined;
+  const progress = lastCopyProgress(set);
+  if (progress?.kept || !isAsked) return progress?.kept;
+  if (hasCopiedAll(context)) {
+    const finish = remedy`finish it without that option: ${{ command: 'xcatha-setup remove' }}`;
+    throw new Refusal([
+      problem('this removal was begun without --keep-address, and may have changed the tables', finish),
+    ]);
+  }
+  const [main, ...further] = virtual;
+  const registered = registeredAddresses(cib).find(({ id }) => id === vip.name);
+  const { nic, netmask } = registered ? { nic: registered.nic, netmask: registered.prefix } : journal.options;
+  const held = await nicAddresses(deadline);
+  const kept: KeptAddress[] = [];
+  for (const { ip, hostname, ...place } of [{ ...main, nic, prefix: netmask }, ...further]) {
+    const name = place.nic && (await kernelNicName(place.nic, deadline));
+    kept.push({ ...resolveInterface(ip, name, place.prefix?.toString(), held), hostname });
+  }
+  return kept;
+}
