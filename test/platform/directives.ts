@@ -18,7 +18,7 @@ const directives: Readonly<Record<string, string>> = {
   Timer: 'AccuracySec OnActiveSec OnUnitInactiveSec',
   Install: 'WantedBy',
   // For systemd-networkd, which Enterprise Linux does not ship. Checked in systemd 243; Ubuntu 22.04 has 249.
-  Network: 'KeepConfiguration',
+  Network: 'Address KeepConfiguration',
 };
 
 /** Whether the list has this line, in any section unless one is given. */

@@ -14,6 +14,7 @@ import { sourceFiles } from './scan';
 const exceptions: Readonly<Record<string, Readonly<Record<string, readonly string[]>>>> = {
   'it is shell text already': {
     'lib/commands/check/stuck-boots.ts': ['range'],
+    'lib/commands/setup/kept-address/boot-advice.ts': ['change'],
     'lib/commands/setup/steps/copy-back.ts': ['rsyncPaths'],
     'lib/commands/setup/steps/data.ts': ['flags.join', 'rsyncPaths'],
     'lib/inspection/rules/netmask.ts': ['options.join'],
