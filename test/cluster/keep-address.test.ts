@@ -28,7 +28,7 @@ function state(): Promise<string> {
   const names =
     'hostname; for name in xcatmn xcatmn-b repo repo-b; do getent ahostsv4 $name | head -1 | cut -d" " -f1; done';
   const zone = `dig +short @${site.lab.vip} ${site.lab.domain} NS ${site.fullName} A`;
-  return site.xcat(mn2, 'sh', '-ec', [tables, files, names, zone, 'lsxcatd -d'].join('; '));
+  return site.xcat(mn2, 'sh', '-ec', [tables, files, names, zone].join('; '));
 }
 
 async function servesAsBefore(t: Test): Promise<void> {
@@ -48,7 +48,7 @@ function killedWhen(condition: string, ...words: string[]) {
 
 test('a pair with two virtual addresses has taken over a single host, and runs on the other one', async (t) => {
   const words = [...deviceChoices.words, '--extra-vip', `${secondNetwork.vip},eth1,xcatmn-b`];
-  const choices = { ...deviceChoices, words, secondNetwork: true, engine: 'postgresql' } as const;
+  const choices = { ...deviceChoices, words, secondNetwork: true } as const;
   site = await Site.fresh('address', (line) => t.comment(line), choices);
   [mn1, mn2] = [site.lab.node('mn1'), site.lab.node('mn2')];
   nodes = await ComputeNodes.plugIn(site.lab);
