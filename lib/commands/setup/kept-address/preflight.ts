@@ -7,6 +7,7 @@ import { remedy } from '../../../findings/remedy';
 import { resolveInterface } from '../../../host/network/add-address';
 import { nicAddresses } from '../../../host/network/addresses';
 import { kernelNicName } from '../../../host/network/interfaces';
+import { ipFamily } from '../../../host/network/ip-address';
 import { hasCopiedAll, type KeptAddress, lastCopyProgress } from '../../../journal/removal-progress';
 import type { Deadline } from '../../../ocf/deadline';
 import type { Cib } from '../../../pacemaker/cib';
@@ -38,7 +39,12 @@ export async function keptAddresses(
   const kept: KeptAddress[] = [];
   for (const { ip, hostname, ...place } of [{ ...main, nic, prefix: netmask }, ...further]) {
     const name = place.nic && (await kernelNicName(place.nic, deadline));
-    kept.push({ ...resolveInterface(ip, name, place.prefix?.toString(), held), hostname });
+    // As with xcat-vip, a name resolves to the first address of each family that has it.
+    const isTaken = kept.some((earlier) => earlier.hostname === hostname && ipFamily(earlier.ip) === ipFamily(ip));
+    kept.push({
+      ...resolveInterface(ip, name, place.prefix?.toString(), held),
+      hostname: isTaken ? undefined : hostname,
+    });
   }
   return kept;
 }

@@ -43,6 +43,12 @@ test('only the node that gets the data keeps the addresses, and only on request'
   t.equal(await chosen(true, { takesData: false }), undefined);
 });
 
+test('a name that two addresses have in common stays with the first', async (t) => {
+  machine(t, { files });
+  const virtual = [main, further].map(({ ip }) => ({ ip, hostname: 'xcatmn' }));
+  t.strictSame(await chosen(true, { virtual }), [main, further]);
+});
+
 test('a removal that was begun with the option resumes with the same addresses, also after a new copy', async (t) => {
   machine(t, { files });
   await recordKeptAddresses(context);
