@@ -19,7 +19,17 @@ import type { FormerAddress } from './xcat/references/addressing';
 
 /** A command, as the option table names it. `setup` and `failover` are the programs without a subcommand. */
 export type CommandName =
-  'setup' | 'generate' | 'rollback' | 'retire' | 'remove' | 'backup' | 'restore' | 'check' | 'status' | 'failover';
+  | 'setup'
+  | 'generate'
+  | 'rollback'
+  | 'sync'
+  | 'retire'
+  | 'remove'
+  | 'backup'
+  | 'restore'
+  | 'check'
+  | 'status'
+  | 'failover';
 
 /** A row of the option table. Each command that accepts the option has a key with its help text. */
 export interface OptionRow extends Partial<Record<CommandName, string>> {
@@ -388,6 +398,7 @@ export const optionTable = {
     alias: '--dryrun', // as in xCAT's xcatha.py
     setup: 'print what would be done and change nothing',
     rollback: 'print what would be rolled back and change nothing',
+    sync: 'print what would be done and change nothing',
     retire: 'print what would be done and change nothing',
     remove: 'print what would be done and change nothing',
     failover: 'print what would be done and change nothing',
@@ -397,6 +408,7 @@ export const optionTable = {
     setup:
       'do not ask for confirmation; without a terminal, it is required for restore, retire, rollback, remove, and a set-up that stops services of a running pair',
     rollback: 'do not ask for confirmation',
+    sync: 'do not ask for confirmation; required without a terminal',
     retire: 'do not ask for confirmation',
     remove: 'do not ask for confirmation',
   },
@@ -404,6 +416,7 @@ export const optionTable = {
     flags: '--json',
     setup: jsonHelp,
     rollback: 'print the result as one JSON document; implies --yes',
+    sync: jsonHelp,
     retire: jsonHelp,
     remove: jsonHelp,
     check: 'print an array of {id, group, state, evidence, advice}',
@@ -414,6 +427,10 @@ export const optionTable = {
     flags: '--format <format>',
     status: "the output format; prometheus is for node_exporter's textfile collector",
     choices: ['text', 'json', 'prometheus'],
+  },
+  fromSaved: {
+    flags: '--from-saved',
+    sync: "on the active node: replace its files that are in conflict by the management node's saved versions; needs no other host",
   },
   output: { flags: '--output <file>', status: 'replace this file atomically, instead of printing' },
   all: { flags: '--all', check: 'show every check, not only those that found a problem' },

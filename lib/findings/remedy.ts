@@ -104,6 +104,10 @@ export function remedySteps(given: Remedy): RemedyStep[] {
   });
 }
 
+export function hasCommand(given: Remedy, { command }: Command): boolean {
+  return flatSteps(given).some((step) => typeof step === 'object' && 'command' in step && step.command === command);
+}
+
 function hostOf(step: RemedyStep | undefined): string | undefined {
   return typeof step === 'object' && 'command' in step ? step.host : undefined;
 }
@@ -128,6 +132,7 @@ export function nodeNameCondition(node: string): string {
 
 export const reasonsPage = '/usr/share/doc/xcatha/docs/exit-reasons.md';
 export const rollbackCmd: Command = { command: 'xcatha-setup rollback' };
+export const syncCommand: Command = { command: 'xcatha-setup sync' };
 export const crmMonCommand: Command = { command: 'crm_mon -1rf' };
 
 export const isActiveCondition = 'xcatha-failover --is-active';
@@ -144,33 +149,6 @@ export const backupPrefix = '/root/xcat-before';
 
 /** Creates such a directory, and prints its name. Only root can read it, and each run gets a new one. */
 export const makeBackupDirectory = `mktemp -d ${backupPrefix}.$(date +%F).XXXX`;
-
-/**
- * An rsync to the same paths below `root` on `node`, which keeps there what it replaces. `rsync` has its other options, and `sources` are
- * shell words.
- * The commands in `before` run first, and have the backup directory in $old.
- */
-export function rsyncWithBackup(
-  rsync: string,
-  sources: string,
-  node: string,
-  before: readonly string[] = [],
-  root = '',
-): string {
-  const prepare = [`old=$(ssh -n ${shellWord(node)} ${makeBackupDirectory})`, ...before].join(' && ');
-  return `${prepare} && ${rsync} --backup --backup-dir="$old" ${sources} ${shellWord(`${node}:${root}/`)}`;
-}
-
-/**
- * Creates directories on `node` with the mode and owner that they have here, and leaves alone those that exist. rsync would either make a
- * new directory readable for all, or change the existing ones too. `directories` are arguments of tar, with parents before their children.
- * `condition` is tested on that node.
- */
-export function copyDirectoriesCommand(directories: string, node: string, condition?: string): string {
-  const extract = 'tar -xpP --skip-old-files';
-  const remote = condition ? `'${condition} && ${extract}'` : extract;
-  return `tar -chP --no-recursion --no-unquote ${directories} | ssh ${shellWord(node)} ${remote}`;
-}
 
 /** For a command that overwrites `paths`, which are shell words. It first copies them to a new directory in /root. */
 export function commandAfterBackup(paths: string, command: string, test = isActiveCondition): Command {

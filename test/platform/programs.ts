@@ -29,6 +29,7 @@ const base: readonly Package[] = [
       setfacl: '--remove-all --set-file',
     },
   },
+  { checkedIn: undefined, programs: { chpasswd: '-e', diff: '-U1', ssh: '-T -o' } },
   { checkedIn: 'policycoreutils 2.9', programs: { restorecon: '' } },
   {
     checkedIn: 'coreutils 8.30',

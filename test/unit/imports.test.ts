@@ -9,7 +9,7 @@ const layers: readonly (readonly string[])[] = [
   ['xcatha.ts'],
   ['lib/commands/cli', 'lib/commands/daemons'],
   ['lib/commands/backup'],
-  ['lib/commands/setup', 'lib/commands/check', 'lib/commands/failover'],
+  ['lib/commands/setup', 'lib/commands/check', 'lib/commands/failover', 'lib/commands/sync'],
   ['lib/commands/settings'],
   ['lib/features/features.ts'],
   // Adding a share pauses the site's units.

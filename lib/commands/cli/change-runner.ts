@@ -111,7 +111,7 @@ export class ChangeRunner {
   }
 
   /** Runs `work` as root, and while no other xcatha-setup runs on this node. @throws Refusal. */
-  exclusively(work: (stop: AbortSignal) => Promise<unknown>): Promise<unknown> {
+  exclusively<T>(work: (stop: AbortSignal) => Promise<T>): Promise<T> {
     if (process.getuid?.() !== 0) throw new Refusal(['this command changes the host and the cluster: run it as root']);
     const stop = this.session.catchInterruptions();
     return withSetupLock(() => work(stop));

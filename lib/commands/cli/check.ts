@@ -6,6 +6,7 @@ import { render, wrap } from '../../findings/render';
 import { valueIfKnown } from '../../inspection/fact';
 import { maskKeys } from '../../ocf/secrets';
 import {
+  allChecks,
   type CheckFacts,
   type CheckResult,
   checkGroups,
@@ -13,6 +14,7 @@ import {
   runChecks,
   worstExitCode,
 } from '../check/inspect';
+import { briefDifferences, isDifference } from './check-differences';
 import { addReadOnlyCommand } from './command';
 import { coloured, print, printToStderr, proseWidth, standardTerminal, type Terminal } from './terminal';
 
@@ -23,16 +25,18 @@ Exit codes: 0 all checks passed or do not apply to this node; 1 a warning, or a 
 /** Adds `check`, which tests this node and the pair against every rule and changes nothing. */
 export function addCheckCommand(program: Command): void {
   const description = 'check this node, the cluster and the shared data; changes nothing';
-  addReadOnlyCommand(program, 'check', description, exitCodes, async ({ json, all, verbose }) => {
+  addReadOnlyCommand(program, 'check', description, exitCodes, async ({ json, all, verbose }, ids) => {
+    const wrong = ids.find((id) => !allChecks.some((one) => one.id === id));
+    if (wrong !== undefined) throw new Error(`there is no check "${wrong}": xcatha-setup check --all lists the ids`);
     await awaitJoin(printToStderr);
     const facts = await gatherSiteFacts();
-    const results = runChecks(facts);
+    const results = runChecks(facts).filter(({ id }) => ids.length === 0 || ids.includes(id));
     const terminal = standardTerminal(process.stdout);
-    const shown = verbosityOf({ all, verbose });
+    const shown = verbosityOf({ all, verbose: verbose || ids.length > 0 });
     const text = json ? resultsAsJson(results, facts) : describeResults(withAdvice(results, facts), terminal, shown);
     print(maskKeys(text));
     return worstExitCode(results.map(({ severity }) => severity));
-  });
+  }).argument('[id...]', 'show only these checks, with all details');
 }
 
 function verbosityOf({ all, verbose }: Record<'all' | 'verbose', boolean | undefined>): Verbosity {
@@ -62,17 +66,34 @@ const foundLabel = '           found: ';
 /** Which checks are listed: `found`, those that have something to report; `all`; or `evidence`, all with their evidence. */
 export type Verbosity = 'found' | 'all' | 'evidence';
 
-/** Formats the results as text, by group, with evidence and advice for each fault, and a summary line. */
+/** What fits on a terminal of 24 lines, with the prompt. */
+const screenLines = 23;
+
+/**
+ * Formats the results as text, by group, with evidence and advice for each fault, and a summary line. If what was found does not fit on one
+ * screen, the differences between the hosts are only listed.
+ */
 export function describeResults(results: readonly Row[], terminal: Terminal, shown: Verbosity): string {
-  const lines = Object.entries(checkGroups).flatMap(([group, [heading]]) => {
-    const own = results.filter((result) => result.group === group && (shown !== 'found' || hasFound(result)));
-    if (own.length === 0) return [];
-    return [
-      coloured(terminal, 'bold', heading),
-      ...own.flatMap((result) => resultLines(withReferences(result, results), terminal, shown)),
-    ];
-  });
-  return `${[...lines, ...(lines.length > 0 ? [''] : []), summary(results, terminal)].join('\n')}\n`;
+  const textWith = (isBrief: (result: Row) => boolean): string => {
+    const lines = Object.entries(checkGroups).flatMap(([group, [heading]]) => {
+      const own = results
+        .filter((result) => result.group === group && (shown !== 'found' || hasFound(result)))
+        .map((result) => withReferences(result, results));
+      if (own.length === 0) return [];
+      return [
+        coloured(terminal, 'bold', heading),
+        ...own.filter((result) => !isBrief(result)).flatMap((result) => resultLines(result, terminal, shown)),
+        ...briefDifferences(
+          own.filter(isBrief),
+          (state) => coloured(terminal, colours[state], state.padEnd(8)),
+          proseWidth(terminal),
+        ),
+      ];
+    });
+    return [...lines, ...(lines.length > 0 ? [''] : []), summary(results, terminal)].join('\n');
+  };
+  const whole = textWith(() => false);
+  return `${shown === 'found' && whole.split('\n').length > screenLines ? textWith(isDifference) : whole}\n`;
 }
 
 /** Replaces each part that another check reports with a reference to that check. */

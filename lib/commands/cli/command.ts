@@ -93,15 +93,16 @@ export function addReadOnlyCommand(
   name: 'check' | 'status',
   description: string,
   exitCodes: string,
-  work: (flags: Options) => Promise<number>,
-): void {
-  addSubcommand(program, name, description)
+  work: (flags: Options, operands: readonly string[]) => Promise<number>,
+): Command {
+  const command = addSubcommand(program, name, description);
+  return command
     .addHelpText('after', exitCodes)
     .exitOverride((error) => process.exit(error.exitCode === 0 ? 0 : exitNotChecked))
-    .action(async (flags: Options) => {
+    .action(async () => {
       try {
         if (process.getuid?.() !== 0) throw new Error(`${name} ${needsRoot}`);
-        process.exitCode = await work(flags);
+        process.exitCode = await work(command.opts(), command.args);
       } catch (error) {
         printToStderr(errorText(error));
         process.exitCode = exitNotChecked;

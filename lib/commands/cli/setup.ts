@@ -19,6 +19,7 @@ import { addRestoreCommand } from './restore';
 import { addRetireCommand } from './retire';
 import { performSetup } from './setup-changes';
 import { addStatusCommand } from './status';
+import { addSyncCommand } from './sync';
 
 const examples = `
 Examples:
@@ -45,6 +46,8 @@ Examples:
   Show the active node and check the pair (see status --help and check --help for their exit codes):
     xcatha-setup status
     xcatha-setup check
+  Make the other host's files like this host's, where they keep the pair from being ready:
+    xcatha-setup sync
   Save the management node, and bring it back after the loss of the shared storage:
     xcatha-setup backup /var/backups/xcat
     xcatha-setup restore /var/backups/xcat
@@ -77,6 +80,7 @@ export function setupCommand(): Command {
   groupSetupOptions(addOptions(program, 'setup'), 'Every new pair needs:');
   // xCAT's xcatha.py needs this flag for what this program does by default.
   program.addOption(new Option('-s, --setup').hideHelp());
+  addSyncCommand(program);
   addRetireCommand(program);
   addRemoveCommands(program);
   addBackupCommand(program);

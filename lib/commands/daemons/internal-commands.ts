@@ -127,6 +127,11 @@ const roles: Readonly<Record<string, Role>> = {
     return (await import('./admit-command.js')).admitCommand(command, true, say, words);
   },
 
+  // Started through ssh, by xcatha-setup sync on the other host.
+  async sync({ write }) {
+    write(`\n${await (await import('../sync/remote.js')).answerSync(0)}\n`);
+  },
+
   // Started by a drill, to clean up if the drill is killed.
   async 'drill-guard'({ say }) {
     await (await import('../failover/drill/cleanup-unit.js')).cleanUpAfterDrill(say);

@@ -1,17 +1,17 @@
 import { isDeepStrictEqual } from 'node:util';
 import { countedList, type Finding, mergeFindings, ok, shortListText, unknown, warning } from '../../findings/finding';
-import { backupPrefix, type Remedy, remedy, remedyText } from '../../findings/remedy';
+import { type Remedy, remedy, syncCommand } from '../../findings/remedy';
 import { hashLimitMiB } from '../../host/files/fingerprint';
 import { isBelow } from '../../host/files/paths';
-import { shellWord } from '../../host/programs/shell-word';
 import { NotApplicable } from '../../inspection/fact';
 import { packaged } from '../../inspection/facts/unshared-paths';
+import { isAccountFile } from '../../resources/host-files/own-files';
 import type { FileUse } from '../../resources/host-files/scan';
 import { rootAccount } from '../../resources/host-files/unsettled';
 import { versionFile, xcatRoot } from '../../xcat/layout';
 import { groupBy } from '../../xcat/references/change';
 import { globMatcher, ignoreFile, isLoadedByService } from './compared-paths';
-import { directoryRemedies, fileRemedies, nonCopyRemedy } from './file-remedies';
+import { nonCopyRemedy } from './file-remedies';
 import type { Conflict } from './forecast';
 import { type SectionName, sharedStorageMarker } from './listing';
 import {
@@ -30,10 +30,12 @@ export interface DetailedFinding extends Finding {
   readonly details?: readonly string[];
   /** Why some files will be compared only with the next report. */
   readonly pending?: readonly string[];
+  /** The files and accounts that differ. */
+  readonly names?: readonly string[];
 }
 
-/** For how many differences a warning has commands, and how many each part of the note names. */
-const namedLimit = { warning: 8, note: 5 };
+/** How many differences each part of the note names. */
+const namedLimit = 5;
 
 /** Where xcatd loads plugins, table definitions and monitoring plugins from. */
 const isPlugin = globMatcher(
@@ -169,8 +171,9 @@ function fromTables(
     : compareSection(pair, section, isMeant);
 }
 
-/** A verdict is shown in the log, by `status`, and by `check` itself. */
-const adviceInVerdict = 'xcatha-setup check gives the commands';
+/** A digest and a time do not tell which host is right. */
+export const syncAdvice = remedy`on the host whose files are right, run ${syncCommand}`;
+const passwordAdvice = remedy`on the host where root has the right password, run ${{ command: 'xcatha-setup sync user:root' }}`;
 
 const notAll = 'not all files were compared';
 const gapAdvice = remedy`if this lasts, see ${{ command: 'journalctl -u xcatha-compare' }}; share a large tree with --share, or list it in ${ignoreFile}`;
@@ -214,51 +217,33 @@ function filesFinding(
       ? []
       : [`after a failover, ${afterFailover}`]),
   ];
-  const named = differences.slice(0, namedLimit.warning);
-  const choices = [
-    ...named.filter((one) => nonCopyRemedy(pair, one) === undefined).flatMap((one) => fileRemedies(pair, one)),
-    ...directories.slice(0, namedLimit.warning - named.length).flatMap((one) => directoryRemedies(pair, one)),
-  ];
+  const isCopyable = (one: Difference) => nonCopyRemedy(pair, one) === undefined;
+  const isForSync =
+    differences.some(isCopyable) ||
+    directories.length > 0 ||
+    conflicts.some(({ name }) => name === rootAccount || (name.startsWith('/') && !isAccountFile(name)));
   const steps = [
     ...(advice ? [advice] : []),
     ...new Set(differences.flatMap((one) => nonCopyRemedy(pair, one) ?? [])),
-    conflictRemedy(pair, conflicts),
-    // A verdict is logged, and has to fit into a node attribute.
-    ...(isForTakeover && choices.length > 0 ? [adviceInVerdict] : withUndoAdvice(choices)),
+    accountAdvice(conflicts),
+    isForSync ? syncAdvice : [],
     ignoreAdvice,
   ];
   const found = warning(
     { ...countedList(`files differ from ${other.node}`, texts), effect: effects.join('; ') },
     steps,
   );
-  return { ...mergeFindings(found, ...uncompared), pending };
+  const names = [...differences, ...directories, ...conflicts].map(({ name }) => name);
+  return { ...mergeFindings(found, ...uncompared), pending, names };
 }
 
 function conflictText({ name, reason }: Conflict): string {
   return `${nameText(name)} ${reason}`;
 }
 
-function conflictRemedy({ forecast }: Pair, conflicts: readonly Conflict[]): Remedy {
-  const names = conflicts.map(({ name }) => name);
-  const steps: Remedy[] = [];
-  if (names.some((name) => name.startsWith('/')))
-    steps.push('give each of these files the same content and owner on all nodes');
-  if (names.some((name) => !name.startsWith('/') && name !== rootAccount))
-    steps.push('give each of these accounts the same id on all nodes');
-  if (forecast && names.includes(rootAccount)) {
-    // The same password would get another salt on each host.
-    const { active, passive } = forecast;
-    const command = `getent shadow root | cut -d: -f1,2 | ssh ${shellWord(passive.node)} chpasswd -e`;
-    steps.push(
-      remedy`to give root on ${passive.node} the management node's password ${{ command, host: active.node }}`,
-    );
-  }
-  return steps;
-}
-
-function withUndoAdvice(choices: readonly Remedy[]): readonly Remedy[] {
-  if (!remedyText(choices).includes(backupPrefix)) return choices;
-  return [...choices, `a file that is replaced or removed stays in ${backupPrefix}.* on its host`];
+function accountAdvice(conflicts: readonly Conflict[]): Remedy {
+  const hasOtherId = conflicts.some(({ name }) => !name.startsWith('/') && name !== rootAccount);
+  return hasOtherId ? 'give each of these accounts the same id on all nodes' : [];
 }
 
 function modeText({ own, other }: Pair, { name, here, there }: Difference<number>): string {
@@ -268,7 +253,7 @@ function modeText({ own, other }: Pair, { name, here, there }: Difference<number
 }
 
 /** A name with a line end or an escape sequence must not disturb the output. */
-function nameText(name: string): string {
+export function nameText(name: string): string {
   return /\p{Cc}/u.test(name) ? JSON.stringify(name) : name;
 }
 
@@ -299,9 +284,9 @@ export function minorFileFinding(pair: Pair): DetailedFinding {
   const clashes = ofAccounts.map(conflictText);
   const gaps = new Set([rest, local, packages].flatMap((one) => [...one.gaps, ...one.pending]));
   const parts = [
-    ...(clashes.length > 0 ? [shortListText(clashes, namedLimit.note)] : []),
+    ...(clashes.length > 0 ? [shortListText(clashes, namedLimit)] : []),
     ...differenceNotes(pair, differences, 'files'),
-    ...(modes.length > 0 ? [shortListText(modes, namedLimit.note)] : []),
+    ...(modes.length > 0 ? [shortListText(modes, namedLimit)] : []),
     ...differenceNotes(pair, packages.differences, 'packages'),
     ...(unmatched.length > 0 ? [`lines of ${ignoreFile} that match nothing: ${shortListText(unmatched)}`] : []),
     ...[...gaps].map((gap) => `not all were compared: ${gap}`),
@@ -313,8 +298,9 @@ export function minorFileFinding(pair: Pair): DetailedFinding {
   return {
     ...ok(parts.join('; ')),
     remedy: [
-      ...(ofAccounts.length > 0 ? [conflictRemedy(pair, ofAccounts)] : []),
-      remedy`copy what the management node needs, and list the rest in ${ignoreFile}; to see each: ${{ command: 'xcatha-setup check --all' }}`,
+      accountAdvice(ofAccounts),
+      ofAccounts.some(({ name }) => name === rootAccount) ? passwordAdvice : [],
+      remedy`copy what the management node needs with xcatha-setup sync PATH, and list the rest in ${ignoreFile}; to see each: ${{ command: 'xcatha-setup check --all' }}`,
     ],
     details: [
       ...clashes,
@@ -334,7 +320,7 @@ function differenceNotes({ own, other }: Pair, all: readonly Difference[], what:
   };
   return Object.entries(byHeading).flatMap(([heading, some]) => {
     const names = byDirectory(some.map(({ name }) => nameText(name)));
-    return names.length > 0 ? `${what} ${heading}: ${shortListText(names, namedLimit.note)}` : [];
+    return names.length > 0 ? `${what} ${heading}: ${shortListText(names, namedLimit)}` : [];
   });
 }
 

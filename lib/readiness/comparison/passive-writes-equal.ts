@@ -4,7 +4,9 @@ import { changeStamp } from '../../host/files/fingerprint';
 import { tryParseJson } from '../../host/files/json';
 import { readLocalFile } from '../../host/files/local-file';
 import { isBelow } from '../../host/files/paths';
+import { withLockOrTimeout } from '../../host/lock';
 import { run } from '../../host/programs/run';
+import { locks } from '../../host/run-state';
 import { sharedStorage } from '../../host/storage/storage';
 import type { Deadline } from '../../ocf/deadline';
 import { tryCall } from '../../ocf/failure';
@@ -38,7 +40,7 @@ export async function withoutEqualFiles(
   deadline: Deadline,
 ): Promise<string[]> {
   const { key } = access;
-  const known = (tryParseJson(readLocalFile(equalFile)) ?? {}) as Record<string, string>;
+  const known = equalStamps();
   const files = paths.flatMap((path) => {
     const stats = tryCall(() => lstatSync(own(path)));
     return stats && changeStamp(stats) !== known[path] ? [{ path, size: stats.size, stamp: changeStamp(stats) }] : [];
@@ -55,9 +57,24 @@ export async function withoutEqualFiles(
   const mine = await cached('own-digests', readOwn, { key: keyedDigest(batch, key), maxSeconds: 300 });
   const shared = await sharedDigests(Object.keys(mine), access, deadline);
   const isEqual = (path: string) => mine[path] !== undefined && mine[path] === shared[path];
-  const equal = batch.filter(({ path }) => isEqual(path)).map(({ path, stamp }) => [path, stamp]);
-  if (equal.length > 0) await replaceFile(equalFile, JSON.stringify({ ...known, ...Object.fromEntries(equal) }), 0o600);
+  const equal = batch.filter(({ path }) => isEqual(path)).map(({ path, stamp }): Stamped => [path, stamp]);
+  if (equal.length > 0) await addEqualStamps(equal);
   return files.map(({ path }) => path).filter((path) => !isEqual(path));
+}
+
+type Stamped = readonly [path: string, stamp: string];
+
+function equalStamps(): Record<string, string> {
+  return (tryParseJson(readLocalFile(equalFile)) ?? {}) as Record<string, string>;
+}
+
+function addEqualStamps(files: readonly Stamped[]): Promise<void> {
+  return replaceFile(equalFile, JSON.stringify({ ...equalStamps(), ...Object.fromEntries(files) }), 0o600);
+}
+
+/** For files that have just been copied to the shared data. Throws system errors. */
+export function noteEqualFiles(files: readonly Stamped[], deadline: Deadline): Promise<void> {
+  return withLockOrTimeout(locks.listing, deadline, () => addEqualStamps(files));
 }
 
 /** The active node reads the files that this one cannot. Finds none if that does not answer either. */

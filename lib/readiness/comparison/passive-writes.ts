@@ -1,5 +1,4 @@
 import { lstatSync, readdirSync, rmSync, type Stats } from 'node:fs';
-import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { replaceFile } from '../../host/files/atomic-file';
 import { tryParseJson } from '../../host/files/json';
@@ -13,7 +12,7 @@ import { errnoName, tryCall } from '../../ocf/failure';
 import { dataSetInUse } from '../../xcat/attached-data';
 import { bootFileDirs } from '../../xcat/layout';
 import { xcatPackageFiles } from '../../xcat/packaged-files';
-import { loadCached, saveCached, stateDirectory } from '../cache';
+import { loadCached, saveCached } from '../cache';
 import { globMatcher } from './compared-paths';
 import type { PassiveWrites } from './listing';
 import { type SharedAccess, withoutEqualFiles } from './passive-writes-equal';
@@ -22,8 +21,6 @@ import { type CachedResult, cacheResult } from './tracked-files';
 // On a passive node, /install and the other shared paths are its own directories, which the shared data covers at a takeover. They may hold
 // millions of files, so each run searches for a moment, and the next one continues. After a takeover, one more pass searches below the cover.
 
-/** The files that were found, for rsync. */
-export const passiveWritesFile = join(stateDirectory, 'written');
 /** Exists while there are findings, so that a later set-up and a reboot do not hide them. */
 const sinceFile = '/var/lib/xcatha/own-copy-since.json';
 const foundLimit = 20_000;
@@ -87,12 +84,16 @@ export async function findPassiveWrites(
   const progress = withinLimit({ ...searched, coveredAt });
   const { found, isSearched, gap } = progress;
   await saveCached('own-copy', progress);
-  if (found.join() !== former.found.join()) await replaceFile(passiveWritesFile, found.join('\0'), 0o600);
   const isKept = Object.keys(kept).length > 0;
   if (found.length > 0 && !isKept) await replaceFile(sinceFile, JSON.stringify(since), 0o600);
   if (found.length === 0 && isKept && isSearched && !attached) resetPassiveWrites();
   const hasBootFiles = found.some((path) => isBelow(path, bootFileDirs));
   return { files: found.slice(0, namedLimit), count: found.length, hasBootFiles, isSearched, gap };
+}
+
+/** All files that the search has found so far. */
+export function passiveWrites(): readonly string[] {
+  return loadCached<Progress>('own-copy')?.found ?? [];
 }
 
 /** Searches for this run's slice of time, and drops the earlier findings that are gone or no longer count. */

@@ -11,10 +11,7 @@ export const isActiveFlag = '--is-active';
 const guard = `/usr/sbin/xcatha-failover ${isActiveFlag}`;
 const siteUnits = '/etc/systemd/system';
 
-/** Stands for the part of a command that may hold a password. */
-export const redactionMarker = '...';
-
-/** A line to write, and where. It may have a `redactionMarker`. */
+/** A line or the beginning of a command to write, and where. */
 export interface ScheduleEdit {
   readonly where: string;
   readonly line: string;
@@ -37,7 +34,7 @@ export interface ScheduleEntry {
   readonly commands: readonly string[];
   /** The directories that the crontab sets as PATH. */
   readonly searchPath?: readonly string[] | undefined;
-  /** A crontab's line, which may have a `redactionMarker`. */
+  /** A crontab's line, unless it may hold a password. */
   readonly line?: string | undefined;
   /** What makes it run on the active node only. */
   readonly guarding: ScheduleEdit;
@@ -103,23 +100,41 @@ function linesOf({ file, owner, syntax }: Crontab, text: string): ScheduleEntry[
         name: `${user} ${command.replace(/\s+/g, ' ')}`,
         user,
         searchPath,
-        guarding: {
-          where: owner === undefined || owner === 'root' ? `replace ${place} with` : `move ${place} to /etc/cron.d as`,
-          line: `${times} ${owner === 'root' ? '' : 'root '}${guardedCommand(command, user)}`,
-        },
+        guarding: mayBeShown(command) ? guardedLine(place, owner, times, user, command) : guardedStart(place, user),
         commands: code.includes('$?') ? [code] : (code.match(listItem) ?? []),
-        line: `${times} ${owner ? '' : `${user} `}${withoutPasswords(command)}`,
+        line: mayBeShown(command) ? `${times} ${owner ? '' : `${user} `}${command}` : undefined,
       },
     ];
   });
 }
 
+function guardedLine(
+  place: string,
+  owner: string | undefined,
+  times: string,
+  user: string,
+  command: string,
+): ScheduleEdit {
+  return {
+    where: owner === undefined || owner === 'root' ? `replace ${place} with` : `move ${place} to /etc/cron.d as`,
+    line: `${times} ${owner === 'root' ? '' : 'root '}${guardedCommand(command, user)}`,
+  };
+}
+
+/** For a command that is not shown. A line with a part left out would be pasted as it is. */
+function guardedStart(place: string, user: string): ScheduleEdit {
+  if (user === 'root') return { where: `in ${place}, insert before the command`, line: `${guard} || exit 0;` };
+  return {
+    where: `make ${place} a job of root in /etc/cron.d, with its command in quotes after`,
+    line: `${guard} && runuser -l ${shellWord(user)} -c`,
+  };
+}
+
 /** A user's command in the form that runs on the active node only. It is for root, because nobody else can ask whether the node is active. */
 function guardedCommand(command: string, user: string): string {
-  const shown = withoutPasswords(command);
-  if (user !== 'root') return `${guard} && runuser -l ${shellWord(user)} -c ${shellWord(shown)}`;
+  if (user !== 'root') return `${guard} && runuser -l ${shellWord(user)} -c ${shellWord(command)}`;
   const isList = /;|\|\||&\s/.test(command.replaceAll('&&', ''));
-  return isList ? `${guard} || exit 0; ${shown}` : `${guard} && ${shown}`;
+  return isList ? `${guard} || exit 0; ${command}` : `${guard} && ${command}`;
 }
 
 /** None of their options takes a password. */
@@ -127,15 +142,13 @@ const harmlessProgram = /(^|\/)(tabprune|tabdump|dumpxCATdb|updatenode|xdcp|xcat
 const plainWord = /^[\w./~,+-]+$/;
 const pathOrRedirection = /^(\d?>>?|\d>&\d|(\d?>>?)?\/[\w./*+-]*)$/;
 
-/** Any argument may be a password, so a command is shown whole only if all are known to be harmless. Otherwise only its program is. */
-function withoutPasswords(command: string): string {
+/** Any argument may be a password, so a command is shown only if all are known to be harmless. */
+function mayBeShown(command: string): boolean {
   const calls = command.split(/&&|\|\|?|;/).map((call) => call.trim().split(/\s+/));
   const isHarmless = ([program = '', ...words]: readonly string[]) =>
     plainWord.test(program) &&
     words.every((word) => pathOrRedirection.test(word) || (harmlessProgram.test(program) && plainWord.test(word)));
-  if (calls.every(isHarmless)) return command;
-  const first = calls[0]?.[0] ?? '';
-  return plainWord.test(first) ? `${first} ${redactionMarker}` : redactionMarker;
+  return calls.every(isHarmless);
 }
 
 function assignmentIn(line: string): [name: string, value: string][] {

@@ -20,7 +20,7 @@ import type { Job } from './jobs';
 import type { HostListing } from './listing';
 import { ignoreAdvice, type Pair } from './pair';
 import { routeLimit } from './scan';
-import { redactionMarker, type ScheduleEdit } from './schedules';
+import type { ScheduleEdit } from './schedules';
 
 // What the hosts report that is no file to compare: kernel settings, routes, the time service's answer, and jobs.
 
@@ -169,7 +169,7 @@ export function passiveJobFindings(jobs: readonly Job[], where = ''): Finding[] 
 }
 
 function editRemedy({ where, line }: ScheduleEdit): Remedy {
-  return remedy`${where}${line.includes(redactionMarker) ? ` (keep your command in place of ${redactionMarker})` : ''}: ${{ command: line, isFileLine: true }}`;
+  return remedy`${where}: ${{ command: line, isFileLine: true }}`;
 }
 
 /** A job that the other host lacks, or has in another form. */

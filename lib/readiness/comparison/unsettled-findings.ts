@@ -3,14 +3,13 @@ import { type Remedy, remedy } from '../../findings/remedy';
 import { shellWord } from '../../host/programs/shell-word';
 import { bootId } from '../../host/run-state';
 import type { Deadline } from '../../ocf/deadline';
-import { replacedDirectory } from '../../resources/host-files/host-record';
-import { type Choice, choiceFile, type Report, type Unsettled } from '../../resources/host-files/report';
+import type { Report, Unsettled } from '../../resources/host-files/report';
 import { rootAccount } from '../../resources/host-files/unsettled';
 import { ignoreFile } from './compared-paths';
 import { readHeaders } from './report';
 
-/** For how many files a finding has commands. */
-const namedLimit = { diff: 3, choice: 20 };
+/** How many names a command has. */
+const namedLimit = 20;
 
 /** For the active node: its files and accounts that are not the management node's, or that it cannot save. */
 export function unsettledFindings({ unsettled, isUnchecked, failure }: Report): Finding[] {
@@ -27,28 +26,20 @@ export function unsettledFindings({ unsettled, isUnchecked, failure }: Report): 
 }
 
 function unsettledRemedy(all: readonly Unsettled[], forErrors: string): Remedy {
-  const printable = all.filter(({ name }) => !/[\p{Cc}\p{Cs}]/u.test(name));
-  const diffs = printable
-    .filter(({ savedCopy, choices }) => savedCopy && choices.length > 0)
-    .slice(0, namedLimit.diff)
-    .map(({ name, savedCopy = '' }) => {
-      const command = `diff -uN ${shellWord(name)} ${shellWord(savedCopy)}`;
-      return remedy`to see how ${name} differs: ${{ command }}`;
-    });
-  const choose = (choice: Choice, introduction: string): Remedy => {
-    const chosen = printable.filter(({ choices }) => choices.includes(choice)).slice(0, namedLimit.choice);
-    if (chosen.length === 0) return [];
-    const command = `printf '%s\\n' ${chosen.map(({ name }) => shellWord(name)).join(' ')} >> ${shellWord(choiceFile(choice))}`;
-    return remedy`${introduction}: ${{ command }}`;
-  };
+  const kept = all.filter(({ name, choices }) => choices.includes('keep') && !/[\p{Cc}\p{Cs}]/u.test(name));
+  const keep = `xcatha-setup sync ${kept
+    .slice(0, namedLimit)
+    .map(({ name }) => shellWord(name))
+    .join(' ')}`;
   return [
-    ...(all.some(({ choices }) => choices.length === 0) ? [forErrors] : []),
-    ...diffs,
-    ...(all.some(({ name }) => !name.startsWith('/') && name !== rootAccount)
-      ? ["give each account the management node's id here"]
-      : []),
-    choose('take', `to take the management node's version, and keep a copy of this host's in ${replacedDirectory}`),
-    choose('keep', "to make this host's version the management node's"),
+    all.some(({ choices }) => choices.length === 0) ? forErrors : [],
+    all.some(({ name }) => !name.startsWith('/') && name !== rootAccount)
+      ? "give each account the management node's id here"
+      : [],
+    all.some(({ choices }) => choices.includes('take'))
+      ? remedy`to see the difference, and take the management node's version: ${{ command: 'xcatha-setup sync --from-saved' }}`
+      : [],
+    kept.length > 0 ? remedy`to make this host's version the management node's: ${{ command: keep }}` : [],
     `if the difference is intended, list it in ${ignoreFile}`,
   ];
 }

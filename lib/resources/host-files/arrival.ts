@@ -107,7 +107,10 @@ export class Arrival {
 }
 
 /** Deletions come first, and the innermost of them first. Then each directory precedes its files. */
-function inOrderOfInstalling(paths: readonly string[], stateOf: (path: string) => FileState | undefined): string[] {
+export function inOrderOfInstalling(
+  paths: readonly string[],
+  stateOf: (path: string) => FileState | undefined,
+): string[] {
   const byDepth = paths.toSorted((one, other) => parentDirs(one).length - parentDirs(other).length);
   return [...byDepth.filter((path) => !stateOf(path)).reverse(), ...byDepth.filter(stateOf)];
 }

@@ -28,6 +28,9 @@ import type { FileState } from './file-state';
 
 const { O_CREAT, O_DIRECTORY, O_EXCL, O_NOFOLLOW, O_RDONLY, O_WRONLY } = constants;
 
+/** The content of a file, or a function that writes it to a descriptor. */
+type Content = Buffer | ((file: number) => void);
+
 /** Writes files on this host, each in one step, and never through a link: some of the directories belong to users. */
 export class Installer {
   private readonly accounts = localAccounts();
@@ -37,7 +40,7 @@ export class Installer {
   constructor(private readonly deadline: Deadline) {}
 
   /** Gives a path this state, with `bytes` as the content of a file. @throws Error; Failure as runOk. */
-  async install(path: string, state: FileState, bytes: Buffer | undefined): Promise<void> {
+  async install(path: string, state: FileState, bytes: Content | undefined): Promise<void> {
     await inDirectoryOf(path, async (place) => {
       const old = lstatSync(onDisk(place), { throwIfNoEntry: false });
       if (old?.isDirectory() && state.kind === 'directory') return this.setAttributes(place, path, state);
@@ -69,7 +72,7 @@ export class Installer {
     await inDirectoryOf(path, async (place) => tryCall(() => removeEntry(place), 'ENOTEMPTY'));
   }
 
-  private async create(place: string, path: string, state: FileState, bytes: Buffer | undefined): Promise<void> {
+  private async create(place: string, path: string, state: FileState, bytes: Content | undefined): Promise<void> {
     if (state.kind === 'link') {
       symlinkSync(onDisk(state.content), place);
       lchownSync(place, this.idOf('user', state.user), this.idOf('group', state.group));
@@ -80,14 +83,15 @@ export class Installer {
   }
 
   /** With `bytes`, it creates the file. */
-  private async setAttributes(place: string, path: string, state: FileState, bytes?: Buffer): Promise<void> {
+  private async setAttributes(place: string, path: string, state: FileState, bytes?: Content): Promise<void> {
     const file = openSync(
       onDisk(place),
       O_NOFOLLOW | (bytes ? O_WRONLY | O_CREAT | O_EXCL : O_RDONLY | O_DIRECTORY),
       0o600,
     );
     try {
-      if (bytes) writeFileSync(file, bytes);
+      if (typeof bytes === 'function') bytes(file);
+      else if (bytes) writeFileSync(file, bytes);
       fchownSync(file, this.idOf('user', state.user), this.idOf('group', state.group));
       const acl = state.acl?.map((entry) =>
         entry.replace(/(user|group):([^:]+):/, (_all, kind, name) => `${kind}:${this.idOf(kind, name)}:`),

@@ -32,7 +32,7 @@ export interface Unsettled {
 
 export type Choice = 'keep' | 'take';
 
-/** The administrator appends the names of unsettled files to this file. The next run consumes it. */
+/** `xcatha-setup sync` appends the names of unsettled files to this file. The next run consumes it. */
 export function choiceFile(choice: Choice): string {
   return choice === 'keep' ? runFiles.keepOwnFiles() : runFiles.takeSavedFiles();
 }

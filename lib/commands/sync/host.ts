@@ -1,0 +1,179 @@
+import { appendFileSync, lstatSync, mkdirSync, readFileSync, realpathSync, rmSync, statSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { type Accounts, localAccounts } from '../../host/accounts';
+import { changeStamp } from '../../host/files/fingerprint';
+import { readLocalFile } from '../../host/files/local-file';
+import { onDisk } from '../../host/files/lossless-text';
+import { isBelow, parentDirs } from '../../host/files/paths';
+import { runOk } from '../../host/programs/run';
+import { Deadline } from '../../ocf/deadline';
+import { errorText } from '../../ocf/failure';
+import { mayHang } from '../../readiness/comparison/scan';
+import { digestOf, type FileState, LocalFiles, limitBytes, versionOf } from '../../resources/host-files/file-state';
+import { Installer } from '../../resources/host-files/install';
+import { withHostFilesLock } from '../../resources/host-files/own-files';
+import { type Choice, choiceFile, readLastRun, settleInChild, type Unsettled } from '../../resources/host-files/report';
+import { Store } from '../../resources/host-files/store';
+import { attachedPaths, dataSetInUse } from '../../xcat/attached-data';
+import type { Input } from './input';
+
+// What `xcatha-setup sync` reads and changes on one host. The other host runs this through remote.ts.
+
+const stepMs = 120_000;
+/** For a copy, which may be of an image. */
+export const copyMs = 24 * 3600_000;
+/** Of the files whose difference a plan shows. */
+const textLimit = { files: 20, bytes: 256 * 1024 };
+
+/** What a host has at a path. */
+export interface Entry {
+  /** Undefined if it has nothing. */
+  readonly state?: FileState | undefined;
+  readonly size: number;
+  readonly modified: number;
+  readonly stamp: string;
+  /** Only of a text that every user may read. Any other file may be a secret. */
+  readonly text?: string | undefined;
+  /** Why the path cannot be used. It follows the path in a sentence. */
+  readonly obstacle?: string | undefined;
+}
+
+export interface HostView {
+  readonly entries: Readonly<Record<string, Entry>>;
+  readonly accounts: Accounts;
+  /** A digest of the hash of root's password. */
+  readonly password: string;
+  /** The conflicts of the active node, each with the management node's version. */
+  readonly unsettled: readonly (Unsettled & { readonly saved: Entry })[];
+}
+
+/** A path that gets a new state, or is deleted. */
+export interface Change {
+  readonly path: string;
+  readonly state?: FileState | undefined;
+  readonly size: number;
+  /** The version that the plan has shown. No other is replaced. */
+  readonly replaces: string;
+}
+
+/** Where this host has a path. The active node may have a shared one behind a link. */
+export function placeOf(path: string): string {
+  const top = attachedPaths().find((one) => isBelow(path, [one.path]))?.path;
+  return top === undefined ? path : realpathSync(top) + path.slice(top.length);
+}
+
+/** The network storage that is not xCAT's shared data. */
+export function otherStorage(): string[] {
+  const shared = attachedPaths().map(({ path }) => placeOf(path));
+  const mounts = mayHang({ directory: undefined, shared: [] });
+  return mounts.filter((mount) => !shared.some((place) => isBelow(place, [mount])));
+}
+
+/** Changes nothing. @throws Failure as runOk; system errors. */
+export async function viewHost(paths: readonly string[]): Promise<HostView> {
+  const files = new LocalFiles(otherStorage());
+  await files.read(paths.map(placeOf), Deadline.in(copyMs));
+  let texts = 0;
+  const entryOf = (place: string): Entry => {
+    const [state, obstacle] = [files.state(place), obstacleAt(place, files)];
+    if (!state || obstacle) return { ...nothing, obstacle };
+    const mayBeShown = state.kind === 'file' && parentDirs(place).every((one) => statSync(onDisk(one)).mode & 0o001);
+    return readEntry(place, state, mayBeShown && texts++ < textLimit.files);
+  };
+  return {
+    entries: Object.fromEntries(paths.map((path) => [path, entryOf(placeOf(path))])),
+    accounts: localAccounts(),
+    password: digestOf(rootPassword()),
+    unsettled: unsettledHere(),
+  };
+}
+
+const nothing: Entry = { size: 0, modified: 0, stamp: '' };
+
+function obstacleAt(place: string, files: LocalFiles): string | undefined {
+  if (files.isElsewhere(place)) return 'is on network storage';
+  if (!files.isDirect(place)) return 'leads through a link';
+  return files.errors.has(place) ? `cannot be read (${errorText(files.errors.get(place))})` : undefined;
+}
+
+function readEntry(place: string, state: FileState, mayBeShown: boolean): Entry {
+  const stats = lstatSync(onDisk(place));
+  const isPublic = mayBeShown && (state.mode & 0o004) !== 0 && stats.size <= textLimit.bytes;
+  const bytes = isPublic ? readFileSync(onDisk(place)) : undefined;
+  const text = bytes && !bytes.includes(0) && digestOf(bytes) === state.content ? bytes.toString() : undefined;
+  return { state, size: stats.size, modified: stats.mtimeMs, stamp: changeStamp(stats), text };
+}
+
+function unsettledHere(): HostView['unsettled'] {
+  const directory = dataSetInUse()?.directory;
+  const all = readLastRun()?.unsettled ?? [];
+  if (directory === undefined || all.length === 0) return [];
+  const store = new Store(directory);
+  return all.map((one) => {
+    const { state } = store.index.files[one.name] ?? {};
+    const saved = state?.kind === 'file' ? readEntry(store.contentFile(state), state, true) : { ...nothing, state };
+    return { ...one, saved };
+  });
+}
+
+/** Makes the changes in order, each in one step. `input` has the contents of the files. @throws Error that names the path. */
+export async function changeFiles(changes: readonly Change[], backups: string, input: Input): Promise<void> {
+  const installer = new Installer(Deadline.in(copyMs));
+  const storage = otherStorage();
+  for (const { path, state, size, replaces } of changes) {
+    const place = placeOf(path);
+    const replace = async (content?: Buffer | ((file: number) => void)) => {
+      const files = new LocalFiles(storage);
+      await files.read([place], Deadline.in(stepMs));
+      const present = files.state(place);
+      if (versionOf(present) !== replaces) throw new Error('it has changed since the plan was made');
+      if (present && present.kind !== 'directory') await keep(place, join(backups, path));
+      await (state ? installer.install(place, state, content) : installer.remove(place));
+    };
+    try {
+      // A file of this size never moves, and a start must not wait for the lock while it arrives.
+      if (state?.kind === 'file' && size > limitBytes) await replace((file) => input.copyTo(file, size));
+      else {
+        const bytes = state?.kind === 'file' ? input.read(size) : undefined;
+        if (bytes && digestOf(bytes) !== state?.content) throw new Error('its source has changed meanwhile');
+        await withHostFilesLock(Deadline.in(stepMs), () => replace(bytes));
+      }
+    } catch (error) {
+      throw new Error(`${path}: ${errorText(error)}`);
+    }
+  }
+}
+
+/** The copy is on the disk before the file is replaced. @throws Failure as runOk; system errors. */
+async function keep(place: string, copy: string): Promise<void> {
+  mkdirSync(dirname(copy), { recursive: true, mode: 0o700 });
+  try {
+    await runOk('cp', ['--archive', '--no-target-directory', '--', place, copy], { timeoutMs: copyMs });
+    await runOk('sync', ['--file-system', dirname(copy)], { timeoutMs: copyMs });
+  } catch (error) {
+    rmSync(copy, { force: true });
+    throw error;
+  }
+}
+
+/** The hash in /etc/shadow. */
+export function rootPassword(): string {
+  return /^root:([^:\n]*)/m.exec(readLocalFile('/etc/shadow') ?? '')?.[1] ?? '';
+}
+
+/** The same password would get another salt on each host, so the hash is copied. @throws Failure as runOk. */
+export async function setRootPassword(hash: string, backups: string): Promise<void> {
+  await keep('/etc/shadow', join(backups, '/etc/shadow'));
+  await runOk('chpasswd', ['-e'], { input: `root:${hash}\n` });
+}
+
+/** Decides conflicts of the active node, and waits for the result. A saved version that loses is kept. @throws Error. */
+export async function decideConflicts(choice: Choice, names: readonly string[], backups: string): Promise<void> {
+  const open = () => readLastRun()?.unsettled.filter(({ name }) => names.includes(name)) ?? [];
+  for (const { name, savedCopy } of open())
+    if (choice === 'keep' && savedCopy) await keep(savedCopy, join(backups, `${name}.saved`));
+  appendFileSync(choiceFile(choice), names.map((name) => `${name}\n`).join(''));
+  const failure = await settleInChild('save', Deadline.in(stepMs));
+  const [left] = open();
+  if (failure || left) throw new Error(failure ?? `${left?.name} ${left?.reason}`);
+}
