@@ -99,6 +99,7 @@ export const extended: readonly string[] = [
   'cluster/refusals',
   'cluster/remove',
   'cluster/switching',
+  'cluster/sync',
   // Rare changes to a pair. cluster/adoption adds and retires an address.
   'cluster/address-change',
   'cluster/changed-parameters',

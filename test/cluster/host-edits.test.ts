@@ -64,7 +64,7 @@ test("the second host's plan names each edit", async (t) => {
 
 test('the second host is not ready, and check names each edit and a write on the passive node', async (t) => {
   await mn2.writeFile('/install/rocky.iso', 'sent to the wrong host\n');
-  t.match(await becomes(t, mn1, 'not-ready'), /nodes\.conf.*xcatha-setup check gives the commands/s);
+  t.match(await becomes(t, mn1, 'not-ready'), /nodes\.conf.*xcatha-setup sync/s);
   const found = await check(mn1);
   const evidenceOf = (wanted: string) => found.find(({ id }) => id === wanted)?.evidence;
   const { stdout: whole } = await mn1.exec(['xcatha-setup', 'check', '--all'], limit);

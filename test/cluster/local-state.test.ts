@@ -1,6 +1,5 @@
 import { type Test, test } from 'tap';
 import type { LabNode } from '../lab';
-import { commandsMatching } from '../lab/command-lines';
 import { waitUntil } from '../lab/processes';
 import { check } from './support/check-results';
 import { Site } from './support/site';
@@ -56,62 +55,6 @@ async function isActive(node: LabNode): Promise<string> {
   return `${code}${stdout}${stderr}`;
 }
 
-/** Types a command into an interactive shell, and returns its exit code. */
-async function paste(node: LabNode, command: string): Promise<number> {
-  return (await node.exec(['bash', '--norc', '-i'], { input: `${command}\n` })).code;
-}
-
-/** What the printed commands have kept on a node: the mode of each directory, with the text of its file. */
-async function backups(node: LabNode): Promise<string[]> {
-  const list = `for one in /root/xcat-before.*; do find $one -type f ! -name mode-and-owner -printf "$(stat -c %a $one) " -exec cat {} ';'; done`;
-  return (await node.run(['sh', '-c', list])).trim().split('\n').sort();
-}
-
-/** mn2 is active, and has the management node's ssh key, which mn1 does not accept. Returns the command for mn1's own copy. */
-async function copiesAsPrinted(t: Test): Promise<string> {
-  const [differing, added, stray] = ["the site's!", 'added', 'stray'].map((name) => `/etc/rsyslog.d/${name}.conf`);
-  for (const node of [mn2, mn1]) {
-    // No copy is offered for a file that names a host.
-    await node.writeFile(differing, `local1.* /var/log/${node === mn1 ? 'old' : 'new'}\n`);
-    await node.writeFile('/install/notes', `by ${node.name}\n`);
-  }
-  for (const path of [added, stray]) await mn2.writeFile(path, '# new\n');
-  let output = '';
-  const namesAll = async () => {
-    output = (await mn2.exec(['xcatha-setup', 'check'], { timeoutMs: 300_000 })).stdout;
-    return output.includes('.conf differs on mn1') && output.includes('unshare');
-  };
-  await waitUntil(namesAll, 300_000, 'check names the files');
-  t.comment(output);
-  const [copy, addition, removal, transfer] = [
-    /rsync -.*the site.* mn1:/s,
-    /rsync -.*added/s,
-    /mv -v.*stray/s,
-    /unshare/,
-  ].map((pattern) => commandsMatching(output, pattern)[0]);
-  for (const [command, node, other] of [
-    [copy, mn2, mn1],
-    [addition, mn2, mn1],
-    [removal, mn2, mn1],
-    [transfer, mn1, mn2],
-  ] as const) {
-    t.notMatch(command, /^.{101}/m);
-    await paste(other, command);
-    t.equal(await paste(node, command), 0, command);
-    await paste(node, command);
-  }
-  for (const node of [mn1, mn2]) {
-    t.equal(await node.readFile(differing), 'local1.* /var/log/new\n');
-    t.equal(await node.readFile(added), '# new\n');
-    t.equal((await node.exec(['test', '-e', stray])).code, 1);
-  }
-  t.equal(await mn2.readFile('/install/notes'), 'by mn1\n');
-  t.strictSame(await backups(mn1), ['700 local1.* /var/log/old']);
-  t.strictSame(await backups(mn2), ['700 # new', '700 by mn2']);
-  t.equal(await paste(mn2, 'cp -a /root/xcat-before.*/install/notes /install/notes'), 0);
-  return transfer;
-}
-
 function settle(): Promise<string> {
   return mn2.run(['crm_resource', '--wait', '--timeout=180s'], { timeoutMs: 200_000 });
 }
@@ -128,16 +71,6 @@ test("a pair is set up, and a client knows each host's own ssh key", async (t) =
     await node.run(['systemctl', '--quiet', 'enable', '--now', 'ssh', 'chrony']);
     const key = await node.readFile('/etc/ssh/ssh_host_ed25519_key.pub');
     known.push(`${node === mn1 ? `${vip},` : ''}${node.address} ${key}`);
-  }
-  for (const [from, to] of [
-    [mn1, mn2],
-    [mn2, mn1],
-  ]) {
-    await to.run(['tee', '-a', '/root/.ssh/authorized_keys'], { input: await from.readFile('/root/.ssh/id_rsa.pub') });
-    await from.writeFile(
-      '/root/.ssh/known_hosts',
-      `${to.name} ${await to.readFile('/etc/ssh/ssh_host_ed25519_key.pub')}`,
-    );
   }
   await outside.run(['tee', '/root/known'], { input: known.join('\n') });
   before = await ownFiles();
@@ -215,12 +148,8 @@ test('after a move the host keys are the same, and compute nodes get the time', 
   await mn2.run(['systemctl', 'restart', 'ssh', 'xcatha-ssh.socket']);
   t.equal(await login(site.lab.vip), 'mn2');
 
-  const transfer = await copiesAsPrinted(t);
-
   await site.move('mn1');
   await settle();
-  for (const node of [mn1, mn2]) t.equal(await paste(node, transfer), 1, 'after a move, the command refuses');
-  t.equal(await mn1.readFile('/install/notes'), 'by mn2\n', 'the recovered file stays');
   t.equal(await mn2.readFile(chronyConf), own, 'the passive node has its own configuration again');
   const keepsTime = async () => (await mn2.exec(['chronyc', 'accheck', '10.88.0.11'])).stdout.includes('Access denied');
   await waitUntil(keepsTime, 120_000, 'and its time service runs with it');

@@ -3,6 +3,7 @@ import type { LabNode } from '../lab';
 import { commandsMatching } from '../lab/command-lines';
 import { waitUntil } from '../lab/processes';
 import { check } from './support/check-results';
+import { allowRootSsh } from './support/root-ssh';
 import { Site } from './support/site';
 import { statusOn } from './support/status-text';
 
@@ -135,10 +136,9 @@ test('the former host is ready when it returns, and an edit that only it has mov
 test("root's password moves once the printed command has given the hosts the same hash", async (t) => {
   for (const node of [mn2, mn1]) await run(node, 'echo root:Same | chpasswd');
   await check(mn2);
-  const [command] = commandsMatching(await output(mn1, 'xcatha-setup check'), /chpasswd/);
-  // The hosts have no ssh between them.
-  await run(mn1, `ssh() { { echo "$2 $3 <<'END'"; cat; echo END; } >"/shared/for-$1"; }; ${command}`);
-  await run(mn2, 'sh /shared/for-mn2');
+  const [command] = commandsMatching(await output(mn1, 'xcatha-setup check'), /^ +xcatha-setup sync/);
+  await allowRootSsh(site);
+  await run(mn1, `${command} --yes`);
   await assertNoDifference(t, mn2);
 });
 
@@ -159,10 +159,10 @@ test('a file that was edited on both hosts refuses a move, and after a takeover 
   const { code, stdout } = await mn2.exec(['xcatha-setup', 'status']);
   t.comment(stdout);
   t.equal(code, 1);
-  const paste = (pattern: RegExp) => shell(mn2, commandsMatching(stdout, pattern)[0] ?? 'false');
-  t.match((await paste(/diff -u/)).stdout, /^-on-mn2\n\+on-mn1$/m);
-  t.match(await paste(/take-saved/), { code: 0 });
-  await waitUntil(async () => /on-mn1\n$/.test(await mn2.readFile(slurmConf)), timeoutMs, 'the file is taken');
+  const [take] = commandsMatching(stdout, /--from-saved/);
+  t.match(await output(mn2, `${take} --dry-run`), /-on-mn2\n +\+on-mn1$/m);
+  await run(mn2, `${take} --yes`);
+  t.match(await mn2.readFile(slurmConf), /on-mn1\n$/);
   await assertNodeHas(t, mn2);
   t.match(await output(mn2, `cat /var/lib/xcatha/replaced-files/*${slurmConf}`), 'on-mn2');
 });
@@ -178,7 +178,7 @@ test('code with which xcatd does not start is put back', async (t) => {
   const { code, stdout } = await mn1.exec(['xcatha-setup', 'status']);
   t.equal(code, 1);
   t.match(stdout, /\.pm\s+was\s+put\s+back/);
-  t.match(await shell(mn1, commandsMatching(stdout, /keep-own/)[0] ?? 'false'), { code: 0 });
+  t.match(await shell(mn1, `${commandsMatching(stdout, /^ +xcatha-setup sync \//)[0]} --yes`), { code: 0 });
   await waitUntil(async () => !/put back/.test((await statusOn(mn1)).stdout), timeoutMs, 'the report ends');
   await move(t, mn1);
   t.equal(await output(mn2, `cat ${file}`), before);

@@ -29,7 +29,6 @@ const base: readonly Package[] = [
       setfacl: '--remove-all --set-file',
     },
   },
-  { checkedIn: undefined, programs: { chpasswd: '-e', diff: '-U1', ssh: '-T -o' } },
   { checkedIn: 'policycoreutils 2.9', programs: { restorecon: '' } },
   {
     checkedIn: 'coreutils 8.30',
@@ -282,6 +281,8 @@ const unchecked: Package = {
   checkedIn: undefined,
   programs: {
     'getent hostname ldd locale rpcinfo xfs_info': '',
+    chpasswd: '-e',
+    diff: '-U1',
     'in.tftpd': '-l -m -s -v --address',
     // EL8's package has only the first name, for the variant that uses nftables.
     'iptables-save iptables-legacy-save iptables-nft-save': '-t',
@@ -292,6 +293,7 @@ const unchecked: Package = {
     perl: '-I -e',
     'postgresql-setup': '--initdb',
     sh: launcher('-c'),
+    ssh: '-T -o',
     sss_cache: '-G -U',
     // Package managers, and Debian's own programs.
     'apt-config': '',

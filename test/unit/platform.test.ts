@@ -22,7 +22,6 @@ const passesOptionsTo: Readonly<Record<string, string>> = {
   'lib/resources/database/tables/postgresql.ts': 'psql',
   'lib/features/drbd/steps.ts': 'mkfs.ext4 mkfs.xfs',
   'lib/host/programs/apache.ts': 'httpd',
-  'lib/readiness/comparison/file-remedies.ts': 'rsync',
   'lib/resources/services/xcatd/before-command.ts': 'crm_mon',
   'lib/resources/vip/predecessors.ts': 'crm_mon',
   'lib/readiness/facts.ts': 'httpd',
@@ -51,6 +50,7 @@ const notUsed: Readonly<Record<string, string>> = {
   'lib/inspection/rules/host.ts': 'NTPSynchronized=yes',
   'lib/xcat/database-servers.ts': 'pg_ctlcluster',
   // Values.
+  'lib/commands/sync/remote.ts': 'BatchMode=yes ConnectTimeout=15 ServerAliveInterval=15',
   'lib/cluster/fencing/plan.ts': '-1',
 };
 

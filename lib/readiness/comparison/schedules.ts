@@ -137,8 +137,8 @@ function guardedCommand(command: string, user: string): string {
   return isList ? `${guard} || exit 0; ${command}` : `${guard} && ${command}`;
 }
 
-/** None of their options takes a password. */
-const harmlessProgram = /(^|\/)(tabprune|tabdump|dumpxCATdb|updatenode|xdcp|xcatha-failover|exit)$/;
+/** None of their options takes a password as a `plainWord`. */
+const harmlessProgram = /(^|\/)(tabprune|tabdump|dumpxCATdb|updatenode|xdcp|xcatha-failover|xcatha-setup|exit)$/;
 const plainWord = /^[\w./~,+-]+$/;
 const pathOrRedirection = /^(\d?>>?|\d>&\d|(\d?>>?)?\/[\w./*+-]*)$/;
 

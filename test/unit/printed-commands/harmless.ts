@@ -95,9 +95,6 @@ export const harmless: Readonly<Record<string, Readonly<Record<string, readonly 
     'docs/guide/backup.md': ['--replace'],
   },
   'It only has the kernel read the size of a disk': { 'docs/guide/storage.md': ['>/sys/block/sdb/device/rescan'] },
-  'It only notes a choice, and the replaced file is kept; cluster/one-host runs it as printed': {
-    'lib/readiness/comparison/unsettled-findings.ts': ['>> …'],
-  },
   'It asks before it overwrites': { 'docs/guide/local-state.md': ['cp -ai /root/xcat-before.'] },
   'The program itself refuses what is in use': {
     'docs/guide/backup.md': ['mkfs.ext4 /dev/mapper/new'],
@@ -113,15 +110,5 @@ export const harmless: Readonly<Record<string, Readonly<Record<string, readonly 
   },
   'unit/xcat/references/running-nodes runs it as printed': {
     'lib/xcat/references/running-nodes.ts': ['cp --parents … $old', 'sed -i --follow-symlinks -E …'],
-  },
-  'unit/readiness/comparison/file-remedies runs it as printed': {
-    'lib/findings/remedy.ts': ['tar -chP', 'tar -xpP --skip-old-files'],
-    'lib/readiness/comparison/file-remedies.ts': [
-      'rsync -acR',
-      'rsync -a --ignore-existing',
-      'mv -v …',
-      'tar -C … -ch',
-      'tar -C … -xp --skip-old-files',
-    ],
   },
 };

@@ -5,7 +5,6 @@ import { exitReasonFinding } from '../../../lib/inspection/rules/group-state';
 import { maskKeys, redact } from '../../../lib/ocf/secrets';
 import { unwrapped } from '../printed';
 import { sampleCommands } from './samples';
-import { ownCopyLines } from './table';
 
 const keyLike = 'qZxTkw7Rb2LmVc9XpJh4GdNs';
 
@@ -49,10 +48,4 @@ test('wildcards, disk ids and ordinary long names withhold no command', async (t
     "'/install/My Files/MLNX_OFED_LINUX-5.8'",
   ])
     t.ok(isShown(warning('a fault', { command: `ls ${word}` })), word);
-});
-
-test('a write on the passive node whose name is masked is copied by way of the file list', async (t) => {
-  const text = maskKeys(ownCopyLines([`/install/${keyLike}`]).join('\n'));
-  t.match(text, '--files-from=');
-  t.notMatch(text, '***');
 });

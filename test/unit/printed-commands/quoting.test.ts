@@ -5,7 +5,6 @@ import { test } from 'tap';
 import { rsyncPaths } from '../../../lib/changes/transfer/plan-lines';
 import { parseFenceArg } from '../../../lib/cluster/fencing/request';
 import { retireCommand } from '../../../lib/cluster/state/retired';
-import { nonCopyRemedy } from '../../../lib/readiness/comparison/file-remedies';
 import { failureFrom, sourceTree } from '../support';
 import { unquotedInsertions } from './insertions';
 import { sourceFiles } from './scan';
@@ -18,10 +17,8 @@ const exceptions: Readonly<Record<string, Readonly<Record<string, readonly strin
     'lib/commands/setup/steps/copy-back.ts': ['rsyncPaths'],
     'lib/commands/setup/steps/data.ts': ['flags.join', 'rsyncPaths'],
     'lib/inspection/rules/netmask.ts': ['options.join'],
-    'lib/findings/remedy.ts': ['test', 'command', 'directories', 'remote', 'paths', 'refusalCommand'],
-    'lib/readiness/comparison/file-remedies.ts': ['over', 'isNoLink', 'program'],
-    'lib/readiness/comparison/passive-writes-finding.ts': ['nodeNameCondition', 'copyDirectoriesCommand'],
-    'lib/readiness/comparison/schedules.ts': ['shown'],
+    'lib/findings/remedy.ts': ['test', 'command', 'paths', 'refusalCommand'],
+    'lib/readiness/comparison/schedules.ts': ['command'],
     'lib/xcat/references/running-nodes.ts': ['file', 'scripts', 'targets', 'texts.join'],
   },
   'it is one of our own words, or a number': {
@@ -29,6 +26,7 @@ const exceptions: Readonly<Record<string, Readonly<Record<string, readonly strin
     'lib/commands/backup/tables/steps.ts': ['program'],
     'lib/commands/check/stuck-boots.ts': ['earlyBootStatuses.join'],
     'lib/commands/cli/change-runner.ts': ['session.program'],
+    'lib/commands/cli/check-differences.ts': ['ids.join'],
     'lib/commands/setup/steps/join.ts': ['timer'],
     'lib/commands/setup/steps/services.ts': ['tracker', 'dhcp'],
     'lib/features/drbd/prerequisites.ts': ['name', 'block', 'propertySets.drbd'],
@@ -41,7 +39,6 @@ const exceptions: Readonly<Record<string, Readonly<Record<string, readonly strin
     'lib/inspection/rules/storage.ts': ['change'],
     'lib/inspection/rules/upgrades.ts': ['packages.join', 'prefixes.join'],
     'lib/inspection/rules/vip.ts': ['setting'],
-    'lib/readiness/comparison/file-remedies.ts': ['digits'],
     'lib/resources/database/mariadb/server.ts': ['mariadbProgram', 'statement'],
     'lib/resources/services/actions/unfinished-start.ts': ['service.units[0]'],
   },
@@ -56,9 +53,6 @@ const exceptions: Readonly<Record<string, Readonly<Record<string, readonly strin
     'lib/inspection/rules/takeover-obstacles.ts': ['name'],
     'lib/readiness/comparison/state-findings.ts': ['route.to', 'route.via'],
     'lib/readiness/rules.ts': ['name'],
-  },
-  'the shell must expand ~USER, and a name that needs quotes gets no command': {
-    'lib/readiness/comparison/file-remedies.ts': ['home', 'directory', 'sources', 'name'],
   },
   'it is not part of a command for a shell': {
     'lib/commands/backup/restore/plan.ts': ['directory'],
@@ -109,11 +103,4 @@ test('the command that retires a path gets it as one argument', async (t) => {
 test("a plan's rsync has quotes only where a path needs them", async (t) => {
   t.equal(rsyncPaths('/srv/my data', '/shared/srv/my data'), "'/srv/my data/' '/shared/srv/my data/'");
   t.equal(rsyncPaths('/srv/data', '/shared/srv/data'), '/srv/data/ /shared/srv/data/');
-});
-
-test('no command is printed for the home of a user whose name the shell would change', async (t) => {
-  const host = { sections: { packages: { files: {} } } };
-  const advice = (name: string) => nonCopyRemedy({ own: host, other: host }, { name, here: ['digest', 0] });
-  t.match(advice('~SITE\\anna/.xcat'), /yourself: no command is shown/);
-  t.equal(advice('~anna@site.example/.xcat'), undefined);
 });

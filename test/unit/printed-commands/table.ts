@@ -12,7 +12,6 @@ import { mountProblems, remountAdvice } from '../../../lib/inspection/rules/moun
 import { resolverFinding } from '../../../lib/inspection/rules/names';
 import { newDomainAdvice } from '../../../lib/inspection/rules/new-domain';
 import { nodeFinding } from '../../../lib/inspection/rules/takeover-obstacles';
-import { passiveWritesFinding } from '../../../lib/readiness/comparison/passive-writes-finding';
 import { provisionerFor } from '../../../lib/resources/database/provisioners';
 import { xcatInstallationProblems } from '../../../lib/xcat/installation';
 import { drbdFacts } from '../commands/check/drbd-samples';
@@ -55,48 +54,6 @@ function inGuide(page: string, part: string): string[] {
   const commands = [...text.matchAll(/^ {4}(.+)$|`([^`\n]+)`/gm)].map(([, line, span]) => line ?? span);
   return commands.filter((command) => command.includes(part)).map((command) => `  ${command}`);
 }
-
-export function ownCopyLines(files: readonly string[], count = files.length): string[] {
-  const other = { node: 'mn2', ownCopy: { files, count, isSearched: true } };
-  return linesOf(
-    passiveWritesFinding({ own: { node: 'mn1' }, other, activeNode: 'mn1', scope: { directory: '/shared' } }),
-  );
-}
-
-const written = ['/install/repo/new', "/install/repo/it's $both", '/install/repo/older', '/install/repo/same'];
-
-const ownCopy: Row = {
-  source: {
-    'lib/readiness/comparison/passive-writes-finding.ts': ['--remove-source-files', 'rsync …'],
-  },
-  print: () => ownCopyLines(written),
-  on: 'mn2',
-  prepare(hosts) {
-    const [fresh, both, older, same] = written.map((path) => path.replace('/install/', ''));
-    hosts.write({
-      ...{
-        [`shared/install/${both}`]: 'shared 1',
-        [`shared/install/${both}~`]: 'a backup',
-        [`shared/install/${older}`]: 'shared 2',
-      },
-      ...{ [`mn2/own/${both}`]: 'by mn2 1', [`mn2/own/${fresh}`]: 'by mn2 2', [`mn2/own/${older}`]: 'by mn2 3' },
-      ...{ [`shared/install/${same}`]: 'shared 4', [`mn2/own/${same}`]: 'by mn2 4', [`mn1/own/${fresh}`]: 'by mn1' },
-      'mn2/run/xcatha-compare/written': written.join('\0'),
-    });
-    // The last two have the same size and time, and differ.
-    for (const name of [`shared/install/${both}`, `mn2/own/${older}`, `shared/install/${same}`, `mn2/own/${same}`])
-      utimesSync(hosts.path(name), 1e9, 1e9);
-  },
-  effect: {
-    'shared/install/repo/new': 'by mn2 2',
-    "shared/install/repo/it's $both": 'by mn2 1',
-    'shared/install/repo/older': 'shared 2',
-    'mn2/own/repo/new': undefined,
-    'mn2/own/repo/older': 'by mn2 3',
-  },
-  keeps: { "install/repo/it's $both": 'shared 1', 'install/repo/same': 'shared 4' },
-  outdatedBy: { 'a stop of the management node': (hosts) => hosts.activate('none') },
-};
 
 const diskBytes = 65_536;
 const bootFile = 'proc/sys/kernel/random/boot_id';
@@ -158,11 +115,6 @@ function renumbering(kind: 'users' | 'groups', table: string, calls: RegExp): Ro
 }
 
 export const rows: Readonly<Record<string, Row>> = {
-  'handling writes on the passive node': ownCopy,
-  'handling many writes on the passive node': {
-    ...ownCopy,
-    print: () => ownCopyLines(written.slice(0, 1), written.length),
-  },
   'erasing the signatures of a disk': {
     ...disk,
     print: () => linesOf(diskNotBlankProblem('/dev/sdb', { bytes: diskBytes }, ['swap'], false)),

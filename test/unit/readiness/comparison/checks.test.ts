@@ -90,7 +90,7 @@ test('the advice distinguishes a file missing on the active node from one missin
   t.match(await advice({ '~alice/.xcat': 'c', ...bob }), /^while mn2 is active, [^;]*; give the user/);
   t.match(
     await advice({}),
-    /^after a failover, xcatd may refuse that user; .* on mn2: if .*; then tar -C ~alice .* && rsync -a --ignore-existing --ignore-missing-args ~alice\/\.xcat\/client-cred\.pem \S+ 'mn1:~alice/,
+    /^after a failover, xcatd may refuse that user; .*name the files in ~alice\/\.xcat to xcatha-setup sync/,
   );
   t.match(await advice(bob), /^while mn2 is active, .*; after a failover, /);
 });
@@ -160,5 +160,5 @@ test('routes are compared by their effect on each network, not by their notation
 test('the advice for a differing /etc/passwd is to add the accounts, not to copy the file', async (t) => {
   const { advice } = await result('nodes-synclists', comparison({}, { synclists: { '/etc/passwd': 'x' } }));
   t.match(advice, 'add the missing accounts');
-  t.notMatch(advice, 'rsync');
+  t.notMatch(advice, 'xcatha-setup sync');
 });

@@ -37,7 +37,7 @@ test('a cron job that needs the management node is reported with a guarded repla
     }),
     [
       `/etc/cron.d/site line 2 runs tabprune; replace /etc/cron.d/site line 2 with: 0 3 * * * root ${guard} || exit 0; tabprune -a; /root/log 2>&1`,
-      `/etc/cron.d/site line 3 uses /install; replace /etc/cron.d/site line 3 with (keep your command in place of ...): @daily root ${guard} && reposync ...`,
+      `/etc/cron.d/site line 3 uses /install; in /etc/cron.d/site line 3, insert before the command: ${guard} || exit 0;`,
       `/var/spool/cron/root line 1 uses /tftpboot; replace /var/spool/cron/root line 1 with: 5 * * * * ${guard} && cd /tftpboot && rm /tftpboot/x`,
       `/var/spool/cron/crontabs/carol line 1 runs tabprune; move /var/spool/cron/crontabs/carol line 1 to /etc/cron.d as: 5 * * * * root ${guard} && runuser -l carol -c '/opt/xcat/sbin/tabprune -a'`,
       `/etc/anacrontab line 2 runs tabprune; replace /etc/anacrontab line 2 with: @monthly 45 prune ${guard} && tabprune -a`,
@@ -45,7 +45,7 @@ test('a cron job that needs the management node is reported with a guarded repla
   );
 });
 
-test('arguments that may be passwords are not shown', async (t) => {
+test('arguments that may be passwords are not shown, and no line is cut short for that', async (t) => {
   const commands = [
     ...['racadm -p hunter2', 'smbclient -U bob%hunter2', '/root/backup.sh admin hunter2', 'PGPASSWORD=hunter2 psql'],
     ...['mysqldump -phunter2', 'wget https://a:hunter2@b/c', "updatenode all -P 'join hunter2'", 'tabprune # hunter2'],
@@ -54,7 +54,7 @@ test('arguments that may be passwords are not shown', async (t) => {
   const { jobs } = await hostWith(t, 'mn1', { '/etc/crontab': crontab(commands) });
   t.notMatch(JSON.stringify(jobs), 'hunter2');
   t.equal(
-    jobs.filter(({ line, guarding }) => line.endsWith(' ...') && guarding.line.endsWith(' ...')).length,
+    jobs.filter(({ line, guarding }) => line === undefined && guarding.line === `${guard} || exit 0;`).length,
     commands.length,
   );
 });
@@ -212,7 +212,7 @@ test('a job that copies a shared path, in either direction, is a problem', async
     found.map(({ severity, evidence }) => `${severity} ${/copies [^,]+/.exec(evidence)}`),
     ['/install', '/install', '/root/.xcat', '/tftpboot'].map((path) => `problem copies ${path}`),
   );
-  t.match(remedyText(found[0].remedy), /delete it.*--is-active && \/usr\/bin\/rsync/);
+  t.match(remedyText(found[0].remedy), /delete it.*insert before the command: \S+ --is-active \|\| exit 0;$/);
 });
 
 test('a guarded copy, a copy of other files, and another use of a shared path are none', async (t) => {

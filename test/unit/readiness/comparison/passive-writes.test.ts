@@ -13,7 +13,7 @@ import {
 import { dirname } from 'node:path';
 import { type Test, test } from 'tap';
 import { Deadline } from '../../../../lib/ocf/deadline';
-import { findPassiveWrites, passiveWritesFile } from '../../../../lib/readiness/comparison/passive-writes';
+import { findPassiveWrites, passiveWrites } from '../../../../lib/readiness/comparison/passive-writes';
 import { answerDigests } from '../../../../lib/readiness/comparison/passive-writes-equal';
 import { clearAttachedDataSet, recordAttachedDataSet } from '../../../../lib/xcat/attached-data';
 import { machine } from '../../agents/machine';
@@ -72,7 +72,7 @@ test('a write on the passive node is reported until the file is deleted, even wi
   utimesSync('/install/new/a.rpm', 1, 1);
   writeFileSync('/install/a/old', 'edited');
   t.same((await search()).files, ['/install/a/old', '/install/new/a.rpm']);
-  t.equal(readFileSync(passiveWritesFile, 'utf8'), '/install/a/old\0/install/new/a.rpm');
+  t.strictSame(passiveWrites(), ['/install/a/old', '/install/new/a.rpm']);
   rmSync('/install/new/a.rpm');
   t.same((await search()).files, ['/install/a/old']);
 });

@@ -132,7 +132,7 @@ async function planWith(t: Test, secret: object) {
 test("the second host's plan shows the differences if corosync's key or the shared data is available", async (t) => {
   for (const secret of [authkey, { '/shared/etc/xcat/ca/private/ca-key.pem': 'of xCAT' }])
     t.match(await planWith(t, secret), {
-      warnings: [/^\/etc\/rsyslog\.conf is missing on mn2\n.* on mn1:\n +rsync .* mn2:\/\n/s],
+      warnings: [/^\/etc\/rsyslog\.conf is missing on mn2\n.*\n +xcatha-setup sync\n/s],
       notes: [/^files only on mn1: \/etc\/motd/, /tables name is not compared yet/],
     });
 });

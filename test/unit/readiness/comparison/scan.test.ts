@@ -261,8 +261,8 @@ test("directory modes are compared, and empty directories only in a synclist's s
     found.filter(({ severity }) => severity === 'warning').map((one) => findingText(one)),
     {
       length: 2,
-      0: /^\/srv\/sync\/new\/b is missing on mn2 and the directory \/srv\/sync\/empty is missing on mn2: .*on mn2: mkdir -p -m 00755 /,
-      1: /^\/opt\/xcat\/share has mode 755 on mn1 and 700 on mn2: .*on mn2: chmod -c 00755 \/opt\/xcat\/share;/,
+      0: /^\/srv\/sync\/new\/b is missing on mn2 and the directory \/srv\/sync\/empty is missing on mn2: .*run xcatha-setup sync;/,
+      1: /^\/opt\/xcat\/share has mode 755 on mn1 and 700 on mn2: .*run xcatha-setup sync;/,
     },
   );
 });
