@@ -89,7 +89,10 @@ test('one command on the active node makes the pair ready', async (t) => {
   t.equal(await kept(mn2, mungeKey), 'key of mn2\n');
   t.equal(await kept(mn2, '/etc/rsyslog.d/stray.conf'), 'local4.* /var/log/stray\n');
   t.match(await asInGuide(t, mn1, 'xcatha-setup sync'), { code: 0, stdout: /^nothing to do.*\nmn2 is ready/ });
-  t.match((await shell(mn1, 'journalctl --sync; journalctl -t xcatha-setup -n 20')).stdout, /kept in \/root\/xcat-before/);
+  t.match(
+    (await shell(mn1, 'journalctl --sync; journalctl -t xcatha-setup -n 20')).stdout,
+    /kept in \/root\/xcat-before/,
+  );
 });
 
 test("the passive node's file, and its writes to /install, reach the active node", async (t) => {
@@ -100,8 +103,14 @@ test("the passive node's file, and its writes to /install, reach the active node
   t.match(await mn1.readFile('/etc/rsyslog.conf'), /six\n$/);
 
   await mn1.writeFile('/install/notes', 'shared\n');
-  await shell(mn2, 'mkdir -m 750 /install/new; head -c 300M /dev/urandom >/install/new/a.iso; echo own >/install/notes');
-  const [command] = commandsMatching((await shell(mn1, 'xcatha-setup check nodes-own-copy')).stdout, /^ +xcatha-setup sync/);
+  await shell(
+    mn2,
+    'mkdir -m 750 /install/new; head -c 300M /dev/urandom >/install/new/a.iso; echo own >/install/notes',
+  );
+  const [command] = commandsMatching(
+    (await shell(mn1, 'xcatha-setup check nodes-own-copy')).stdout,
+    /^ +xcatha-setup sync/,
+  );
   t.equal(command.trim(), 'xcatha-setup sync /install');
   t.match(await shell(mn1, `${command} --yes`), { code: 2, stdout: /run\s+this\s+command\s+on\s+mn2/ });
   const killed = `${command} --yes & until ssh -n mn1 test -s /install/new/.xcatha-new; do kill -0 $! || exit; done; kill -9 $!`;
@@ -126,7 +135,9 @@ test('after a takeover, conflicts are decided either way while the other host is
   t.match(await shell(mn2, 'xcatha-setup sync --yes /etc/rsyslog.conf'), { code: 2, stdout: 'offline' });
   t.match(await shell(mn2, `xcatha-setup sync --yes ${mungeKey}`), { code: 0 });
   t.match(await kept(mn2, `${mungeKey}.saved`), /on mn1\n$/);
-  t.match(await asInGuide(t, mn2, 'xcatha-setup sync --from-saved', '--dry-run'), { stdout: /-# on mn2\n +\+# on mn1/ });
+  t.match(await asInGuide(t, mn2, 'xcatha-setup sync --from-saved', '--dry-run'), {
+    stdout: /-# on mn2\n +\+# on mn1/,
+  });
   t.match(await asInGuide(t, mn2, 'xcatha-setup sync --from-saved'), { code: 0 });
   t.match(await mn2.readFile(slurmConf), /on mn1\n$/);
   t.match(await mn2.readFile(mungeKey), /on mn2\n$/);

@@ -81,7 +81,7 @@ async function failOver(driver: ChangeRunner, texts: OptionTexts): Promise<void>
   });
 }
 
-function describeFailure(error: unknown, hasBegun: boolean): ErrorReport {
+export function describeFailure(error: unknown, hasBegun: boolean): ErrorReport {
   const id = error instanceof Failure ? error.id : '';
   const exitCode = hasBegun && !lostRaceFailureIds.includes(id) ? ExitCode.failed : ExitCode.refused;
   const message = toMessage(error);

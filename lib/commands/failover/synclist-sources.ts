@@ -42,16 +42,13 @@ export async function requireSameSources(mayBeOld: boolean): Promise<void> {
 
 /** Names the first few files, and leaves the rest to the check with that id. */
 export function refusalFinding(found: Finding, check: string): Finding {
-  const [{ evidence, summary, items, effect } = found] = partsOf(found).filter(
-    ({ severity }) => severity === 'warning',
-  );
+  const [{ evidence, summary, items } = found] = partsOf(found).filter(({ severity }) => severity === 'warning');
   const seen = {
     evidence: `nothing was moved: ${evidence}`,
     ...(items && {
       summary: `nothing was moved: ${summary}`,
       items: shortList(items, items.length > namedLimit + 1 ? namedLimit : undefined),
     }),
-    ...(effect && { effect }),
   };
   const details = `xcatha-setup check ${check}`;
   return warning(

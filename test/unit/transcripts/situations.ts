@@ -2,12 +2,17 @@ import type { LogEvent } from '../../../lib/cluster/state/log';
 import type { CheckFacts } from '../../../lib/commands/check/inspect';
 import { buildStatusReport } from '../../../lib/commands/check/status/build-report';
 import { describeResults } from '../../../lib/commands/cli/check';
+import { describeFailure } from '../../../lib/commands/cli/failover';
 import { describeStatus } from '../../../lib/commands/cli/status';
-import { type Finding, mergeFindings, problem, warning } from '../../../lib/findings/finding';
+import { formatMessage } from '../../../lib/commands/cli/terminal';
+import { refusalFinding } from '../../../lib/commands/failover/synclist-sources';
+import { type Finding, mergeFindings, problem, toFailure, warning } from '../../../lib/findings/finding';
 import { remedy } from '../../../lib/findings/remedy';
 import { valueOrSkip } from '../../../lib/inspection/fact';
 import { reasonWithIndex } from '../../../lib/ocf/problem-list';
 import { localStateChecks } from '../../../lib/readiness/comparison/checks';
+import { synclistFinding } from '../../../lib/readiness/comparison/file-findings';
+import { makePair } from '../../../lib/readiness/comparison/pair';
 import { judgeReadiness } from '../../../lib/readiness/verdict';
 import { policyDenialCause } from '../../../lib/resources/services/xcatd/policy';
 import { drbdFacts, fenced } from '../commands/check/drbd-samples';
@@ -20,6 +25,8 @@ process.env.TZ = 'UTC';
 
 const at = (time: string) => Date.parse(`2026-11-25T${time}Z`) / 1000;
 const now = new Date(at('04:20:00') * 1000);
+
+const plain = { write: () => {}, interactive: false, colour: false, columns: 80 };
 
 type Edit = (text: string) => string;
 
@@ -234,6 +241,32 @@ export const situations: readonly Situation[] = [
     cib: [fenced],
   },
   brokenService('table site lacks a port', 'xcatd', 'xcat-services', 'site-invalid', 'table site has no row xcatdport'),
+  {
+    name: 'an OpenHPC site has just been adopted: six files differ, and two cron jobs need the test',
+    facts: () => {
+      const files = (digest: string, time: string, ...names: string[]) => ({
+        files: Object.fromEntries(names.map((name) => [name, [digest, at(time)]])),
+      });
+      const sources = ['/etc/munge/munge.key', '/etc/slurm/slurm.conf'];
+      const ofServices = ['/etc/chrony.conf', '/etc/rsyslog.conf'];
+      const sections = {
+        ...listing().sections,
+        synclists: files('x', '01:45:00', ...sources),
+        services: files('x', '01:45:00', ...ofServices, '/etc/rsyslog.d/ohpc.conf', '/etc/httpd/conf.d/ohpc.conf'),
+        other: files('x', '01:45:00', '/etc/security/limits.conf'),
+      };
+      const fresh = { synclists: files('y', '03:30:00', ...sources), services: files('y', '03:30:00', ...ofServices) };
+      const { known } = comparison({ at: at('04:19:48'), sections: { ...listing().sections, ...fresh } });
+      const jobs = ['tabprune auditlog -d 90', 'updatenode compute -F'].map((command, index) => {
+        const place = `/etc/cron.d/xcat line ${index + 1}`;
+        const line = `0 3 * * * root /usr/sbin/xcatha-failover --is-active && ${command}`;
+        const guarding = { where: `replace ${place} with`, line };
+        const does = `runs ${command.split(' ')[0]}`;
+        return { file: '/etc/cron.d/xcat', place, id: command, digest: '', isForXcat: true, does, guarding };
+      });
+      return { comparison: { known: { ...known, own: listing({ sections, jobs }) } } };
+    },
+  },
 ];
 
 const services = ['xcatd', 'goconserver', 'named', 'dhcpd', 'http', 'ntp', 'tftp'];
@@ -287,8 +320,22 @@ function differences(facts: CheckFacts): Finding[] {
     .filter(({ severity }) => severity !== 'ok');
 }
 
-/** What the two commands print where the output is no terminal. */
-export async function outputOf(situation: Situation): Promise<{ status: string; check: string }> {
+/** What xcatha-failover prints if it refuses a move because of a synclist's sources. Empty if it does not. */
+function refusedMove(facts: CheckFacts): string {
+  const { own, others } = valueOrSkip(facts.comparison);
+  const found = others.map((peer) =>
+    synclistFinding(makePair({ ...own, node: 'mn2' }, { ...peer.listing, node: peer.node }, 'mn2')),
+  );
+  if (found[0]?.severity !== 'warning') return '';
+  const { messages } = describeFailure(
+    toFailure('synclists-differ', refusalFinding(found[0], 'nodes-synclists')),
+    false,
+  );
+  return messages.map((message) => formatMessage(message, 'xcatha-failover: ', plain)).join('');
+}
+
+/** What the commands print where the output is no terminal. */
+export async function outputOf(situation: Situation): Promise<{ status: string; check: string; move: string }> {
   const facts = await factsOf(situation);
   const { notices = [{ what: 'registered', subject: '', at: at('04:06:24') }] } = situation;
   const report = buildStatusReport({
@@ -304,11 +351,14 @@ export async function outputOf(situation: Situation): Promise<{ status: string; 
     moves: new Map(),
     isRetryTimerActive: { known: true },
   });
-  const plain = { write: () => {}, interactive: false, colour: false, columns: 80 };
-  return { status: describeStatus(report, plain, now), check: describeResults(checked(facts), plain, 'found') };
+  return {
+    status: describeStatus(report, plain, now),
+    check: describeResults(checked(facts), plain, 'found'),
+    move: refusedMove(facts),
+  };
 }
 
 export async function transcriptOf(situation: Situation): Promise<string> {
-  const { status, check } = await outputOf(situation);
-  return `$ xcatha-setup status\n${status}\n$ xcatha-setup check\n${check}`;
+  const { status, check, move } = await outputOf(situation);
+  return `$ xcatha-setup status\n${status}\n$ xcatha-setup check\n${check}${move && `\n$ xcatha-failover -d\n${move}`}`;
 }

@@ -16,9 +16,11 @@ for (const [index, situation] of situations.entries()) {
     if (process.env.TRANSCRIPTS === 'write') writeFileSync(file, transcript);
     t.equal(transcript, readFileSync(file, 'utf8'));
 
-    const { status, check } = await outputOf(situation);
+    const { status, check, move } = await outputOf(situation);
     const lines = status.trimEnd().split('\n');
     t.ok(lines.length < 24, 'status fits on one screen, with the prompt');
+    t.ok(check.trimEnd().split('\n').length < 24, 'so does check');
+    t.ok(move.trimEnd().split('\n').length <= 10, 'a refusal fits in ten lines');
     const isCommand = (line: string) => /^ {19}\S/.test(line);
     t.strictSame(
       lines.filter((line) => line.length > 100 && !isCommand(line)),
