@@ -36,7 +36,7 @@ export function addCheckCommand(program: Command): void {
     const text = json ? resultsAsJson(results, facts) : describeResults(withAdvice(results, facts), terminal, shown);
     print(maskKeys(text));
     return worstExitCode(results.map(({ severity }) => severity));
-  }).argument('[id...]', 'show only these checks, with all details');
+  }).argument('[id...]', 'a check to show in full, instead of all that have found something');
 }
 
 function verbosityOf({ all, verbose }: Record<'all' | 'verbose', boolean | undefined>): Verbosity {

@@ -8,7 +8,7 @@ import type { Test } from 'tap';
 // has only the programs below, so that nothing can reach this machine's own files.
 
 const realPrograms =
-  'basename cat cp cut date dd grep ls mkdir mktemp mv rm rsync sed sh sort stat tar touch unshare wipefs'.split(' ');
+  'basename cat cp cut date dd grep ls mkdir mktemp mv rm rsync sed sh sort stat tar touch wipefs'.split(' ');
 
 /** Programs that change the cluster or the host. Their calls are only recorded. */
 const recorded = 'cibadmin crm find groupmod mount restorexCATdb stonith_admin usermod'.split(' ');
@@ -28,16 +28,8 @@ const standIns: Readonly<Record<string, string>> = {
   ssh: `[ "$1" = -n ] && shift; from=$HOST; export HOST="$1"; shift
     exec sh -c "$(printf %s "$*" | sed "s|$TOP/$from/|$TOP/$HOST/|g")"`,
   systemctl: 'grep -x active "$TOP/$HOST/unit-$2"',
-  // The paths in a list and in an archive are moved into the host's directory too.
-  tar: `case $* in
-    -x*) exec "$TOP/real/tar" "$@" --transform="s|^$TOP/mn./|$TOP/$HOST/|" ;;
-    *'-T -') sed -z "s|^|$TOP/$HOST|" | "$TOP/real/tar" "$@" ;;
-    *) exec "$TOP/real/tar" "$@" ;;
-    esac`,
   xcatconfig: `${record}; echo "made by $$" >"$TOP/$HOST/etc/xcat/ca.pem"; touch "$TOP/$HOST/etc/xcat/site.sqlite"`,
   'xcatha-failover': '[ "$(cat "$TOP/state/active")" = "$HOST" ]',
-  // Without privileges there is no mount namespace. The test that needs one removes this.
-  unshare: 'shift; exec "$@"',
 };
 
 /** mn1 is active. /install is a link into the shared directory there, and the host's own directory on mn2. */
@@ -92,16 +84,15 @@ export class Hosts {
     }
   }
 
-  /** Runs a line on a host. `launcher` is a command that starts the shell. */
-  paste(host: string, line: string, launcher: readonly string[] = []) {
+  /** Runs a line on a host. */
+  paste(host: string, line: string) {
     // rsync -R sends the part after "/./".
     const local = line
       .replace(/(?<=[ ='"])\/(?=(dev\/sd|etc|install|proc|root|run|var)|(?= ))/g, `${this.path(host)}/./`)
       .replace(/(?<= (mn\d):)\//g, (_slash, other) => `${this.path(other)}/`);
     const PATH = `${this.path('bin')}:${this.path('real')}`;
     const env = { PATH, HOST: host, TOP: this.top, HOME: this.path(`${host}/root`) };
-    const [program, ...args] = [...launcher, '/bin/sh', '-c', local];
-    const { status, stdout, stderr } = spawnSync(program, args, { env, cwd: this.path(host), encoding: 'utf8' });
+    const { status, stdout, stderr } = spawnSync('/bin/sh', ['-c', local], { env, cwd: this.path(host), encoding: 'utf8' });
     return { status, output: stdout + stderr };
   }
 
