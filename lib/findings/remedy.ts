@@ -125,11 +125,6 @@ export function refusalCommand(reason: string): string {
   return `echo ${shellWord(`not done: ${reason}`)}; false`;
 }
 
-/** A shell command that succeeds only on `node`. The host name does not tell, because the active node has the virtual one. */
-export function nodeNameCondition(node: string): string {
-  return `[ "$(crm_node --name)" = ${shellWord(node)} ]`;
-}
-
 export const reasonsPage = '/usr/share/doc/xcatha/docs/exit-reasons.md';
 export const rollbackCmd: Command = { command: 'xcatha-setup rollback' };
 export const syncCommand: Command = { command: 'xcatha-setup sync' };

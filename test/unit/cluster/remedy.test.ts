@@ -1,9 +1,8 @@
-import { spawnSync } from 'node:child_process';
 import { test } from 'tap';
 import { Refusal } from '../../../lib/changes/runner/refusal';
 import { describeError } from '../../../lib/commands/cli/errors';
 import { warning } from '../../../lib/findings/finding';
-import { nodeNameCondition, onlyIf, remedy, remedyText } from '../../../lib/findings/remedy';
+import { remedy, remedyText } from '../../../lib/findings/remedy';
 import { render } from '../../../lib/findings/render';
 import { remedyLines } from '../printed';
 
@@ -41,17 +40,6 @@ test('a command in advice is printed on its own line, also in a refusal and if i
     render(describeError(new Refusal([warning('b is old', { command: 'cp a b' })])).messages[0]).join('\n'),
     'b is old\n  to do: run:\n           cp a b',
   );
-});
-
-test('a command for one node refuses with a message on another node, or if the cluster does not answer', async (t) => {
-  const pasted = (answer: string) => {
-    const script = `crm_node() { ${answer}; }\n${onlyIf(nodeNameCondition('mn2'), 'echo done', 'this is for mn2').command}`;
-    const { status, stdout } = spawnSync('sh', ['-c', script], { encoding: 'utf8' });
-    return [status, stdout];
-  };
-  t.strictSame(pasted('echo mn2'), [0, 'done\n']);
-  for (const answer of ['echo mn1', 'echo mn22', 'false'])
-    t.strictSame(pasted(answer), [1, 'not done: this is for mn2\n'], answer);
 });
 
 test('advice with a single action prints the command on its own line', async (t) => {

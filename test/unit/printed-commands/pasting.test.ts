@@ -1,3 +1,4 @@
+import { readdirSync, statSync } from 'node:fs';
 import { type Test, test } from 'tap';
 import { Hosts } from './hosts';
 import { type Row, rows } from './table';
