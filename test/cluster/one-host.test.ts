@@ -139,6 +139,7 @@ test("root's password moves once the printed command has given the hosts the sam
   const [command] = commandsMatching(await output(mn1, 'xcatha-setup check'), /^ +xcatha-setup sync/);
   await allowRootSsh(site);
   await run(mn1, `${command} --yes`);
+  t.match(await output(mn1, 'journalctl --sync; journalctl -t xcatha-setup'), 'root on mn2 has the password of mn1');
   await assertNoDifference(t, mn2);
 });
 

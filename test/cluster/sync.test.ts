@@ -31,10 +31,13 @@ function asInGuide(t: Test, node: LabNode, command: string, options = '--yes') {
   return shell(node, `${command} ${options}`);
 }
 
-const lineCount = (text: string) => text.trimEnd().split('\n').length;
+/** The lab unwraps what a command prints, so its lines are counted in this file. */
+const recorded = (command: string) => `set -o pipefail; ${command} 2>&1 | tee /root/output`;
+const lineCount = async (range = '1,$') =>
+  Number(await mn1.run(['sh', '-c', `sed -n '${range}p' /root/output | wc -l`]));
 const kept = async (node: LabNode, path: string) => (await shell(node, `cat /root/xcat-before.*"${path}"`)).stdout;
 
-test('the first check fits on one screen, and a refused move in ten lines', async (t) => {
+test('a pair is set up whose hosts differ', async (t) => {
   site = await freshSite(tap, 'sync', deviceChoices);
   [mn1, mn2] = [site.lab.node('mn1'), site.lab.node('mn2')];
   for (const node of [mn1, mn2]) {
@@ -51,24 +54,29 @@ test('the first check fits on one screen, and a refused move in ten lines', asyn
   await mn1.writeFile('/install/compute.synclist', `/etc/passwd /etc/group ${slurmConf} ${mungeKey} -> /etc/\n`);
   await shell(mn1, 'mkdef -t osimage compute imagetype=linux provmethod=netboot synclists=/install/compute.synclist');
   await setUpOnDevice(site);
-  await site.waitActive('mn1');
-  await check(mn1);
-  const { stdout } = await shell(mn1, 'xcatha-setup check');
+  t.equal(await site.waitActive(), mn1);
+});
+
+test('the first check fits on one screen, and a refused move in ten lines', async (t) => {
+  const { stdout } = await shell(mn1, recorded('xcatha-setup check'));
   // The lab has warnings of its own, such as that on fencing.
   const differences = /^differences between the nodes\n( .*\n)+/m.exec(stdout)?.[0] ?? '';
   t.match(differences, /munge\.key.*slurm\.conf.*stray\.conf.*tabprune.*\n +xcatha-setup sync\n/s);
-  t.ok(lineCount(differences) <= 21);
+  t.ok((await lineCount('/^differences/,/xcatha-setup check nodes/')) <= 21);
   const [details] = commandsMatching(stdout, /^ +xcatha-setup check nodes/);
   t.match((await shell(mn1, details)).stdout, '--is-active && tabprune auditlog -d 90\n');
-  const refused = await shell(mn1, 'xcatha-failover -d');
+  const refused = await shell(mn1, recorded('xcatha-failover -d'));
   t.match(refused, { code: 2, stdout: /xcatha-setup sync\n.*synclists-differ/s });
-  t.ok(lineCount(refused.stdout) <= 10);
+  t.ok((await lineCount()) <= 10);
   await mn1.run(['rm', '/etc/cron.d/site']);
 });
 
-test('without ssh, and for what must not be copied, it refuses', async (t) => {
+test("sync refuses until root's ssh is set up", async (t) => {
   t.match(await shell(mn1, 'xcatha-setup sync --yes'), { code: 2, stdout: /needs\s+root's\s+ssh/ });
   await allowRootSsh(site);
+});
+
+test('it refuses without a confirmation, and for what must not be copied', async (t) => {
   t.match(await shell(mn1, 'xcatha-setup sync'), { code: 2, stdout: /must\s+be\s+confirmed/ });
   const refused = await shell(mn1, 'xcatha-setup sync --yes /etc/shadow /etc/fstab /etc/xcat/site.sqlite /etc/hosts');
   t.match(refused, { code: 2, stdout: /never copied whole.*belongs to one host.*sqlite moves.*hosts moves/s });
@@ -89,18 +97,17 @@ test('one command on the active node makes the pair ready', async (t) => {
   t.equal(await kept(mn2, mungeKey), 'key of mn2\n');
   t.equal(await kept(mn2, '/etc/rsyslog.d/stray.conf'), 'local4.* /var/log/stray\n');
   t.match(await asInGuide(t, mn1, 'xcatha-setup sync'), { code: 0, stdout: /^nothing to do.*\nmn2 is ready/ });
-  t.match(
-    (await shell(mn1, 'journalctl --sync; journalctl -t xcatha-setup -n 20')).stdout,
-    /kept in \/root\/xcat-before/,
-  );
 });
 
 test("the passive node's file, and its writes to /install, reach the active node", async (t) => {
   await shell(mn2, "echo 'local6.* /var/log/six' >>/etc/rsyslog.conf");
   const result = await asInGuide(t, mn2, 'xcatha-setup sync /etc/rsyslog.conf', '--json 2>/dev/null');
   t.match(JSON.parse(result.stdout), { changed: true, error: null, steps: [{ id: 'sync-files', result: 'passed' }] });
-  t.match(JSON.parse(result.stdout).remarks.at(-1), 'mn2 is ready');
+  t.match(JSON.parse(result.stdout).remarks.slice(-2), ['restart the syslog server on mn1', /^mn2 .*\(tested /]);
   t.match(await mn1.readFile('/etc/rsyslog.conf'), /six\n$/);
+  t.match(await shell(mn2, 'journalctl --sync; journalctl --output=cat -t xcatha-setup | tail'), {
+    stdout: 'kept in /root/xcat-before',
+  });
 
   await mn1.writeFile('/install/notes', 'shared\n');
   await shell(

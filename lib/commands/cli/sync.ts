@@ -11,6 +11,7 @@ import type { Options } from '../../options';
 import { readComparison } from '../../readiness/comparison/facts';
 import { makePair } from '../../readiness/comparison/pair';
 import { askForReports, readReadiness } from '../../readiness/exchange';
+import type { Occasion } from '../../readiness/questions';
 import { type Readiness, readinessText } from '../../readiness/verdict';
 import { isSetUp } from '../../xcat/records/local-data-set';
 import { planAlone, planConflicts, planSync, type SyncPlan } from '../sync/plan';
@@ -58,7 +59,7 @@ export function addSyncCommand(program: Command): void {
 async function sync(driver: ChangeRunner, names: readonly string[], flags: Options): Promise<void> {
   if (names.includes('')) throw new Refusal(['a path is empty']);
   const cluster = await driver.exclusively(findCluster).catch(refuseWith);
-  const answers = flags.fromSaved ? undefined : await askForNewReports(cluster).catch(refuseWith);
+  const answers = flags.fromSaved ? undefined : await askForNewReports(cluster, 'check').catch(refuseWith);
   const [unanswered] = [...(answers?.values() ?? [])].flatMap((one) => ('why' in one ? one.why : []));
   const done = await driver.exclusively(async (stop) => {
     const plan = await trackWait('the plan', () => makePlan(names, cluster, flags, unanswered, stop)).catch(refuseWith);
@@ -81,8 +82,8 @@ async function findCluster(): Promise<Cluster> {
   return queryCluster({ deadline: Deadline.in(clusterMs) });
 }
 
-function askForNewReports(cluster: Cluster) {
-  return trackWait('the reports of the nodes', () => askForReports(cluster, 'check'));
+function askForNewReports(cluster: Cluster, occasion: Occasion) {
+  return trackWait('the reports of the nodes', () => askForReports(cluster, occasion));
 }
 
 async function makePlan(
@@ -132,7 +133,7 @@ async function carryOut(driver: ChangeRunner, plan: SyncPlan): Promise<Reporter 
 
 async function freshVerdicts(): Promise<string[]> {
   const cluster = await findCluster();
-  const answers = await askForNewReports(cluster);
+  const answers = await askForNewReports(cluster, 'move');
   const verdicts = await readReadiness(cluster, Deadline.in(clusterMs), answers);
   const text = (one: Readiness) =>
     one.reasons.length > 0

@@ -82,7 +82,7 @@ export async function askHost(
   }
   if (result.code === 2 || result.code === 127)
     throw toError(problem(`${node} has no ${selfPath()} that knows sync`, 'install the same release on both hosts'));
-  const advice = remedy`sync needs root's ssh without a password; add this host's key to /root/.ssh/authorized_keys there, and try ${{ command: `ssh ${shellWord(node)} true` }}`;
+  const advice = remedy`sync needs root's ssh without a password: run sshd there, add this host's key to its /root/.ssh/authorized_keys, and try ${{ command: `ssh ${shellWord(node)} true` }}`;
   throw toError(problem(`ssh to ${node} has failed: ${failureCause(result)}`, advice));
 }
 

@@ -92,7 +92,11 @@ export class Hosts {
       .replace(/(?<= (mn\d):)\//g, (_slash, other) => `${this.path(other)}/`);
     const PATH = `${this.path('bin')}:${this.path('real')}`;
     const env = { PATH, HOST: host, TOP: this.top, HOME: this.path(`${host}/root`) };
-    const { status, stdout, stderr } = spawnSync('/bin/sh', ['-c', local], { env, cwd: this.path(host), encoding: 'utf8' });
+    const { status, stdout, stderr } = spawnSync('/bin/sh', ['-c', local], {
+      env,
+      cwd: this.path(host),
+      encoding: 'utf8',
+    });
     return { status, output: stdout + stderr };
   }
 
