@@ -8,8 +8,11 @@ import type { FileState } from '../../resources/host-files/file-state';
 import type { Entry } from './host';
 
 const shownLines = 40;
-/** In a configuration file, the rest of the line after such a word. */
-const passwordValue = /((?:pass(?:word|wd|phrase)?|secret|token|community|pw)["']?[\s=:]+)\S.*/i;
+/** A password has no shape, so a line is hidden if it has a word, an option or a hash that may come with one. */
+const mayHoldPassword = /pass|pwd|pw\b|secret|token|community|om(my|pg)sql|\s-[pu]|:(\$\w+\$|\{SHA\})/i;
+const yesOrNoSetting = /^.\s*\w+[\s=]+(yes|no)\s*$/i;
+/** Any argument in a crontab may be a password. */
+const crontabs = /^\/(etc|var\/spool)\/(ana)?cron/;
 
 /** The lines of a plan that say how a path changes from `old` to `wanted`. */
 export async function describeChange(path: string, old: Entry, wanted: Entry): Promise<string[]> {
@@ -21,7 +24,7 @@ export async function describeChange(path: string, old: Entry, wanted: Entry): P
   const heading = `${to ? verb : 'delete'} ${name}`;
   const attributes = before === after ? '' : ` (${[before, after].filter(Boolean).join(' → ')})`;
   const hasContent = [from, to].some((state) => state?.kind === 'file') && from?.content !== to?.content;
-  const lines = hasContent ? await contentLines(old, wanted) : [];
+  const lines = hasContent ? await contentLines(path, old, wanted) : [];
   return [heading + attributes, ...lines.map((line) => `  ${line}`)];
 }
 
@@ -33,9 +36,9 @@ function attributesText(state: FileState | undefined): string {
   return kind === 'directory' ? `directory ${access}` : access;
 }
 
-async function contentLines(old: Entry, wanted: Entry): Promise<string[]> {
+async function contentLines(path: string, old: Entry, wanted: Entry): Promise<string[]> {
   const [before, after] = [old, wanted].map(({ state, text }) => (state?.kind === 'file' ? text : ''));
-  if (before === undefined || after === undefined)
+  if (before === undefined || after === undefined || crontabs.test(path))
     return ['the content is not shown: it may be secret, is no text, or is too much'];
   const result = await withScratchDirectory(async (scratch) => {
     writeFileSync(join(scratch, 'old'), before);
@@ -44,7 +47,12 @@ async function contentLines(old: Entry, wanted: Entry): Promise<string[]> {
   if (result.code !== 0 && result.code !== 1) return [`the content is not shown: ${failureCause(result)}`];
   if (result.stdout.includes('PRIVATE KEY')) return ['the content is not shown: it has a private key'];
   const lines = result.stdout.split('\n').slice(2);
-  const masked = (line: string) => redact(line.replace(passwordValue, '$1***')).replace(/[^\P{Cc}\t]/gu, '?');
   const more = lines.length > shownLines ? [`and ${lines.length - shownLines} more lines`] : [];
   return [...lines.slice(0, shownLines).map(masked), ...more];
+}
+
+/** `line` begins with the sign of its change. */
+function masked(line: string): string {
+  if (mayHoldPassword.test(line) && !yesOrNoSetting.test(line)) return `${line[0]}(a line that may hold a password)`;
+  return redact(line).replace(/[^\P{Cc}\t]/gu, '?');
 }

@@ -1,4 +1,13 @@
-import { appendFileSync, lstatSync, mkdirSync, readFileSync, realpathSync, rmSync, statSync } from 'node:fs';
+import {
+  appendFileSync,
+  futimesSync,
+  lstatSync,
+  mkdirSync,
+  readFileSync,
+  realpathSync,
+  rmSync,
+  statSync,
+} from 'node:fs';
 import { dirname, join } from 'node:path';
 import { type Accounts, localAccounts } from '../../host/accounts';
 import { changeStamp } from '../../host/files/fingerprint';
@@ -7,7 +16,7 @@ import { onDisk } from '../../host/files/lossless-text';
 import { isBelow, parentDirs } from '../../host/files/paths';
 import { runOk } from '../../host/programs/run';
 import { Deadline } from '../../ocf/deadline';
-import { errorText } from '../../ocf/failure';
+import { errorText, tryCall } from '../../ocf/failure';
 import { mayHang } from '../../readiness/comparison/scan';
 import { digestOf, type FileState, LocalFiles, limitBytes, versionOf } from '../../resources/host-files/file-state';
 import { Installer } from '../../resources/host-files/install';
@@ -52,6 +61,7 @@ export interface Change {
   readonly path: string;
   readonly state?: FileState | undefined;
   readonly size: number;
+  readonly modified: number;
   /** The version that the plan has shown. No other is replaced. */
   readonly replaces: string;
 }
@@ -77,8 +87,7 @@ export async function viewHost(paths: readonly string[]): Promise<HostView> {
   const entryOf = (place: string): Entry => {
     const [state, obstacle] = [files.state(place), obstacleAt(place, files)];
     if (!state || obstacle) return { ...nothing, obstacle };
-    const mayBeShown = state.kind === 'file' && parentDirs(place).every((one) => statSync(onDisk(one)).mode & 0o001);
-    return readEntry(place, state, mayBeShown && texts++ < textLimit.files);
+    return readEntry(place, state, state.kind === 'file' && isOpenToAll(place) && texts++ < textLimit.files);
   };
   return {
     entries: Object.fromEntries(paths.map((path) => [path, entryOf(placeOf(path))])),
@@ -90,9 +99,15 @@ export async function viewHost(paths: readonly string[]): Promise<HostView> {
 
 const nothing: Entry = { size: 0, modified: 0, stamp: '' };
 
+function isOpenToAll(path: string): boolean {
+  return parentDirs(path).every((one) => (tryCall(() => statSync(onDisk(one)).mode) ?? 0) & 0o001);
+}
+
 function obstacleAt(place: string, files: LocalFiles): string | undefined {
   if (files.isElsewhere(place)) return 'is on network storage';
   if (!files.isDirect(place)) return 'leads through a link';
+  if (files.state(place)?.kind === 'file' && attachedPaths().some(({ path }) => path === place))
+    return 'is mounted from the shared data, so it can only be edited in place';
   return files.errors.has(place) ? `cannot be read (${errorText(files.errors.get(place))})` : undefined;
 }
 
@@ -111,8 +126,8 @@ function unsettledHere(): HostView['unsettled'] {
   const store = new Store(directory);
   return all.map((one) => {
     const { state } = store.index.files[one.name] ?? {};
-    const saved = state?.kind === 'file' ? readEntry(store.contentFile(state), state, true) : { ...nothing, state };
-    return { ...one, saved };
+    if (state?.kind !== 'file') return { ...one, saved: { ...nothing, state } };
+    return { ...one, saved: readEntry(store.contentFile(state), state, isOpenToAll(one.name)) };
   });
 }
 
@@ -120,28 +135,38 @@ function unsettledHere(): HostView['unsettled'] {
 export async function changeFiles(changes: readonly Change[], backups: string, input: Input): Promise<void> {
   const installer = new Installer(Deadline.in(copyMs));
   const storage = otherStorage();
-  for (const { path, state, size, replaces } of changes) {
+  for (const { path, state, size, modified, replaces } of changes) {
     const place = placeOf(path);
-    const replace = async (content?: Buffer | ((file: number) => void)) => {
+    const requireUnchanged = async () => {
       const files = new LocalFiles(storage);
       await files.read([place], Deadline.in(stepMs));
       const present = files.state(place);
       if (versionOf(present) !== replaces) throw new Error('it has changed since the plan was made');
-      if (present && present.kind !== 'directory') await keep(place, join(backups, path));
-      await (state ? installer.install(place, state, content) : installer.remove(place));
+      return present;
     };
     try {
+      const isLarge = state?.kind === 'file' && size > limitBytes;
+      const bytes = state?.kind === 'file' && !isLarge ? input.read(size) : undefined;
+      if (bytes && digestOf(bytes) !== state?.content) throw new Error('its source has changed meanwhile');
+      const present = await requireUnchanged();
+      if (present && present.kind !== 'directory') await keep(place, join(backups, path));
       // A file of this size never moves, and a start must not wait for the lock while it arrives.
-      if (state?.kind === 'file' && size > limitBytes) await replace((file) => input.copyTo(file, size));
-      else {
-        const bytes = state?.kind === 'file' ? input.read(size) : undefined;
-        if (bytes && digestOf(bytes) !== state?.content) throw new Error('its source has changed meanwhile');
-        await withHostFilesLock(Deadline.in(stepMs), () => replace(bytes));
-      }
+      if (isLarge) await installer.install(place, state, (file) => receive(input, file, size, modified));
+      else
+        await withHostFilesLock(Deadline.in(stepMs), async () => {
+          await requireUnchanged();
+          await (state ? installer.install(place, state, bytes) : installer.remove(place));
+        });
     } catch (error) {
       throw new Error(`${path}: ${errorText(error)}`);
     }
   }
+}
+
+/** A large file is not read for a comparison, so a later run recognises it by its size and time. Throws system errors. */
+function receive(input: Input, file: number, size: number, modified: number): void {
+  input.copyTo(file, size);
+  futimesSync(file, modified / 1000, modified / 1000);
 }
 
 /** The copy is on the disk before the file is replaced. @throws Failure as runOk; system errors. */
@@ -163,6 +188,7 @@ export function rootPassword(): string {
 
 /** The same password would get another salt on each host, so the hash is copied. @throws Failure as runOk. */
 export async function setRootPassword(hash: string, backups: string): Promise<void> {
+  if (hash === '') throw new Error('root has no password in /etc/shadow on the host that runs sync');
   await keep('/etc/shadow', join(backups, '/etc/shadow'));
   await runOk('chpasswd', ['-e'], { input: `root:${hash}\n` });
 }

@@ -7,12 +7,12 @@ import { sortedUnique } from '../../host/lists';
 import { nameText } from '../../readiness/comparison/file-findings';
 import type { Pair } from '../../readiness/comparison/pair';
 import { inOrderOfInstalling } from '../../resources/host-files/arrival';
-import { versionOf } from '../../resources/host-files/file-state';
+import { limitBytes, versionOf } from '../../resources/host-files/file-state';
 import type { Choice } from '../../resources/host-files/report';
 import { rootAccount } from '../../resources/host-files/unsettled';
 import { type Entry, type HostView, viewHost } from './host';
 import { askHost, type Host } from './remote';
-import { isAccount, type Selection, select, selectConflicts } from './selection';
+import { conflictsNotToCopy, isAccount, select, selectConflicts } from './selection';
 
 /** A path, with what this host and the other have there. */
 export interface Copy {
@@ -49,10 +49,10 @@ function emptyPlan(own: Host): SyncPlan {
 
 /** Plans a run that only decides the conflicts of this active node. It needs no other host. @throws Refusal. */
 export async function planConflicts(given: readonly string[], own: Host, choice: Choice): Promise<SyncPlan> {
-  const selection = selectConflicts(given);
-  const view = await viewHost(selection.names.filter((name) => !isAccount(name)));
-  const unknown = selection.names.filter((name) => !view.unsettled.some((one) => one.name === name));
-  const { conflicts, warnings } = chooseConflicts(selection, view, view, choice);
+  const names = selectConflicts(given);
+  const view = await viewHost(names.filter((name) => !isAccount(name)));
+  const unknown = names.filter((name) => !view.unsettled.some((one) => one.name === name));
+  const { conflicts, warnings } = chooseConflicts(names, view, view, choice);
   const ofUnknown = unknown.map((name) => `${nameText(name)} is not in conflict with the management node's version`);
   return { ...emptyPlan(own), choice, conflicts, warnings: [...warnings, ...ofUnknown] };
 }
@@ -66,6 +66,20 @@ export async function planAlone(given: readonly string[], own: Host, why: Messag
 
 /** Plans a run that makes the other host like this one. Changes nothing. @throws Refusal; system errors. */
 export async function planSync(given: readonly string[], pair: Pair, stop: AbortSignal): Promise<SyncPlan> {
+  const ownOnly = conflictsNotToCopy(given, pair);
+  if (ownOnly.length === 0) return planCopies(given, pair, stop);
+  const decided = await planConflicts(ownOnly, { node: pair.own.node, isActive: true }, 'keep');
+  const rest = given.filter((name) => !ownOnly.includes(name));
+  if (rest.length === 0) return decided;
+  const plan = await planCopies(rest, pair, stop);
+  return {
+    ...plan,
+    conflicts: [...plan.conflicts, ...decided.conflicts],
+    warnings: [...plan.warnings, ...decided.warnings],
+  };
+}
+
+async function planCopies(given: readonly string[], pair: Pair, stop: AbortSignal): Promise<SyncPlan> {
   const [own, other] = [pair.own, pair.other].map(({ node }) => ({ node, isActive: node === pair.activeNode })) as [
     Host,
     Host,
@@ -118,7 +132,7 @@ export async function planSync(given: readonly string[], pair: Pair, stop: Abort
   );
 
   const settled = [...usable.map(({ path }) => path), ...names.filter(isAccount)];
-  const decided = chooseConflicts({ ...selection, names: settled }, own.isActive ? mine : theirs, mine, 'keep');
+  const decided = chooseConflicts(settled, own.isActive ? mine : theirs, mine, 'keep');
   const isDecidable = (name: string) =>
     name === rootAccount || (own.isActive && decided.conflicts.some((one) => one.name === name));
   refuse(
@@ -139,13 +153,17 @@ export async function planSync(given: readonly string[], pair: Pair, stop: Abort
 }
 
 function differs({ here, there }: Copy): boolean {
-  return versionOf(here.state) !== versionOf(there.state);
+  const isSameLargeFile =
+    here.size > limitBytes && here.size === there.size && Math.abs(here.modified - there.modified) < 1;
+  const version = ({ state }: Entry) => versionOf(state && isSameLargeFile ? { ...state, content: '' } : state);
+  return version(here) !== version(there);
 }
 
 /** It follows the path in a sentence. */
-function copyObstacle({ here, there }: Copy, own: Host, other: Host, { accounts }: HostView): string | undefined {
+function copyObstacle({ path, here, there }: Copy, own: Host, other: Host, { accounts }: HostView): string | undefined {
   if (here.obstacle) return `${here.obstacle} on ${own.node}`;
   if (there.obstacle) return `${there.obstacle} on ${other.node}`;
+  if (there.state && !path.isWellFormed()) return 'has a name that is not UTF-8, so it could not be kept: rename it';
   if (!here.state) return undefined;
   const { kind, user, group } = here.state;
   if (there.state && (there.state.kind === 'directory') !== (kind === 'directory'))
@@ -156,7 +174,7 @@ function copyObstacle({ here, there }: Copy, own: Host, other: Host, { accounts 
 }
 
 function chooseConflicts(
-  { names }: Selection,
+  names: readonly string[],
   active: HostView,
   mine: HostView,
   choice: Choice,

@@ -6,7 +6,13 @@ import { realPath } from '../../host/files/path-lookup';
 import { isBelow } from '../../host/files/paths';
 import { sortedUnique } from '../../host/lists';
 import { tryCall } from '../../ocf/failure';
-import { ignoreFile, isOnHostOnlyList } from '../../readiness/comparison/compared-paths';
+import {
+  globMatcher,
+  ignoreFile,
+  isOnHostOnlyList,
+  ownConfigPaths,
+  serviceConfigPaths,
+} from '../../readiness/comparison/compared-paths';
 import { comparisons, runComparisons } from '../../readiness/comparison/comparisons';
 import { nameText } from '../../readiness/comparison/file-findings';
 import { nonCopyRemedy } from '../../readiness/comparison/file-remedies';
@@ -36,16 +42,22 @@ export function isAccount(name: string): boolean {
 }
 
 /** For an active node that does not involve the other host: the conflicts that it has with the saved files. */
-export function selectConflicts(given: readonly string[]): Selection {
+export function selectConflicts(given: readonly string[]): string[] {
   const files = readReport().unsettled.flatMap(({ name }) => (isAccount(name) ? [] : name));
   const expand = (path: string) => files.filter((name) => isBelow(name, [path]));
   const names = given.length === 0 ? files : given.flatMap((one) => (expand(one).length > 0 ? expand(one) : one));
-  return { names: sortedUnique(names), implied: new Set(names.filter((name) => !given.includes(name))), warnings: [] };
+  return sortedUnique(names);
+}
+
+/** The named files that are in conflict on this active node, and that the other host must not get, such as a keytab. */
+export function conflictsNotToCopy(given: readonly string[], pair: Pair): string[] {
+  const conflicts = pair.own.isActive ? selectConflicts([]) : [];
+  return given.filter((name) => conflicts.includes(name) && pathProblem(name, pair));
 }
 
 /** A directory stands for the differences that the comparison has found in it. @throws Refusal. */
 export function select(given: readonly string[], pair: Pair): Selection {
-  refuse(...given.map((name) => (isAccount(name) ? undefined : pathProblem(name, pair))));
+  refuse(...given.map((name) => pathProblem(name, pair)));
   const written = pair.own.isActive ? [] : passiveWrites();
   const known = given.length === 0 ? obstaclesToReadiness(pair) : [...allDifferences(pair), ...written];
   const isDirectory = (path: string) =>
@@ -72,9 +84,9 @@ export function select(given: readonly string[], pair: Pair): Selection {
   const pathsOf = (name: string) => (isAccount(name) ? [name] : realPaths(name, pair));
   const [explicit = [], implied = []] = [named, sortedUnique(found)].map((all) => all.filter(isTaken).flatMap(pathsOf));
   // A link may lead to a file that must not be copied.
-  refuse(...explicit.map((name) => (isAccount(name) ? undefined : pathProblem(name, pair))));
+  refuse(...explicit.map((name) => pathProblem(name, pair)));
   const allowed = implied.filter((name) => {
-    const problem = isAccount(name) ? undefined : pathProblem(name, pair);
+    const problem = pathProblem(name, pair);
     if (problem) warnings.push(problem);
     return !problem && !explicit.includes(name);
   });
@@ -84,7 +96,7 @@ export function select(given: readonly string[], pair: Pair): Selection {
 function obstaclesToReadiness(pair: Pair): string[] {
   const forTakeover = comparisons.filter(({ weight }) => weight === 'takeover');
   const compared = runComparisons(forTakeover, pair).flatMap(({ names = [] }) => names);
-  const conflicts = pair.own.isActive ? selectConflicts([]).names : [];
+  const conflicts = pair.own.isActive ? selectConflicts([]) : [];
   return [...compared, ...conflicts].filter((name) => !isAccount(name) || name === rootAccount);
 }
 
@@ -98,6 +110,7 @@ function allDifferences(pair: Pair): string[] {
 
 /** Why a path is never copied. */
 function pathProblem(path: string, { scope, isExempt }: Pair): string | undefined {
+  if (isAccount(path)) return undefined;
   const name = nameText(path);
   if (isAccountFile(path))
     return `${name} is never copied whole: ordinary accounts move by themselves, and sync ${rootAccount} copies root's password`;
@@ -126,7 +139,12 @@ function entryOf({ sections }: HostListing, name: string) {
   return fileSections.map((section) => sections[section].files[name]).find(Boolean);
 }
 
+const isOwnConfig = globMatcher(ownConfigPaths);
+const isServiceConfig = globMatcher(serviceConfigPaths);
+
 function adviceAgainst(name: string, pair: Pair): string | undefined {
+  if (isOwnConfig(name) && !isServiceConfig(name))
+    return 'a mistake in it could cost both hosts their logins, storage or cluster: name it only if it is meant to be the same';
   return nonCopyRemedy(pair, { name, here: entryOf(pair.own, name), there: entryOf(pair.other, name) });
 }
 

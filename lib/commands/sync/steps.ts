@@ -7,7 +7,7 @@ import { versionOf } from '../../resources/host-files/file-state';
 import { replacedDirectory } from '../../resources/host-files/host-record';
 import { describeChange } from './difference';
 import { decideConflicts, rootPassword } from './host';
-import type { SyncPlan } from './plan';
+import type { Copy, SyncPlan } from './plan';
 import { askHost, type Host, type Source } from './remote';
 import { restartAdvice } from './restarts';
 
@@ -19,6 +19,10 @@ type SyncStep = PlainStep<SyncPlan>;
 const listedLimit = 200;
 const lockMs = 60_000;
 
+function replacesFile({ there: { state } }: Copy): boolean {
+  return state !== undefined && state.kind !== 'directory';
+}
+
 const files: SyncStep = {
   id: 'sync-files',
   title: ({ own, other }) => `${other?.node} has the files of ${own.node}`,
@@ -29,21 +33,20 @@ const files: SyncStep = {
     for (const { path, here, there } of copies.slice(0, listedLimit))
       lines.push(...(await describeChange(path, there, here)));
     if (copies.length > listedLimit) lines.push(`and ${copies.length - listedLimit} more files`);
-    const isKept = copies.some(({ there }) => there.state && there.state.kind !== 'directory');
-    if (isKept) lines.push(`keep the former files in ${backups} on ${other?.node}`);
+    if (copies.some(replacesFile)) lines.push(`keep the former files in ${backups} on ${other?.node}`);
     return StepPlan.todo(...lines, ...restartsAfter(plan).map((advice) => `afterwards, you must ${advice}`));
   },
   async run({ context: { copies, other, backups }, stop, say }) {
-    const changes = copies.map(({ path, here: { state, size }, there }) => ({
+    const changes = copies.map(({ path, here: { state, size, modified }, there }) => ({
       path,
       state,
       size,
+      modified,
       replaces: versionOf(there.state),
     }));
     const sources = copies.flatMap(({ path, here }): Source[] => (here.state?.kind === 'file' ? [[path, here]] : []));
     say(`changing ${shortListText(copies.map(({ path }) => nameText(path)))}`);
-    if (copies.some(({ there }) => there.state && there.state.kind !== 'directory'))
-      say(`the former files are kept in ${backups} on ${other?.node}`);
+    if (copies.some(replacesFile)) say(`the former files are kept in ${backups} on ${other?.node}`);
     await askHost(other as Host, { action: 'files', changes, backups }, stop, sources);
   },
 };
@@ -69,7 +72,8 @@ const password: SyncStep = {
   applies: ({ copiesPassword }) => copiesPassword,
   check: async ({ other, backups }) =>
     StepPlan.todo("copy the hash of root's password", `keep the former /etc/shadow in ${backups} on ${other?.node}`),
-  async run({ context: { other, backups }, stop }) {
+  async run({ context: { other, backups }, stop, say }) {
+    say(`the former /etc/shadow is kept in ${backups} on ${other?.node}`);
     await askHost(other as Host, { action: 'password', hash: rootPassword(), backups }, stop);
   },
 };
@@ -95,8 +99,9 @@ const conflicts: SyncStep = {
     const restarts = choice === 'take' ? restartsAfter(plan).map((advice) => `afterwards, you must ${advice}`) : [];
     return StepPlan.todo(...lines, `keep the former files in ${place}`, ...restarts);
   },
-  async run({ context: { own, other, choice, backups, conflicts: all }, stop }) {
+  async run({ context: { own, other, choice, backups, conflicts: all }, stop, say }) {
     const names = all.map(({ name }) => name);
+    say(`the former files are kept in ${choice === 'keep' ? backups : replacedDirectory} on the active node`);
     if (own.isActive) await decideConflicts(choice, names, backups);
     else await askHost(other as Host, { action: 'keep', names, backups }, stop);
   },

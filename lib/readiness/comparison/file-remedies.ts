@@ -14,11 +14,14 @@ export function nonCopyRemedy({ own, other }: Pair, { name, here, there }: Diffe
   const [mine, theirs] = [own, other].map(({ sections }) => sections.packages.files[owner]?.[0] ?? 'none');
   if (mine !== theirs && !own.sections.packages.gap && !other.sections.packages.gap)
     return `install the same version of ${owner} on all nodes: ${own.node} has ${mine}, and ${other.node} has ${theirs}`;
+  if (name.startsWith('~root/.ssh/')) return 'give root the same key on all nodes, or delete it';
   if (name.startsWith('~')) return `name the files in ${name} to xcatha-setup sync`;
+  if (paths.some(isOnHostOnlyList))
+    return "a file that holds a host's own address, name or identity: edit it on each host";
   // A file that moves, such as slurm.conf, is meant to be the same whatever hosts it names.
   const saved = (own.savedFiles ?? other.savedFiles)?.files[here?.[2] ?? name];
   const namesHost = (!saved || saved.stays) && [own, other].some(({ namingHosts }) => namingHosts.includes(name));
-  return namesHost || paths.some(isOnHostOnlyList)
+  return namesHost
     ? "a file that may hold a host's own address, name or identity: edit it on each host, or name it to xcatha-setup sync if it is meant to be the same"
     : undefined;
 }

@@ -4,6 +4,7 @@ import { isBelow } from '../../host/files/paths';
 import { shellWord } from '../../host/programs/shell-word';
 import { NotApplicable } from '../../inspection/fact';
 import type { ReadError } from '../../pacemaker/attribute-records';
+import { bootFileDirs } from '../../xcat/layout';
 import type { Pair } from './pair';
 import type { Header } from './report';
 
@@ -26,7 +27,8 @@ export function passiveWritesFinding({ own, other, activeNode, scope }: Pair): F
     if (count === 0 && isSearched) return [ok(`nothing on ${node}`), ...gaps];
     if (count === 0) return [{ severity: 'skipped', evidence: `${node} is still searching` }, ...gaps];
     const names = listText(count > files.length ? [...files, `${count - files.length} more`] : files);
-    const tops = scope.shared.filter((top) => files.some((path) => isBelow(path, [top])));
+    const mayHaveMore = (top: string) => count > files.length && bootFileDirs.includes(top);
+    const tops = scope.shared.filter((top) => mayHaveMore(top) || files.some((path) => isBelow(path, [top])));
     const advice = transferAdvice(node, node === activeNode, tops);
     return [warning(`written to the local copy on ${node}: ${names}`, advice), ...gaps];
   });

@@ -14,7 +14,7 @@ import type { SavedFile } from './rule';
 import type { FileUse } from './scan';
 
 // The management node's files and accounts on the shared directory. Only root can read them. This module accesses that directory itself,
-// so it runs only in the child process of report.ts.
+// so agents and daemons run it only in the child process of report.ts.
 
 export interface StoredFile extends SavedFile {
   /** Undefined for a file that was deleted. */

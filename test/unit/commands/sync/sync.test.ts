@@ -1,6 +1,7 @@
 import fs from 'node:fs';
 import { type Test, test } from 'tap';
 import { restartAdvice } from '../../../../lib/commands/sync/restarts';
+import { limitBytes } from '../../../../lib/resources/host-files/file-state';
 import { keptCopies, read, write } from '../../resources/host-files/pair';
 import { backupsOf, shared, syncHosts } from './hosts';
 
@@ -49,6 +50,9 @@ test('the plan shows no secret', async (t) => {
     '/srv/closed/file': 'hunter2',
     '/srv/binary': 'hunter2\0',
     '/srv/my.cnf': 'password = hunter2\nPasswordAuthentication no\n',
+    '/srv/script':
+      'mysqldump -uroot -phunter2\nipmitool -P hunter2\ncurl -u admin:hunter2\necho root:hunter2 | chpasswd\n',
+    '/srv/settings': 'pwd="hunter2"\n*.* :ommysql:db,Syslog,rsyslog,hunter2\nPASSWORD_DB=hunter2\nbob:$apr1$hunter2\n',
     '/srv/pem': '-----BEGIN PRIVATE KEY-----\nhunter2\n',
   };
   const hosts = syncHosts(t, { ...secrets, '/srv/was-private': 'open' }, { '/srv/was-private': 'hunter2' });
@@ -60,6 +64,30 @@ test('the plan shows no secret', async (t) => {
   t.notMatch(text, 'hunter2');
   t.match(text, /was-private \(600 \S+ → 644 /);
   t.match(text, '+PasswordAuthentication no');
+});
+
+test('the plan shows no line of a crontab', async (t) => {
+  const hosts = syncHosts(t, { '/etc/cron.d/site': '0 3 * * * root report hunter2\n' });
+  const { text } = await hosts.plan('mn1', ['/etc/cron.d/site']);
+  t.match(text, /create \/etc\/cron.d\/site.*\n +the content is not shown/);
+});
+
+test('a large file that has arrived is not copied again, unless it has changed', async (t) => {
+  const image = `${shared}/a.iso`;
+  const hosts = syncHosts(t, {}, { [image]: '' }).on('mn2');
+  fs.truncateSync(image, limitBytes + 1);
+  fs.utimesSync(image, 1000.5, 1000.5);
+  hosts.written = [image];
+  t.match((await hosts.sync('mn2', [shared])).text, `create ${image}`);
+  t.match(await hosts.plan('mn2', [shared]), { text: /^(?!.*replace)/s, warnings: { length: 0 } });
+  fs.utimesSync(image, 2000, 2000);
+  t.match((await hosts.plan('mn2', [shared])).text, `replace ${image}`);
+});
+
+test('root does not get an empty password', async (t) => {
+  const hosts = syncHosts(t, { '/etc/shadow': 'bob:x:1::::::\n' }, { '/etc/shadow': 'root:hash:1::::::\n' });
+  await t.rejects(hosts.sync('mn1', ['user:root']), /root has no password/);
+  t.equal(hosts.on('mn2') && read('/etc/shadow'), 'root:hash:1::::::\n');
 });
 
 test('what belongs to a host or moves is refused, also behind a link', async (t) => {
