@@ -9,7 +9,11 @@ import { writeLocalSetId } from '../xcat/records/local-data-set';
 const progressFile = '/var/lib/xcatha/home.json';
 
 /** A virtual address that stays on the host after a removal. */
-export type KeptAddress = NicAddress & { readonly hostname?: string | undefined };
+export type KeptAddress = NicAddress & {
+  readonly hostname?: string | undefined;
+  /** The host takes that name as its own. */
+  readonly namesHost?: boolean;
+};
 
 /** Which of the data has been copied back to this node's own disk. */
 export interface CopyProgress {

@@ -56,6 +56,7 @@ test('a pair with two virtual addresses has taken over a single host, and runs o
     await site.xcat(mn1, 'chdef', 'cn1', 'netboot=pxe');
     await liveIn(site, mn1);
   });
+  await mn2.run(['sh', '-c', 'rm -f /etc/ssh/ssh_host_*; ssh-keygen -A']);
   await addOwnResources(mn1);
   served = await firstSurvey(t, site, mn1, site.lab.vip);
   await setUpOnDevice(site);
@@ -127,7 +128,11 @@ test('with the addresses in its network configuration, the host serves after a r
   await mn2.boot();
   await site.lab.cluster.waitQuorate();
   t.equal(await mn2.run(['crm_node', '--name']), 'mn2\n');
-  await waitFor(() => state().catch(() => ''), Boolean, 'xCAT answers');
+  await waitFor(
+    () => state().catch(String),
+    (text) => text === before,
+    'xCAT answers as before',
+  );
   await servesAsBefore(t);
   await nodes.close();
   await site.lab.down();

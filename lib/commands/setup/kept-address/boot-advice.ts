@@ -65,12 +65,14 @@ function forNetworkManager(uuid: string, { address, own }: Addition): Remedy {
 }
 
 /** netplan joins the lists of its files in the order of their names, and the installer's file begins with 00-i. */
-function forNetplan(section: string, id: string, { address, index }: Addition): Remedy {
+function forNetplan(section: string, id: string, { address, index, own = address }: Addition): Remedy {
   const yaml = `network: {${section}: {"${id}": {addresses: ["${cidr(address)}"]}}}`;
   const file = `/etc/netplan/00-${index}-xcat-address.yaml`;
+  // On the other host, the file would give two hosts the address.
+  const isThisHost = `ip address | grep -qF ${shellWord(` ${own.ip}/`)}`;
   const write = `echo ${shellWord(yaml)} >${file} && chmod 600 ${file}`;
   // A file that netplan refuses would leave the host without any network at the next boot.
-  return [`add ${address.ip} to netplan:`, { command: `${write} && netplan generate || rm ${file}` }];
+  return [`add ${address.ip} to netplan:`, { command: `${isThisHost} && ${write} && netplan generate || rm ${file}` }];
 }
 
 /** The lines that give the interface the host's own address again. `text` is the file to which they are appended. */

@@ -8,6 +8,7 @@ import { editLatin1 } from '../../../host/names/text-block';
 import { claimAddress } from '../../../host/network/add-address';
 import { nicAddresses } from '../../../host/network/addresses';
 import { findDuplicateHost, startAddressAnnouncer } from '../../../host/network/neighbours';
+import { unitProcesses } from '../../../host/programs/unit-processes';
 import { Deadline } from '../../../ocf/deadline';
 import { asWarning, type Log, noLog } from '../../../ocf/log';
 import { fixUdpReplySource } from '../../../resources/vip/packet-rules';
@@ -69,7 +70,9 @@ export const keepHostnameStep: RemovalStep = {
 
   async check(context) {
     const name = keptHostname(context);
-    if (!name) return StepPlan.unneeded(`${whatPinsHostname()} needs the host's own name`);
+    const dependent = whatNeedsOwnName();
+    if (!name)
+      return StepPlan.unneeded(dependent ? `${dependent} needs the host's own name` : 'the pair has set no host name');
     if (staticHostname() === name) return StepPlan.done(`${hostnameFile} has ${name}`);
     return StepPlan.todo(`write ${name} to ${hostnameFile}; the node's name in the cluster stays ${context.node}`);
   },
@@ -80,7 +83,12 @@ export const keepHostnameStep: RemovalStep = {
   },
 };
 
-/** Undefined on a host that has kept its own name as the active node, too. */
+/** Undefined if the host keeps its own name. */
 function keptHostname({ kept }: RemovalContext): string | undefined {
-  return whatPinsHostname() ? undefined : kept?.[0]?.hostname;
+  return whatNeedsOwnName() ? undefined : kept?.find(({ namesHost }) => namesHost)?.hostname;
+}
+
+/** At each boot, sbd takes the host name for the name of its slot. */
+function whatNeedsOwnName(): string | undefined {
+  return whatPinsHostname() ?? (unitProcesses('sbd').length > 0 ? 'SBD' : undefined);
 }

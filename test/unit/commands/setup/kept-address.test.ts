@@ -14,8 +14,8 @@ import { parseCib } from '../../../../lib/pacemaker/cib';
 import { commandsMatching } from '../../../lab/command-lines';
 import { type MachineOptions, machine } from '../../agents/machine';
 
-const main = { nic: 'eth0', ip: '10.0.0.100', prefix: 24, label: 'eth0:0', hostname: 'xcatmn' };
-const further = { ...main, ip: '10.0.0.101', hostname: undefined };
+const main = { nic: 'eth0', ip: '10.0.0.100', prefix: 24, label: 'eth0:0', hostname: 'xcatmn', namesHost: true };
+const further = { nic: 'eth0', ip: '10.0.0.101', prefix: 24, label: 'eth0:0', hostname: undefined };
 const soon = () => Deadline.in(60_000);
 const context = {
   node: 'mn1',
@@ -41,6 +41,11 @@ test('only the node that gets the data keeps the addresses, and only on request'
   t.strictSame(await chosen(true), [main, further]);
   t.equal(await chosen(false), undefined);
   t.equal(await chosen(true, { takesData: false }), undefined);
+});
+
+test('a set-up without --hostname has the name of /etc/hosts', async (t) => {
+  machine(t, { files: { ...files, '/etc/hosts': '10.0.0.100 xcatmn.site.test\n' } });
+  t.strictSame(await chosen(true, { virtual: [{ ip: main.ip }] }), [main]);
 });
 
 test('a name that two addresses have in common stays with the first', async (t) => {
@@ -107,6 +112,12 @@ test('an address for which another host answers is not taken', async (t) => {
   t.equal((await nicAddresses(soon())).length, 1);
 });
 
+test('a host that runs sbd keeps its name', async (t) => {
+  machine(t, { files, units: { sbd: { processes: ['/usr/sbin/sbd'] } } }).systemd.systemctl(['start', 'sbd'], '');
+  await runSteps();
+  t.strictSame([currentHostname(), readFileSync('/etc/hostname', 'utf8')], ['mn1', 'mn1\n']);
+});
+
 test('a host whose name LVM needs keeps it', async (t) => {
   machine(t, { files: { ...files, '/etc/lvm/lvm.conf': 'system_id_source = "uname"\n' } });
   await runSteps();
@@ -125,10 +136,11 @@ async function adviceOn(t: Test, options: MachineOptions, kept: readonly object[
 }
 
 /** Runs the printed commands twice in a directory, with programs that print their arguments. */
-function runAsPrinted(t: Test, advice: string, record = '#!/bin/sh\necho "$*"\n'): { root: string; output: string } {
-  const root = t.testdir({ bin: { nmcli: record, netplan: record }, etc: { netplan: {} } });
-  for (const name of ['nmcli', 'netplan']) chmodSync(join(root, 'bin', name), 0o755);
-  const script = commandsMatching(advice, /^ +(nmcli|echo) /)
+function runAsPrinted(t: Test, advice: string, record = '#!/bin/sh\necho "$*"\n', own = '10.0.0.1') {
+  const ip = `#!/bin/sh\necho "inet ${own}/24"\n`;
+  const root = t.testdir({ bin: { nmcli: record, netplan: record, ip }, etc: { netplan: {} } });
+  for (const name of ['nmcli', 'netplan', 'ip']) chmodSync(join(root, 'bin', name), 0o755);
+  const script = commandsMatching(advice, /^ +(nmcli|ip) /)
     .join('\n')
     .replaceAll('/etc/', './etc/');
   const options = { cwd: root, env: { PATH: `${root}/bin:/usr/bin:/bin` }, encoding: 'utf8' } as const;
@@ -166,6 +178,12 @@ test("netplan gets a file that it reads before the installer's", async (t) => {
   t.equal(readFileSync(file, 'utf8'), 'network: {bonds: {"bond0": {addresses: ["10.0.0.100/24"]}}}\n');
   t.equal(statSync(file).mode & 0o777, 0o600);
   t.equal(output, 'generate\n');
+});
+
+test("on the other host, netplan's command fails and adds nothing", async (t) => {
+  const advice = await adviceOn(t, withNetworkd('/run/systemd/network/10-netplan-eth0.network'));
+  t.throws(() => runAsPrinted(t, advice, undefined, '10.0.0.2'), /Command failed/);
+  t.strictSame(readdirSync(join(t.testdirName, 'etc/netplan')), []);
 });
 
 test('a file that netplan refuses does not stay', async (t) => {
