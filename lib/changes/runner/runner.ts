@@ -1,7 +1,7 @@
 import { appendRemedy, type Message, reworded, toError, toMessage, toObservation } from '../../findings/finding';
 import { trackWait } from '../../host/waiting';
 import type { Journal } from '../../journal/journal';
-import { errorText } from '../../ocf/failure';
+import { errorText, succeeds } from '../../ocf/failure';
 import { errorToRefusal, FollowUpFailure, Interrupted, refuse, SetupFailure } from './refusal';
 import type { Reporter } from './reporter';
 import { mayDataHaveChanged, rollbackProblem } from './rollback-safety';
@@ -247,6 +247,8 @@ export async function undoSteps(
     const { memo } = entry;
     if (step.undo) reporter.undoing(step.name);
     try {
+      // If this run is killed, the next must not skip a step that is partly undone. A full disk must not prevent the undo.
+      if (step.undo && entry.state === 'done') await succeeds(journal.begin(step.id));
       if (memo !== undefined) await step.undo?.({ ...outputOf(reporter), memo });
       await journal.drop(step.id);
     } catch (error) {

@@ -39,7 +39,10 @@ export async function restoreTables(
   const only = { nodes: oneLine(flags.onlyNodes), tables: oneLine(flags.onlyTables) };
   const target = await findTarget();
   // The tables need none of the large files.
-  const source = await chooseSource(given, stop, driver.session.say, { withPieces: false });
+  const source = await chooseSource(given, stop, driver.session.say, {
+    withPieces: false,
+    isDryRun: Boolean(flags.dryRun),
+  });
   await withScratchDirectory(async (scratch) => {
     const plan = await trackWait('the comparison of the tables', () =>
       planTables(target, given, source, scratch, stop, Boolean(flags.dryRun), only),

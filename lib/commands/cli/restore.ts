@@ -73,7 +73,7 @@ async function restore(
   const { say } = driver.session;
   const source: RestoreSource = isPlaceAside(directory)
     ? { path: directory }
-    : await chooseSource(directory, stop, say, { withStorage: !mayChangeDisk });
+    : await chooseSource(directory, stop, say, { withStorage: !mayChangeDisk, isDryRun: Boolean(given.dryRun) });
   if (source.backup && hasOnlyTables(source.backup))
     throw new Refusal([`${source.path} has only xCAT's tables: restore it with --tables`]);
   await performSetup(driver, await restoreOptions(source, given, say, stop, mayChangeDisk));

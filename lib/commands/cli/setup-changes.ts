@@ -14,7 +14,7 @@ import { type Remedy, remedy } from '../../findings/remedy';
 import { remedyLines } from '../../findings/render';
 import { remountAdvice } from '../../inspection/rules/mounts';
 import type { SetupOptions } from '../../options';
-import { dataSetInUse } from '../../xcat/attached-data';
+import { dataSetInUse, isStorageResponsive } from '../../xcat/attached-data';
 import { installCommand } from '../../xcat/installation';
 import { setupOrRestorePlan } from '../backup/restore/plan';
 import { pendingDiskStep, performReplacement } from '../backup/restore/replacement';
@@ -62,7 +62,9 @@ async function planAndRunSetup(driver: ChangeRunner, options: SetupOptions): Pro
   });
   if (!first) return;
   if (!('perform' in first)) return runSteps(driver, first);
-  await driver.carryOut(preliminaryStep(first, options));
+  // Requests that hang on a lost disk would never end.
+  const awaitsRequests = options.restore?.disk !== undefined && (await isStorageResponsive());
+  await driver.carryOut({ ...preliminaryStep(first, options), awaitsRequests });
   if (options.dryRun) return;
   if (first.conclusion !== undefined) return driver.conclude(`${first.conclusion}\n`);
   try {

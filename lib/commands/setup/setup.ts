@@ -12,6 +12,8 @@ import {
 } from '../../changes/runner/runner';
 import type { PreparationStep, SetupContext, Step } from '../../changes/runner/step';
 import { unpinStorage } from '../../cluster/change/storage-pin';
+import { groupId } from '../../cluster/configuration/model';
+import { disabledResourceIds } from '../../cluster/state/group';
 import { tablesNotUpdatedWarning } from '../../features/extra-vips/steps';
 import { listText, type Message, warning } from '../../findings/finding';
 import { remedy, rollbackCmd } from '../../findings/remedy';
@@ -26,6 +28,7 @@ import { Journal } from '../../journal/journal';
 import { errorText, Failure } from '../../ocf/failure';
 import type { Log } from '../../ocf/log';
 import type { SetupOptions } from '../../options';
+import { queryCib, readOnDiskCib } from '../../pacemaker/access';
 import {
   accountsForPlan,
   comparisonForPlan,
@@ -241,8 +244,8 @@ export function unfinishedSteps(planOf: PlanBuilder): string[] | undefined {
 /**
  * Marks a run as complete if it was killed between its last step and recording that. The management node uses its data by now, so only a
  * removal may take it away. The last step that counts is "join" on the first node, "register" on the others, and "deactivate" or
- * "put-back" for a restore, whose data a registered group can use from then on. A dry run does this too, since it only records what is
- * already true.
+ * "put-back" for a restore, whose data a registered group can use from then on. A restore that has kept the former data stays open for
+ * a rollback until the group is enabled. A dry run does this too, and ends the storage's pin, since the run is over in any case.
  */
 export async function closeFinishedRun(planOf: PlanBuilder): Promise<void> {
   const journal = journalHere(planOf);
@@ -251,6 +254,8 @@ export async function closeFinishedRun(planOf: PlanBuilder): Promise<void> {
   if (!(restore ? journal.isDone('deactivate') || journal.isDone('put-back') : journal.isDone('join'))) return;
   if (journal.mode !== 'create' && !journal.entry('register')) return;
   if (!(await isManagedByCluster(journal))) return;
+  const cib = (restore?.aside ?? restore?.disk) && (await queryCib().catch(readOnDiskCib));
+  if (cib && disabledResourceIds(cib).includes(groupId)) return;
   if (journal.entry('stop-group')) await unpinStorage(journal.node);
   await journal.complete();
 }

@@ -111,7 +111,7 @@ export async function loseStorage(site: Site, node: LabNode): Promise<void> {
 
 /** Starts a restore, and kills it as soon as a step has begun. */
 export async function killRestore(node: LabNode, step: string, options = ''): Promise<void> {
-  const begun = `grep -qs '"step": "${step}"' /var/lib/xcatha/journal.json`;
+  const begun = `sed '/"past"/q' /var/lib/xcatha/journal.json 2>&1 | grep -q '"step": "${step}"'`;
   const restore = `xcatha-setup restore ${backups} ${options}`;
   await type(node, `${restore} & while kill -0 $! && ! ${begun}; do sleep 0.05; done; kill -9 $!`);
 }

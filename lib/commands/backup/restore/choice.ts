@@ -35,18 +35,20 @@ export async function chooseSource(
   given: string,
   stop: AbortSignal,
   say: (text: string) => void,
-  { withPieces = true, withStorage = true } = {},
+  { withPieces = true, withStorage = true, isDryRun = false } = {},
 ): Promise<RestoreSource> {
   await awaitJoin(say);
   try {
     refuseMissingUndoCopy(given);
     const cib = await queryCib();
     const { last, warnings } = await lastBackupOfPair(cib, withStorage);
-    const fetch: Fetch = (backup, directory) =>
-      fetchBackup(backup, directory, stop).then(
+    const fetch: Fetch = async (backup, directory) => {
+      if (isDryRun) return 'without --dry-run, the restore tries to fetch it before it shows its plan and asks';
+      return fetchBackup(backup, directory, stop).then(
         () => void say(`fetched ${backup.path} from ${backup.node}`),
         (error: unknown) => `it cannot be fetched from ${backup.node}: ${errorText(error)}`,
       );
+    };
     if (basename(given) !== basename(last?.path ?? '')) await requireNamedBackup(given, cib, fetch);
     if (last && !isBackup(given)) await requireLastBackup(given, last, fetch);
     warnings.push(...skippedBackupWarnings(given));

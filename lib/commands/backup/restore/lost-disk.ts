@@ -115,6 +115,8 @@ export const replaceDiskStep: Step<DiskMemo, GroupContext> = {
     const disabled = [diskId, filesystemId, groupId].filter((id) => isStoppedByRole(findResource(cib, id)));
     await note(memo ?? { old, node, disabled });
     await disableGroup();
+    // After a kill or a fencing, the retry timer deletes the ban, and the old disk must not be mounted again then.
+    await writeTargetRole(diskId, true, {}, '--force');
     await changeDisk(wanted, node, work);
     for (const id of [diskId, filesystemId]) await writeTargetRole(id, false, {}, '--force');
     progress(`mounting ${wanted.device}`);
@@ -130,8 +132,9 @@ export const replaceDiskStep: Step<DiskMemo, GroupContext> = {
       throw new Error('the new disk stays until the other steps are rolled back');
     const present = await registeredFileSystem();
     if (!present) throw new Error(`the cluster does not say what ${filesystemId} mounts`);
-    if (JSON.stringify(present) !== JSON.stringify(old)) await changeDisk(old, node, { progress });
     for (const id of disabled) await writeTargetRole(id, true, {}, '--force');
+    if (JSON.stringify(present) !== JSON.stringify(old)) await changeDisk(old, node, { progress });
+    if (!disabled.includes(diskId)) await writeTargetRole(diskId, false, {}, '--force');
     await deleteDiskConstraints();
     await unpinStorage(node);
     if (!disabled.includes(groupId)) await enableGroup(groupId);

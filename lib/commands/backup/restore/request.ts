@@ -1,4 +1,3 @@
-import { join } from 'node:path';
 import { errorToRefusal, Refusal, refuse } from '../../../changes/runner/refusal';
 import { existsOnStorage } from '../../../changes/transfer/file-operations';
 import { groupId } from '../../../cluster/configuration/model';
@@ -18,11 +17,11 @@ import { Journal } from '../../../journal/journal';
 import { Deadline, waitUntil } from '../../../ocf/deadline';
 import { wordsOf } from '../../../ocf/parameters';
 import type { OptionTexts, ReplacedDisk, SetupOptions } from '../../../options';
-import { dumpTools } from '../../../resources/database/server-dumps';
 import { readOwner } from '../../../resources/shared-data/owner';
 import { dataSetInUse } from '../../../xcat/attached-data';
-import { standardPaths } from '../../../xcat/layout';
+import { recordsDirectory, standardPaths } from '../../../xcat/layout';
 import { manifestFile, readManifest } from '../../../xcat/records/manifest';
+import { readNodeRecords } from '../../../xcat/records/node-record';
 import { completeOptions, type InheritedOptions, inheritedOptionsText } from '../../setup/inherited-options';
 import { optionKey, optionRowsHaving, readOptions } from '../../setup/read-options';
 import { closeFinishedRun } from '../../setup/setup';
@@ -40,6 +39,7 @@ import {
 } from './rules';
 import { isPlaceAside, newPlaceAside, readDataAside } from './set-aside';
 import type { RestoreDetails, RestoreSource } from './source';
+import { dumpVersionProblems } from './tables';
 
 // A restore is a set-up of the first node whose data comes from a backup. This turns its command line into the options of that set-up.
 
@@ -193,13 +193,16 @@ async function examine(
     unfinishedOn: held.unfinishedOn === cluster.node ? undefined : held.unfinishedOn,
     oldData,
   };
-  refuse(unmountedProblem(target), ...problems, earlier && (await returnProblem(path, ofPair.set)));
+  refuse(unmountedProblem(target), ...problems, earlier && (await returnProblem(path, ofPair.set, options.ip)));
   const obstacle = restoreObstacle(target) ?? stillAttached;
   if (!isDryRun) refuse(obstacle);
 
   const { inTheWay, kept } = oldData;
   const isPreview = replace || obstacle !== undefined;
-  const aside = isPreview ? { place: newPlaceAside(directory), paths: inTheWay } : undefined;
+  // A lost host may have left nothing but its claim.
+  const isOnlyClaimed = inTheWay.length === 0 && target.unfinishedOn !== undefined;
+  const moved = isOnlyClaimed ? [recordsDirectory('/')] : inTheWay;
+  const aside = isPreview ? { place: newPlaceAside(directory), paths: moved } : undefined;
   return { ...(await withMediaSource(source, kept, stop)), ...ofPair, kept, aside, earlier, isPreview, obstacle };
 }
 
@@ -224,13 +227,14 @@ async function examinePair(source: RestoreSource, options: SetupOptions, asksSer
   return { cluster, standard, problems, set, shares, records };
 }
 
-/** The cluster starts only the data set that its nodes have joined. */
-async function returnProblem(place: string, ownSet: string | undefined): Promise<string | undefined> {
+/** The cluster starts only the data set that its nodes have joined, and the tables must name its address. */
+async function returnProblem(place: string, ownSet: string | undefined, ip: string): Promise<string | undefined> {
   const manifest = await readManifest(place, Deadline.in(factsMs)).catch(() => undefined);
   if (!manifest) return `${place} has no usable manifest, so the cluster could not start on it`;
-  return manifest.set === ownSet
-    ? undefined
-    : `${place} holds data set ${manifest.set}, which is not that of this pair`;
+  if (manifest.set !== ownSet) return `${place} holds data set ${manifest.set}, which is not that of this pair`;
+  const records = await readNodeRecords(place, Deadline.in(factsMs)).catch(() => []);
+  const former = records.find((record) => record.ip !== ip)?.ip;
+  return former && `${place} is from the time when the management node had the address ${former}`;
 }
 
 /** Unlike storageFacts, this accepts damaged records: they may be the reason for the restore. @throws Failure `storage-*`. */
@@ -263,21 +267,9 @@ async function backupProblems(
 ): Promise<string[]> {
   const { backup } = source;
   if (!backup) return [];
-  const ofDump = versions && backup.database === options.database ? await dumpVersionProblems(source, versions) : [];
+  const isAsked = versions !== undefined && backup.database === options.database;
+  const ofDump = isAsked ? await dumpVersionProblems(source, () => versions().then(requiredValue)) : [];
   return [...differences(backup, options), ...ofDump];
-}
-
-/** Checks that the installed server can load the dump. Called before the first change, which may be formatting a disk. @throws Error. */
-export async function dumpVersionProblems(
-  { path, backup }: RestoreSource,
-  versions: () => Promise<Fact<Versions>>,
-): Promise<string[]> {
-  const saved = backup?.versions.databaseVersion;
-  if (!backup || backup.database === 'sqlite' || saved === undefined) return [];
-  const { databaseVersion: installed } = requiredValue(await versions());
-  const files = (backup.dumps ?? []).map(({ file }) => join(path, file));
-  const problem = installed && (await dumpTools[backup.database].problem(files, saved, installed));
-  return problem ? [`the database dump in ${path} cannot be loaded: ${problem}`] : [];
 }
 
 /** Refuses changes to the options that the backup's data depends on. */

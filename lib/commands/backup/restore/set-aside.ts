@@ -10,7 +10,7 @@ import {
   removeFromStorage,
 } from '../../../changes/transfer/file-operations';
 import { groupId } from '../../../cluster/configuration/model';
-import { problem, toError } from '../../../findings/finding';
+import { problem, toError, warning } from '../../../findings/finding';
 import { remedy } from '../../../findings/remedy';
 import { replaceFile } from '../../../host/files/atomic-file';
 import { tryParseJson } from '../../../host/files/json';
@@ -37,7 +37,7 @@ export function newPlaceAside(directory: string): string {
 }
 
 export function isPlaceAside(path: string): boolean {
-  return basename(path).startsWith(prefix);
+  return /^before-restore\.\d{8}T\d{6}Z$/.test(basename(path));
 }
 
 /** What an earlier restore has set aside in `place`. @throws Error; Failure `storage-*`. */
@@ -78,6 +78,11 @@ export const setAsideStep: Step<DataAside, GroupContext> = {
   },
 };
 
+const armedNodesWarning = warning(
+  'nodes that were set to install when that data was set aside will be so again',
+  remedy`before you reset a node, look at: ${{ command: 'nodels all chain.currstate' }}`,
+);
+
 export const putBackStep: Step<DataAside, GroupContext> = {
   id: 'put-back',
   name: 'the return to the earlier data',
@@ -86,7 +91,12 @@ export const putBackStep: Step<DataAside, GroupContext> = {
   async check({ options, journal }) {
     const { place, paths = [] } = options.restore?.earlier ?? {};
     if (journal.isDone('put-back')) return StepPlan.done('done by an earlier run');
-    return StepPlan.todo(`move ${paths.join(', ')}`, `back from ${place}`, 'let the cluster start on this older data');
+    const plan = StepPlan.todo(
+      `move ${paths.join(', ')}`,
+      `back from ${place}`,
+      'let the cluster start on this older data',
+    );
+    return { ...plan, warnings: [armedNodesWarning] };
   },
 
   async run({ context: { options, directory }, note, warn }) {

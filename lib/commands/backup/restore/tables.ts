@@ -7,6 +7,7 @@ import { unpack, withScratchDirectory } from '../../../host/files/archive';
 import { failureCause } from '../../../host/programs/run';
 import { unitProcesses } from '../../../host/programs/unit-processes';
 import { readLocalTable } from '../../../inspection/facts/local-xcat';
+import type { Versions } from '../../../inspection/facts/versions';
 import { databaseContext, stopServices } from '../../../local-services';
 import { Deadline } from '../../../ocf/deadline';
 import { errorText } from '../../../ocf/failure';
@@ -24,6 +25,7 @@ import { readable } from '../tables/rows';
 import { dumpedTables, examineTables, readDumpedTable, requiredTables } from './csv-dump';
 import { CsvSplitter, restorableLines } from './csv-file';
 import { restoreDetails } from './files';
+import type { RestoreSource } from './source';
 
 const serverRequestMs = 60_000;
 const serverMs = 1_800_000;
@@ -37,6 +39,19 @@ export function matchesBackupVersions(context: SetupContext): boolean {
   return distribution === here.distribution && databaseVersion === here.databaseVersion;
 }
 
+/** Checks that the installed server can load the dump. @throws Error. */
+export async function dumpVersionProblems(
+  { path, backup }: RestoreSource,
+  versions: () => Promise<Versions>,
+): Promise<string[]> {
+  const saved = backup?.versions.databaseVersion;
+  if (!backup || backup.database === 'sqlite' || saved === undefined) return [];
+  const { databaseVersion: installed } = await versions();
+  const files = (backup.dumps ?? []).map(({ file }) => join(path, file));
+  const problem = installed && (await dumpTools[backup.database].problem(files, saved, installed));
+  return problem ? [`the database dump in ${path} cannot be loaded: ${problem}`] : [];
+}
+
 /** Loads a backup's dump into a server that runs on the copy of this node's data directory. xcatd does not start without it. */
 export const loadDumpStep: typeof attachStep = {
   ...attachStep,
@@ -47,6 +62,10 @@ export const loadDumpStep: typeof attachStep = {
 
   async check(context) {
     if (context.journal.isDone('restore-database')) return StepPlan.done('loaded by an earlier run');
+    // While the old disk was attached, the server could not be asked.
+    const restore = restoreDetails(context);
+    const problems = restore.disk ? await dumpVersionProblems(restore, async () => context.versions) : [];
+    if (problems.length > 0) return StepPlan.impossible(...problems);
     const load = `start ${context.database} on ${context.directory}, and load its databases`;
     const open = `make ${context.database} listen on ${context.address.ip}, and let xCAT's account use and create its tables`;
     if (!matchesBackupVersions(context)) return StepPlan.todo(load, open);

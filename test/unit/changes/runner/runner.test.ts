@@ -121,6 +121,16 @@ test('nothing is undone if all steps succeed and only the last journal write fai
   t.same(events, ['run vip']);
 });
 
+test('a step no longer counts as done once its undo has begun', async (t) => {
+  const path = join(t.testdir(), 'journal.json');
+  const states: unknown[] = [];
+  const undo = async () => void states.push(Journal.read(path)?.entry('vip')?.state);
+  const steps = [fakeStep('vip', [], { undo }), fakeStep('data', [], { run: () => Promise.reject(Error('no room')) })];
+  const context = sampleContext(path);
+  await t.rejects(performPlan(await checkPlan(steps, context), context, recordingReporter(), never), /no room/);
+  t.strictSame(states, ['begun']);
+});
+
 test('a failed undo is reported and stays in the journal, and the other steps are still undone', async (t) => {
   const events: string[] = [];
   const path = join(t.testdir(), 'journal.json');

@@ -4,7 +4,7 @@ import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { test } from 'tap';
 import type { BackupIndex } from '../../../../lib/commands/backup/format';
-import { dumpVersionProblems } from '../../../../lib/commands/backup/restore/request';
+import { dumpVersionProblems } from '../../../../lib/commands/backup/restore/tables';
 import { run } from '../../../../lib/host/programs/run';
 import { portableMariadbDump } from '../../../../lib/resources/database/dump-compatibility';
 
@@ -34,7 +34,7 @@ test('a dump that the installed server cannot load is refused', async (t) => {
     writeFileSync(join(path, 'database.sql'), dump);
     const backup = { database, versions: { databaseVersion: saved }, dumps } as unknown as BackupIndex;
     const here = { xcatVersion: '2.19.0', distribution: 'debian 12', databaseVersion: installed };
-    return (await dumpVersionProblems({ path, backup }, async () => ({ known: here }))).join();
+    return (await dumpVersionProblems({ path, backup }, async () => here)).join();
   };
   t.match(
     await problem('postgresql', '15', '14'),

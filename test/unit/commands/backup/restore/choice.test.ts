@@ -4,6 +4,7 @@ import { basename, join } from 'node:path';
 import { type Test, test } from 'tap';
 import * as refusal from '../../../../../lib/changes/runner/refusal';
 import * as propertySets from '../../../../../lib/cluster/property-set';
+import * as destination from '../../../../../lib/commands/backup/destination';
 import { backupName, writeIndexAndChecksums } from '../../../../../lib/commands/backup/format';
 import { findingText } from '../../../../../lib/findings/finding';
 import * as programs from '../../../../../lib/host/programs/run';
@@ -44,7 +45,9 @@ async function pair(t: Test) {
   const setSsh = (script: string) => writeFileSync(join(top, 'ssh'), `#!/bin/sh\n${script}\n`, { mode: 0o755 });
   setSsh('echo Permission denied >&2; exit 255');
   const env = { PATH: `${top}:/usr/bin:/bin` };
+  const room = { free: Infinity, reserve: 5 };
   const fetch = t.mockRequire(`${lib}/commands/backup/restore/fetch`, {
+    [`${lib}/commands/backup/destination`]: { ...destination, roomIn: async () => room },
     [`${lib}/host/programs/run`]: {
       ...programs,
       run: (name, words, options) => programs.run(name, words, { ...options, env }),
@@ -59,13 +62,14 @@ async function pair(t: Test) {
       thisNode: async () => 'mn1',
     },
   });
-  const choose = (given: string) => chooseSource(given, never, () => {});
+  const choose = (given: string, how = {}) => chooseSource(given, never, () => {}, how);
   return {
     top,
     here,
     there,
     older: await makeBackup(here, 'mn1', 1),
     choose,
+    room,
     /** Puts this machine in the place of mn2. */
     allowSsh: () => setSsh('while [ "$1" = -o ]; do shift 2; done; [ "$1" = mn2 ] && shift && exec sh -c "$*"'),
     refusalOf: (given: string) =>
@@ -104,11 +108,15 @@ test('a directory without the newest backup is refused, and accepted after the p
 });
 
 test("the newest backup is fetched where root's ssh allows that, but not in place of a named one", async (t) => {
-  const { here, there, older, choose, allowSsh, recordInCluster } = await pair(t);
+  const { here, there, older, choose, room, allowSsh, recordInCluster } = await pair(t);
   const newer = await makeBackup(there, 'mn2', 2);
   await recordInCluster(newer);
   allowSsh();
   t.equal((await choose(older.path)).path, older.path);
+  await t.rejects(choose(here, { isDryRun: true }), /without --dry-run, the restore tries to fetch it/);
+  room.free = 10;
+  await t.rejects(choose(here), /has no room for/);
+  room.free = Infinity;
   t.strictSame(readdirSync(here), [basename(older.path)]);
   t.hasStrict(await choose(here), { path: join(here, basename(newer.path)), backup: { created: newer.created } });
   t.strictSame(readdirSync(here), [basename(older.path), basename(newer.path)]);
