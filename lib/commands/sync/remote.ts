@@ -108,7 +108,8 @@ export async function answerSync(descriptor: number): Promise<string> {
     const own = await thisNode();
     if (own !== node) throw new Error(`ssh has reached ${own} under that name`);
     const requireRole = () => {
-      if ((dataSetInUse() !== undefined) !== isActive) throw new Error('the management node has moved meanwhile');
+      if ((dataSetInUse() !== undefined) !== isActive)
+        throw new Error('the management node has moved or stopped meanwhile');
     };
     requireRole();
     const view = await perform(request, input);

@@ -135,7 +135,7 @@ test('nothing is replaced that has changed since the plan, or after a move', asy
   }
   const plan = await hosts.plan('mn1');
   hosts.active = 'mn2';
-  await t.rejects(plan.run(), /has moved meanwhile/);
+  await t.rejects(plan.run(), /has moved or stopped meanwhile/);
   t.equal(hosts.on('mn2') && read(conf), 'later on mn2');
 });
 
