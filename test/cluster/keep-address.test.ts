@@ -57,6 +57,7 @@ test('a pair with two virtual addresses has taken over a single host, and runs o
     await liveIn(site, mn1);
   });
   await mn2.run(['sh', '-c', 'rm -f /etc/ssh/ssh_host_*; ssh-keygen -A']);
+  for (const node of [mn1, mn2]) await node.run(['systemctl', 'start', 'ssh']);
   await addOwnResources(mn1);
   served = await firstSurvey(t, site, mn1, site.lab.vip);
   await setUpOnDevice(site);
@@ -120,7 +121,8 @@ test('with the addresses in its network configuration, the host serves after a r
     `add ${mn2.address}/24 dev eth0`,
     `add ${secondNetwork.vip}/24 dev eth1`,
   ].map((words) => `ExecStart=ip address ${words}\n`);
-  const unit = `[Unit]\nDefaultDependencies=no\nBefore=sysinit.target\n[Service]\nType=oneshot\n${commands.join('')}`;
+  const order = 'After=lab-network.service lab-second-network.service\nBefore=sysinit.target';
+  const unit = `[Unit]\nDefaultDependencies=no\n${order}\n[Service]\nType=oneshot\n${commands.join('')}`;
   await mn2.writeFile('/etc/systemd/system/addresses.service', unit);
   await mn2.run(['systemctl', 'add-wants', 'sysinit.target', 'addresses.service']);
   await mn2.run(['systemctl', 'stop', 'pacemaker', 'corosync'], limit);
