@@ -87,17 +87,22 @@ async function printedBy(
   const facts = await goodFacts(changes, { cib: renamed, mon });
   const ofStatus = { log: emptyLog, readiness: [], retrying: {}, actionWaits: { known: [] }, isRetryTimerActive: {} };
   let printed = '';
-  let work: (flags: object) => Promise<number>;
+  let work: (flags: object, ids: string[]) => Promise<number>;
   const { addStatusCommand, addCheckCommand } = t.mockRequire(`${lib}/commands/cli/${name}`, {
     [`${lib}/ocf/secrets`]: secrets,
-    [`${lib}/commands/cli/command`]: { addReadOnlyCommand: (...args) => (work = args.at(-1)) },
+    [`${lib}/commands/cli/command`]: {
+      addReadOnlyCommand(program, ...args) {
+        work = args.at(-1);
+        return program;
+      },
+    },
     [`${lib}/commands/cli/terminal`]: { ...terminal, print: (text) => (printed += text) },
     [`${lib}/cluster/state/joining`]: { awaitJoin: async () => {} },
     [`${lib}/commands/check/inspect`]: { ...inspect, gatherSiteFacts: async () => facts },
     [`${lib}/commands/check/status/facts`]: { ...statusQueries, statusFacts: async () => ({ ...facts, ...ofStatus }) },
   });
   (addStatusCommand ?? addCheckCommand)(new Command());
-  await work(flags);
+  await work(flags, []);
   return unwrapped(printed);
 }
 
