@@ -78,8 +78,8 @@ test('a pair on a shared disk goes back to its newest backup', async (t) => {
     // This leaves target-role=Started on the member, and the preference would take the disk from a stopped group.
     await type(mn1, 'crm_resource -r xcat-vip --force --meta --set-parameter target-role --parameter-value Started');
     await type(mn1, 'crm configure location prefer g-xcat 50: mn2');
-    // The restored data is complete by then.
-    await killRestore(mn1, 'join', '--replace');
+    // The restored data is complete by then. That step clears the failures before it enables the group.
+    await killRestore(mn1, 'start-group', '--replace');
     await type(mn1, 'crm configure delete prefer');
     t.match(await type(mn1, 'xcatha-setup rollback'), 'rolling back: setting the present data aside');
     await assertDamaged(t);
