@@ -48,13 +48,14 @@ test('a removal is refused on the passive node, and a dry run changes nothing', 
       'own-services',
       'own-units',
       'remove-ssh',
+      'other-disk-guards',
       'leave',
     ],
   );
   const silent = plan.steps.filter(({ state, plan: lines }) => state !== 'todo' || lines.length === 0);
   t.strictSame(
     silent.map(({ id }) => id),
-    ['own-files', 'remove-ssh'],
+    ['own-files', 'remove-ssh', 'other-disk-guards'],
     'all other steps have a plan, and xCAT keeps its generated files',
   );
   t.equal(await wholeSnapshot(mn1), now);
