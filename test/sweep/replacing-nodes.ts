@@ -48,9 +48,9 @@ export class NewDiskNode extends RestoringNode {
     return [...super.beforeReset(), 'crm --wait resource stop xcat-disk'];
   }
 
-  /** Through its image, because the device may still be guarded. */
+  /** The reset has made the node forget that its guard has set the new disk read-only. */
   protected override sharedBack(): string {
-    return 'mkfs.ext4 -qF /shared/new';
+    return `mkfs.ext4 -qF /shared/new; blockdev --setrw ${NewDiskNode.path}`;
   }
 
   /** The guard follows the cluster's configuration by itself, at no fixed moment. */
