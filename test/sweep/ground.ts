@@ -11,6 +11,8 @@ export const limit = { timeoutMs: 300_000 };
 
 /** The node on which a set-up is swept, and how to reset it without using xcatha. */
 export interface SweepTarget {
+  /** The set-up that finds nothing to do afterwards, if that is not the site's own. */
+  readonly laterSetup?: readonly string[];
   readonly node: LabNode;
   /** The command under test, and the one that undoes it. */
   command(): Promise<readonly string[]>;

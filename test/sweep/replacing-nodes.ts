@@ -36,6 +36,8 @@ export class NewDiskNode extends RestoringNode {
     words: ['--device', SanDisk.path, '--fstype', 'ext4', '--serve-at-once'],
   };
 
+  readonly laterSetup = ['xcatha-setup'];
+
   override async command(): Promise<readonly string[]> {
     return [...(await super.command()), '--device', NewDiskNode.path];
   }

@@ -105,7 +105,7 @@ export class SetupSweep {
     await this.target.settle();
     const complaints = await this.#differences(this.#after);
     const once = await this.target.node.exec(
-      [...this.site.setupCommand, ...(await this.site.passwordWords(this.target.node))],
+      this.target.laterSetup ?? [...this.site.setupCommand, ...(await this.site.passwordWords(this.target.node))],
       limit,
     );
     return /^nothing to do: /m.test(once.stdout) ? complaints : [...complaints, `a third time: ${once.stdout}`];

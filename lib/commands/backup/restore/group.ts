@@ -110,15 +110,19 @@ export const startGroupStep: Step<unknown, GroupContext> = {
 
   check: async () => StepPlan.todo(`clear the failures of ${groupId} and ${network.name}`, `start ${groupId}`),
 
-  async run({ context }) {
+  async run({ context, warn }) {
     try {
-      await unpinStorage(context.node);
       for (const id of [groupId, network.name]) await runToolOk('crm_resource', ['--cleanup', '--resource', id], {});
       await enableGroup(groupId);
     } catch (error) {
       const advice = ['fix the cause, then run', { cleanup: groupId }, { cleanup: network.name }, { start: groupId }];
       const evidence = `the data is restored, but ${groupId} is not started: ${errorText(error)}`;
       throw new FollowUpFailure(problem(evidence, advice));
+    } finally {
+      // Not earlier: a run that is killed can only be continued where the storage is.
+      await unpinStorage(context.node).catch((error: unknown) =>
+        warn(`the constraint that holds the storage on ${context.node} is left: ${errorText(error)}`),
+      );
     }
   },
 };
