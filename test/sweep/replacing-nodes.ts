@@ -46,6 +46,12 @@ export class NewDiskNode extends RestoringNode {
     await this.node.run(['crm', '--wait', 'resource', 'stop', 'xcat-disk'], limit);
   }
 
+  /** The management node starts where the restore has held the disk, and does not fail back. */
+  override async settle(): Promise<void> {
+    if ((await this.site.waitActive()).name !== 'mn1') await this.site.move('mn1');
+    await super.settle();
+  }
+
   protected override beforeReset(): string[] {
     return [...super.beforeReset(), 'crm --wait resource stop xcat-disk'];
   }
