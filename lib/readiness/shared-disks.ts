@@ -195,6 +195,6 @@ function tooSmall(name: string, size: number, expectation: string, bytes: number
   const [here, needed] = rounded[0] === rounded[1] ? [`${size} bytes`, `${bytes} bytes`] : rounded;
   return problem(
     `${name} has ${here} here, but ${expectation} ${needed}`,
-    'rescan the disk on this host, as "Enlarging the storage" in the guide to storage describes',
+    'rescan the disk on this host, as "A larger disk" in docs/guide/change.md describes',
   );
 }

@@ -104,6 +104,6 @@ export function configSection(program: Command): string[] {
       .map((line) => `    ${line}`)
       .join('\n'),
     list(rules),
-    table(['Described under', 'Keys'], [...rows, ['[The nightly backup](guide/backup.md#backing-up)', ofTimer]]),
+    table(['Described under', 'Keys'], [...rows, ['[The nightly backup](guide/backup.md#settings)', ofTimer]]),
   ];
 }

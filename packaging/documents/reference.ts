@@ -12,7 +12,7 @@ const aboutCommands =
 
 const aboutAgents = [
   'The set-up registers the resource agents as `ocf:xcat:NAME`, with the intervals and timeouts below.',
-  'A *reloadable* parameter [normally](guide/administration.md#parameters) changes without a restart.',
+  'A *reloadable* parameter [normally](guide/pacemaker.md#parameters) changes without a restart.',
   'Any other restarts the resource and those after it.',
   'A duration is a time such as `30s`, `200ms` or `2m`, and a bare number means seconds. A list is separated by commas or blanks.',
 ].join(' ');

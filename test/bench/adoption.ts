@@ -15,7 +15,7 @@ import type { Report } from './results';
 import { takeOver } from './takeovers';
 import { type KnownName, secondsWithout, Watch } from './watch';
 
-/** A site that adopts xcatha: its route in docs/guide/adopting.md, and what it has in /install. */
+/** A site that adopts xcatha: whether it keeps its address, and what it has in /install. */
 export interface Adopter {
   readonly keepsAddress: boolean;
   readonly megabytes: number;

@@ -48,7 +48,7 @@ test("after a refresh, the guide's commands change a reloadable parameter withou
   const resources = ['xcat-network', 'xcat-services'];
   for (const resource of resources)
     t.match(await planFor(resource, 'stall_timeout', '240s'), RegExp(`Restart +${resource} `), 'a plain change would');
-  for (const command of guideBlocks('administration.md', 'After a cleanup or refresh').flat())
+  for (const command of guideBlocks('pacemaker.md', 'After a cleanup or refresh').flat())
     await active.run(['sh', '-c', command], limit);
   await settle();
   for (const resource of resources)
@@ -94,7 +94,7 @@ test("the guide's commands change a parameter of a resource whose probe has been
   t.notMatch(await planForNewHostname(), /Restart/, 'Pacemaker alone would restart nothing');
   const nameServer = `nameserver ${site.lab.vip}`;
   t.match(await active.readFile('/etc/resolv.conf'), nameServer);
-  for (const command of guideBlocks('administration.md', 'Parameters').flat())
+  for (const command of guideBlocks('pacemaker.md', 'Parameters').flat())
     await active.run(['sh', '-c', command], limit);
   await settle();
   active = await site.waitActive();

@@ -18,7 +18,7 @@ test('a pair is set up with a mail alert', async (t) => {
   for (const { name } of site.lab.nodes) await site.setUp(name);
   home = await site.waitActive();
   passive = site.other(home);
-  await home.run(['sh', '-c', commandsOfGuide(/^crm configure alert/)]);
+  await home.run(['sh', '-c', commandsOfGuide('pacemaker.md', /^crm configure alert/)]);
 });
 
 test('if the move fails, the drill verifies the services on the original node', async (t) => {

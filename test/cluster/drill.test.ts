@@ -22,7 +22,7 @@ let home: LabNode;
 let passive: LabNode;
 
 async function metrics(node: LabNode): Promise<string> {
-  await node.exec(['sh', '-c', commandsOfGuide(/--format prometheus/)]);
+  await node.exec(['sh', '-c', commandsOfGuide('operate.md', /--format prometheus/)]);
   return node.readFile(`${metricsDirectory}/xcatha.prom`);
 }
 
@@ -45,7 +45,7 @@ test('a pair is set up with a mail alert and metrics', async (t) => {
   home = await site.waitActive();
   passive = site.other(home);
   t.equal((await site.lastMove(home)).why, 'first start after the set-up');
-  await home.run(['sh', '-c', commandsOfGuide(/^crm configure alert/)]);
+  await home.run(['sh', '-c', commandsOfGuide('pacemaker.md', /^crm configure alert/)]);
   const plan = await drill(passive, '--dry-run');
   t.match(plan, { code: 0, stdout: `\n1. move g-xcat from ${home.name} to ${passive.name}\n` });
   t.match(plan.stdout, '\nservices: xcatd, named, dhcpd, conserver, http, ntp, tftp\n');
@@ -68,7 +68,11 @@ test('a drill outlives the ssh session to the virtual address', async (t) => {
 });
 
 test('a passive node that is not ready is refused, mailed and shown in the metrics', async (t) => {
-  await home.run(['sh', '-c', `pcs alert remove xcat-alert && ${commandsOfGuide(/^(pcs alert|cibadmin)/)}`]);
+  await home.run([
+    'sh',
+    '-c',
+    `pcs alert remove xcat-alert && ${commandsOfGuide('operate.md', /^(pcs alert|cibadmin)/)}`,
+  ]);
   const since = (await site.lastMove(home)).at;
   await passive.run(['mv', '/opt/xcat', '/opt/xcat.away']);
   t.match(await drill(home), { code: 2, stdout: '', stderr: /nothing was moved: .*\[standby-not-ready\]\n$/s });

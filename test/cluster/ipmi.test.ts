@@ -5,7 +5,7 @@ import { commandsMatching } from '../lab/command-lines';
 import { waitFor } from '../lab/processes';
 import { freshSite, limit, type } from './support/backup-steps';
 import { check } from './support/check-results';
-import { quickStart } from './support/guide-commands';
+import { installStep } from './support/guide-commands';
 import { follow, prepareFencing, setUpPair } from './support/quick-start-steps';
 import type { Site } from './support/site';
 import { statusOn } from './support/status-text';
@@ -73,7 +73,7 @@ test('a changed password is entered with the command that status names', async (
 test('a BMC that is slow to power off is waited for, and each reboot is listed once', async (t) => {
   await type(passive, "stonith_admin --cleanup --history '*' --broadcast");
   await bmcs.setDelay(active, 12);
-  const log = await takeover(() => follow(passive, quickStart('Test fencing')[1]));
+  const log = await takeover(() => follow(passive, installStep('Test fencing')[1]));
   // The controller asks to fence the lost node at about the moment when the first request ends. If it is later, the BMC acts again.
   const powerOffs = log.match(/'off' .* using fence-mn1 returned 0/g)?.length;
   t.ok(powerOffs === 1 || powerOffs === 2, 'the fencer has used the BMC', { log });

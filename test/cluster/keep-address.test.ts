@@ -9,9 +9,9 @@ import { deviceChoices, setUpOnDevice } from './support/device-pair';
 import { guideBlocks } from './support/guide-commands';
 import { Site } from './support/site';
 
-// A site that was adopted with its own address gets it back, on the host that joined: "Keep the address" in docs/guide/removal.md.
+// A site that was adopted with its own address gets it back, on the host that joined: "Keep the address" in docs/guide/change.md.
 
-const [[dryRun, removal]] = guideBlocks('removal.md', 'Keep the address');
+const [[dryRun, removal]] = guideBlocks('change.md', 'Keep the address');
 const remove = ['xcatha-setup', 'remove', '--yes'];
 
 let site: Site;

@@ -5,7 +5,7 @@ import { guideBlocks } from './support/guide-commands';
 import { SanDisk } from './support/san-disk';
 import { Site } from './support/site';
 
-// "Moving to other storage" in the guide: xcatha-setup --device with a new disk, and the steps for other kinds of storage.
+// xcatha-setup --device with a new disk, and the manual's steps for other kinds of storage.
 
 const limitMs = 240_000;
 const limit = { timeoutMs: limitMs };
@@ -26,7 +26,8 @@ teardown(takeDown);
 
 const sh = (node: LabNode, script: string) => node.run(['sh', '-ec', script], limit);
 const inLab = (line: string) => line.replaceAll('/shared/xcat', directory).replaceAll('/dev/mapper/new', newPath);
-const commandsOf = (heading: string) => guideBlocks('storage.md', heading).map((block) => inLab(block.join('\n')));
+const commandsOf = (page: string, heading: string) =>
+  guideBlocks(page, heading).map((block) => inLab(block.join('\n')));
 const change = (node: LabNode, path: string, ...words: string[]) =>
   node.exec(['xcatha-setup', '--device', path, ...words], limit);
 const registered = (node: LabNode, id = 'fs-xcat') => sh(node, `crm_resource -r ${id} --get-parameter device`);
@@ -152,7 +153,7 @@ test('a move during the copy ends the change, and frees the new disk', async (t)
 
 test("the guide's command moves the pair to the new disk, with what was written meanwhile", async (t) => {
   await sh(mn1, `chmod 751 ${directory}; echo old >/install/edited; touch -d @0 /install/edited; touch /install/gone`);
-  const [command] = commandsOf('To another shared disk');
+  const [command] = commandsOf('change.md', 'Another disk');
   const { result } = await pausedChange(mn1, directory, command.split(' '));
   await site.defineComputeNode(mn1, 'cn3', 13);
   await sh(mn1, 'rm /run/pause');
@@ -205,7 +206,7 @@ test('another name for the mounted disk needs no copy', async (t) => {
 
 /** Follows the guide on the active node, which has the new storage at /mnt/new. `replace` gets its commands for the two kinds. */
 async function moveByHand(active: LabNode, replace: (remount: string, setDevice: string) => Promise<unknown>) {
-  const [copy, stop, remount, setDevice, start] = commandsOf('To any other storage');
+  const [copy, stop, remount, setDevice, start] = commandsOf('storage.md', 'Moving to other storage');
   await sh(active, copy);
   await site.defineComputeNode(active, 'cn5', 15);
   for (const command of [stop, copy, 'umount /mnt/new']) await sh(active, command);

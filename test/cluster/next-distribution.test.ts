@@ -8,7 +8,7 @@ import { guideBlocks } from './support/guide-commands';
 import { createCluster, follow } from './support/quick-start-steps';
 import { joinCluster, setupCommand, verify } from './support/replacement-steps';
 
-// A pair on Debian 12 with PostgreSQL 15 goes to Debian 13 with PostgreSQL 17, by the commands of docs/guide/upgrades.md.
+// A pair on Debian 12 with PostgreSQL 15 goes to Debian 13 with PostgreSQL 17, by the commands of docs/guide/next-distribution.md.
 
 const choices = {
   engine: 'postgresql',
@@ -21,7 +21,7 @@ const nextRelease = { profile: 'debian13', ...builtTrees() } as const;
 /** The blocks of a step, with the lab's power switch in place of the BMCs. Like them, it switches a fenced host on again. */
 function step(heading: string): string[][] {
   const inLab = (command: string) => command.replace(/fence_ipmilan\S+/g, 'fence_lab');
-  return guideBlocks('upgrades.md', heading).map((block) => block.map(inLab));
+  return guideBlocks('next-distribution.md', heading).map((block) => block.map(inLab));
 }
 
 /** Follows a block whose last command shuts the host down, and so may be killed. */

@@ -7,7 +7,7 @@ import { firstSurvey, type Survey, secondaryLearns, survey } from './sites/surve
 import { check, problemsOf } from './support/check-results';
 import { Site } from './support/site';
 
-// The first route of docs/guide/adopting.md: the address and name that xCAT has always had become the virtual ones.
+// docs/guide/install.md for a site in production: the address and name that xCAT has always had become the virtual ones.
 
 let site: Site;
 let nodes: ComputeNodes;

@@ -4,7 +4,7 @@ import { generousMs } from './clients/client';
 import { quickStartTests } from './scenarios/quick-start';
 import { limit, type } from './support/backup-steps';
 import { check } from './support/check-results';
-import { quickStart } from './support/guide-commands';
+import { installStep } from './support/guide-commands';
 import { follow } from './support/quick-start-steps';
 
 const password = 'of-hacluster\n';
@@ -26,7 +26,7 @@ quickStartTests({
   },
 
   async install({ lab }) {
-    const [onBoth = [], onFirst = []] = quickStart('The cluster on Enterprise Linux');
+    const [onBoth = [], onFirst = []] = installStep('Create the cluster');
     const prepare = async (node: LabNode) => {
       // The real xcatconfig turns it off.
       await node.run(['systemctl', 'enable', '--now', 'firewalld']);
@@ -34,7 +34,7 @@ quickStartTests({
       await node.run(['systemctl', 'restart', 'httpd']);
       // In place of dnf. The other packages are not in rpm's database.
       await type(node, 'rpm --install --nodeps /shared/xcatha-*.rpm');
-      await follow(node, quickStart('Firewall')[0]);
+      await follow(node, installStep('Firewall')[0]);
       for (const line of onBoth) await node.run(['sh', '-c', line], { input: password.repeat(2) });
     };
     await Promise.all(lab.nodes.map(prepare));

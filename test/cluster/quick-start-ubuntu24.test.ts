@@ -2,7 +2,7 @@ import type { LabNode } from '../lab';
 import { clusterOf } from '../lab/cluster';
 import { quickStartTests } from './scenarios/quick-start';
 import { type } from './support/backup-steps';
-import { quickStart } from './support/guide-commands';
+import { installStep } from './support/guide-commands';
 import { createCluster, follow } from './support/quick-start-steps';
 
 const waitOnline = '/usr/lib/systemd/systemd-networkd-wait-online';
@@ -23,12 +23,12 @@ quickStartTests({
   },
 
   async install({ lab }) {
-    const [discard] = quickStart('The cluster on Debian and Ubuntu');
-    const [, installations = []] = quickStart('Install xcatha');
+    const [discard] = installStep('Create the cluster', 'debian.md');
+    const [, , [installPackage]] = installStep('Packages', 'debian.md');
     const prepare = async (node: LabNode) => {
       // As the packages do.
       await node.run(['systemctl', 'start', 'corosync', 'pacemaker']);
-      await type(node, `cd /shared && ${installations.find((line) => line.startsWith('apt '))}`);
+      await type(node, `cd /shared && ${installPackage}`);
       // Pacemaker can miss a stop in its first second.
       await clusterOf([node]).waitQuorate({ nodes: ['node1'] });
       await follow(node, discard);

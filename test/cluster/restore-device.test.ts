@@ -40,7 +40,7 @@ test('a pair on a shared disk goes back to its newest backup', async (t) => {
   await site.xcat(mn1, 'rmdef', 'cn7');
   await type(mn1, 'rm /etc/xcat/mark; echo media >/install/media');
 
-  const [dryRun = '', replace = ''] = guideCommands('Damaged data on a healthy disk');
+  const [dryRun = '', replace = ''] = guideCommands('Damaged data');
   const restore = `xcatha-setup restore ${backups}`;
   const isMounted = async (node: LabNode) => (await node.exec(['mountpoint', '-q', directory])).code === 0;
   const takeNewest = async () => {
@@ -101,7 +101,7 @@ test('a pair on a shared disk goes back to its newest backup', async (t) => {
   });
 
   await t.test('the newest backup is known after a new file system and a restart of the cluster', async (t) => {
-    const stopDisk = guideBlocks('storage.md', 'Working on the disk by hand')[0]?.join('; ');
+    const stopDisk = guideBlocks('emergencies.md', 'Repairing the file system')[0]?.join('; ');
     const startDisk = ['crm resource start fs-xcat', 'crm resource cleanup fs-xcat'];
     await type(mn1, `rm -r ${newest}; crm resource stop g-xcat; ${stopDisk}`);
     await waitUntil(async () => !(await isMounted(mn1)) && !(await isMounted(mn2)), 300_000, 'it is unmounted');

@@ -32,7 +32,7 @@ test('damaged data on storage that both hosts mount is restored', async (t) => {
   await type(mn2, 'xcatha-setup');
   await type(mn1, `echo later | tee /srv/site/state /var/added/state /install/later ${directory}/var/own`);
 
-  const [dryRun = '', restore = ''] = guideCommands('Damaged data on a healthy disk');
+  const [dryRun = '', restore = ''] = guideCommands('Damaged data');
   await type(mn1, 'crm configure property maintenance-mode=true');
   const inMaintenance = await shell(mn1, dryRun);
   t.comment(inMaintenance.stdout);

@@ -22,7 +22,9 @@ const [oldPath, newPath, thirdPath] = [SanDisk.path, '/dev/new', '/dev/third'];
 const shell = (node: LabNode, line: string) => node.exec(['sh', '-c', `exec 2>&1; ${confirmed(line)}`], limit);
 const registered = async (node: LabNode) => (await type(node, 'crm_resource -r fs-xcat -g device')).trim();
 const constraints = (node: LabNode) => type(node, 'cibadmin --query --scope constraints');
-const commandsFor = (path: string) => guideCommands('A lost disk').map((line) => line.replace('/dev/mapper/new', path));
+/** The lab's containers have no programs for XFS. */
+const commandsFor = (path: string) =>
+  guideCommands('A lost disk').map((line) => line.replace('/dev/mapper/new', path).replace('mkfs.xfs', 'mkfs.ext4'));
 
 const image = '/install/netboot/gpu';
 const makeImage = `mkdir -p ${image}/rootimg; touch ${image}/rootimg/file ${image}/rootimg.cpio.gz /install/gpu.pkglist

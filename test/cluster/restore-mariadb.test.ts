@@ -49,7 +49,7 @@ test('a pair on MariaDB and --device is restored', async (t) => {
     'mn1 sees no data either',
   );
 
-  const [stop = '', ...commands] = guideCommands('Destroyed storage');
+  const [stop = '', ...commands] = guideCommands('Destroyed storage', 'restoring.md');
   const isMounted = async () => (await mn2.exec(['mountpoint', '-q', directory])).code === 0;
   await type(mn2, `${stop}; crm resource stop xcat-disk`);
   await waitUntil(async () => !(await isMounted()), 300_000, 'the device is unmounted');

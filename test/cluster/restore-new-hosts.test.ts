@@ -15,6 +15,7 @@ import {
   type,
 } from './support/backup-steps';
 import { problemsOf } from './support/check-results';
+import { newHostsCommands } from './support/guide-commands';
 import { Site } from './support/site';
 
 // Both hosts are lost with the storage. Later the storage is lost again, and all that is left is a dumpxCATdb.
@@ -43,15 +44,15 @@ test('a site is restored on new hosts, and from dumpxCATdb', async (t) => {
   await type(mn1, `cp -a /shared/backups ${backups}`);
 
   await t.test('a backup is restored on new hosts', async (t) => {
-    const commands = guideCommands('New hosts');
+    const { onFirst, onSecond } = newHostsCommands();
     await addAccount(mn1);
     t.match(
       await type(mn1, `xcatha-setup restore ${backups} --dry-run`),
       /not restored: the cluster resource licences/,
     );
-    for (const command of commands.slice(0, -1)) await type(mn1, command);
+    for (const command of onFirst) await type(mn1, command);
     t.equal(await site.lab.cluster.activeNode('xcat-services'), 'mn1', 'the first host serves at once');
-    await type(mn2, commands.at(-1) ?? '');
+    for (const command of onSecond) await type(mn2, command);
     await assertRestored(t, site, await site.waitActive('mn1'), before);
     await addOwnResources(mn1);
     t.strictSame(await survey(site, mn1, site.lab.vip), served, "the site's services and data are unchanged");
@@ -71,7 +72,10 @@ test('a site is restored on new hosts, and from dumpxCATdb', async (t) => {
       `crm resource stop g-xcat; mkdir -p ${site.directory}/install; echo kept >${site.directory}/install/own`,
     );
     await mn1.writeFile('/root/password', site.secret, 0o600);
-    const output = await type(mn1, `${guideCommands('From dumpxCATdb')[0]} --database-password-file /root/password`);
+    const output = await type(
+      mn1,
+      `${guideCommands('From dumpxCATdb', 'restoring.md')[0]} --database-password-file /root/password`,
+    );
     t.match(output, /a dump has only the tables[\s\S]*table unknown was not restored[\s\S]*run xcatha-setup on mn2/);
     const active = await site.waitActive('mn1');
     await type(mn2, 'xcatha-setup');

@@ -28,7 +28,7 @@ test('a pair is set up', async (t) => {
 test("a BMC's password is changed by the guide's command, and never shown", async (t) => {
   const bmcs = await Bmcs.start(site.lab);
   const [mn1, mn2] = [site.lab.node('mn1'), site.lab.node('mn2')];
-  const [[change = ''] = []] = guideBlocks('fencing.md', 'When a device fails');
+  const [[change = ''] = []] = guideBlocks('change.md', 'Another BMC password or address');
   const stored = () => shell('crm_resource --resource fence-mn1 --get-parameter password');
   const values = `lanplus=1,ip=${bmcs.addressOf(mn1)},username=root,password=@/root/ipmi.password`;
   const register = `xcatha-setup --fence mn1=fence_ipmilan:${values}`;

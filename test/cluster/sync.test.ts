@@ -11,7 +11,9 @@ import type { Site } from './support/site';
 
 // xcatha-setup sync as the guide shows it, on a pair with --device that distributes files by synclist as OpenHPC's recipe does.
 
-const guide = readFileSync(join(__dirname, '../../../../docs/guide/local-state.md'), 'utf8');
+const guide = ['operate.md', 'emergencies.md']
+  .map((page) => readFileSync(join(__dirname, '../../../../docs/guide', page), 'utf8'))
+  .join('');
 const slurmConf = '/etc/slurm/slurm.conf';
 const mungeKey = '/etc/munge/munge.key';
 const syslogConf = "/etc/rsyslog.d/the site's.conf";

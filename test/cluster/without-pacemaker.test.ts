@@ -6,7 +6,7 @@ import { follow } from './support/quick-start-steps';
 import { SanDisk } from './support/san-disk';
 import { Site } from './support/site';
 
-// The emergency procedure of docs/guide/administration.md, on a pair with --device. cluster/failover has its refusals.
+// The emergency procedure of docs/guide/emergencies.md, on a pair with --device. cluster/failover has its refusals.
 
 const limit = { timeoutMs: 300_000 };
 const directory = '/srv/xcat';
@@ -33,7 +33,7 @@ test('without Pacemaker, a host takes over from one that is off, and hands back 
   await mn1.powerCut();
   await waitUntil(async () => disk.users().length === 0, limit.timeoutMs, 'mn1 has lost the disk');
 
-  const [mounting = [], takeover = []] = guideBlocks('administration.md', 'Taking over without Pacemaker');
+  const [mounting = [], takeover = []] = guideBlocks('emergencies.md', 'Taking over without Pacemaker');
   const inLab = (line: string) => line.replaceAll('/dev/mapper/xcat', SanDisk.path).replace('/shared/xcat', directory);
   await follow(mn2, mounting.map(inLab));
   const unconfirmed = await mn2.exec(['xcatha-failover', '--activate'], limit);

@@ -34,7 +34,7 @@ test('a pair on DRBD recovers from the loss of each host in turn, and of its fil
     const before = await createSiteData(site, second);
     for (const node of [first, second]) t.same(await runNightlyJob(node), { code: 0, output: '' });
 
-    const [stop = '', ...commands] = guideCommands('Destroyed storage');
+    const [stop = '', ...commands] = guideCommands('Destroyed storage', 'restoring.md');
     await type(second, `set -e; ${stop}; crm resource stop fs-xcat; crm_resource --wait`);
     await type(second, 'set -e; mkfs.ext4 -qF /dev/drbd0; crm resource start fs-xcat; crm_resource --wait');
     for (const command of commands) t.comment(await type(second, command));
@@ -43,7 +43,7 @@ test('a pair on DRBD recovers from the loss of each host in turn, and of its fil
 
   await t.test('the running pair goes back to that backup, and returns', async (t) => {
     await type(second, 'touch /etc/xcat/newer');
-    const output = await type(second, guideCommands('Damaged data on a healthy disk').at(-1) ?? '');
+    const output = await type(second, guideCommands('Damaged data').at(-1) ?? '');
     t.notMatch(await type(await site.waitActive(second.name), 'ls /etc/xcat'), 'newer');
     await type(second, returnCommand(output));
     t.match(await type(await site.waitActive(second.name), 'ls /etc/xcat'), 'newer');

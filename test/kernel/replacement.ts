@@ -13,7 +13,7 @@ import { statusOn } from '../cluster/support/status-text';
 import { guestDisks, type LabNode } from '../lab';
 import { assertAuthenticated, waitReplicated } from './drbd-pair';
 
-// A new host in place of the passive node of a pair on DRBD, as in docs/guide/replacing-a-host.md.
+// A new host in place of the passive node of a pair on DRBD, as in docs/guide/change.md.
 
 const limit = { timeoutMs: 600_000 };
 const resourceFile = '/etc/drbd.d/xcat.res';

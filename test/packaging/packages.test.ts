@@ -22,7 +22,7 @@ const wanted = [
   '/usr/lib/firewalld/services/xcatha.xml',
   '/usr/share/doc/xcatha/README.md',
   '/usr/share/doc/xcatha/THIRD-PARTY-NOTICES',
-  '/usr/share/doc/xcatha/docs/guide/setting-up.md',
+  '/usr/share/doc/xcatha/docs/guide/install.md',
   '/usr/share/doc/xcatha/xcatha.conf.example',
   '/usr/share/crmsh/scripts/xcat-mn/main.yml',
   '/usr/share/xcatha/crm-templates/group.crm',

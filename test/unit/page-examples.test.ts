@@ -3,8 +3,6 @@ import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { test } from 'tap';
 import { describeDrill } from '../../lib/commands/cli/drill';
-import { describePlan } from '../../lib/commands/cli/plan';
-import { sampleContext } from './commands/setup/samples';
 import { sourceTree } from './support';
 
 // The manual's examples of output must be what the commands would print.
@@ -61,31 +59,8 @@ test('each sample of status in the manual consists of whole entries of one trans
   }
 });
 
-test("the example plan has the set-up's steps, in their order and format", async (t) => {
-  const example = exampleIn('docs/guide/setting-up.md');
-  const steps = [...example.matchAll(/^ ?\d+\/\d+ (.*) \[(done|to do)\] ?(.*)\n((?: {8}.*\n)*)/gm)].map(
-    ([, title, state, found, lines]) => ({
-      title,
-      finding: state === 'done' ? { state, found } : { state: 'todo', plan: lines.match(/(?<=^ {8}).+/gm) },
-    }),
-  );
-  t.equal(example, describePlan(steps));
-  const { setupPlan } = t.mockRequire('../../lib/commands/setup/plan', {
-    '../../lib/host/names/static-hostname': { staticHostname: () => 'mn1' },
-  });
-  const context = sampleContext(join(t.testdir(), 'journal'), {
-    address: { ip: '10.0.0.100' },
-    directory: '/shared/xcat',
-  });
-  const shown = steps.map(({ title }) => title);
-  t.same(
-    shown,
-    setupPlan.map((step) => step.title(context)).filter((title) => shown.includes(title)),
-  );
-});
-
 test("the example drill has the format of a drill's report", async (t) => {
-  const example = exampleIn('docs/guide/administration.md');
+  const example = exampleIn('docs/readiness.md');
   const ids = ['move', 'prove', 'clear', 'move-back', 'prove-back'];
   const parts = [...example.matchAll(/^passed +(.*) \((.*) s\)\n((?: .*\n)*)/gm)];
   const result = 'passed';

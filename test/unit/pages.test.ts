@@ -3,7 +3,7 @@ import { dirname, join, normalize } from 'node:path';
 import { test } from 'tap';
 import { failoverCommand } from '../../lib/commands/cli/failover';
 import { setupCommand } from '../../lib/commands/cli/setup';
-import { guideBlocks, quickStart } from '../cluster/support/guide-commands';
+import { guideBlocks, installStep, newHostsCommands, setUpCommands } from '../cluster/support/guide-commands';
 import { sourceTree } from './support';
 
 /** What `make install` puts beside each other, below /usr/share/doc/xcatha. */
@@ -105,40 +105,48 @@ test("the manual's commands have only options that exist", async (t) => {
   }
 });
 
-test('the lab gets the commands of the quick start with its own addresses', async (t) => {
+test('the lab gets the commands of an installation with its own addresses and storage', async (t) => {
   const fences = [1, 2]
     .map((n) => `--fence mn${n}=fence_ipmilan:lanplus=1,ip=10.88.0.20${n},username=root,password=@/root/ipmi.password`)
     .join(' ');
-  t.same(quickStart('Set up the pair'), [
-    [
+  t.same(setUpCommands(), {
+    onFirst: [
       'mkdir -p /shared/xcat',
       `xcatha-setup -p /shared/xcat -i eth0 -v 10.88.0.100 -n xcatmn --tune-cluster --ping 10.88.0.250 ${fences}`,
     ],
-    ['xcatha-setup'],
-  ]);
-  t.match(quickStart('The cluster on Debian and Ubuntu')[1]?.join('\n'), /^ {4}ring0_addr: 10\.88\.0\.2$/m);
-  t.throws(() => quickStart('Uninstall'), /quick-start.md has no commands below "Uninstall"/);
+    onSecond: ['xcatha-setup'],
+  });
+  t.same(newHostsCommands(), {
+    onFirst: ['mkdir -p /shared/xcat', 'xcatha-setup restore /var/backups/xcat'],
+    onSecond: ['xcatha-setup'],
+  });
+  t.match(installStep('Create the cluster', 'debian.md')[1]?.join('\n'), /^ {4}ring0_addr: 10\.88\.0\.2$/m);
+  t.throws(() => installStep('Uninstall'), /install.md has no commands below "Uninstall"/);
 });
 
-test('adopting a site takes the commands of the quick start, with the options for a shared disk', async (t) => {
-  const adopting = (...headings: string[]) => headings.flatMap((one) => guideBlocks('adopting.md', one).flat());
-  const starting = (...headings: string[]) => headings.flatMap((one) => guideBlocks('quick-start.md', one).flat());
-  const [mkdir, onFirst, onSecond] = starting('Set up the pair');
-  const disk = '--device /dev/mapper/xcat --fstype xfs --serve-at-once';
-  const software = starting('Packages on Enterprise Linux', 'Firewall');
-  t.same(
-    adopting('Install the software').filter((command) => !software.includes(command)),
-    ['dnf install ./xcatha-*.rpm'],
-  );
-  t.same(adopting('Prepare the disk and the BMCs'), [
-    mkdir,
-    'mount /dev/mapper/xcat /shared/xcat',
-    ...starting('Prepare fencing'),
+test('every section from which a lab test takes its commands exists', async (t) => {
+  const calls = filesBelow('test', /\.ts$/).flatMap((file) => [
+    ...textOf(file).matchAll(/guideBlocks\(\s*'(.+?)',\s*'(.+?)'/g),
   ]);
-  t.same(adopting('Create the cluster'), starting('The cluster on Enterprise Linux'));
-  t.same(adopting('Set up the pair'), [`${onFirst} ${disk}`, onSecond]);
-  t.same(adopting('Back up and check'), starting('Check'));
-  t.same(adopting('Test a move and the fencing'), starting('Run a drill', 'Test fencing'));
+  t.ok(calls.length > 5, 'the calls are recognised');
+  for (const [call, page, heading] of calls) t.doesNotThrow(() => guideBlocks(page, heading), call);
+});
+
+test('the five main pages have at most 10,000 words, and the whole guide 22,000', async (t) => {
+  const wordsIn = (files: string[]) => files.flatMap((file) => textOf(file).match(/\S+/g) ?? []).length;
+  const mainPages = ['install', 'operate', 'emergencies', 'backup', 'change'].map((name) => `docs/guide/${name}.md`);
+  t.ok(wordsIn(mainPages) <= 10_000, `${wordsIn(mainPages)} words`);
+  const guide = filesBelow('docs/guide', /\.md$/);
+  t.ok(wordsIn(guide) <= 22_000, `${wordsIn(guide)} words`);
+});
+
+test('every heading that a message or a comment cites exists', async (t) => {
+  const citations = filesBelow('lib', /\.ts$/).flatMap((file) => {
+    const text = textOf(file).replace(/\$\{drbdGuide\}/g, 'docs/guide/drbd.md');
+    return [...text.matchAll(/"([^"\n]+)" in (docs\/[\w/-]+\.md)/g)];
+  });
+  t.ok(citations.length > 5, 'the citations are recognised');
+  for (const [citation, heading, page] of citations) t.match(textOf(page), `# ${heading}\n`, citation);
 });
 
 test('every section that a code comment cites exists', async (t) => {

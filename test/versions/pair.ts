@@ -7,7 +7,6 @@ import {
   backups,
   createSiteData,
   freshSite,
-  guideCommands,
   loseStorage,
   restoreInPlace,
   runNightlyJob,
@@ -15,6 +14,7 @@ import {
   type,
 } from '../cluster/support/backup-steps';
 import { check } from '../cluster/support/check-results';
+import { newHostsCommands } from '../cluster/support/guide-commands';
 import type { Site, SiteChoices } from '../cluster/support/site';
 import type { LabNode } from '../lab';
 import { ensureServerLayers } from './server-layer';
@@ -81,9 +81,9 @@ async function setUpMoveAndRestore(t: Test, site: Site, server: ServerVersion): 
 }
 
 async function restoreOnNewHosts(site: Site): Promise<void> {
-  const commands = guideCommands('New hosts');
-  for (const command of commands.slice(0, -1)) await type(site.lab.node('mn1'), command);
-  await type(site.lab.node('mn2'), commands.at(-1));
+  const { onFirst, onSecond } = newHostsCommands();
+  for (const command of onFirst) await type(site.lab.node('mn1'), command);
+  for (const command of onSecond) await type(site.lab.node('mn2'), command);
   await site.waitActive('mn1');
 }
 

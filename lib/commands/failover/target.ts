@@ -56,7 +56,7 @@ export async function requireFitTargets(
     const holder = holderOfDisk(node);
     if (holder !== undefined && mountPoint !== undefined) {
       const evidence = `${node} has the shared disk mounted at ${printable(mountPoint)}, while the cluster has it on ${holder}`;
-      const advice = `unmount it on ${node}, and see "A disk that was mounted twice" in the guide to storage`;
+      const advice = `unmount it on ${node}, and see "Repairing the file system" in docs/guide/emergencies.md`;
       throw toFailure('node-unfit', problem(evidence, advice));
     }
     if (services) requireNoMissingService(node, missingServices(services.running, services.asked, installed));

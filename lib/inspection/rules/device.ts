@@ -55,7 +55,7 @@ export const diskCheck = check('group-disk', 'a shared disk is verified to be fr
   if (released === device) return ok(`${diskId} frees ${device} after ${id} has stopped`);
   if (isDeviceTag(given)) throw new NotApplicable(`${id} names its device by a tag`);
   if (!isOnDisk({ device, options })) {
-    const advice = `delete the constraints of ${diskId}, and then that resource: the guide to storage has the commands`;
+    const advice = `delete the constraints of ${diskId}, and then that resource: see "Pairs without xcat-disk" in docs/guide/storage.md`;
     return warning(`${id} mounts ${device}, which is no disk, and still depends on ${diskId}`, advice);
   }
   const setParameter = { resource: diskId, name: 'device', value: device };

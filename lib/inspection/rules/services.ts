@@ -108,7 +108,7 @@ export const serviceSettingChecks: readonly Check[] = [
     const { type } = storageOrSkip(facts);
     return exportsFinding(without, type) ?? ok(`${type} has an id that is the same on both nodes`);
   }),
-  // Whatever would disrupt NFS clients in a failover. docs/guide/nfs.md explains each warning.
+  // Whatever would disrupt NFS clients in a failover. See "NFS clients" in docs/failures.md.
   check('exports-failover', 'NFS clients keep their mounts and locks at a failover', (facts) => {
     const { attach } = settingsOrSkip(facts);
     const nfs = valueOrSkip(facts.nfs);

@@ -47,7 +47,7 @@ export async function refuseSecondMount(directory: string, { node, isTrial, dead
   const isSecond = earlier?.[mountedAt] ?? mountedAt < earliestStartTime(cib, directory, node) - toleranceSeconds;
   tryCall(() => storeState(runRecords.mountVerdict, { [mountedAt]: isSecond }));
   if (!isSecond) return;
-  const advice = 'see "A disk that was mounted twice" in the guide to storage';
+  const advice = 'see "Repairing the file system" in docs/guide/emergencies.md';
   throw new Failure(
     'second-mount',
     `${home.source} was mounted here outside the cluster, and may be outdated: ${advice}`,

@@ -115,7 +115,7 @@ async function refreshByHand(t: Test): Promise<void> {
   await setGroupMeta('xcatha-retry', 'false');
   await beginMaintenance();
   await setMaintenance('false');
-  const [, commands] = guideBlocks('footprint.md', 'The retry timer');
+  const [, commands] = guideBlocks('../footprint.md', 'The retry timer');
   for (const command of commands) await active.run(['sh', '-c', command], { timeoutMs: limitMs });
   await waitForMonitors(2);
   t.strictSame(await invocations('xcatd', unit), before, 'neither was restarted, although the resource is degraded');

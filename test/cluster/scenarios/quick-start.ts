@@ -13,13 +13,13 @@ import { firstSurvey, type Survey, survey } from '../sites/survey';
 import { awaitNightlyBackup, backups, freshSite, limit, type } from '../support/backup-steps';
 import { pretendClockIsSynchronised } from '../support/check-results';
 import { isBackHome } from '../support/drill';
-import { quickStart } from '../support/guide-commands';
+import { installStep, setUpCommands } from '../support/guide-commands';
 import { follow, prepareFencing, waitForPing } from '../support/quick-start-steps';
 import { invocations } from '../support/replacement-steps';
 import type { Site } from '../support/site';
 import { becomesReady } from './readiness';
 
-// A lived-in site, on hosts as their installer leaves them, follows docs/guide/quick-start.md and then removes xcatha again.
+// A lived-in site, on hosts as their installer leaves them, follows docs/guide/install.md and then removes xcatha again.
 
 /** What differs between the distributions. */
 export interface Distribution {
@@ -40,7 +40,7 @@ export interface Distribution {
 
 export function quickStartTests(distribution: Distribution): void {
   const { profile, secondNetwork } = distribution;
-  const [onFirst = [], onSecond] = quickStart('Set up the pair');
+  const { onFirst, onSecond } = setUpCommands();
   let site: Site;
   let mn1: LabNode;
   let mn2: LabNode;
@@ -130,17 +130,17 @@ export function quickStartTests(distribution: Distribution): void {
   });
 
   test('a drill passes', async (t) => {
-    t.match(await follow(mn1, quickStart('Run a drill')[0]), 'drill passed: mn1 is the active node');
+    t.match(await follow(mn1, installStep('Run a drill')[0]), 'drill passed: mn1 is the active node');
     await isBackHome(t, site, mn1);
   });
 
   test('the passive node is ready again after a power cut', async (t) => {
-    await reboot(mn1, quickStart('Test fencing')[0]);
+    await reboot(mn1, installStep('Test fencing')[0]);
     await becomesReady(t, mn1, mn2);
   });
 
   test('a power cut of the active node keeps all services and data', async (t) => {
-    await reboot(mn2, quickStart('Test fencing')[1]);
+    await reboot(mn2, installStep('Test fencing')[1]);
     await clusterServes(t, mn2);
     // The scheduler also asks for the lost node to be fenced. If the manual request has just ended, the fencer cannot merge the two.
     const fenced = site.lab.fencings().map(({ node }) => node);
@@ -159,7 +159,7 @@ export function quickStartTests(distribution: Distribution): void {
   test('with a backup, check and status have nothing to report', async (t) => {
     await awaitNightlyBackup(site, mn1);
     t.match(await type(mn1, `cd ${backups}/xcatha-* && sha256sum --check SHA256SUMS`), /dns\.tar: OK/);
-    for (const node of site.lab.nodes) await t.resolves(follow(node, quickStart('Check')[0]), node.name);
+    for (const node of site.lab.nodes) await t.resolves(follow(node, installStep('Check')[0]), node.name);
   });
 
   test('the removal keeps all services and data', async (t) => {

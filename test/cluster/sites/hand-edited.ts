@@ -101,7 +101,7 @@ export async function liveIn(site: Site, node: LabNode, range = 'cn1'): Promise<
   for (const other of site.lab.nodes.filter((each) => each !== node)) await copyOperator(node, other);
 }
 
-/** Runs `work` while `node` has the virtual address and name as its own, as before the first route of docs/guide/adopting.md. */
+/** Runs `work` while `node` has the virtual address and name as its own, as a host in production has before docs/guide/install.md. */
 export async function underVirtualAddress(site: Site, node: LabNode, work: () => Promise<void>): Promise<void> {
   const { vip, vipHostname } = site.lab;
   const add = (ip: string) => `address add ${ip}/24 dev eth0`;
@@ -156,7 +156,7 @@ export async function addAccount(node: LabNode): Promise<void> {
   await node.run(['sh', '-c', `id ${operator} || useradd --create-home --uid 2001 ${operator}`]);
 }
 
-/** Gives another host the operator's credentials, as docs/guide/local-state.md asks. */
+/** Gives another host the operator's credentials. */
 export async function copyOperator(from: LabNode, to: LabNode): Promise<void> {
   await addAccount(to);
   const input = await from.run(['sh', '-ec', `tar -C ~${operator} -c .xcat | base64`]);

@@ -8,15 +8,15 @@ import { problemsOf } from './check-results';
 import { guideBlocks } from './guide-commands';
 import { Site, type SiteChoices } from './site';
 
-// Backup and restore by the commands of docs/guide/backup.md.
+// Backup and restore by the manual's commands.
 
 export const backups = '/var/backups/xcat';
 export const limit = { timeoutMs: 600_000 };
 const tables = ['nodelist', 'hosts', 'mac', 'networks', 'noderes', 'passwd', 'policy', 'site'];
 
 /** The commands below a heading of the guide. */
-export function guideCommands(heading: string): string[] {
-  return guideBlocks('backup.md', heading).flat();
+export function guideCommands(heading: string, page = 'emergencies.md'): string[] {
+  return guideBlocks(page, heading).flat();
 }
 
 /** Adds --yes to a command that is written for a terminal, which a test's commands do not have. */
@@ -118,7 +118,7 @@ export async function killRestore(node: LabNode, step: string, options = ''): Pr
 
 /** Follows the guide for destroyed storage. `beforeRestore` runs just before the last command. */
 export async function restoreInPlace(node: LabNode, beforeRestore = async () => {}): Promise<string> {
-  const commands = guideCommands('Destroyed storage');
+  const commands = guideCommands('Destroyed storage', 'restoring.md');
   for (const command of commands.slice(0, -1)) await type(node, command);
   await beforeRestore();
   return type(node, commands.at(-1) ?? '');

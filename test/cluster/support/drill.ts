@@ -10,9 +10,9 @@ import type { Site } from './site';
 
 export const patienceMs = 300_000;
 
-/** The matching commands of docs/guide/notifications.md, joined into one shell command. */
-export function commandsOfGuide(pattern: RegExp): string {
-  const guide = readFileSync(join(projectRoot(), 'docs/guide/notifications.md'), 'utf8');
+/** The matching commands of a page in docs/guide, joined into one shell command. */
+export function commandsOfGuide(page: string, pattern: RegExp): string {
+  const guide = readFileSync(join(projectRoot(), 'docs/guide', page), 'utf8');
   // A command goes on in the lines that are indented further.
   const commands = guide.match(/(?<=^ {4}).*(\n {5}.*)*/gm) ?? [];
   return commands.flatMap((line) => (pattern.test(line) ? [line.replace('* * * * * root ', '')] : [])).join(' && ');

@@ -15,8 +15,8 @@ export function guideBlocks(page: string, heading: string): string[][] {
   return blocks.map((block) => block.match(/(?<=^ {4}).+/gm) ?? []);
 }
 
-/** The blocks of a step of the quick start, with the lab's addresses and domain in place of the examples. */
-export function quickStart(heading: string): string[][] {
+/** The blocks of a step of an installation, with the lab's addresses and domain in place of the examples. */
+export function installStep(heading: string, page = 'install.md'): string[][] {
   const inLab = (line: string) =>
     line
       .replace(/\b10\.0\.0\.([12])\b/g, (_address, host) => nodeAddress(Number(host) - 1))
@@ -24,5 +24,19 @@ export function quickStart(heading: string): string[][] {
       .replaceAll('10.0.0.100', network.vip)
       .replaceAll('10.0.0.254', network.outside)
       .replaceAll('cluster.example', network.domain);
-  return guideBlocks('quick-start.md', heading).map((block) => block.map(inLab));
+  return guideBlocks(page, heading).map((block) => block.map(inLab));
+}
+
+/** The commands that set up each host. Both mount the lab's storage, for which storage.md says to leave out the disk's options. */
+export function setUpCommands(): { onFirst: string[]; onSecond: string[] } {
+  const [makeDirectory] = installStep('Prepare the disk');
+  const [[setUp], onSecond] = installStep('Set up the pair');
+  return { onFirst: [...makeDirectory, setUp.replace(/ --device .*/, '')], onSecond };
+}
+
+/** The same for a restore. The lab's cluster also has its fencing already, so restoring.md says to leave out all options. */
+export function newHostsCommands(): { onFirst: string[]; onSecond: string[] } {
+  const [makeDirectory] = installStep('Prepare the disk');
+  const [[restore], onSecond] = guideBlocks('emergencies.md', 'New hosts');
+  return { onFirst: [...makeDirectory, restore.replace(/ --serve-at-once .*/, '')], onSecond };
 }

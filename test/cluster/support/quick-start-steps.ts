@@ -1,9 +1,9 @@
 import { Bmcs, bmcPassword, type Lab, type LabNode } from '../../lab';
 import { waitUntil } from '../../lab/processes';
 import { type } from './backup-steps';
-import { quickStart } from './guide-commands';
+import { installStep, setUpCommands } from './guide-commands';
 
-// Steps of docs/guide/quick-start.md that the tests and the benchmark share.
+// Steps of docs/guide/install.md that the tests and the benchmark share.
 
 /** Runs commands of the page; returns what they printed. */
 export async function follow(node: LabNode, commands: readonly string[] = []): Promise<string> {
@@ -15,7 +15,7 @@ export async function follow(node: LabNode, commands: readonly string[] = []): P
 
 /** Creates the cluster from the page's corosync.conf. Corosync and Pacemaker must not be running. */
 export async function createCluster(lab: Lab): Promise<void> {
-  const [, corosyncConf = [], makeKey, start] = quickStart('The cluster on Debian and Ubuntu');
+  const [, corosyncConf = [], makeKey, start] = installStep('Create the cluster', 'debian.md');
   for (const node of lab.nodes) await node.writeFile('/etc/corosync/corosync.conf', `${corosyncConf.join('\n')}\n`);
   await follow(lab.node('mn1'), makeKey);
   await lab.node('mn1').run(['cp', '--archive', '/etc/corosync/authkey', '/shared']);
@@ -26,7 +26,7 @@ export async function createCluster(lab: Lab): Promise<void> {
 /** Gives the hosts BMCs, and follows that step of the page. Throws unless the page's commands report that both hosts are on. */
 export async function prepareFencing(lab: Lab): Promise<Bmcs> {
   const bmcs = await Bmcs.start(lab);
-  const [createFile, askBmcs] = quickStart('Prepare fencing');
+  const [createFile, askBmcs] = installStep('Prepare fencing');
   const mn1 = lab.node('mn1');
   await follow(mn1, createFile);
   await mn1.run(['tee', '/root/ipmi.password'], { input: `${bmcPassword}\n` });
@@ -36,7 +36,7 @@ export async function prepareFencing(lab: Lab): Promise<Bmcs> {
 }
 
 export async function setUpPair(lab: Lab): Promise<void> {
-  const [onFirst, onSecond] = quickStart('Set up the pair');
+  const { onFirst, onSecond } = setUpCommands();
   await follow(lab.node('mn1'), onFirst);
   await follow(lab.node('mn2'), onSecond);
 }

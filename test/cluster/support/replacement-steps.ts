@@ -7,7 +7,7 @@ import { problemsOf } from './check-results';
 import { guideBlocks } from './guide-commands';
 import type { Site } from './site';
 
-// docs/guide/replacing-a-host.md, with that page's own commands.
+// "Another host" in docs/guide/change.md, with that page's own commands.
 
 const limit = { timeoutMs: 300_000 };
 const corosyncConf = '/etc/corosync/corosync.conf';
@@ -17,7 +17,7 @@ export const newcomer = { name: 'mn3', address: '10.88.0.3' };
 
 /** The commands under a heading of the page. */
 export function guideCommands(heading: string): string[] {
-  return guideBlocks('replacing-a-host.md', heading).flat();
+  return guideBlocks('change.md', heading).flat();
 }
 
 async function follow(node: LabNode, heading: string): Promise<void> {
@@ -71,7 +71,7 @@ export async function rename(site: Site, survivor: LabNode, node: LabNode): Prom
 /** Starts the cluster on a booted host. */
 export async function startCluster(survivor: LabNode, node: LabNode): Promise<void> {
   await node.writeFile(corosyncConf, await survivor.readFile(corosyncConf));
-  await follow(node, 'On the new host');
+  await follow(node, 'Join the cluster');
 }
 
 /** Lets a booted host join, and waits for its probes. */

@@ -111,7 +111,7 @@ test('nothing starts on a mount that was made around the guard', async (t) => {
 });
 
 test("the guide's procedure makes the disk writable on one host, for a repair", async (t) => {
-  const [before = [], after = []] = guideBlocks('storage.md', 'Working on the disk by hand');
+  const [before = [], after = []] = guideBlocks('emergencies.md', 'Repairing the file system');
   for (const command of before) await sh(mn1, command);
   for (const node of [mn1, mn2]) await node.run(['systemctl', 'start', 'xcatha-disk']);
   const flags = [await isReadOnly(mn1), await isReadOnly(mn2)];

@@ -1,6 +1,7 @@
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import ts from '@typescript/typescript6';
+import { administratorPages } from '../administrator-pages';
 import { sourceTree } from '../support';
 
 // Finds the commands that delete or overwrite something in the texts of a source file or page.
@@ -11,7 +12,7 @@ const filesIn = (folder: string) =>
 export const sourceFiles = ['xcatha.ts', ...['agents', 'lib', 'packaging'].flatMap(filesIn)].filter((file) =>
   file.endsWith('.ts'),
 );
-export const pages = ['README.md', 'docs/checks.md', 'docs/exit-reasons.md', ...filesIn('docs/guide')];
+export const pages = administratorPages();
 
 /** A program counts if it is followed by an option, a path, a placeholder or a quote, and not by an ordinary word. */
 const programs =

@@ -319,8 +319,8 @@ export const rows: Readonly<Record<string, Row>> = {
     },
   },
   "the guide: discarding the packages' cluster": {
-    source: { 'docs/guide/quick-start.md': ['cp -a /var/lib/pacemaker/cib', 'rm -f /var/lib/pacemaker/cib/*'] },
-    print: () => inGuide('quick-start.md', 'rm -f'),
+    source: { 'docs/guide/debian.md': ['cp -a /var/lib/pacemaker/cib', 'rm -f /var/lib/pacemaker/cib/*'] },
+    print: () => inGuide('debian.md', 'rm -f'),
     on: 'mn1',
     prepare: writing({ 'mn1/var/lib/pacemaker/cib/cib.xml': 'a', 'mn2/var/lib/pacemaker/cib/cib.xml': 'b' }),
     effect: { 'mn1/var/lib/pacemaker/cib/cib.xml': undefined },
@@ -379,8 +379,8 @@ export const rows: Readonly<Record<string, Row>> = {
     outdatedBy: { 'a stop': writing({ 'state/resources--locate': 'resource fs-xcat is NOT running\n' }) },
   },
   "the guide: loading a dump of xCAT's tables": {
-    source: { 'docs/guide/troubleshooting.md': ['restorexCATdb -p'] },
-    print: () => inGuide('troubleshooting.md', 'restorexCATdb'),
+    source: { 'docs/guide/restoring.md': ['restorexCATdb -p'] },
+    print: () => inGuide('restoring.md', 'restorexCATdb'),
     on: 'mn1',
     prepare: writing({ 'mn1/unit-xcatd': 'failed\n' }),
     effect: { calls: 'mn1: restorexCATdb -p DIR\n' },

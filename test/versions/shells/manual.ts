@@ -1,11 +1,11 @@
-import { readdirSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { administratorPages } from '../../unit/administrator-pages';
 import { sourceTree } from '../../unit/cluster/sources';
 
 /** Each command of crm or pcs in the administrator's pages, once. */
 export function manualCommands(): string[] {
-  const guide = readdirSync(join(sourceTree, 'docs/guide')).map((name) => `docs/guide/${name}`);
-  const pages = ['README.md', 'docs/checks.md', 'docs/exit-reasons.md', ...guide];
+  const pages = administratorPages();
   return [...new Set(pages.flatMap((page) => commandsIn(readFileSync(join(sourceTree, page), 'utf8'))))];
 }
 

@@ -37,7 +37,8 @@ export async function replacedDisk(given: OptionTexts, { cib, node }: Cluster): 
   const { device } = resolveDeviceTag({ device: given.device, type: old.type });
   const isGuarded = deviceToGuard(cib) !== undefined;
   if (device === old.device && (!isGuarded || (await nodesRunning(filesystemId)).length > 0)) return undefined;
-  if (!isGuarded) refuse(`--device replaces only a disk that ${diskId} guards: see "Destroyed storage" in the guide`);
+  if (!isGuarded)
+    refuse(`--device replaces only a disk that ${diskId} guards: see "Destroyed storage" in docs/guide/restoring.md`);
   const { type } = await identifyDisk({ device, type: given.fstype }, node);
   // The options of one type of file system may keep another from being mounted.
   const options = given.mountOptions ?? (type === old.type ? old.options : undefined);

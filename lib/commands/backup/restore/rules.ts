@@ -16,7 +16,7 @@ import type { OldData } from './old-data';
 
 // Whether a restore may begin: this node sees the storage, and either no old data is in the way or --replace is given.
 
-const destroyedStorageGuide = '"Destroyed storage" in docs/guide/backup.md';
+const destroyedStorageGuide = '"Destroyed storage" in docs/guide/restoring.md';
 
 export interface RestoreTarget {
   readonly options: Pick<SetupOptions, 'directory' | 'drbd' | 'after' | 'replace'>;

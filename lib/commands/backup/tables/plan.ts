@@ -61,7 +61,7 @@ export async function planTables(
 ): Promise<TablesPlan> {
   const { pair, database, unfinished } = target;
   if (!backup) {
-    const advice = 'load it with restorexCATdb, as "Replacing tables by hand" in troubleshooting.md describes';
+    const advice = 'load it with restorexCATdb, as "Replacing tables by hand" in docs/guide/restoring.md describes';
     throw new Refusal([problem(`${path} is from dumpxCATdb, and --tables needs a backup of xcatha-setup`, advice)]);
   }
   const store = tableStores[pair.database];

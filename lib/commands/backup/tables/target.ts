@@ -19,7 +19,7 @@ import { startAdvice, statusCommand } from './start-advice';
 // The pair and the database whose tables `restore --tables` replaces.
 
 const queryMs = 60_000;
-const troubleshootingPage = '/usr/share/doc/xcatha/docs/guide/troubleshooting.md';
+const emergenciesPage = '/usr/share/doc/xcatha/docs/guide/emergencies.md';
 
 /** The management node that runs on this node. */
 export interface TablesTarget {
@@ -82,7 +82,7 @@ export function withPresentTables<T>(
   const store = tableStores[pair.database];
   return withScratchDirectory(async (dump) => {
     await store.save(database, dump, stop).catch((error: unknown) => {
-      const advice = remedy`see why with ${statusCommand}; if the database is damaged, see ${troubleshootingPage}`;
+      const advice = remedy`see why with ${statusCommand}; if the database is damaged, see ${emergenciesPage}`;
       throw new Refusal([problem(`the present tables cannot be read: ${errorText(error)}`, advice)]);
     });
     return look(await store.open(dump, database, dump, stop));

@@ -550,7 +550,7 @@ export function doubleMountText(mounts: readonly OperationRecord[], since: numbe
     const stops = later.filter((one) => one.task === 'stop' && one.since <= restart && !failed.includes(one.node));
     const nodes = sortedUnique(stops.map(({ node }) => node));
     if (nodes.length < 2) continue;
-    const advice = 'check the file system, as "A disk that was mounted twice" in the guide to storage describes';
+    const advice = 'check the file system, as "Repairing the file system" in docs/guide/emergencies.md describes';
     return `the disk of ${probe.resource} was mounted on both ${listText(nodes)}, which can damage it: ${advice}`;
   }
   return undefined;

@@ -50,7 +50,7 @@ export async function prepareDiskChange(
   if (!old || !wanted || old.device === wanted.device) return prepare(options);
   try {
     if (await endAbandonedChange()) await waitForIdleCluster(settleMs);
-    const guide = 'see "Moving to other storage" in the guide to storage';
+    const guide = 'see "Moving to other storage" in docs/guide/storage.md';
     if (!deviceToGuard(await queryCib())) refuse(`--device replaces only a disk that ${diskId} guards: ${guide}`);
     const [holder] = await nodesRunning(filesystemId);
     if (!holder)

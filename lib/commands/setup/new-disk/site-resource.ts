@@ -11,6 +11,6 @@ export async function refuseChangeOfSiteDisk(options: SetupOptions): Promise<voi
   const resource = cib && findConstraint(cib, siteMountOrderId)?.attributes.then;
   if (resource && parseFileSystem(options)?.device !== resourceParameters(cib, diskId)?.device)
     refuse(
-      `--device does not replace the disk of your own ${resource}: see "Moving to other storage" in the guide to storage`,
+      `--device does not replace the disk of your own ${resource}: see "Moving to other storage" in docs/guide/storage.md`,
     );
 }

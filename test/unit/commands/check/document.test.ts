@@ -11,7 +11,8 @@ function rows(): { group: string; id: string; title: string; where: string; othe
     .split('\n')
     .flatMap((line) => {
       group = /^## .*\(`(\w+)`\)$/.exec(line)?.[1] ?? group;
-      if (!line.startsWith('| `')) return [];
+      // The page's other tables have fewer columns.
+      if (!/^\| `(.*\|){5}$/.test(line)) return [];
       const [, id = '', title = '', where = '', otherwise = '', why = ''] = line.split('|').map((cell) => cell.trim());
       return [{ group, id: id.replaceAll('`', ''), title, where, otherwise, why }];
     });

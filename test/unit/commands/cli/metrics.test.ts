@@ -30,12 +30,12 @@ test('the metrics match the status report', async (t) => {
   t.notMatch(samples.noCluster, /failed_actions|node_online/, 'unknown values are omitted, not reported as zero');
 });
 
-test('the alert rules use only existing metrics, and the guide lists every metric', async (t) => {
+test('the alert rules use only existing metrics, and the manual lists every metric', async (t) => {
   const read = (file: string) => readFileSync(join(sourceTree, file), 'utf8');
   const names: string[] = (await sampleMetrics()).notReady.match(/(?<=^# TYPE xcatha_)\w+/gm) ?? [];
   const used = read('packaging/monitoring/xcatha.rules.yml').match(/(?<=xcatha_)\w+/g) ?? [];
   for (const name of new Set(used)) t.ok(names.includes(name), name);
-  for (const name of names) t.match(read('docs/guide/notifications.md'), `\`${name}\``);
+  for (const name of names) t.match(read('docs/metrics.md'), `\`${name}\``);
 });
 
 test('the metrics file is replaced atomically and is world-readable; a symbolic link is refused', async (t) => {

@@ -30,7 +30,7 @@ const guide = (page: string) => readFileSync(join(sourceTree, 'docs/guide', page
 
 test('the commands are those of the guide, and work as printed', async (t) => {
   const commands = commandsIn(await warnings(t, {}));
-  t.strictSame(commands.map(inOneLine), commandsIn(guide('removal.md')).map(inOneLine));
+  t.strictSame(commands.map(inOneLine), commandsIn(guide('change.md')).map(inOneLine));
   const record = '#!/bin/sh\necho "$(basename "$0") $* $(umask)"\n';
   const root = t.testdir({
     bin: { chtab: record },
@@ -60,12 +60,15 @@ test("the advice is to keep the policy rule for the name in xcatd's certificate"
 });
 
 test('each cron job from the guide is reported, and a passive node gets no other warning', async (t) => {
-  const jobIn = (page: string) => /\* \* \* root [^'\n]*/.exec(guide(page))[0];
+  const jobIn = (page: string, program: string) =>
+    guide(page)
+      .match(/\* \* \* root [^'\n]*/g)
+      .find((job) => job.includes(program));
   const files = {
-    '/etc/cron.d/backup': jobIn('../reference.md'),
-    '/etc/cron.d/metrics': jobIn('notifications.md'),
-    '/etc/cron.d/prune': jobIn('local-state.md'),
-    '/etc/cron.d/retired': `# ${jobIn('../reference.md')}`,
+    '/etc/cron.d/backup': jobIn('../reference.md', 'xcatha-setup'),
+    '/etc/cron.d/metrics': jobIn('operate.md', 'xcatha-setup'),
+    '/etc/cron.d/prune': jobIn('operate.md', 'xcatha-failover'),
+    '/etc/cron.d/retired': `# ${jobIn('../reference.md', 'xcatha-setup')}`,
     '/etc/cron.d/unrelated': '0 3 * * * root tabprune auditlog -d 90',
     '/etc/systemd/system/own.service': 'ExecCondition=/usr/sbin/xcatha-failover --is-active',
   };

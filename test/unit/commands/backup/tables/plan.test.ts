@@ -137,5 +137,5 @@ test('a dump of dumpxCATdb, and a damaged table, are refused with the way out', 
   await t.rejects(pair.plan({ path: '/dump' }), { name: 'Refusal', message: /restorexCATdb/ });
   const source = await pair.backUp();
   writeFileSync(join(pair.directory, 'etc/xcat/hosts.sqlite'), 'x'.repeat(4096));
-  await t.rejects(pair.plan(source), { name: 'Refusal', message: /hosts\.sqlite.*troubleshooting\.md/ });
+  await t.rejects(pair.plan(source), { name: 'Refusal', message: /hosts\.sqlite.*emergencies\.md/ });
 });
