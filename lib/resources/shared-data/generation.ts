@@ -5,6 +5,7 @@ import { recordWriteLimitMs, type SharedStorage, sharedStorage } from '../../hos
 import type { ActionContext } from '../../ocf/agent';
 import { Deadline } from '../../ocf/deadline';
 import { Failure, succeeds, tryCall } from '../../ocf/failure';
+import { corosyncNodes } from '../../pacemaker/corosync';
 import { pacemakerRuns } from '../../pacemaker/installation';
 import { nodeAttributes, readAttribute, setAttribute } from '../../pacemaker/node-attributes';
 import { configurationDirectory } from '../../xcat/layout';
@@ -110,7 +111,10 @@ export async function withNextGeneration(
 }
 
 async function doAllHostsMarkAcceptance(directory: string, deadline: Deadline): Promise<boolean> {
-  const records = await readNodeRecords(directory, deadline).catch(() => []);
+  const all = await readNodeRecords(directory, deadline).catch(() => []);
+  // The record of a host that was replaced under another name stays, and is never upgraded.
+  const nodes = tryCall(corosyncNodes) ?? [];
+  const records = all.filter(({ node }) => nodes.length === 0 || nodes.some(({ name = node }) => name === node));
   return records.length > 0 && records.every(({ marksAcceptance }) => marksAcceptance);
 }
 

@@ -251,6 +251,24 @@ test('while one host has an earlier release, its claims and its acceptance are n
   t.strictSame(await mn1.run('start'), success, 'accepted by 0.12.0, which was upgraded before the next start');
 });
 
+for (const [mn2, result] of [
+  ['name: mn3', refused],
+  ['name: mn2', success],
+  ['ring0_addr: 10.0.0.2', success],
+] as const) {
+  test(`the earlier release of mn2 counts only while that host may be in the cluster (${mn2})`, async (t) => {
+    const mn1 = host(t);
+    setUpPair('mn2');
+    mkdirSync('/etc/corosync', { recursive: true });
+    writeFileSync('/etc/corosync/corosync.conf', `nodelist {\nnode {\nname: mn1\n}\nnode {\n${mn2}\n}\n}\n`);
+    t.teardown(() => rmSync('/etc/corosync', { recursive: true, force: true }));
+    await mn1.run('start');
+    await mn1.run('stop');
+    rollBack(stripGeneration(snapshot()));
+    t.match(await mn1.run('start'), result);
+  });
+}
+
 test('an upgrade after going back is not refused from 0.12.0, and needs an acceptance from 0.11.0', async (t) => {
   const mn1 = host(t);
   setUpPair('mn1', 'mn2');
