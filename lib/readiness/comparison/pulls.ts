@@ -21,8 +21,8 @@ interface Transfer {
   readonly targets: readonly string[];
 }
 
-/** USER@HOST:PATH, HOST::MODULE or SCHEME://HOST/PATH. */
-const remotePlace = /^(?:\w+:\/\/)?(?:[^@/]+@)?(?:\[([\da-f:]+)\]|([\w.-]+))(?::+|(?<=\/\/.*)\/)(.*)$/i;
+/** USER@HOST:PATH, HOST::MODULE or SCHEME://HOST/PATH. The host may be a variable or the output of a command. */
+const remotePlace = /^(?:\w+:\/\/)?(?:[^@/]+@)?(?:\[([\da-f:]+)\]|([\w.-]+|[$`][^:]*(?=:)))(?::+|(?<=\/\/.*)\/)(.*)$/i;
 /** Redirections, and the options whose paths are not copied. */
 const notOperands = /\d?>+&?\s*\S+|--(exclude|include|log-file|files-from)[\w-]*[= ]\S+/g;
 const variable = /\$\{?(\w+)\}?/;
@@ -32,16 +32,25 @@ export function findPull(code: string, shared: readonly string[], inputs: Tracke
   const text = code.replaceAll('\\\n', ' ').replace(/["']/g, '');
   let directory = '/root';
   for (const command of text.split(/[;\n()`]|&&|\|\|/)) {
-    if (!/\b(cd|rsync|scp|unison|ssh)\s/.test(command)) continue;
+    // The program may be in a variable, such as $RSYNC.
+    if (!/\b(cd\s|rsync|scp|unison|ssh)/i.test(command)) continue;
     const written = command.replace(notOperands, '').trim().split(/\s+/);
     const words = written.flatMap((word) => valuesOf(word, text)).map((word) => word.replace(/^~(?=\/|$)/, '/root'));
     if (words.includes('cd')) directory = resolve(directory, words.at(-1) ?? '');
     for (const { hosts, targets } of transfersIn(words)) {
       const path = shared.find((one) => targets.some((target) => isBelow(resolve(directory, target), [one])));
-      if (path !== undefined && hosts.every((host) => isHostOfPair(host, inputs))) return { host: hosts[0], path };
+      if (path === undefined) continue;
+      const isOfPair = pairHostTest(inputs);
+      const found = hosts.map((host) => possibleHosts(host, text).find(isOfPair));
+      if (found[0] !== undefined && !found.includes(undefined)) return { host: found[0], path };
     }
   }
   return undefined;
+}
+
+/** A host that is known only when the job runs, such as a script's argument, may be any that the job names. */
+function possibleHosts(host: string, code: string): string[] {
+  return /^[$`]/.test(host) ? (code.match(/\w[\w.-]*/g) ?? []) : [host];
 }
 
 /** What a word may stand for, given the assignments and loops in the code. `depth` ends a variable that refers to itself. */
@@ -119,10 +128,12 @@ function landingPlaces(source: string, target: string): string[] {
 }
 
 /** Goes by corosync.conf, and by the names and addresses that /etc/hosts has for its nodes. */
-function isHostOfPair(host: string, inputs: TrackedFiles): boolean {
+function pairHostTest(inputs: TrackedFiles): (host: string) => boolean {
   const corosync = inputs.text(corosyncConf) ?? '';
   const ofCluster = [...corosyncNodes(corosync).flatMap(({ name }) => name ?? []), ...ringAddresses(corosync)];
   const lines = parseHosts(textLines(inputs.text(hostsFile) ?? '')).map(({ address, names }) => [address, ...names]);
-  const spellings = [host, ...lines.filter((line) => line.map(hostOfName).includes(hostOfName(host))).flat()];
-  return spellings.some((word) => ofCluster.map(hostOfName).includes(hostOfName(word)));
+  const names = new Set(ofCluster.map(hostOfName));
+  const aliases = lines.filter((line) => line.some((word) => names.has(hostOfName(word)))).flat();
+  const spellings = new Set([...names, ...aliases.map(hostOfName)]);
+  return (host) => spellings.has(hostOfName(host));
 }

@@ -230,6 +230,7 @@ const pairFiles = {
   '/etc/corosync/corosync.conf': `nodelist {\n${[1, 2].map((n) => `node {\nname: mn${n}\nring0_addr: 10.0.0.${n}\n}\n`).join('')}}\n`,
   '/etc/hosts': '10.0.0.2 mn2.site mn2 standby\n10.1.0.2 mn2-ib0\n10.0.0.9 mn2-backup mirror\n',
   '/root/pull.sh': `${guard} || exit 0\nPEER="mn2"\nfor path in /etc/hosts /install; do\n  rsync -a \\\n "$PEER:$path/" "\${path}/"\ndone\n`,
+  '/root/fetch.sh': 'RSYNC="/usr/bin/rsync -a"\n$RSYNC "$1:/install/" /install/\n',
 };
 
 function jobProblemsOnPair(t: Test, commands: readonly string[]) {
@@ -250,6 +251,10 @@ test('a copy from the other host into a shared path is a problem, and the test i
     'ssh root@mn2 tar -C / -cf - install | tar -C / -xf -',
     'ssh mn2 "rsync -a /install mn1:/"',
     'sh /root/pull.sh',
+    'sh /root/fetch.sh mn2',
+    'RSYNC_CMD=rsync && $RSYNC_CMD -a mn2:/install/ /install/',
+    'PEER=$(hostname | grep -q mn1 && echo mn2 || echo mn1) && rsync -a root@$PEER:/install/ /install/',
+    `rsync -a \${PEER:-mn2}:/install/ /install/`,
   ];
   const commands = pulls.flatMap((command) => [command, `${guard} && ${command}`]);
   const found = await jobProblemsOnPair(t, commands);
@@ -267,6 +272,9 @@ test('a guarded copy from another server, to the other host, or into another pat
   const harmless = [
     'rsync -a mirror:/install/ /install/',
     'rsync -a mn2-backup:/install /',
+    'sh /root/fetch.sh mirror',
+    'ping -c1 mn2 && SOURCE=mirror && rsync -a $SOURCE:/install/ /install/',
+    'PEER=$(echo mn2) && rsync -a /install/ $PEER:/install/',
     'rsync -a /install mn2:/ >/install/log',
     'rsync -a mn2:/install /srv/copy --exclude /install/tmp',
     'rsync -a mn2:/etc/hosts /etc/ && du /install',
