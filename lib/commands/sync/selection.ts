@@ -108,14 +108,17 @@ function allDifferences(pair: Pair): string[] {
   return [...compared, ...obstaclesToReadiness(pair)];
 }
 
-/** Why a path is never copied. */
-function pathProblem(path: string, { scope, isExempt }: Pair): string | undefined {
+/** Why a path is not copied. */
+function pathProblem(path: string, { scope, isExempt, activeNode }: Pair): string | undefined {
   if (isAccount(path)) return undefined;
   const name = nameText(path);
   if (isAccountFile(path))
     return `${name} is never copied whole: ordinary accounts move by themselves, and sync ${rootAccount} copies root's password`;
   const xcatData = databaseEngines.flatMap((engine) => standardPaths(engine));
-  if (isBelow(path, scope.shared) && (isBelow(path, bootFileDirs) || !isBelow(path, xcatData))) return undefined;
+  if (isBelow(path, scope.shared) && (isBelow(path, bootFileDirs) || !isBelow(path, xcatData))) {
+    // Without an active node, the copy would reach only the other host's own directory.
+    return activeNode ? undefined : `${name} is shared: start the management node on the other host first`;
+  }
   if (isBelow(path, [...scope.shared, ...scope.following, ...(scope.mounted ?? [])]))
     return `${name} moves with the management node: edit it on the active node`;
   if (isExempt(path)) return `${name} is listed in ${ignoreFile} as an intended difference`;

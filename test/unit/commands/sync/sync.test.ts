@@ -170,6 +170,18 @@ test('writes on the passive node reach the shared data, except older ones, and n
   t.strictSame([hosts.on('mn1') && read(older), backupsOf(older)], ['own', ['shared']]);
 });
 
+test('while the management node is stopped, no shared path is copied, but other files are', async (t) => {
+  const file = `${shared}/a`;
+  const hosts = syncHosts(t, {}, { [file]: 'own', [conf]: 'right' });
+  hosts.active = undefined;
+  hosts.written = [file];
+  for (const name of [shared, file])
+    await t.rejects(hosts.sync('mn2', [name]), /is shared: start the management node on the other host first/);
+  t.equal(read('/var/lib/xcatha/own-copy-equal.json'), undefined, 'the file is still reported');
+  await hosts.sync('mn2', [conf]);
+  t.strictSame(hosts.on('mn1') && [file, conf].map(read), [undefined, 'right']);
+});
+
 /** mn2 has taken over with its own version of /srv/a. */
 async function afterTakeover(t: Test, first = {}, second = {}) {
   const hosts = syncHosts(t, { '/srv/a': 'saved\n', ...first }, { '/srv/a': 'own\n', ...second });
