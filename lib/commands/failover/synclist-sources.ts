@@ -47,7 +47,7 @@ export function refusalFinding(found: Finding, check: string): Finding {
     evidence: `nothing was moved: ${evidence}`,
     ...(items && {
       summary: `nothing was moved: ${summary}`,
-      items: shortList(items, items.length > namedLimit + 1 ? namedLimit : undefined),
+      items: shortList(items, namedLimit),
     }),
   };
   const details = `xcatha-setup check ${check}`;
