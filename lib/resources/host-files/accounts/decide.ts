@@ -65,6 +65,17 @@ export class Merge {
     return this.taken.has(name) ? unlessDeleted(this.saved.get(name)) : this.own.get(name);
   }
 
+  /** All entries that this host has after the merge. */
+  results(): Map<string, Entry> {
+    const results = new Map(this.own);
+    for (const name of this.taken) {
+      const entry = this.result(name);
+      if (entry) results.set(name, entry);
+      else results.delete(name);
+    }
+    return results;
+  }
+
   /** The users and groups that the merge adds, changes and deletes on this host. */
   changes(): Record<'added' | 'changed' | 'deleted', string[]> {
     const differing = [...this.taken].filter((name) => !isSame(this.own.get(name), this.saved.get(name)));

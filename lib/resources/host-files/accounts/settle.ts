@@ -63,7 +63,9 @@ export async function settleAccounts(request: AccountsRequest): Promise<SettledA
     for (const [verb, names] of Object.entries(merge.changes())) {
       for (const name of names) request.log(`${verb} ${name.replace(':', ' ')}, as on the management node`);
     }
-    const saved = nextSaved(oldSaved, isChanged ? byName(parseAccounts(merged).entries) : merge.own, merge);
+    let saved = nextSaved(oldSaved, isChanged ? merge.results() : merge.own, merge);
+    // Parsing again delays a start, and only this host's own changes need it: the merge may have renamed a user's group.
+    if (isChanged && saved !== oldSaved) saved = nextSaved(oldSaved, byName(parseAccounts(merged).entries), merge);
     return { saved, agreed: nextAgreed(agreed, saved, merge, () => true), conflicts: merge.conflicts };
   }
 }

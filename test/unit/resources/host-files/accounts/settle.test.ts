@@ -154,6 +154,21 @@ test("renamed and renumbered accounts move, and the host's own user follows its 
   t.strictSame(b.inconsistencies(), []);
 });
 
+test("taking changes saves nothing, but the host's own user is saved with its group's new name", async (t) => {
+  const { pair, a, b } = await newPair(t, (host) => host.addGroup('staff', 2000));
+  a.addUser('carol', 1003);
+  a.deleteUser('bob');
+  await pair.settle(a);
+  t.equal((await pair.merge(b)).saved, pair.saved);
+  t.strictSame(b.texts(), a.texts());
+
+  await pair.settle(a);
+  b.addUser('dave', 1004, 2000);
+  for (const file of ['group', 'gshadow']) a.set(file, 'staff', 0, 'crew');
+  t.strictSame(await move(pair), []);
+  t.equal(pair.saved.entries.find(({ name }) => name === 'user:dave').group, 'crew');
+});
+
 test('a name with two ids changes neither side until the administrator chooses', async (t) => {
   const { pair, a, b } = await newPair(t);
   a.addUser('carol', 1003, 10);
