@@ -46,6 +46,13 @@ export function versionOf(state: FileState | undefined): string {
   return `${contentDigest.slice(0, 16)}.${digestOf([mode, user, group, ...acl].join()).slice(0, 8)}`;
 }
 
+/** Whether an unedited file has an id without a name, as when its user or group has been renumbered on the other host. */
+export function hasLostOwner(own: FileState | undefined, saved: FileState | undefined): boolean {
+  if (!own || !saved || own.content !== saved.content) return false;
+  const isId = (name: string) => /^\d+$/.test(name);
+  return (isId(own.user) && !isId(saved.user)) || (isId(own.group) && !isId(saved.group));
+}
+
 /** What has been read of a file, for as long as it has this stamp. The ACL has ids. */
 interface Reading {
   readonly stamp: string;

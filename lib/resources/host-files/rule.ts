@@ -51,8 +51,7 @@ export function decide(saved: SavedFile | undefined, own: OwnFile): Decision {
   if (own.version === saved.version) return 'same';
   if (!isKnown(saved, own)) {
     if (own.agreed === saved.version) return 'save';
-    // Another owner or mode is no reason to keep the same content.
-    if (contentOf(own.version) !== contentOf(saved.version)) return 'conflict';
+    if (!hasKnownContent(saved, own)) return 'conflict';
   }
   return isInstallable(saved, own) ? 'install' : 'outdated';
 }
@@ -60,6 +59,12 @@ export function decide(saved: SavedFile | undefined, own: OwnFile): Decision {
 function isKnown(saved: SavedFile, own: OwnFile): boolean {
   const isAsInstalled = own.isUnedited === true && own.packaged === saved.packaged;
   return isAsInstalled || [absent, own.agreed, ...(saved.earlier ?? [])].includes(own.version);
+}
+
+/** Another owner or mode is no reason to keep a file. Deleting an account, or reusing its id, changes the owner's name. */
+function hasKnownContent(saved: SavedFile, own: OwnFile): boolean {
+  const versions = [saved.version, own.agreed ?? absent, ...(saved.earlier ?? [])];
+  return versions.map(contentOf).includes(contentOf(own.version));
 }
 
 /** What one host's package has installed never replaces the file of another package. */

@@ -6,7 +6,7 @@ import { errorText } from '../../ocf/failure';
 import { asWarning } from '../../ocf/log';
 import { type SettledAccounts, settleAccounts, summarizeSaved } from './accounts/settle';
 import { Arrival } from './arrival';
-import { LocalFiles, versionOf } from './file-state';
+import { hasLostOwner, LocalFiles, versionOf } from './file-state';
 import { type HostRecord, readHostRecord, writeHostRecord } from './host-record';
 import { accountFiles, isInXcat, movesAccounts, ownFileReader, withHostFilesLock } from './own-files';
 import {
@@ -112,7 +112,7 @@ class Run {
     for (const path of this.survey.paths) {
       const saved = this.store.index.files[path];
       if (!saved || files.isElsewhere(path)) continue;
-      const verdict = this.judge(path, ownFile(path), files.errors.get(path));
+      const verdict = this.judge(path, ownFile(path), files);
       if (verdict === 'install') due.push(path);
       else if (verdict) this.unsettled.set(path, verdict);
       else if (versionOf(files.state(path)) === saved.version) this.record.agreed[path] = saved.version;
@@ -127,16 +127,18 @@ class Run {
   }
 
   /** Returns nothing if this host's version is to stay, as the management node's. */
-  private judge(path: string, own: OwnFile, readError: unknown): 'install' | Unsettled | undefined {
+  private judge(path: string, own: OwnFile, files: LocalFiles): 'install' | Unsettled | undefined {
     const saved = this.store.index.files[path];
     const earlier = this.lastRun?.unsettled.find(({ name }) => name === path);
     if (this.lastRun && !earlier) return undefined;
+    const readError = files.errors.get(path);
     if (readError !== undefined) return fileProblem(path, this.store, { error: errorText(readError) });
     const decision = decide(saved, own);
     if (decision === 'same' || decision === 'other-release' || this.choices.keep.includes(path)) return undefined;
     if (this.choices.take.includes(path) && !saved?.stays && !own.stays) return 'install';
     if (earlier?.putBack === own.version && this.request.occasion === 'save') return earlier;
     if (decision === 'install') return 'install';
+    if (decision === 'save' && !own.stays && hasLostOwner(files.state(path), saved?.state)) return 'install';
     return decision === 'save' ? undefined : fileProblem(path, this.store, { decision, own });
   }
 

@@ -286,6 +286,49 @@ test('an account that is deleted between the start and the first save stays dele
   t.strictSame((await pair.compare()).accounts.deleted, ['user:bob']);
 });
 
+test('the files of a deleted account are still known, although their owner has lost its name', async (t) => {
+  const [deleted, edited, unknown] = ['/srv/client-cred.pem', file, '/srv/unknown'];
+  const pair = await agreedPair(t, {
+    '/etc/passwd': `carol:x:${process.getuid()}:0::/srv:/bin/sh\n`,
+    [deleted]: 'one',
+    [edited]: 'one',
+    [unknown]: 'one',
+  });
+  // A start merges the accounts before it looks at the files.
+  for (const host of ['mn2', 'mn1']) write(pair.on(host) && '/etc/passwd', '');
+  write(deleted, undefined);
+  write(edited, 'two');
+  write(unknown, undefined);
+  await pair.settle('save');
+  write(pair.on('mn2') && unknown, 'of mn2');
+  t.strictSame(await pair.activate('mn2'), [unknown]);
+  t.strictSame([deleted, edited, unknown].map(read), [undefined, 'two', 'of mn2']);
+  t.strictSame(keptCopies(deleted), ['one']);
+});
+
+test('a file that still has the former id of its owner is installed again, unless it was edited here', async (t) => {
+  const carol = (uid: number) => `carol:x:${uid}:0::/srv:/bin/sh\n`;
+  const edited = '/srv/edited';
+  const pair = hostPair(t, { '/etc/passwd': carol(process.getuid()), [file]: 'one', [edited]: 'one' });
+  pair.used = [file, edited].map((path) => ({ path, use: 'source' }));
+  await pair.activate('mn1');
+  await pair.compare();
+  const chown = t.capture(fs, 'fchownSync');
+  write(pair.on('mn2') && '/etc/passwd', carol(2001));
+  write(edited, 'of mn2');
+  t.strictSame(await pair.settle('start'), []);
+  t.ok(chown.calls.some(({ args }) => args[1] === 2001));
+  t.strictSame([keptCopies(file), read(edited)], [['one'], 'of mn2']);
+});
+
+test('a mode that only the passive host has changed moves from then on', async (t) => {
+  const pair = await agreedPair(t, { [file]: 'one' });
+  fs.chmodSync(pair.on('mn2') && file, 0o400);
+  await pair.activate('mn2');
+  await pair.activate('mn1');
+  t.equal(fs.statSync(file).mode & 0o777, 0o400);
+});
+
 test('a host with 0.12.0 that was active with an older file does not bring that back', async (t) => {
   const pair = await agreedPair(t, { [file]: 'one' });
   write(file, 'two');
