@@ -6,6 +6,7 @@ import {
   crashes,
   type Event,
   figureNames,
+  floorReport,
   type Report,
   type Side,
   seconds,
@@ -47,6 +48,8 @@ export function quickStartReport(incidents: readonly Incident[], sides = bothSid
     killedLimit,
   );
   const crash = seconds(of('ours', 'host crash', ({ dns }) => dns));
+  const moves = incidents.filter(({ side, event }) => side === 'ours' && event === 'planned move');
+  const floor = floorReport([['planned move', moves]]);
   const text = [
     '### As the quick start sets it up',
     markdownTable(
@@ -60,6 +63,7 @@ export function quickStartReport(incidents: readonly Incident[], sides = bothSid
       [['killed xcatd to planned move', ...judgementCells(killed)]],
     ),
     `Without DNS after a host crash: ${crash || 'not measured'}. The aim is ${crashAimSeconds} s.`,
+    floor.text,
   ].join('\n\n');
-  return { text, passed: rows.every(({ isMeasured }) => isMeasured) && !isFailure(killed) };
+  return { text, passed: rows.every(({ isMeasured }) => isMeasured) && !isFailure(killed) && floor.passed };
 }

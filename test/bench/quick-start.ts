@@ -3,7 +3,7 @@ import { removeArbiter } from './cluster-settings';
 import { switchGroups } from './groups';
 import type { Pair } from './pairs';
 import { type Incident, incidentEvents } from './quick-start-report';
-import { defineNodes, type Extent, takeOver, timesText } from './takeovers';
+import { defineNodes, type Extent, takeOverWithFloor, timesText } from './takeovers';
 
 /** The interval of the monitor that notices a dead xcatd. */
 const monitorMs = { ours: 5000, stock: 30_000 };
@@ -25,7 +25,7 @@ export async function* measureIncidents(
       for (let round = 0; round < rounds; round++) {
         // A restart also restarts the monitor. Without this pause, each kill would come equally long before the next one.
         if (event === 'killed xcatd') await sleep((monitorMs[side] * round) / rounds);
-        const times = await takeOver(pair, side, event, known);
+        const times = await takeOverWithFloor(pair, side, event, known);
         say(`  ${side}, ${event}: ${timesText(times)}`);
         yield { side, event, ...times };
       }

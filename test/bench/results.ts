@@ -35,6 +35,8 @@ export interface Times {
   readonly xcat: number;
   /** Until the fencing device confirmed that the lost node is off. */
   readonly off?: number;
+  /** After a planned move of our group: from `systemctl start xcatd` alone until xcatd answered. */
+  readonly xcatdAlone?: number;
 }
 
 export interface Takeover extends Series, Times {
@@ -68,6 +70,10 @@ const limits: readonly (readonly [event: Event, figure: Figure, limit: number, a
 const growthLimit = 1.5;
 const growthAim = 1.2;
 
+/** The highest ratio of xcatd's outage in a planned move to the time of its start alone, and the one that we aim at. */
+const floorLimit = 1.6;
+const floorAim = 1.2;
+
 /** All series, in an order with few changes: switching groups or properties takes as long as a round. */
 export function planSeries([fewest = 1, ...more]: readonly number[]): Series[] {
   const usual = { nodes: fewest, tuned: true } as const;
@@ -80,24 +86,30 @@ export function planSeries([fewest = 1, ...more]: readonly number[]): Series[] {
   ];
 }
 
+type Selection = Pick<Takeover, 'side' | 'event' | 'nodes'> & Partial<Series>;
+
 /** One figure of each matching takeover, by default with the tuning. */
-export function figures(
-  takeovers: readonly Takeover[],
-  wanted: Pick<Takeover, 'side' | 'event' | 'nodes'> & Partial<Series>,
-  figure: Figure,
-): number[] {
+export function figures(takeovers: readonly Takeover[], wanted: Selection, figure: Figure): number[] {
+  return matching(takeovers, wanted).map((takeover) => takeover[figure]);
+}
+
+function matching(takeovers: readonly Takeover[], wanted: Selection): Takeover[] {
   const conditions = Object.entries({ tuned: true, ...wanted });
-  return takeovers
-    .filter((takeover) => conditions.every(([name, value]) => takeover[name as keyof Takeover] === value))
-    .map((takeover) => takeover[figure]);
+  return takeovers.filter((takeover) =>
+    conditions.every(([name, value]) => takeover[name as keyof Takeover] === value),
+  );
 }
 
 /** The tables of docs/performance.md for the series of `planSeries(nodeCounts)`. */
 export function takeoverReport(takeovers: readonly Takeover[], [fewest = 1, ...more]: readonly number[]): Report {
+  const ownMoves = planSeries([fewest, ...more])
+    .filter(({ side }) => side === 'ours')
+    .map((series) => [conditionsText(series), matching(takeovers, { ...series, event: 'planned move' })] as const);
   const sections = [
     besideStock(takeovers, fewest, true),
     besideStock(takeovers, fewest, false),
     ...more.flatMap((nodes) => [besideStock(takeovers, nodes, true), growth(takeovers, fewest, nodes)]),
+    floorReport(ownMoves),
   ];
   return { text: sections.map(({ text }) => text).join('\n\n'), passed: sections.every(({ passed }) => passed) };
 }
@@ -107,8 +119,22 @@ function besideStock(takeovers: readonly Takeover[], nodes: number, tuned: boole
     const of = (side: Side) => figures(takeovers, { side, event, nodes, tuned }, figure);
     return row(event, figure, of('stock'), of('ours'), limit, aim);
   });
-  const title = `${tuned ? 'With' : 'Without'} \`--tune-cluster\`, ${computeNodes(nodes)}`;
-  return section(title, ['stock agents', 'xcatha'], rows);
+  return section(conditionsText({ nodes, tuned }), ['stock agents', 'xcatha'], rows);
+}
+
+function conditionsText({ nodes, tuned }: Omit<Series, 'side'>): string {
+  return `${tuned ? 'With' : 'Without'} \`--tune-cluster\`, ${computeNodes(nodes)}`;
+}
+
+/** xcatd's outage in the planned moves of our group, beside the time that its own start takes. Each list of moves gets a row. */
+export function floorReport(series: readonly (readonly [name: string, moves: readonly Times[]])[]): Report {
+  const rows = series.map(([name, moves]): Row => {
+    const floors = moves.flatMap(({ xcatdAlone }) => xcatdAlone ?? []);
+    const outages = moves.map(({ xcat }) => xcat);
+    const judgement = judge(outages, floors, floorLimit);
+    return { judgement, cells: [name, seconds(floors), seconds(outages), ...judgementCells(judgement, floorAim)] };
+  });
+  return section("A planned move beside xcatd's own start", ['`systemctl start xcatd` alone', figureNames.xcat], rows);
 }
 
 function growth(takeovers: readonly Takeover[], fewest: number, most: number): Report {

@@ -8,6 +8,7 @@ import { confirmedOff, type Pair } from './pairs';
 import { computeNodes, type Event, planSeries, type Series, type Side, type Takeover, type Times } from './results';
 import { keepConfiguration } from './stock';
 import { type KnownName, Watch } from './watch';
+import { timeXcatdAlone } from './xcatd-alone';
 
 /** What is measured: with these numbers of compute nodes, each takeover so many times. */
 export interface Extent {
@@ -42,7 +43,7 @@ export async function* measureTakeovers(
     before = series;
     for (let round = 0; round < rounds; round++) {
       for (const event of await moveAndPowerCut(site, side)) {
-        const times = await takeOver({ site }, side, event, known);
+        const times = await takeOverWithFloor({ site }, side, event, known);
         say(`  ${event}: ${timesText(times)}`);
         yield { ...series, event, ...times };
       }
@@ -53,7 +54,8 @@ export async function* measureTakeovers(
 export function timesText(times: Times): string {
   const [started, dns, xcat] = [times.started, times.dns, times.xcat].map((value) => value.toFixed(1));
   const off = times.off === undefined ? '' : `off after ${times.off.toFixed(1)} s, `;
-  return `${off}started in ${started} s, without DNS ${dns} s, without xcatd ${xcat} s`;
+  const alone = times.xcatdAlone === undefined ? '' : `, its start alone ${times.xcatdAlone.toFixed(1)} s`;
+  return `${off}started in ${started} s, without DNS ${dns} s, without xcatd ${xcat} s${alone}`;
 }
 
 /** While our group runs; what xCAT's commands make of the nodes is kept for the stock agents, which call none. */
@@ -81,6 +83,13 @@ export async function takeOver(pair: Pair, side: Side, event: Event, known: Know
   await restore();
   const without = { dns: watch.without('dns', begin), xcat: watch.without('xcat', begin) };
   return { started, ...without, ...(offAt && { off: (offAt - begin) / 1000 }) };
+}
+
+/** Like takeOver. A planned move of our group is followed at once by a start of xcatd alone, because the machine's speed varies. */
+export async function takeOverWithFloor(pair: Pair, side: Side, event: Event, known: KnownName): Promise<Times> {
+  const times = await takeOver(pair, side, event, known);
+  if (side !== 'ours' || event !== 'planned move') return times;
+  return { ...times, xcatdAlone: await timeXcatdAlone(pair.site, known) };
 }
 
 /** When the last resource of a group started (ms since 1970). Read from the log, because polling would slow down the takeover. */

@@ -9,7 +9,14 @@ function run(nodeCounts: number[], ours: (series: Series) => number[] | false = 
   return planSeries(nodeCounts).flatMap((series) => {
     const rounds = series.side === 'stock' ? [20, 20, 20] : ours(series) || [2, 2, 2];
     return (['planned move', 'power cut'] as const).flatMap((event) =>
-      rounds.map((seconds) => ({ ...series, event, started: seconds, dns: seconds, xcat: seconds })),
+      rounds.map((seconds) => ({
+        ...series,
+        event,
+        started: seconds,
+        dns: seconds,
+        xcat: seconds,
+        xcatdAlone: seconds,
+      })),
     );
   });
 }
@@ -60,6 +67,23 @@ test("the takeover time with many compute nodes is compared with xcatha's time w
   t.match(section(text, 'Growth up to 10,000'), '| 1.60 | ± 0.00 | ≤ 1.5 (aim 1.2) | **missed** |');
   t.notOk(passed);
   t.ok(takeoverReport(run(counts), counts).passed);
+});
+
+test("xcatd's outage in a planned move is judged against the time of its start alone", async (t) => {
+  const reportWith = (xcatdAlone: number | undefined) =>
+    takeoverReport(
+      run([1]).map((takeover) => (takeover.tuned ? { ...takeover, xcatdAlone } : takeover)),
+      [1],
+    );
+  t.match(reportWith(1.25), {
+    passed: true,
+    text: '| With `--tune-cluster`, 1 compute node | 1.3 s (1.3 to 1.3) | 2.0 s (2.0 to 2.0) | 1.60 | ± 0.00 | ≤ 1.6 (aim 1.2) | ok |',
+  });
+  const { text, passed } = reportWith(1.2);
+  t.match(text, '| 1.67 | ± 0.00 | ≤ 1.6 (aim 1.2) | **missed** |\n| Without `--tune-cluster`');
+  t.match(text, '| 1.00 | ± 0.00 | ≤ 1.6 (aim 1.2) | ok |');
+  t.notOk(passed);
+  t.match(reportWith(undefined), { passed: false, text: '≤ 1.6 (aim 1.2) | **not measured** |' });
 });
 
 test('a run that ended early fails, and its tables show what is missing', async (t) => {
