@@ -28,12 +28,16 @@ export async function reasonsNotReady<Known>(
     ...Object.entries(readinessRules),
   ];
   const answers = new Map<PropertyKey, unknown>();
-  const reasons: Finding[] = [];
-  for (const [id, rule] of rules) {
-    const found = await evaluateRule(rule, questions as QueryTable<Known & TestFacts>, answers);
-    reasons.push(...found.map((finding) => ({ ...finding, id })));
-  }
-  return withoutRepeats(reasons);
+  const asked = new Map<string, Promise<unknown>>();
+  const gather = async (name: string) => {
+    if (!asked.has(name)) asked.set(name, (questions as QueryTable<Known>)[name as keyof Known]());
+    answers.set(name, await asked.get(name));
+  };
+  const reasons = rules.map(async ([id, rule]) => {
+    const found = await evaluateRule(rule, gather, answers);
+    return found.map((finding) => ({ ...finding, id }));
+  });
+  return withoutRepeats((await Promise.all(reasons)).flat());
 }
 
 /**
@@ -65,7 +69,7 @@ class Unanswered extends Error {
  */
 async function evaluateRule<Known extends object>(
   rule: (facts: Known) => Finding[],
-  questions: QueryTable<Known>,
+  gather: (name: string) => Promise<void>,
   answers: Map<PropertyKey, unknown>,
 ): Promise<Finding[]> {
   const facts = new Proxy({} as Known, {
@@ -80,7 +84,7 @@ async function evaluateRule<Known extends object>(
     } catch (error) {
       if (error instanceof NotApplicable) return [];
       if (!(error instanceof Unanswered)) return [unknown(`a test failed: ${errorText(error)}`)];
-      answers.set(error.question, await questions[error.question as keyof Known]());
+      await gather(error.question);
     }
   }
 }

@@ -23,7 +23,7 @@ const sender = `
   use Socket qw(:DEFAULT IPPROTO_IP IP_TTL);
   use IO::Handle;
   my ($address, @probes) = @ARGV;
-  for (1 .. 3) {
+  for my $round (1 .. 3) {
     my @open;
     for (@probes) {
       my ($ttl, $protocol, $port) = split /:/;
@@ -34,7 +34,7 @@ const sender = `
       send($socket, '', 0) if $protocol eq 'udp';
       push @open, $socket;
     }
-    select(undef, undef, undef, 0.2);
+    select(undef, undef, undef, 0.2) if $round < 3;
   }`;
 
 /** Sends probes to an IPv4 address in one of this host's networks. @throws Failure as runOk. */
