@@ -5,6 +5,7 @@ import { factQueries } from '../inspection/queries';
 import type { Deadline } from '../ocf/deadline';
 import { succeeds } from '../ocf/failure';
 import { nodeAttributes, readAttribute, setAttribute } from '../pacemaker/node-attributes';
+import { tableCache } from '../xcat/table-cache';
 import { refreshReport } from './comparison/refresh';
 import { readReadiness } from './exchange';
 import type { Answer, Details } from './questions';
@@ -23,8 +24,9 @@ export async function answerRequirements(
   const settings = await site.settings();
   if (!cluster || !settings || cluster.situation.activeNode !== cluster.node)
     throw new Error('the management node does not run');
-  const isListed = await succeeds(refreshReport(occasion, deadline));
-  const needs = await publishRequirements(settings, cluster.cib, occasion, deadline);
+  const readTables = tableCache();
+  const isListed = await succeeds(refreshReport(occasion, deadline, readTables));
+  const needs = await publishRequirements(settings, cluster.cib, occasion, readTables, deadline);
   if (address) await sendProbes(address, probedPorts(needs), deadline);
   return { at: Date.now() / 1000, isListed };
 }

@@ -7,7 +7,7 @@ import type { NicAddress } from '../host/network/addresses';
 import { isIPv4, type Network, networkAddress, sameNetwork } from '../host/network/ip-address';
 import { isMasqueraded, sourceNatRules } from '../host/network/source-nat';
 import type { Deadline } from '../ocf/deadline';
-import { isRowEnabled, readTable } from '../xcat/client';
+import { enabledRows, type TableRows } from '../xcat/references/rows';
 import { xcatmasterKeyword } from '../xcat/tables';
 
 /** A virtual address that compute nodes have as their gateway, and whose network the active node forwards for. */
@@ -17,9 +17,9 @@ export interface Gateway extends Network {
 
 export const gatewaysShape = listOf(fields<Gateway>({ ip: ipAddress, prefix: number, masquerades: flag }));
 
-/** Those of the virtual addresses that are a gateway in xCAT's networks table. @throws Failure as readTable. */
-export async function gatewayAddresses(virtual: readonly NicAddress[], deadline: Deadline): Promise<Network[]> {
-  const rows = (await readTable('networks', deadline)).filter(isRowEnabled);
+/** Those of the virtual addresses that are a gateway in xCAT's networks table. */
+export function gatewayAddresses(virtual: readonly NicAddress[], tables: TableRows): Network[] {
+  const rows = enabledRows(tables, 'networks');
   return virtual
     .filter(({ ip, prefix }) =>
       rows.some(

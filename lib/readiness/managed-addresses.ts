@@ -7,9 +7,10 @@ import { afterXcatd } from '../inspection/after-xcatd';
 import { Deadline } from '../ocf/deadline';
 import { corosyncNodes } from '../pacemaker/corosync';
 import { virtualAddressesHere } from '../resources/vip/state';
-import { type Row, readTable, runXcat } from '../xcat/client';
+import { type Row, runXcat } from '../xcat/client';
 import { groupBy } from '../xcat/references/change';
-import { enabledRows, isExpression, readSeveralTables, type TableRows } from '../xcat/references/rows';
+import { enabledRows, isExpression } from '../xcat/references/rows';
+import type { TableCache } from '../xcat/table-cache';
 import { cached } from './cache';
 
 /** By TABLE.COLUMN, addresses that the management node must reach: the lowest and the highest of each /24 or /64. */
@@ -27,21 +28,21 @@ const sampleSize = 500;
 const resolvingMs = 3000;
 
 /**
- * On the active node. `known` has the tables that have been read already. Unless `isFresh`, the result may be an hour old. While xCAT does
- * not answer it is the last one, if any. Never throws.
+ * On the active node. Unless `isFresh`, the result may be an hour old. While xCAT does not answer it is the last one, if any.
+ * Never throws.
  */
-export function managedAddresses(known: TableRows, isFresh: boolean, deadline: Deadline) {
+export function managedAddresses(readTables: TableCache, isFresh: boolean, deadline: Deadline) {
   // Only `check` asks for a fresh result. Unlike the timer, it may take longer than its deadline.
   const limit = () => (isFresh ? afterXcatd(deadline) : deadline);
-  return cached<ManagedAddresses | undefined>('managed', (former) => find(known, limit).catch(() => former), {
+  return cached<ManagedAddresses | undefined>('managed', (former) => find(readTables, limit).catch(() => former), {
     key: JSON.stringify(virtualAddressesHere().map(({ ip, prefix }) => [ip, prefix])),
     isCurrent: (last) => !isFresh && last !== undefined,
   });
 }
 
-async function find(known: TableRows, limit: () => Deadline): Promise<ManagedAddresses> {
+async function find(readTables: TableCache, limit: () => Deadline): Promise<ManagedAddresses> {
   const names = sortedUnique(columns.map((column) => column.replace(/\..*/, '')));
-  const tables = await readSeveralTables(names, async (table) => known[table] ?? readTable(table, limit()));
+  const tables = await readTables(names, limit);
   // A site may define the pair's hosts as nodes. Each may reach its own BMC, or the other's, by a cable of its own.
   const pair = corosyncNodes().map(({ name = '' }) => shortName(name));
   const isOther = (name = '') => !pair.includes(shortName(name));

@@ -23,11 +23,13 @@ import { unitProgram } from '../resources/services/packages';
 import { startedState } from '../resources/services/started-services';
 import { tftpPort } from '../resources/services/xcatd/service';
 import { readConnection } from '../xcat/cfgloc';
-import { readTable, type SiteTable } from '../xcat/client';
+import type { SiteTable } from '../xcat/client';
 import type { DatabaseEngine } from '../xcat/layout';
 import { modulesInUse } from '../xcat/perl-modules';
 import type { TableInterfaces } from '../xcat/records/data-set-origin';
 import { interfacesShape, ownersFields } from '../xcat/records/validators';
+import type { TableRows } from '../xcat/references/rows';
+import type { TableCache } from '../xcat/table-cache';
 import { cached, loadCached, saveCached } from './cache';
 import { lastFileChange } from './comparison/changes';
 import { activeGateways, gatewayAddresses, gatewaysShape } from './gateway';
@@ -92,6 +94,7 @@ export async function publishRequirements(
   settings: Settings,
   cib: Cib,
   occasion: Occasion,
+  readTables: TableCache,
   deadline: Deadline,
 ): Promise<Requirements> {
   const { database, directory } = settings;
@@ -109,7 +112,10 @@ export async function publishRequirements(
   const locate = (): Promise<ServiceNode[]> => locateServiceNodes(virtual, limit());
   const serviceNodes = database === 'sqlite' ? undefined : await ifKnown(cached('service-node-list', locate, ofTables));
   const heldVirtual = held.filter(({ ip }) => virtual.includes(ip));
-  const gateways = await ifKnown(cached('gateways', () => gatewayAddresses(heldVirtual, limit()), ofTables));
+  const tables = () => readTables(['site', 'networks', 'linuximage'], limit);
+  const gateways = await ifKnown(
+    cached('gateways', async () => gatewayAddresses(heldVirtual, await tables()), ofTables),
+  );
   const needs: Requirements = {
     services,
     localService: serviceNodes?.length === 0 ? database : undefined,
@@ -117,8 +123,8 @@ export async function publishRequirements(
     utcOffset: utcOffsetReader(daemonTimeZone())(Date.now() / 1000),
     modules: await ifKnown(cached('modules-in-use', () => modulesInUse(database, deadline), { key })),
     locales: database === 'postgresql' ? await ifKnown(databaseLocales(limit())) : [],
-    interfaces: await ifKnown(cached('interfaces', () => interfacesInTables(limit()), ofTables)),
-    web: await ifKnown(cached('web', () => neededOfWebServer(services, settings, limit()), ofTables)),
+    interfaces: await ifKnown(cached('interfaces', async () => interfacesInTables(await tables()), ofTables)),
+    web: await ifKnown(cached('web', () => neededOfWebServer(services, settings, tables, limit), ofTables)),
     gateways: gateways && (await ifKnown(activeGateways(gateways, held, limit()))),
     paths: await ifKnown(cached('paths', async () => neededPaths(settings, cib), ofTables)),
     disks: await ifKnown(activeDisks(cib, limit())),
@@ -149,12 +155,13 @@ export function webServerProgram(services: readonly NeededService[]): string | u
 async function neededOfWebServer(
   services: readonly NeededService[],
   settings: Settings,
-  deadline: Deadline,
+  tables: () => Promise<TableRows>,
+  limit: () => Deadline,
 ): Promise<WebRequirements> {
   const program = webServerProgram(services);
   const port = services.find(({ name }) => name === 'http')?.sockets[0]?.port;
   if (program === undefined || port === undefined) return { port: 80, addresses: [], urls: [] };
-  return webRequirements(program, port, settings, deadline);
+  return webRequirements(program, port, settings, await tables(), limit());
 }
 
 /** A node attribute is small. */
@@ -268,8 +275,8 @@ async function databaseLocales(deadline: Deadline): Promise<string[]> {
   return sortedUnique(stdout.split('\n').filter(Boolean));
 }
 
-async function interfacesInTables(deadline: Deadline): Promise<TableInterfaces> {
-  return tableInterfaces(await readTable('site', deadline), await readTable('networks', deadline));
+function interfacesInTables({ site = [], networks = [] }: TableRows): TableInterfaces {
+  return tableInterfaces(site, networks);
 }
 
 /** The first account name for each of these UIDs or GIDs. */

@@ -14,9 +14,8 @@ import { type ApacheConfiguration, apacheConfiguration, type Directive } from '.
 import { allVirtualAddresses, type Settings } from '../inspection/facts/settings';
 import type { Deadline } from '../ocf/deadline';
 import { tryCall } from '../ocf/failure';
-import { readTable } from '../xcat/client';
 import { configuredPaths } from '../xcat/data-paths';
-import { enabledRows, readSeveralTables } from '../xcat/references/rows';
+import { enabledRows, type TableRows } from '../xcat/references/rows';
 
 // The web server's configuration stays on each host, and its server does not run on a passive node. So both nodes work out from Apache's
 // own listing where it would find the URLs that compute nodes are given. Equal configurations therefore never differ.
@@ -44,16 +43,17 @@ const mostLinks = 40;
 const promptMs = 3000;
 const connectMs = 10_000;
 
-/** On the active node. `program` is Apache's control program. @throws Failure as readTable and apacheConfiguration. */
+/** On the active node. `program` is Apache's control program. @throws Failure as apacheConfiguration. */
 export async function webRequirements(
   program: string,
   port: number,
   settings: Settings,
+  tables: TableRows,
   deadline: Deadline,
 ): Promise<WebRequirements> {
   const configuration = await apacheConfiguration(program, deadline);
   const server = new WebServer(configuration, port, settings);
-  const paths = [...(await givenPaths(port, settings, deadline)), ...server.pathsToSharedData()];
+  const paths = [...(await givenPaths(port, settings, tables)), ...server.pathsToSharedData()];
   // One path stands for all that are served from the shared path of the same name, such as the images below /install.
   const byMapping = new Map<string | undefined, WebRequirements['urls'][number]>();
   for (const path of paths) {
@@ -133,8 +133,7 @@ export function webFindings(
 }
 
 /** The paths of the URLs that xCAT's tables give to compute nodes. xCAT makes one by appending a directory to the server's address. */
-async function givenPaths(port: number, settings: Settings, deadline: Deadline): Promise<string[]> {
-  const tables = await readSeveralTables(['site', 'linuximage'], (table) => readTable(table, deadline));
+async function givenPaths(port: number, settings: Settings, tables: TableRows): Promise<string[]> {
   const directories = (await configuredPaths(async (table) => tables[table] ?? []))
     .filter(({ kind, namedBy }) => kind === 'data' && /^(linuximage\.|site\.(install|tftp)dir)/.test(namedBy))
     .map(({ path }) => `${path}/`);

@@ -2,10 +2,11 @@ import { flowControlReplyIp } from '../../host/network/datagrams';
 import { isIPv4 } from '../../host/network/ip-address';
 import { unitProcesses } from '../../host/programs/unit-processes';
 import type { Deadline } from '../../ocf/deadline';
-import { type Row, readTable, siteMap, siteOf } from '../../xcat/client';
+import { type Row, siteMap, siteOf } from '../../xcat/client';
 import { xcatdUnit } from '../../xcat/layout';
-import { readServerTables } from '../../xcat/references/corrections';
+import { serverTableNames } from '../../xcat/references/corrections';
 import type { TableRows } from '../../xcat/references/rows';
+import type { TableCache } from '../../xcat/table-cache';
 import { afterXcatd } from '../after-xcatd';
 
 /** The rows of xCAT's tables, by the name of the table. These three are always present. */
@@ -19,15 +20,11 @@ export interface TableFacts extends TableRows {
 }
 
 /** The tables that name the management node, as xcatd gives them. @throws Error where it does not run here; Failure as readTable. */
-export async function tableFacts(deadline: Deadline): Promise<TableFacts> {
+export async function tableFacts(readTables: TableCache, deadline: Deadline): Promise<TableFacts> {
   requireXcatd();
-  const tables = await readServerTables(deadline, readNextTable);
+  // Each request gets its time, however long those before it took: an xcatd that keeps answering has not failed.
+  const tables = await readTables(serverTableNames, () => afterXcatd(deadline));
   return { ...tables, site: tables.site ?? [], networks: tables.networks ?? [], policy: tables.policy ?? [] };
-}
-
-/** Reads one of many tables, however long those before it took: an xcatd that keeps answering has not failed. @throws as readTable. */
-export function readNextTable(table: string, deadline: Deadline): Promise<Row[]> {
-  return readTable(table, afterXcatd(deadline));
 }
 
 /** @throws Error unless xcatd runs on this node, since xCAT's commands would only wait for it. */

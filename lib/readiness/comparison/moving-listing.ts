@@ -1,8 +1,9 @@
 import { appendFileSync } from 'node:fs';
+import { isDeepStrictEqual } from 'node:util';
 import type { Deadline } from '../../ocf/deadline';
 import { succeeds } from '../../ocf/failure';
 import { LocalFiles, versionOf } from '../../resources/host-files/file-state';
-import { copyFileTables } from '../../resources/host-files/file-tables';
+import { copiedFileTables, copyFileTables } from '../../resources/host-files/file-tables';
 import { listOwnFiles, noteAgreement } from '../../resources/host-files/passive';
 import {
   choiceFile,
@@ -11,6 +12,8 @@ import {
   type SavedListing,
   settleInChild,
 } from '../../resources/host-files/report';
+import { pathRows } from '../../xcat/files/table-files';
+import type { TableCache } from '../../xcat/table-cache';
 import { loadCached, saveCached } from '../cache';
 import type { Listing } from './listing';
 import { exclusionsOf } from './moving-files';
@@ -38,16 +41,25 @@ export async function listSavedFiles(
   isForCommand: boolean,
   others: ReadonlyMap<string, Header>,
   key: Buffer,
+  readTables: TableCache,
   deadline: Deadline,
 ): Promise<{ readonly savedFiles: SavedListing | undefined; readonly hasUnsettledSources: boolean }> {
   await succeeds(keepEqualEdits(others, key, deadline));
-  // A table may have been changed without xCAT, or by an xcatd that has run since before the upgrade of xcatha.
-  if (isForCommand) await succeeds(copyFileTables(['osimage', 'linuximage'], deadline.within(tablesMs)));
+  if (isForCommand) await succeeds(copyChangedImageTables(readTables, deadline.within(tablesMs)));
   if (isForCommand || !readLastRun()?.listing) await settleInChild('save', deadline);
   const { unsettled, failure } = readReport();
   const savedFiles = failure ? undefined : readLastRun()?.listing;
   if (JSON.stringify(savedFiles) !== JSON.stringify(knownSavedFiles())) await rememberSavedFiles(savedFiles);
   return { savedFiles, hasUnsettledSources: unsettled.length > 0 || failure !== undefined };
+}
+
+/** A table may have been changed without xCAT, or by an xcatd that has run since before the upgrade of xcatha. @throws as readTable. */
+async function copyChangedImageTables(readTables: TableCache, deadline: Deadline): Promise<void> {
+  const names = ['osimage', 'linuximage'];
+  const tables = await readTables(names, () => deadline);
+  const copied = copiedFileTables();
+  const changed = names.filter((table) => !isDeepStrictEqual(copied[table], pathRows(table, tables[table] ?? [])));
+  await copyFileTables(changed, deadline);
 }
 
 /**

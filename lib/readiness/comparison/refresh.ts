@@ -17,11 +17,11 @@ import { startedState } from '../../resources/services/started-services';
 import { noteNodeNetworks } from '../../resources/vip/ssh-source';
 import { virtualAddressesHere } from '../../resources/vip/state';
 import { attachedPaths, dataSetInUse, isStorageResponsive } from '../../xcat/attached-data';
-import { readTable } from '../../xcat/client';
-import { readFileTables } from '../../xcat/files/table-files';
+import { fileTableNames } from '../../xcat/files/table-files';
 import { bootFileDirs, databaseEngines, standardPaths, toSharedPaths, xcatdUnit } from '../../xcat/layout';
 import { hasBaseline } from '../../xcat/records/baselines';
 import { isSetUp } from '../../xcat/records/local-data-set';
+import { type TableCache, tableCache } from '../../xcat/table-cache';
 import { loadCached, saveCached, stateDirectory } from '../cache';
 import { withdrawReadiness } from '../messages';
 import type { Occasion } from '../questions';
@@ -84,14 +84,18 @@ function isCommand(cause: Cause): boolean {
  * Measures this host, publishes what has changed, and returns the listing. For the timer it measures only after a change, or when the
  * listing is old. Undefined if nothing was measured, as without a key. @throws Failure as runOk; system errors.
  */
-export async function refreshReport(cause: Cause, latest = Deadline.in(limitMs)): Promise<Listing | undefined> {
+export async function refreshReport(
+  cause: Cause,
+  latest = Deadline.in(limitMs),
+  readTables = tableCache(),
+): Promise<Listing | undefined> {
   if (!isSetUp()) return undefined;
   mkdirSync(stateDirectory, { recursive: true, mode: 0o700 });
   const deadline = latest.within(cause === 'check' ? checkLimitMs : limitMs);
-  return withLockOrTimeout(locks.listing, deadline.within(limitMs / 2), () => refresh(cause, deadline));
+  return withLockOrTimeout(locks.listing, deadline.within(limitMs / 2), () => refresh(cause, readTables, deadline));
 }
 
-async function refresh(cause: Cause, deadline: Deadline): Promise<Listing | undefined> {
+async function refresh(cause: Cause, readTables: TableCache, deadline: Deadline): Promise<Listing | undefined> {
   const { key, heads } = await keyAndHeads(deadline);
   const [node = '', published] = [...heads].find(([, { boot }]) => boot === bootId()) ?? [];
   if (!key) return Promise.all([publishNoKeyHeader(deadline), describe(deadline)]).then(() => undefined);
@@ -100,10 +104,10 @@ async function refresh(cause: Cause, deadline: Deadline): Promise<Listing | unde
   const noticed = keyedDigest(await noticeChanges(former.scope, isActive, cause !== 'timer', deadline), key);
   const others = new Map([...heads].filter(([, head]) => head !== published));
   const { savedFiles, hasUnsettledSources } = isActive
-    ? await listSavedFiles(isCommand(cause), others, key, deadline.within(limitMs / 2))
+    ? await listSavedFiles(isCommand(cause), others, key, readTables, deadline.within(limitMs / 2))
     : { savedFiles: undefined, hasUnsettledSources: false };
   const state = isActive
-    ? await withOwnScope(former, cause, savedFiles && keyedDigest(savedFiles, key), deadline)
+    ? await withOwnScope(former, cause, savedFiles && keyedDigest(savedFiles, key), readTables, deadline)
     : { ...former, tablesError: undefined, scope: await adoptedScope(former.scope, others, key, deadline) };
   if (state.scope.tables) noteNodeNetworks(state.scope.tables.networks);
   const ignoredByOthers = [...others.values()].flatMap(({ ignored = [] }) => ignored);
@@ -200,6 +204,7 @@ async function withOwnScope(
   state: State,
   cause: Cause,
   filesId: string | undefined,
+  readTables: TableCache,
   deadline: Deadline,
 ): Promise<State> {
   const now = uptimeSeconds();
@@ -208,14 +213,16 @@ async function withOwnScope(
   // The saved files change with the tables that name files.
   const isDue = isCommand(cause) || !scope.tables || now >= state.scopeDue || filesId !== scope.filesId;
   const virtual = virtualAddressesHere().map(({ ip }) => ip);
-  const readTables = (directory: string) => readScope({ directory, virtual, isFromCheck: cause === 'check' }, limit);
-  const read = isDue ? await ifReadable(readTables) : undefined;
+  const findScope = (directory: string) =>
+    readScope({ directory, virtual, isFromCheck: cause === 'check' }, readTables, limit);
+  const read = isDue ? await ifReadable(findScope) : undefined;
   const tables = read && valueIfKnown(read);
   // A node that has just become active has the former one's result. Nobody is to wait for these tables.
   const allTablesDue = state.allTablesDue || (scope.namedElsewhere ? now + periodSeconds.allTables : 0);
   const areAllDue = !isDue && cause === 'timer' && now >= allTablesDue;
   const readAll = async (directory: string) => {
-    const all = await readFileTables(async (table) => (/^(os|linux)image$/.test(table) ? [] : readTable(table, limit)));
+    const names = fileTableNames.filter((table) => !/^(os|linux)image$/.test(table));
+    const all = await readTables(names, () => limit);
     return configuredLocalPaths(all, directory).filter((path) => !scope.tables?.named.includes(path));
   };
   return {

@@ -8,10 +8,10 @@ import { hostOnlyFiles, pathsThatFailOver } from '../../inspection/facts/unshare
 import type { Deadline } from '../../ocf/deadline';
 import { type Cib, nvpairValues, primitives } from '../../pacemaker/cib';
 import { attachedPaths } from '../../xcat/attached-data';
-import { readTable } from '../../xcat/client';
 import { synclistSources } from '../../xcat/files/synclist';
 import { policyUsers } from '../../xcat/files/users';
-import { enabledRows, readSeveralTables, siteValues, type TableRows } from '../../xcat/references/rows';
+import { enabledRows, siteValues, type TableRows } from '../../xcat/references/rows';
+import type { TableCache } from '../../xcat/table-cache';
 import { type ManagedAddresses, managedAddresses } from '../managed-addresses';
 
 /** What only the active node can find out. The others take it from its listing, and keep it while no node is active. */
@@ -60,9 +60,13 @@ interface ScopeRequest {
 }
 
 /** Finds the scope on the active node. @throws Failure; system errors. */
-export async function readScope(request: ScopeRequest, deadline: Deadline): Promise<TableScope> {
+export async function readScope(
+  request: ScopeRequest,
+  readTables: TableCache,
+  deadline: Deadline,
+): Promise<TableScope> {
   const { directory, virtual, isFromCheck = false } = request;
-  const tables = await readSeveralTables(scopeTables, (table) => readTable(table, deadline));
+  const tables = await readTables(scopeTables, () => deadline);
   const networks = networksToReach(tables);
   return {
     sources: await readSources(tables, directory, deadline),
@@ -70,7 +74,7 @@ export async function readScope(request: ScopeRequest, deadline: Deadline): Prom
     users: sortedUnique(policyUsers(tables)),
     networks,
     connected: networks.filter((network) => virtual.some((ip) => networkContains(network, ip))),
-    managed: await managedAddresses(tables, isFromCheck, deadline),
+    managed: await managedAddresses(readTables, isFromCheck, deadline),
   };
 }
 

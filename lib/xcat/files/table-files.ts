@@ -107,9 +107,12 @@ export function pathRows(table: string, rows: readonly Row[]): Row[] {
   return [...byValues.values()].reverse();
 }
 
-/** Reads the tables that this directory's functions need. @throws what `read` throws. */
+/** The tables that this directory's functions need. */
+export const fileTableNames = [...tablesWithPaths, 'nodetype', 'policy'];
+
+/** @throws what `read` throws. */
 export function readFileTables(read: (table: string) => Promise<readonly Row[]>): Promise<TableRows> {
-  return readSeveralTables([...tablesWithPaths, 'nodetype', 'policy'], read);
+  return readSeveralTables(fileTableNames, read);
 }
 
 export type SiteDirectories = Readonly<Record<'install' | 'tftp', string>>;

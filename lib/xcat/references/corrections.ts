@@ -28,10 +28,12 @@ import { serviceNetworks } from './service-nodes';
 
 export type TableReader = (table: string, deadline: Deadline) => Promise<Row[]>;
 
-/** All tables that the functions below need. @throws as readTable. */
+/** All tables that the functions below need. */
+export const serverTableNames = [...serverTables, 'nodelist', 'hosts', 'policy', 'servicenode'];
+
+/** @throws as readTable. */
 export function readServerTables(deadline: Deadline, read: TableReader = readTable): Promise<TableRows> {
-  const names = [...serverTables, 'nodelist', 'hosts', 'policy', 'servicenode'];
-  return readSeveralTables(names, (table) => read(table, deadline));
+  return readSeveralTables(serverTableNames, (table) => read(table, deadline));
 }
 
 /**

@@ -35,8 +35,10 @@ function answeredLate(result: unknown) {
 }
 
 /** The questions of an active node, on which each piece of work that follows a request to xcatd needs `ms`. */
-function queriesWith(t: Test, answered: (result: unknown) => unknown, ms: number) {
+function queriesWith(t: Test, answered: (result: unknown) => (deadline: Deadline) => unknown, ms: number) {
   const settings = { directory: '/shared', ip: '10.0.0.100', database: 'postgresql', attachments: [], extraVips: [] };
+  const readTables = (names: string[], limit: () => Deadline) =>
+    (names.includes('servicenode') ? answered({}) : needing(ms, {}))(limit());
   const { factQueries } = load(t, 'inspection/queries', {
     'xcat/attached-data': { dataSetInUse: () => ({ directory: '/shared' }) },
     'inspection/facts/settings': { configuredSettings: () => settings },
@@ -44,8 +46,8 @@ function queriesWith(t: Test, answered: (result: unknown) => unknown, ms: number
     'host/network/addresses': { nicAddresses: () => [] },
     'xcat/remote-xcatd': { askRemoteXcatd: () => ({ engine: 'Pg', host: settings.ip }) },
     'host/programs/unit-processes': { unitProcesses: () => [4711] },
-    'xcat/references/corrections': { readServerTables: answered({}) },
-    'xcat/client': { serviceNodes: answered(['sn1']), readTable: needing(ms, []) },
+    'xcat/table-cache': { tableCache: () => readTables },
+    'xcat/client': { serviceNodes: answered(['sn1']) },
     'host/names/resolver': { resolveHosts: needing(ms, ['10.0.0.3']) },
     'inspection/facts/host-addresses': { readAddressing: needing(ms, {}) },
     'xcat/references/boot-files': { findBootFiles: needing(ms, []) },
@@ -89,10 +91,12 @@ test('all tables are read from an xcatd that keeps answering', async (t) => {
   };
   const { tableFacts } = load(t, 'inspection/facts/xcat', {
     'host/programs/unit-processes': { unitProcesses: () => [4711] },
-    'xcat/client': { readTable },
+  });
+  const { tableCache } = load(t, 'xcat/table-cache', {
+    'xcat/client': { readTable, runXcat: async () => ({ stdout: '' }) },
   });
   machine(t, {});
-  const tables = await tableFacts(Deadline.in(60_000));
+  const tables = await tableFacts(tableCache(), Deadline.in(60_000));
   t.strictSame(tables.servicenode, []);
   t.ok(elapsedMs > 60_000, 'although they take longer than the deadline');
 });
@@ -121,12 +125,12 @@ test('check completes the exit reasons after xcatd has used up its time', async 
 
 test('the names in the tables are resolved after a late answer of xcatd', async (t) => {
   const { managedAddresses } = load(t, 'readiness/managed-addresses', {
-    'xcat/client': { readTable: needing(5000, []) },
     'host/names/resolver': { resolveHosts: needing(1, ['10.5.0.1']) },
   });
   machine(t, {});
-  t.equal(await managedAddresses({}, false, Deadline.in(0)), undefined, 'the timer keeps to its deadline');
-  const found = await managedAddresses({ ipmi: [{ node: 'n1', bmc: 'n1-bmc' }] }, true, Deadline.in(0));
+  const readTables = (_names, limit) => needing(5000, { ipmi: [{ node: 'n1', bmc: 'n1-bmc' }] })(limit());
+  t.equal(await managedAddresses(readTables, false, Deadline.in(0)), undefined, 'the timer keeps to its deadline');
+  const found = await managedAddresses(readTables, true, Deadline.in(0));
   t.strictSame(found?.['ipmi.bmc'], ['10.5.0.1']);
 });
 

@@ -4,6 +4,7 @@ import * as storage from '../../../lib/host/storage/storage';
 import { Deadline } from '../../../lib/ocf/deadline';
 import { stateDirectory } from '../../../lib/readiness/cache';
 import * as client from '../../../lib/xcat/client';
+import { readSeveralTables } from '../../../lib/xcat/references/rows';
 
 const lib = '../../../lib';
 
@@ -26,10 +27,6 @@ function activeNode(t: Test, tables, { hosts = '', dns = {}, computed = (_node) 
     },
     [`${lib}/xcat/client`]: {
       ...client,
-      async readTable(table) {
-        if (tables[table] instanceof Error) throw tables[table];
-        return tables[table] ?? [];
-      },
       async runXcat(_command, [range]) {
         const nodes = range.split(',');
         asked.nodes.push(...nodes);
@@ -37,8 +34,13 @@ function activeNode(t: Test, tables, { hosts = '', dns = {}, computed = (_node) 
       },
     },
   });
+  const readTables = (names) =>
+    readSeveralTables(names, async (table) => {
+      if (tables[table] instanceof Error) throw tables[table];
+      return tables[table] ?? [];
+    });
   const site = { directory: '/shared', virtual: ['10.88.0.100'], isFromCheck: true };
-  return { asked, read: async () => (await readScope(site, Deadline.in(3_600_000))).managed };
+  return { asked, read: async () => (await readScope(site, readTables, Deadline.in(3_600_000))).managed };
 }
 
 test('addresses and names are taken from the tables of nodes, BMCs, chassis, switches and other devices', async (t) => {

@@ -13,12 +13,14 @@ const xcat = 'Listen 80\n#  13:\nAliasMatch ^/install/(.*)$ "/install/$1"\n';
 async function faults(t: Test, pkgdir: string, active: string, passive: string): Promise<string[]> {
   const { webRequirements, webFindings } = t.mockRequire(`${lib}/readiness/web-server`, {
     [`${lib}/host/programs/apache`]: { apacheConfiguration: async () => parseApacheListing(active) },
-    [`${lib}/xcat/client`]: {
-      isRowEnabled: () => true,
-      readTable: async (table: string) => (table === 'linuximage' ? [{ imagename: 'compute', pkgdir }] : []),
-    },
   });
-  const needs = await webRequirements('apachectl', 80, settings, Deadline.in(1000));
+  const needs = await webRequirements(
+    'apachectl',
+    80,
+    settings,
+    { linuximage: [{ imagename: 'compute', pkgdir }] },
+    Deadline.in(1000),
+  );
   return webFindings(needs, parseApacheListing(passive), settings, 'mn1').map(({ evidence }) => evidence);
 }
 
