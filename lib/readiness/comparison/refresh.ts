@@ -39,6 +39,7 @@ import {
   publishNoKeyHeader,
   readHeaders,
   readListing,
+  readPublishedListing,
   reportKey,
   withdrawReport,
 } from './report';
@@ -304,7 +305,7 @@ async function publish(
   const isSame = published?.id === head.id;
   if (published?.stateId === head.stateId && Math.abs(at - published.at) < periodSeconds.confirm) return;
   // A run that was killed may have replaced some of the pages.
-  const isWhole = isSame && (await readListing(published.node, published, key, deadline)) !== undefined;
+  const isWhole = isSame && (await readPublishedListing(published.node, published, key, deadline)) !== undefined;
   if (!isWhole) await publishListing(listing, head.id, key, deadline);
   await publishHeader({ ...head, boot: bootId(), at }, key, deadline);
 }

@@ -15,7 +15,7 @@ import {
 } from '../../pacemaker/attribute-records';
 import { nodeAttributes, noValue, setAttribute } from '../../pacemaker/node-attributes';
 import { configurationDirectory } from '../../xcat/layout';
-import { loadCached } from '../cache';
+import { loadCached, saveCached } from '../cache';
 import type { Listing } from './listing';
 
 // A host's report is its listing and a short header. It holds secrets, so a host without a key publishes none.
@@ -81,14 +81,33 @@ export async function readStateIds(deadline: Deadline): Promise<string[]> {
   return headers.filter(({ boot, isActive }) => isActive || boot === bootId()).map(({ stateId }) => stateId);
 }
 
-/** Undefined unless it is the listing of this header, as while the node replaces it. */
+/** Like readPublishedListing. A large listing takes a process for each of its many pages, so a copy is kept until its digest changes. */
 export async function readListing(
   node: string,
   header: Header,
   key: Buffer,
   deadline: Deadline,
 ): Promise<Listing | undefined> {
-  const shape = anyObject as Validator<{ readonly id: string; readonly listing: Listing }>;
+  const kept = loadCached<IdentifiedListing>(`listing-${node}`);
+  if (kept?.id === header.id) return kept.listing;
+  const listing = await readPublishedListing(node, header, key, deadline);
+  if (listing) await saveCached(`listing-${node}`, { id: header.id, listing } satisfies IdentifiedListing);
+  return listing;
+}
+
+interface IdentifiedListing {
+  readonly id: string;
+  readonly listing: Listing;
+}
+
+/** Undefined unless it is the listing of this header, as while the node replaces it. */
+export async function readPublishedListing(
+  node: string,
+  header: Header,
+  key: Buffer,
+  deadline: Deadline,
+): Promise<Listing | undefined> {
+  const shape = anyObject as Validator<IdentifiedListing>;
   const all = await readRecordsOrErrors(nodeAttributes.listing, shape, deadline, key, (one) => one === node);
   const found = all.get(node);
   return typeof found === 'object' && found.id === header.id ? found.listing : undefined;

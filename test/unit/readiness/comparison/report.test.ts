@@ -1,8 +1,9 @@
 import { randomBytes } from 'node:crypto';
-import { writeFileSync } from 'node:fs';
+import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { type Test, test } from 'tap';
 import { findingText } from '../../../../lib/findings/finding';
 import { render } from '../../../../lib/findings/render';
+import { stateDirectory } from '../../../../lib/readiness/cache';
 import { readReports } from '../../../../lib/readiness/comparison/facts';
 import { comparisonForPlan } from '../../../../lib/readiness/comparison/plan';
 import { refreshReport } from '../../../../lib/readiness/comparison/refresh';
@@ -43,6 +44,21 @@ test("a listing of 50,000 files is published completely, in attributes below Pac
     JSON.stringify(await readReports(['mn1'], key, minute())),
     JSON.stringify([{ node: 'mn1', at: 1, listing: sent }]),
   );
+});
+
+test('the pages of a listing are read again only when its digest has changed', async (t) => {
+  const [first, second] = [withFiles(1, () => '/srv/first'), withFiles(1, () => '/srv/second')];
+  const values = await published(t, first);
+  mkdirSync(stateDirectory, { recursive: true });
+  t.teardown(() => rmSync(stateDirectory, { recursive: true, force: true }));
+  const sources = async () =>
+    (await readReports(['mn1'], key, minute())).map((peer) => Object.keys(peer.listing.sections.synclists.files));
+  t.strictSame(await sources(), [['/srv/first']]);
+  values.delete('xcatha-listing-body');
+  t.strictSame(await sources(), [['/srv/first']]);
+  await publishListing(second, 'new', key, minute());
+  await publishHeader({ boot: 'b', at: 2, id: 'new', scopeId: '', stateId: '', isActive: false }, key, minute());
+  t.strictSame(await sources(), [['/srv/second']]);
 });
 
 test('a listing above the size limit reports which section it omits', async (t) => {
