@@ -86,8 +86,8 @@ type Reply = TypeOf<typeof replyShape>;
 
 /** The file that xcatha-answer.path watches. */
 const pacemakerLog = '/var/log/pacemaker/pacemaker.log';
-/** Between two queries of an attribute, each of which takes a process. */
-const shortestPauseMs = 200;
+/** Between two queries of an attribute, each of which takes a process. The responder also runs during a takeover, which fills the log. */
+const shortestPauseMs = { asker: 50, responder: 200 };
 const toolMs = 15_000;
 /** The time in which a node takes up a question, even if only its timer starts the responder. */
 const takeUpMs = 35_000;
@@ -153,7 +153,7 @@ async function awaitReplies(question: Question, deadline: Deadline, stop?: Abort
       for (const reply of all.filter(({ id }) => id === question.id)) replies.set(node, reply);
     return stop?.aborted || ((isTakenUp() || takeUp.passed()) && [...replies.values()].every(isFinal));
   };
-  const pause = logWatch();
+  const pause = logWatch(shortestPauseMs.asker);
   while (!(await isOver()) && !deadline.passed()) await pause();
   // A question that stays is answered late, which does no harm.
   if (isTakenUp()) await succeeds(setAttribute(nodeAttributes.question, noValue));
@@ -161,12 +161,12 @@ async function awaitReplies(question: Question, deadline: Deadline, stop?: Abort
 }
 
 /** Returns a function that waits until Pacemaker has logged something since its last call, or else for a second. */
-function logWatch(): () => Promise<void> {
+function logWatch(leastMs: number): () => Promise<void> {
   const size = () => tryCall(() => statSync(pacemakerLog).size);
   let seen = size();
   return async () => {
-    await sleep(shortestPauseMs);
-    await waitUntil(() => size() !== seen, Deadline.in(1000 - shortestPauseMs), 50);
+    await sleep(leastMs);
+    await waitUntil(() => size() !== seen, Deadline.in(1000 - leastMs), 50);
     seen = size();
   };
 }
@@ -203,7 +203,7 @@ const keptReplies = 8;
 export async function answerQuestions(handlers: Handlers): Promise<void> {
   const [linger, accepting] = [Deadline.in(lingerMs), Deadline.in(acceptingMs)];
   const working = new Set<Promise<void>>();
-  const pause = logWatch();
+  const pause = logWatch(shortestPauseMs.responder);
   let own: Responder | undefined;
   do {
     for (const [asker, question] of await readQuestions()) {

@@ -19,19 +19,27 @@ function node(t: Test, handle = async (_details) => answer) {
   machine(t, { files, programs: { attrd_updater: on('mn1'), crm_node: () => 'mn1' } });
   const asked: unknown[] = [];
   const respond = () => answerQuestions({ requirements: (details) => asked.push(details) && handle(details) } as never);
-  return { values, asked, respond };
+  /** Starts the responder again whenever it has ended, as xcatha-answer.path would, until the asker is done. */
+  const respondDuring = async <T>(asking: Promise<T>): Promise<T> => {
+    let isDone = false;
+    void Promise.allSettled([asking]).then(() => {
+      isDone = true;
+    });
+    while (!isDone) await respond();
+    return asking;
+  };
+  return { values, asked, respond, respondDuring };
 }
 
 const question = { id: 'a', to: ['mn1'], name: 'requirements', details: { occasion: 'move' } };
 
 test('a node gets the answer, or the error, of the handler', async (t) => {
-  const { asked, respond } = node(t, async ({ address }) =>
+  const { asked, respondDuring } = node(t, async ({ address }) =>
     address ? Promise.reject(new Error('no\nroute')) : answer,
   );
-  const responder = respond();
-  t.strictSame(await ask('mn1', 'requirements', { occasion: 'move' }, minute()), answer);
+  t.strictSame(await respondDuring(ask('mn1', 'requirements', { occasion: 'move' }, minute())), answer);
   const failing = ask('mn1', 'requirements', { occasion: 'move', address: '10.0.0.2' }, minute());
-  await Promise.all([responder.then(respond), t.rejects(failing, /^on mn1: no; route$/)]);
+  await t.rejects(respondDuring(failing), /^on mn1: no; route$/);
   t.equal(asked.length, 2);
 });
 
@@ -47,9 +55,9 @@ test('a question is answered once, and only by the nodes that it names', async (
 });
 
 test('a question with invalid details does not reach its handler', async (t) => {
-  const { asked, respond } = node(t);
+  const { asked, respondDuring } = node(t);
   const details = { occasion: 'move', address: '--help' } as const;
-  await Promise.all([t.rejects(ask('mn1', 'requirements', details, minute()), /invalid field address/), respond()]);
+  await t.rejects(respondDuring(ask('mn1', 'requirements', details, minute())), /invalid field address/);
   t.strictSame(asked, []);
 });
 
