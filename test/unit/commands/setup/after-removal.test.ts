@@ -30,7 +30,8 @@ const guide = (page: string) => readFileSync(join(sourceTree, 'docs/guide', page
 
 test('the commands are those of the guide, and work as printed', async (t) => {
   const commands = commandsIn(await warnings(t, {}));
-  t.strictSame(commands.map(inOneLine), commandsIn(guide('change.md')).map(inOneLine));
+  const [, section] = guide('change.md').split('### After a removal');
+  t.strictSame(commands.map(inOneLine), commandsIn(section).map(inOneLine));
   const record = '#!/bin/sh\necho "$(basename "$0") $* $(umask)"\n';
   const root = t.testdir({
     bin: { chtab: record },
